@@ -44,11 +44,7 @@ func serve(ctx context.Context, s *streams, options app.Options) error {
 	options.Level = new(slog.LevelVar)
 	options.Level.Set(options.LogLevel)
 	defer switchLevelOnSignal(options.Level, options.LogLevel)()
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	if os.Getenv("GOGC") == "" {
-		go limitHeapGrowth(ctx)
-	}
+	options.OwnsProcess = true
 	if err := app.Run(ctx, options); err != nil {
 		return fmt.Errorf("serve: %w", err)
 	}

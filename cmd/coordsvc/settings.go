@@ -235,6 +235,8 @@ func limitSettings() []*setting {
 		count("max-peers", "Maximum peers in all groups.", func(o *app.Options) *int { return &o.Limits.Peers }),
 		count("max-peers-per-group", "Maximum peers in one group. 0: half of --max-peers.",
 			func(o *app.Options) *int { return &o.Limits.PeersPerGroup }),
+		size("max-memory", "Memory limit. New workers are refused at 60% of it. 0: the container's limit, if any.",
+			func(o *app.Options) *int64 { return &o.Limits.Memory }),
 		count("max-sse-clients", "Maximum open event streams.",
 			func(o *app.Options) *int { return &o.Limits.SSEClients }),
 		count("max-long-polls", "Maximum requests with ?wait=.",

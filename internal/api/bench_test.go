@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"testing"
 
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/wire"
 )
 
@@ -18,7 +19,7 @@ func BenchmarkDecodeHeartbeat(b *testing.B) {
 	b.Run("ours", func(b *testing.B) {
 		b.ReportAllocs()
 		for b.Loop() {
-			if _, err := wire.DecodeHeartbeat(data); err != nil {
+			if err := wire.DecodeHeartbeat(data, new(model.Heartbeat)); err != nil {
 				b.Fatal(err)
 			}
 		}

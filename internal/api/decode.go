@@ -32,7 +32,8 @@ func (b *batchItems) UnmarshalJSONFrom(dec *jsontext.Decoder) error {
 		text, err := dec.ReadValue()
 		b.count++
 		if err == nil && b.count <= b.limit {
-			hb, wrong := wire.DecodeHeartbeat(text)
+			var hb model.Heartbeat
+			wrong := wire.DecodeHeartbeat(text, &hb)
 			b.items = append(b.items, batchItem{hb, wrong})
 		}
 		return err

@@ -15,8 +15,8 @@
 // both). Ranges of values are judged by model alone; here only form and type are. A request that is refused with
 // 4xx has changed nothing. An id in a path is unescaped exactly once.
 //
-// POST /v1/heartbeats has a handler of its own that goes around the router and the strict server, because it is called
-// thousands of times more often than everything else; it answers the same as the generated route would.
+// Heartbeats, plain and held, bypass the router and the strict server, because they are thousands of times more
+// frequent than all other calls. They get the same answers as from the generated routes.
 //
 // # Failure
 //

@@ -24,8 +24,6 @@ import (
 	"github.com/coordsvc/coordsvc/internal/query"
 )
 
-const heartbeatPath = "/v1/heartbeats"
-
 // contentPolicy lets pages use nothing but this service's own files, and no inline script or style.
 const contentPolicy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; " +
 	"connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'"
@@ -134,12 +132,16 @@ func (a *API) serve(w *recorder, r *http.Request) {
 		a.refuse(w, r, err)
 		return
 	}
-	if r.Method == http.MethodPost && ok && path == heartbeatPath {
-		a.serveHeartbeat(w, r)
-		return
+	if !ok || !a.serveHeartbeat(w, r, path) {
+		a.serveOther(w, r)
 	}
+}
+
+// serveOther answers all but the usual heartbeats. It is a function of its own, so that its variables are not on the
+// stack of each held heartbeat.
+func (a *API) serveOther(w *recorder, r *http.Request) {
 	secure(w.Header())
-	if !ok || path != "" && path[0] != '/' {
+	if path, ok := strings.CutPrefix(r.URL.Path, a.opts.BasePath); !ok || path != "" && path[0] != '/' {
 		a.refuse(w, r, echo.ErrNotFound)
 		return
 	}

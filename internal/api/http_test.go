@@ -267,6 +267,24 @@ func TestAppendHeartbeatReply_HeartbeatReplyIsEncodedAsTheContractsType(t *testi
 		"a tiny timeout":  func(r *coordinator.HeartbeatReply) { r.HeartbeatTimeout = 50 * time.Millisecond },
 		"a round timeout": func(r *coordinator.HeartbeatReply) { r.HeartbeatTimeout = 10500 * time.Millisecond },
 		"a large timeout": func(r *coordinator.HeartbeatReply) { r.HeartbeatTimeout = 1000 * time.Hour },
+		"held":            func(r *coordinator.HeartbeatReply) { r.ETag, r.DisconnectTimeout = "a1", 2500*time.Millisecond },
+		"an empty list":   func(r *coordinator.HeartbeatReply) { r.List = &model.ServeList{Revision: 7} },
+		"a list": func(r *coordinator.HeartbeatReply) {
+			r.List = &model.ServeList{
+				Grants: []model.Grant{{Subscription: "a", Token: 1}, {Subscription: "b", Token: 1 << 52}}, StopWhenCutOff: true,
+			}
+		},
+		"an odd name": func(r *coordinator.HeartbeatReply) {
+			r.List = &model.ServeList{Grants: []model.Grant{{Subscription: `"ä"`, Token: 1}}}
+		},
+		"a config": func(r *coordinator.HeartbeatReply) {
+			r.List = &model.ServeList{Grants: []model.Grant{{Subscription: "a", Token: 1, Config: "{}"}}}
+		},
+		"a preparation": func(r *coordinator.HeartbeatReply) {
+			r.List = &model.ServeList{Prepare: []model.Grant{{Subscription: "a"}}}
+		},
+		"a loss":            func(r *coordinator.HeartbeatReply) { r.Lost = []model.Loss{{Subscription: "a", Holder: "b"}} },
+		"a failing version": func(r *coordinator.HeartbeatReply) { r.VersionFailing = true },
 		"with a claim": func(r *coordinator.HeartbeatReply) {
 			r.Claims = []query.Claim{{Claim: state.Claim{
 				ID: "c", Token: 1, ClaimedAt: at,

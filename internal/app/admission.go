@@ -13,6 +13,7 @@ import (
 )
 
 // The service keeps its connections below its limit of open files, so that the store and the probes always get one.
+// When its memory runs out, the connections that are open then are the limit.
 // At the limit, a new connection replaces the one that has waited longest for a request. If none has waited, the new
 // one is surplus: it may send a probe, and any other request gets 503.
 const (
@@ -42,16 +43,35 @@ func connectionLimit(forwards bool) int {
 
 // admission applies the limit to one server.
 type admission struct {
-	limit func() int
+	limit       func() int
+	outOfMemory func() bool
 	// exempt reports whether a surplus connection may ask for a path. Such requests need no further connection.
 	exempt func(path string) bool
 	// refused is called when a caller, which may be a worker, could not get in.
-	refused func()
+	refused func(limit string)
 
-	open connections
+	// affordable is how many connections were open when the memory ran out, or 0. Only the accepting goroutine uses it.
+	affordable int
+	open       connections
 }
 
+// surplusKey is the context key for the name of the limit that a connection exceeds.
 type surplusKey struct{}
+
+const filesLimit, memoryLimit = "open files", "memory"
+
+// lowestLimit returns how many connections may be open, and what limits them.
+func (a *admission) lowestLimit() (most int, name string) {
+	most = a.limit()
+	if !a.outOfMemory() {
+		a.affordable = 0
+		return most, filesLimit
+	}
+	if a.affordable == 0 {
+		a.affordable = max(a.open.len(), maxSurplus)
+	}
+	return min(most, a.affordable), memoryLimit
+}
 
 // admit makes a server apply the limit, and returns the listener that it must use.
 func admit(server *http.Server, listener net.Listener, a *admission) net.Listener {
@@ -63,25 +83,29 @@ func admit(server *http.Server, listener net.Listener, a *admission) net.Listene
 
 // accepted makes room for a new connection, or marks it as surplus.
 func (a *admission) accepted(ctx context.Context, c net.Conn) context.Context {
-	limit := a.limit()
+	limit, name := a.lowestLimit()
 	a.open.closeWaiting(limit, idleAfter)
 	open := a.open.add(c)
 	if open > limit+maxSurplus {
 		a.open.closeWaiting(open, 0)
-		a.refused()
+		a.refused(name)
 	}
-	return context.WithValue(ctx, surplusKey{}, open > limit)
+	if open <= limit {
+		return ctx
+	}
+	return context.WithValue(ctx, surplusKey{}, name)
 }
 
 // outOfFiles handles a connection that could not be accepted, as after the limit was lowered.
 func (a *admission) outOfFiles() {
-	a.refused()
+	a.refused(filesLimit)
 	a.open.closeWaiting(a.limit(), idleAfter)
 }
 
 func (a *admission) refuseSurplus(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if surplus, _ := r.Context().Value(surplusKey{}).(bool); !surplus {
+		limit, surplus := r.Context().Value(surplusKey{}).(string)
+		if !surplus {
 			next.ServeHTTP(w, r)
 			return
 		}
@@ -94,8 +118,8 @@ func (a *admission) refuseSurplus(next http.Handler) http.Handler {
 			next.ServeHTTP(w, r)
 			return
 		}
-		a.refused()
-		cluster.Refuse(w, r, "Nothing was done: this replica has as many connections as its limit of open files allows.")
+		a.refused(limit)
+		cluster.Refuse(w, r, "Nothing was done: this replica has as many connections as its limit of "+limit+" allows.")
 	})
 }
 

@@ -48,6 +48,12 @@ func (s *connections) add(conn net.Conn) (open int) {
 	return s.count
 }
 
+func (s *connections) len() int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.count
+}
+
 // changed is the server's ConnState.
 func (s *connections) changed(conn net.Conn, state http.ConnState) {
 	value, _ := s.byConn.Load(conn)

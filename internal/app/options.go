@@ -81,7 +81,9 @@ type Options struct {
 	Build Build
 	// InContainer: the process is the first of its namespace, so its loopback is not the host's.
 	InContainer bool
-	// Getenv reads OpenTelemetry's own variables; nil: there are none.
+	// OwnsProcess lets the service pace the garbage collector. It needs Getenv.
+	OwnsProcess bool
+	// Getenv reads OpenTelemetry's and the Go runtime's own variables; nil: there are none.
 	Getenv func(string) string
 	// Settings are shown on the dashboard, to whoever can open it.
 	Settings []model.Setting
@@ -205,7 +207,9 @@ type Limits struct {
 	Peers         int
 	// PeersPerGroup is half of Peers where it is 0.
 	PeersPerGroup int
-	SSEClients    int
+	// Memory is the cgroup's limit where it is 0.
+	Memory     int64
+	SSEClients int
 	// LongPolls are requests that wait for a change.
 	LongPolls int
 	Elections int

@@ -17,6 +17,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/cluster"
 	"github.com/coordsvc/coordsvc/internal/contract"
 	"github.com/coordsvc/coordsvc/internal/coordinator"
+	"github.com/coordsvc/coordsvc/internal/memory"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules"
 	"github.com/coordsvc/coordsvc/internal/telemetry"
@@ -31,6 +32,7 @@ type parts struct {
 	log         *slog.Logger
 	metrics     *telemetry.Metrics
 	tracing     *telemetry.Tracing
+	memory      *memory.Budget
 	counted     counted
 	coordinator *coordinator.Coordinator
 	webhooks    *webhook.Webhooks
@@ -55,6 +57,7 @@ type access struct {
 // build makes the parts in the order in which they need one another. On an error what was opened is closed again.
 func build(ctx context.Context, o Options, listen net.Addr, log *slog.Logger) (_ *parts, err error) {
 	p := &parts{options: o, log: log}
+	p.memory = memory.New(memory.Options{Limit: o.Limits.Memory, Getenv: o.Getenv, Logger: log})
 	if p.contract, err = contract.Read(coordsvc.OpenAPI); err != nil {
 		return nil, err
 	}
@@ -175,7 +178,7 @@ func (p *parts) buildCoordinator() {
 		},
 		Limits: messageLimits(&p.options), JournalSize: p.options.JournalSize, AutoAssign: autoAssign(&p.options),
 		Parts: p.health, Logger: p.log.With("component", "service"), Metrics: p.metrics,
-		Tracer: p.tracing.Tracer(), Actor: operator,
+		Tracer: p.tracing.Tracer(), Actor: operator, CheckMemory: p.memory.CheckWorker,
 	}
 	if p.clustered() {
 		c.Replicas = func() []model.ReplicaView { return p.replica.Views() }

@@ -52,10 +52,16 @@ func Run(ctx context.Context, o Options) error {
 	handler := behindProxies(atRootToo(p.replica, o.BasePath), o.TrustedProxies)
 	r := &running{parts: p, server: NewServer(handler, log), failed: make(chan error, 1)}
 	r.listener = admit(r.server, listener, &admission{
-		limit:   func() int { return connectionLimit(!p.replica.Active() && p.clustered()) },
-		exempt:  func(path string) bool { return p.contract.Local(strings.TrimPrefix(path, o.BasePath)) },
-		refused: func() { p.replica.NoteRefusal("open files") },
+		limit:       func() int { return connectionLimit(!p.replica.Active() && p.clustered()) },
+		outOfMemory: p.memory.Exhausted,
+		exempt:      func(path string) bool { return p.contract.Local(strings.TrimPrefix(path, o.BasePath)) },
+		refused:     p.replica.NoteRefusal,
 	})
+	if o.OwnsProcess {
+		pacing, end := context.WithCancel(context.WithoutCancel(ctx))
+		defer end()
+		go p.memory.Run(pacing)
+	}
 	r.answer(ctx)
 	fault := r.start(ctx)
 	if fault == nil && ctx.Err() == nil {

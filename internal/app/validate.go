@@ -185,6 +185,9 @@ func ShortDuration(d time.Duration) string {
 }
 
 func (v *validator) limits(o *Options) {
+	if o.Limits.Memory != 0 && o.Limits.Memory < 64<<20 {
+		v.fault("max-memory", "%d bytes is too small, it must be 0 or at least 64MiB", o.Limits.Memory)
+	}
 	for _, l := range []struct {
 		setting      string
 		value, least int64

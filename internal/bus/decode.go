@@ -66,12 +66,9 @@ func decodeForm[Form, Message any](data []byte, convert func(*Form, *wire.Fields
 
 // DecodeHeartbeat reads a heartbeat. Unlike over HTTP, it needs a timestamp.
 func DecodeHeartbeat(data []byte) (model.Heartbeat, error) {
-	hb, plain := wire.DecodePlain(data)
-	if !plain || hb.InstanceID == "" || hb.Timestamp.IsZero() {
+	var hb model.Heartbeat
+	if !wire.DecodePlain(data, &hb) || hb.InstanceID == "" || hb.Timestamp.IsZero() {
 		return decodeAnyHeartbeat(data)
-	}
-	if len(hb.Labels) == 0 {
-		hb.Labels = nil
 	}
 	return hb, nil
 }
@@ -80,9 +77,6 @@ func decodeAnyHeartbeat(data []byte) (model.Heartbeat, error) {
 	return decodeForm(data, func(h *wire.Heartbeat, f *wire.Fields) model.Heartbeat {
 		f.Require("/instance_id", h.InstanceID != nil)
 		f.Require("/timestamp", h.Timestamp != nil)
-		if len(h.Labels) == 0 {
-			h.Labels = nil
-		}
 		return h.Message(f)
 	})
 }

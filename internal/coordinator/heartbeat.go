@@ -15,9 +15,10 @@ import (
 )
 
 // Heartbeat handles a heartbeat from HTTP. It writes to the store only if the heartbeat changes the peer's record.
-func (c *Coordinator) Heartbeat(ctx context.Context, hb model.Heartbeat) (HeartbeatReply, error) {
-	reply, err := c.receiveOverHTTP(ctx, &hb)
-	if err == nil {
+func (c *Coordinator) Heartbeat(ctx context.Context, hb model.Heartbeat) (reply HeartbeatReply, err error) {
+	if err = c.receiveOverHTTP(ctx, &hb, &reply); err == nil {
+		p := c.monitor.Peer(state.Name(hb.Group, hb.InstanceID))
+		reply.Lost = c.rules.LostSubscriptions(c.View(), p, &hb)
 		c.addOrders(&reply, &hb)
 	}
 	return reply, err
@@ -25,12 +26,12 @@ func (c *Coordinator) Heartbeat(ctx context.Context, hb model.Heartbeat) (Heartb
 
 // receiveOverHTTP handles a heartbeat, and mirrors it to the bus if that is configured. The caller must then call
 // addOrders, which adds the claims, assignments, directives and serve list.
-func (c *Coordinator) receiveOverHTTP(ctx context.Context, hb *model.Heartbeat) (HeartbeatReply, error) {
-	reply, err := c.receive(ctx, *hb, model.EntranceHTTP)
+func (c *Coordinator) receiveOverHTTP(ctx context.Context, hb *model.Heartbeat, reply *HeartbeatReply) error {
+	err := c.receive(ctx, hb, model.EntranceHTTP, reply)
 	if err == nil && c.opts.PublishHeartbeats {
 		c.mirror(ctx, hb, reply.ReceivedAt)
 	}
-	return reply, err
+	return err
 }
 
 // mirror publishes a heartbeat on the bus, where it needs a timestamp.
@@ -75,16 +76,16 @@ func (c *Coordinator) HeartbeatBatch(ctx context.Context, hbs []model.Heartbeat)
 // batchCommands is how many heartbeats of a batch are handled at once. Those that need a write share one ledger entry.
 const batchCommands = 50
 
-// receive validates and applies a heartbeat that came over HTTP or the bus.
+// receive validates and applies a heartbeat that came over HTTP or the bus. It fills in the heartbeat's defaults.
 func (c *Coordinator) receive(
-	ctx context.Context, hb model.Heartbeat, from model.Entrance,
-) (reply HeartbeatReply, err error) {
-	hb.Group = groupOf(&hb)
+	ctx context.Context, hb *model.Heartbeat, from model.Entrance, reply *HeartbeatReply,
+) (err error) {
+	hb.Group = groupOf(hb)
 	hb.OverBus = from == model.EntranceBus
 	hb.Subscriptions = model.FoldDuplicates(hb.Subscriptions)
-	if err := c.opts.Limits.CheckHeartbeat(&hb); err != nil {
+	if err := c.opts.Limits.CheckHeartbeat(hb); err != nil {
 		c.opts.Metrics.Heartbeat(model.OutcomeRejected, from)
-		return reply, err
+		return err
 	}
 	if hb.CanServe != nil {
 		// A worker that sends can_serve always reports everything that it runs. So if it omits "subscriptions" or
@@ -96,33 +97,35 @@ func (c *Coordinator) receive(
 		}
 	}
 	now := c.opts.Now()
-	reply = c.newReply(&hb, now)
+	*reply = c.newReply(hb, now)
 	name := state.Name(hb.Group, hb.InstanceID)
 	p := c.monitor.Peer(name)
 	if p == nil || rules.IsEarlierIncarnation(p, hb.Incarnation) {
 		// The rules may reject this heartbeat, so ask them before updating the in-memory state. Otherwise rejected
 		// peers would use memory, and a replaced process would keep its successor looking alive.
-		err = c.storeHeartbeat(ctx, hb, model.Seen{Newest: true}, &reply)
-		if err == nil && reply.Outcome != model.OutcomeIgnoredStale {
-			c.monitor.Record(c.View(), now, name, &hb)
+		if c.View().Peers.Get(name) == nil { // the monitor knows no peer while the store is loaded again
+			err = c.opts.CheckMemory()
 		}
-		p = c.monitor.Peer(name)
+		if err == nil {
+			err = c.storeHeartbeat(ctx, hb, model.Seen{Newest: true}, reply)
+		}
+		if err == nil && reply.Outcome != model.OutcomeIgnoredStale {
+			c.monitor.Record(c.View(), now, name, hb)
+		}
 	} else {
-		arrival := c.monitor.Record(c.View(), now, name, &hb)
+		arrival := c.monitor.Record(c.View(), now, name, hb)
 		reply.Status = p.Status
 		switch {
 		case arrival.TooOld:
 			reply.Outcome = model.OutcomeIgnoredStale
-		case c.needsWriter(now, p, &hb, arrival.TimeoutRunning):
-			err = c.storeHeartbeat(ctx, hb, arrival.Seen, &reply)
-			p = c.monitor.Peer(name)
+		case c.needsWriter(now, p, hb, arrival.TimeoutRunning):
+			err = c.storeHeartbeat(ctx, hb, arrival.Seen, reply)
 		case !arrival.Newest:
 			reply.Outcome = model.OutcomeIgnoredOlder
 		default:
 			reply.Outcome = model.OutcomeAccepted
 		}
 	}
-	reply.Lost = c.rules.LostSubscriptions(c.View(), p, &hb)
 	if err != nil {
 		reply.Outcome = model.OutcomeRejected
 	}
@@ -131,7 +134,7 @@ func (c *Coordinator) receive(
 	}
 	c.monitor.CountHeartbeat()
 	c.opts.Metrics.Heartbeat(reply.Outcome, from)
-	return reply, err
+	return err
 }
 
 // needsWriter reports whether a known peer's heartbeat must be queued for the ledger's writer. All other heartbeats are
@@ -146,13 +149,14 @@ func (c *Coordinator) needsWriter(now time.Time, p *state.Peer, hb *model.Heartb
 
 // storeHeartbeat applies a heartbeat in the ledger's writer, and sets the reply's status and outcome.
 func (c *Coordinator) storeHeartbeat(
-	ctx context.Context, hb model.Heartbeat, seen model.Seen, reply *HeartbeatReply,
+	ctx context.Context, received *model.Heartbeat, seen model.Seen, reply *HeartbeatReply,
 ) error {
 	type result struct {
 		status  model.Status
 		outcome model.Outcome
 	}
-	// The closure must not capture reply: that would put it on the heap for every heartbeat.
+	// The closure must capture neither argument: that would put them on the heap for every heartbeat.
+	hb := *received
 	name := state.Name(hb.Group, hb.InstanceID)
 	timeout := reply.HeartbeatTimeout
 	done, err := do(ctx, c, hb.Group, func(d *state.Draft) (result, error) {

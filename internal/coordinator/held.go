@@ -14,25 +14,33 @@ import (
 // after a minute.
 const maxHold = 50 * time.Second
 
+// holdFor returns how long a heartbeat is held at most. It ends long holds at common instants, because waking the process
+// for one reply costs more than the reply itself.
+func holdFor(reply *HeartbeatReply) time.Duration {
+	const step = 50 * time.Millisecond
+	hold := min(reply.NextHeartbeat, maxHold)
+	if hold < 20*step {
+		return hold
+	}
+	return time.Until(time.Now().Add(hold).Truncate(step))
+}
+
 // HeldHeartbeat handles a heartbeat as a long poll. It replies once the reply's ETag differs from the one that the
 // worker last saw, or when the next heartbeat is due. Closing the release channel also ends the wait. ctx must end when
 // the sender's connection closes.
+//
+// Thousands of long polls may be open at once, each with its stack. So the caller has the only copy of the heartbeat
+// and of the reply, and the heartbeat loses the fields that the reply does not need.
 func (c *Coordinator) HeldHeartbeat(
-	ctx context.Context, release <-chan struct{}, hb model.Heartbeat, seen string,
-) (HeartbeatReply, error) {
-	if reply, cutOff := c.answerIfCutOff(&hb, seen); cutOff {
-		return reply, nil
+	ctx context.Context, release <-chan struct{}, hb *model.Heartbeat, seen string, reply *HeartbeatReply,
+) error {
+	if c.answerIfCutOff(hb, seen, reply) {
+		return nil
 	}
-	reply, err := c.receiveOverHTTP(ctx, &hb)
-	if err != nil {
-		return reply, err
+	if err := c.receiveOverHTTP(ctx, hb, reply); err != nil {
+		return err
 	}
-	// Thousands of long polls may be open at once. To save memory, keep only the heartbeat's fields that the reply
-	// needs.
-	hb = model.Heartbeat{
-		Group: groupOf(&hb), InstanceID: hb.InstanceID, Incarnation: hb.Incarnation, Subscriptions: hb.Subscriptions,
-		CanServe: slices.Clone(hb.CanServe[:0]),
-	}
+	keepForReply(hb)
 	name := state.Name(hb.Group, hb.InstanceID)
 	h := c.monitor.Held.Add(name, hb.Incarnation)
 	defer c.monitor.Held.Remove(name, h)
@@ -40,26 +48,16 @@ func (c *Coordinator) HeldHeartbeat(
 		c.monitor.NoteReconnect(name)
 	}
 	reply.DisconnectTimeout = c.rules.DisconnectTimeout(hb.Group)
-	due := time.NewTimer(min(reply.NextHeartbeat, maxHold))
+	due := time.NewTimer(holdFor(reply))
 	defer due.Stop()
 	waiting := true
 	for {
-		v := c.View()
-		p := v.Peers.Get(name)
-		if p != nil {
-			reply.Status = p.Status
-			reply.Lost = c.rules.LostSubscriptions(v, p, &hb)
-		}
-		if rules.IsEarlierIncarnation(p, hb.Incarnation) {
-			reply.Outcome = model.OutcomeIgnoredStale
-		}
-		c.addOrders(&reply, &hb)
-		reply.ETag = etag(&reply)
+		c.updateHeld(name, hb, reply)
 		if seen == "" {
-			c.expectConfirmation(&hb, &reply)
+			c.expectConfirmation(hb, reply)
 		}
 		if reply.ETag != seen || !waiting {
-			return reply, nil
+			return nil
 		}
 		select {
 		case _, open := <-h.Changed:
@@ -67,14 +65,35 @@ func (c *Coordinator) HeldHeartbeat(
 		case <-due.C:
 			waiting = false
 		case <-release:
-			return reply, nil
+			return nil
 		case <-ctx.Done():
 			if c.monitor.Held.Remove(name, h) {
 				c.noteBreak(context.WithoutCancel(ctx), hb.Key(), hb.Incarnation, reply.ReceivedAt)
 			}
-			return reply, ctx.Err()
+			return ctx.Err()
 		}
 	}
+}
+
+func keepForReply(hb *model.Heartbeat) {
+	*hb = model.Heartbeat{
+		Group: hb.Group, InstanceID: hb.InstanceID, Incarnation: hb.Incarnation, Subscriptions: hb.Subscriptions,
+		CanServe: slices.Clone(hb.CanServe[:0]),
+	}
+}
+
+// updateHeld brings the reply to a held heartbeat up to date.
+func (c *Coordinator) updateHeld(name string, hb *model.Heartbeat, reply *HeartbeatReply) {
+	p := c.monitor.Peer(name)
+	if p != nil {
+		reply.Status = p.Status
+		reply.Lost = c.rules.LostSubscriptions(c.View(), p, hb)
+	}
+	if rules.IsEarlierIncarnation(p, hb.Incarnation) {
+		reply.Outcome = model.OutcomeIgnoredStale
+	}
+	c.addOrders(reply, hb)
+	reply.ETag = etag(reply)
 }
 
 // noteBreak handles a long poll whose connection closed. received is when its heartbeat arrived.

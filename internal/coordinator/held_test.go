@@ -43,7 +43,7 @@ func (h *holder) run(life context.Context, hb model.Heartbeat) {
 		h.mu.Lock()
 		h.cut = cut
 		h.mu.Unlock()
-		reply, err := h.c.HeldHeartbeat(ctx, nil, hb, seen)
+		reply, err := hold(ctx, h.c, hb, seen)
 		cut()
 		h.mu.Lock()
 		away := h.away
@@ -125,11 +125,11 @@ func TestHeldHeartbeat_ReplacedRequestIsNoDisconnect(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c, hb := inMemory(t, Options{}), model.Heartbeat{InstanceID: "a", Incarnation: "1"}
-		first, err := c.HeldHeartbeat(t.Context(), nil, hb, "")
+		first, err := hold(t.Context(), c, hb, "")
 		require.NoError(t, err)
-		time.AfterFunc(time.Second, func() { _, _ = c.HeldHeartbeat(t.Context(), nil, hb, "") })
+		time.AfterFunc(time.Second, func() { _, _ = hold(t.Context(), c, hb, "") })
 		began := time.Now()
-		_, err = c.HeldHeartbeat(t.Context(), nil, hb, first.ETag)
+		_, err = hold(t.Context(), c, hb, first.ETag)
 		require.NoError(t, err)
 		assert.Equal(t, time.Second, time.Since(began))
 		time.Sleep(10 * time.Second)
@@ -235,4 +235,22 @@ func TestHeartbeat_CostDoesNotGrowWithTheFleet(t *testing.T) {
 		return allocations
 	}
 	assert.InDelta(t, cost(10), cost(300), 10)
+}
+
+func hold(ctx context.Context, c *Coordinator, hb model.Heartbeat, seen string) (reply HeartbeatReply, err error) {
+	err = c.HeldHeartbeat(ctx, nil, &hb, seen, &reply)
+	return reply, err
+}
+
+func TestHoldFor_EndsLongHoldsAtCommonInstants(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		const ms = time.Millisecond
+		time.Sleep(10 * ms)
+		for advised, want := range map[time.Duration]time.Duration{
+			999 * ms: 999 * ms, 1000 * ms: 990 * ms, 4739 * ms: 4690 * ms, 4740 * ms: 4740 * ms, time.Hour: maxHold - 10*ms,
+		} {
+			assert.Equal(t, want, holdFor(&HeartbeatReply{NextHeartbeat: advised}), advised)
+		}
+	})
 }

@@ -2,10 +2,7 @@ package coordinator
 
 import (
 	"cmp"
-	"fmt"
-	"hash/fnv"
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -70,9 +67,9 @@ func (c *Coordinator) addOrders(reply *HeartbeatReply, hb *model.Heartbeat) {
 	// Send the subscription list only if the leader's term has not changed since the heartbeat arrived. In a new term,
 	// the peer's record may be outdated.
 	if v := c.View(); hb.CanServe != nil && v.Terms.LastSkipped() == reply.term {
-		who := model.PeerKey{Group: group, InstanceID: hb.InstanceID}
-		reply.List = c.rules.ServeList(v, c.opts.Now(), who, hb.Incarnation)
-		p := v.Peers.Get(state.PeerName(who))
+		name := state.Name(group, hb.InstanceID)
+		reply.List = c.monitor.ServeList(v, c.opts.Now(), name, hb.Incarnation)
+		p := c.monitor.Peer(name)
 		reply.VersionFailing = p != nil && v.Placements.VersionFailing(p)
 	}
 }
@@ -122,28 +119,4 @@ func (c *Coordinator) handOut(group, id string) []state.Assignment {
 		return cmp.Or(cmp.Compare(b.Priority, a.Priority), a.AssignedAt.Compare(b.AssignedAt))
 	})
 	return assigned
-}
-
-// etag returns a hash of the parts of a reply that a worker must act on. It omits times and the revision, which change
-// even when nothing needs doing.
-func etag(r *HeartbeatReply) string {
-	h := fnv.New64a()
-	add := func(parts ...any) { _, _ = fmt.Fprintln(h, parts...) }
-	add(r.Status, r.Lost, r.Outcome == model.OutcomeIgnoredStale, r.VersionFailing)
-	for i := range r.Claims {
-		add(r.Claims[i].ID, r.Claims[i].Ready)
-	}
-	for i := range r.Assignments {
-		add(r.Assignments[i].ID)
-	}
-	for i := range r.Directives {
-		add(r.Directives[i].Type, r.Directives[i].RequestedAt.UnixNano())
-	}
-	if r.List != nil {
-		for _, g := range r.List.Grants { // a token's config never changes
-			add(g.Subscription, g.Token)
-		}
-		add(r.List.Prepare, r.List.StopWhenCutOff, r.List.Changed)
-	}
-	return strconv.FormatUint(h.Sum64(), 36)
 }

@@ -16,34 +16,34 @@ import (
 const promptly = time.Second
 
 // answerIfCutOff checks whether the sender of a held heartbeat has confirmed no reply for one heartbeat timeout. If so,
-// it times the worker out, and returns the reply to send and true. The caller must then not record the heartbeat.
-func (c *Coordinator) answerIfCutOff(hb *model.Heartbeat, seen string) (reply HeartbeatReply, cutOff bool) {
+// it times the worker out, sets the reply to send, and returns true. The caller must then not record the heartbeat.
+func (c *Coordinator) answerIfCutOff(hb *model.Heartbeat, seen string, reply *HeartbeatReply) bool {
 	if hb.CanServe == nil {
-		return reply, false
+		return false
 	}
 	name := state.Name(groupOf(hb), hb.InstanceID)
 	since, quotes := c.monitor.Presence.Confirm(name, hb, seen != "")
 	now := c.opts.Now()
 	if since.IsZero() || !c.missedAnswersForATimeout(hb, now, now.Sub(since)) {
-		return reply, false
+		return false
 	}
 	p := c.monitor.Peer(name)
 	if p == nil || p.Incarnation != hb.Incarnation {
-		return reply, false
+		return false
 	}
 	if p.Placed() {
 		c.opts.Logger.Warn("worker sends heartbeats, but receives no answers", "group", p.Group, "instance_id", p.ID)
 		c.monitor.Presence.Expire(name, now)
 	}
-	reply = c.newReply(hb, now)
+	*reply = c.newReply(hb, now)
 	reply.Status = p.Status
 	reply.Outcome = model.OutcomeIgnoredOlder
 	reply.DisconnectTimeout = c.rules.DisconnectTimeout(p.Group)
 	if !quotes { // it needs a list to confirm; any other keeps its work until its next heartbeat is recorded
-		c.addOrders(&reply, hb)
+		c.addOrders(reply, hb)
 	}
-	reply.ETag = etag(&reply)
-	return reply, true
+	reply.ETag = etag(reply)
+	return true
 }
 
 // missedAnswersForATimeout prefers the worker's own count. The service's count begins only with the first retry, and

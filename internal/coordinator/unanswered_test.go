@@ -24,7 +24,7 @@ func TestHeldHeartbeat_AWorkerThatReceivesNoAnswersTimesOut(t *testing.T) {
 			send := func(seconds int, answered bool) model.Status {
 				end := time.Now().Add(time.Duration(seconds) * time.Second)
 				for ; time.Now().Before(end); time.Sleep(time.Second) {
-					reply, err := c.HeldHeartbeat(t.Context(), nil, hb, seen)
+					reply, err := hold(t.Context(), c, hb, seen)
 					require.NoError(t, err)
 					seen = ""
 					if answered && quotes {
@@ -134,11 +134,11 @@ func TestHeldHeartbeat_AWorkersOwnCountOfLostAnswers(t *testing.T) {
 					time.Sleep(time.Second)
 				}
 				hb := model.Heartbeat{InstanceID: "a", Incarnation: "1", CanServe: []string{"s"}}
-				_, err := c.HeldHeartbeat(t.Context(), nil, hb, "")
+				_, err := hold(t.Context(), c, hb, "")
 				require.NoError(t, err)
 				time.Sleep(tc.retryAfter)
 				hb.UnansweredSeconds = tc.unanswered
-				_, err = c.HeldHeartbeat(t.Context(), nil, hb, "")
+				_, err = hold(t.Context(), c, hb, "")
 				require.NoError(t, err)
 				time.Sleep(100 * time.Millisecond)
 				assert.Equal(t, tc.want, c.View().Peers.Get(state.Name(model.DefaultGroup, "a")).Status)

@@ -37,6 +37,8 @@ func FoldDuplicates(values []string) []string {
 // firstDuplicate is the index of the first value that stands earlier too, -1 without one.
 func firstDuplicate(values []string) int {
 	switch {
+	case ascending(values): // as our packages send them
+		return -1
 	case len(values) <= foldByScan:
 		for i, value := range values {
 			if slices.Contains(values[:i], value) {
@@ -55,6 +57,15 @@ func firstDuplicate(values []string) int {
 		seen[value] = struct{}{}
 	}
 	return -1
+}
+
+func ascending(values []string) bool {
+	for i := 1; i < len(values); i++ {
+		if values[i-1] >= values[i] {
+			return false
+		}
+	}
+	return true
 }
 
 // firstDuplicateByTable hashes with a fresh seed, so that nobody can choose values that collide.

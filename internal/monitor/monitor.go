@@ -80,7 +80,7 @@ func New(o Options) *Monitor {
 		Progress:    timers.NewSet(o.Now),
 		opts:        o,
 		rules:       o.Rules,
-		peers:       peerCache{byName: map[string]*state.Peer{}},
+		peers:       peerCache{byName: map[string]cachedPeer{}},
 		badRuns:     badRunCounts{byGroup: map[string]BadRuns{}},
 		stalls:      timers.NewSet(o.Now),
 		disconnects: timers.NewSet(o.Now),
@@ -105,6 +105,7 @@ func (m *Monitor) Reset() {
 
 // Begin gives every peer and every active election in a freshly loaded state one full timeout.
 func (m *Monitor) Begin(v *state.State) {
+	m.peers.advance(v, nil, nil)
 	for name, p := range v.Peers.All() {
 		m.track(name, p)
 	}

@@ -1,45 +1,12 @@
 package monitor
 
 import (
-	"sync"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/presence"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
-
-// peerCache has the stored record of each peer in a hash map. A lookup in the state's tree would make each heartbeat
-// slower in a large fleet.
-type peerCache struct {
-	mu     sync.RWMutex
-	byName map[string]*state.Peer
-}
-
-func (c *peerCache) put(name string, p *state.Peer) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.byName[name] = p
-}
-
-func (c *peerCache) delete(name string) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	delete(c.byName, name)
-}
-
-func (c *peerCache) clear() {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	clear(c.byName)
-}
-
-// Peer returns the newest stored record of a peer in constant time, or nil.
-func (m *Monitor) Peer(name string) *state.Peer {
-	m.peers.mu.RLock()
-	defer m.peers.mu.RUnlock()
-	return m.peers.byName[name]
-}
 
 // track caches a peer's record, and starts its heartbeat timeout if that applies to its status.
 func (m *Monitor) track(name string, p *state.Peer) {

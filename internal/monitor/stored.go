@@ -1,6 +1,7 @@
 package monitor
 
 import (
+	"slices"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -10,10 +11,11 @@ import (
 // Stored updates the timeouts after a ledger entry was stored, logs its events, and wakes the held heartbeats that it
 // affects.
 func (m *Monitor) Stored(d *state.Draft) {
+	changed := slices.Concat(d.WrittenPeers(), d.ChangedReplies())
+	m.peers.advance(&d.State, changed, slices.Concat(d.Redeclared(), d.Restored))
 	for _, name := range d.WrittenPeers() {
 		m.updatePeer(d.Now, name, d.Peers.Get(name))
 	}
-	m.logEntry(d)
 	m.badRuns.add(d)
 	for _, name := range d.WrittenElections() {
 		m.Leases.Remove(name) // a new term must not inherit the rest of the previous lease
@@ -21,11 +23,11 @@ func (m *Monitor) Stored(d *state.Draft) {
 			m.Leases.Start(name, e.TTL)
 		}
 	}
-	m.Held.wake(d.WrittenPeers()...)
-	m.Held.wake(d.ChangedReplies()...)
+	m.Held.wake(changed...)
 	for _, group := range d.Redeclared() {
 		m.Held.wake(m.Held.peersOf(group)...)
 	}
+	m.logEntry(d)
 }
 
 // updatePeer adjusts a peer's timeouts to its new record. p is nil if the peer was removed.

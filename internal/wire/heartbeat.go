@@ -57,13 +57,20 @@ func splitWork(all map[string]Work) (work map[string]model.Work, loads map[strin
 	return work, loads
 }
 
+func nilIfEmpty(texts map[string]string) map[string]string {
+	if len(texts) == 0 {
+		return nil
+	}
+	return texts
+}
+
 // Message converts it.
 func (h *Heartbeat) Message(f *Fields) model.Heartbeat {
 	work, loads := splitWork(h.Work)
 	return model.Heartbeat{
-		CanServe: h.CanServe, Capacity: h.Capacity, Cannot: h.Cannot, Follows: h.Follows, Work: work,
+		CanServe: h.CanServe, Capacity: h.Capacity, Cannot: nilIfEmpty(h.Cannot), Follows: h.Follows, Work: work,
 		Group: f.Group(h.Group), InstanceID: Value(h.InstanceID), Timestamp: f.Time("/timestamp", h.Timestamp),
-		Incarnation: h.Incarnation, Labels: h.Labels, IsLeader: h.IsLeader, LoadFactor: h.LoadFactor,
+		Incarnation: h.Incarnation, Labels: nilIfEmpty(h.Labels), IsLeader: h.IsLeader, LoadFactor: h.LoadFactor,
 		Subscriptions: h.Subscriptions, HasSubscriptions: h.Subscriptions != nil,
 		InFlightCount: Value(h.InFlightCount), HasInFlight: h.InFlightCount != nil,
 		Pending: h.Pending, HasPending: h.Pending != nil,
@@ -73,19 +80,19 @@ func (h *Heartbeat) Message(f *Fields) model.Heartbeat {
 }
 
 // DecodeHeartbeat reads the body of an HTTP request.
-func DecodeHeartbeat(data []byte) (model.Heartbeat, error) {
-	if hb, ok := DecodePlain(data); ok {
-		return hb, nil
+func DecodeHeartbeat(data []byte, hb *model.Heartbeat) error {
+	if DecodePlain(data, hb) {
+		return nil
 	}
-	return decodeAny(data)
+	return decodeAny(data, hb)
 }
 
-func decodeAny(data []byte) (model.Heartbeat, error) {
+func decodeAny(data []byte, hb *model.Heartbeat) error {
 	var h Heartbeat
 	if err := Unmarshal(data, &h); err != nil {
-		return model.Heartbeat{}, err
+		return err
 	}
 	var f Fields
-	hb := h.Message(&f)
-	return hb, f.Err()
+	*hb = h.Message(&f)
+	return f.Err()
 }

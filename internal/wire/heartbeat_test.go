@@ -100,7 +100,7 @@ func TestDecodeHeartbeatNamesWhatIsWrongWithABody(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			var hb model.Heartbeat
-			err := decodeInto([]byte(tt.body), &hb)
+			err := DecodeHeartbeat([]byte(tt.body), &hb)
 			var broken *Error
 			if errors.As(err, &broken) && broken.Malformed {
 				assert.True(t, tt.broken, "broken: %v", err)
@@ -121,7 +121,7 @@ func TestDecodeHeartbeatNamesWhatIsWrongWithABody(t *testing.T) {
 func TestDecodeHeartbeatListsAllWrongTypesTogetherUpToALimit(t *testing.T) {
 	t.Parallel()
 	var hb model.Heartbeat
-	err := decodeInto([]byte(`{"instance_id":1,"is_leader":"x","subscriptions":["a",2],"load_factor":[]}`), &hb)
+	err := DecodeHeartbeat([]byte(`{"instance_id":1,"is_leader":"x","subscriptions":["a",2],"load_factor":[]}`), &hb)
 	var wrong *Error
 	require.ErrorAs(t, err, &wrong)
 	pointers := make([]string, 0, len(wrong.Fields))
@@ -130,7 +130,7 @@ func TestDecodeHeartbeatListsAllWrongTypesTogetherUpToALimit(t *testing.T) {
 	}
 	assert.Equal(t, []string{"/instance_id", "/is_leader", "/subscriptions/1", "/load_factor"}, pointers)
 
-	err = decodeInto([]byte(`{`+strings.Repeat(`"a":1,`, 5000)+`"a":1}`), &hb)
+	err = DecodeHeartbeat([]byte(`{`+strings.Repeat(`"a":1,`, 5000)+`"a":1}`), &hb)
 	require.ErrorAs(t, err, &wrong)
 	assert.Len(t, wrong.Fields, model.MaxFieldErrors)
 }
@@ -141,7 +141,7 @@ func TestDecodeHeartbeatReadsWhatIsRight(t *testing.T) {
 	body := `{ "instance_id" : "w\u00f6rker\/1 \ud83d\ude00\n" , "group":null,"timestamp":"2026-07-27T14:00:00.5+02:00",
 		"subscriptions":["b","a","b","名前"],"in_flight_count":0,"is_leader":true,"load_factor":-0.5e1,
 		"incarnation":"i","progress":12,"labels":{"zone":"eu","":"x"},"INSTANCE_ID":7,"future":{"a":1,"a":[{},[],[1,2.5e-3,"x",null,true,false]]}}`
-	require.NoError(t, decodeInto([]byte(body), &hb))
+	require.NoError(t, DecodeHeartbeat([]byte(body), &hb))
 	assert.Equal(t, "wörker/1 😀\n", hb.InstanceID)
 	assert.Equal(t, "default", hb.Group)
 	assert.Equal(t, "2026-07-27T12:00:00.5Z", hb.Timestamp.UTC().Format("2006-01-02T15:04:05.9Z"))
@@ -170,7 +170,7 @@ func TestDecodeHeartbeatTellsPresentFromAbsent(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			var hb model.Heartbeat
-			require.NoError(t, decodeInto([]byte(tt.body), &hb))
+			require.NoError(t, DecodeHeartbeat([]byte(tt.body), &hb))
 			assert.Equal(t, tt.subscriptions, hb.HasSubscriptions)
 			assert.Equal(t, tt.inFlight, hb.HasInFlight)
 		})
@@ -186,8 +186,8 @@ func TestDecodeHeartbeatFindsRepetitionsAmongManyKeys(t *testing.T) {
 	}
 	body := b.String()
 	var hb model.Heartbeat
-	require.NoError(t, decodeInto([]byte(body+`"last":"v"},"labels2":1}`), &hb))
-	err := decodeInto([]byte(body+`"k7":"v"},"labels2":1,"labels2":2}`), &hb)
+	require.NoError(t, DecodeHeartbeat([]byte(body+`"last":"v"},"labels2":1}`), &hb))
+	err := DecodeHeartbeat([]byte(body+`"k7":"v"},"labels2":1,"labels2":2}`), &hb)
 	var wrong *Error
 	require.ErrorAs(t, err, &wrong)
 	require.Len(t, wrong.Fields, 2)
@@ -199,7 +199,7 @@ func TestDecodeHeartbeatKeepsNothingOfTheBuffer(t *testing.T) {
 	t.Parallel()
 	data := []byte(`{"instance_id":"worker","incarnation":"first","labels":{"zone":"eu"},"subscriptions":["a","b"],"group":"orders"}`)
 	var hb model.Heartbeat
-	require.NoError(t, decodeInto(data, &hb))
+	require.NoError(t, DecodeHeartbeat(data, &hb))
 	before, err := json.Marshal(hb)
 	require.NoError(t, err)
 	for i := range data {
@@ -234,7 +234,7 @@ func FuzzDecodeHeartbeat(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
 		var hb model.Heartbeat
-		err := decodeInto(data, &hb)
+		err := DecodeHeartbeat(data, &hb)
 		var broken *Error
 		malformed := errors.As(err, &broken) && broken.Malformed
 		if !malformed && !json.Valid(data) {
@@ -293,9 +293,4 @@ func refusedOnPurpose(detail string) bool {
 		}
 	}
 	return false
-}
-
-func decodeInto(data []byte, hb *model.Heartbeat) (err error) {
-	*hb, err = DecodeHeartbeat(data)
-	return err
 }

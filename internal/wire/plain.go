@@ -4,23 +4,22 @@ import (
 	"bytes"
 	"slices"
 	"strconv"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// DecodePlain reads the usual heartbeat faster than the library: known keys, ASCII, no escapes and no nulls. It leaves
-// everything else, including every error, to the library. FuzzDecodePlain compares the two.
-func DecodePlain(data []byte) (hb model.Heartbeat, ok bool) {
+// DecodePlain reads the heartbeats that our packages send, faster than the library and with less stack. It knows no
+// escapes, no other text than ASCII, and no unknown keys. It leaves those, and every error, to the library.
+// FuzzDecodePlain compares the two.
+func DecodePlain(data []byte, hb *model.Heartbeat) (ok bool) {
 	p := plain{rest: data}
-	hb.Group = model.DefaultGroup
-	seen := make([][]byte, 0, 12)
-	for more := p.open('{', '}'); more; more = p.next('}') {
-		key := p.key()
-		p.need(!slices.ContainsFunc(seen, func(earlier []byte) bool { return bytes.Equal(key, earlier) }))
-		seen = append(seen, key)
-		p.field(key, &hb)
-	}
-	return hb, !p.failed && hb.Group != "" && len(bytes.TrimLeft(p.rest, " \r\n")) == 0
+	*hb = model.Heartbeat{Group: model.DefaultGroup}
+	p.members(func(key []byte) { p.field(key, hb) })
+	return !p.failed && hb.Group != "" && len(bytes.TrimLeft(p.rest, " \r\n")) == 0
 }
 
 type plain struct {
@@ -29,7 +28,6 @@ type plain struct {
 }
 
 func (p *plain) field(key []byte, hb *model.Heartbeat) {
-	var err error
 	switch string(key) {
 	case "instance_id":
 		hb.InstanceID = string(p.text())
@@ -38,7 +36,7 @@ func (p *plain) field(key []byte, hb *model.Heartbeat) {
 	case "incarnation":
 		hb.Incarnation = string(p.text())
 	case "timestamp":
-		hb.Timestamp, err = ParseTimestamp(string(p.text()))
+		hb.Timestamp = p.timestamp()
 	case "subscriptions":
 		hb.Subscriptions = p.names()
 		hb.HasSubscriptions = true
@@ -46,23 +44,78 @@ func (p *plain) field(key []byte, hb *model.Heartbeat) {
 		hb.Pending = p.names()
 		hb.HasPending = true
 	case "labels":
-		hb.Labels = p.labels()
+		hb.Labels = p.texts()
 	case "in_flight_count":
+		hb.InFlightCount = p.integer()
 		hb.HasInFlight = true
-		hb.InFlightCount, err = parseInteger(string(p.number()))
 	case "progress":
+		hb.Progress = p.integer()
 		hb.HasProgress = true
-		hb.Progress, err = parseInteger(string(p.number()))
 	case "load_factor":
-		hb.LoadFactor, err = strconv.ParseFloat(string(p.number()), 64)
+		hb.LoadFactor = p.float()
 	case "is_leader":
-		word := string(p.while(func(c byte) bool { return c >= 'a' && c <= 'z' }))
-		hb.IsLeader = word == "true"
-		p.need(hb.IsLeader || word == "false")
+		hb.IsLeader = p.boolean()
+	case "transient":
+		hb.Transient = p.boolean()
+	default:
+		p.placementField(key, hb)
+	}
+}
+
+func (p *plain) placementField(key []byte, hb *model.Heartbeat) {
+	switch string(key) {
+	case "can_serve":
+		hb.CanServe = p.names()
+	case "capacity":
+		hb.Capacity = p.integer()
+	case "cannot":
+		hb.Cannot = p.texts()
+	case "prepared":
+		hb.Prepared = p.names()
+	case "follows":
+		hb.Follows = p.integer()
+	case "unanswered_seconds":
+		hb.UnansweredSeconds = p.float()
+	case "work":
+		hb.Work, hb.Loads = splitWork(objectOf(p, p.work))
 	default:
 		p.failed = true
 	}
-	p.need(err == nil)
+}
+
+func (p *plain) work() (w Work) {
+	p.members(func(key []byte) {
+		switch string(key) {
+		case "position":
+			w.Position = new(p.integer())
+		case "behind_seconds":
+			w.BehindSeconds = p.float()
+		case "in_flight":
+			w.InFlight = p.integer()
+		case "reports":
+			w.Reports = p.integer()
+		case "load":
+			w.Load = new(p.float())
+		default:
+			p.failed = true
+		}
+	})
+	return w
+}
+
+// members calls read for each key of an object, unless its value is null.
+func (p *plain) members(read func(key []byte)) {
+	const mostKeys = 20
+	seen := make([][]byte, 0, mostKeys)
+	for more := p.open('{', '}'); more; more = p.next('}') {
+		key := p.key()
+		p.need(len(seen) < mostKeys)
+		p.need(!slices.ContainsFunc(seen, func(earlier []byte) bool { return bytes.Equal(key, earlier) }))
+		seen = append(seen, key)
+		if !p.word("null") {
+			read(key)
+		}
+	}
 }
 
 func (p *plain) need(holds bool) { p.failed = p.failed || !holds }
@@ -113,30 +166,75 @@ func (p *plain) text() []byte {
 	return text
 }
 
-// number has neither sign nor exponent.
+func (p *plain) word(word string) (found bool) {
+	p.rest, found = bytes.CutPrefix(p.rest, []byte(word))
+	return found
+}
+
+func (p *plain) boolean() bool {
+	is := p.word("true")
+	p.need(is || p.word("false"))
+	return is
+}
+
+func (p *plain) timestamp() time.Time {
+	t, err := ParseTimestamp(string(p.text()))
+	p.need(err == nil)
+	return t
+}
+
 func (p *plain) number() []byte {
-	text := p.while(func(c byte) bool { return c >= '0' && c <= '9' || c == '.' })
+	text := p.while(func(c byte) bool { return c >= '0' && c <= '9' || strings.IndexByte(".+-eE", c) >= 0 })
 	whole, fraction, point := bytes.Cut(text, []byte("."))
-	p.need((len(whole) == 1 || len(whole) > 1 && whole[0] != '0') && point == (len(fraction) > 0))
+	usual := (len(whole) == 1 || len(whole) > 1 && whole[0] != '0') && point == (len(fraction) > 0)
+	p.need(usual && !bytes.ContainsAny(text, "+-eE") || jsontext.Value(text).IsValid())
 	return text
 }
 
+func (p *plain) integer() int64 {
+	n, err := parseInteger(string(p.number()))
+	p.need(err == nil)
+	return n
+}
+
+func (p *plain) float() float64 {
+	f, err := strconv.ParseFloat(string(p.number()), 64)
+	p.need(err == nil)
+	return f
+}
+
+// names reads an array of strings. They share one allocation.
 func (p *plain) names() []string {
-	names := make([]string, 0, 4)
+	start := p.rest
+	count := 0
 	for more := p.open('[', ']'); more; more = p.next(']') {
-		names = append(names, string(p.text()))
+		p.text()
+		count++
+	}
+	names := make([]string, count)
+	rest := string(start[:len(start)-len(p.rest)])
+	for i := range names {
+		_, rest, _ = strings.Cut(rest, `"`)
+		names[i], rest, _ = strings.Cut(rest, `"`)
 	}
 	return model.FoldDuplicates(names)
 }
 
-func (p *plain) labels() map[string]string {
-	labels := map[string]string{}
-	n := 0
+func (p *plain) texts() map[string]string {
+	return objectOf(p, func() string { return string(p.text()) })
+}
+
+// objectOf returns nil for an empty object.
+func objectOf[V any](p *plain, read func() V) (all map[string]V) {
+	count := 0
 	for more := p.open('{', '}'); more; more = p.next('}') {
+		if all == nil {
+			all = map[string]V{}
+		}
 		key := string(p.key())
-		labels[key] = string(p.text())
-		n++
+		all[key] = read()
+		count++
 	}
-	p.need(len(labels) == n)
-	return labels
+	p.need(len(all) == count)
+	return all
 }

@@ -1,40 +1,61 @@
 package wire
 
 import (
+	"reflect"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 const usual = `{"instance_id": "a", "group": "g", "incarnation":"1","timestamp":"2026-07-27T12:00:00.5+02:00",` +
 	`"subscriptions":["x", "y","x"],"pending":[],"labels":{"a":"1","b":""},"in_flight_count":10,"progress":3.0,` +
 	`"load_factor":0.75,"is_leader":true}` + "\n"
 
+const placed = `{"instance_id":"a","can_serve":["p-{0..9}","q]"],"capacity":null,"cannot":{"q":"no"},"prepared":[],` +
+	`"follows":12,"unanswered_seconds":1e-05,"transient":false,"labels":{},` +
+	`"work":{"p-1":{"position":-1,"behind_seconds":0.5,"in_flight":2,"reports":3,"load":null},"p-2":{"load":1},"p-3":{}}}`
+
 func agreesWithTheLibrary(t *testing.T, data []byte) {
 	t.Helper()
-	if got, ok := DecodePlain(data); ok {
-		want, err := decodeAny(data)
-		require.NoError(t, err, "%s", data)
+	var got, want model.Heartbeat
+	if DecodePlain(data, &got) {
+		require.NoError(t, decodeAny(data, &want), "%s", data)
 		require.Equal(t, want, got, "%s", data)
 	}
 }
 
 func TestDecodePlainAgreesAfterEveryEditOfOneByte(t *testing.T) {
 	t.Parallel()
-	_, ok := DecodePlain([]byte(usual))
-	require.True(t, ok)
-	for i := range len(usual) {
-		agreesWithTheLibrary(t, []byte(usual[:i]+usual[i+1:]))
-		for _, c := range []byte("\x00\n \",-.01:[\\]ae{}\xff") {
-			agreesWithTheLibrary(t, slices.Insert([]byte(usual), i, c))
-			agreesWithTheLibrary(t, slices.Replace([]byte(usual), i, i+1, c))
+	for _, body := range []string{usual, placed} {
+		require.True(t, DecodePlain([]byte(body), new(model.Heartbeat)), body)
+		for i := range len(body) {
+			agreesWithTheLibrary(t, []byte(body[:i]+body[i+1:]))
+			for _, c := range []byte("\x00\n \"+,-.01:[\\]ae{}\xff") {
+				agreesWithTheLibrary(t, slices.Insert([]byte(body), i, c))
+				agreesWithTheLibrary(t, slices.Replace([]byte(body), i, i+1, c))
+			}
+		}
+	}
+}
+
+// A key that only the library knows would make every heartbeat with it slow.
+func TestDecodePlainKnowsEveryKey(t *testing.T) {
+	t.Parallel()
+	for _, form := range []reflect.Type{reflect.TypeFor[Heartbeat](), reflect.TypeFor[Work]()} {
+		for field := range form.Fields() {
+			key, _, _ := strings.Cut(field.Tag.Get("json"), ",")
+			require.Contains(t, usual+placed, `"`+key+`":`)
 		}
 	}
 }
 
 func FuzzDecodePlain(f *testing.F) {
 	f.Add([]byte(usual))
+	f.Add([]byte(placed))
 	f.Add([]byte(`{"group":"a","group":"b","is_leader":false}`))
 	f.Fuzz(agreesWithTheLibrary)
 }

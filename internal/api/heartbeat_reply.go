@@ -1,0 +1,155 @@
+package api
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/api/apigen"
+	"github.com/coordsvc/coordsvc/internal/coordinator"
+	"github.com/coordsvc/coordsvc/internal/model"
+)
+
+// appendHeartbeatReply is json.Marshal(heartbeatReply(reply)), several times as fast for the reply of a worker at rest.
+func appendHeartbeatReply(dst []byte, reply *coordinator.HeartbeatReply) ([]byte, error) {
+	if !isUsual(reply) {
+		return appendAnyReply(dst, reply)
+	}
+	dst = append(dst, `{"assignments":[],"claims":[],"directives":[]`...)
+	if reply.DisconnectTimeout > 0 {
+		dst = appendSeconds(dst, `,"disconnect_timeout_seconds":`, reply.DisconnectTimeout)
+	}
+	if reply.ETag != "" {
+		dst = appendText(dst, `,"etag":`, reply.ETag)
+	}
+	dst = appendSeconds(dst, `,"heartbeat_timeout_seconds":`, reply.HeartbeatTimeout)
+	if reply.Leader == "" {
+		dst = append(dst, `,"leader":null`...)
+	} else {
+		dst = appendText(dst, `,"leader":`, reply.Leader)
+	}
+	dst = appendSeconds(dst, `,"next_heartbeat_seconds":`, reply.NextHeartbeat)
+	dst = appendText(dst, `,"outcome":`, string(reply.Outcome))
+	dst = append(dst, `,"received_at":"`...)
+	dst = shown(reply.ReceivedAt).AppendFormat(dst, time.RFC3339Nano)
+	dst = append(dst, '"')
+	if reply.List != nil {
+		dst = appendList(dst, reply.List)
+	}
+	dst = appendText(dst, `,"status":`, string(reply.Status))
+	if reply.List != nil {
+		dst = appendText(dst, `,"when_cut_off":`, model.WhenCutOff(reply.List.StopWhenCutOff))
+	}
+	return append(dst, '}'), nil
+}
+
+// isUsual reports whether a reply has no other orders than subscriptions to serve, and no text that needs an escape.
+func isUsual(reply *coordinator.HeartbeatReply) bool {
+	orders := len(reply.Claims) + len(reply.Assignments) + len(reply.Directives) + len(reply.Lost)
+	if orders > 0 || reply.VersionFailing || !plain(reply.Leader) {
+		return false
+	}
+	unusual := func(g model.Grant) bool { return len(g.Config) > 0 || !plain(g.Subscription) }
+	return reply.List == nil || reply.List.Prepare == nil && !slices.ContainsFunc(reply.List.Grants, unusual)
+}
+
+func appendAnyReply(dst []byte, reply *coordinator.HeartbeatReply) ([]byte, error) {
+	raw, err := json.Marshal(heartbeatReply(reply))
+	if err != nil {
+		return nil, fmt.Errorf("encode a heartbeat's answer: %w", err)
+	}
+	return append(dst, raw...), nil
+}
+
+func appendList(dst []byte, list *model.ServeList) []byte {
+	dst = append(dst, `,"revision":`...)
+	dst = strconv.AppendInt(dst, signed(list.Revision), 10)
+	dst = append(dst, `,"serve":[`...)
+	for i, g := range list.Grants {
+		if i > 0 {
+			dst = append(dst, ',')
+		}
+		dst = append(dst, `{"fencing_token":`...)
+		dst = strconv.AppendInt(dst, signed(g.Token), 10)
+		dst = appendText(dst, `,"subscription":`, g.Subscription)
+		dst = append(dst, '}')
+	}
+	return append(dst, ']')
+}
+
+// appendText writes a key, and a string that needs no escapes.
+func appendText(dst []byte, key, text string) []byte {
+	dst = append(dst, key...)
+	dst = append(dst, '"')
+	dst = append(dst, text...)
+	return append(dst, '"')
+}
+
+// appendSeconds writes a key, and a duration that is not negative as a decimal number of seconds.
+func appendSeconds(dst []byte, key string, d time.Duration) []byte {
+	dst = append(dst, key...)
+	dst = strconv.AppendInt(dst, int64(d/time.Second), 10)
+	if d%time.Second == 0 {
+		return dst
+	}
+	point := len(dst)
+	dst = strconv.AppendInt(dst, int64(time.Second+d%time.Second), 10) // its leading 1 keeps the zeros after the point
+	dst[point] = '.'
+	return bytes.TrimRight(dst, "0")
+}
+
+// plain tells whether a string needs no escapes in JSON.
+func plain(s string) bool {
+	for i := range len(s) {
+		if c := s[i]; c < ' ' || c > '~' || c == '"' || c == '\\' || c == '<' || c == '>' || c == '&' {
+			return false
+		}
+	}
+	return true
+}
+
+func heartbeatReply(reply *coordinator.HeartbeatReply) apigen.HeartbeatReply {
+	out := apigen.HeartbeatReply{
+		Status:                  apigen.PeerStatus(reply.Status),
+		Outcome:                 apigen.HeartbeatReplyOutcome(reply.Outcome),
+		ReceivedAt:              shown(reply.ReceivedAt),
+		HeartbeatTimeoutSeconds: reply.HeartbeatTimeout.Seconds(),
+		NextHeartbeatSeconds:    reply.NextHeartbeat.Seconds(),
+		Leader:                  orNull(reply.Leader),
+		Claims:                  each(reply.Claims, claim),
+		Assignments:             each(reply.Assignments, assignment),
+		Directives:              each(reply.Directives, directive),
+		Lost:                    each(reply.Lost, loss),
+		Etag:                    orNull(reply.ETag),
+	}
+	if reply.DisconnectTimeout > 0 {
+		out.DisconnectTimeoutSeconds = new(reply.DisconnectTimeout.Seconds())
+	}
+	if reply.VersionFailing {
+		out.VersionFailing = new(true)
+	}
+	if list := reply.List; list != nil {
+		out.Serve = new(each(list.Grants, func(g model.Grant) apigen.Grant {
+			return apigen.Grant{
+				Subscription: g.Subscription,
+				FencingToken: signed(g.Token),
+				Config:       configBody(g.Config),
+			}
+		}))
+		if list.Prepare != nil {
+			out.Prepare = new(each(list.Prepare, func(g model.Grant) apigen.Member {
+				return apigen.Member{Subscription: g.Subscription, Config: configBody(g.Config)}
+			}))
+		}
+		out.Revision = new(signed(list.Revision))
+		out.WhenCutOff = new(apigen.WhenCutOff(model.WhenCutOff(list.StopWhenCutOff)))
+	}
+	return out
+}
+
+func loss(l model.Loss) apigen.Loss {
+	return apigen.Loss{Subscription: l.Subscription, Holder: l.Holder, FencingToken: signed(l.FencingToken)}
+}

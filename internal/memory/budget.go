@@ -1,0 +1,110 @@
+package memory
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"log/slog"
+	"math"
+	"runtime/debug"
+	"sync/atomic"
+	"time"
+
+	"github.com/KimMachineGun/automemlimit/memlimit"
+	"golang.org/x/time/rate"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+)
+
+// These are percentages of the limit. What lies above the last is for the kernel, which charges sockets to the cgroup.
+const (
+	// workersUpTo leaves room for what known workers do: shutdowns, moves and their history.
+	workersUpTo     = 60
+	connectionsUpTo = 75
+	garbageUpTo     = 85
+)
+
+// Options configures New.
+type Options struct {
+	// Limit is in bytes. 0 selects the cgroup's limit, if there is one.
+	Limit int64
+	// Getenv reads GOGC and GOMEMLIMIT. Each that is set stays in force.
+	Getenv func(string) string
+	Logger *slog.Logger
+}
+
+// Budget compares what the process needs with its limit. It is safe for concurrent use.
+type Budget struct {
+	opts Options
+	// limit is 0 if there is none.
+	limit       atomic.Int64
+	logRefusals rate.Sometimes
+	needed      func() int64
+}
+
+// New reads the limit.
+func New(o Options) *Budget {
+	b := &Budget{opts: o, needed: func() int64 { return readUsage().needed() }}
+	b.logRefusals.Interval = 10 * time.Second
+	b.readLimit()
+	return b
+}
+
+func (b *Budget) readLimit() {
+	limit := b.opts.Limit
+	if limit == 0 {
+		found, _ := memlimit.FromCgroup() // 0 without a cgroup, or without a limit
+		limit = int64(min(found, math.MaxInt64))
+	}
+	if b.limit.Swap(limit) != limit {
+		b.opts.Logger.Info("memory limit applies", "limit_mib", limit>>20)
+	}
+}
+
+func (b *Budget) share(percent int64) int64 { return b.limit.Load() / 100 * percent }
+
+func (b *Budget) exceeds(percent int64) bool {
+	return b.limit.Load() > 0 && b.needed() > b.share(percent)
+}
+
+// CheckWorker returns a model.ErrLimit if there is no memory for a new worker.
+func (b *Budget) CheckWorker() error {
+	if !b.exceeds(workersUpTo) {
+		return nil
+	}
+	mebibytes := b.limit.Load() >> 20
+	b.logRefusals.Do(func() { b.opts.Logger.Warn("memory is short; refusing new workers", "limit_mib", mebibytes) })
+	return fmt.Errorf("%w: the service's memory limit of %d MiB leaves no room for a new worker; raise it",
+		model.ErrLimit, mebibytes)
+}
+
+// Exhausted reports whether there is no memory for another connection.
+func (b *Budget) Exhausted() bool { return b.exceeds(connectionsUpTo) }
+
+// Run paces the garbage collector of the whole process until ctx ends. It follows the limit of a resized container.
+func (b *Budget) Run(ctx context.Context) {
+	const limitEvery = 5 * time.Second
+	limits := time.Tick(limitEvery)
+	paces := time.Tick(paceEvery)
+	var p pacer
+	b.limitGarbage()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-limits:
+			b.readLimit()
+			b.limitGarbage()
+		case <-paces:
+			if b.opts.Getenv("GOGC") == "" {
+				p.apply(readUsage(), b.share(workersUpTo))
+			}
+		}
+	}
+}
+
+func (b *Budget) limitGarbage() {
+	if b.opts.Getenv("GOMEMLIMIT") == "" {
+		debug.SetMemoryLimit(cmp.Or(b.share(garbageUpTo), math.MaxInt64))
+	}
+}

@@ -1,0 +1,90 @@
+package memory
+
+import (
+	"runtime/debug"
+	"runtime/metrics"
+	"time"
+)
+
+// usage is what the runtime says about its memory, in bytes.
+type usage struct {
+	// live is the heap as of the latest collection. other is the stacks, and the runtime's own memory.
+	live, other int64
+	// allocated is the sum of all allocations since the start.
+	allocated int64
+}
+
+func (u usage) needed() int64 { return u.live + u.other }
+
+func readUsage() usage {
+	read := func(names ...string) (sum int64) {
+		samples := make([]metrics.Sample, len(names))
+		for i, name := range names {
+			samples[i].Name = name
+		}
+		metrics.Read(samples)
+		for _, s := range samples {
+			sum += int64(s.Value.Uint64())
+		}
+		return sum
+	}
+	return usage{
+		live: read("/gc/heap/live:bytes"),
+		other: read("/memory/classes/heap/stacks:bytes", "/memory/classes/metadata/mspan/inuse:bytes",
+			"/memory/classes/metadata/other:bytes", "/memory/classes/other:bytes"),
+		allocated: read("/gc/heap/allocs:bytes"),
+	}
+}
+
+const (
+	paceEvery = 250 * time.Millisecond
+	// collectEvery is the aim for the time between two collections, in paces.
+	collectEvery = 20
+	// smoothing is the time constant of the allocation rate's average, in paces.
+	smoothing = 6
+	// These bound GOGC.
+	leastPercent, mostPercent = 20, 300
+	// A heap may grow by half, within these bounds, or by a third. More would scatter its live objects over pages that
+	// then stay in use.
+	leastGrowth, mostGrowth = 64 << 20, 256 << 20
+)
+
+// pacer chooses by how much the heap may grow between two collections. Go's default doubles it. For a large fleet at
+// rest, that wastes hundreds of megabytes. For a small and busy one, a few more save most of the collector's time.
+type pacer struct {
+	allocated int64
+	// rate is the moving average of the bytes that are allocated in one pace.
+	rate    int64
+	percent int
+	// grown is true from a burst of work until the process is at rest again.
+	grown bool
+}
+
+// next returns a value for GOGC, and whether a burst of work has just ended. The threshold is the need at which workers
+// are refused, or 0.
+func (p *pacer) next(u usage, threshold int64) (percent int, burstEnded bool) {
+	p.rate += (u.allocated - p.allocated - p.rate) / smoothing
+	p.allocated = u.allocated
+	most := max(min(max(u.live/2, leastGrowth), mostGrowth), u.live/3)
+	growth := min(p.rate*collectEvery, most)
+	atRest := growth < most/2
+	burstEnded = p.grown && atRest
+	p.grown = u.live > leastGrowth && (growth == most || p.grown && !atRest)
+	if threshold > 0 { // only a collection shows what is live, so one must run before the threshold is far behind
+		growth = min(growth, max(threshold-u.needed(), threshold/10))
+	}
+	const step = 10 // each change stops the world
+	percent = int(min(100*growth/max(u.live, 1), mostPercent))
+	return max(percent/step*step, leastPercent), burstEnded
+}
+
+func (p *pacer) apply(u usage, threshold int64) {
+	percent, burstEnded := p.next(u, threshold)
+	if percent != p.percent {
+		debug.SetGCPercent(percent)
+		p.percent = percent
+	}
+	if burstEnded { // the runtime would return the memory slowly, and never its last tenth
+		debug.FreeOSMemory()
+	}
+}

@@ -1,0 +1,78 @@
+//go:build e2e && linux
+
+package e2e
+
+import (
+	"bufio"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+// join sends a worker's first heartbeat on a connection that stays open. Its answer has been read.
+func (s *service) join(id string) (answer *http.Response, text string) {
+	s.t.Helper()
+	c, err := new(net.Dialer).DialContext(s.t.Context(), "tcp", strings.TrimPrefix(s.url, "http://"))
+	require.NoError(s.t, err)
+	s.t.Cleanup(func() { _ = c.Close() })
+	r, err := http.NewRequestWithContext(s.t.Context(), http.MethodPost, s.url+"/v1/heartbeats/held",
+		strings.NewReader(fmt.Sprintf(`{"instance_id":%q,"incarnation":"1","can_serve":["s"]}`, id)))
+	require.NoError(s.t, err)
+	r.Header.Set("Content-Type", "application/json")
+	require.NoError(s.t, r.Write(c))
+	answer, err = http.ReadResponse(bufio.NewReader(c), r)
+	require.NoError(s.t, err)
+	defer answer.Body.Close()
+	body, err := io.ReadAll(answer.Body)
+	require.NoError(s.t, err)
+	return answer, string(body)
+}
+
+func (s *service) anonymousMebibytes() (n int) {
+	s.t.Helper()
+	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", s.cmd.Process.Pid))
+	require.NoError(s.t, err)
+	_, rest, _ := strings.Cut(string(status), "RssAnon:")
+	_, err = fmt.Sscan(rest, &n)
+	require.NoError(s.t, err)
+	return n >> 10
+}
+
+//nolint:bodyclose // join closes it
+func TestAtItsMemoryLimitTheServiceRefusesNewWorkersAndThenConnections(t *testing.T) {
+	t.Parallel()
+	s := serve(t, t.TempDir(), "--max-memory", "64MiB", "--heartbeat-timeout", "1h")
+	joined := 0
+	answer, text := s.join("w0")
+	for answer.StatusCode == http.StatusOK {
+		joined++
+		require.Less(t, joined, 5000, "no worker is refused")
+		answer, text = s.join(fmt.Sprint("w", joined))
+	}
+	assert.Greater(t, joined, 300)
+	assert.Equal(t, http.StatusTooManyRequests, answer.StatusCode)
+	assert.Contains(t, text, "memory limit of 64 MiB leaves no room for a new worker")
+	assert.True(t, answer.Close, "a refused worker keeps no connection")
+	assert.NotEmpty(t, answer.Header.Get("Retry-After"))
+
+	answer, text = s.join("w0")
+	assert.Equal(t, http.StatusOK, answer.StatusCode, "a known worker is not affected: %s", text)
+	s.post(http.StatusAccepted, "/v1/shutdowns", object{"instance_id": "w1", "intent": "graceful"})
+	assert.Regexp(t, `coordsvc_dropped_total\{reason="peer_limit"\} [1-9]`, curl(t, s.url+"/metrics"))
+	assert.Contains(t, s.logged(), "memory is short; refusing new workers")
+
+	// Requests whose bodies never arrive cannot be replaced like idle connections.
+	const stalled = "POST /v1/heartbeats HTTP/1.1\r\nHost: a\r\nContent-Type: application/json\r\nContent-Length: 60000\r\n\r\n"
+	eventually(t, "connections are refused", func() bool {
+		occupy(t, s, 100, stalled)
+		require.Less(t, s.anonymousMebibytes(), 64)
+		return strings.Contains(s.logged(), "limit reached; refusing callers")
+	})
+}
