@@ -276,26 +276,6 @@ func run(b *testing.B, o app.Options) (address string, stop func()) {
 	return address, stop
 }
 
-// decodeOnly is the yardstick: the body read and decoded with encoding/json, a constant answer.
-func decodeOnly(w http.ResponseWriter, r *http.Request) {
-	var heartbeat struct {
-		InstanceID    string   `json:"instance_id"`
-		Group         string   `json:"group"`
-		Timestamp     string   `json:"timestamp"`
-		Subscriptions []string `json:"subscriptions"`
-		InFlightCount int64    `json:"in_flight_count"`
-		IsLeader      bool     `json:"is_leader"`
-		LoadFactor    float64  `json:"load_factor"`
-	}
-	body, err := io.ReadAll(r.Body)
-	if err != nil || json.Unmarshal(body, &heartbeat) != nil {
-		w.WriteHeader(http.StatusBadRequest)
-		return
-	}
-	w.Header().Set("Content-Type", "application/json")
-	_, _ = io.WriteString(w, `{"status":"healthy"}`)
-}
-
 func post(b *testing.B, address, path, body string) {
 	b.Helper()
 	r, err := http.NewRequestWithContext(b.Context(), http.MethodPost, "http://"+address+path, strings.NewReader(body))

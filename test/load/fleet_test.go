@@ -1,0 +1,199 @@
+//go:build load
+
+package load
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/test/load/crowd"
+)
+
+// fleetNames is how many subscriptions a fleet shares.
+const fleetNames = 10_000
+
+// placedFleet is the placed workers of one server.
+type placedFleet struct {
+	process
+	tally    *crowd.Tally
+	answered atomic.Int64
+	workers  []worker
+	// end closes all connections, and stops the server.
+	end func()
+	run func(*crowd.Worker) (done chan struct{})
+}
+
+type worker struct {
+	*crowd.Worker
+	done chan struct{}
+}
+
+func newFleet(b *testing.B, server process) *placedFleet {
+	b.Helper()
+	ctx, cancel := context.WithCancel(b.Context())
+	var running sync.WaitGroup
+	f := &placedFleet{process: server, tally: crowd.NewTally()}
+	f.run = func(w *crowd.Worker) chan struct{} {
+		done := make(chan struct{})
+		running.Go(func() {
+			defer close(done)
+			if err := w.Run(ctx); ctx.Err() == nil {
+				assert.NoError(b, err, w.ID)
+			}
+		})
+		return done
+	}
+	f.end = func() {
+		cancel()
+		running.Wait()
+		server.stop()
+	}
+	b.Cleanup(f.end)
+	return f
+}
+
+// spawnWithDefaults starts the binary with its default heartbeat timeout.
+func spawnWithDefaults(b *testing.B, args ...string) process {
+	b.Helper()
+	return spawn(b, append([]string{"--heartbeat-timeout", "15s"}, args...)...)
+}
+
+// join starts workers, all at once.
+func (f *placedFleet) join(n int, version string) {
+	for range n {
+		w := &crowd.Worker{
+			Address: f.address, ID: fmt.Sprintf("orders-%s-%05d", version, len(f.workers)), Version: version,
+			CanServe: fmt.Sprintf("shard-{0..%d}", fleetNames-1), Tally: f.tally, Answered: &f.answered,
+		}
+		f.workers = append(f.workers, worker{w, f.run(w)})
+	}
+}
+
+// leave drains workers, all at once, and returns when their subscriptions run elsewhere.
+func (f *placedFleet) leave(b *testing.B, workers []worker) {
+	b.Helper()
+	var leaving sync.WaitGroup
+	for _, w := range workers {
+		leaving.Go(func() {
+			assert.NoError(b, w.Leave(b.Context()))
+			<-w.done
+		})
+	}
+	leaving.Wait()
+	f.awaitRunning(b)
+}
+
+func (f *placedFleet) awaitRunning(b *testing.B) {
+	b.Helper()
+	require.Eventually(b, func() bool { return f.tally.Running() == fleetNames }, 2*time.Minute, 5*time.Millisecond)
+}
+
+// roll replaces all workers, a quarter at a time. The new ones get two seconds, as from a readiness probe.
+func (f *placedFleet) roll(b *testing.B) {
+	b.Helper()
+	for quarter := range slices.Chunk(f.workers, len(f.workers)/4) {
+		f.join(len(quarter), "b")
+		<-time.After(2 * time.Second)
+		f.leave(b, quarter)
+	}
+}
+
+// restFor is long enough for several garbage collections.
+const restFor = 40 * time.Second
+
+// atRest measures a server whose workers only repeat their held heartbeats. It returns the processor time of one
+// heartbeat, and the mean of the resident memory that each worker adds.
+func atRest(b *testing.B, server process, workers int) (seconds, kibibytes float64) {
+	b.Helper()
+	empty := server.mebibytes(b, "VmRSS")
+	f := newFleet(b, server)
+	defer f.end()
+	f.join(workers, "a")
+	f.awaitRunning(b)
+	<-time.After(5 * time.Second)
+	cpu, answered := f.cpuSeconds(b), f.answered.Load()
+	resident := 0.0
+	for range restFor / time.Second {
+		<-time.After(time.Second)
+		resident += f.mebibytes(b, "VmRSS") / restFor.Seconds()
+	}
+	seconds = (f.cpuSeconds(b) - cpu) / float64(f.answered.Load()-answered)
+	return seconds, (resident - empty) * 1024 / float64(workers)
+}
+
+// BenchmarkHeldAtRest compares the service with a bare server, which only holds the heartbeats of 8,000 workers.
+func BenchmarkHeldAtRest(b *testing.B) {
+	const workers = 8000
+	var cpus, memories, cpuRatios, memoryRatios []float64
+	for b.Loop() {
+		bareCPU, bareMemory := atRest(b, spawnBare(b, fmt.Sprint("--held=", workers)), workers)
+		cpu, memory := atRest(b, spawnWithDefaults(b), workers)
+		cpus, cpuRatios = append(cpus, cpu), append(cpuRatios, bareCPU/cpu)
+		memories, memoryRatios = append(memories, memory), append(memoryRatios, bareMemory/memory)
+	}
+	b.ReportMetric(0, "ns/op")
+	b.ReportMetric(median(cpus)*1e6, "cpu-µs")
+	b.ReportMetric(median(cpuRatios), "cpu-ratio")
+	b.ReportMetric(median(memories), "KiB/worker")
+	b.ReportMetric(median(memoryRatios), "memory-ratio")
+}
+
+// rollout is what the start of a fleet and one rollout have cost.
+type rollout struct {
+	start time.Duration
+	// cpu is the processor time of the whole rollout, divided by its moves.
+	cpu, peakMebibytes float64
+	crowd.Moves
+}
+
+func measureRollout(b *testing.B, workers int) (r rollout) {
+	b.Helper()
+	const gathering = 3 * time.Second
+	f := newFleet(b, spawnWithDefaults(b))
+	defer f.end()
+	f.join(workers, "a")
+	await(b, f.address, "/v1/peers?limit=1", workers)
+	gathered := time.Now().Add(gathering)
+	f.awaitRunning(b)
+	r.start = time.Since(gathered)
+	await(b, f.address, "/v1/workloads/orders/subscriptions?condition=served&limit=1", fleetNames)
+	f.tally.Take()
+	before := f.cpuSeconds(b)
+	f.roll(b)
+	await(b, f.address, "/v1/workloads/orders/subscriptions?condition=served&limit=1", fleetNames)
+	r.Moves = f.tally.Take()
+	r.cpu = (f.cpuSeconds(b) - before) / float64(r.Starts)
+	r.peakMebibytes = f.mebibytes(b, "VmHWM")
+	require.Zero(b, r.Overlaps)
+	return r
+}
+
+// BenchmarkRollout starts fleets of three sizes, and replaces their workers.
+func BenchmarkRollout(b *testing.B) {
+	const yardstickWorkers = 8000
+	bare, _ := atRest(b, spawnBare(b, fmt.Sprint("--held=", yardstickWorkers)), yardstickWorkers)
+	for _, workers := range []int{100, 1000, 8000} {
+		b.Run(fmt.Sprint(workers), func(b *testing.B) {
+			var starts, cpus, gaps, peaks []float64
+			for b.Loop() {
+				r := measureRollout(b, workers)
+				starts, cpus = append(starts, r.start.Seconds()), append(cpus, r.cpu)
+				gaps, peaks = append(gaps, r.Gap(99).Seconds()), append(peaks, r.peakMebibytes)
+			}
+			b.ReportMetric(0, "ns/op")
+			b.ReportMetric(median(starts), "s-to-run")
+			b.ReportMetric(median(cpus)*1e6, "cpu-µs/move")
+			b.ReportMetric(median(cpus)/bare, "bare-heartbeats/move")
+			b.ReportMetric(median(gaps), "s-gap-p99")
+			b.ReportMetric(slices.Max(peaks), "peak-MiB")
+		})
+	}
+}
