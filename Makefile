@@ -191,6 +191,10 @@ bench: test-deps ## Heartbeats/s against a bare net/http server and through anot
 bench-dashboard: ## The dashboard with 10,000 peers at 2,000 heartbeats/s: pages, and what 200 open dashboards cost; fails if a target is missed
 	$(GO) test -tags load -run '^$$' -bench 'Page$$|Dashboards' -benchtime $(BENCH_TURNS) -timeout 15m ./test/load
 
+.PHONY: bench-versus
+bench-versus: test-deps ## coordsvc beside Kafka's consumer groups: SIGTERM, kill -9, a frozen worker, moves in a rollout
+	$(GO) test -tags load -run '^$$' -bench . -benchtime 1x -timeout 20m ./test/load/versus
+
 .PHONY: bench-parts
 bench-parts: ## Benchmark the coordinator, the store and the API separately
 	$(GO) test -run '^$$' -bench . -benchtime $(BENCH_TIME) -benchmem ./internal/...

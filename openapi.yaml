@@ -26,10 +26,10 @@ info:
     **Durability.** After a 2xx, a shutdown notification, claim, assignment, webhook, dismissal or change of an election
     is durable. A 2xx on a heartbeat does not promise that.
 
-    **Credentials.** With a token file (`--auth-file`), the service requires `Authorization: Bearer coordsvc_…`. A token
-    has the scope worker, viewer, operator or admin, and may be bound to groups and instances. A missing or invalid
-    token gets 401. A token that does not allow the call gets 403. Only `/livez`, `/healthz` and `/readyz` without
-    `verbose` need no token.
+    **Credentials.** With a token file (`--auth-file`), the service requires `Authorization: Bearer coordsvc_…`, or the
+    token of a Kubernetes ServiceAccount that the file admits. A token has the scope worker, viewer, operator or admin,
+    and may be bound to groups and instances. A missing or invalid token gets 401. A token that does not allow the call
+    gets 403. Only `/livez`, `/healthz` and `/readyz` without `verbose` need no token.
   license:
     name: Apache-2.0
     url: https://www.apache.org/licenses/LICENSE-2.0
@@ -3277,7 +3277,9 @@ components:
     token:
       type: http
       scheme: bearer
-      description: A token from the service's token file. Without such a file, no token is needed.
+      description: >-
+        A token from the service's token file, or a Kubernetes ServiceAccount's token that the file admits. Without
+        such a file, no token is needed.
   parameters:
     GroupFilter:
       name: group

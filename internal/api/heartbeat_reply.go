@@ -52,7 +52,7 @@ func isUsual(reply *coordinator.HeartbeatReply) bool {
 	if orders > 0 || reply.VersionFailing || !plain(reply.Leader) {
 		return false
 	}
-	unusual := func(g model.Grant) bool { return len(g.Config) > 0 || !plain(g.Subscription) }
+	unusual := func(g model.Grant) bool { return g.Config != "" || !plain(g.Subscription) }
 	return reply.List == nil || reply.List.Prepare == nil && !slices.ContainsFunc(reply.List.Grants, unusual)
 }
 

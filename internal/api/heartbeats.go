@@ -85,13 +85,14 @@ func (a *API) readHeartbeat(w http.ResponseWriter, r *http.Request, hb *model.He
 	return a.mayBeat(r, hb.Group, hb.InstanceID)
 }
 
-func (a *API) sendHeartbeatReply(w http.ResponseWriter, r *http.Request, reply *coordinator.HeartbeatReply) (err error) {
+func (a *API) sendHeartbeatReply(w http.ResponseWriter, r *http.Request, reply *coordinator.HeartbeatReply) error {
 	buf := a.bodies.take()
 	defer a.bodies.put(buf)
-	buf.data, err = appendHeartbeatReply(buf.data, reply)
+	text, err := appendHeartbeatReply(buf.data, reply)
 	if err != nil {
 		return err
 	}
+	buf.data = text
 	w.Header()["Content-Type"] = a.jsonType
 	if _, err := w.Write(buf.data); err != nil {
 		a.log.DebugContext(r.Context(), "heartbeat not answered", "error", err)

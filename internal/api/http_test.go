@@ -267,8 +267,10 @@ func TestAppendHeartbeatReply_HeartbeatReplyIsEncodedAsTheContractsType(t *testi
 		"a tiny timeout":  func(r *coordinator.HeartbeatReply) { r.HeartbeatTimeout = 50 * time.Millisecond },
 		"a round timeout": func(r *coordinator.HeartbeatReply) { r.HeartbeatTimeout = 10500 * time.Millisecond },
 		"a large timeout": func(r *coordinator.HeartbeatReply) { r.HeartbeatTimeout = 1000 * time.Hour },
-		"held":            func(r *coordinator.HeartbeatReply) { r.ETag, r.DisconnectTimeout = "a1", 2500*time.Millisecond },
-		"an empty list":   func(r *coordinator.HeartbeatReply) { r.List = &model.ServeList{Revision: 7} },
+		"held": func(r *coordinator.HeartbeatReply) {
+			r.ETag, r.DisconnectTimeout = "a1", 2500*time.Millisecond
+		},
+		"an empty list": func(r *coordinator.HeartbeatReply) { r.List = &model.ServeList{Revision: 7} },
 		"a list": func(r *coordinator.HeartbeatReply) {
 			r.List = &model.ServeList{
 				Grants: []model.Grant{{Subscription: "a", Token: 1}, {Subscription: "b", Token: 1 << 52}}, StopWhenCutOff: true,

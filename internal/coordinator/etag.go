@@ -34,7 +34,7 @@ func etag(r *HeartbeatReply) string {
 			h.number(g.Token)
 		}
 		for _, g := range list.Prepare {
-			h.text(g.Subscription, string(g.Config))
+			h.text(g.Subscription, g.Config)
 		}
 		h.flag(list.StopWhenCutOff)
 		h.number(list.Changed)

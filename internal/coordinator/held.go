@@ -14,8 +14,8 @@ import (
 // after a minute.
 const maxHold = 50 * time.Second
 
-// holdFor returns how long a heartbeat is held at most. It ends long holds at common instants, because waking the process
-// for one reply costs more than the reply itself.
+// holdFor returns how long a heartbeat is held at most. It ends long holds at common instants, because waking the
+// process for one reply costs more than the reply itself.
 func holdFor(reply *HeartbeatReply) time.Duration {
 	const step = 50 * time.Millisecond
 	hold := min(reply.NextHeartbeat, maxHold)

@@ -248,7 +248,8 @@ func TestHoldFor_EndsLongHoldsAtCommonInstants(t *testing.T) {
 		const ms = time.Millisecond
 		time.Sleep(10 * ms)
 		for advised, want := range map[time.Duration]time.Duration{
-			999 * ms: 999 * ms, 1000 * ms: 990 * ms, 4739 * ms: 4690 * ms, 4740 * ms: 4740 * ms, time.Hour: maxHold - 10*ms,
+			999 * ms: 999 * ms, 1000 * ms: 990 * ms, 4739 * ms: 4690 * ms, 4740 * ms: 4740 * ms,
+			time.Hour: maxHold - 10*ms,
 		} {
 			assert.Equal(t, want, holdFor(&HeartbeatReply{NextHeartbeat: advised}), advised)
 		}

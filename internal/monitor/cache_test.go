@@ -32,7 +32,9 @@ func TestPeerCache_KeepsAListUntilItMayHaveChanged(t *testing.T) {
 			c.advance(&d.State, []string{p.Name()}, nil)
 			c.keep(first, p.Name(), "one", list)
 		}, 0},
-		"a replaced process asks": {func(c *peerCache) { c.keep(first, p.Name(), "old", &model.ServeList{Revision: 9}) }, 1},
+		"a replaced process asks": {func(c *peerCache) {
+			c.keep(first, p.Name(), "old", &model.ServeList{Revision: 9})
+		}, 1},
 	} {
 		cache := &peerCache{byName: map[string]cachedPeer{}}
 		cache.advance(first, nil, nil)

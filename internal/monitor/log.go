@@ -15,7 +15,8 @@ func (m *Monitor) logEvent(e *model.Event) {
 	m.opts.Metrics.Event(e.Type)
 	d := &e.Data
 	attrs := make([]slog.Attr, 0, 10)
-	attrs = append(attrs, slog.String("type", string(e.Type)), slog.String("event_id", e.ID), slog.Uint64("epoch", d.Epoch))
+	attrs = append(attrs,
+		slog.String("type", string(e.Type)), slog.String("event_id", e.ID), slog.Uint64("epoch", d.Epoch))
 	for _, a := range []struct{ name, value string }{
 		{"group", d.Group},
 		{"instance_id", d.InstanceID},

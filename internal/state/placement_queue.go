@@ -23,8 +23,8 @@ func (d *Draft) markSubscriptions(group string, subs []string, p *Peer) {
 	}
 }
 
-// QueueDrains queues the running subscriptions of draining workers. A stopped subscription stands still until the writer
-// gets to its next owner. So while the writer is behind, each group gets only one more worker for each ledger entry.
+// QueueDrains queues the running subscriptions of draining workers. A stopped subscription stands still until the
+// writer gets to its next owner. So while the writer is behind, each group gets only one more worker at a time.
 func (d *Draft) QueueDrains() {
 	for group := range spanOf(&d.dirtyLeavers).parts() {
 		leavers := spanOf(&d.dirtyLeavers).inGroup(group)

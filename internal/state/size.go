@@ -20,8 +20,8 @@ const (
 // level is an amount of records and bytes in a ledger entry.
 type level struct {
 	records, bytes int
-	// recordBytes applies to the record of the events, and to that of the runs. Each must fit into a usual entry, or the
-	// store could not be copied to every other kind.
+	// recordBytes applies to the record of the events, and to that of the runs. Each must fit into a usual entry, or
+	// the store could not be copied to every other kind.
 	recordBytes int
 }
 

@@ -94,7 +94,7 @@ func holdOnly(workers int) http.HandlerFunc {
 		}
 		if r.URL.RawQuery != "seen=" {
 			select {
-			case <-time.After(4500*time.Millisecond + rand.N(500*time.Millisecond)): //nolint:gosec // jitter
+			case <-time.After(4500*time.Millisecond + rand.N(500*time.Millisecond)):
 			case <-r.Context().Done():
 			}
 		}

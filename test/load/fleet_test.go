@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strconv"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -154,10 +155,10 @@ type rollout struct {
 	crowd.Moves
 }
 
-func measureRollout(b *testing.B, workers int) (r rollout) {
+func measureRollout(b *testing.B, workers int, args ...string) (r rollout) {
 	b.Helper()
 	const gathering = 3 * time.Second
-	f := newFleet(b, spawnWithDefaults(b))
+	f := newFleet(b, spawnWithDefaults(b, args...))
 	defer f.end()
 	f.join(workers, "a")
 	await(b, f.address, "/v1/peers?limit=1", workers)
@@ -180,8 +181,9 @@ func measureRollout(b *testing.B, workers int) (r rollout) {
 func BenchmarkRollout(b *testing.B) {
 	const yardstickWorkers = 8000
 	bare, _ := atRest(b, spawnBare(b, fmt.Sprint("--held=", yardstickWorkers)), yardstickWorkers)
+	var with1000 float64
 	for _, workers := range []int{100, 1000, 8000} {
-		b.Run(fmt.Sprint(workers), func(b *testing.B) {
+		b.Run(strconv.Itoa(workers), func(b *testing.B) {
 			var starts, cpus, gaps, peaks []float64
 			for b.Loop() {
 				r := measureRollout(b, workers)
@@ -194,6 +196,22 @@ func BenchmarkRollout(b *testing.B) {
 			b.ReportMetric(median(cpus)/bare, "bare-heartbeats/move")
 			b.ReportMetric(median(gaps), "s-gap-p99")
 			b.ReportMetric(slices.Max(peaks), "peak-MiB")
+			if with1000 > 0 {
+				b.ReportMetric(median(cpus)/with1000, "to-1000-workers")
+			} else if workers == 1000 {
+				with1000 = median(cpus)
+			}
 		})
 	}
+}
+
+// BenchmarkManifestsLimit replaces the workers that the manifests' memory limit is meant for. None may be refused.
+func BenchmarkManifestsLimit(b *testing.B) {
+	var peaks []float64
+	for b.Loop() {
+		peaks = append(peaks, measureRollout(b, 4000, "--max-memory", "512MiB").peakMebibytes)
+	}
+	b.ReportMetric(0, "ns/op")
+	b.ReportMetric(slices.Max(peaks), "peak-MiB")
+	require.Less(b, slices.Max(peaks), 512.0)
 }

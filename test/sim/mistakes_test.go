@@ -89,7 +89,7 @@ var mistakes = []mistake{
 	},
 	{
 		"only one of several orphans is resolved", "state/peer_changes.go",
-		"slices.Concat(changed, old.orphaned(), p.orphaned())", "changed",
+		"distinct(changed, old.orphaned(), p.orphaned())", "changed",
 	},
 	{
 		"what a silent peer served is no orphan", "rules/episode.go",
