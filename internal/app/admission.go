@@ -13,7 +13,6 @@ import (
 )
 
 // The service keeps its connections below its limit of open files, so that the store and the probes always get one.
-// When its memory runs out, the connections that are open then are the limit.
 // At the limit, a new connection replaces the one that has waited longest for a request. If none has waited, the new
 // one is surplus: it may send a probe, and any other request gets 503.
 const (
@@ -24,6 +23,8 @@ const (
 	idleAfter = time.Second
 	// surplusBodyWait is how long a surplus connection may take to send its request's body.
 	surplusBodyWait = 100 * time.Millisecond
+	// acceptEvery paces new connections while the memory runs out. A burst of them then waits in the kernel's backlog.
+	acceptEvery = time.Millisecond
 )
 
 // connectionLimit reads the limit each time, because prlimit can change it. A standby needs a second connection for
@@ -48,30 +49,12 @@ type admission struct {
 	// exempt reports whether a surplus connection may ask for a path. Such requests need no further connection.
 	exempt func(path string) bool
 	// refused is called when a caller, which may be a worker, could not get in.
-	refused func(limit string)
+	refused func()
 
-	// affordable is how many connections were open when the memory ran out, or 0. Only the accepting goroutine uses it.
-	affordable int
-	open       connections
+	open connections
 }
 
-// surplusKey is the context key for the name of the limit that a connection exceeds.
 type surplusKey struct{}
-
-const filesLimit, memoryLimit = "open files", "memory"
-
-// lowestLimit returns how many connections may be open, and what limits them.
-func (a *admission) lowestLimit() (most int, name string) {
-	most = a.limit()
-	if !a.outOfMemory() {
-		a.affordable = 0
-		return most, filesLimit
-	}
-	if a.affordable == 0 {
-		a.affordable = max(a.open.len(), maxSurplus)
-	}
-	return min(most, a.affordable), memoryLimit
-}
 
 // admit makes a server apply the limit, and returns the listener that it must use.
 func admit(server *http.Server, listener net.Listener, a *admission) net.Listener {
@@ -83,29 +66,29 @@ func admit(server *http.Server, listener net.Listener, a *admission) net.Listene
 
 // accepted makes room for a new connection, or marks it as surplus.
 func (a *admission) accepted(ctx context.Context, c net.Conn) context.Context {
-	limit, name := a.lowestLimit()
+	if a.outOfMemory() { // no caller is refused for it: that would pause the detection of crashes
+		a.open.closeWaiting(a.open.len(), idleAfter)
+		<-time.After(acceptEvery)
+	}
+	limit := a.limit()
 	a.open.closeWaiting(limit, idleAfter)
 	open := a.open.add(c)
 	if open > limit+maxSurplus {
 		a.open.closeWaiting(open, 0)
-		a.refused(name)
+		a.refused()
 	}
-	if open <= limit {
-		return ctx
-	}
-	return context.WithValue(ctx, surplusKey{}, name)
+	return context.WithValue(ctx, surplusKey{}, open > limit)
 }
 
 // outOfFiles handles a connection that could not be accepted, as after the limit was lowered.
 func (a *admission) outOfFiles() {
-	a.refused(filesLimit)
+	a.refused()
 	a.open.closeWaiting(a.limit(), idleAfter)
 }
 
 func (a *admission) refuseSurplus(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		limit, surplus := r.Context().Value(surplusKey{}).(string)
-		if !surplus {
+		if surplus, _ := r.Context().Value(surplusKey{}).(bool); !surplus {
 			next.ServeHTTP(w, r)
 			return
 		}
@@ -118,8 +101,8 @@ func (a *admission) refuseSurplus(next http.Handler) http.Handler {
 			next.ServeHTTP(w, r)
 			return
 		}
-		a.refused(limit)
-		cluster.Refuse(w, r, "Nothing was done: this replica has as many connections as its limit of "+limit+" allows.")
+		a.refused()
+		cluster.Refuse(w, r, "Nothing was done: this replica has as many connections as its limit of open files allows.")
 	})
 }
 

@@ -175,10 +175,11 @@ func (p *parts) buildCoordinator() {
 		PublishHeartbeats: p.options.bus().PublishHeartbeats,
 		Rules: rules.Rules{
 			Config: coreConfig(&p.options), DirectiveTTL: p.options.DirectiveTTL, Sending: p.webhookOptions().Sending(),
+			Memory: p.memory.CheckWorker,
 		},
 		Limits: messageLimits(&p.options), JournalSize: p.options.JournalSize, AutoAssign: autoAssign(&p.options),
 		Parts: p.health, Logger: p.log.With("component", "service"), Metrics: p.metrics,
-		Tracer: p.tracing.Tracer(), Actor: operator, CheckMemory: p.memory.CheckWorker,
+		Tracer: p.tracing.Tracer(), Actor: operator,
 	}
 	if p.clustered() {
 		c.Replicas = func() []model.ReplicaView { return p.replica.Views() }

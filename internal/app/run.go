@@ -55,7 +55,7 @@ func Run(ctx context.Context, o Options) error {
 		limit:       func() int { return connectionLimit(!p.replica.Active() && p.clustered()) },
 		outOfMemory: p.memory.Exhausted,
 		exempt:      func(path string) bool { return p.contract.Local(strings.TrimPrefix(path, o.BasePath)) },
-		refused:     p.replica.NoteRefusal,
+		refused:     func() { p.replica.NoteRefusal("open files") },
 	})
 	if o.OwnsProcess {
 		pacing, end := context.WithCancel(context.WithoutCancel(ctx))

@@ -103,8 +103,8 @@ func (c *Coordinator) receive(
 	if p == nil || rules.IsEarlierIncarnation(p, hb.Incarnation) {
 		// The rules may reject this heartbeat, so ask them before updating the in-memory state. Otherwise rejected
 		// peers would use memory, and a replaced process would keep its successor looking alive.
-		if c.View().Peers.Get(name) == nil { // the monitor knows no peer while the store is loaded again
-			err = c.opts.CheckMemory()
+		if c.View().Peers.Get(name) == nil { // the rules would check it too, but waiting for them takes memory
+			err = c.rules.CheckMemory()
 		}
 		if err == nil {
 			err = c.storeHeartbeat(ctx, hb, model.Seen{Newest: true}, reply)

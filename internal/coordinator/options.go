@@ -35,8 +35,6 @@ type Options struct {
 	// Parts returns the health of the elector and the bus. Replicas returns the registered replicas.
 	Parts    func() []model.PartHealth
 	Replicas func() []model.ReplicaView
-	// CheckMemory returns a model.ErrLimit if there is no memory for a new peer.
-	CheckMemory func() error
 	// Patience is how long a command waits for the store (5 s). After that it fails, although it may still be stored.
 	Patience time.Duration
 	Now      func() time.Time
@@ -71,9 +69,6 @@ func (o *Options) setDefaults() {
 	}
 	if o.Actor == nil {
 		o.Actor = func(context.Context) string { return "" }
-	}
-	if o.CheckMemory == nil {
-		o.CheckMemory = func() error { return nil }
 	}
 	if o.Bus == nil {
 		o.Bus = ports.NoBus{}

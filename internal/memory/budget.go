@@ -6,12 +6,12 @@ import (
 	"fmt"
 	"log/slog"
 	"math"
+	"runtime"
 	"runtime/debug"
 	"sync/atomic"
 	"time"
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
-	"golang.org/x/time/rate"
 
 	"github.com/coordsvc/coordsvc/internal/model"
 )
@@ -37,15 +37,13 @@ type Options struct {
 type Budget struct {
 	opts Options
 	// limit is 0 if there is none.
-	limit       atomic.Int64
-	logRefusals rate.Sometimes
-	needed      func() int64
+	limit  atomic.Int64
+	needed func() int64
 }
 
 // New reads the limit.
 func New(o Options) *Budget {
 	b := &Budget{opts: o, needed: func() int64 { return readUsage().needed() }}
-	b.logRefusals.Interval = 10 * time.Second
 	b.readLimit()
 	return b
 }
@@ -72,13 +70,11 @@ func (b *Budget) CheckWorker() error {
 	if !b.exceeds(workersUpTo) {
 		return nil
 	}
-	mebibytes := b.limit.Load() >> 20
-	b.logRefusals.Do(func() { b.opts.Logger.Warn("memory is short; refusing new workers", "limit_mib", mebibytes) })
 	return fmt.Errorf("%w: the service's memory limit of %d MiB leaves no room for a new worker; raise it",
-		model.ErrLimit, mebibytes)
+		model.ErrLimit, b.limit.Load()>>20)
 }
 
-// Exhausted reports whether there is no memory for another connection.
+// Exhausted reports whether the memory is about to run out.
 func (b *Budget) Exhausted() bool { return b.exceeds(connectionsUpTo) }
 
 // Run paces the garbage collector of the whole process until ctx ends. It follows the limit of a resized container.
@@ -95,6 +91,10 @@ func (b *Budget) Run(ctx context.Context) {
 		case <-limits:
 			b.readLimit()
 			b.limitGarbage()
+			if b.exceeds(workersUpTo) {
+				b.opts.Logger.Warn("memory is short; refusing new workers", "limit_mib", b.limit.Load()>>20)
+				runtime.GC() // an idle process would learn only after minutes that its workers have left
+			}
 		case <-paces:
 			if b.opts.Getenv("GOGC") == "" {
 				p.apply(readUsage(), b.share(workersUpTo))

@@ -1,10 +1,8 @@
 package memory
 
 import (
-	"bytes"
 	"log/slog"
 	"runtime"
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -15,10 +13,9 @@ import (
 
 const mib = 1 << 20
 
-func TestBudget_RefusesWorkersBeforeConnections(t *testing.T) {
+func TestBudget_RefusesWorkersBeforeItIsExhausted(t *testing.T) {
 	t.Parallel()
-	var log bytes.Buffer
-	b := New(Options{Limit: 100 * mib, Logger: slog.New(slog.NewTextHandler(&log, nil))})
+	b := New(Options{Limit: 100 * mib, Logger: slog.New(slog.DiscardHandler)})
 	for _, c := range []struct {
 		needed              int64
 		worker, connections bool
@@ -38,7 +35,6 @@ func TestBudget_RefusesWorkersBeforeConnections(t *testing.T) {
 			assert.ErrorContains(t, err, "memory limit of 100 MiB")
 		}
 	}
-	assert.Equal(t, 1, strings.Count(log.String(), "refusing new workers"))
 }
 
 func TestReadUsage_CountsWhatIsLiveAndNoGarbage(t *testing.T) { //nolint:paralleltest // it measures the process

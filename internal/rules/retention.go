@@ -2,6 +2,7 @@ package rules
 
 import (
 	"fmt"
+	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
@@ -22,10 +23,11 @@ func byteBudget(events int) int { return max(events*4<<10, 4<<20) }
 // Ended claims, assignments and episodes are deleted oldest first, once there are too many.
 func (r *Rules) forget(d *state.Draft) {
 	for p := range state.Consume(d, func() *state.Peer { return d.Peers.OldestRemovable("") }) {
-		if d.Now.Sub(p.Since) <= r.PeerRetention {
+		reason := r.removalReason(d.Now.Sub(p.Since))
+		if reason == "" {
 			break
 		}
-		Remove(d, p.Name(), "retention")
+		Remove(d, p.Name(), reason)
 	}
 	for c := range state.Consume(d, d.Claims.OldestEnded) {
 		// The next claim gets at least d.Number as its token. If this claim's token is that high already, keep the
@@ -49,9 +51,26 @@ func (r *Rules) forget(d *state.Draft) {
 	}
 }
 
+// leastRetention is how long a departed peer is kept while memory is short. Its last messages may still arrive.
+const leastRetention = time.Minute
+
+// removalReason returns why a peer that left so long ago must be deleted, or "".
+func (r *Rules) removalReason(age time.Duration) string {
+	switch {
+	case age > r.PeerRetention:
+		return "retention"
+	case age > leastRetention && r.CheckMemory() != nil:
+		return "limit"
+	}
+	return ""
+}
+
 // admit makes room for a new peer. If a limit of peers is reached, it removes one peer that has left and has no
-// unresolved orphan. If there is none, it returns ErrLimit.
+// unresolved orphan. If there is none, or no memory, it returns ErrLimit.
 func (r *Rules) admit(d *state.Draft, group string) error {
+	if err := r.CheckMemory(); err != nil {
+		return err
+	}
 	of := ""
 	setting := "max-peers"
 	most := r.MaxPeers

@@ -24,16 +24,18 @@ func (d *Draft) markSubscriptions(group string, subs []string, p *Peer) {
 }
 
 // QueueDrains queues the running subscriptions of draining workers. A stopped subscription stands still until the
-// writer gets to its next owner. So while the writer is behind, each group gets only one more worker at a time.
+// writer gets to its next owner. So while the writer is behind, each group gets only a few more at a time.
 func (d *Draft) QueueDrains() {
 	for group := range spanOf(&d.dirtyLeavers).parts() {
 		leavers := spanOf(&d.dirtyLeavers).inGroup(group)
+		queued := 0
 		for worker, found := leavers.first(""); found; worker, found = leavers.first("") {
 			d.dirtyLeavers.Delete(worker)
 			for name := range d.Placements.keysUnder(d.Placements.byOwner, Parts(worker)...) {
 				d.dirtyPlacements.Insert(name)
+				queued++
 			}
-			if d.behindIn(group) {
+			if queued >= d.Size.limits().backlog/5 && d.behindIn(group) {
 				break
 			}
 		}

@@ -46,7 +46,7 @@ func (s *service) anonymousMebibytes() (n int) {
 }
 
 //nolint:bodyclose // join closes it
-func TestAtItsMemoryLimitTheServiceRefusesNewWorkersAndThenConnections(t *testing.T) {
+func TestAtItsMemoryLimitTheServiceRefusesOnlyNewWorkers(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir(), "--max-memory", "64MiB", "--heartbeat-timeout", "1h")
 	joined := 0
@@ -66,13 +66,13 @@ func TestAtItsMemoryLimitTheServiceRefusesNewWorkersAndThenConnections(t *testin
 	assert.Equal(t, http.StatusOK, answer.StatusCode, "a known worker is not affected: %s", text)
 	s.post(http.StatusAccepted, "/v1/shutdowns", object{"instance_id": "w1", "intent": "graceful"})
 	assert.Regexp(t, `coordsvc_dropped_total\{reason="peer_limit"\} [1-9]`, curl(t, s.url+"/metrics"))
-	assert.Contains(t, s.logged(), "memory is short; refusing new workers")
+	s.post(http.StatusTooManyRequests, "/v1/shutdowns", object{"instance_id": "unknown", "intent": "graceful"})
 
-	// Requests whose bodies never arrive cannot be replaced like idle connections.
-	const stalled = "POST /v1/heartbeats HTTP/1.1\r\nHost: a\r\nContent-Type: application/json\r\nContent-Length: 60000\r\n\r\n"
-	eventually(t, "connections are refused", func() bool {
-		occupy(t, s, 100, stalled)
-		require.Less(t, s.anonymousMebibytes(), 64)
-		return strings.Contains(s.logged(), "limit reached; refusing callers")
-	})
+	occupy(t, s, 500, "POST /v1/heartbeats HTTP/1.1\r\nHost: a\r\nContent-Type: application/json\r\n"+
+		"Content-Length: 21\r\n\r\n"+`{"instance_id":"new"}`)
+	answer, text = s.join("w2")
+	assert.Equal(t, http.StatusOK, answer.StatusCode, "a burst of new workers keeps no known one out: %s", text)
+	assert.Less(t, s.anonymousMebibytes(), 64)
+	assert.NotContains(t, s.logged(), "pausing stale detection")
+	eventually(t, "the log names the cause", func() bool { return strings.Contains(s.logged(), "memory is short") })
 }

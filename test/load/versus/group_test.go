@@ -121,7 +121,7 @@ func (g *group) end(worker *os.Process, signal syscall.Signal, times *[]float64)
 	return err
 }
 
-// measure replaces all workers one by one, the new one first. It then kills two and freezes one.
+// measure replaces all workers one by one, the new one first. It then freezes one, and kills one.
 func (g *group) measure(ctx context.Context) (r result, err error) {
 	defer g.running.Wait()
 	ctx, killAll := context.WithCancel(ctx)
@@ -147,9 +147,8 @@ func (g *group) measure(ctx context.Context) (r result, err error) {
 	}
 	after, err := g.settle()
 	r.moves = float64(after-before) / names
-	for _, worker := range all[:2] {
-		err = errors.Join(err, g.end(worker, syscall.SIGKILL, &r.kills))
-		<-time.After(readyAfter)
-	}
-	return r, errors.Join(err, g.end(all[2], syscall.SIGSTOP, &r.freezes))
+	// A third crash would measure something else: coordsvc rests a name whose owners keep crashing.
+	err = errors.Join(err, g.end(all[0], syscall.SIGSTOP, &r.freezes))
+	<-time.After(readyAfter)
+	return r, errors.Join(err, g.end(all[1], syscall.SIGKILL, &r.kills))
 }
