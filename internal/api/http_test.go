@@ -273,7 +273,8 @@ func TestAppendHeartbeatReply_HeartbeatReplyIsEncodedAsTheContractsType(t *testi
 		"an empty list": func(r *coordinator.HeartbeatReply) { r.List = &model.ServeList{Revision: 7} },
 		"a list": func(r *coordinator.HeartbeatReply) {
 			r.List = &model.ServeList{
-				Grants: []model.Grant{{Subscription: "a", Token: 1}, {Subscription: "b", Token: 1 << 52}}, StopWhenCutOff: true,
+				Grants:         []model.Grant{{Subscription: "a", Token: 1}, {Subscription: "b", Token: 1 << 52}},
+				StopWhenCutOff: true,
 			}
 		},
 		"an odd name": func(r *coordinator.HeartbeatReply) {

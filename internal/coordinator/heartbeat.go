@@ -17,7 +17,7 @@ import (
 // Heartbeat handles a heartbeat from HTTP. It writes to the store only if the heartbeat changes the peer's record.
 func (c *Coordinator) Heartbeat(ctx context.Context, hb model.Heartbeat) (reply HeartbeatReply, err error) {
 	if err = c.receiveOverHTTP(ctx, &hb, &reply); err == nil {
-		p := c.monitor.Peer(state.Name(hb.Group, hb.InstanceID))
+		p := c.monitor.Peer(reply.name)
 		reply.Lost = c.rules.LostSubscriptions(c.View(), p, &hb)
 		c.addOrders(&reply, &hb)
 	}
@@ -98,7 +98,7 @@ func (c *Coordinator) receive(
 	}
 	now := c.opts.Now()
 	*reply = c.newReply(hb, now)
-	name := state.Name(hb.Group, hb.InstanceID)
+	name := reply.name
 	p := c.monitor.Peer(name)
 	if p == nil || rules.IsEarlierIncarnation(p, hb.Incarnation) {
 		// The rules may reject this heartbeat, so ask them before updating the in-memory state. Otherwise rejected
@@ -157,7 +157,7 @@ func (c *Coordinator) storeHeartbeat(
 	}
 	// The closure must capture neither argument: that would put them on the heap for every heartbeat.
 	hb := *received
-	name := state.Name(hb.Group, hb.InstanceID)
+	name := reply.name
 	timeout := reply.HeartbeatTimeout
 	done, err := do(ctx, c, hb.Group, func(d *state.Draft) (result, error) {
 		// Check the peer's timeout here, and not before the command is queued. After a failover, the timeouts may not

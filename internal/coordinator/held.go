@@ -41,7 +41,7 @@ func (c *Coordinator) HeldHeartbeat(
 		return err
 	}
 	keepForReply(hb)
-	name := state.Name(hb.Group, hb.InstanceID)
+	name := reply.name
 	h := c.monitor.Held.Add(name, hb.Incarnation)
 	defer c.monitor.Held.Remove(name, h)
 	if reply.Outcome != model.OutcomeIgnoredStale { // a replaced process says nothing about the current one
@@ -52,7 +52,7 @@ func (c *Coordinator) HeldHeartbeat(
 	defer due.Stop()
 	waiting := true
 	for {
-		c.updateHeld(name, hb, reply)
+		c.updateHeld(hb, reply)
 		if seen == "" {
 			c.expectConfirmation(hb, reply)
 		}
@@ -83,8 +83,8 @@ func keepForReply(hb *model.Heartbeat) {
 }
 
 // updateHeld brings the reply to a held heartbeat up to date.
-func (c *Coordinator) updateHeld(name string, hb *model.Heartbeat, reply *HeartbeatReply) {
-	p := c.monitor.Peer(name)
+func (c *Coordinator) updateHeld(hb *model.Heartbeat, reply *HeartbeatReply) {
+	p := c.monitor.Peer(reply.name)
 	if p != nil {
 		reply.Status = p.Status
 		reply.Lost = c.rules.LostSubscriptions(c.View(), p, hb)

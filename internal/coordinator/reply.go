@@ -39,6 +39,8 @@ type HeartbeatReply struct {
 	// ETag is a hash of the parts of this reply that the worker must act on. It is set only if the heartbeat is a long
 	// poll.
 	ETag string
+	// name is that of the peer's record.
+	name string
 	// term identifies the leader's term in which the heartbeat was received. Only a subscription list needs it.
 	term uint64
 }
@@ -48,7 +50,7 @@ func (c *Coordinator) newReply(hb *model.Heartbeat, received time.Time) Heartbea
 	timeout := c.rules.Timeout(groupOf(hb))
 	reply := HeartbeatReply{
 		ReceivedAt: received, HeartbeatTimeout: timeout, NextHeartbeat: c.nextHeartbeat(hb, timeout),
-		Leader: c.opts.Elector.CurrentLeader(),
+		Leader: c.opts.Elector.CurrentLeader(), name: state.Name(groupOf(hb), hb.InstanceID),
 	}
 	if hb.CanServe != nil {
 		reply.term = c.View().Terms.LastSkipped()
@@ -67,9 +69,8 @@ func (c *Coordinator) addOrders(reply *HeartbeatReply, hb *model.Heartbeat) {
 	// Send the subscription list only if the leader's term has not changed since the heartbeat arrived. In a new term,
 	// the peer's record may be outdated.
 	if v := c.View(); hb.CanServe != nil && v.Terms.LastSkipped() == reply.term {
-		name := state.Name(group, hb.InstanceID)
-		reply.List = c.monitor.ServeList(v, c.opts.Now(), name, hb.Incarnation)
-		p := c.monitor.Peer(name)
+		reply.List = c.monitor.ServeList(v, c.opts.Now(), reply.name, hb.Incarnation)
+		p := c.monitor.Peer(reply.name)
 		reply.VersionFailing = p != nil && v.Placements.VersionFailing(p)
 	}
 }

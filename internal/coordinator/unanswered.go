@@ -70,5 +70,5 @@ func (c *Coordinator) expectConfirmation(hb *model.Heartbeat, reply *HeartbeatRe
 	if reply.List != nil {
 		revision = reply.List.Revision
 	}
-	c.monitor.Presence.ExpectConfirmation(state.Name(hb.Group, hb.InstanceID), hb.Incarnation, sent, revision)
+	c.monitor.Presence.ExpectConfirmation(reply.name, hb.Incarnation, sent, revision)
 }

@@ -94,8 +94,11 @@ func (m *Monitor) Peer(name string) *state.Peer {
 // be one ledger entry older than v, and then has that older revision.
 func (m *Monitor) ServeList(v *state.State, now time.Time, name, incarnation string) *model.ServeList {
 	list := m.peers.listOf(name, incarnation)
-	if list == nil {
-		list = m.rules.ServeList(v, now, state.PeerKeyOf(name), incarnation)
+	if list != nil {
+		return list
+	}
+	list = m.rules.ServeList(v, now, state.PeerKeyOf(name), incarnation)
+	if list != nil && len(list.Grants) > 0 { // an empty one is not worth its memory
 		m.peers.keep(v, name, incarnation, list)
 	}
 	return list

@@ -25,7 +25,6 @@ type Peers struct {
 
 func newPeers() Peers {
 	t := Peers{Table: newTable[Peer]("peer")}
-	t.hashed = map[string]any{}
 	t.byServed = t.addIndex((*Peer).servedKeys)
 	t.byOrphan = t.addIndex((*Peer).orphanKeys)
 	t.byLeaving = t.addIndex((*Peer).leavingKeys)
