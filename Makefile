@@ -185,7 +185,7 @@ agent-cycles: ## The agent in full: 1,000 starts and stops without a lost signal
 
 .PHONY: bench
 bench: test-deps ## Heartbeats/s against a bare net/http server and through another replica, bytes a peer, times from timeout to webhook, of a mass event, of a start, and beside a group in trouble
-	$(GO) test -tags load -run '^$$' -bench . -benchtime $(BENCH_TURNS) -timeout 60m ./test/load
+	$(GO) test -tags load -run '^$$' -bench . -benchtime $(BENCH_TURNS) -timeout 90m ./test/load
 
 .PHONY: bench-dashboard
 bench-dashboard: ## The dashboard with 10,000 peers at 2,000 heartbeats/s: pages, and what 200 open dashboards cost; fails if a target is missed

@@ -101,7 +101,8 @@ func holdOnly(workers int) http.HandlerFunc {
 		var serve []map[string]any
 		first, _ := strconv.Atoi(heartbeat.InstanceID[strings.LastIndex(heartbeat.InstanceID, "-")+1:])
 		for i := first; i < fleetNames; i += workers {
-			serve = append(serve, map[string]any{"subscription": fmt.Sprint("shard-", i), "fencing_token": 310376161254})
+			grant := map[string]any{"subscription": fmt.Sprint("shard-", i), "fencing_token": 310376161254}
+			serve = append(serve, grant)
 		}
 		answer := map[string]any{"status": "healthy", "serve": serve, "revision": 1, "etag": "x"}
 		_ = json.NewEncoder(w).Encode(answer) //nolint:errchkjson // the worker may be gone

@@ -37,7 +37,7 @@ func spawnProgram(b *testing.B, path string, args ...string) process {
 	require.NoError(b, free.Close())
 	address := free.Addr().String()
 	args = append([]string{"serve", "--listen", address, "--heartbeat-timeout", "1h"}, args...)
-	cmd := exec.CommandContext(context.WithoutCancel(b.Context()), path, args...) //nolint:gosec // our own programs
+	cmd := exec.CommandContext(context.WithoutCancel(b.Context()), path, args...)
 	cmd.Dir = b.TempDir()
 	require.NoError(b, cmd.Start())
 	stop := sync.OnceFunc(func() {
