@@ -1,7 +1,10 @@
 package coordinator
 
 import (
+	"encoding/binary"
 	"strconv"
+
+	"github.com/cespare/xxhash/v2"
 
 	"github.com/coordsvc/coordsvc/internal/model"
 )
@@ -9,7 +12,8 @@ import (
 // etag returns a hash of the parts of a reply that a worker must act on. It omits times and the revision, which change
 // even when nothing needs doing.
 func etag(r *HeartbeatReply) string {
-	h := newDigest()
+	var h digest
+	h.sum.Reset()
 	h.text(string(r.Status))
 	h.flag(r.Outcome == model.OutcomeIgnoredStale)
 	h.flag(r.VersionFailing)
@@ -39,34 +43,21 @@ func etag(r *HeartbeatReply) string {
 		h.flag(list.StopWhenCutOff)
 		h.number(list.Changed)
 	}
-	return strconv.FormatUint(uint64(h), 36)
+	return strconv.FormatUint(h.sum.Sum64(), 36)
 }
 
-// digest is an FNV-1a hash, which all replicas compute alike. Package hash/fnv would need a copy of each string.
-type digest uint64
-
-func newDigest() digest { return 14695981039346656037 }
-
-func (h *digest) add(b byte) { *h = (*h ^ digest(b)) * 1099511628211 }
+// digest is a hash that all replicas compute alike.
+type digest struct{ sum xxhash.Digest }
 
 func (h *digest) text(all ...string) {
 	for _, s := range all {
-		for i := range len(s) {
-			h.add(s[i])
-		}
-		h.add(0)
+		h.number(uint64(len(s)))
+		_, _ = h.sum.WriteString(s) // it never fails
 	}
 }
 
 func (h *digest) number(n uint64) {
-	for shift := 0; shift < 64; shift += 8 {
-		h.add(byte(n >> shift))
-	}
+	_, _ = h.sum.Write(binary.LittleEndian.AppendUint64(make([]byte, 0, 8), n))
 }
 
-func (h *digest) flag(set bool) {
-	if set {
-		h.add(1)
-	}
-	h.add(0)
-}
+func (h *digest) flag(set bool) { h.text(strconv.FormatBool(set)) }
