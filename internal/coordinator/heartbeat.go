@@ -27,20 +27,23 @@ func (c *Coordinator) Heartbeat(ctx context.Context, hb model.Heartbeat) (reply 
 // receiveOverHTTP handles a heartbeat, and mirrors it to the bus if that is configured. The caller must then call
 // addOrders, which adds the claims, assignments, directives and serve list.
 func (c *Coordinator) receiveOverHTTP(ctx context.Context, hb *model.Heartbeat, reply *HeartbeatReply) error {
-	err := c.receive(ctx, hb, model.EntranceHTTP, reply)
-	if err == nil && c.opts.PublishHeartbeats {
-		c.mirror(ctx, hb, reply.ReceivedAt)
+	if c.opts.PublishHeartbeats {
+		return c.receiveAndMirror(ctx, hb, reply)
 	}
-	return err
+	return c.receive(ctx, hb, model.EntranceHTTP, reply)
 }
 
-// mirror publishes a heartbeat on the bus, where it needs a timestamp.
-func (c *Coordinator) mirror(ctx context.Context, hb *model.Heartbeat, received time.Time) {
-	stamped := *hb
-	if stamped.Timestamp.IsZero() {
-		stamped.Timestamp = received
+// receiveAndMirror publishes the heartbeat as it was sent, without defaults. Only the timestamp is required on the bus.
+func (c *Coordinator) receiveAndMirror(ctx context.Context, hb *model.Heartbeat, reply *HeartbeatReply) error {
+	sent := *hb
+	if err := c.receive(ctx, hb, model.EntranceHTTP, reply); err != nil {
+		return err
 	}
-	c.opts.Bus.PublishHeartbeat(ctx, stamped)
+	if sent.Timestamp.IsZero() {
+		sent.Timestamp = reply.ReceivedAt
+	}
+	c.opts.Bus.PublishHeartbeat(ctx, sent)
+	return nil
 }
 
 func groupOf(hb *model.Heartbeat) string { return cmp.Or(hb.Group, model.DefaultGroup) }

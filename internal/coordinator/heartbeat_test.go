@@ -1,6 +1,7 @@
 package coordinator
 
 import (
+	"context"
 	"fmt"
 	"testing"
 	"time"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/monitor"
+	"github.com/coordsvc/coordsvc/internal/ports"
 	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -74,6 +76,26 @@ func TestHeartbeatBatch_KeepsTheOrderOfEachPeer(t *testing.T) {
 	}
 	assert.Equal(t, []string{"s39"}, c.View().Peers.Get(state.Name(model.DefaultGroup, "a")).Reported)
 	assert.Equal(t, 41, c.View().Peers.Len())
+}
+
+type mirrorBus struct {
+	ports.NoBus
+	published []model.Heartbeat
+}
+
+func (b *mirrorBus) PublishHeartbeat(_ context.Context, hb model.Heartbeat) {
+	b.published = append(b.published, hb)
+}
+
+func TestHeartbeat_IsMirroredAsItWasSent(t *testing.T) {
+	t.Parallel()
+	bus := new(mirrorBus)
+	c := inMemory(t, Options{Bus: bus, PublishHeartbeats: true})
+	hb := model.Heartbeat{InstanceID: "a", Incarnation: "1", CanServe: []string{"s"}}
+	reply, err := c.Heartbeat(t.Context(), hb)
+	require.NoError(t, err)
+	hb.Timestamp = reply.ReceivedAt
+	assert.Equal(t, []model.Heartbeat{hb}, bus.published)
 }
 
 // A worker that takes a new id with every attempt must not fill the memory.
