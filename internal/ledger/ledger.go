@@ -44,6 +44,8 @@ type Ledger struct {
 	onStored []func(*state.Draft)
 	// behind: commands left no room for conclusions in the last entry, so the next one takes no commands.
 	behind bool
+	// broken: Reconcile panicked in the last entry. Its queues may never empty, so they must not keep the writer busy.
+	broken bool
 	// verified is when the store last had to confirm the newest entry.
 	verified time.Time
 	// trouble is what the store answered last, where that was no success.
@@ -206,7 +208,7 @@ func (l *Ledger) Lead(
 	defer clock.Stop()
 	err = l.Turn(ctx, now()) // a new leader has something to say
 	for err == nil {
-		unfinished := l.draft.Full() || l.draft.PlacementsPending()
+		unfinished := l.draft.Full() || l.draft.PlacementsPending() && !l.broken
 		if !unfinished && l.queue.idle() {
 			clock.Reset(untilDue(l.View()))
 			select {
@@ -243,7 +245,9 @@ func (l *Ledger) Turn(ctx context.Context, now time.Time) error {
 		refusals = append(refusals, l.try(c.change))
 	}
 	l.behind = l.draft.Full()
-	if err := l.try(func(d *state.Draft) error { l.opts.Reconcile(d); return nil }); err != nil {
+	err := l.try(func(d *state.Draft) error { l.opts.Reconcile(d); return nil })
+	l.broken = err != nil
+	if l.broken {
 		l.opts.Logger.Error("background state update failed", "error", err)
 	}
 	changed, err := l.append(ctx)

@@ -131,6 +131,25 @@ func TestDo_WhatIsRefusedOrFailsLeavesNoTrace(t *testing.T) {
 	})
 }
 
+func TestLead_WaitsBetweenTheTurnsOfAPanickingRule(t *testing.T) {
+	bubble(t, func(t *testing.T, b *bench) {
+		turns := 0
+		require.NoError(t, b.Do(t.Context(), "", func(d *state.Draft) error {
+			d.MarkPlacement(state.Name("g", "s"))
+			b.opts.Reconcile = func(*state.Draft) {
+				turns++
+				if turns == 100 {
+					b.depose(ErrDeposed)
+				}
+				panic("a fault")
+			}
+			return nil
+		}))
+		synctest.Wait()
+		assert.Equal(t, 1, turns)
+	})
+}
+
 func TestDo_ALostAnswerIsAskedForAgain(t *testing.T) {
 	bubble(t, func(t *testing.T, b *bench) {
 		b.store.answer = func(Entry) error {
