@@ -1,7 +1,6 @@
 package query
 
 import (
-	"fmt"
 	"math"
 
 	"github.com/coordsvc/coordsvc/internal/state"
@@ -25,13 +24,13 @@ const (
 
 // sorted reads all matching peers, and sorts them in the query's order.
 func (rd *Reader) sorted(q *PeerQuery, peers state.List[*state.Peer]) state.List[*state.Peer] {
-	byKey := map[string]*state.Peer{}
+	matching := make([]state.Keyed[*state.Peer], 0, peers.Len)
 	for name, r := range peers.From("") {
 		if q.Matches(r) {
-			byKey[rd.sortKey(q, r)+name] = r
+			matching = append(matching, state.Keyed[*state.Peer]{SortKey: rd.sortKey(q, name, r) + name, Record: r})
 		}
 	}
-	return state.Sorted(byKey)
+	return state.SortedByKey(matching)
 }
 
 // In the order by label, peers with the label sort before those without it.
@@ -41,20 +40,20 @@ const (
 )
 
 // sortKey returns a peer's key in the query's order. The caller appends the peer's name to break ties.
-func (rd *Reader) sortKey(q *PeerQuery, r *state.Peer) string {
+func (rd *Reader) sortKey(q *PeerQuery, name string, r *state.Peer) string {
 	switch q.Order {
 	case OrderUrgency:
 		return urgency(r)
 	case OrderLastSeen:
-		lastSeen := latest(r.LastSeen, rd.monitor.Presence.LastSeen(r.Name()))
+		lastSeen := latest(r.LastSeen, rd.monitor.Presence.LastSeen(name))
 		if lastSeen.IsZero() {
-			return fmt.Sprintf("%020d", int64(math.MaxInt64)) // peers without any heartbeat come last
+			return state.EventName(math.MaxInt64) // peers without any heartbeat come last
 		}
-		return fmt.Sprintf("%020d", lastSeen.UnixNano())
+		return state.EventName(uint64(lastSeen.UnixNano()))
 	case OrderLoad:
 		const most = 1e12
-		load := min(max(rd.monitor.Presence.Newest(r.Name()).LoadFactor, 0), most)
-		return fmt.Sprintf("%020d", int64((most-load)*1e6))
+		load := min(max(rd.monitor.Presence.Newest(name).LoadFactor, 0), most)
+		return state.EventName(uint64((most - load) * 1e6))
 	case OrderLabel:
 		if value, is := r.Labels[q.OrderLabel]; is {
 			return rankLabelled + value + "\x00" + urgency(r)

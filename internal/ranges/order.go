@@ -17,7 +17,19 @@ func Compare(a, b string) int {
 	for common > 0 && isDigit(a[common-1]) {
 		common--
 	}
-	return cmp.Compare(SortKey(a[common:]), SortKey(b[common:]))
+	a, b = a[common:], b[common:]
+	if m, n := leadingNumber(a), leadingNumber(b); m != "" && n != "" && m != n { // the usual case needs no keys
+		return cmp.Or(cmp.Compare(len(m), len(n)), cmp.Compare(m, n))
+	}
+	return cmp.Compare(SortKey(a), SortKey(b))
+}
+
+func leadingNumber(s string) string {
+	digits := 0
+	for digits < len(s) && isDigit(s[digits]) {
+		digits++
+	}
+	return s[:digits]
 }
 
 // SortKey returns a key whose bytes sort as Compare orders the names. Different names have different keys.
@@ -25,10 +37,7 @@ func SortKey(name string) string {
 	var key strings.Builder
 	key.Grow(len(name) + 4)
 	for name != "" {
-		digits := 0
-		for digits < len(name) && isDigit(name[digits]) {
-			digits++
-		}
+		digits := len(leadingNumber(name))
 		if digits > 0 { // a longer number is a larger one
 			key.WriteByte('0')
 			key.WriteRune(rune('0' + digits))

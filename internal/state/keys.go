@@ -21,10 +21,7 @@ func (l *keyList) add(parts ...string) { l.count(1, parts...) }
 // count adds n to a counter.
 func (l *keyList) count(n int, parts ...string) {
 	from := len(l.text)
-	for _, part := range parts {
-		l.text = append(l.text, part...)
-		l.text = append(l.text, sep...)
-	}
+	l.text = appendParts(l.text, parts)
 	l.entries = append(l.entries, keyEntry{from, len(l.text), n})
 }
 

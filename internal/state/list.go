@@ -2,7 +2,6 @@ package state
 
 import (
 	"iter"
-	"maps"
 	"slices"
 	"strings"
 )
@@ -48,19 +47,35 @@ func Union[T any](lists ...List[T]) List[T] {
 	return List[T]{a.Len + b.Len, func(from string) iter.Seq2[string, T] { return merge(a.From(from), b.From(from)) }}
 }
 
-// Sorted returns the values of a map as a list that is ordered by the map's keys.
-func Sorted[T any](byKey map[string]T) List[T] {
-	sortKeys := slices.Sorted(maps.Keys(byKey))
-	return List[T]{len(sortKeys), func(from string) iter.Seq2[string, T] {
+// Keyed is a record with its sort key.
+type Keyed[T any] struct {
+	SortKey string
+	Record  T
+}
+
+// SortedByKey sorts records, whose keys must differ, and returns them as a list.
+func SortedByKey[T any](all []Keyed[T]) List[T] {
+	compare := func(a, b Keyed[T]) int { return strings.Compare(a.SortKey, b.SortKey) }
+	slices.SortFunc(all, compare)
+	return List[T]{len(all), func(from string) iter.Seq2[string, T] {
 		return func(yield func(string, T) bool) {
-			at, _ := slices.BinarySearch(sortKeys, from)
-			for _, sortKey := range sortKeys[at:] {
-				if !yield(sortKey, byKey[sortKey]) {
+			at, _ := slices.BinarySearchFunc(all, Keyed[T]{SortKey: from}, compare)
+			for _, k := range all[at:] {
+				if !yield(k.SortKey, k.Record) {
 					return
 				}
 			}
 		}
 	}}
+}
+
+// Sorted returns the values of a map as a list that is ordered by the map's keys.
+func Sorted[T any](byKey map[string]T) List[T] {
+	all := make([]Keyed[T], 0, len(byKey))
+	for sortKey, r := range byKey {
+		all = append(all, Keyed[T]{sortKey, r})
+	}
+	return SortedByKey(all)
 }
 
 // merge interleaves two ascending sequences into one ascending sequence.

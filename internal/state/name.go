@@ -47,14 +47,18 @@ func LastPart(name string) string { return name[strings.LastIndex(name, sep)+1:]
 // prefixOf joins parts and appends the separator. Every longer name that begins with these parts has this prefix.
 func prefixOf(parts []string) string { return extended("", parts) }
 
-// extended appends parts to a prefix, each with the separator.
 func extended(prefix string, parts []string) string {
 	text := append(make([]byte, 0, 128), prefix...)
+	return string(appendParts(text, parts))
+}
+
+// appendParts ends each part with the separator.
+func appendParts(text []byte, parts []string) []byte {
 	for _, part := range parts {
 		text = append(text, part...)
 		text = append(text, sep...)
 	}
-	return string(text)
+	return text
 }
 
 // key returns the store's key for a record. It escapes each part, because a name may contain a slash.

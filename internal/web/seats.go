@@ -112,7 +112,7 @@ func (p *screen) seatSection(seats []query.Seat, sc scale) (section views.MapSec
 		})
 	}
 	if rest := seats[shown:]; len(rest) > 0 {
-		var squares []query.Square
+		squares := make([]query.Square, 0, total)
 		free := 0
 		for i := range rest {
 			squares = append(squares, rest[i].Squares...)
@@ -138,7 +138,8 @@ func working(seats []query.Seat) (n int) {
 // eventfulFirst moves the workers on which nothing happens to the end.
 func eventfulFirst(seats []query.Seat) []query.Seat {
 	unusual := func(q query.Square) bool { return q.State != query.StateServed }
-	var eventful, calm []query.Seat
+	var eventful []query.Seat
+	calm := make([]query.Seat, 0, len(seats))
 	for _, s := range seats {
 		named := len(s.FailedHere) + len(s.Preparing) + len(s.TooLarge) + len(s.Pinned)
 		if s.Status == model.StatusHealthy && !s.Cordoned && named == 0 && !slices.ContainsFunc(s.Squares, unusual) {
