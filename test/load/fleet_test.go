@@ -152,6 +152,8 @@ type rollout struct {
 	start time.Duration
 	// cpu is the processor time of the whole rollout, divided by its moves.
 	cpu, peakMebibytes float64
+	// requests is the number of heartbeats and shutdown notifications in that time, divided by the moves.
+	requests float64
 	crowd.Moves
 }
 
@@ -167,11 +169,12 @@ func measureRollout(b *testing.B, workers int, args ...string) (r rollout) {
 	r.start = time.Since(gathered)
 	await(b, f.address, "/v1/workloads/orders/subscriptions?condition=served&limit=1", fleetNames)
 	f.tally.Take()
-	before := f.cpuSeconds(b)
+	before, answered := f.cpuSeconds(b), f.answered.Load()
 	f.roll(b)
 	await(b, f.address, "/v1/workloads/orders/subscriptions?condition=served&limit=1", fleetNames)
 	r.Moves = f.tally.Take()
 	r.cpu = (f.cpuSeconds(b) - before) / float64(r.Starts)
+	r.requests = float64(f.answered.Load()-answered) / float64(r.Starts)
 	r.peakMebibytes = f.mebibytes(b, "VmHWM")
 	require.Zero(b, r.Overlaps)
 	return r
@@ -184,16 +187,18 @@ func BenchmarkRollout(b *testing.B) {
 	var with1000 float64
 	for _, workers := range []int{100, 1000, 8000} {
 		b.Run(strconv.Itoa(workers), func(b *testing.B) {
-			var starts, cpus, gaps, peaks []float64
+			var starts, cpus, requests, gaps, peaks []float64
 			for b.Loop() {
 				r := measureRollout(b, workers)
 				starts, cpus = append(starts, r.start.Seconds()), append(cpus, r.cpu)
 				gaps, peaks = append(gaps, r.Gap(99).Seconds()), append(peaks, r.peakMebibytes)
+				requests = append(requests, r.requests)
 			}
 			b.ReportMetric(0, "ns/op")
 			b.ReportMetric(median(starts), "s-to-run")
 			b.ReportMetric(median(cpus)*1e6, "cpu-µs/move")
 			b.ReportMetric(median(cpus)/bare, "bare-heartbeats/move")
+			b.ReportMetric(median(requests), "requests/move")
 			b.ReportMetric(median(gaps), "s-gap-p99")
 			b.ReportMetric(slices.Max(peaks), "peak-MiB")
 			if with1000 > 0 {

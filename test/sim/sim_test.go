@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/coordinator"
+	"github.com/coordsvc/coordsvc/internal/ledger"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/ports"
 	"github.com/coordsvc/coordsvc/internal/rules"
@@ -111,6 +112,9 @@ func newWorld(t *testing.T, seed uint64) *world {
 	w.faults.Store(true)
 	w.pace = 10 + w.rnd.IntN(60)
 	w.store = &engine{w: w, records: map[string][]byte{}, ever: state.New()}
+	if seed%4 == 3 { // as in the embedded store
+		w.store.size = ledger.LargeEntries
+	}
 	for i := range w.replicas {
 		w.replicas[i] = w.start()
 	}

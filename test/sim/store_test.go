@@ -22,7 +22,11 @@ type engine struct {
 	ever state.State
 	// highest stands for the clock: no number above it was given out. entry is the newest one with records.
 	highest, entry uint64
+	size           ledger.EntrySize
 }
+
+// EntrySize implements ledger.Sizer.
+func (s *engine) EntrySize() ledger.EntrySize { return s.size }
 
 // Load implements ledger.Store.
 func (s *engine) Load(context.Context, string) (map[string][]byte, uint64, error) {
@@ -60,7 +64,7 @@ func (s *engine) Append(_ context.Context, term string, e ledger.Entry) error {
 		}
 		s.w.trace.Write(fmt.Appendf(nil, "%d %s %s\n", e.Number, key, value))
 	}
-	if len(e.Writes) > ledger.MostRecords || size > ledger.MostBytes {
+	if s.size != ledger.LargeEntries && (len(e.Writes) > ledger.MostRecords || size > ledger.MostBytes) {
 		s.w.failf("entry %d has %d records and %d bytes", e.Number, len(e.Writes), size)
 	}
 	s.newest, s.entry, s.highest, s.last = e.Number, e.Number, e.Number, e

@@ -21,17 +21,9 @@ type Worker struct {
 	// CanServe is a range of subscriptions.
 	CanServe string
 	Tally    *Tally
-	// Answered counts the answers to the heartbeats of all workers that share it.
+	// Answered counts the answers to the requests of all workers that share it.
 	Answered *atomic.Int64
 }
-
-// RefusedError is an answer that is no success.
-type RefusedError struct {
-	Status int
-	Body   string
-}
-
-func (e *RefusedError) Error() string { return fmt.Sprintf("status %d: %s", e.Status, e.Body) }
 
 type identity struct {
 	Group       string `json:"group"`
@@ -89,7 +81,7 @@ func (w *Worker) Run(ctx context.Context) error {
 		seen = r.ETag
 		w.follow(&hb, &r)
 		if r.Status == "draining" && len(hb.Subscriptions) == 0 {
-			return l.post("/v1/shutdowns", shutdown{w.identity(), "graceful", true}, new(struct{}))
+			return w.announce(l, true)
 		}
 	}
 }
@@ -124,7 +116,12 @@ func (w *Worker) Leave(ctx context.Context) error {
 		return err
 	}
 	defer l.close()
-	return l.post("/v1/shutdowns", shutdown{w.identity(), "graceful", false}, new(struct{}))
+	return w.announce(l, false)
+}
+
+func (w *Worker) announce(l *link, finished bool) error {
+	defer w.Answered.Add(1)
+	return l.post("/v1/shutdowns", shutdown{w.identity(), "graceful", finished}, new(struct{}))
 }
 
 // link is a connection without the two goroutines that http.Transport would add to it.
@@ -167,7 +164,7 @@ func (l *link) post(path string, body, into any) error {
 		return err
 	}
 	if answer.StatusCode >= http.StatusMultipleChoices {
-		return &RefusedError{answer.StatusCode, string(text)}
+		return fmt.Errorf("status %d: %s", answer.StatusCode, text)
 	}
 	return json.Unmarshal(text, into)
 }
