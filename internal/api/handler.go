@@ -273,6 +273,9 @@ func (a *API) send(w http.ResponseWriter, r *http.Request, out answer, cause err
 	if errors.Is(cause, model.ErrNotLeading) {
 		cluster.MarkNotExecuted(w)
 	}
+	if errors.Is(cause, model.ErrLimit) { // an idle connection takes nearly as much memory as a worker
+		w.Header().Set("Connection", "close")
+	}
 	if _, sent := auth.FromHeader(r.Header.Get("Authorization")); sent && out.challenge != "" {
 		out.challenge += `, error="invalid_token"` // RFC 6750, section 3.1
 	}

@@ -39,9 +39,6 @@ func (a *API) serveHeartbeat(w *recorder, r *http.Request, path string) (answere
 	default:
 		err = a.heartbeat(w, r)
 	}
-	if errors.Is(err, model.ErrLimit) { // an idle connection would take nearly as much memory as the worker
-		w.Header().Set("Connection", "close")
-	}
 	if err != nil {
 		a.refuse(w, r, err)
 	}

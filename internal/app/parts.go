@@ -175,7 +175,7 @@ func (p *parts) buildCoordinator() {
 		PublishHeartbeats: p.options.bus().PublishHeartbeats,
 		Rules: rules.Rules{
 			Config: coreConfig(&p.options), DirectiveTTL: p.options.DirectiveTTL, Sending: p.webhookOptions().Sending(),
-			Memory: p.memory.CheckWorker,
+			Memory: p.memory.CheckGrowth,
 		},
 		Limits: messageLimits(&p.options), JournalSize: p.options.JournalSize, AutoAssign: autoAssign(&p.options),
 		Parts: p.health, Logger: p.log.With("component", "service"), Metrics: p.metrics,

@@ -38,7 +38,7 @@ func (c *Coordinator) Declare(ctx context.Context, w model.Workload, dryRun bool
 		change.Workload, change.Moves, err = c.reader.Preview(v, &w)
 		return change, err
 	}
-	err := c.changeIn(ctx, w.Group, func(d *state.Draft) error { return rules.Declare(d, &w) })
+	err := c.changeIn(ctx, w.Group, func(d *state.Draft) error { return c.rules.Declare(d, &w) })
 	if err == nil {
 		c.opts.Logger.Info("workload declared", "group", w.Group, "added", len(change.Added),
 			"removed", len(change.Removed))

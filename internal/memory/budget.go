@@ -65,12 +65,13 @@ func (b *Budget) exceeds(percent int64) bool {
 	return b.limit.Load() > 0 && b.needed() > b.share(percent)
 }
 
-// CheckWorker returns a model.ErrLimit if there is no memory for a new worker.
-func (b *Budget) CheckWorker() error {
+// CheckGrowth returns a model.ErrLimit if there is no memory for a new worker or subscription.
+func (b *Budget) CheckGrowth() error {
 	if !b.exceeds(workersUpTo) {
 		return nil
 	}
-	return fmt.Errorf("%w: the service's memory limit of %d MiB leaves no room for a new worker; raise it",
+	return fmt.Errorf(
+		"%w: the service's memory limit of %d MiB leaves no room for a new worker or subscription; raise it",
 		model.ErrLimit, b.limit.Load()>>20)
 }
 

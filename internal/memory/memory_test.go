@@ -28,7 +28,7 @@ func TestBudget_RefusesWorkersBeforeItIsExhausted(t *testing.T) {
 	} {
 		b.needed = func() int64 { return c.needed }
 		assert.Equal(t, c.connections, !b.Exhausted(), c.needed)
-		if err := b.CheckWorker(); c.worker {
+		if err := b.CheckGrowth(); c.worker {
 			require.NoError(t, err, c.needed)
 		} else {
 			require.ErrorIs(t, err, model.ErrLimit, c.needed)

@@ -17,23 +17,21 @@ type usage struct {
 func (u usage) needed() int64 { return u.live + u.other }
 
 func readUsage() usage {
-	read := func(names ...string) (sum int64) {
-		samples := make([]metrics.Sample, len(names))
-		for i, name := range names {
-			samples[i].Name = name
-		}
-		metrics.Read(samples)
-		for _, s := range samples {
-			sum += int64(s.Value.Uint64())
-		}
-		return sum
+	samples := []metrics.Sample{
+		{Name: "/gc/heap/live:bytes"},
+		{Name: "/gc/heap/allocs:bytes"},
+		{Name: "/memory/classes/heap/stacks:bytes"},
+		{Name: "/memory/classes/metadata/mspan/inuse:bytes"},
+		{Name: "/memory/classes/metadata/other:bytes"},
+		{Name: "/memory/classes/other:bytes"},
 	}
-	return usage{
-		live: read("/gc/heap/live:bytes"),
-		other: read("/memory/classes/heap/stacks:bytes", "/memory/classes/metadata/mspan/inuse:bytes",
-			"/memory/classes/metadata/other:bytes", "/memory/classes/other:bytes"),
-		allocated: read("/gc/heap/allocs:bytes"),
+	metrics.Read(samples)
+	live, allocated, others := samples[0], samples[1], samples[2:]
+	u := usage{live: int64(live.Value.Uint64()), allocated: int64(allocated.Value.Uint64())}
+	for _, s := range others {
+		u.other += int64(s.Value.Uint64())
 	}
+	return u
 }
 
 const (

@@ -2,7 +2,6 @@ package query
 
 import (
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/rules"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -19,7 +18,7 @@ func (rd *Reader) scratch(v *state.State) *state.Draft {
 // It runs the rules on a copy of v until they have to wait for workers.
 func (rd *Reader) Preview(v *state.State, w *model.Workload) (Workload, []Move, error) {
 	d := rd.scratch(v)
-	if err := rules.Declare(d, w); err != nil {
+	if err := rd.rules.Declare(d, w); err != nil {
 		return Workload{}, nil, err
 	}
 	rd.rules.Place(d)

@@ -7,13 +7,13 @@ import (
 
 // EditMembers removes members of a group, and then adds and changes others. It adds the effect to counts, and returns
 // the part of the edit that did not fit into the ledger entry. If the edit would pass a limit, it changes nothing.
-func EditMembers(
+func (r *Rules) EditMembers(
 	d *state.Draft, group string, e model.MemberEdit, counts *model.MemberCounts,
 ) (rest model.MemberEdit, _ error) {
-	if err := roomForNames(d, group, growth(d, group, e)); err != nil {
+	if err := r.roomToDeclare(d, group, growth(d, group, e)); err != nil {
 		return e, err
 	}
-	for first := true; e.Len() > 0 && (first || !d.HalfFull()); first = false {
+	for e.Len() > 0 && !d.Full() { // each part makes the workers report their whole lists, so parts are large
 		if len(e.Remove) > 0 {
 			removeMember(d, state.Name(group, e.Remove[0]), counts)
 			e.Remove = e.Remove[1:]

@@ -16,7 +16,7 @@ import (
 func (c *crew) editMembers(e model.MemberEdit) (counts model.MemberCounts) {
 	for e.Len() > 0 {
 		require.NoError(c.t, c.entry(func(d *state.Draft) (err error) {
-			e, err = EditMembers(d, model.DefaultGroup, e, &counts)
+			e, err = c.rules.EditMembers(d, model.DefaultGroup, e, &counts)
 			return err
 		}))
 	}
@@ -151,11 +151,11 @@ func TestEditMembers_ChangesNothingBeyondTheGroupsLimit(t *testing.T) {
 	}
 	two := model.MemberEdit{Put: []model.Member{{Subscription: "a"}, {Subscription: "b"}}}
 	var counts model.MemberCounts
-	_, err := EditMembers(d, "g", two, &counts)
+	_, err := new(Rules).EditMembers(d, "g", two, &counts)
 	require.ErrorIs(t, err, model.ErrLimit)
 	assert.Zero(t, counts)
 	two.Remove = []string{"0"}
-	_, err = EditMembers(d, "g", two, &counts)
+	_, err = new(Rules).EditMembers(d, "g", two, &counts)
 	assert.NoError(t, err)
 }
 
@@ -252,7 +252,7 @@ func TestEditMembers_QueuesOnlyTheEditedName(t *testing.T) {
 		{Remove: []string{"t-3"}},
 	} {
 		require.NoError(t, c.entry(func(d *state.Draft) error {
-			_, err := EditMembers(d, model.DefaultGroup, e, &model.MemberCounts{})
+			_, err := c.rules.EditMembers(d, model.DefaultGroup, e, &model.MemberCounts{})
 			assert.Equal(t, []string{state.Name(model.DefaultGroup, "t-3")}, slices.Collect(d.DirtyPlacements()))
 			return err
 		}))

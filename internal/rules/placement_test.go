@@ -34,7 +34,7 @@ func (c *crew) declare(change func(*model.Workload), subs ...string) {
 	if change != nil {
 		change(&w)
 	}
-	require.NoError(c.t, c.entry(func(d *state.Draft) error { return Declare(d, &w) }))
+	require.NoError(c.t, c.entry(func(d *state.Draft) error { return c.rules.Declare(d, &w) }))
 }
 
 // join begins a new process under an id.

@@ -5,8 +5,10 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 func TestForget_RemovesDepartedPeersEarlyWhileMemoryIsShort(t *testing.T) {
@@ -20,5 +22,40 @@ func TestForget_RemovesDepartedPeersEarlyWhileMemoryIsShort(t *testing.T) {
 			c.wait(age)
 			assert.Equal(t, kept, c.peer("a") != nil, "%v after %v", memory, age)
 		}
+	}
+}
+
+func TestRoomToDeclare_RefusesOnlyMoreNamesWhileMemoryIsShort(t *testing.T) {
+	t.Parallel()
+	workload := func(names string) func(*Rules, *state.Draft) error {
+		w := model.DefaultWorkload(model.DefaultGroup)
+		w.Subscriptions = []string{names}
+		return func(r *Rules, d *state.Draft) error { return r.Declare(d, &w) }
+	}
+	member := func(name, config string) func(*Rules, *state.Draft) error {
+		e := model.MemberEdit{Put: []model.Member{{Subscription: name, Config: config}}}
+		return func(r *Rules, d *state.Draft) error {
+			_, err := r.EditMembers(d, model.DefaultGroup, e, new(model.MemberCounts))
+			return err
+		}
+	}
+	for name, tc := range map[string]struct {
+		change func(*Rules, *state.Draft) error
+		want   error
+	}{
+		"a larger workload":  {workload("s-{1..3}"), model.ErrLimit},
+		"as many names":      {workload("t-{1..2}"), nil},
+		"a smaller workload": {workload("s-1"), nil},
+		"a new member":       {member("b", ""), model.ErrLimit},
+		"a new config":       {member("a", "1"), nil},
+	} {
+		c := newCrew(t)
+		apply := func(change func(*Rules, *state.Draft) error) error {
+			return c.entry(func(d *state.Draft) error { return change(c.rules, d) })
+		}
+		require.NoError(t, apply(workload("s-{1..2}")))
+		require.NoError(t, apply(member("a", "")))
+		c.rules.Memory = func() error { return model.ErrLimit }
+		assert.ErrorIs(t, apply(tc.change), tc.want, name)
 	}
 }

@@ -18,11 +18,11 @@ type Rules struct {
 	MaxSubscriptions int
 	// MaxDrain is the longest drain that a peer may ask for. 0 selects the default.
 	MaxDrain time.Duration
-	// Memory returns a model.ErrLimit if there is no memory for a new peer. It may be nil.
+	// Memory returns a model.ErrLimit if there is no memory for a new peer or name. It may be nil.
 	Memory func() error
 }
 
-// CheckMemory returns a model.ErrLimit if there is no memory for a new peer.
+// CheckMemory returns a model.ErrLimit if there is no memory for a new peer or name.
 func (r *Rules) CheckMemory() error {
 	if r.Memory == nil {
 		return nil

@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"cmp"
 	"fmt"
 	"reflect"
 	"time"
@@ -25,8 +26,16 @@ func roomForNames(d *state.Draft, group string, more int) error {
 	return nil
 }
 
+// roomToDeclare also asks for memory. A worker's can_serve list needs no such check: a refusal would turn it stale.
+func (r *Rules) roomToDeclare(d *state.Draft, group string, more int) error {
+	if more <= 0 {
+		return nil
+	}
+	return cmp.Or(roomForNames(d, group, more), r.CheckMemory())
+}
+
 // Declare replaces a group's workload. Declaring the same workload again changes nothing.
-func Declare(d *state.Draft, w *model.Workload) error {
+func (r *Rules) Declare(d *state.Draft, w *model.Workload) error {
 	old := d.Workloads.Get(w.Group)
 	switch {
 	case old != nil && reflect.DeepEqual(&old.Workload, w):
@@ -35,7 +44,7 @@ func Declare(d *state.Draft, w *model.Workload) error {
 		return fmt.Errorf("%w: there are %d workloads", model.ErrLimit, maxWorkloads)
 	}
 	more := ranges.Count(w.Subscriptions) - ranges.Count(d.Workloads.Of(w.Group).Subscriptions)
-	if err := roomForNames(d, w.Group, more); err != nil {
+	if err := r.roomToDeclare(d, w.Group, more); err != nil {
 		return err
 	}
 	d.PutWorkload(w.Group, &state.Workload{Workload: *w, UpdatedAt: d.Now.UTC()})
