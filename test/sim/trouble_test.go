@@ -79,7 +79,7 @@ func troubles() map[string]trouble {
 		"poison on a lone worker, many names": poison(1, 64, s, 162*s),
 		"poison on three workers":             poison(3, 24, s, 30*s),
 		"poison on ten workers":               poison(10, 100, s, 22*s),
-		"poison after 20 s on a lone worker":  poison(1, 8, 20*s, 214*s),
+		"poison after 20 s on a lone worker":  poison(1, 8, 20*s, 150*s),
 		"poison after 31 s on a lone worker":  poison(1, 8, 31*s, 446*s),
 		"poison after 100 s on a lone worker": poison(1, 8, 100*s, 150*s),
 		"poison after 100 s on three workers": poison(3, 24, 100*s, 44*s),
