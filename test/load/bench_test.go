@@ -78,7 +78,9 @@ func takeTurns(b *testing.B, server, yardstick string, peers int) (rate, of, rat
 		return rate
 	}
 	// All peers are known and both are warm before anything counts.
-	measure(server, toServer)
+	for sent := 0.0; sent < float64(2*peers); {
+		sent += measure(server, toServer) * turn.Seconds()
+	}
 	measure(yardstick, toYardstick)
 	var rates, yardsticks, ratios []float64
 	for b.Loop() {
