@@ -62,6 +62,8 @@ tags:
     description: The replica that handles all requests.
   - name: events
     description: Ordered events, as pages or as a stream.
+  - name: audit
+    description: The changes that operators and admins made.
   - name: webhooks
     description: Calls to your automation, signed according to Standard Webhooks.
   - name: silences
@@ -76,6 +78,7 @@ paths:
       x-coordsvc-scopes: [worker]
       x-coordsvc-binding: {covers: instance, group: body.group, default: default, instance: body.instance_id}
       x-coordsvc-repeatable: true
+      x-coordsvc-audit: none
       summary: Report that a peer is alive
       description: |
         The service measures liveness from the heartbeat's arrival. It uses `timestamp` only to order one peer's
@@ -150,6 +153,7 @@ paths:
       x-coordsvc-scopes: [worker]
       x-coordsvc-binding: {covers: instance, group: body.group, default: default, instance: body.instance_id}
       x-coordsvc-repeatable: true
+      x-coordsvc-audit: none
       summary: Report that a peer is alive, and wait for changes
       description: |
         The service answers as soon as the answer's `etag` differs from `seen`. Otherwise it answers after
@@ -219,6 +223,7 @@ paths:
       x-coordsvc-scopes: [worker]
       x-coordsvc-binding: {covers: nothing}
       x-coordsvc-repeatable: true
+      x-coordsvc-audit: none
       summary: Report many heartbeats at once
       description: |
         Use this in a sidecar or gateway that reports for many peers. The service lists refused heartbeats in
@@ -270,6 +275,7 @@ paths:
       x-coordsvc-scopes: [worker]
       x-coordsvc-binding: {covers: instance, group: body.group, default: default, instance: body.instance_id}
       x-coordsvc-repeatable: true
+      x-coordsvc-audit: peer.shut_down
       summary: Announce that a peer is leaving
       description: |
         After a 2xx, the notification is durable. The peer is `draining` until its deadline, and then `terminated`. When
@@ -343,6 +349,7 @@ paths:
       operationId: postNodeTermination
       x-coordsvc-scopes: [operator]
       x-coordsvc-binding: {covers: group, group: body.group}
+      x-coordsvc-audit: node.terminate
       summary: Drain the peers of a node that AWS terminates
       description: |
         The AWS Node Termination Handler calls this. docs/guides/aws.md has its template, and the intent and drain
@@ -394,6 +401,7 @@ paths:
       x-coordsvc-scopes: [operator]
       x-coordsvc-binding: {covers: group, group: path.group}
       x-coordsvc-repeatable: true
+      x-coordsvc-audit: workload.put
       summary: Declare what should run
       description: |
         Replaces the group's declaration. An omitted setting gets its default. If no worker serves a declared
@@ -456,6 +464,7 @@ paths:
       operationId: deleteWorkload
       x-coordsvc-scopes: [operator]
       x-coordsvc-binding: {covers: group, group: path.group}
+      x-coordsvc-audit: workload.delete
       summary: Delete a workload
       description: Subscriptions that workers offer in `can_serve` keep running, with the default settings.
       responses:
@@ -519,6 +528,7 @@ paths:
       x-coordsvc-scopes: [operator]
       x-coordsvc-binding: {covers: group, group: path.group}
       x-coordsvc-repeatable: true
+      x-coordsvc-audit: subscription.pause
       summary: Pause a range or a whole group
       description: |
         The same as pausing each subscription, but `all` keeps each pause that lasts longer. A name that the group gets
@@ -559,6 +569,7 @@ paths:
       x-coordsvc-scopes: [operator]
       x-coordsvc-binding: {covers: group, group: path.group}
       x-coordsvc-repeatable: true
+      x-coordsvc-audit: subscription.resume
       summary: Resume a range or a whole group
       description: |
         The same as resuming each named subscription, which also forgets its bad runs. `all` only ends pauses.
@@ -598,6 +609,7 @@ paths:
       x-coordsvc-scopes: [operator]
       x-coordsvc-binding: {covers: group, group: path.group}
       x-coordsvc-repeatable: true
+      x-coordsvc-audit: subscription.retry
       summary: Try subscriptions now
       description: |
         Ends the wait after a failure, a rest after crashes, and the wait for an owner's return. The bad runs still count, so
@@ -637,6 +649,7 @@ paths:
       operationId: restartSubscriptions
       x-coordsvc-scopes: [operator]
       x-coordsvc-binding: {covers: group, group: path.group}
+      x-coordsvc-audit: subscription.restart
       summary: Restart subscriptions on other workers
       description: |
         Each owner must stop its subscription, and another worker gets it. If no other has room, the same worker starts it
@@ -710,6 +723,7 @@ paths:
       x-coordsvc-scopes: [operator]
       x-coordsvc-binding: {covers: group, group: path.group}
       x-coordsvc-repeatable: true
+      x-coordsvc-audit: member.edit
       summary: Add, change and remove members
       description: |
         For up to 1,000 names. Removing a name that is no member does nothing. The call is not atomic: after a 503, a part
@@ -845,6 +859,7 @@ paths:
       x-coordsvc-scopes: [operator]
       x-coordsvc-binding: {covers: group, group: path.group}
       x-coordsvc-repeatable: true
+      x-coordsvc-audit: member.put
       summary: Add a member, or replace its config
       description: |
         A member is a declared subscription with a record of its own. Workers offer it with an open range such as
@@ -879,6 +894,7 @@ paths:
       operationId: deleteMember
       x-coordsvc-scopes: [operator]
       x-coordsvc-binding: {covers: group, group: path.group}
+      x-coordsvc-audit: member.delete
       summary: Remove a member
       description: Its owner stops it, unless the workload or a worker lists it by name too.
       responses:
@@ -902,6 +918,7 @@ paths:
       x-coordsvc-scopes: [operator]
       x-coordsvc-binding: {covers: group, group: path.group}
       x-coordsvc-repeatable: true
+      x-coordsvc-audit: subscription.pause
       summary: Pause a subscription
       description: |
         The owner must stop the subscription. The service refuses claims on it, and turns its alarm off. It does not
@@ -942,6 +959,7 @@ paths:
       x-coordsvc-scopes: [operator]
       x-coordsvc-binding: {covers: group, group: path.group}
       x-coordsvc-repeatable: true
+      x-coordsvc-audit: subscription.resume
       summary: Resume a subscription
       description: Ends a pause, a rest after crashes, and the wait after a failed start. The service forgets its bad runs.
       responses:
@@ -969,6 +987,7 @@ paths:
       operationId: moveSubscription
       x-coordsvc-scopes: [operator]
       x-coordsvc-binding: {covers: group, group: path.group}
+      x-coordsvc-audit: subscription.move
       summary: Move a subscription to another worker, and keep it there
       description: |
         The answer comes when the move has begun. A staged worker prepares first. Balancing then leaves the subscription
@@ -1010,6 +1029,7 @@ paths:
       operationId: forceHandover
       x-coordsvc-scopes: [operator]
       x-coordsvc-binding: {covers: group, group: path.group}
+      x-coordsvc-audit: subscription.force_handover
       summary: Stop waiting for an owner that does not stop
       description: |
         The next worker starts, although the old one may still run. Only the fencing token then protects the data. If
@@ -1204,6 +1224,7 @@ paths:
       operationId: deletePeer
       x-coordsvc-scopes: [operator]
       x-coordsvc-binding: {covers: instance, group: query.group, default: default, instance: path.instance_id}
+      x-coordsvc-audit: peer.forget
       summary: Forget a peer
       description: >-
         The service deletes the peer, and resolves its open orphans as `removed`. A later heartbeat registers it again.
@@ -1227,6 +1248,7 @@ paths:
       operationId: cancelShutdown
       x-coordsvc-scopes: [worker]
       x-coordsvc-binding: {covers: instance, group: query.group, default: default, instance: path.instance_id}
+      x-coordsvc-audit: peer.cancel_drain
       summary: Cancel a drain
       description: |
         The service withdraws the notification, and the peer's heartbeats decide its status again. A terminated peer
@@ -1276,6 +1298,7 @@ paths:
       operationId: cordonPeer
       x-coordsvc-scopes: [operator]
       x-coordsvc-binding: {covers: group, group: query.group, default: default}
+      x-coordsvc-audit: peer.cordon
       summary: Take a worker's subscriptions away, and leave it running
       description: |
         The worker gets nothing new, and hands over as in a drain. It keeps each subscription that no other worker
@@ -1314,6 +1337,7 @@ paths:
       operationId: uncordonPeer
       x-coordsvc-scopes: [operator]
       x-coordsvc-binding: {covers: group, group: query.group, default: default}
+      x-coordsvc-audit: peer.uncordon
       summary: Withdraw a worker's cordon
       description: The worker then gets work like one that has just joined. Without a cordon, nothing changes.
       responses:
@@ -1336,6 +1360,7 @@ paths:
       operationId: createDirective
       x-coordsvc-scopes: [operator]
       x-coordsvc-binding: {covers: instance, group: query.group, default: default, instance: path.instance_id}
+      x-coordsvc-audit: peer.drain
       summary: Ask a peer to drain
       description: |
         After a 2xx, the directive is durable. The service returns it in the peer's heartbeat answers. It ends when the
@@ -1410,6 +1435,7 @@ paths:
       operationId: withdrawDirective
       x-coordsvc-scopes: [operator]
       x-coordsvc-binding: {covers: instance, group: query.group, default: default, instance: path.instance_id}
+      x-coordsvc-audit: peer.withdraw_drain
       summary: Withdraw a peer's directive
       description: A worker that has received it may still drain. If no directive is open, the request gets 404.
       responses:
@@ -1600,6 +1626,7 @@ paths:
       operationId: dismissOrphan
       x-coordsvc-scopes: [operator]
       x-coordsvc-binding: {covers: instance, record: orphan}
+      x-coordsvc-audit: orphan.dismiss
       summary: Dismiss an orphan
       description: |
         Declares that this subscription needs no takeover. The record resolves as `dismissed`, and an active claim on it
@@ -1657,6 +1684,7 @@ paths:
       x-coordsvc-scopes: [worker]
       x-coordsvc-binding: {covers: instance, group: body.group, default: default, instance: body.instance_id}
       x-coordsvc-repeatable: true
+      x-coordsvc-audit: claim.create
       summary: Claim a subscription
       description: |
         If several peers claim one subscription, exactly one gets it. Its fencing token is larger than every earlier one
@@ -1800,6 +1828,7 @@ paths:
       x-coordsvc-scopes: [worker]
       x-coordsvc-binding: {covers: instance, record: claim}
       x-coordsvc-repeatable: true
+      x-coordsvc-audit: claim.release
       summary: Release a claim
       description: |
         If the orphan is still open, a peer can claim it again, with a larger token. A repeat returns the same answer.
@@ -1838,6 +1867,7 @@ paths:
       operationId: createAssignment
       x-coordsvc-scopes: [operator]
       x-coordsvc-binding: {covers: instance, group: body.group, default: default, instance: body.target_instance_id}
+      x-coordsvc-audit: assignment.create
       summary: Assign subscriptions to a peer
       description: |
         After a 2xx, the assignment is durable. The service publishes it on the reserved topic, and returns it in the
@@ -1950,6 +1980,7 @@ paths:
       operationId: acknowledgeAssignment
       x-coordsvc-scopes: [worker]
       x-coordsvc-binding: {covers: instance, record: assignment}
+      x-coordsvc-audit: assignment.acknowledge
       summary: Acknowledge an assignment
       description: |
         The target confirms that it took the work, and the service stops returning the assignment. A repeat returns the
@@ -1989,6 +2020,7 @@ paths:
       operationId: createPlan
       x-coordsvc-scopes: [operator]
       x-coordsvc-binding: {covers: group, group: body.group, default: default}
+      x-coordsvc-audit: plan.create
       summary: Propose a peer for each open orphan
       description: |
         Plans are frozen: they keep working, and get no new features. For new workers, use placement (`can_serve`).
@@ -2084,6 +2116,7 @@ paths:
       operationId: applyPlan
       x-coordsvc-scopes: [operator]
       x-coordsvc-binding: {covers: group, record: plan}
+      x-coordsvc-audit: plan.apply
       summary: Turn a plan into assignments
       description: |
         Creates one assignment for each chosen peer. If peers or orphans have changed, the request gets 409
@@ -2125,6 +2158,7 @@ paths:
       operationId: createSilence
       x-coordsvc-scopes: [operator]
       x-coordsvc-binding: {covers: group, group: body.group}
+      x-coordsvc-audit: silence.create
       summary: Silence deliveries for planned maintenance
       description: |
         A silence stops the webhook deliveries of matching events. The journal and the streams still get them, and peers
@@ -2214,6 +2248,7 @@ paths:
       operationId: endSilence
       x-coordsvc-scopes: [operator]
       x-coordsvc-binding: {covers: group, record: silence}
+      x-coordsvc-audit: silence.end
       summary: End a silence early
       description: It stays listed for a day, as ended. Ending it again changes nothing.
       responses:
@@ -2337,6 +2372,7 @@ paths:
       x-coordsvc-scopes: [worker]
       x-coordsvc-binding: {covers: candidate, record: election}
       x-coordsvc-repeatable: true
+      x-coordsvc-audit: election.acquire
       summary: Try to become the leader, once
       description: |
         Returns 200 at once, and `is_leader` has the result. An election is free if it was never held, was released, or
@@ -2395,6 +2431,7 @@ paths:
       x-coordsvc-scopes: [worker]
       x-coordsvc-binding: {covers: candidate, record: election}
       x-coordsvc-repeatable: true
+      x-coordsvc-audit: none
       summary: Extend a lease
       description: |
         The lease starts again, with the `ttl_seconds` of the acquire. If it ran out or was released, or another
@@ -2436,6 +2473,7 @@ paths:
       x-coordsvc-scopes: [worker]
       x-coordsvc-binding: {covers: candidate, record: election}
       x-coordsvc-repeatable: true
+      x-coordsvc-audit: election.release
       summary: Release an election
       description: |
         Stop leading *before* you send this. The next candidate can then lead at once. A repeat returns the same answer.
@@ -2509,6 +2547,7 @@ paths:
       operationId: handOffLeadership
       x-coordsvc-scopes: [operator]
       x-coordsvc-binding: {covers: all}
+      x-coordsvc-audit: leader.hand_over
       summary: Hand leadership over
       description: |
         The leader releases leadership, so that another replica can take it at once. You can call any replica. A single
@@ -2533,6 +2572,7 @@ paths:
       operationId: getBackup
       x-coordsvc-scopes: [admin]
       x-coordsvc-binding: {covers: all}
+      x-coordsvc-audit: store.backup
       summary: Download a backup
       description: |
         All stored data as of one instant, for `coordsvc store restore`. It holds the webhooks' secrets. The service keeps
@@ -2741,12 +2781,91 @@ paths:
         '429': {$ref: '#/components/responses/Limited'}
         '500': {$ref: '#/components/responses/Internal'}
         '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/audit:
+    get:
+      tags: [audit]
+      operationId: listAudit
+      x-coordsvc-scopes: [viewer]
+      x-coordsvc-binding: {covers: group, group: query.group}
+      summary: List the changes that operators made
+      description: |
+        The newest record comes first. The service stores each record together with its changes. A request that is
+        refused or changes nothing has no record. A large request may have several.
+      parameters:
+        - {$ref: '#/components/parameters/GroupFilter'}
+        - name: by
+          in: query
+          description: Only changes with a token of this name.
+          schema: {type: string}
+          example: ann
+        - name: address
+          in: query
+          description: Only changes from this IP address.
+          schema: {type: string}
+          example: 192.0.2.7
+        - name: action
+          in: query
+          description: Only this action, or those that match a pattern such as `peer.*`.
+          schema: {type: string}
+          example: peer.cordon
+        - name: name
+          in: query
+          description: Only changes to an object with this name or id.
+          schema: {type: string}
+          example: worker-3
+        - name: since
+          in: query
+          description: Only changes from this time on, in the form of RFC 3339.
+          schema: {type: string}
+          example: '2026-07-27T12:00:00Z'
+        - name: until
+          in: query
+          description: Only changes before this time.
+          schema: {type: string}
+          example: '2026-07-28T12:00:00Z'
+        - {$ref: '#/components/parameters/Limit'}
+        - {$ref: '#/components/parameters/Cursor'}
+      responses:
+        '200':
+          description: A page of the audit.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/AuditList'}
+              examples:
+                page:
+                  value:
+                    items:
+                      - id: aud_1042_0
+                        at: '2026-07-27T12:00:00Z'
+                        by: ann
+                        scope: operator
+                        address: 192.0.2.7
+                        via: api
+                        user_agent: curl/8.5.0
+                        action: peer.cordon
+                        group: orders
+                        changes:
+                          - kind: peer
+                            name: worker-3
+                            before: {cordoned: false, cordon_reason: null}
+                            after: {cordoned: true, cordon_reason: bad disk}
+                            partial: false
+                    next_cursor: null
+                    total: 1
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '422': {$ref: '#/components/responses/Invalid'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
   /v1/webhooks:
     post:
       tags: [webhooks]
       operationId: createWebhook
       x-coordsvc-scopes: [admin]
       x-coordsvc-binding: {covers: all}
+      x-coordsvc-audit: webhook.create
       summary: Register a webhook
       description: |
         After a 2xx, the webhook is durable. Only this answer has the secret. Delivery is at least once, so deduplicate
@@ -2896,6 +3015,7 @@ paths:
       operationId: updateWebhook
       x-coordsvc-scopes: [admin]
       x-coordsvc-binding: {covers: all}
+      x-coordsvc-audit: webhook.update
       summary: Change a webhook
       description: Only the fields present change. Enabling one that was disabled clears its failure state.
       requestBody:
@@ -2931,6 +3051,7 @@ paths:
       operationId: deleteWebhook
       x-coordsvc-scopes: [admin]
       x-coordsvc-binding: {covers: all}
+      x-coordsvc-audit: webhook.delete
       summary: Delete a webhook
       description: The service also deletes its delivery log and its pending deliveries.
       responses:
@@ -2951,6 +3072,7 @@ paths:
       operationId: testWebhook
       x-coordsvc-scopes: [operator]
       x-coordsvc-binding: {covers: all}
+      x-coordsvc-audit: webhook.test
       summary: Send a test event
       description: |
         Queues one `webhook.test` event, even for a disabled webhook. The service makes one attempt, and signs and
@@ -2980,6 +3102,7 @@ paths:
       operationId: rotateWebhookSecret
       x-coordsvc-scopes: [admin]
       x-coordsvc-binding: {covers: all}
+      x-coordsvc-audit: webhook.rotate_secret
       summary: Replace a webhook's secret
       description: |
         Only this answer has the new secret. Until the overlap ends, the service signs each attempt with both secrets.
@@ -3092,6 +3215,7 @@ paths:
       operationId: retryDelivery
       x-coordsvc-scopes: [operator]
       x-coordsvc-binding: {covers: all}
+      x-coordsvc-audit: delivery.retry
       summary: Retry a delivery now
       description: |
         The delivery is due at once, with a new retry schedule and the same `webhook-id`. If its webhook is disabled,
@@ -5140,6 +5264,54 @@ components:
         next_cursor: {type: string, nullable: true, description: 'Pass it as `cursor` for the next page; null on the last.'}
         total: {type: integer, minimum: 0, description: 'How many records the filters match.'}
         head: {type: string, description: 'The position of the newest event. Pass it to the stream as `last_event_id`.'}
+    AuditRecord:
+      type: object
+      required: [id, at, by, scope, address, via, user_agent, action, group, changes]
+      properties:
+        id: {type: string, description: 'The log line has it as `audit_id`.'}
+        at: {type: string, format: date-time, description: 'When the change was made.'}
+        by: {type: string, nullable: true, description: 'The token''s name; null without a token file.'}
+        scope: {type: string, nullable: true, description: 'The token''s scope.'}
+        address: {type: string, description: 'The caller''s IP address. Behind a proxy, set `--trusted-proxies`.'}
+        via: {type: string, description: '`api` or `dashboard`. The commands use the API. More values may be added.'}
+        user_agent: {type: string, nullable: true, description: 'The first 200 bytes of the caller''s User-Agent.'}
+        action: {type: string, description: 'The call''s `x-coordsvc-audit`, such as `peer.drain`. More may be added.'}
+        group: {type: string, nullable: true, description: 'The group of the changed objects; null if they have none.'}
+        changes:
+          type: array
+          description: The objects that the request changed. What follows from that, such as a handover, is in the events.
+          items: {$ref: '#/components/schemas/AuditChange'}
+    AuditChange:
+      type: object
+      required: [kind, name, before, after, partial]
+      properties:
+        kind: {type: string, description: 'Such as `workload`, `subscription`, `peer` or `webhook`. More may be added.'}
+        name: {type: string, description: 'The object''s name or id.'}
+        before:
+          type: object
+          nullable: true
+          x-go-type: json.RawMessage
+          description: The former values of the fields that changed; null for a new object. A secret is `[redacted]`.
+        after:
+          type: object
+          nullable: true
+          x-go-type: json.RawMessage
+          description: The new values of those fields; null for a deleted object.
+        partial:
+          type: boolean
+          description: |
+            True if something was left out. A list of over 50 items shows only the first 50 that differ. After 32 KiB of
+            one record, `before` and `after` are both null.
+    AuditList:
+      type: object
+      required: [items, next_cursor, total]
+      properties:
+        items:
+          type: array
+          description: The records of this page.
+          items: {$ref: '#/components/schemas/AuditRecord'}
+        next_cursor: {type: string, nullable: true, description: 'Pass it as `cursor` for the next page; null on the last.'}
+        total: {type: integer, minimum: 0, description: 'How many records the filters match.'}
     WebhookRequest:
       type: object
       required: [url]

@@ -250,6 +250,8 @@ func eventSettings() []*setting {
 	return []*setting{
 		count("journal-size", "Events kept for reading and resuming.",
 			func(o *app.Options) *int { return &o.JournalSize }),
+		count("audit-size", "Records kept in the audit. They may total 32 MiB.",
+			func(o *app.Options) *int { return &o.AuditSize }),
 		typed("webhook-retry-schedule", "<durations>",
 			"Comma-separated waits between a delivery's attempts. After the last, it is dead.",
 			func(o *app.Options) *[]time.Duration { return &o.Webhooks.RetrySchedule },

@@ -14,7 +14,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// call runs before each handler. It applies what the contract says about access and query parameters.
+// call runs before each handler. It applies what the contract says about access, the audit and query parameters.
 func (a *API) call(next apigen.StrictHandlerFunc, operation string) apigen.StrictHandlerFunc {
 	return func(c echo.Context, request any) (any, error) {
 		if err := a.may(c.Request(), operation, request); err != nil {
@@ -23,6 +23,7 @@ func (a *API) call(next apigen.StrictHandlerFunc, operation string) apigen.Stric
 		if err, is := c.Get(nearMissKey).(error); is {
 			return nil, err
 		}
+		c.SetRequest(a.audited(c.Request(), operation))
 		if params := reflect.ValueOf(request).FieldByName("Params"); params.IsValid() {
 			if err := a.checkParameters(operation, params); err != nil {
 				return nil, err

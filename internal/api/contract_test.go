@@ -112,7 +112,9 @@ func TestTourOfEveryOperation(t *testing.T) {
 	tourMembers(h)
 	h.want(200, "GET", pollers+"/owners?version=0&wait=1s", nil)
 	h.want(422, "GET", pollers+"/owners?wait=1s", nil)
+	tourInterventions(h)
 	tourEnds(h)
+	tourAudit(h)
 	for _, item := range h.contract.doc.Paths.Map() {
 		for _, op := range item.Operations() {
 			assert.True(t, h.contract.answered[op.OperationID], "%s was not shown to work", op.OperationID)

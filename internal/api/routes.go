@@ -53,7 +53,7 @@ func (r *routes) GetBackup(c echo.Context) error {
 	}
 	c.Response().Header().Set("Content-Type", "application/gzip")
 	c.Response().Header().Set("Content-Disposition", `attachment; filename="coordsvc.backup"`)
-	return r.api.service.Backup(c.Request().Context(), c.Response())
+	return r.api.service.Backup(r.api.audited(c.Request(), opBackup).Context(), c.Response())
 }
 
 func (r *routes) GetOpenAPI(c echo.Context) error {

@@ -64,6 +64,7 @@ type Options struct {
 
 	Limits      Limits
 	JournalSize int
+	AuditSize   int
 	Webhooks    WebhookOptions
 
 	LogLevel  slog.Level
@@ -246,6 +247,7 @@ func Defaults() Options {
 			Elections: 10_000,
 		},
 		JournalSize: 10_000,
+		AuditSize:   10_000,
 		Webhooks: WebhookOptions{
 			RetrySchedule: webhook.DefaultRetrySchedule(), Timeout: 15 * time.Second, QueueLimit: 10_000,
 		},

@@ -177,8 +177,9 @@ func (p *parts) buildCoordinator() {
 			Config: coreConfig(&p.options), DirectiveTTL: p.options.DirectiveTTL, Sending: p.webhookOptions().Sending(),
 			Memory: p.memory.CheckGrowth,
 		},
-		Limits: messageLimits(&p.options), JournalSize: p.options.JournalSize, AutoAssign: autoAssign(&p.options),
-		Parts: p.health, Logger: p.log.With("component", "service"), Metrics: p.metrics,
+		Limits: messageLimits(&p.options), JournalSize: p.options.JournalSize, AuditSize: p.options.AuditSize,
+		AutoAssign: autoAssign(&p.options),
+		Parts:      p.health, Logger: p.log.With("component", "service"), Metrics: p.metrics,
 		Tracer: p.tracing.Tracer(), Actor: operator,
 	}
 	if p.clustered() {

@@ -1,6 +1,16 @@
 package auth
 
-import "strings"
+import (
+	"net/http"
+	"net/netip"
+	"strings"
+)
+
+// Address is the caller's IP address. It is invalid if the request came over no network.
+func Address(r *http.Request) netip.Addr {
+	remote, _ := netip.ParseAddrPort(r.RemoteAddr)
+	return remote.Addr().Unmap()
+}
 
 // FromHeader returns the token of an Authorization header that has one: the scheme Bearer in any case, spaces, and a
 // token of the characters that RFC 6750 (section 2.1) and RFC 9110 (token68) know.

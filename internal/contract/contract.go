@@ -54,7 +54,12 @@ type Call struct {
 	Repeatable bool `yaml:"x-coordsvc-repeatable"`
 	// Local: each replica answers the path itself. The path must have no parameters.
 	Local bool `yaml:"x-coordsvc-local"`
+	// Audit is the call's action in the audit, or "none". Every call but a read has one.
+	Audit string `yaml:"x-coordsvc-audit"`
 }
+
+// Audited reports whether the audit records the call when an operator makes it.
+func (c *Call) Audited() bool { return c.Audit != "" && c.Audit != "none" }
 
 // Contract is the table of calls.
 type Contract struct {
@@ -64,7 +69,7 @@ type Contract struct {
 	repeatable []string
 }
 
-// Read fails if a call lacks its scopes or its binding.
+// Read fails if a call lacks a required key.
 func Read(spec []byte) (*Contract, error) {
 	var doc struct {
 		Paths map[string]map[string]*Call `yaml:"paths"`
@@ -80,6 +85,9 @@ func Read(spec []byte) (*Contract, error) {
 			}
 			if len(call.Scopes) == 0 || !call.Binding.complete() {
 				return nil, fmt.Errorf("%s needs x-coordsvc-scopes and a complete x-coordsvc-binding", call.ID)
+			}
+			if method != "get" && call.Audit == "" {
+				return nil, fmt.Errorf("%s needs x-coordsvc-audit", call.ID)
 			}
 			c.Calls[HandlerName(call.ID)] = call
 			if call.Local {

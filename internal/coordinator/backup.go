@@ -6,6 +6,7 @@ import (
 	"io"
 
 	"github.com/coordsvc/coordsvc/internal/ledger"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -15,9 +16,9 @@ func (c *Coordinator) Backup(ctx context.Context, w io.Writer) error {
 	if err := c.Change(ctx, func(*state.Draft) error { return nil }); err != nil {
 		return err
 	}
+	c.auditUnstored(ctx, model.Change{Kind: "store", Name: c.opts.StoreKind})
 	if err := ledger.WriteBackup(w, c.View(), c.opts.Now()); err != nil {
 		return fmt.Errorf("write the backup: %w", err)
 	}
-	c.opts.Logger.Info("backup taken", "by", c.opts.Actor(ctx))
 	return nil
 }

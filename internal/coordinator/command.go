@@ -8,8 +8,10 @@ import (
 	"go.opentelemetry.io/otel/propagation"
 	"go.opentelemetry.io/otel/trace"
 
+	"github.com/coordsvc/coordsvc/internal/author"
 	"github.com/coordsvc/coordsvc/internal/ledger"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -36,15 +38,18 @@ func do[T any](ctx context.Context, c *Coordinator, lane string, change func(*st
 	}
 	cause := traceparent(ctx)
 	actor := c.opts.Actor(ctx)
-	err := c.ledger.Do(ctx, lane, func(d *state.Draft) (refused error) {
+	by := author.Of(ctx)
+	err := c.ledger.Do(ctx, lane, func(d *state.Draft) error {
 		d.Cause = cause
 		d.Actor = actor
 		defer func() {
 			d.Cause = ""
 			d.Actor = ""
 		}()
-		*answer, refused = change(d)
-		return refused
+		return rules.Audited(d, by, func() (refused error) {
+			*answer, refused = change(d)
+			return refused
+		})
 	})
 	var none T
 	switch {

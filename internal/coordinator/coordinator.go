@@ -30,8 +30,8 @@ func New(o Options) *Coordinator {
 	o.setDefaults()
 	c := &Coordinator{opts: o, rules: o.Rules, broken: make(chan error, 1), createdAt: o.Now()}
 	c.monitor = monitor.New(monitor.Options{
-		Rules: &c.rules, Elector: o.Elector, Store: o.Store, JournalSize: o.JournalSize, Now: o.Now,
-		Logger: o.Logger, Metrics: o.Metrics,
+		Rules: &c.rules, Elector: o.Elector, Store: o.Store, JournalSize: o.JournalSize, AuditSize: o.AuditSize,
+		Now: o.Now, Logger: o.Logger, Metrics: o.Metrics,
 	})
 	c.ledger = ledger.New(ledger.Options{
 		Store: o.Store, Reconcile: c.monitor.Reconcile, Recipients: c.rules.Recipients,

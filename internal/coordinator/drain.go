@@ -128,16 +128,12 @@ func (c *Coordinator) CancelDrain(ctx context.Context, k model.PeerKey) (query.P
 
 // RemovePeer deletes a peer's record at once, and resolves its orphans.
 func (c *Coordinator) RemovePeer(ctx context.Context, k model.PeerKey) error {
-	err := c.changeIn(ctx, k.Group, func(d *state.Draft) error {
+	return c.changeIn(ctx, k.Group, func(d *state.Draft) error {
 		if !rules.Remove(d, state.Name(k.Group, k.InstanceID), "removed") {
 			return model.NotFound("peer", k.Group+"/"+k.InstanceID)
 		}
 		return nil
 	})
-	if err == nil {
-		c.opts.Logger.Info("peer removed", "group", k.Group, "instance_id", k.InstanceID)
-	}
-	return err
 }
 
 // maxReason is the size limit in bytes of a reason that an operator gives.
@@ -165,20 +161,12 @@ func (c *Coordinator) RequestDrain(
 	if err != nil {
 		return asked, false, err
 	}
-	if done.created {
-		c.opts.Logger.Info("drain requested", "group", k.Group, "instance_id", k.InstanceID, "reason", reason,
-			"expires_at", done.record.ExpiresAt)
-	}
 	return *done.record, done.created, nil
 }
 
 // WithdrawDrain cancels an operator's open request for a peer to drain.
 func (c *Coordinator) WithdrawDrain(ctx context.Context, k model.PeerKey) error {
-	err := c.changeIn(ctx, k.Group, func(d *state.Draft) error {
+	return c.changeIn(ctx, k.Group, func(d *state.Draft) error {
 		return rules.WithdrawDirective(d, model.DirectiveKey{PeerKey: k, Type: model.DirectiveDrain})
 	})
-	if err == nil {
-		c.opts.Logger.Info("request to drain withdrawn", "group", k.Group, "instance_id", k.InstanceID)
-	}
-	return err
 }

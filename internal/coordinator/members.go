@@ -32,10 +32,6 @@ func (c *Coordinator) EditMembers(ctx context.Context, group string, e model.Mem
 			return before.counts, err
 		}
 	}
-	if n := done.counts; n != (model.MemberCounts{}) {
-		c.opts.Logger.Info("members edited", "group", group, "added", n.Added, "changed", n.Changed,
-			"removed", n.Removed)
-	}
 	return done.counts, nil
 }
 

@@ -23,8 +23,6 @@ func (c *Coordinator) Move(ctx context.Context, k model.SubscriptionKey, to stri
 	if err != nil {
 		return query.Placement{}, err
 	}
-	c.opts.Logger.Info("move requested", "group", k.Group, "subscription", k.Subscription,
-		"instance_id", moving.PinnedTo)
 	v := c.View()
 	return c.reader.DescribePlacement(v, cmp.Or(v.Placements.Get(moving.Name()), moving)), nil
 }
@@ -38,15 +36,10 @@ func (c *Coordinator) Cordon(ctx context.Context, k model.PeerKey, reason string
 	if err != nil {
 		return query.Cordon{}, err
 	}
-	c.opts.Logger.Info("worker cordoned", "group", k.Group, "instance_id", k.InstanceID, "reason", reason)
 	return *query.DescribeCordon(c.View(), p), nil
 }
 
 // Uncordon lets a worker get subscriptions again.
 func (c *Coordinator) Uncordon(ctx context.Context, k model.PeerKey) error {
-	err := c.changeIn(ctx, k.Group, func(d *state.Draft) error { return rules.Uncordon(d, k) })
-	if err == nil {
-		c.opts.Logger.Info("worker uncordoned", "group", k.Group, "instance_id", k.InstanceID)
-	}
-	return err
+	return c.changeIn(ctx, k.Group, func(d *state.Draft) error { return rules.Uncordon(d, k) })
 }

@@ -26,6 +26,8 @@ type Options struct {
 	Limits    model.Limits
 	// JournalSize is how many events are kept (10,000).
 	JournalSize int
+	// AuditSize is how many records the audit keeps (10,000).
+	AuditSize int
 	// AutoAssign has the groups whose unclaimed orphans are assigned automatically.
 	AutoAssign map[string]AutoAssign
 	// Bus is where the coordinator publishes shutdown notifications, assignments and each worker's subscription list.
@@ -50,6 +52,7 @@ type Options struct {
 
 func (o *Options) setDefaults() {
 	o.JournalSize = cmp.Or(o.JournalSize, 10_000)
+	o.AuditSize = cmp.Or(o.AuditSize, 10_000)
 	o.Patience = cmp.Or(o.Patience, 5*time.Second)
 	o.Rules.AssignmentTTL = cmp.Or(o.Rules.AssignmentTTL, 10*time.Minute)
 	o.Rules.DirectiveTTL = cmp.Or(o.Rules.DirectiveTTL, 10*time.Minute)

@@ -47,19 +47,7 @@ func (c *Coordinator) Remedy(ctx context.Context, group string, names []string, 
 		changed = append(changed, done.changed...)
 		names = done.rest
 	}
-	c.logRemedy(group, m, changed)
 	return changed, nil
-}
-
-func (c *Coordinator) logRemedy(group string, m model.Remedy, changed []string) {
-	if m.Kind == model.RemedyForce {
-		for _, name := range changed {
-			c.opts.Logger.Warn("handover forced", "group", group, "subscription", name)
-		}
-	} else if len(changed) > 0 {
-		c.opts.Logger.Info("remedy applied", "group", group, "remedy", m.Kind, "subscriptions", len(changed),
-			"first", changed[0])
-	}
 }
 
 // RemedyOne applies an operator's order to one subscription, and returns that subscription.
@@ -82,7 +70,6 @@ func (c *Coordinator) RemedyOne(ctx context.Context, k model.SubscriptionKey, m 
 	if err != nil {
 		return query.Placement{}, err
 	}
-	c.logRemedy(k.Group, m, []string{k.Subscription})
 	// Return the placement as it is now, after the rules have reacted to the edit. If they have deleted it, return the
 	// edited record.
 	v := c.View()

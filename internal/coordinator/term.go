@@ -175,6 +175,7 @@ func (c *Coordinator) Handoff(ctx context.Context) (bool, error) {
 	if !c.opts.Elector.IsLeader() {
 		return false, nil
 	}
+	c.auditUnstored(ctx, model.Change{Kind: "replica", Name: c.opts.Elector.Identity()})
 	if err := c.opts.Elector.Release(ctx); err != nil {
 		return false, fmt.Errorf("hand leadership over: %w", err)
 	}

@@ -39,19 +39,11 @@ func (c *Coordinator) Declare(ctx context.Context, w model.Workload, dryRun bool
 		return change, err
 	}
 	err := c.changeIn(ctx, w.Group, func(d *state.Draft) error { return c.rules.Declare(d, &w) })
-	if err == nil {
-		c.opts.Logger.Info("workload declared", "group", w.Group, "added", len(change.Added),
-			"removed", len(change.Removed))
-	}
 	change.Workload = query.DescribeWorkload(c.View(), w.Group)
 	return change, err
 }
 
 // Undeclare removes a group's workload.
 func (c *Coordinator) Undeclare(ctx context.Context, group string) error {
-	err := c.changeIn(ctx, group, func(d *state.Draft) error { return rules.Undeclare(d, group) })
-	if err == nil {
-		c.opts.Logger.Info("workload deleted", "group", group)
-	}
-	return err
+	return c.changeIn(ctx, group, func(d *state.Draft) error { return rules.Undeclare(d, group) })
 }

@@ -2,6 +2,7 @@ package monitor
 
 import (
 	"context"
+	"encoding/json"
 	"log/slog"
 	"strings"
 
@@ -55,8 +56,17 @@ func (m *Monitor) logEvent(e *model.Event) {
 	m.opts.Logger.LogAttrs(context.Background(), slog.LevelInfo, "event", attrs...)
 }
 
+func (m *Monitor) logAudit(r *state.AuditRecord) {
+	changes, _ := json.Marshal(r.Changes) //nolint:errchkjson // they are stored already
+	m.opts.Logger.Info("audit", "audit_id", r.ID, "action", r.Action, "by", r.By, "scope", r.Scope,
+		"address", r.Address, "via", r.Via, "group", r.Group, "changes", json.RawMessage(changes))
+}
+
 // logEntry writes the log lines and metrics for a stored ledger entry.
 func (m *Monitor) logEntry(d *state.Draft) {
+	for _, r := range d.Audited {
+		m.logAudit(r)
+	}
 	for _, e := range d.Decoded() {
 		m.logEvent(e)
 	}

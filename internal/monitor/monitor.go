@@ -19,11 +19,11 @@ type Options struct {
 	Elector ports.Elector
 	// Store is asked only whether it has lost entries: see ledger.Witness.
 	Store ledger.Store
-	// JournalSize is how many events are kept.
-	JournalSize int
-	Now         func() time.Time
-	Logger      *slog.Logger
-	Metrics     ports.Metrics
+	// JournalSize is how many events are kept, and AuditSize how many records of the audit.
+	JournalSize, AuditSize int
+	Now                    func() time.Time
+	Logger                 *slog.Logger
+	Metrics                ports.Metrics
 }
 
 // Monitor watches the peers for one replica. It is safe for concurrent use, except that only the ledger's writer may

@@ -61,6 +61,7 @@ func (m *Monitor) Reconcile(d *state.Draft) {
 	}
 	m.rules.Reconcile(d) // the timeouts have marked more records as dirty
 	rules.ForgetEvents(d, m.opts.JournalSize)
+	rules.ForgetAudit(d, m.opts.AuditSize)
 }
 
 // announceTerm emits leader.changed in the first ledger entry of a term.

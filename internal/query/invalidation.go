@@ -11,8 +11,8 @@ import (
 
 // Invalidation tells a live page which kinds of records have changed. It has no data, so the page must read them again.
 type Invalidation struct {
-	// Scopes names the changed kinds: peers, workloads, orphans, claims, assignments, events, leader, health, elections
-	// and webhooks.
+	// Scopes names the changed kinds: peers, workloads, orphans, claims, assignments, events, audit, leader, health,
+	// elections and webhooks.
 	Scopes []string
 	// Revision grows with every change. This notice and the earlier ones cover all changes up to it.
 	Revision uint64
@@ -97,6 +97,7 @@ func changed(v *state.State, known, now *progress) (scopes []string) {
 		{"claims", v.Claims.Changed() > known.entry},
 		{"assignments", v.Assignments.Changed() > known.entry || v.Plans.Changed() > known.entry},
 		{"events", v.Events.Changed() > known.entry},
+		{"audit", v.Audit.Changed() > known.entry},
 		{"leader", now.leader != known.leader},
 		{"health", !slices.Equal(now.ready, known.ready)},
 		{"elections", v.Elections.Changed() > known.entry || now.renewals != known.renewals},

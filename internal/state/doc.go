@@ -31,6 +31,8 @@
 //	secret/stall/       a subscription that is stalled on a peer
 //	secret/runs/        the runs that ended in one entry
 //	secret/terms/       the numbers that the newest leaders skipped
+//	secret/member/      a subscription that was declared by itself
+//	secret/audit/       an operator's command, and what it changed
 //
-// The last seven are not secret. docs/compatibility.md explains their prefix, and CONTRIBUTING.md how to add a family.
+// The families below secret/ are not secret. docs/compatibility.md explains their prefix, and CONTRIBUTING.md how to add a family.
 package state

@@ -31,6 +31,8 @@ type Draft struct {
 	Cause string
 	// Actor is the name of the operator who sent the request that is being applied, or "". Emit copies it into events.
 	Actor string
+	// OnPut, if set, receives both versions of each record that is written. Either may be a nil pointer.
+	OnPut func(old, written any)
 	// LastWork returns a peer's newest progress report for a subscription since the given time, even if the peer has
 	// stopped the subscription. If this field is nil, the rules record no positions, and only a run's duration can end
 	// a streak.
@@ -85,6 +87,8 @@ type sideEffects struct {
 	Restored []string
 	// ExpiredSilences are the silences that expired in the current ledger entry.
 	ExpiredSilences []*Silence
+	// Audited are the records that the ledger entry adds to the audit.
+	Audited []*AuditRecord
 }
 
 // dirty has the queues of records that the rules must evaluate again. Records that do not fit into one ledger entry
@@ -265,6 +269,9 @@ func put[R any](d *Draft, t *Table[R], name string, r *R) {
 	old := t.Get(name)
 	if old == nil && r == nil {
 		return
+	}
+	if d.OnPut != nil {
+		d.OnPut(old, r)
 	}
 	write(d, t, name, r)
 	t.set(&d.State, name, r)

@@ -23,6 +23,7 @@ type State struct {
 	WebhookTables
 	Secrets Secrets
 	Terms   TermLog
+	Audit   Audit
 	PlacementTables
 
 	// This is the index of all orphans, current and past. It is kept here because it depends on several tables.
@@ -75,7 +76,7 @@ func New() State {
 		Peers: newPeers(), Past: newPastEpisodes(), StaleGroups: newStaleGroups(), Events: newEvents(),
 		Secrets: Secrets{newTable[Secret]("secret")}, orphans: new(btree.Set[string]), codec: newCodec(),
 		unattended: new(btree.Set[string]), workersByLoad: new(btree.Set[string]), groups: new(btree.Set[string]),
-		Terms: newTermLog(), keyBuffer: new(keyChange),
+		Terms: newTermLog(), Audit: newAudit(), keyBuffer: new(keyChange),
 		PlacementTables: PlacementTables{
 			Workloads: newWorkloads(), Offers: newOffers(), Placements: newPlacements(), Fleets: newFleets(),
 			Stalls: newStalls(), Runs: newRuns(), Members: newMembers(),
@@ -104,7 +105,7 @@ func (s *State) tables() []table {
 	return []table{
 		&s.Peers, &s.Past, &s.StaleGroups, &s.Claims, &s.Assignments, &s.Plans, &s.Conflicts, &s.Elections,
 		&s.Directives, &s.Events, &s.Webhooks, &s.Unsent, &s.Deliveries, &s.Silences, &s.Withheld, &s.Secrets,
-		&s.Workloads, &s.Offers, &s.Placements, &s.Fleets, &s.Stalls, &s.Runs, &s.Terms, &s.Members,
+		&s.Workloads, &s.Offers, &s.Placements, &s.Fleets, &s.Stalls, &s.Runs, &s.Terms, &s.Members, &s.Audit,
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/auth"
+	"github.com/coordsvc/coordsvc/internal/author"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
@@ -66,29 +67,53 @@ func unchanged(title string) outcome {
 
 func done(title string) outcome { return outcome{Result: unchanged(title).Result, objects: 1} }
 
+// actionKind is what the dashboard can do.
+type actionKind struct {
+	// audit is the action's name in the audit. The API's call for the same change has it too.
+	audit string
+	ask   func(*form) (*question, error)
+}
+
 // actions are by the last segment of their address.
-func actions() map[string]func(*form) (*question, error) {
-	return map[string]func(*form) (*question, error){
-		"drain": (*form).askDrain, "withdraw": (*form).askWithdraw, "cancel-drain": (*form).askCancelDrain,
-		"forget": (*form).askForget, "dismiss": (*form).askDismiss, "assign": (*form).askAssign,
-		"release": (*form).askRelease, "plan": (*form).askPlan, "apply-plan": (*form).askApply,
-		"pause": askRemedy(model.RemedyPause), "resume": askRemedy(model.RemedyResume),
-		"try-now": askRemedy(model.RemedyRetry), "restart": askRemedy(model.RemedyRestart),
-		"force-handover": askRemedy(model.RemedyForce), "hand-over": (*form).askHandOver,
-		"move": (*form).askMove, "unpin": (*form).askUnpin,
-		"cordon": (*form).askCordon, "uncordon": (*form).askUncordon,
-		"test": (*form).askTest, "rotate-secret": (*form).askRotate, "enable": (*form).askEnable,
-		"disable": (*form).askDisable, "retry": (*form).askRetry, "retry-all": (*form).askRetryAll,
-		"silence": (*form).askSilence, "end-silence": (*form).askEndSilence,
+func actions() map[string]actionKind {
+	return map[string]actionKind{
+		"drain":          {"peer.drain", (*form).askDrain},
+		"withdraw":       {"peer.withdraw_drain", (*form).askWithdraw},
+		"cancel-drain":   {"peer.cancel_drain", (*form).askCancelDrain},
+		"forget":         {"peer.forget", (*form).askForget},
+		"cordon":         {"peer.cordon", (*form).askCordon},
+		"uncordon":       {"peer.uncordon", (*form).askUncordon},
+		"dismiss":        {"orphan.dismiss", (*form).askDismiss},
+		"assign":         {"assignment.create", (*form).askAssign},
+		"release":        {"claim.release", (*form).askRelease},
+		"plan":           {"plan.create", (*form).askPlan},
+		"apply-plan":     {"plan.apply", (*form).askApply},
+		"pause":          {"subscription.pause", askRemedy(model.RemedyPause)},
+		"resume":         {"subscription.resume", askRemedy(model.RemedyResume)},
+		"try-now":        {"subscription.retry", askRemedy(model.RemedyRetry)},
+		"restart":        {"subscription.restart", askRemedy(model.RemedyRestart)},
+		"force-handover": {"subscription.force_handover", askRemedy(model.RemedyForce)},
+		"move":           {"subscription.move", (*form).askMove},
+		"unpin":          {"subscription.unpin", (*form).askUnpin},
+		"hand-over":      {"leader.hand_over", (*form).askHandOver},
+		"test":           {"webhook.test", (*form).askTest},
+		"rotate-secret":  {"webhook.rotate_secret", (*form).askRotate},
+		"enable":         {"webhook.update", (*form).askEnable},
+		"disable":        {"webhook.update", (*form).askDisable},
+		"retry":          {"delivery.retry", (*form).askRetry},
+		"retry-all":      {"delivery.retry", (*form).askRetryAll},
+		"silence":        {"silence.create", (*form).askSilence},
+		"end-silence":    {"silence.end", (*form).askEndSilence},
 	}
 }
 
 // act answers everything under /actions/.
 func (s *site) act(w http.ResponseWriter, r *http.Request, name string) {
-	ask := actions()[name]
+	kind, known := actions()[name]
+	r = author.Mark(r, model.ViaDashboard, kind.audit)
 	p := s.screen(r, view{route: actionsPrefix + name})
 	switch {
-	case ask == nil:
+	case !known:
 		s.fail(w, r, http.StatusNotFound, "There is no such action", "Check the address.")
 		return
 	case p.reader.readOnly:
@@ -112,7 +137,7 @@ func (s *site) act(w http.ResponseWriter, r *http.Request, name string) {
 	var q *question
 	f, err := readForm(w, p, name)
 	if err == nil {
-		q, err = ask(f)
+		q, err = kind.ask(f)
 	}
 	switch {
 	case err != nil:
@@ -130,12 +155,10 @@ func (f *form) decide(q *question) {
 	case q.once && f.once.known(f.onceToken()): // the first click has caused the changes since
 		f.carryOut(q)
 	case q.already != "":
-		f.log("already so", 0)
 		f.sendBack(unchanged(q.already))
 	case q.Blocked != "":
 		f.confirm(http.StatusConflict, q, "", "")
 	case f.values.Get(paramSeen) != q.seen:
-		f.log("changed meanwhile", 0)
 		f.confirm(
 			http.StatusConflict,
 			q,
@@ -165,7 +188,6 @@ func (f *form) carryOut(q *question) {
 		f.notDone(q, err)
 		return
 	}
-	f.log(pick(repeated, "done already", "done"), pick(repeated, 0, out.objects))
 	if f.Acted != nil && !repeated {
 		f.Acted(f.name, out.objects)
 	}
@@ -183,17 +205,6 @@ var errTooSlow = errors.New("it took too long")
 func principal(r *http.Request) string {
 	p, _ := auth.From(r.Context())
 	return p.Name
-}
-
-func (f *form) log(outcome string, objects int) {
-	f.Logger.Info(
-		"action",
-		slog.String("action", f.name),
-		slog.String("outcome", outcome),
-		slog.Int("objects", objects),
-		slog.String("principal", principal(f.r)),
-		slog.String("remote", f.r.RemoteAddr),
-	)
 }
 
 // notDone asks again, and says why the action failed.

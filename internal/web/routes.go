@@ -28,6 +28,7 @@ func routes() []route {
 		{"/assignments", "Assignments", (*screen).assignments},
 		{"/elections", "Elections", (*screen).elections},
 		{"/events", "Events", (*screen).journal},
+		{"/audit", "Audit", (*screen).audit},
 		{"/webhooks", "Webhooks", (*screen).webhooks},
 		{"/system", "System", (*screen).system},
 		{"/groups/", "", (*screen).groupPage},

@@ -23,6 +23,7 @@ type stage struct {
 	peers   []query.Peer
 	orphans []query.Orphan
 	events  []query.JournalEntry
+	audit   []state.AuditRecord
 	clashes []query.Conflict
 	asked   []state.Assignment
 	claimed []query.Claim

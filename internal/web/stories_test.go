@@ -63,6 +63,8 @@ var stories = []story{
 	{"events-family", "/events?type=orphan.*&q=WORKER", rollout, "!peer.joined orders"},
 	{"events-page-2", "/events?cursor=page2", func() *stage { s := rollout(); s.pageSize = 4; return s }, "12 of 16"},
 	{"events-hostile", "/events?instance=%22%3E%3Cb%3E", hostile, `"><b>`},
+	{"audit", "/audit", audited, ""},
+	{"audit-none", "/audit", rollout, "No operator has changed anything yet."},
 	{"drains", "/drains", draining, ""},
 	{"drains-none", "/drains", func() *stage { return newStage().settle() }, "No peer is draining."},
 	{"drains-filtered", "/drains?group=billing&q=nobody", draining, "No draining peer matches."},

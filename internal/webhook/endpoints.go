@@ -110,7 +110,6 @@ func (e *Webhooks) Create(ctx context.Context, req Registration) (Webhook, error
 	if err != nil {
 		return Webhook{}, err
 	}
-	e.log.InfoContext(ctx, "webhook registered", "webhook_id", w.ID)
 	v := e.view(w)
 	v.Secret = w.Secret
 	return v, nil
@@ -212,7 +211,6 @@ func (e *Webhooks) Patch(ctx context.Context, id string, req Patch) (Webhook, er
 	if err != nil {
 		return Webhook{}, err
 	}
-	e.log.InfoContext(ctx, "webhook changed", "webhook_id", id)
 	return e.view(w), nil
 }
 
@@ -263,9 +261,6 @@ func patch(w *state.Webhook, req *Patch, now time.Time, f *fields) {
 // Delete removes an endpoint with its deliveries.
 func (e *Webhooks) Delete(ctx context.Context, id string) error {
 	_, err := e.change(ctx, id, func(w *state.Webhook, _ time.Time) error { w.Deleted = true; return nil })
-	if err == nil {
-		e.log.InfoContext(ctx, "webhook deleted", "webhook_id", id)
-	}
 	return err
 }
 
@@ -296,7 +291,6 @@ func (e *Webhooks) RotateSecret(ctx context.Context, id string, req RotateSecret
 	if err != nil {
 		return Webhook{}, err
 	}
-	e.log.InfoContext(ctx, "webhook secret rotated", "webhook_id", id)
 	v := e.view(w)
 	v.Secret = secret
 	return v, nil

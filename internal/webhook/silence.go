@@ -55,9 +55,6 @@ func (e *Webhooks) CreateSilence(ctx context.Context, req SilenceCreate) (state.
 	if err != nil {
 		return state.Silence{}, err
 	}
-	e.log.InfoContext(ctx, "silence began", "silence_id", begun.ID, "group", begun.Group,
-		"instance_id", begun.InstanceID,
-		"subscription", begun.Subscription, "until", begun.Until, "reason", begun.Reason)
 	return *begun, nil
 }
 
@@ -92,8 +89,7 @@ func (e *Webhooks) Silence(id string) (state.Silence, error) {
 
 // EndSilence ends a silence before its time; one that is over stays as it is.
 func (e *Webhooks) EndSilence(ctx context.Context, id string) error {
-	var ended *state.Silence
-	err := e.ledger.Change(ctx, func(d *state.Draft) error {
+	return e.ledger.Change(ctx, func(d *state.Draft) error {
 		old := d.Silences.Get(id)
 		switch {
 		case old == nil:
@@ -104,13 +100,8 @@ func (e *Webhooks) EndSilence(ctx context.Context, id string) error {
 		s := *old
 		s.EndedAt = d.Now.UTC()
 		d.PutSilence(&s)
-		ended = &s
 		return nil
 	})
-	if err == nil && ended != nil {
-		e.log.InfoContext(ctx, "silence ended early", "silence_id", id, "silenced_deliveries", ended.Silenced)
-	}
-	return err
 }
 
 // checkUntil tells when a silence is to end.

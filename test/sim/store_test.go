@@ -64,7 +64,7 @@ func (s *engine) Append(_ context.Context, term string, e ledger.Entry) error {
 		}
 		s.w.trace.Write(fmt.Appendf(nil, "%d %s %s\n", e.Number, key, value))
 	}
-	if s.size != ledger.LargeEntries && (len(e.Writes) > ledger.MostRecords || size > ledger.MostBytes) {
+	if len(e.Writes) > ledger.MostRecords || size > ledger.MostBytes {
 		s.w.failf("entry %d has %d records and %d bytes", e.Number, len(e.Writes), size)
 	}
 	s.newest, s.entry, s.highest, s.last = e.Number, e.Number, e.Number, e

@@ -1,0 +1,72 @@
+package api
+
+import (
+	"context"
+	"net/http"
+
+	json "github.com/go-json-experiment/json/v1"
+
+	"github.com/coordsvc/coordsvc/internal/api/apigen"
+	"github.com/coordsvc/coordsvc/internal/auth"
+	"github.com/coordsvc/coordsvc/internal/author"
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
+	"github.com/coordsvc/coordsvc/internal/state"
+	"github.com/coordsvc/coordsvc/internal/wire"
+)
+
+// audited marks an operator's request for the audit. Without tokens, only a call that no worker may make shows that
+// an operator sent it.
+func (a *API) audited(r *http.Request, operation string) *http.Request {
+	call := a.rules[operation]
+	if call == nil || !call.Audited() {
+		return r
+	}
+	byOperator := !a.mayCall(operation, auth.Worker)
+	if p, known := auth.From(r.Context()); known {
+		byOperator = p.Scope.Allows(auth.Operator)
+	}
+	if !byOperator {
+		return r
+	}
+	return author.Mark(r, model.ViaAPI, call.Audit)
+}
+
+func (h *handlers) ListAudit(
+	_ context.Context, r apigen.ListAuditRequestObject,
+) (apigen.ListAuditResponseObject, error) {
+	p := r.Params
+	var wrong wire.Fields
+	q := query.AuditQuery{
+		Page: page(p.Limit, p.Cursor), Group: wire.Value(p.Group), By: wire.Value(p.By), Address: wire.Value(p.Address),
+		Action: wire.Value(p.Action), Name: wire.Value(p.Name),
+		Since: wrong.Time("/since", withOffset(p.Since)), Until: wrong.Time("/until", withOffset(p.Until)),
+	}
+	if err := wrong.Err(); err != nil {
+		return nil, err
+	}
+	list, err := h.reader.Audit(q)
+	return apigen.ListAudit200JSONResponse{
+		Items: each(list.Items, auditRecord), NextCursor: orNull(list.NextCursor), Total: list.Total,
+	}, err
+}
+
+func auditRecord(r state.AuditRecord) apigen.AuditRecord {
+	return apigen.AuditRecord{
+		ID: r.ID, At: shown(r.At), By: orNull(r.By), Scope: orNull(r.Scope), Address: r.Address, Via: string(r.Via),
+		UserAgent: orNull(r.UserAgent), Action: r.Action, Group: orNull(r.Group), Changes: each(r.Changes, auditChange),
+	}
+}
+
+func auditChange(c model.Change) apigen.AuditChange {
+	return apigen.AuditChange{
+		Kind: c.Kind, Name: c.Name, Before: objectOrNull(c.Before), After: objectOrNull(c.After), Partial: c.Partial,
+	}
+}
+
+func objectOrNull(text []byte) *json.RawMessage {
+	if len(text) == 0 {
+		return nil
+	}
+	return new(json.RawMessage(text))
+}

@@ -1,0 +1,36 @@
+package model
+
+import "encoding/json"
+
+// Author says who asked for a change, from where, and with which action.
+type Author struct {
+	// By and Scope are the token's. Both are "" without a token file.
+	By      string `json:"by,omitempty"`
+	Scope   string `json:"scope,omitempty"`
+	Address string `json:"address"`
+	Via     Via    `json:"via"`
+	// UserAgent is the caller's own claim.
+	UserAgent string `json:"user_agent,omitempty"`
+	// Action has the form peer.drain. The API and the dashboard use the same names.
+	Action string `json:"action"`
+}
+
+// Via is the entrance of a change.
+type Via string
+
+// The commands use the API.
+const (
+	ViaAPI       Via = "api"
+	ViaDashboard Via = "dashboard"
+)
+
+// Change is what happened to one object. Before and After are JSON objects with the fields that differ. Before is nil
+// for a new object, and After for a deleted one.
+type Change struct {
+	Kind   string          `json:"kind"`
+	Name   string          `json:"name"`
+	Before json.RawMessage `json:"before,omitempty"`
+	After  json.RawMessage `json:"after,omitempty"`
+	// Partial is true if a long list or all fields were left out.
+	Partial bool `json:"partial,omitempty"`
+}

@@ -1,0 +1,50 @@
+package query
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// AuditQuery filters and pages the audit. Empty fields match every record.
+type AuditQuery struct {
+	model.Page
+	Group, By, Address string
+	// Action is exact, or a pattern such as peer.*.
+	Action string
+	// Name is that of a changed object.
+	Name string
+	// Q matches a part of the token's name, the address, the action or an object's name, ignoring case.
+	Q string
+	// Since is inclusive, and Until exclusive.
+	Since, Until time.Time
+}
+
+// Audit returns one page of the audit, newest first.
+func (rd *Reader) Audit(q AuditQuery) (model.List[state.AuditRecord], error) {
+	list := listing[*state.AuditRecord, state.AuditRecord]{
+		kind: "audit", of: rd.view().Audit.Newest(), matches: q.matches,
+		show: func(r *state.AuditRecord) state.AuditRecord { return *r },
+	}
+	return list.page(q.Page)
+}
+
+func (q *AuditQuery) matches(r *state.AuditRecord) bool {
+	named := func(c model.Change) bool { return c.Name == q.Name }
+	found := func(c model.Change) bool { return containsFold(c.Name, q.Q) }
+	switch {
+	case q.Group != "" && r.Group != q.Group,
+		q.By != "" && r.By != q.By,
+		q.Address != "" && r.Address != q.Address,
+		q.Action != "" && !model.MatchEventType(q.Action, model.EventType(r.Action)),
+		q.Name != "" && !slices.ContainsFunc(r.Changes, named),
+		r.At.Before(q.Since),
+		!q.Until.IsZero() && !r.At.Before(q.Until):
+		return false
+	}
+	return q.Q == "" || containsFold(strings.Join([]string{r.By, r.Address, r.Action}, "\n"), q.Q) ||
+		slices.ContainsFunc(r.Changes, found)
+}

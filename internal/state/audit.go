@@ -1,0 +1,72 @@
+package state
+
+import (
+	"fmt"
+	"iter"
+	"math"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+)
+
+// AuditRecord is one command of an operator. It is stored in the same ledger entry as its changes.
+type AuditRecord struct {
+	model.Author
+
+	ID string    `json:"id"`
+	At time.Time `json:"at"`
+	// Group is "" if the changes belong to no group.
+	Group   string         `json:"group,omitempty"`
+	Changes []model.Change `json:"changes"`
+}
+
+// size estimates the record's bytes in memory.
+func (r *AuditRecord) size() int {
+	const perRecord, perChange = 1 << 10, 100
+	size := perRecord
+	for _, c := range r.Changes {
+		size += perChange + len(c.Name) + len(c.Before) + len(c.After)
+	}
+	return size
+}
+
+// Audit is the table of audit records. The newest has the lowest name.
+type Audit struct {
+	Table[AuditRecord]
+
+	bytes tallyID
+}
+
+func newAudit() Audit {
+	t := Audit{Table: newTable[AuditRecord](extension + "audit")}
+	t.bytes = t.addTally(func(r *AuditRecord, keys *keyList) { keys.count(r.size()) })
+	return t
+}
+
+// Bytes estimates the size of all records.
+func (t *Audit) Bytes() int { return t.counted(t.bytes) }
+
+// Newest lists all records, newest first.
+func (t *Audit) Newest() List[*AuditRecord] {
+	return List[*AuditRecord]{t.Len(), func(from string) iter.Seq2[string, *AuditRecord] { return t.From(from) }}
+}
+
+// Oldest returns the name of the oldest record, or "".
+func (t *Audit) Oldest() string {
+	name, _ := t.Last()
+	return name
+}
+
+// PutAudit adds a record to the audit.
+func (d *Draft) PutAudit(by *model.Author, group string, changes []model.Change) {
+	index := uint64(len(d.Audited))
+	r := &AuditRecord{
+		Author: *by, ID: fmt.Sprintf("aud_%d_%d", d.Number, index), At: d.Now.UTC(), Group: group, Changes: changes,
+	}
+	name := padded(math.MaxUint64-d.Number, 20) + "-" + padded(math.MaxUint16-index, 5)
+	put(d, &d.Audit.Table, name, r)
+	d.Audited = append(d.Audited, r)
+}
+
+// ForgetAudit deletes a record of the audit.
+func (d *Draft) ForgetAudit(name string) { put(d, &d.Audit.Table, name, nil) }
