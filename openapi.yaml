@@ -3312,6 +3312,7 @@ paths:
                       - {name: elector, kind: in-memory, ready: true, reason: null, since: '2026-07-27T09:00:00Z'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
+        '429': {$ref: '#/components/responses/Limited'}
         '503':
           description: Not ready. `reasons` has the cause.
           headers:
@@ -3341,6 +3342,7 @@ paths:
                 coordsvc_peers{group="orders",status="healthy"} 11
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
+        '429': {$ref: '#/components/responses/Limited'}
         '404': {$ref: '#/components/responses/NotFound'}
         '500': {$ref: '#/components/responses/Internal'}
   /openapi.yaml:
@@ -3361,6 +3363,7 @@ paths:
                 openapi: 3.0.3
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
+        '429': {$ref: '#/components/responses/Limited'}
   /docs:
     get:
       tags: [operations]
@@ -3379,6 +3382,7 @@ paths:
               example: <!doctype html>
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
+        '429': {$ref: '#/components/responses/Limited'}
   /docs/style.css:
     get:
       tags: [operations]
@@ -3396,6 +3400,7 @@ paths:
               example: 'body { margin: 0 }'
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
+        '429': {$ref: '#/components/responses/Limited'}
 components:
   securitySchemes:
     token:

@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"net/netip"
+	"strconv"
 	"strings"
 	"time"
 
@@ -243,6 +244,8 @@ func limitSettings() []*setting {
 			func(o *app.Options) *int { return &o.Limits.LongPolls }),
 		count("max-elections", "Maximum election names in all groups. Small groups may exceed it.",
 			func(o *app.Options) *int { return &o.Limits.Elections }),
+		typed("rate-limit", "<count>", "Requests a second for each token, or each address without tokens. 0 or off: none.",
+			func(o *app.Options) *int { return &o.Limits.Rate }, parseRateLimit, strconv.Itoa),
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/app"
+	"github.com/coordsvc/coordsvc/internal/auth"
 )
 
 // typed makes a setting of a field, its parser and its printer.
@@ -94,6 +95,14 @@ func count(name, usage string, field func(*app.Options) *int) *setting {
 		}
 		return n, nil
 	}, strconv.Itoa)
+}
+
+func parseRateLimit(s string) (int, error) {
+	n, err := auth.ParseRateLimit(s)
+	if err != nil {
+		return 0, fmt.Errorf("%q %w", s, err)
+	}
+	return max(n, 0), nil
 }
 
 func size(name, usage string, field func(*app.Options) *int64) *setting {

@@ -1,8 +1,10 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -44,8 +46,8 @@ func (f *authFileFlag) get() (string, error) {
 func tokenNewCommand(s *streams) *cobra.Command {
 	file := &authFileFlag{streams: s}
 	var (
-		name, scope       string
-		groups, instances []string
+		name, scope, expires, rateLimit string
+		groups, instances               []string
 	)
 	cmd := &cobra.Command{
 		Use:   "new",
@@ -56,13 +58,20 @@ only the token's SHA-256, so it cannot be shown again. A running service accepts
 To rotate a token, add a second under the same name, distribute it, and remove the old entry.
 Tokens of one name must have the same scope, groups and instances.`,
 		Example: `  coordsvc token new --auth-file tokens.yaml --name orders-worker --scope worker --group orders --instance 'orders-*'
-  coordsvc token new --auth-file tokens.yaml --name alice --scope operator`,
+  coordsvc token new --auth-file tokens.yaml --name alice --scope operator --expires 90d`,
 		RunE: func(*cobra.Command, []string) error {
 			path, err := file.get()
 			if err != nil {
 				return err
 			}
-			token, err := auth.Append(path, name, auth.Scope(scope), groups, instances, time.Now())
+			e := auth.Entry{
+				Principal: auth.Principal{Name: name, Scope: auth.Scope(scope), Groups: groups, Instances: instances},
+				CreatedAt: time.Now(),
+			}
+			if err := limitToken(&e, expires, rateLimit); err != nil {
+				return err
+			}
+			token, err := auth.Append(path, e)
 			if err != nil {
 				return tokenError(err)
 			}
@@ -76,7 +85,31 @@ Tokens of one name must have the same scope, groups and instances.`,
 	cmd.Flags().StringArrayVar(&groups, "group", nil, "a group that it may access; repeat for more (default all)")
 	cmd.Flags().StringArrayVar(&instances, "instance", nil,
 		"a pattern of instance ids that it may act as, such as 'orders-*'; repeat for more (default all)")
+	cmd.Flags().StringVar(&expires, "expires", "", "when it stops working, such as 90d or 2027-01-31 (default never)")
+	cmd.Flags().StringVar(&rateLimit, "rate-limit", "", "its requests a second, or off (default the service's limit)")
 	return cmd
+}
+
+// limitToken applies the flags --expires and --rate-limit.
+func limitToken(e *auth.Entry, expires, rateLimit string) (err error) {
+	if rateLimit != "" {
+		if e.RateLimit, err = auth.ParseRateLimit(rateLimit); err != nil {
+			return usageError("--rate-limit %v", err)
+		}
+	}
+	if expires == "" {
+		return nil
+	}
+	var after length
+	if after.Set(expires) == nil {
+		e.ExpiresAt = e.CreatedAt.Add(time.Duration(after))
+	} else if e.ExpiresAt, err = auth.ParseExpiry(expires); err != nil {
+		return usageError("--expires %v, or a duration such as 90d", err)
+	}
+	if e.Expired(e.CreatedAt) {
+		return usageError("--expires must be in the future")
+	}
+	return nil
 }
 
 func tokenListCommand(s *streams) *cobra.Command {
@@ -106,13 +139,25 @@ func tokenListCommand(s *streams) *cobra.Command {
 }
 
 func listTokens(s *streams, tokens *auth.Tokens, output outputFormat) error {
-	rows := table{{"NAME", "SCOPE", "GROUPS", "INSTANCES", "CREATED"}}
+	rows := table{{"NAME", "SCOPE", "GROUPS", "INSTANCES", "CREATED", "EXPIRES", "RATE LIMIT"}}
 	items := []map[string]any{}
 	for _, e := range tokens.Entries() {
-		rows = append(rows, []any{e.Name, e.Scope, orAll(e.Groups), orAll(e.Instances), timestamp(&e.CreatedAt)})
-		items = append(items, map[string]any{
+		item := map[string]any{
 			"name": e.Name, "scope": e.Scope, "groups": e.Groups, "instances": e.Instances, "created_at": e.CreatedAt,
+		}
+		expires := neverExpires
+		if !e.ExpiresAt.IsZero() {
+			item["expires_at"] = e.ExpiresAt
+			expires = timestamp(&e.ExpiresAt)
+		}
+		if e.Expired(time.Now()) {
+			expires += " (expired)"
+		}
+		rows = append(rows, []any{
+			e.Name, e.Scope, orAll(e.Groups), orAll(e.Instances), timestamp(&e.CreatedAt), expires,
+			cmp.Or(e.RateLimitText(), defaultRate),
 		})
+		items = append(items, withRateLimit(item, e.Principal))
 	}
 	answer := map[string]any{"items": items}
 	var accounts []map[string]any
@@ -121,10 +166,13 @@ func listTokens(s *streams, tokens *auth.Tokens, output outputFormat) error {
 		if a.BindToPod {
 			instances = "(its pod)"
 		}
-		rows = append(rows, []any{a.Name, a.Scope, orAll(a.Groups), instances, "(ServiceAccount)"})
-		accounts = append(accounts, map[string]any{
-			"name": a.Name, "scope": a.Scope, "groups": a.Groups, "bind_to_pod": a.BindToPod,
+		rows = append(rows, []any{
+			a.Name, a.Scope, orAll(a.Groups), instances, "(ServiceAccount)", neverExpires,
+			cmp.Or(a.RateLimitText(), defaultRate),
 		})
+		accounts = append(accounts, withRateLimit(map[string]any{
+			"name": a.Name, "scope": a.Scope, "groups": a.Groups, "bind_to_pod": a.BindToPod,
+		}, a.Principal))
 	}
 	if accounts != nil {
 		answer["service_accounts"] = accounts
@@ -132,8 +180,30 @@ func listTokens(s *streams, tokens *auth.Tokens, output outputFormat) error {
 	if output.json {
 		return s.printJSON(answer)
 	}
-	s.printf("%s", rows)
+	s.printf("%s", withoutUnusedLimits(rows))
 	return nil
+}
+
+const neverExpires, defaultRate = "(never)", "(default)"
+
+// withoutUnusedLimits drops the last two columns if no entry has an expiry or a rate limit.
+func withoutUnusedLimits(rows table) table {
+	n := len(rows[0]) - 2
+	if slices.ContainsFunc(rows[1:], func(row []any) bool { return row[n] != neverExpires || row[n+1] != defaultRate }) {
+		return rows
+	}
+	for i := range rows {
+		rows[i] = rows[i][:n]
+	}
+	return rows
+}
+
+// withRateLimit adds a principal's own limit to its JSON, where 0 means off.
+func withRateLimit(item map[string]any, p auth.Principal) map[string]any {
+	if p.RateLimit != 0 {
+		item["rate_limit"] = max(p.RateLimit, 0)
+	}
+	return item
 }
 
 func orAll(list []string) string {

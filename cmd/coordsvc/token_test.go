@@ -6,8 +6,10 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -46,7 +48,28 @@ func TestTokenNewCommand_ANewTokenIsThePrincipalThatItsFlagsSay(t *testing.T) {
 	} {
 		got, ok := tokens.Verify(token)
 		assert.True(t, ok)
-		assert.Equal(t, want, got)
+		assert.Equal(t, want, got.Principal)
+	}
+}
+
+func TestTokenNewCommand_TakesAnExpiryAndARateLimit(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "tokens.yaml")
+	args := []string{"--auth-file", path, "--name", "ann", "--scope", "viewer"}
+	newToken(t, append(args, "--expires", "90d", "--rate-limit", "off")...)
+	newToken(t, append(args, "--expires", "2999-01-31", "--rate-limit", "25")...)
+	tokens, err := auth.Load(path)
+	require.NoError(t, err)
+	first := tokens.Entries()[0]
+	assert.Equal(t, 90*24*time.Hour, first.ExpiresAt.Sub(first.CreatedAt))
+	assert.Equal(t, auth.Unlimited, first.RateLimit)
+	_, out, _ := execute(t, nil, "token", "list", "--auth-file", path)
+	assert.Regexp(t, `EXPIRES +RATE LIMIT\n.* off\n.* 2999-01-31T00:00:00Z +25\n`, out)
+	for _, wrong := range [][]string{
+		{"--expires", "0"}, {"--expires", "2020-01-01"}, {"--expires", "soon"}, {"--rate-limit", "1.5"},
+	} {
+		code, _, errOut := execute(t, nil, slices.Concat([]string{"token", "new"}, args, wrong)...)
+		assert.Equal(t, exitUsage, code, wrong)
+		assert.Contains(t, errOut, wrong[0]+" must be")
 	}
 }
 

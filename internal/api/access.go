@@ -10,6 +10,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/auth"
 	"github.com/coordsvc/coordsvc/internal/contract"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // Access says who sends a request.
@@ -32,6 +33,9 @@ func (a *API) admit(r *http.Request, path string) (*http.Request, error) {
 	}
 	p, known := a.opts.Access.Authenticate(r)
 	if !known {
+		if limited := a.opts.Limiter.Stranger(r); limited != nil {
+			return r, limited
+		}
 		a.refused(r, auth.RefusedUnknown, "")
 		return r, errUnauthenticated
 	}
@@ -50,8 +54,7 @@ func needsNoToken(r *http.Request, path string) bool {
 	return false
 }
 
-// refused counts and logs a refusal. It is not rate-limited by itself: a warning a request is what an
-// operator looks for.
+// refused counts and logs a refusal.
 func (a *API) refused(r *http.Request, reason, name string) {
 	if a.opts.Refused != nil {
 		a.opts.Refused(reason)
@@ -69,24 +72,33 @@ func (a *API) mayCall(operation string, s auth.Scope) bool {
 // may reports what keeps the request's principal from an operation; nil where nobody is asked who they are.
 func (a *API) may(r *http.Request, operation string, request any) error {
 	p, err := a.inScope(r, operation)
-	if p == nil || err != nil {
+	call := a.rules[operation]
+	// A batch names no instance: each of its heartbeats is counted by itself.
+	counted := byInstance(call) && operation != opBatch && a.opts.Limiter.Limits(r)
+	if err != nil || p == nil && !counted {
 		return err
 	}
-	binding := &a.rules[operation].Binding
-	s, err := a.subjectOf(binding, request)
-	if err != nil {
-		return err
+	s, err := a.subjectOf(&call.Binding, request)
+	if err == nil && p != nil {
+		err = a.bound(r, p, &call.Binding, s)
 	}
-	return a.bound(r, p, binding.Covers, s)
+	if err == nil && counted {
+		err = a.limitInstance(r, operation, s)
+	}
+	return err
 }
 
 // mayBeat is may for a heartbeat, which comes by without the router, and for which nothing may be allocated.
-func (a *API) mayBeat(r *http.Request, group, instance string) error {
-	p, err := a.inScope(r, opHeartbeat)
-	if p == nil || err != nil {
+func (a *API) mayBeat(r *http.Request, operation string, hb *model.Heartbeat) error {
+	s := subject{group: hb.Group, instance: hb.InstanceID}
+	p, err := a.inScope(r, operation)
+	if err == nil && p != nil {
+		err = a.bound(r, p, &a.rules[operation].Binding, s)
+	}
+	if err != nil {
 		return err
 	}
-	return a.bound(r, p, a.rules[opHeartbeat].Binding.Covers, subject{group, instance})
+	return a.limitInstance(r, operation, s)
 }
 
 // inScope returns the request's principal where its binding must be looked at: nobody where none is asked for,
@@ -112,7 +124,8 @@ func (a *API) inScope(r *http.Request, operation string) (*auth.Principal, error
 }
 
 // bound reports what keeps a principal from a subject by its binding.
-func (a *API) bound(r *http.Request, p *auth.Principal, about contract.Covers, s subject) error {
+func (a *API) bound(r *http.Request, p *auth.Principal, b *contract.Binding, s subject) error {
+	about := b.Covers
 	detail := ""
 	switch {
 	case about == contract.Nothing:
@@ -120,8 +133,11 @@ func (a *API) bound(r *http.Request, p *auth.Principal, about contract.Covers, s
 		detail = "The token is bound to the groups " + strings.Join(p.Groups, ", ") +
 			", and this call covers all. Name one of them, where the call takes a group."
 	case s.group != "" && !p.CoversGroup(s.group):
-		detail = fmt.Sprintf("The token is bound to the groups %s, and not to %s.", strings.Join(p.Groups, ", "),
-			s.group)
+		other := s.group
+		if b.Record != "" { // the caller has only an id, and must not learn the group's name
+			other = "the group of this " + b.Record
+		}
+		detail = fmt.Sprintf("The token is bound to the groups %s, and not to %s.", strings.Join(p.Groups, ", "), other)
 	case about == contract.Peers, about == contract.Instance && p.CoversInstance(s.instance),
 		about == contract.Candidate && speaksForCandidate(p, s.instance):
 	case about == contract.Instance, about == contract.Candidate:
@@ -159,6 +175,5 @@ func (a *API) sees(r *http.Request) bool {
 		return true
 	}
 	now, known := a.opts.Access.Authenticate(r)
-	return known && now.Scope == before.Scope && slices.Equal(now.Groups, before.Groups) &&
-		slices.Equal(now.Instances, before.Instances)
+	return known && now.SameRights(before)
 }

@@ -48,7 +48,7 @@ type fields = map[string]any
 func startGuarded(t *testing.T) *guarded {
 	t.Helper()
 	g := &guarded{path: filepath.Join(t.TempDir(), "tokens.yaml"), why: map[string]int{}}
-	_, err := auth.Append(g.path, "first", auth.Admin, nil, nil, time.Now())
+	_, err := auth.Append(g.path, auth.Entry{Principal: auth.Principal{Name: "first", Scope: auth.Admin}})
 	require.NoError(t, err)
 	file, err := auth.Open(auth.Options{Path: g.path, Every: 20 * time.Millisecond})
 	require.NoError(t, err)
@@ -79,8 +79,9 @@ func (g *guarded) refusals(reason string) int {
 // token adds one to the file and waits until it is in force.
 func (g *guarded) token(scope auth.Scope, groups, instances []string) string {
 	g.t.Helper()
-	token, err := auth.Append(g.path, fmt.Sprint(scope, " ", time.Now().UnixNano()), scope, groups, instances,
-		time.Now())
+	token, err := auth.Append(g.path, auth.Entry{Principal: auth.Principal{
+		Name: fmt.Sprint(scope, " ", time.Now().UnixNano()), Scope: scope, Groups: groups, Instances: instances,
+	}})
 	require.NoError(g.t, err)
 	require.Eventually(g.t, func() bool {
 		return g.do(http.MethodGet, "/v1/leader", nil, bearer(token)...).status != http.StatusUnauthorized
@@ -296,7 +297,7 @@ func TestApplyBatch_InABatchEachHeartbeatIsJudgedByItself(t *testing.T) {
 func TestStream_AStreamEndsWithItsToken(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "tokens.yaml")
-	token, err := auth.Append(path, "viewer", auth.Viewer, nil, nil, time.Now())
+	token, err := auth.Append(path, auth.Entry{Principal: auth.Principal{Name: "viewer", Scope: auth.Viewer}})
 	require.NoError(t, err)
 	open := &atomic.Bool{}
 	open.Store(true)
@@ -317,7 +318,7 @@ func TestStream_AStreamEndsWithItsToken(t *testing.T) {
 func TestStream_NothingIsToldToATokenThatWasRevoked(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "tokens.yaml")
-	token, err := auth.Append(path, "viewer", auth.Viewer, nil, nil, time.Now())
+	token, err := auth.Append(path, auth.Entry{Principal: auth.Principal{Name: "viewer", Scope: auth.Viewer}})
 	require.NoError(t, err)
 	file, err := auth.Open(auth.Options{Path: path})
 	require.NoError(t, err)

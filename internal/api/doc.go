@@ -1,7 +1,7 @@
 // Package api is the HTTP entrance. Types, routes and the handlers' interface are generated from openapi.yaml into
 // apigen. Each resource has a file of thin handlers. If a handler returns an error, its response is ignored.
 //
-//   - call.go, access.go: the contract's rules, applied before each handler
+//   - call.go, access.go, audit.go, rate.go: the contract's rules, applied before each handler
 //   - body.go: request bodies, which package wire decodes
 //   - problem.go, errors.go: the one table from error sentinels to application/problem+json
 //   - handler.go: what stands around every request: panics, cross-site requests, security headers, HEAD
@@ -25,8 +25,7 @@
 //
 // # What it does not do
 //
-// It listens on nothing, knows no TLS, does not limit the rate of requests, and sets no read
-// timeout: those are the server's that runs it.
+// It listens on nothing, knows no TLS, and sets no read timeout: those are the server's that runs it.
 package api
 
 //go:generate sh -c "cd apigen && ../../../bin/oapi-codegen -config oapi-codegen.yaml ../../../openapi.yaml"

@@ -36,6 +36,7 @@ type API struct {
 	log        *slog.Logger
 	kinds      []kind
 	rules      map[string]*contract.Call
+	byInstance map[string]bool
 	parameters map[string]openapi3.Parameters
 	bodies     *bodies
 	streams    *streams
@@ -76,6 +77,7 @@ func newFromParsed(opts Options, doc *openapi3.T) *API {
 		origins:  http.NewCrossOriginProtection(),
 		spec:     spec{text: servedSpec(opts.Spec, opts.BasePath)},
 	}
+	a.byInstance = routesByInstance(opts.Calls)
 	a.parameters = parametersOf(doc)
 	a.bodies.vocabularies = vocabulariesOf(doc, opts.Calls)
 	a.spec.page = sync.OnceValues(func() ([]byte, error) { return renderDocs(doc) })
@@ -184,6 +186,10 @@ func (a *API) route(w *recorder, r *http.Request) {
 	}
 	a.router.Router().Find(r.Method, path, c)
 	w.route = c.Path()
+	if err := a.limitCaller(r, w.route); err != nil {
+		a.refuse(w, r, err)
+		return
+	}
 	if methods, refused := c.Get(echo.ContextKeyHeaderAllow).(string); refused && r.Method == http.MethodOptions {
 		w.Header().Set("Allow", allowed(methods))
 		w.WriteHeader(http.StatusNoContent)

@@ -48,7 +48,7 @@ func (a *API) serveHeartbeat(w *recorder, r *http.Request, path string) (answere
 // heldHeartbeat answers POST /v1/heartbeats/held. The request's context ends with its connection.
 func (a *API) heldHeartbeat(w http.ResponseWriter, r *http.Request, seen string) error {
 	var hb model.Heartbeat
-	if err := a.readHeartbeat(w, r, &hb); err != nil {
+	if err := a.readHeartbeat(w, r, opHeld, &hb); err != nil {
 		return err
 	}
 	var reply coordinator.HeartbeatReply
@@ -60,7 +60,7 @@ func (a *API) heldHeartbeat(w http.ResponseWriter, r *http.Request, seen string)
 
 func (a *API) heartbeat(w http.ResponseWriter, r *http.Request) error {
 	var hb model.Heartbeat
-	if err := a.readHeartbeat(w, r, &hb); err != nil {
+	if err := a.readHeartbeat(w, r, opHeartbeat, &hb); err != nil {
 		return err
 	}
 	reply, err := a.service.Heartbeat(r.Context(), hb)
@@ -70,7 +70,7 @@ func (a *API) heartbeat(w http.ResponseWriter, r *http.Request) error {
 	return a.sendHeartbeatReply(w, r, &reply)
 }
 
-func (a *API) readHeartbeat(w http.ResponseWriter, r *http.Request, hb *model.Heartbeat) error {
+func (a *API) readHeartbeat(w http.ResponseWriter, r *http.Request, operation string, hb *model.Heartbeat) error {
 	buf := a.bodies.take()
 	defer a.bodies.put(buf)
 	if err := a.bodies.read(w, r, a.bodies.limit, buf); err != nil {
@@ -79,7 +79,7 @@ func (a *API) readHeartbeat(w http.ResponseWriter, r *http.Request, hb *model.He
 	if err := wire.DecodeHeartbeat(buf.data, hb); err != nil {
 		return err
 	}
-	return a.mayBeat(r, hb.Group, hb.InstanceID)
+	return a.mayBeat(r, operation, hb)
 }
 
 func (a *API) sendHeartbeatReply(w http.ResponseWriter, r *http.Request, reply *coordinator.HeartbeatReply) error {
@@ -134,7 +134,7 @@ func (a *API) applyBatch(r *http.Request, items []batchItem) []error {
 	for i := range items {
 		fates[i] = items[i].err
 		if fates[i] == nil {
-			fates[i] = a.mayBeat(r, items[i].hb.Group, items[i].hb.InstanceID)
+			fates[i] = a.mayBeat(r, opHeartbeat, &items[i].hb)
 		}
 		if fates[i] == nil {
 			hbs = append(hbs, items[i].hb)

@@ -44,7 +44,7 @@ func vocabulariesOf(doc *openapi3.T, calls map[string]*contract.Call) map[string
 	for path, item := range doc.Paths.Map() {
 		for method, op := range item.Operations() {
 			if call := calls[contract.HandlerName(op.OperationID)]; call != nil && forOperators(method, call) {
-				all[method+strings.NewReplacer("{", ":", "}", "").Replace(path)] = vocabularyOf(method, item, op)
+				all[method+echoRoute(path)] = vocabularyOf(method, item, op)
 			}
 		}
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/contract"
 	"github.com/coordsvc/coordsvc/internal/coordinator"
+	"github.com/coordsvc/coordsvc/internal/ratelimit"
 	"github.com/coordsvc/coordsvc/internal/webhook"
 )
 
@@ -28,6 +29,8 @@ type Options struct {
 
 	// Access says who sends a request; nil: nobody is asked, and everybody may do everything.
 	Access Access
+	// Limiter limits the rate of requests; default: no general limit.
+	Limiter *ratelimit.Limiter
 	// Refused, if set, hears why a request was refused: one of auth.RefusalReasons.
 	Refused func(reason string)
 
@@ -70,6 +73,9 @@ func (o Options) withDefaults() Options {
 	}
 	if o.Now == nil {
 		o.Now = time.Now
+	}
+	if o.Limiter == nil {
+		o.Limiter = ratelimit.New(ratelimit.Options{})
 	}
 	if o.Term == nil {
 		o.Term = context.Background

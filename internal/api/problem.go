@@ -16,6 +16,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/ratelimit"
 	"github.com/coordsvc/coordsvc/internal/wire"
 )
 
@@ -58,12 +59,17 @@ func (a *API) answerTo(err error) answer {
 		large   *http.MaxBytesError
 		handled *echo.HTTPError
 		no      *forbiddenError
+		limited *ratelimit.Error
 	)
 	switch {
 	case errors.Is(err, errUnauthenticated):
 		out := newAnswer("unauthenticated",
-			"Send a token that is in the service's token file: Authorization: Bearer coordsvc_… (`coordsvc token new` makes one).")
+			"Send a token that is in the service's token file and has not expired: Authorization: Bearer coordsvc_… (`coordsvc token new` makes one).")
 		out.challenge = `Bearer realm="coordsvc"`
+		return out
+	case errors.As(err, &limited):
+		out := newAnswer("limit-reached", limited.Detail)
+		out.retryAfter = limited.Wait
 		return out
 	case errors.As(err, &no):
 		return newAnswer("forbidden", no.detail)

@@ -107,6 +107,7 @@ type bypassed interface {
 // The operations that are answered without the strict server.
 const (
 	opHeartbeat = "PostHeartbeat"
+	opHeld      = "PostHeldHeartbeat"
 	opBatch     = "PostHeartbeatBatch"
 	opEvents    = "ListEvents"
 	opMetrics   = "GetMetrics"

@@ -13,12 +13,18 @@ import (
 )
 
 // subject is what one request is about. Without a group it is about all groups.
-type subject struct{ group, instance string }
+type subject struct {
+	group, instance string
+	// election is set if the instance is a candidate, which need not be a peer.
+	election string
+}
 
 // subjectOf reads the fields that a binding names from one of the generated request objects.
 func (a *API) subjectOf(b *contract.Binding, request any) (subject, error) {
 	if b.Record == "" {
-		return subject{cmp.Or(textField(request, b.Group), b.Default), textField(request, b.Instance)}, nil
+		return subject{
+			group: cmp.Or(textField(request, b.Group), b.Default), instance: textField(request, b.Instance),
+		}, nil
 	}
 	if b.Record == "election" {
 		return a.subjectOfElection(request)
@@ -26,13 +32,13 @@ func (a *API) subjectOf(b *contract.Binding, request any) (subject, error) {
 	switch id := textField(request, "path.id"); b.Record {
 	case "claim":
 		c, err := a.reader.ClaimByID(id)
-		return subject{c.Group, c.Holder}, err
+		return subject{group: c.Group, instance: c.Holder}, err
 	case "assignment":
 		x, err := a.reader.AssignmentByID(id)
-		return subject{x.Group, x.Target}, err
+		return subject{group: x.Group, instance: x.Target}, err
 	case "orphan":
 		o, err := a.reader.Orphan(id)
-		return subject{o.Group, o.InstanceID}, err
+		return subject{group: o.Group, instance: o.InstanceID}, err
 	case "plan":
 		p, err := a.reader.PlanByID(id)
 		return subject{group: p.Group}, err
@@ -54,7 +60,7 @@ func (a *API) subjectOfElection(request any) (subject, error) {
 	case *apigen.TermRequest:
 		t, err = lease(group, name, body)
 	}
-	return subject{a.service.ElectionOf(t).Group, t.Identity}, err
+	return subject{group: a.service.ElectionOf(t).Group, instance: t.Identity, election: name}, err
 }
 
 // textField returns "" for an absent value. If the contract names a field that does not exist, it panics, so that the

@@ -62,7 +62,7 @@ func TestTraced_ProbesAndStreamsAreNotTraced(t *testing.T) {
 func allocations(t *testing.T, tracer trace.Tracer) float64 {
 	t.Helper()
 	a := &API{
-		opts: Options{Tracer: tracer}, service: start(t).service, bodies: newBodies(1<<20, 8<<20),
+		opts: Options{Tracer: tracer}.withDefaults(), service: start(t).service, bodies: newBodies(1<<20, 8<<20),
 		jsonType: []string{"application/json"}, kinds: kinds(), origins: http.NewCrossOriginProtection(),
 	}
 	body := strings.NewReader(benchBody)

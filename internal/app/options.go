@@ -214,6 +214,8 @@ type Limits struct {
 	// LongPolls are requests that wait for a change.
 	LongPolls int
 	Elections int
+	// Rate is the requests a second of one token, or of one address without tokens; 0 for no limit.
+	Rate int
 }
 
 // WebhookOptions rule deliveries.

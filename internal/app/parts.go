@@ -19,6 +19,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/memory"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/ratelimit"
 	"github.com/coordsvc/coordsvc/internal/rules"
 	"github.com/coordsvc/coordsvc/internal/telemetry"
 	"github.com/coordsvc/coordsvc/internal/web"
@@ -49,9 +50,8 @@ type access struct {
 	certificate *certs.Pair
 	// dialTLS connects to other replicas, where certificate is set.
 	dialTLS certs.Dial
-	// tokens and gate are nil where nobody is asked for credentials.
+	// tokens is nil where nobody is asked for credentials.
 	tokens *pods.Source
-	gate   *auth.Gate
 }
 
 // build makes the parts in the order in which they need one another. On an error what was opened is closed again.
@@ -145,11 +145,17 @@ func (p *parts) buildTLS(context.Context) (err error) {
 	return nil
 }
 
-// sessionSecret names the secret that signs the dashboard's sessions at all replicas.
-const sessionSecret = "sessions"
+// sessionKey returns the secret that signs the dashboard's sessions. A standby refuses sessions on the paths that it
+// answers itself: if it has led before, it has the secret, but not the logouts since.
+func (p *parts) sessionKey(ctx context.Context) ([]byte, error) {
+	if !p.replica.Active() {
+		return nil, model.ErrNotLeading
+	}
+	return p.coordinator.SharedSecret(ctx, "sessions")
+}
 
 // buildAccess reads the token file: what is wrong with it keeps the service from starting.
-func (p *parts) buildAccess(context.Context) (err error) {
+func (p *parts) buildAccess(context.Context) error {
 	if p.options.AuthFile == "" {
 		return nil
 	}
@@ -160,13 +166,7 @@ func (p *parts) buildAccess(context.Context) (err error) {
 	}
 	issuer := &p.options.Kubernetes
 	p.tokens = pods.New(pods.Options{File: file, Audience: issuer.Audience, Get: issuer.get, Logger: log})
-	p.gate, err = auth.NewGate(auth.GateOptions{
-		Tokens: p.tokens,
-		Key: func(ctx context.Context) ([]byte, error) {
-			return p.coordinator.SharedSecret(ctx, sessionSecret)
-		},
-	})
-	return err
+	return nil
 }
 
 func (p *parts) buildCoordinator() {
@@ -266,12 +266,21 @@ func (p *parts) webhookOptions() webhook.Options {
 func (p *parts) buildHTTP() error {
 	var access api.Access
 	var door web.Login
-	if p.gate != nil {
-		access = p.gate
-		door = p.gate
+	if p.tokens != nil {
+		gate, err := auth.NewGate(auth.GateOptions{Tokens: p.tokens, Logouts: p.coordinator, Key: p.sessionKey})
+		if err != nil {
+			return err
+		}
+		access = gate
+		door = gate
 	}
+	config := coreConfig(&p.options)
+	limiter := ratelimit.New(ratelimit.Options{
+		PerSecond: p.options.Limits.Rate, HeartbeatTimeout: config.ShortestTimeout(),
+		Logger: p.log.With("component", "http"),
+	})
 	pages, err := web.New(web.Options{
-		Login: door, Refused: p.metrics.Refusals.Inc,
+		Login: door, Limiter: limiter, Refused: p.metrics.Refusals.Inc,
 		Reader: p.coordinator.Reader(), Service: p.coordinator, Webhooks: p.webhooks,
 		Logger: p.log, BasePath: p.options.BasePath,
 		Version: p.options.Build.Version, Revision: p.options.Build.Revision, GoVersion: p.options.Build.GoVersion,
@@ -285,7 +294,7 @@ func (p *parts) buildHTTP() error {
 	p.api, err = api.New(api.Options{
 		Service: p.coordinator, Webhooks: p.webhooks, Calls: p.contract.Calls, Spec: coordsvc.OpenAPI, Logger: p.log,
 		Ready: p.replica.Ready, Term: p.replica.Term, Metrics: p.metrics.Handler(), Web: pages,
-		Access: access, Refused: p.metrics.Refusals.Inc,
+		Access: access, Limiter: limiter, Refused: p.metrics.Refusals.Inc,
 		Observe:  p.observe,
 		Tracer:   p.tracing.Tracer(),
 		BasePath: p.options.BasePath,

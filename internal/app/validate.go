@@ -202,6 +202,7 @@ func (v *validator) limits(o *Options) {
 		{"max-sse-clients", int64(o.Limits.SSEClients), 0},
 		{"max-long-polls", int64(o.Limits.LongPolls), 1},
 		{"max-elections", int64(o.Limits.Elections), 1},
+		{"rate-limit", int64(o.Limits.Rate), 0},
 		{"journal-size", int64(o.JournalSize), 100},
 		{"audit-size", int64(o.AuditSize), 1},
 		{"webhook-queue-limit", int64(o.Webhooks.QueueLimit), 1},

@@ -72,9 +72,11 @@ func (d *decoder) account(node *yaml.Node) Account {
 			if isNull(p.value) || p.value.Decode(&a.BindToPod) != nil {
 				d.fault(p.value, "bind_to_pod must be true or false")
 			}
+		case "rate_limit":
+			a.RateLimit = d.rateLimit(p.value)
 		default:
-			d.fault(p.key, "%s is not a key of a service account; the keys are namespace, name, scope, groups and bind_to_pod",
-				quoted(p.key.Value))
+			d.fault(p.key, "%s is not a key of a service account; the keys are namespace, name, scope, groups, "+
+				"bind_to_pod and rate_limit", quoted(p.key.Value))
 		}
 	}
 	for _, key := range []string{"namespace", "name", "scope"} {

@@ -29,16 +29,14 @@ const (
 // Append adds a token to a file, which it creates when there is none, and returns the token: it stands nowhere else,
 // and cannot be had again. Everything that is in the file stays as it is, comments too. It is done when the file is on
 // disk; of several at once, none is lost. An *InvalidError says what is wrong with the arguments or with the file.
-func Append(path, name string, scope Scope, groups, instances []string, now time.Time) (string, error) {
-	principal := Principal{Name: name, Scope: scope, Groups: groups, Instances: instances}
-	if flaws := principal.flaws(); len(flaws) > 0 {
+func Append(path string, e Entry) (string, error) {
+	if flaws := e.flaws(); len(flaws) > 0 {
 		return "", refuse(flaws)
 	}
 	token, id := newToken()
-	added := entry{
-		Entry: Entry{Principal: principal, CreatedAt: now.UTC().Truncate(time.Second)},
-		id:    id, hash: sha256.Sum256([]byte(token)),
-	}
+	e.CreatedAt = e.CreatedAt.UTC().Truncate(time.Second)
+	e.ExpiresAt = e.ExpiresAt.UTC().Truncate(time.Second)
+	added := entry{Entry: e, id: id, hash: sha256.Sum256([]byte(token))}
 	err := replace(path, func(old []byte) ([]byte, error) { return appended(path, old, added) })
 	if err != nil {
 		return "", err
@@ -112,7 +110,7 @@ func cutBefore(content []byte, key *yaml.Node) (before, rest []byte) {
 // isAppended tells whether entries are the earlier ones and the added one.
 func isAppended(entries, earlier []entry, added entry) bool {
 	return slices.EqualFunc(entries, append(slices.Clip(earlier), added), func(a, b entry) bool {
-		return a.id == b.id && a.hash == b.hash && a.Name == b.Name && sameBinding(a.Principal, b.Principal) &&
+		return a.id == b.id && a.hash == b.hash && a.Name == b.Name && a.SameRights(b.Principal) &&
 			a.CreatedAt.Equal(b.CreatedAt)
 	})
 }
@@ -127,11 +125,23 @@ func (e entry) yaml() (string, error) {
 		Instances []string  `yaml:"instances,omitempty,flow"`
 		Hash      string    `yaml:"hash"`
 		CreatedAt time.Time `yaml:"created_at"`
-	}{e.id, e.Name, e.Scope, e.Groups, e.Instances, "sha256:" + hex.EncodeToString(e.hash[:]), e.CreatedAt}})
+		ExpiresAt time.Time `yaml:"expires_at,omitempty"`
+		RateLimit yaml.Node `yaml:"rate_limit,omitempty"`
+	}{
+		e.id, e.Name, e.Scope, e.Groups, e.Instances, "sha256:" + hex.EncodeToString(e.hash[:]), e.CreatedAt,
+		e.ExpiresAt, unquoted(e.RateLimitText()),
+	}})
 	if err != nil {
 		return "", fmt.Errorf("write the entry: %w", err)
 	}
 	return string(text), nil
+}
+
+func unquoted(text string) yaml.Node {
+	if text == "" {
+		return yaml.Node{}
+	}
+	return yaml.Node{Kind: yaml.ScalarNode, Value: text}
 }
 
 // replace writes a file anew, atomically and durably, from what it held; one caller at a time does.

@@ -17,7 +17,7 @@ import (
 func TestAppend_TheFirstTokenMakesTheFile(t *testing.T) {
 	t.Parallel()
 	path := newFile(t)
-	token, err := Append(path, "orders worker", Worker, []string{"orders", "no: yes"}, []string{"w-[0-9]*", `a\*`},
+	token, err := appendToken(path, "orders worker", Worker, []string{"orders", "no: yes"}, []string{"w-[0-9]*", `a\*`},
 		created.Add(time.Millisecond))
 	require.NoError(t, err)
 	info, err := os.Stat(path)
@@ -30,10 +30,10 @@ func TestAppend_TheFirstTokenMakesTheFile(t *testing.T) {
 		Name: "orders worker", Scope: Worker, Groups: []string{"orders", "no: yes"},
 		Instances: []string{"w-[0-9]*", `a\*`},
 	}
-	assert.Equal(t, []Entry{{want, created}}, tokens.Entries())
+	assert.Equal(t, []Entry{{Principal: want, CreatedAt: created}}, tokens.Entries())
 	got, ok := tokens.Verify(token)
 	assert.True(t, ok)
-	assert.Equal(t, want, got)
+	assert.Equal(t, want, got.Principal)
 	assert.NotContains(t, content(t, path), token[len(token)-secretLength:])
 	assertAlone(t, path)
 }
@@ -74,7 +74,7 @@ func TestAppend_WhatStandsInTheFileStays(t *testing.T) {
 			before, faults := decode([]byte(old))
 			require.Empty(t, faults)
 			if name == "null" {
-				_, err := Append(path, "b", Admin, nil, nil, created)
+				_, err := appendToken(path, "b", Admin, nil, nil, created)
 				require.ErrorContains(t, err, "cannot append to it; write tokens as a block list")
 				assert.Equal(t, old, content(t, path))
 				return
@@ -113,7 +113,7 @@ func TestAppend_AFileThatNothingCanBeAddedToIsLeftAsItIs(t *testing.T) {
 			t.Parallel()
 			path := newFile(t)
 			write(t, path, c.old)
-			token, err := Append(path, "b", Admin, nil, nil, created)
+			token, err := appendToken(path, "b", Admin, nil, nil, created)
 			var invalid *InvalidError
 			require.ErrorAs(t, err, &invalid)
 			require.ErrorContains(t, err, c.want)
@@ -144,7 +144,7 @@ func TestAppend_WhatIsWrongWithATokenIsNamedAndNothingIsWritten(t *testing.T) {
 		"two faults":          {"", "x", nil, nil, `such as orders-worker; scope: "x" is not a scope`},
 	} {
 		path := newFile(t)
-		token, err := Append(path, c.name, c.scope, c.groups, c.instances, created)
+		token, err := appendToken(path, c.name, c.scope, c.groups, c.instances, created)
 		var invalid *InvalidError
 		if assert.ErrorAs(t, err, &invalid, name) {
 			assert.ErrorContains(t, err, c.want, name)
@@ -161,7 +161,7 @@ func TestAppend_OfManyTokensAddedAtOnceNoneIsLost(t *testing.T) {
 	var wg sync.WaitGroup
 	tokens, errs := make([]string, many), make([]error, many)
 	for i := range many {
-		wg.Go(func() { tokens[i], errs[i] = Append(path, "alice", Operator, nil, nil, created) })
+		wg.Go(func() { tokens[i], errs[i] = appendToken(path, "alice", Operator, nil, nil, created) })
 	}
 	wg.Wait()
 	require.NoError(t, errors.Join(errs...))
@@ -183,7 +183,7 @@ func TestAppend_WhoeverWasKilledWhileAddingIsWaitedForAndThenNamed(t *testing.T)
 	write(t, lock, "")
 	synctest.Test(t, func(t *testing.T) {
 		began := time.Now()
-		_, err := Append(path, "alice", Admin, nil, nil, created)
+		_, err := appendToken(path, "alice", Admin, nil, nil, created)
 		require.ErrorContains(t, err,
 			lock+" exists: another command is adding a token, or was killed; delete it if none runs")
 		assert.Equal(t, turns*pause, time.Since(began))
@@ -192,7 +192,7 @@ func TestAppend_WhoeverWasKilledWhileAddingIsWaitedForAndThenNamed(t *testing.T)
 
 		later := time.AfterFunc(3*time.Second, func() { assert.NoError(t, os.Remove(lock)) })
 		defer later.Stop()
-		_, err = Append(path, "alice", Admin, nil, nil, created)
+		_, err = appendToken(path, "alice", Admin, nil, nil, created)
 		assert.NoError(t, err)
 	})
 }
@@ -219,10 +219,10 @@ func TestAppend_ALinkStaysOneAndTheModeIsKept(t *testing.T) {
 
 func TestAppend_ADirectoryThatIsNotThereIsNamed(t *testing.T) {
 	t.Parallel()
-	_, err := Append(filepath.Join(t.TempDir(), "gone", "tokens.yaml"), "alice", Admin, nil, nil, created)
+	_, err := appendToken(filepath.Join(t.TempDir(), "gone", "tokens.yaml"), "alice", Admin, nil, nil, created)
 	require.ErrorIs(t, err, os.ErrNotExist)
 	assert.ErrorContains(t, err, "gone")
 	dir := t.TempDir()
-	_, err = Append(dir, "alice", Admin, nil, nil, created)
+	_, err = appendToken(dir, "alice", Admin, nil, nil, created)
 	assert.ErrorContains(t, err, "is not a regular file")
 }

@@ -71,11 +71,6 @@ func quoted(text string) string {
 	return strconv.Quote(shown)
 }
 
-// sameBinding tells whether two principals may do the same for the same.
-func sameBinding(a, b Principal) bool {
-	return a.Scope == b.Scope && sameSet(a.Groups, b.Groups) && sameSet(a.Instances, b.Instances)
-}
-
 func sameSet(a, b []string) bool {
 	return slices.Equal(slices.Compact(slices.Sorted(slices.Values(a))),
 		slices.Compact(slices.Sorted(slices.Values(b))))

@@ -187,10 +187,25 @@ func (d *decoder) field(e *entry, key, value *yaml.Node) {
 		if e.CreatedAt, err = time.Parse(time.RFC3339, d.text("created_at", value)); err != nil {
 			d.fault(value, "created_at must be a time such as 2026-01-02T03:04:05Z")
 		}
+	case "expires_at":
+		var err error
+		if e.ExpiresAt, err = ParseExpiry(d.text("expires_at", value)); err != nil {
+			d.fault(value, "expires_at %v", err)
+		}
+	case "rate_limit":
+		e.RateLimit = d.rateLimit(value)
 	default:
-		d.fault(key, "%s is not a key of a token; the keys are id, name, scope, groups, instances, hash and created_at",
-			quoted(key.Value))
+		d.fault(key, "%s is not a key of a token; the keys are id, name, scope, groups, instances, hash, created_at, "+
+			"expires_at and rate_limit", quoted(key.Value))
 	}
+}
+
+func (d *decoder) rateLimit(value *yaml.Node) int {
+	limit, err := ParseRateLimit(d.text("rate_limit", value))
+	if err != nil {
+		d.fault(value, "rate_limit %v", err)
+	}
+	return limit
 }
 
 // hash never shows what it reads: it may be a token that somebody put there.
@@ -290,7 +305,7 @@ func disagreements(entries []entry) []fault {
 		}
 		byID[e.id] = i
 		j, found := byName[e.Name]
-		if found && !sameBinding(entries[j].Principal, e.Principal) {
+		if found && !e.SameRights(entries[j].Principal) {
 			faults = append(faults, fault{
 				e.line,
 				fmt.Sprintf("%s and %s have one name but differ in scope, groups or instances; "+

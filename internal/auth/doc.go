@@ -18,8 +18,7 @@
 //
 // # What it does not do
 //
-// It does not decide which scope a call needs, and limits no rate. Tokens do not expire: removing an entry revokes
-// its token.
+// It does not decide which scope a call needs, and limits no rate.
 //
 // # ServiceAccounts
 //
@@ -28,9 +27,8 @@
 // # Sessions
 //
 // A session is a cookie that says which token was shown, when, and when it was last used, signed with a key that all
-// replicas share; nothing of it is kept. So it holds at every replica, and ends at once when its token is taken out of
-// the file. It ends after 30 idle minutes, and at the latest 12 hours after the login.
+// replicas share. Only a logout is stored. So a session holds at every replica, and ends at once when its token expires
+// or is taken out of the file. It ends after 30 idle minutes, and at the latest 12 hours after the login.
 //
-// The cookie is HttpOnly and SameSite, and has the prefix __Host- over TLS (RFC 6265bis). Logging out removes it from
-// the browser. A copy stays valid until it expires, or its token is revoked.
+// The cookie is HttpOnly and SameSite, and has the prefix __Host- over TLS (RFC 6265bis).
 package auth

@@ -36,6 +36,8 @@ type File struct {
 	seen   os.FileInfo
 	readAt time.Time
 	digest hash // of the content in force
+	// warned has the last warning about each token's expiry, by its id.
+	warned map[string]string
 }
 
 // state is what is in force, and why a newer version is not.
@@ -67,7 +69,9 @@ func Open(o Options) (*File, error) {
 }
 
 // Verify returns the principal that a token belongs to, by the version in force. It waits for nobody.
-func (f *File) Verify(token string) (Principal, bool) { return f.current.Load().tokens.Verify(token) }
+func (f *File) Verify(token string) (Principal, bool) {
+	return f.inForce(f.current.Load().tokens.Verify(token))
+}
 
 // Problem says why the newest version of the file is not in force, or "".
 func (f *File) Problem() string { return f.current.Load().problem }
@@ -88,6 +92,7 @@ func (f *File) Run(ctx context.Context) error {
 			return nil
 		case <-ticker.C:
 			f.poll()
+			f.warnOfExpiries()
 		}
 	}
 }
@@ -140,5 +145,5 @@ func (f *File) adopt(content []byte, tokens *Tokens) {
 	f.digest = sha256.Sum256(content)
 	f.current.Store(&state{tokens: tokens, since: f.options.Now()})
 	f.options.Logger.Info("token file loaded", "path", f.options.Path, "tokens", len(tokens.entries),
-		"names", tokens.names(), "service_accounts", len(tokens.accounts))
+		"names", len(tokens.byName), "service_accounts", len(tokens.accounts))
 }

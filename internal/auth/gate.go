@@ -2,6 +2,7 @@ package auth
 
 import (
 	"context"
+	"crypto/rand"
 	"crypto/sha256"
 	"errors"
 	"fmt"
@@ -24,9 +25,16 @@ type TokenSource interface {
 	Lookup(id string) (Principal, bool)
 }
 
-// GateOptions are what a Gate is made of. Tokens and Key are required.
+// Logouts stores the sessions that have ended, for all replicas, until they would have expired.
+type Logouts interface {
+	LogOut(ctx context.Context, principal, session string, expires time.Time) error
+	LoggedOut(principal, session string, expires time.Time) bool
+}
+
+// GateOptions are what a Gate is made of. All but Now are required.
 type GateOptions struct {
-	Tokens TokenSource
+	Tokens  TokenSource
+	Logouts Logouts
 	// Key signs sessions; it is the same at all replicas. It may fail while the store that keeps it is away.
 	Key func(ctx context.Context) ([]byte, error)
 	// Now defaults to time.Now.
@@ -37,7 +45,7 @@ type GateOptions struct {
 type Gate struct{ opts GateOptions }
 
 // ErrRefused says that a token is unknown.
-var ErrRefused = errors.New("the token is unknown, or was revoked")
+var ErrRefused = errors.New("the token is unknown, was revoked, or has expired")
 
 // NewGate makes a Gate.
 func NewGate(o GateOptions) (*Gate, error) {
@@ -46,6 +54,8 @@ func NewGate(o GateOptions) (*Gate, error) {
 		return nil, errors.New("login: Tokens is missing")
 	case o.Key == nil:
 		return nil, errors.New("login: Key is missing")
+	case o.Logouts == nil:
+		return nil, errors.New("login: Logouts is missing")
 	case o.Now == nil:
 		o.Now = time.Now
 	}
@@ -62,11 +72,24 @@ func (g *Gate) Authenticate(r *http.Request) (Principal, bool) {
 		}
 		return g.opts.Tokens.Verify(token)
 	}
-	s, ok := g.session(r)
-	if !ok {
+	s, p, ok := g.loggedIn(r)
+	if !ok || s.idle(g.opts.Now()) {
 		return Principal{}, false
 	}
-	return g.opts.Tokens.Lookup(s.id)
+	return p, true
+}
+
+// loggedIn returns the request's session, unless it has ended. It may be idle: a copy of it need not be.
+func (g *Gate) loggedIn(r *http.Request) (session, Principal, bool) {
+	s, ok := g.session(r)
+	if !ok {
+		return session{}, Principal{}, false
+	}
+	p, known := g.opts.Tokens.Lookup(s.id)
+	if !known || g.opts.Logouts.LoggedOut(p.Name, s.name(), s.expires()) {
+		return session{}, Principal{}, false
+	}
+	return s, p, true
 }
 
 // Login begins a session for who has the token. The error is ErrRefused, or says that the store is away.
@@ -77,7 +100,7 @@ func (g *Gate) Login(w http.ResponseWriter, r *http.Request, token string) (Prin
 		return Principal{}, ErrRefused
 	}
 	now := g.opts.Now()
-	return p, g.give(w, r, session{id: id, began: now, used: now})
+	return p, g.give(w, r, session{id: id, began: now, used: now, nonce: rand.Text()})
 }
 
 // renewAfter is how old a session's last use may be before the cookie is written anew.
@@ -87,7 +110,7 @@ const renewAfter = time.Minute
 func (g *Gate) Renew(w http.ResponseWriter, r *http.Request) {
 	s, ok := g.session(r)
 	now := g.opts.Now()
-	if !ok || now.Sub(s.used) < renewAfter {
+	if !ok || s.idle(now) || now.Sub(s.used) < renewAfter {
 		return
 	}
 	s.used = now
@@ -95,12 +118,18 @@ func (g *Gate) Renew(w http.ResponseWriter, r *http.Request) {
 	_ = g.give(w, r, s)
 }
 
-// Logout takes the session from the browser.
-func (g *Gate) Logout(w http.ResponseWriter, r *http.Request) {
+// Logout takes the session from the browser, and ends its copies. After an error, the copies may still work.
+func (g *Gate) Logout(w http.ResponseWriter, r *http.Request) error {
 	http.SetCookie(w, cookie(r, nil, "", -1))
 	if key, err := g.opts.Key(r.Context()); err == nil { // a service without its key has no sessions
 		http.SetCookie(w, cookie(r, key, "", -1))
 	}
+	s, p, ok := g.loggedIn(r)
+	if !ok {
+		return nil
+	}
+	// A browser that is closed right after the click must not cancel it.
+	return g.opts.Logouts.LogOut(context.WithoutCancel(r.Context()), p.Name, s.name(), s.expires())
 }
 
 func (g *Gate) give(w http.ResponseWriter, r *http.Request, s session) error {
@@ -109,7 +138,7 @@ func (g *Gate) give(w http.ResponseWriter, r *http.Request, s session) error {
 		return fmt.Errorf("sign the session: %w", err)
 	}
 	// The browser forgets it with the session; the server does not rely on it.
-	http.SetCookie(w, cookie(r, key, s.sign(key), int(s.began.Add(Absolute).Sub(g.opts.Now()).Seconds())))
+	http.SetCookie(w, cookie(r, key, s.sign(key), int(s.expires().Sub(g.opts.Now()).Seconds())))
 	return nil
 }
 
@@ -127,8 +156,7 @@ func (g *Gate) session(r *http.Request) (session, bool) {
 	}
 	s, ok := readSession(sent[0].Value, key)
 	now := g.opts.Now()
-	return s, ok && !now.Before(s.began.Add(-time.Minute)) && now.Before(s.began.Add(Absolute)) &&
-		now.Before(s.used.Add(Idle))
+	return s, ok && !now.Before(s.began.Add(-time.Minute)) && now.Before(s.expires())
 }
 
 // The cookie's names. Without TLS no browser takes one with the prefix.

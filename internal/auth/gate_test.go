@@ -24,18 +24,28 @@ type stand struct {
 	token string
 	now   time.Time
 	key   []byte
+	ended map[string]bool
+}
+
+func (s *stand) LogOut(_ context.Context, principal, session string, _ time.Time) error {
+	s.ended[principal+session] = true
+	return nil
+}
+
+func (s *stand) LoggedOut(principal, session string, _ time.Time) bool {
+	return s.ended[principal+session]
 }
 
 func newStand(t *testing.T) *stand {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "tokens.yaml")
-	token, err := Append(path, "ann", Operator, nil, nil, start)
+	token, err := appendToken(path, "ann", Operator, nil, nil, start)
 	require.NoError(t, err)
 	file, err := Open(Options{Path: path})
 	require.NoError(t, err)
-	s := &stand{file: file, token: token, now: start, key: []byte("a key of the replicas")}
+	s := &stand{file: file, token: token, now: start, key: []byte("a key of the replicas"), ended: map[string]bool{}}
 	s.Gate, err = NewGate(GateOptions{
-		Tokens: file, Now: func() time.Time { return s.now },
+		Tokens: file, Logouts: s, Now: func() time.Time { return s.now },
 		Key: func(context.Context) ([]byte, error) {
 			if s.key == nil {
 				return nil, errors.New("away")
@@ -178,11 +188,37 @@ func TestLogin_WhoLogsInWithoutATokenGetsNothing(t *testing.T) {
 func TestLogout_LoggingOutTakesTheCookie(t *testing.T) {
 	s := newStand(t)
 	w := httptest.NewRecorder()
-	s.Logout(w, request(t, overTLS, func(*http.Request) {}))
+	require.NoError(t, s.Logout(w, request(t, overTLS, func(*http.Request) {})))
 	c := w.Result().Cookies()[0]
 	assert.Negative(t, c.MaxAge)
 	assert.Equal(t, secureName, c.Name)
 	assert.Equal(t, s.login(t, overTLS).Name, w.Result().Cookies()[1].Name)
+}
+
+func TestLogout_EndsEveryCopyOfThatSessionAndNoOther(t *testing.T) {
+	s := newStand(t)
+	mine, other := s.login(t, plain), s.login(t, plain)
+	renewed := func(c *http.Cookie) *http.Cookie {
+		w := httptest.NewRecorder()
+		s.Renew(w, request(t, plain, func(r *http.Request) { r.AddCookie(c) }))
+		return w.Result().Cookies()[0]
+	}
+	s.now = s.now.Add(Idle - time.Minute)
+	stolen := renewed(mine)
+	other = renewed(other)
+	s.now = s.now.Add(2 * time.Minute)
+	require.True(t, s.knows(t, plain, stolen))
+	require.NoError(t, s.Logout(httptest.NewRecorder(), request(t, plain, func(r *http.Request) { r.AddCookie(mine) })))
+	assert.False(t, s.knows(t, plain, stolen), "although the browser's own cookie was idle")
+	assert.True(t, s.knows(t, plain, other), "it began in the same second")
+}
+
+func TestAuthenticate_AcceptsASessionWithoutANonce(t *testing.T) {
+	s := newStand(t)
+	c := s.login(t, plain) //nolint:gosec // G124: Login made it
+	text := strings.Join(strings.Split(c.Value, ".")[:4], ".")
+	c.Value = text + "." + signature(text, s.key)
+	assert.True(t, s.knows(t, plain, c))
 }
 
 func TestCookieNameDiffersBetweenInstallationsAndTheOlderOneCounts(t *testing.T) {

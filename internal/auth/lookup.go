@@ -5,10 +5,13 @@ func ID(token string) (string, bool) { return idOf(token) }
 
 // Lookup returns the principal whose token has an id. It proves nothing: it tells whether a token that was verified
 // before still stands in the file, and what it may do now.
-func (t *Tokens) Lookup(id string) (Principal, bool) {
-	e, known := t.byID[id]
-	return e.Principal, known
+func (f *File) Lookup(id string) (Principal, bool) {
+	e, known := f.current.Load().tokens.byID[id]
+	return f.inForce(e.Entry, known)
 }
 
-// Lookup looks in the version in force.
-func (f *File) Lookup(id string) (Principal, bool) { return f.current.Load().tokens.Lookup(id) }
+// Named returns the principal of that name, if one of its tokens is in force. It proves nothing either.
+func (f *File) Named(name string) (Principal, bool) {
+	e, known := f.current.Load().tokens.byName[name]
+	return f.inForce(e, known)
+}

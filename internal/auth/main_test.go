@@ -36,7 +36,7 @@ func swap(t *testing.T, path, content string) {
 // add appends a token that must be accepted.
 func add(t *testing.T, path, name string, scope Scope) string {
 	t.Helper()
-	token, err := Append(path, name, scope, nil, nil, created)
+	token, err := appendToken(path, name, scope, nil, nil, created)
 	require.NoError(t, err)
 	return token
 }
@@ -46,4 +46,9 @@ func content(t *testing.T, path string) string {
 	text, err := os.ReadFile(path)
 	require.NoError(t, err)
 	return string(text)
+}
+
+func appendToken(path, name string, scope Scope, groups, instances []string, now time.Time) (string, error) {
+	p := Principal{Name: name, Scope: scope, Groups: groups, Instances: instances}
+	return Append(path, Entry{Principal: p, CreatedAt: now})
 }

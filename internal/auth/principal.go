@@ -2,7 +2,10 @@ package auth
 
 import (
 	"context"
+	"fmt"
 	"slices"
+	"strconv"
+	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/glob"
 )
@@ -47,6 +50,42 @@ type Principal struct {
 	// Instances are patterns of the ids that it may speak for; none: all. `*` is any run of characters, `?` any one of
 	// them, `[a-z]` one of a class; a slash is a character like any other.
 	Instances []string
+	// RateLimit is its requests a second; 0 for the service's limit, or Unlimited.
+	RateLimit int
+}
+
+// Unlimited is the RateLimit of a principal that no limit applies to.
+const Unlimited = -1
+
+// ParseRateLimit reads a number of requests a second. Both 0 and off are Unlimited.
+func ParseRateLimit(text string) (int, error) {
+	if text == "0" || strings.EqualFold(text, "off") {
+		return Unlimited, nil
+	}
+	n, err := strconv.Atoi(strings.ReplaceAll(text, "_", ""))
+	if err != nil || n < 1 || n > MaxRateLimit {
+		return 0, fmt.Errorf("must be a number of requests a second, from 1 to %d, or off", MaxRateLimit)
+	}
+	return n, nil
+}
+
+// MaxRateLimit is more than a replica can answer.
+const MaxRateLimit = 1_000_000
+
+// RateLimitText is what ParseRateLimit reads; "" for the service's limit.
+func (p Principal) RateLimitText() string {
+	switch p.RateLimit {
+	case 0:
+		return ""
+	case Unlimited:
+		return "off"
+	}
+	return strconv.Itoa(p.RateLimit)
+}
+
+// SameRights reports whether two principals may do the same, for the same groups and instances.
+func (p Principal) SameRights(other Principal) bool {
+	return p.Scope == other.Scope && sameSet(p.Groups, other.Groups) && sameSet(p.Instances, other.Instances)
 }
 
 // CoversGroup tells whether the principal may speak of a group.

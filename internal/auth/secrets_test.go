@@ -48,7 +48,7 @@ func TestLoad_NoErrorAndNoLogShowsATokenOrAHash(t *testing.T) {
 				_, err := Load(path)
 				require.Error(t, err)
 				safe(t, "load", err.Error())
-				_, err = Append(path, "bob", Admin, nil, nil, created)
+				_, err = appendToken(path, "bob", Admin, nil, nil, created)
 				require.Error(t, err)
 				safe(t, "append", err.Error())
 				assert.False(t, knows(f, canary))
@@ -63,7 +63,7 @@ func TestLoad_NoErrorAndNoLogShowsATokenOrAHash(t *testing.T) {
 			{Name: "a", Scope: Admin, Instances: []string{secret}},
 			{Name: "a", Scope: Admin, Instances: []string{secret + "["}},
 		} {
-			_, err := Append(newFile(t), p.Name, p.Scope, p.Groups, p.Instances, created)
+			_, err := appendToken(newFile(t), p.Name, p.Scope, p.Groups, p.Instances, created)
 			require.Error(t, err, "%+v", p)
 			safe(t, "arguments", err.Error())
 		}

@@ -4,6 +4,7 @@ import (
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/base64"
+	"fmt"
 	"strconv"
 	"strings"
 	"time"
@@ -13,14 +14,26 @@ import (
 type session struct {
 	id          string
 	began, used time.Time
+	// nonce tells apart two logins in one second. A cookie of an older version has none.
+	nonce string
 }
+
+// name identifies the session in the store, without the token's id.
+func (s session) name() string {
+	sum := sha256.Sum256(fmt.Appendln(nil, s.id, s.began.Unix(), s.nonce))
+	return base64.RawURLEncoding.EncodeToString(sum[:12])
+}
+
+func (s session) expires() time.Time { return s.began.Add(Absolute) }
+
+func (s session) idle(now time.Time) bool { return !now.Before(s.used.Add(Idle)) }
 
 const version = "1"
 
-// sign writes the session down: version.id.began.used.signature.
+// sign writes the session down: version.id.began.used.nonce.signature.
 func (s session) sign(key []byte) string {
 	text := strings.Join([]string{
-		version, s.id, strconv.FormatInt(s.began.Unix(), 36), strconv.FormatInt(s.used.Unix(), 36),
+		version, s.id, strconv.FormatInt(s.began.Unix(), 36), strconv.FormatInt(s.used.Unix(), 36), s.nonce,
 	}, ".")
 	return text + "." + signature(text, key)
 }
@@ -43,10 +56,13 @@ func readSession(value string, key []byte) (session, bool) {
 		return session{}, false
 	}
 	parts := strings.Split(value[:end], ".")
-	if len(parts) != 4 || parts[0] != version {
+	if len(parts) == 4 {
+		parts = append(parts, "")
+	}
+	if len(parts) != 5 || parts[0] != version {
 		return session{}, false
 	}
 	began, wrongBegan := strconv.ParseInt(parts[2], 36, 64)
 	used, wrongUsed := strconv.ParseInt(parts[3], 36, 64)
-	return session{parts[1], time.Unix(began, 0), time.Unix(used, 0)}, wrongBegan == nil && wrongUsed == nil
+	return session{parts[1], time.Unix(began, 0), time.Unix(used, 0), parts[4]}, wrongBegan == nil && wrongUsed == nil
 }

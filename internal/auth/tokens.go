@@ -21,12 +21,16 @@ type Entry struct {
 	Principal
 
 	CreatedAt time.Time
+	// ExpiresAt is zero for a token that does not expire.
+	ExpiresAt time.Time
 }
 
 // Tokens are those of one version of a token file. They never change.
 type Tokens struct {
-	entries   []entry
-	byID      map[string]entry
+	entries []entry
+	byID    map[string]entry
+	// byName has the token of each name that expires last.
+	byName    map[string]Entry
 	accounts  []Account
 	byAccount map[string]Account
 	warnings  []string
@@ -81,13 +85,16 @@ func parse(path string, content []byte, info os.FileInfo) (*Tokens, error) {
 	}
 	t := &Tokens{
 		entries: doc.entries, byID: make(map[string]entry, len(doc.entries)), warnings: modeWarnings(path, info.Mode()),
-		accounts: doc.accounts, byAccount: make(map[string]Account, len(doc.accounts)),
+		accounts: doc.accounts, byAccount: make(map[string]Account, len(doc.accounts)), byName: map[string]Entry{},
 	}
 	for _, a := range doc.accounts {
 		t.byAccount[a.Name] = a
 	}
 	for _, e := range doc.entries {
 		t.byID[e.id] = e
+		if other, known := t.byName[e.Name]; !known || e.ExpiresAt.IsZero() || other.Expired(e.ExpiresAt) {
+			t.byName[e.Name] = e.Entry
+		}
 	}
 	return t, nil
 }
@@ -102,21 +109,21 @@ func modeWarnings(path string, mode fs.FileMode) []string {
 	}
 }
 
-// Verify returns the principal that a token belongs to. A token that the file does not know costs what a
+// Verify returns a token's entry, which may have expired. A token that the file does not know costs what a
 // known one does.
-func (t *Tokens) Verify(token string) (Principal, bool) {
+func (t *Tokens) Verify(token string) (Entry, bool) {
 	id, ok := idOf(token)
 	if !ok {
-		return Principal{}, false
+		return Entry{}, false
 	}
 	e, known := t.byID[id]     // an unknown id compares with a hash of zeros
 	var text [tokenLength]byte // on the stack: each heartbeat comes by here
 	copy(text[:], token)
 	sum := sha256.Sum256(text[:])
 	if same := subtle.ConstantTimeCompare(sum[:], e.hash[:]) == 1; !same || !known {
-		return Principal{}, false
+		return Entry{}, false
 	}
-	return e.Principal, true
+	return e.Entry, true
 }
 
 // Warnings tell what does not keep the file from being used, but should be mended.
@@ -133,12 +140,3 @@ func (t *Tokens) Entries() []Entry {
 
 // Accounts are the ServiceAccounts in the file's order.
 func (t *Tokens) Accounts() []Account { return slices.Clone(t.accounts) }
-
-// names counts the principals: several tokens may belong to one.
-func (t *Tokens) names() int {
-	names := map[string]bool{}
-	for _, e := range t.entries {
-		names[e.Name] = true
-	}
-	return len(names)
-}

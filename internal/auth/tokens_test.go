@@ -42,11 +42,11 @@ func TestLoad_AFileIsReadWithItsEntriesInOrder(t *testing.T) {
 	assert.Empty(t, tokens.Warnings())
 	assert.Equal(t, []Entry{
 		{
-			Principal{
+			Principal: Principal{
 				Name: "orders-worker", Scope: Worker, Groups: []string{"orders"}, Instances: []string{"orders-*"},
-			}, created,
+			}, CreatedAt: created,
 		},
-		{Principal{Name: "alice", Scope: Admin}, created},
+		{Principal: Principal{Name: "alice", Scope: Admin}, CreatedAt: created},
 	}, tokens.Entries())
 }
 
@@ -237,7 +237,7 @@ func TestLoad_EntriesOfOneNameMayDifferInTheOrderOfTheirBinding(t *testing.T) {
 	tokens, err := Load(path)
 	require.NoError(t, err)
 	assert.Len(t, tokens.Entries(), 2)
-	assert.Equal(t, 1, tokens.names())
+	assert.Len(t, tokens.byName, 1)
 }
 
 func TestLoad_AFileThatCannotBeReadSaysWhy(t *testing.T) {
@@ -291,7 +291,7 @@ func TestVerify_OnlyTheTokenItselfVerifies(t *testing.T) {
 	} {
 		got, ok := tokens.Verify(token)
 		assert.True(t, ok)
-		assert.Equal(t, want, got)
+		assert.Equal(t, want, got.Principal)
 	}
 	cut := len(prefix) + idLength
 	last := byte('0')
@@ -306,7 +306,7 @@ func TestVerify_OnlyTheTokenItselfVerifies(t *testing.T) {
 	} {
 		got, ok := tokens.Verify(token)
 		assert.False(t, ok, name)
-		assert.Equal(t, Principal{}, got, name)
+		assert.Equal(t, Principal{}, got.Principal, name)
 	}
 }
 
@@ -340,8 +340,11 @@ func FuzzTokenFile(f *testing.F) {
 		}
 		require.Empty(t, disagreements(doc.entries))
 		added := entry{
-			Entry: Entry{Principal{Name: "added by fuzzing", Scope: Viewer, Groups: []string{"a b", "1"}}, created},
-			id:    "zzzzzzzz", hash: hash{1},
+			Entry: Entry{
+				Principal: Principal{Name: "added by fuzzing", Scope: Viewer, Groups: []string{"a b", "1"}},
+				CreatedAt: created,
+			},
+			id: "zzzzzzzz", hash: hash{1},
 		}
 		after, err := appended("f", content, added)
 		if err != nil {

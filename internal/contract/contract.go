@@ -47,6 +47,9 @@ type Binding struct {
 
 // Call is one operation.
 type Call struct {
+	// Method is in upper case, and Path has its parameters in braces.
+	Method, Path string `yaml:"-"`
+
 	ID      string       `yaml:"operationId"`
 	Scopes  []auth.Scope `yaml:"x-coordsvc-scopes"`
 	Binding Binding      `yaml:"x-coordsvc-binding"`
@@ -89,12 +92,14 @@ func Read(spec []byte) (*Contract, error) {
 			if method != "get" && call.Audit == "" {
 				return nil, fmt.Errorf("%s needs x-coordsvc-audit", call.ID)
 			}
+			call.Method = strings.ToUpper(method)
+			call.Path = route
 			c.Calls[HandlerName(call.ID)] = call
 			if call.Local {
 				c.local[route] = true
 			}
 			if call.Repeatable {
-				c.repeatable = append(c.repeatable, strings.ToUpper(method)+parameter.ReplaceAllString(route, "*"))
+				c.repeatable = append(c.repeatable, call.Method+parameter.ReplaceAllString(route, "*"))
 			}
 		}
 	}

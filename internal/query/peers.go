@@ -60,6 +60,9 @@ func (rd *Reader) Peers(q PeerQuery) (model.List[Peer], error) {
 	return list.page(q.Page)
 }
 
+// HasPeer reports whether a peer has a record.
+func (rd *Reader) HasPeer(k model.PeerKey) bool { return rd.view().Peers.Get(state.PeerName(k)) != nil }
+
 // candidates returns a superset of the peers that match a query, sorted by name. It uses the most selective index.
 func candidates(v *state.State, q *PeerQuery, inClass func(*state.Peer) bool) state.List[*state.Peer] {
 	lists := []state.List[*state.Peer]{v.Peers.Select(q.Group, "", "", inClass)}

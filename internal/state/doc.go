@@ -33,6 +33,7 @@
 //	secret/terms/       the numbers that the newest leaders skipped
 //	secret/member/      a subscription that was declared by itself
 //	secret/audit/       an operator's command, and what it changed
+//	secret/logouts/     a principal's ended sessions
 //
 // The families below secret/ are not secret. docs/compatibility.md explains their prefix, and CONTRIBUTING.md how to add a family.
 package state

@@ -24,6 +24,7 @@ type State struct {
 	Secrets Secrets
 	Terms   TermLog
 	Audit   Audit
+	Logouts LogoutLog
 	PlacementTables
 
 	// This is the index of all orphans, current and past. It is kept here because it depends on several tables.
@@ -76,7 +77,7 @@ func New() State {
 		Peers: newPeers(), Past: newPastEpisodes(), StaleGroups: newStaleGroups(), Events: newEvents(),
 		Secrets: Secrets{newTable[Secret]("secret")}, orphans: new(btree.Set[string]), codec: newCodec(),
 		unattended: new(btree.Set[string]), workersByLoad: new(btree.Set[string]), groups: new(btree.Set[string]),
-		Terms: newTermLog(), Audit: newAudit(), keyBuffer: new(keyChange),
+		Terms: newTermLog(), Audit: newAudit(), Logouts: newLogoutLog(), keyBuffer: new(keyChange),
 		PlacementTables: PlacementTables{
 			Workloads: newWorkloads(), Offers: newOffers(), Placements: newPlacements(), Fleets: newFleets(),
 			Stalls: newStalls(), Runs: newRuns(), Members: newMembers(),
@@ -106,6 +107,7 @@ func (s *State) tables() []table {
 		&s.Peers, &s.Past, &s.StaleGroups, &s.Claims, &s.Assignments, &s.Plans, &s.Conflicts, &s.Elections,
 		&s.Directives, &s.Events, &s.Webhooks, &s.Unsent, &s.Deliveries, &s.Silences, &s.Withheld, &s.Secrets,
 		&s.Workloads, &s.Offers, &s.Placements, &s.Fleets, &s.Stalls, &s.Runs, &s.Terms, &s.Members, &s.Audit,
+		&s.Logouts,
 	}
 }
 

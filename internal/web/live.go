@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/auth"
 	"github.com/coordsvc/coordsvc/internal/query"
 )
 
@@ -108,8 +109,9 @@ func (s *site) knows(r *http.Request) bool {
 	if s.Login == nil {
 		return true
 	}
-	_, known := s.Login.Authenticate(r)
-	return known
+	before, _ := auth.From(r.Context())
+	now, known := s.Login.Authenticate(r)
+	return known && now.SameRights(before)
 }
 
 func flush(w http.ResponseWriter, message string) error {

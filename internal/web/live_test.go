@@ -155,7 +155,7 @@ func (*session) Login(http.ResponseWriter, *http.Request, string) (auth.Principa
 
 func (*session) Renew(http.ResponseWriter, *http.Request) {}
 
-func (*session) Logout(http.ResponseWriter, *http.Request) {}
+func (*session) Logout(http.ResponseWriter, *http.Request) error { return nil }
 
 func TestLive_NothingIsToldToAReaderWhoseSessionIsOver(t *testing.T) {
 	stage, reader := rollout(), &session{}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/auth"
+	"github.com/coordsvc/coordsvc/internal/ratelimit"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 	"github.com/coordsvc/coordsvc/internal/wire"
 )
@@ -19,8 +20,8 @@ type Login interface {
 	Login(w http.ResponseWriter, r *http.Request, token string) (auth.Principal, error)
 	// Renew keeps a session from running out of time.
 	Renew(w http.ResponseWriter, r *http.Request)
-	// Logout ends the session in this browser.
-	Logout(w http.ResponseWriter, r *http.Request)
+	// Logout ends the session. After an error, it has ended only in this browser.
+	Logout(w http.ResponseWriter, r *http.Request) error
 }
 
 const (
@@ -39,11 +40,16 @@ func public(p string) bool {
 
 // admit lets a reader in, whose principal the answered request carries. Otherwise it answers.
 func (s *site) admit(w http.ResponseWriter, r *http.Request, p string) (*http.Request, bool) {
-	if s.Login == nil || public(p) {
+	if public(p) {
 		return r, true
+	}
+	if s.Login == nil {
+		return r, !tooMany(w, s.Limiter.Request(r))
 	}
 	reader, known := s.Login.Authenticate(r)
 	switch {
+	case !known && r.Header.Get("Authorization") != "" && tooMany(w, s.Limiter.Stranger(r)):
+		return r, false
 	case !known && r.Method == http.MethodGet && readsHTML(r) && !isUpdate(r):
 		w.Header().Set("Location", s.url(view{route: loginPath}.set(paramNext, view{p, r.URL.Query()}.String())))
 		w.Header().Set("Cache-Control", "no-store")
@@ -63,7 +69,19 @@ func (s *site) admit(w http.ResponseWriter, r *http.Request, p string) (*http.Re
 		return r, false
 	}
 	s.Login.Renew(w, r)
-	return r.WithContext(auth.With(r.Context(), reader)), true
+	r = r.WithContext(auth.With(r.Context(), reader))
+	return r, !tooMany(w, s.Limiter.Request(r))
+}
+
+// tooMany answers a request that the rate limit has refused. It renders no page, because that is the work to save.
+func tooMany(w http.ResponseWriter, limited *ratelimit.Error) bool {
+	if limited == nil {
+		return false
+	}
+	w.Header().Set("Retry-After", limited.RetryAfter())
+	w.Header().Set("Refresh", limited.RetryAfter())
+	http.Error(w, limited.Detail+" The page reloads by itself.", http.StatusTooManyRequests)
+	return true
 }
 
 func (s *site) refuse(reason string) {
@@ -90,9 +108,7 @@ func (s *site) login(w http.ResponseWriter, r *http.Request) {
 	p, err := s.Login.Login(w, r, strings.TrimSpace(r.PostForm.Get(paramToken)))
 	switch {
 	case errors.Is(err, auth.ErrRefused):
-		s.refuse(auth.RefusedUnknown)
-		s.Logger.Warn("login refused", slog.String("remote", r.RemoteAddr))
-		s.loginPage(w, r, http.StatusUnauthorized, "No such token is known. It may be revoked or incomplete.")
+		s.refuseLogin(w, r)
 	case err != nil:
 		s.Logger.Error("login failed", slog.Any("error", err))
 		s.loginPage(w, r, http.StatusServiceUnavailable,
@@ -102,6 +118,17 @@ func (s *site) login(w http.ResponseWriter, r *http.Request) {
 			slog.String("remote", r.RemoteAddr))
 		s.goOn(w, r.PostForm.Get(paramNext))
 	}
+}
+
+func (s *site) refuseLogin(w http.ResponseWriter, r *http.Request) {
+	if limited := s.Limiter.FailedSignIn(r); limited != nil {
+		w.Header().Set("Retry-After", limited.RetryAfter())
+		s.loginPage(w, r, http.StatusTooManyRequests, "No such token is known. "+limited.Detail)
+		return
+	}
+	s.refuse(auth.RefusedUnknown)
+	s.Logger.Warn("login refused", slog.String("remote", r.RemoteAddr))
+	s.loginPage(w, r, http.StatusUnauthorized, "No such token is known. It may be revoked, expired or incomplete.")
 }
 
 // goOn leads to a page of this dashboard; not back to the login.
@@ -123,7 +150,12 @@ func (s *site) logout(w http.ResponseWriter, r *http.Request) {
 	if p, known := s.Login.Authenticate(r); known {
 		s.Logger.Info("logout", slog.String("principal", p.Name), slog.String("remote", r.RemoteAddr))
 	}
-	s.Login.Logout(w, r)
+	if err := s.Login.Logout(w, r); err != nil {
+		s.Logger.Error("logout not stored", slog.Any("error", err))
+		s.loginPage(w, r, http.StatusServiceUnavailable,
+			"This browser is logged out. The store is unavailable, so a copy of its cookie may still work.")
+		return
+	}
 	w.Header().Set("Location", s.BasePath+loginPath)
 	w.WriteHeader(http.StatusSeeOther)
 }

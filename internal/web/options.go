@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/ratelimit"
 	"github.com/coordsvc/coordsvc/web/static"
 )
 
@@ -40,6 +41,8 @@ type Options struct {
 	MaxStreams int
 	// Login says who reads; nil: nobody is asked, and everybody may do everything.
 	Login Login
+	// Limiter limits the rate of requests; default: only that of failed logins.
+	Limiter *ratelimit.Limiter
 	// Refused, if set, hears why a reader was not let in.
 	Refused func(reason string)
 	// ReadOnly reports whether all actions are hidden from a request, and refused; nil: from none.
@@ -66,6 +69,9 @@ func (o Options) withDefaults() Options {
 	}
 	o.Version = cmp.Or(o.Version, "unversioned")
 	o.DirectiveTTL = cmp.Or(o.DirectiveTTL, 10*time.Minute)
+	if o.Limiter == nil {
+		o.Limiter = ratelimit.New(ratelimit.Options{})
+	}
 	if o.Term == nil {
 		o.Term = context.Background
 	}

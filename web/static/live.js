@@ -137,6 +137,7 @@
 
   function take(answer, html) {
     if (answer.status >= 500) return fail(answer.status === 500 ? "The service failed to render this page" : "No answer from a leader");
+    if (answer.status === 429) return fail("The rate limit is reached");
     wait = THROTTLE;
     unanswered = false;
     heard(Number(answer.headers.get("X-Server-Now")), 1000);

@@ -3,7 +3,9 @@ package coordinator
 import (
 	"context"
 	"crypto/rand"
+	"time"
 
+	"github.com/coordsvc/coordsvc/internal/rules"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -25,4 +27,17 @@ func (c *Coordinator) SharedSecret(ctx context.Context, name string) ([]byte, er
 		}
 		return s.Secret, nil
 	})
+}
+
+// LogOut ends a principal's session for all later leaders too.
+func (c *Coordinator) LogOut(ctx context.Context, principal, session string, expires time.Time) error {
+	return c.Change(ctx, func(d *state.Draft) error {
+		rules.LogOut(d, principal, state.Logout{Session: session, Expires: expires.UTC()})
+		return nil
+	})
+}
+
+// LoggedOut reports whether LogOut has ended a session.
+func (c *Coordinator) LoggedOut(principal, session string, expires time.Time) bool {
+	return c.View().Logouts.Has(principal, state.Logout{Session: session, Expires: expires})
 }

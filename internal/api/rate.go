@@ -1,0 +1,59 @@
+package api
+
+import (
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/coordsvc/coordsvc/internal/auth"
+	"github.com/coordsvc/coordsvc/internal/contract"
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/ratelimit"
+)
+
+// byInstance reports whether a worker makes a call about itself. The rate limit counts such a call once its body has
+// named the instance, and all others before it reads their bodies.
+func byInstance(call *contract.Call) bool {
+	return call != nil && call.Method != http.MethodGet && slices.Contains(call.Scopes, auth.Worker)
+}
+
+// routesByInstance has the methods and routes of those calls.
+func routesByInstance(calls map[string]*contract.Call) map[string]bool {
+	all := map[string]bool{}
+	for _, call := range calls {
+		all[call.Method+echoRoute(call.Path)] = byInstance(call)
+	}
+	return all
+}
+
+func echoRoute(path string) string { return strings.NewReplacer("{", ":", "}", "").Replace(path) }
+
+func (a *API) limitCaller(r *http.Request, route string) error {
+	if a.byInstance[r.Method+route] || needsNoToken(r, route) {
+		return nil
+	}
+	if limited := a.opts.Limiter.Request(r); limited != nil {
+		return limited
+	}
+	return nil
+}
+
+func (a *API) limitInstance(r *http.Request, operation string, s subject) error {
+	call := ratelimit.Instance{
+		Operation: operation, Group: s.group, ID: s.instance, Election: s.election, Held: operation == opHeld,
+	}
+	known := func() bool { return a.isKnown(s) }
+	if limited := a.opts.Limiter.Worker(r, call, known); limited != nil {
+		return limited
+	}
+	return nil
+}
+
+// isKnown reports whether an instance is a peer, or leads its election.
+func (a *API) isKnown(s subject) bool {
+	if s.election == "" {
+		return a.reader.HasPeer(model.PeerKey{Group: s.group, InstanceID: s.instance})
+	}
+	e, err := a.reader.Election(model.ElectionKey{Group: s.group, Name: s.election})
+	return err == nil && e.Leader == s.instance
+}

@@ -1,0 +1,179 @@
+package ratelimit
+
+import (
+	"cmp"
+	"fmt"
+	"hash/maphash"
+	"log/slog"
+	"math"
+	"net/http"
+	"net/netip"
+	"strconv"
+	"time"
+
+	xrate "golang.org/x/time/rate"
+
+	"github.com/coordsvc/coordsvc/internal/auth"
+)
+
+const (
+	// instanceRate is the least that an instance gets for each of its calls.
+	instanceRate = 10
+	// heldRate is higher, because a worker sends its next held heartbeat after each change of its subscriptions.
+	heldRate = 200
+	// newInstances is how many unknown instances of one caller may start at once.
+	newInstances = 1000
+	// An address may fail to sign in failureBurst times at once, and then once a second.
+	failureBurst = 10
+)
+
+// Options configures New.
+type Options struct {
+	// PerSecond is the limit of a caller without one of its own; 0 for none.
+	PerSecond int
+	// HeartbeatTimeout is the shortest of all groups.
+	HeartbeatTimeout time.Duration
+	Now              func() time.Time
+	Logger           *slog.Logger
+}
+
+// Limiter holds the budgets of one replica. Standbys forward to the leader, so its limits are the cluster's.
+type Limiter struct {
+	opts  Options
+	began time.Time
+	seed  maphash.Seed
+	// twicePace is twice the documented number of heartbeats in a second.
+	twicePace int
+
+	callers, instances, failures *budgets
+	warnings                     xrate.Sometimes
+}
+
+// New returns a limiter whose budgets are all full.
+func New(o Options) *Limiter {
+	if o.Now == nil {
+		o.Now = time.Now
+	}
+	o.Logger = cmp.Or(o.Logger, slog.New(slog.DiscardHandler))
+	return &Limiter{
+		opts: o, began: o.Now(), seed: maphash.MakeSeed(),
+		twicePace: int(6 * time.Second / cmp.Or(o.HeartbeatTimeout, time.Minute)),
+		callers:   newBudgets(), instances: newBudgets(), failures: newBudgets(),
+		warnings: xrate.Sometimes{Interval: 10 * time.Second},
+	}
+}
+
+// Error refuses a request. Nothing was done.
+type Error struct {
+	Detail string
+	Wait   time.Duration
+}
+
+func (e *Error) Error() string { return e.Detail }
+
+// RetryAfter is the value of that header.
+func (e *Error) RetryAfter() string { return strconv.Itoa(int(math.Ceil(e.Wait.Seconds()))) }
+
+// Instance names a worker's call about itself.
+type Instance struct {
+	Operation, Group, ID string
+	// Election is set for a candidate, which may stand in many.
+	Election string
+	Held     bool
+}
+
+// key identifies a budget. Only its hash is kept, so that long names take no more memory.
+type key struct {
+	name    string
+	network netip.Prefix
+	Instance
+}
+
+// callerOf returns a limit of 0 for a caller without one.
+func (l *Limiter) callerOf(r *http.Request) (k key, perSecond int) {
+	p, known := auth.From(r.Context())
+	perSecond = max(cmp.Or(p.RateLimit, l.opts.PerSecond), 0)
+	if !known && perSecond > 0 {
+		return key{network: networkOf(r)}, perSecond
+	}
+	return key{name: p.Name}, perSecond
+}
+
+// networkOf treats a /64 as one address, because an IPv6 host may use all of it.
+func networkOf(r *http.Request) netip.Prefix {
+	address := auth.Address(r)
+	network, _ := address.Prefix(min(address.BitLen(), 64))
+	return network
+}
+
+func (l *Limiter) take(from *budgets, k key, r rate) time.Duration {
+	return from.take(maphash.Comparable(l.seed, k), r, l.opts.Now().Sub(l.began))
+}
+
+// Limits reports whether a request's caller has a limit.
+func (l *Limiter) Limits(r *http.Request) bool {
+	_, perSecond := l.callerOf(r)
+	return perSecond > 0
+}
+
+// Request counts a request against its caller.
+func (l *Limiter) Request(r *http.Request) *Error {
+	k, perSecond := l.callerOf(r)
+	if perSecond == 0 {
+		return nil
+	}
+	if wait := l.take(l.callers, k, rate{perSecond, perSecond}); wait > 0 {
+		return l.refuse(r, wait, fmt.Sprintf("The rate limit is %d requests a second.", perSecond))
+	}
+	return nil
+}
+
+// Worker counts a call against its instance. known reports whether the service has a record of the instance. If not,
+// the caller must have room for a new one, or invented ids would evade the limit.
+func (l *Limiter) Worker(r *http.Request, call Instance, known func() bool) *Error {
+	k, perSecond := l.callerOf(r)
+	if perSecond == 0 {
+		return nil
+	}
+	starts := k
+	starts.Operation = call.Operation
+	k.Instance = call
+	if !l.instances.has(maphash.Comparable(l.seed, k)) && !known() {
+		if wait := l.take(l.callers, starts, rate{perSecond, max(perSecond, newInstances)}); wait > 0 {
+			return l.refuse(r, wait, fmt.Sprintf("The rate limit is %d new instances a second.", perSecond))
+		}
+	}
+	own := max(perSecond, instanceRate, l.twicePace)
+	if call.Held {
+		own = max(own, heldRate)
+	}
+	if wait := l.take(l.instances, k, rate{own, own}); wait > 0 {
+		return l.refuse(r, wait, fmt.Sprintf("The rate limit of one instance is %d such requests a second.", own))
+	}
+	return nil
+}
+
+// FailedSignIn counts a wrong token against its address. A valid token is never counted or refused here, or one
+// caller could lock out all others behind the same proxy.
+func (l *Limiter) FailedSignIn(r *http.Request) *Error {
+	if wait := l.take(l.failures, key{network: networkOf(r)}, rate{1, failureBurst}); wait > 0 {
+		return l.refuse(r, wait, "Too many requests without a valid token came from this address.")
+	}
+	return nil
+}
+
+// Stranger is FailedSignIn for a program's request. Without a general limit, such requests always get 401.
+func (l *Limiter) Stranger(r *http.Request) *Error {
+	if l.opts.PerSecond == 0 {
+		return nil
+	}
+	return l.FailedSignIn(r)
+}
+
+func (l *Limiter) refuse(r *http.Request, wait time.Duration, detail string) *Error {
+	l.warnings.Do(func() {
+		p, _ := auth.From(r.Context())
+		l.opts.Logger.Warn("rate limit reached", "principal", p.Name, "remote", r.RemoteAddr, "limit", detail)
+	})
+	return &Error{Detail: detail, Wait: wait}
+}
