@@ -5100,7 +5100,7 @@ components:
       type: object
       required: [name, kind, ready, reason, since]
       properties:
-        name: {type: string, description: '`store`, `bus`, `elector`, and if configured `tokens` and `certificate`.'}
+        name: {type: string, description: '`store`, `bus`, `elector`, and if configured `tokens`, `certificate` and `keys`.'}
         kind: {type: string, description: 'The engine behind it, such as `bbolt`.'}
         ready: {type: boolean}
         reason: {type: string, nullable: true, description: 'The cause and a remedy; null while ready.'}

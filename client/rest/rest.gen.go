@@ -1485,7 +1485,7 @@ type Part struct {
 	// Kind The engine behind it, such as `bbolt`.
 	Kind string `json:"kind"`
 
-	// Name `store`, `bus`, `elector`, and if configured `tokens` and `certificate`.
+	// Name `store`, `bus`, `elector`, and if configured `tokens`, `certificate` and `keys`.
 	Name  string `json:"name"`
 	Ready bool   `json:"ready"`
 

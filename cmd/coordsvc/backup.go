@@ -24,7 +24,8 @@ func storeBackupCommand(s *streams) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "backup FILE", Short: "Save all data of a running service", Args: cobra.ExactArgs(1),
 		Long: `Save all data of a running service as of one instant, whichever store it uses. The token needs the scope admin.
-The file holds the webhooks' secrets, so only its owner can read it. An existing file is replaced only by a complete one.`,
+Only its owner can read the file: without --secret-key-file, it has the webhooks' secrets in clear.
+An existing file is replaced only by a complete one.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			b, err := saveBackup(cmd.Context(), client, args[0])
 			if err == nil {
@@ -102,7 +103,7 @@ func storeRestoreCommand(s *streams) *cobra.Command {
 Changes since the backup are lost. Fencing tokens, epochs and event ids keep growing.
 After an interruption, run the command again.
 
-Set the store's address as for serve: see coordsvc serve --help.`)
+Set the store's address and --secret-key-file as for serve: see coordsvc serve --help.`)
 	cmd.Flags().BoolVar(&replace, "replace", false, "delete what the store holds for this cluster")
 	return cmd
 }
@@ -113,9 +114,5 @@ func openBackup(path string) (*ledger.Backup, error) {
 		return nil, errors.Unwrap(err) // the caller names the file
 	}
 	defer file.Close() //nolint:errcheck // it was only read
-	b, err := ledger.ReadBackup(file)
-	if err != nil {
-		return nil, err
-	}
-	return b, b.Check()
+	return ledger.ReadBackup(file)
 }

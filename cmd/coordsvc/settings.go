@@ -121,6 +121,9 @@ func settings() []*setting {
 		text("data-dir", "<directory>",
 			"Directory of the embedded store. Created if absent.",
 			func(o *app.Options) *string { return &o.DataDir }),
+		text("secret-key-file", "<file>",
+			"Keys that encrypt the secrets in the store, one on each line. Unset: no encryption.",
+			func(o *app.Options) *string { return &o.SecretKeyFile }),
 	)
 	in(sectionLiveness,
 		duration("heartbeat-timeout",

@@ -37,6 +37,8 @@ func busSettings() []*setting {
 			func(o *app.Options) *string { return &o.Bus.TLS.CertFile }),
 		text("bus-key-file", "<file>", "PEM key of that certificate.",
 			func(o *app.Options) *string { return &o.Bus.TLS.KeyFile }),
+		toggle("amqp-require-user-id", "RabbitMQ: a message's user-id must name a token that covers its instance.",
+			func(o *app.Options) *bool { return &o.AMQPRequireUserID }),
 	}
 }
 

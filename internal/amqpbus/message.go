@@ -34,7 +34,7 @@ func (b *Bus) toPublishing(m *bus.Message) amqp.Publishing {
 // open returns a delivery's message. A fanout exchange passes on any routing key, or none. Then the exchange's name or
 // the content decides the topic.
 func open(d *amqp.Delivery) *bus.Message {
-	m := &bus.Message{Source: d.Exchange, RoutingKey: d.RoutingKey, Body: d.Body}
+	m := &bus.Message{Source: d.Exchange, RoutingKey: d.RoutingKey, Sender: d.UserId, Body: d.Body}
 	switch {
 	case isTopic(d.RoutingKey):
 		m.Topic = d.RoutingKey

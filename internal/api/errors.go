@@ -27,6 +27,7 @@ func kinds() []kind {
 	return []kind{
 		{is: model.ErrInvalid, slug: "invalid"},
 		{is: model.ErrNotFound, slug: "not-found"},
+		{is: model.ErrOtherGroup, slug: "forbidden"},
 		{is: model.ErrPeerTerminated, slug: "peer-terminated"},
 		{is: model.ErrNotDraining, slug: "not-draining"},
 		{is: model.ErrLeaving, slug: "peer-leaving"},

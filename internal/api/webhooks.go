@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
+	"github.com/coordsvc/coordsvc/internal/auth"
 	"github.com/coordsvc/coordsvc/internal/webhook"
 	"github.com/coordsvc/coordsvc/internal/wire"
 )
@@ -24,25 +25,26 @@ func (h *handlers) CreateWebhook(
 		Disabled:    b.Enabled != nil && !*b.Enabled,
 	})
 	return apigen.CreateWebhook201JSONResponse{
-		Body:    endpoint(made),
+		Body:    endpoint(ctx, made),
 		Headers: apigen.CreateWebhook201ResponseHeaders{Location: h.location("/v1/webhooks", made.ID)},
 	}, err
 }
 
 func (h *handlers) ListWebhooks(
-	_ context.Context, r apigen.ListWebhooksRequestObject,
+	ctx context.Context, r apigen.ListWebhooksRequestObject,
 ) (apigen.ListWebhooksResponseObject, error) {
 	list, err := h.opts.Webhooks.List(page(r.Params.Limit, r.Params.Cursor))
+	show := func(w webhook.Webhook) apigen.Webhook { return endpoint(ctx, w) }
 	return apigen.ListWebhooks200JSONResponse{
-		Items: each(list.Items, endpoint), NextCursor: orNull(list.NextCursor), Total: list.Total,
+		Items: each(list.Items, show), NextCursor: orNull(list.NextCursor), Total: list.Total,
 	}, err
 }
 
 func (h *handlers) GetWebhook(
-	_ context.Context, r apigen.GetWebhookRequestObject,
+	ctx context.Context, r apigen.GetWebhookRequestObject,
 ) (apigen.GetWebhookResponseObject, error) {
 	w, err := h.opts.Webhooks.Get(r.ID)
-	return apigen.GetWebhook200JSONResponse(endpoint(w)), err
+	return apigen.GetWebhook200JSONResponse(endpoint(ctx, w)), err
 }
 
 func (h *handlers) UpdateWebhook(
@@ -53,7 +55,7 @@ func (h *handlers) UpdateWebhook(
 		URL: b.URL, EventTypes: b.EventTypes, Groups: b.Groups, Headers: b.Headers, Description: b.Description,
 		Enabled: b.Enabled, Format: b.Format, RoutingKey: b.RoutingKey,
 	})
-	return apigen.UpdateWebhook200JSONResponse(endpoint(w)), err
+	return apigen.UpdateWebhook200JSONResponse(endpoint(ctx, w)), err
 }
 
 func (h *handlers) DeleteWebhook(
@@ -78,10 +80,14 @@ func (h *handlers) RotateWebhookSecret(
 	b := wire.Value(r.Body)
 	rotation := webhook.RotateSecret{Secret: wire.Value(b.Secret), Overlap: optional(b.OverlapSeconds, duration)}
 	w, err := h.opts.Webhooks.RotateSecret(ctx, r.ID, rotation)
-	return apigen.RotateWebhookSecret200JSONResponse(endpoint(w)), err
+	return apigen.RotateWebhookSecret200JSONResponse(endpoint(ctx, w)), err
 }
 
-func endpoint(w webhook.Webhook) apigen.Webhook {
+// endpoint shows a URL's user and query only to a caller who may set them, because receivers take keys there.
+func endpoint(ctx context.Context, w webhook.Webhook) apigen.Webhook {
+	if p, known := auth.From(ctx); !known || p.Scope.Allows(auth.Admin) {
+		w.URL = w.AdminURL
+	}
 	return apigen.Webhook{
 		ID:                 w.ID,
 		URL:                w.URL,

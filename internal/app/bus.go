@@ -36,13 +36,13 @@ func (o *Options) bus() BusOptions {
 }
 
 // newBus chooses the adapter by the URL's scheme. It does not connect.
-func newBus(o *Options, tracer trace.Tracer, log *slog.Logger) (bus.Adapter, error) {
+func newBus(o *Options, tracer trace.Tracer, admit bus.Admit, log *slog.Logger) (bus.Adapter, error) {
 	settings := o.bus()
 	config := coreConfig(o)
 	shortest := config.ShortestTimeout()
 	options := bus.Options{
 		URL: strings.TrimSpace(settings.URL), TLS: settings.TLS, Prefix: settings.Prefix, Bindings: settings.Bindings,
-		Cluster: o.Cluster, Identity: o.Identity, Logger: log, Tracer: tracer,
+		Cluster: o.Cluster, Identity: o.Identity, Logger: log, Tracer: tracer, Admit: admit,
 		HeartbeatTimeout: config.LongestTimeout(), BacklogAfter: shortest / 3,
 		// All replicas must be back well within the timeout of grace that each gives once it is back itself.
 		RetryMax: min(5*time.Second, max(100*time.Millisecond, shortest/4)),
@@ -69,6 +69,7 @@ func (v *validator) bus(o *Options) {
 	}
 	v.busSettings(&o.Bus, o.bus().Prefix, "bus", "bus-prefix")
 	v.busSettings(&o.AMQP, o.bus().Prefix, "amqp", "amqp-exchange")
+	v.senders(o)
 	if o.bus().URL == "" || len(v.faults) > before {
 		return
 	}
@@ -80,8 +81,19 @@ func (v *validator) bus(o *Options) {
 	if o.Bus.URL == "" {
 		setting = "amqp-url"
 	}
-	if _, err := newBus(&others, nil, nil); err != nil {
+	if _, err := newBus(&others, nil, nil, nil); err != nil {
 		v.fault(setting, "%v", err)
+	}
+}
+
+func (v *validator) senders(o *Options) {
+	const setting = "amqp-require-user-id"
+	switch {
+	case !o.AMQPRequireUserID:
+	case !strings.HasPrefix(strings.ToLower(strings.TrimSpace(o.bus().URL)), "amqp"):
+		v.fault(setting, "needs RabbitMQ as the bus-url; no other broker names a message's sender")
+	case o.AuthFile == "":
+		v.fault(setting, "needs auth-file, with a token for each RabbitMQ user under that user's name")
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/ledger"
 	"github.com/coordsvc/coordsvc/internal/ledger/file"
+	"github.com/coordsvc/coordsvc/internal/seal"
 )
 
 // Copying says what CopyStore copies. From and To name stores, such as StoreEmbedded.
@@ -55,7 +56,14 @@ func RestoreStore(ctx context.Context, o Options, b *ledger.Backup, replace bool
 	if err := to.Validate(); err != nil {
 		return err
 	}
-	_, err := copyInto(ctx, &to, ledger.Term{Store: b}, replace)
+	keys, err := seal.Read(o.SecretKeyFile)
+	if err != nil {
+		return fmt.Errorf("secret-key-file: %w", err)
+	}
+	if err := b.Check(keys); err != nil {
+		return fmt.Errorf("the backup: %w", err)
+	}
+	_, err = copyInto(ctx, &to, ledger.Term{Store: b}, replace)
 	return err
 }
 

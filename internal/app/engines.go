@@ -14,10 +14,12 @@ import (
 	"github.com/coordsvc/coordsvc/internal/bus"
 	"github.com/coordsvc/coordsvc/internal/cluster"
 	"github.com/coordsvc/coordsvc/internal/consulelector"
+	"github.com/coordsvc/coordsvc/internal/elector"
 	"github.com/coordsvc/coordsvc/internal/ledger"
 	"github.com/coordsvc/coordsvc/internal/ledger/consul"
 	"github.com/coordsvc/coordsvc/internal/ledger/file"
 	"github.com/coordsvc/coordsvc/internal/ports"
+	"github.com/coordsvc/coordsvc/internal/seal"
 )
 
 // engines are the adapters that this replica runs on.
@@ -30,6 +32,10 @@ type engines struct {
 	// tracer is nil while tracing is off.
 	tracer trace.Tracer
 
+	// keys is nil while a store is copied, which decrypts nothing.
+	keys func() seal.Keys
+	// admitSender is nil unless messages must name a sender that may speak for their instance.
+	admitSender bus.Admit
 	// storeKind names the store.
 	storeKind string
 	// replicaURL says where the other replicas reach this one; nil for the embedded store.
@@ -40,25 +46,22 @@ type engines struct {
 	closeStore func() error
 }
 
-// openEngines chooses the adapters by the settings.
-func openEngines(
-	ctx context.Context, o *Options, listen net.Addr, tracer trace.Tracer, log *slog.Logger,
-) (*engines, error) {
-	e := &engines{tracer: tracer}
+// open chooses the adapters by the settings.
+func (e *engines) open(ctx context.Context, o *Options, listen net.Addr, log *slog.Logger) error {
 	if err := e.openStore(ctx, o, listen, log); err != nil {
-		return e, err
+		return err
 	}
 	e.bus = ports.NoBus{Since: time.Now()}
 	if o.bus().URL == "" {
-		return e, nil
+		return nil
 	}
-	broker, err := newBus(o, tracer, log)
+	broker, err := newBus(o, e.tracer, e.admitSender, log)
 	if err != nil {
-		return e, fmt.Errorf("build the bus: %w", err)
+		return fmt.Errorf("build the bus: %w", err)
 	}
 	e.bus = broker
 	e.broker = broker
-	return e, nil
+	return nil
 }
 
 // openStore opens the store and its elector.
@@ -77,6 +80,10 @@ func (e *engines) openStore(ctx context.Context, o *Options, listen net.Addr, lo
 // epoch is the electors' EpochSource. The coordinator is built after them.
 func (e *engines) epoch(ctx context.Context, session string) (uint64, error) {
 	return e.takeEpoch(ctx, session)
+}
+
+func (e *engines) electorOptions(o *Options, log *slog.Logger) elector.Options {
+	return elector.Options{Identity: o.Identity, Epoch: e.epoch, Keys: e.keys, Logger: log, URL: e.replicaURL}
 }
 
 func (e *engines) openEmbedded(ctx context.Context, o *Options, listen net.Addr, log *slog.Logger) error {
@@ -118,7 +125,7 @@ func (e *engines) openConsul(_ context.Context, o *Options, listen net.Addr, log
 		return replicaURL(ctx, o.scheme(), listen, local, client, log)
 	}
 	elector, err := consulelector.New(consulelector.Options{
-		Client: client, Key: root + "leader", Identity: o.Identity, Epoch: e.epoch,
+		Client: client, Key: root + "leader", Identity: o.Identity, Epoch: e.epoch, Keys: e.keys,
 		URL:        e.replicaURL,
 		SessionTTL: o.Consul.SessionTTL, RenewEvery: o.Consul.RenewInterval, TrustWindow: o.Consul.TrustWindow,
 		LockDelay: o.Consul.LockDelay, CheckListen: o.Consul.CheckListen,

@@ -39,5 +39,9 @@ func (p *parts) files() (all []model.PartHealth) {
 		problem, since := p.certificate.Problem()
 		add("certificate", problem, since)
 	}
+	if p.options.SecretKeyFile != "" {
+		problem, since := p.keyFile.Problem()
+		add("keys", problem, since)
+	}
 	return all
 }

@@ -10,7 +10,6 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/elector"
 	"github.com/coordsvc/coordsvc/internal/kube"
 	"github.com/coordsvc/coordsvc/internal/ledger/kubernetes"
 )
@@ -30,7 +29,7 @@ func (e *engines) openKubernetes(o *Options, listen net.Addr, log *slog.Logger) 
 	e.replicaURL = func(context.Context) string {
 		return cmp.Or(bracketed(o.ReplicaURL), o.scheme()+"://"+concrete(listen, api.LocalIP()))
 	}
-	e.elector = store.Elector(elector.Options{Identity: o.Identity, Epoch: e.epoch, Logger: log, URL: e.replicaURL})
+	e.elector = store.Elector(e.electorOptions(o, log))
 	return nil
 }
 

@@ -49,6 +49,8 @@ type Options struct {
 	Cluster string
 	// DataDir is where the embedded store keeps its file.
 	DataDir string
+	// SecretKeyFile has the keys that encrypt the secrets in the store; "" for none.
+	SecretKeyFile string
 
 	HeartbeatTimeout time.Duration
 	// StuckAfter is how long work may be in flight without progress; 0: nobody is called stuck.
@@ -71,7 +73,10 @@ type Options struct {
 	LogFormat string
 
 	// AMQP has the settings --amqp-*. They count where Bus has its defaults.
-	Bus, AMQP  BusOptions
+	Bus, AMQP BusOptions
+	// AMQPRequireUserID refuses a message unless its user-id names a token that may speak for its instance.
+	AMQPRequireUserID bool
+
 	Consul     ConsulOptions
 	Postgres   PostgresOptions
 	Kubernetes KubernetesOptions

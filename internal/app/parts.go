@@ -21,6 +21,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/ratelimit"
 	"github.com/coordsvc/coordsvc/internal/rules"
+	"github.com/coordsvc/coordsvc/internal/seal"
 	"github.com/coordsvc/coordsvc/internal/telemetry"
 	"github.com/coordsvc/coordsvc/internal/web"
 	"github.com/coordsvc/coordsvc/internal/webhook"
@@ -34,6 +35,7 @@ type parts struct {
 	metrics     *telemetry.Metrics
 	tracing     *telemetry.Tracing
 	memory      *memory.Budget
+	keyFile     *seal.File
 	counted     counted
 	coordinator *coordinator.Coordinator
 	webhooks    *webhook.Webhooks
@@ -75,12 +77,16 @@ func build(ctx context.Context, o Options, listen net.Addr, log *slog.Logger) (_
 			p.close(log)
 		}
 	}()
-	for _, step := range []func(context.Context) error{p.buildTracing, p.buildAccess, p.buildTLS} {
+	for _, step := range []func(context.Context) error{p.buildTracing, p.buildAccess, p.buildTLS, p.buildKeys} {
 		if err := step(ctx); err != nil {
 			return nil, err
 		}
 	}
-	if p.engines, err = openEngines(ctx, &p.options, listen, p.tracing.Tracer(), p.log); err != nil {
+	p.engines = &engines{tracer: p.tracing.Tracer(), keys: p.keyFile.Keys}
+	if o.AMQPRequireUserID {
+		p.admitSender = p.tokens.SpeaksFor
+	}
+	if err := p.open(ctx, &p.options, listen, p.log); err != nil {
 		return nil, err
 	}
 	advertised := cmp.Or(o.AdvertiseURL, o.scheme()+"://"+reachable(listen)+o.BasePath+"/")
@@ -145,6 +151,14 @@ func (p *parts) buildTLS(context.Context) (err error) {
 	return nil
 }
 
+func (p *parts) buildKeys(context.Context) (err error) {
+	p.keyFile, err = seal.Open(p.options.SecretKeyFile, p.log.With("component", "store"))
+	if err != nil {
+		return fmt.Errorf("secret-key-file: %w", err)
+	}
+	return nil
+}
+
 // sessionKey returns the secret that signs the dashboard's sessions. A standby refuses sessions on the paths that it
 // answers itself: if it has led before, it has the secret, but not the logouts since.
 func (p *parts) sessionKey(ctx context.Context) ([]byte, error) {
@@ -171,7 +185,7 @@ func (p *parts) buildAccess(context.Context) error {
 
 func (p *parts) buildCoordinator() {
 	c := coordinator.Options{
-		Store: p.ledger, StoreKind: p.storeKind, Elector: p.elector, Bus: p.bus,
+		Store: p.ledger, StoreKind: p.storeKind, Keys: p.keys, Elector: p.elector, Bus: p.bus,
 		PublishHeartbeats: p.options.bus().PublishHeartbeats,
 		Rules: rules.Rules{
 			Config: coreConfig(&p.options), DirectiveTTL: p.options.DirectiveTTL, Sending: p.webhookOptions().Sending(),

@@ -10,7 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/elector"
 	"github.com/coordsvc/coordsvc/internal/ledger/postgres"
 )
 
@@ -28,7 +27,7 @@ func (e *engines) openPostgres(ctx context.Context, o *Options, listen net.Addr,
 	e.replicaURL = func(context.Context) string {
 		return cmp.Or(bracketed(o.ReplicaURL), o.scheme()+"://"+concrete(listen, db.LocalIP()))
 	}
-	e.elector = db.Elector(elector.Options{Identity: o.Identity, Epoch: e.epoch, Logger: log, URL: e.replicaURL})
+	e.elector = db.Elector(e.electorOptions(o, log))
 	return nil
 }
 

@@ -94,7 +94,7 @@ type running struct {
 	server   *http.Server
 
 	// nil until started
-	coordinating, delivering, electing, tracking, admitting *task
+	coordinating, delivering, electing, tracking, admitting, rekeying *task
 	// failed takes the first part's error that nobody asked for.
 	failed chan error
 }
@@ -154,6 +154,9 @@ func (t *task) stop(limit time.Duration, log *slog.Logger) {
 func (r *running) answer(ctx context.Context) {
 	if r.tokens != nil {
 		r.admitting = r.launch(ctx, "token file", r.tokens.Run)
+	}
+	if r.options.SecretKeyFile != "" {
+		r.rekeying = r.launch(ctx, "key file", r.keyFile.Run)
 	}
 	go func() {
 		serve := r.server.Serve
@@ -260,6 +263,7 @@ func (r *running) stop() {
 	r.electing.stop(releaseLimit, r.log)
 	r.coordinating.stop(flushLimit, r.log)
 	r.admitting.stop(flushLimit, r.log)
+	r.rekeying.stop(flushLimit, r.log)
 	r.close(r.log)
 	r.log.Info("stopped", "seconds", time.Since(began).Seconds())
 }

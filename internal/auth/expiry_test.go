@@ -15,7 +15,7 @@ import (
 func TestVerify_RefusesATokenFromItsExpiryOn(t *testing.T) {
 	path := newFile(t)
 	end := start.Add(30 * 24 * time.Hour)
-	token, err := Append(path, Entry{Principal: Principal{Name: "ann", Scope: Viewer}, CreatedAt: start, ExpiresAt: end})
+	token, err := Append(path, Entry{Principal: Principal{Name: "ann", Scope: Operator}, CreatedAt: start, ExpiresAt: end})
 	require.NoError(t, err)
 	id, _ := ID(token)
 	var log bytes.Buffer
@@ -30,17 +30,16 @@ func TestVerify_RefusesATokenFromItsExpiryOn(t *testing.T) {
 		now = c.at
 		_, verified := f.Verify(token)
 		_, inSession := f.Lookup(id)
-		_, onBus := f.Named("ann")
+		onBus := f.SpeaksFor("ann", "g", "w") == nil
 		assert.Equal(t, []bool{c.valid, c.valid, c.valid}, []bool{verified, inSession, onBus}, c.at)
 		f.warnOfExpiries()
 		assert.Equal(t, c.soon, strings.Count(log.String(), "token expires soon"), c.at)
 		assert.Equal(t, c.expired, strings.Count(log.String(), "token has expired"), c.at)
 	}
-	_, err = Append(path, Entry{Principal: Principal{Name: "ann", Scope: Viewer}, ExpiresAt: end.Add(time.Hour)})
+	_, err = Append(path, Entry{Principal: Principal{Name: "ann", Scope: Operator}, ExpiresAt: end.Add(time.Hour)})
 	require.NoError(t, err)
 	f.poll()
-	_, onBus := f.Named("ann")
-	assert.True(t, onBus, "a name is in force while one of its tokens is")
+	assert.NoError(t, f.SpeaksFor("ann", "g", "w"), "a name is in force while one of its tokens is")
 }
 
 func TestLoad_ReadsExpiryAndRateLimitAsPeopleTypeThem(t *testing.T) {

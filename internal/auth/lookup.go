@@ -1,5 +1,10 @@
 package auth
 
+import (
+	"errors"
+	"fmt"
+)
+
 // ID returns the id within a token, which is no secret; false for what is no token.
 func ID(token string) (string, bool) { return idOf(token) }
 
@@ -10,8 +15,21 @@ func (f *File) Lookup(id string) (Principal, bool) {
 	return f.inForce(e.Entry, known)
 }
 
-// Named returns the principal of that name, if one of its tokens is in force. It proves nothing either.
-func (f *File) Named(name string) (Principal, bool) {
-	e, known := f.current.Load().tokens.byName[name]
-	return f.inForce(e, known)
+// SpeaksFor returns why a broker's user may not act as an instance, or nil. The broker has authenticated the user. The
+// tokens of the same name only lend it their rights.
+func (f *File) SpeaksFor(user, group, instance string) error {
+	e, known := f.current.Load().tokens.byName[user]
+	p, known := f.inForce(e, known)
+	switch {
+	case user == "":
+		return errors.New("the message has no user-id")
+	case !known:
+		return fmt.Errorf("the token file has no valid token with the name of the user-id %s", quoted(user))
+	case !p.Scope.Allows(Worker):
+		return fmt.Errorf("the token %s has the scope %s, not worker", quoted(user), p.Scope)
+	case !p.CoversGroup(group) || !p.CoversInstance(instance):
+		return fmt.Errorf("the token %s is not bound to the instance %s of the group %s", quoted(user), quoted(instance),
+			quoted(group))
+	}
+	return nil
 }

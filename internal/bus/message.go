@@ -24,6 +24,8 @@ type Message struct {
 	Source string
 	// RoutingKey is what RabbitMQ routes by. It is the Topic of an outgoing message.
 	RoutingKey string
+	// Sender is the user that the broker has validated, or "".
+	Sender string
 	// Key keeps one peer's outgoing messages in order.
 	Key string
 	// Position finds an incoming message again in a stream or topic.

@@ -38,11 +38,16 @@ type Options struct {
 	RetryMin, RetryMax time.Duration
 	// ConfirmTimeout bounds the wait for the broker's confirmation (5 s).
 	ConfirmTimeout time.Duration
-	Logger         *slog.Logger
+	// Admit, if set, judges the sender of each heartbeat and shutdown notification.
+	Admit  Admit
+	Logger *slog.Logger
 	// Tracer records the messages that are part of a trace. It may be nil.
 	Tracer trace.Tracer
 	Now    func() time.Time
 }
+
+// Admit returns why a broker's user may not speak for an instance, or nil.
+type Admit func(sender, group, instance string) error
 
 // WithDefaults fills in the defaults, and checks all but the URL.
 func (o Options) WithDefaults() (Options, error) {

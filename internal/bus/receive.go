@@ -13,12 +13,13 @@ var (
 	errUnknownTopic = errors.New("it is no heartbeat, shutdown notification or assignment")
 	errTooLarge     = errors.New("the message is too large")
 	errPanicked     = errors.New("the receiver panicked")
+	errSender       = errors.New("the sender is refused")
 )
 
 // isPoison reports whether a message would be refused again. A full group or an absent store is not its fault.
 func isPoison(err error) bool {
 	return errors.Is(err, model.ErrInvalid) || errors.Is(err, errUnknownTopic) || errors.Is(err, errPanicked) ||
-		errors.Is(err, errTooLarge)
+		errors.Is(err, errTooLarge) || errors.Is(err, errSender)
 }
 
 // isPassing reports whether a failure ends after a while.
@@ -88,9 +89,11 @@ func (c *Core) Ignore(m *Message) {
 	})
 }
 
-// isEcho recognises and counts this replica's own messages.
+// isEcho recognises and counts this replica's own messages. If senders are judged, those of an earlier leader count
+// too: they name no sender, and the store has them already.
 func (c *Core) isEcho(m *Message) bool {
-	own := m.Headers[HeaderReplica] == c.run
+	replica := m.Headers[HeaderReplica]
+	own := replica == c.run || replica != "" && c.options.Admit != nil
 	if own {
 		c.Counts.Own.Add(1)
 	}
@@ -107,7 +110,25 @@ func (c *Core) read(m *Message) (incoming, error) {
 	if !bound || m.Headers[HeaderReplica] != "" { // a replica names every group but the default one
 		group = model.DefaultGroup
 	}
-	return decode(m.Topic, m.Body, group)
+	in, err := decode(m.Topic, m.Body, group)
+	if err == nil && c.options.Admit != nil {
+		err = c.admit(m, in)
+	}
+	return in, err
+}
+
+// admit skips assignments, because the service only logs them.
+func (c *Core) admit(m *Message, in incoming) (err error) {
+	switch {
+	case in.heartbeat != nil:
+		err = c.options.Admit(m.Sender, in.heartbeat.Group, in.instanceID())
+	case in.shutdown != nil:
+		err = c.options.Admit(m.Sender, in.shutdown.Group, in.instanceID())
+	}
+	if err != nil {
+		return fmt.Errorf("%w: %w", errSender, err)
+	}
+	return nil
 }
 
 // hand calls the receiver. It makes an error of a panic, because one message must not end the consuming of all.

@@ -23,7 +23,7 @@ func New(options Options) (*Elector, error) {
 	l.options.Logger = o.Logger.With("component", "elector")
 	return &Elector{lock: l, Elector: elector.New(elector.Options{
 		Lock: l, Kind: "consul", Identity: o.Identity, URL: o.URL, Epoch: o.Epoch, RenewEvery: o.RenewEvery,
-		TrustWindow: o.TrustWindow, Abstain: o.Abstain, Logger: o.Logger,
+		TrustWindow: o.TrustWindow, Abstain: o.Abstain, Keys: o.Keys, Logger: o.Logger,
 	})}, nil
 }
 

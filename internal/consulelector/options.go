@@ -12,6 +12,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/elector"
 	"github.com/coordsvc/coordsvc/internal/ports"
+	"github.com/coordsvc/coordsvc/internal/seal"
 )
 
 // Options configures New. Client, Key, Identity and Epoch are required.
@@ -26,6 +27,8 @@ type Options struct {
 	URL func(ctx context.Context) string
 	// Epoch takes a new term's epoch in the first transaction after the lock.
 	Epoch ports.EpochSource
+	// Keys are as in elector.Options.
+	Keys func() seal.Keys
 	// SessionTTL ends the session of a replica that is gone (10 s, Consul's minimum, to 24 h); Consul takes up to
 	// twice as long. See https://developer.hashicorp.com/consul/api-docs/session.
 	SessionTTL time.Duration

@@ -14,6 +14,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/ports"
 	"github.com/coordsvc/coordsvc/internal/rules"
+	"github.com/coordsvc/coordsvc/internal/seal"
 )
 
 // Options configures New. All but Store, Elector, Rules and Limits have defaults.
@@ -21,9 +22,11 @@ type Options struct {
 	Store ledger.Store
 	// StoreKind is the name of the store's engine in health reports.
 	StoreKind string
-	Elector   ports.Elector
-	Rules     rules.Rules
-	Limits    model.Limits
+	// Keys returns the keys that encrypt the stored secrets; default: none.
+	Keys    func() seal.Keys
+	Elector ports.Elector
+	Rules   rules.Rules
+	Limits  model.Limits
 	// JournalSize is how many events are kept (10,000).
 	JournalSize int
 	// AuditSize is how many records the audit keeps (10,000).

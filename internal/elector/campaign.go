@@ -11,6 +11,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/ports"
+	"github.com/coordsvc/coordsvc/internal/seal"
 )
 
 const (
@@ -39,12 +40,12 @@ func Retries() *backoff.ExponentialBackOff {
 // it leads itself.
 func (e *Elector) Run(ctx context.Context) error {
 	defer func() { _ = e.Release(ctx) }()
-	e.campaign(ctx)
-	return nil
+	return e.campaign(ctx)
 }
 
-// campaign goes through the states until ctx ends.
-func (e *Elector) campaign(ctx context.Context) {
+// campaign goes through the states until ctx ends. A missing key ends it only at the start. Later, the key file may
+// still be on its way.
+func (e *Elector) campaign(ctx context.Context) error {
 	retry := Retries()
 	for ctx.Err() == nil {
 		maxWait, err := e.round(ctx, retry)
@@ -55,12 +56,16 @@ func (e *Elector) campaign(ctx context.Context) {
 		if ctx.Err() != nil {
 			break
 		}
+		if errors.Is(err, seal.ErrKey) && e.Epoch() == 0 {
+			return err
+		}
 		e.setHealth(err)
 		retry.MaxInterval = min(2*maxWait, maxAttemptWait) // the next wait is at most twice this one
 		wait := min(retry.NextBackOff(), maxWait)
 		e.options.Logger.Debug("campaign failed", "error", err, "retry_in", wait)
 		Pause(ctx, wait)
 	}
+	return nil
 }
 
 // round goes through the states once. It resets retry when it sees another leader. After an error, maxWait limits

@@ -59,6 +59,9 @@ func New(o Options) *Elector {
 	if o.URL == nil {
 		o.URL = func(context.Context) string { return "" }
 	}
+	if o.Keys != nil {
+		o.Lock = &sealedLock{Lock: o.Lock, keys: o.Keys}
+	}
 	o.Logger = cmp.Or(o.Logger, slog.New(slog.DiscardHandler)).With("component", "elector")
 	e := &Elector{options: o, attempt: make(chan struct{}, 1)}
 	e.health.Store(&model.PartHealth{Name: "elector", Kind: o.Kind, Reason: notAsked, Since: time.Now()})

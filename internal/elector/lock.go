@@ -9,6 +9,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/ports"
+	"github.com/coordsvc/coordsvc/internal/seal"
 )
 
 // ErrLost says that a session no longer holds the lock. Its term cannot resume.
@@ -56,6 +57,8 @@ type Options struct {
 	// URL says where the other replicas reach this one, when it is about to lead.
 	URL   func(ctx context.Context) string
 	Epoch ports.EpochSource
+	// Keys encrypt the leader's secret in the lock. If it is nil, the elector does not look at that secret.
+	Keys func() seal.Keys
 	// RenewEvery is below TrustWindow, and that is below the time after which the Lock admits another session.
 	RenewEvery, TrustWindow time.Duration
 	// Abstain is how long Run stands back after Release, so that another replica takes over.

@@ -11,6 +11,7 @@ import (
 	"maps"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/seal"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -86,9 +87,10 @@ func ReadBackup(r io.Reader) (*Backup, error) {
 // Len counts the records.
 func (b *Backup) Len() int { return len(b.records) }
 
-// Check fails if this version could not lead on the backup's records.
-func (b *Backup) Check() error {
+// Check fails if this version could not lead on the backup's records with these keys.
+func (b *Backup) Check(keys seal.Keys) error {
 	s := state.New()
+	s.Keys = keys
 	return s.Load(maps.Clone(b.records))
 }
 

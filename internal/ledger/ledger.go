@@ -14,16 +14,19 @@ import (
 	"github.com/cenkalti/backoff/v5"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/seal"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// Options configures New. Logger, Waiting, Appended and Recipients may be left out.
+// Options configures New. Logger, Waiting, Appended, Keys and Recipients may be left out.
 type Options struct {
 	Store Store
 	// Reconcile is called for every entry, after its commands. It adds the effects of timeouts and of earlier changes.
 	Reconcile func(*state.Draft)
 	// Recipients says to which endpoints an event is to be sent; see state.Draft.
 	Recipients func(d *state.Draft, e *model.Event, text json.RawMessage, place string) []string
+	// Keys returns the keys in force; default: none.
+	Keys func() seal.Keys
 	// Leads says whether nobody else can lead yet.
 	Leads func() bool
 	// Appended hears of every answer of the store, and how long that took.
@@ -121,6 +124,9 @@ func New(o Options) *Ledger {
 	if o.Appended == nil {
 		o.Appended = func(time.Duration, error) {}
 	}
+	if o.Keys == nil {
+		o.Keys = func() seal.Keys { return seal.Keys{} }
+	}
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
@@ -182,6 +188,7 @@ func (l *Ledger) Begin(ctx context.Context, session string) (epoch uint64, err e
 	}
 	l.session = session
 	l.draft = state.Draft{State: state.New(), Recipients: l.opts.Recipients}
+	l.draft.Keys = l.opts.Keys()
 	if err := l.draft.Load(records); err != nil {
 		return 0, fmt.Errorf("%w: %w", ErrCorrupt, err)
 	}
@@ -234,6 +241,7 @@ func (l *Ledger) Turn(ctx context.Context, now time.Time) error {
 	l.computing.Store(new(time.Now()))
 	defer l.computing.Store(nil)
 	l.draft.Open(now)
+	l.draft.UseKeys(l.opts.Keys())
 	var commands []command
 	var refusals []error
 	for !l.behind && !l.draft.HalfFull() {
@@ -250,6 +258,7 @@ func (l *Ledger) Turn(ctx context.Context, now time.Time) error {
 	if l.broken {
 		l.opts.Logger.Error("background state update failed", "error", err)
 	}
+	l.draft.Reseal()
 	changed, err := l.append(ctx)
 	if err == nil && changed {
 		l.publish()
@@ -260,7 +269,21 @@ func (l *Ledger) Turn(ctx context.Context, now time.Time) error {
 	for i, c := range commands {
 		c.answer <- cmp.Or(err, refusals[i])
 	}
+	if err == nil && l.draft.Resealing && l.draft.Resealed() {
+		l.endResealing()
+	}
 	return err
+}
+
+// endResealing tells the operator that the old key can go.
+func (l *Ledger) endResealing() {
+	l.draft.Resealing = false
+	if store, can := l.opts.Store.(Scrubber); can {
+		if err := l.awaitStore(store.Scrub); err != nil {
+			l.opts.Logger.Warn("old secrets remain in the store's free pages", "error", err)
+		}
+	}
+	l.opts.Logger.Info("all secrets are stored with the first key", "key", l.draft.Keys.ID())
 }
 
 // try makes one change. One that panics is refused, like one that its rule refuses.

@@ -65,6 +65,11 @@ type Verifier interface {
 	Verify(ctx context.Context) error
 }
 
+// Scrubber is a Store that can erase what is left of overwritten values.
+type Scrubber interface {
+	Scrub() error
+}
+
 // Witness is a Store that notices when its engine has lost entries, as a standby does that is promoted too early.
 type Witness interface {
 	// TakeRollback returns a loss that the term has not reported yet, or nil.

@@ -13,6 +13,8 @@ type Author struct {
 	UserAgent string `json:"user_agent,omitempty"`
 	// Action has the form peer.drain. The API and the dashboard use the same names.
 	Action string `json:"action"`
+	// Groups are the only ones that the author may change; none for all.
+	Groups []string `json:"-"`
 }
 
 // Via is the entrance of a change.

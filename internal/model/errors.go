@@ -26,6 +26,8 @@ var (
 	ErrUnmovable = errors.New("it cannot be moved")
 	// ErrNotPlaced: only a worker that gets its subscriptions from the service can be cordoned.
 	ErrNotPlaced = errors.New("the peer does not get its work from coordsvc")
+	// ErrOtherGroup: the command would change a group that its author is not bound to.
+	ErrOtherGroup = errors.New("the token is bound to other groups")
 	// ErrClaimTaken: another peer has the claim; see ClaimRefusedError.
 	ErrClaimTaken = errors.New("claim is held")
 	// ErrServed: a healthy peer serves the subscription; see ClaimRefusedError.

@@ -97,6 +97,20 @@ func (rd *Reader) Glance(group string) Summary {
 	return rd.summary(v, slices.Compact(groups))
 }
 
+// SummaryOf is a Summary of some groups that counts nothing of the others. Its GroupSummary is empty.
+func (rd *Reader) SummaryOf(groups []string) Summary {
+	v := rd.view()
+	groups = slices.Compact(slices.Sorted(slices.Values(groups)))
+	groups = slices.DeleteFunc(groups, func(g string) bool { return !v.HasGroup(g) })
+	sum := rd.summary(v, groups)
+	sum.GroupSummary = GroupSummary{}
+	sum.TotalPeers = 0
+	for _, group := range groups {
+		sum.TotalPeers += v.Peers.In(group)
+	}
+	return sum
+}
+
 func (rd *Reader) summary(v *state.State, groups []string) Summary {
 	now := rd.now()
 	all := rd.groupSummary(v, "")

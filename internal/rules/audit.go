@@ -20,8 +20,8 @@ const (
 	maxAuditBytes = 32 << 20
 )
 
-// Audited applies a command. If it has an author, Audited adds what it changed to the audit. It observes the command's
-// writes, so a new command needs no code of its own.
+// Audited applies a command. If it has an author, Audited adds what it changed to the audit. It refuses a change outside the
+// author's groups. It observes the command's writes, so a new command needs no code of its own for either.
 func Audited(d *state.Draft, by *model.Author, command func() error) error {
 	if by == nil {
 		return command()
@@ -32,7 +32,12 @@ func Audited(d *state.Draft, by *model.Author, command func() error) error {
 	if err := command(); err != nil {
 		return err
 	}
-	if group, changes := touched.changes(); len(changes) > 0 {
+	group, changes := touched.changes()
+	switch {
+	case len(changes) == 0:
+	case len(by.Groups) > 0 && !slices.Contains(by.Groups, group):
+		return model.ErrOtherGroup
+	default:
 		d.PutAudit(by, group, changes)
 	}
 	return nil

@@ -39,6 +39,7 @@ type Audit struct {
 
 func newAudit() Audit {
 	t := Audit{Table: newTable[AuditRecord](extension + "audit")}
+	t.holdsSecret = func(r *AuditRecord) bool { return r.Group == "" } // changes of webhooks have their URLs
 	t.bytes = t.addTally(func(r *AuditRecord, keys *keyList) { keys.count(r.size()) })
 	return t
 }

@@ -17,6 +17,7 @@ type Draft struct {
 	entryChanges
 	dirty
 	placementQueues
+	resealing
 
 	// Now is the time of the ledger entry. The rules read no other clock.
 	Now time.Time
@@ -284,7 +285,7 @@ func write[R any](d *Draft, t *Table[R], name string, r *R) {
 	written, was := d.writes[stored]
 	var value []byte
 	if r != nil {
-		value = d.codec.pack(r)
+		value = t.pack(d.codec, d.Keys, stored, r)
 	}
 	t.changed = d.Number
 	d.writes[stored] = value

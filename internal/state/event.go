@@ -88,6 +88,9 @@ type Events struct {
 
 func newEvents() Events {
 	t := Events{Table: newTable[EntryEvents]("event")}
+	t.holdsSecret = func(r *EntryEvents) bool { // that event has the URL
+		return slices.ContainsFunc(r.Events, func(e Event) bool { return e.Type == model.EventWebhookDisabled })
+	}
 	t.byFilter = t.addIndex((*EntryEvents).filterKeys)
 	t.totals = t.addTally(func(r *EntryEvents, keys *keyList) {
 		size := 0

@@ -5,8 +5,15 @@ type Secret struct {
 	Secret []byte `json:"secret"`
 }
 
-// Secrets is the table of shared random keys, keyed by name. No record is ever deleted.
+// Secrets is the table of shared random keys, keyed by name.
 type Secrets struct{ Table[Secret] }
 
-// PutSecret writes a secret's record.
+func newSecrets() Secrets {
+	t := Secrets{newTable[Secret]("secret")}
+	// The records of a newer version's families are loaded here too, without content. They must not be written back.
+	t.holdsSecret = func(s *Secret) bool { return len(s.Secret) > 0 }
+	return t
+}
+
+// PutSecret writes a secret's record. If s is nil, it deletes the record.
 func (d *Draft) PutSecret(name string, s *Secret) { put(d, &d.Secrets.Table, name, s) }

@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"github.com/tidwall/btree"
+
+	"github.com/coordsvc/coordsvc/internal/seal"
 )
 
 // State is all stored data as of one ledger entry. A State that readers have received never changes.
@@ -26,6 +28,8 @@ type State struct {
 	Audit   Audit
 	Logouts LogoutLog
 	PlacementTables
+	// Keys encrypt the records that hold secrets. Set them before Load.
+	Keys seal.Keys
 
 	// This is the index of all orphans, current and past. It is kept here because it depends on several tables.
 	orphans *btree.Set[string]
@@ -36,6 +40,8 @@ type State struct {
 	// groups has the groups with peers, or with subscriptions that should run.
 	groups *btree.Set[string]
 	codec  *codec
+	// keysInUse has the ids of the keys that the stored secrets are encrypted with.
+	keysInUse map[string]bool
 	// keyBuffer is used again for each write.
 	keyBuffer *keyChange
 }
@@ -75,9 +81,10 @@ type WebhookTables struct {
 func New() State {
 	return State{
 		Peers: newPeers(), Past: newPastEpisodes(), StaleGroups: newStaleGroups(), Events: newEvents(),
-		Secrets: Secrets{newTable[Secret]("secret")}, orphans: new(btree.Set[string]), codec: newCodec(),
+		Secrets: newSecrets(), orphans: new(btree.Set[string]), codec: newCodec(),
 		unattended: new(btree.Set[string]), workersByLoad: new(btree.Set[string]), groups: new(btree.Set[string]),
 		Terms: newTermLog(), Audit: newAudit(), Logouts: newLogoutLog(), keyBuffer: new(keyChange),
+		keysInUse: map[string]bool{},
 		PlacementTables: PlacementTables{
 			Workloads: newWorkloads(), Offers: newOffers(), Placements: newPlacements(), Fleets: newFleets(),
 			Stalls: newStalls(), Runs: newRuns(), Members: newMembers(),
@@ -96,9 +103,10 @@ func New() State {
 // table is the part of Table that does not depend on the record's type.
 type table interface {
 	familyName() string
-	decode(name string, value []byte) (add func(*State), err error)
+	decode(name string, value []byte) (add func(*State), secret bool, err error)
 	fork()
-	encode(c *codec, yield func(key string, value []byte) bool) bool
+	encode(c *codec, keys seal.Keys, yield func(key string, value []byte) bool) bool
+	rewrites(d *Draft) []func()
 }
 
 // tables returns all tables of the state.
@@ -147,10 +155,7 @@ func (s *State) decode(records map[string][]byte, decoded chan<- func(*State)) e
 			return fmt.Errorf("there is no table for the record %q: the program that wrote it is newer than this one",
 				stored)
 		}
-		var add func(*State)
-		if value, err = s.codec.unpack(value); err == nil {
-			add, err = t.decode(name, value)
-		}
+		add, err := s.decodeRecord(t, stored, name, value)
 		if err != nil {
 			return fmt.Errorf("read the record %q: %w", stored, err)
 		}
@@ -159,12 +164,28 @@ func (s *State) decode(records map[string][]byte, decoded chan<- func(*State)) e
 	return nil
 }
 
+func (s *State) decodeRecord(t table, stored, name string, sealed []byte) (add func(*State), _ error) {
+	value, err := s.Keys.Open(stored, sealed)
+	if err != nil {
+		return nil, err
+	}
+	value, err = s.codec.unpack(value)
+	if err != nil {
+		return nil, err
+	}
+	add, secret, err := t.decode(name, value)
+	if secret {
+		s.keysInUse[seal.IDOf(sealed)] = true
+	}
+	return add, err
+}
+
 // Records yields all records as a store has them.
 func (s *State) Records() iter.Seq2[string, []byte] {
 	return func(yield func(string, []byte) bool) {
 		own := newCodec() // the ledger's writer must not wait for the shared one
 		for _, t := range s.tables() {
-			if !t.encode(own, yield) {
+			if !t.encode(own, s.Keys, yield) {
 				return
 			}
 		}

@@ -11,7 +11,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// Webhook is an HTTP endpoint that receives events. Its secrets are stored in plain text, because signing needs them.
+// Webhook is an HTTP endpoint that receives events. Its secrets cannot be hashed, because signing needs them.
 type Webhook struct {
 	ID             string            `json:"id"`
 	URL            string            `json:"url"`
@@ -59,6 +59,7 @@ type Webhooks struct {
 
 func newWebhooks() Webhooks {
 	t := Webhooks{Table: newTable[Webhook]("webhook")}
+	t.holdsSecret = always
 	t.deleted = t.addIndex(func(w *Webhook, keys *keyList) {
 		if w.Deleted {
 			keys.add()
@@ -131,6 +132,7 @@ const (
 
 func newDeliveries() Deliveries {
 	t := Deliveries{Table: newTable[Delivery]("delivery")}
+	t.holdsSecret = always // its errors, answers and event may quote the URL
 	t.byTurn = t.addIndex(func(r *Delivery, keys *keyList) {
 		rank := rankScheduled
 		if r.Manual {

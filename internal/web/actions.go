@@ -121,6 +121,9 @@ func (s *site) act(w http.ResponseWriter, r *http.Request, name string) {
 		s.fail(w, r, http.StatusForbidden, "This dashboard can only be read",
 			"It was started with --read-only. Use the API, or the dashboard of another replica.")
 		return
+	case p.reader.refusesAction(name):
+		s.refuseUnbound(w, r)
+		return
 	case !p.mayDo(name):
 		s.refuse(auth.RefusedScope)
 		s.Logger.Warn("action refused: the token's scope does not allow it",

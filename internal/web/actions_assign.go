@@ -56,14 +56,14 @@ func (f *form) askAssign() (*question, error) {
 }
 
 // candidates are the least loaded among a group's first healthy peers. Those stuck or asked to drain come last.
-func (s *site) candidates(group string, most int) (peers []query.Peer, _ error) {
+func (p *screen) candidates(group string, most int) (peers []query.Peer, _ error) {
 	q := query.PeerQuery{
 		Group:  group,
 		Status: []model.Status{model.StatusHealthy},
 		Page:   model.Page{Limit: min(most, listLimit)},
 	}
 	for more := true; more && len(peers) < most; more = q.Cursor != "" {
-		list, err := s.Reader.Peers(q)
+		list, err := p.Reader.Peers(q)
 		if err != nil {
 			return nil, err
 		}
@@ -101,9 +101,9 @@ func targetField(peers []query.Peer) views.Field {
 }
 
 // leftBesides are the other subscriptions that the orphan's peer left and nobody claims or was assigned.
-func (s *site) leftBesides(o *query.Orphan) []string {
+func (p *screen) leftBesides(o *query.Orphan) []string {
 	var names []string
-	left := s.Reader.PeerOrphans(model.PeerKey{Group: o.Group, InstanceID: o.InstanceID}, listLimit)
+	left := p.Reader.PeerOrphans(model.PeerKey{Group: o.Group, InstanceID: o.InstanceID}, listLimit)
 	for i := range left.Items {
 		if x := &left.Items[i]; x.ID != o.ID && x.State == model.OrphanOpen && x.Claim == nil &&
 			x.Assignment == nil {
@@ -114,20 +114,20 @@ func (s *site) leftBesides(o *query.Orphan) []string {
 }
 
 // assign makes the assignment, unless the same one is open. One at a time, so that a form that is sent twice makes one.
-func (s *site) assign(ctx context.Context, o *query.Orphan, target string, subs []string) (outcome, error) {
-	p, err := s.Reader.Peer(model.PeerKey{Group: o.Group, InstanceID: target})
+func (p *screen) assign(ctx context.Context, o *query.Orphan, target string, subs []string) (outcome, error) {
+	x, err := p.Reader.Peer(model.PeerKey{Group: o.Group, InstanceID: target})
 	switch {
 	case target == "":
 		return outcome{}, model.Invalid("/peer", "must be chosen")
 	case err != nil:
 		return outcome{}, missing(err, "peer")
-	case p.Status != model.StatusHealthy:
-		return outcome{}, model.Invalid("/peer", "is "+string(p.Status)+" meanwhile; choose another one")
+	case x.Status != model.StatusHealthy:
+		return outcome{}, model.Invalid("/peer", "is "+string(x.Status)+" meanwhile; choose another one")
 	}
 	work := pick(len(subs) == 1, short(subs[0]), counted(len(subs), "", "subscriptions"))
-	s.assigning.Lock()
-	defer s.assigning.Unlock()
-	list, err := s.Reader.Assignments(query.AssignmentQuery{
+	p.assigning.Lock()
+	defer p.assigning.Unlock()
+	list, err := p.Reader.Assignments(query.AssignmentQuery{
 		Group: o.Group, TargetInstanceID: target, Page: model.Page{Limit: listLimit},
 		State: openAssignments(),
 	})
@@ -141,7 +141,7 @@ func (s *site) assign(ctx context.Context, o *query.Orphan, target string, subs 
 			return unchanged(fmt.Sprintf("%s is asked already to take %s", short(target), work)), nil
 		}
 	}
-	_, err = s.Service.Assign(ctx, model.Assignment{
+	_, err = p.Service.Assign(ctx, model.Assignment{
 		Group: o.Group, TargetInstanceID: target, Subscriptions: subs, SourceInstanceID: o.InstanceID,
 	})
 	return done(fmt.Sprintf("%s is asked to take %s", short(target), work)), err

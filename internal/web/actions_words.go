@@ -35,6 +35,8 @@ func inWords(err error) (status int, text string) {
 	case errors.Is(err, model.ErrNotFound):
 		return http.StatusNotFound,
 			"It no longer exists. Go back to see the current state."
+	case errors.Is(err, model.ErrOtherGroup):
+		return http.StatusForbidden, "Your token does not allow this. Choose one of its groups."
 	case errors.Is(err, model.ErrLeaving):
 		return http.StatusConflict, "It has announced its shutdown already."
 	case errors.Is(err, model.ErrNotDraining):

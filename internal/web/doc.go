@@ -7,6 +7,7 @@
 //	headline.go             the line above everything   share.go             one rendering for many readers
 //	actions.go              asking before acting        actions_*.go         what each action asks and does
 //	group.go                a group's verdict           seats.go, timeline.go   its squares, and its history
+//	reader.go               what a token may do         team.go              reads of a token bound to groups
 //	result.go               the outcome of an action    live.go              the stream
 //
 // # Pages

@@ -19,9 +19,9 @@ type groupFigure struct {
 	workers int
 }
 
-// groupFigures are in the order of their trouble.
+// groupFigures are in the order of their trouble. A bound reader has no view of all groups, so it always gets them all.
 func (p *screen) groupFigures() []groupFigure {
-	list := each(p.groups(), func(g query.GroupSummary) groupFigure {
+	list := each(pick(p.reader.bound(), p.sum.Groups, p.groups()), func(g query.GroupSummary) groupFigure {
 		counts, _ := p.counts(g.Group)
 		workers := counts.Peers[model.StatusHealthy] + counts.Peers[model.StatusDraining] + counts.Overdue
 		return groupFigure{counts, p.Reader.Standing(g.Group), p.Reader.Rollout(g.Group), workers}

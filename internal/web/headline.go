@@ -106,6 +106,7 @@ func whileDown(part string) string {
 		"store":       "Changes such as shutdowns and claims get 503 until it is back.",
 		"elector":     "No leader can be elected until it is back.",
 		"certificate": "The TLS certificate is invalid or has expired. The last valid one stays in use.",
+		"keys":        "The last valid keys stay in use. Repair the file before a replica restarts.",
 		"tokens":      "The last valid file stays in force, with the entries that were removed since.",
 	}[part]
 }

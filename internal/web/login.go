@@ -62,10 +62,10 @@ func (s *site) admit(w http.ResponseWriter, r *http.Request, p string) (*http.Re
 		wire.WriteProblem(w, http.StatusUnauthorized, "about:blank", "Log in first",
 			"This page is for people who logged in at "+s.BasePath+loginPath+".")
 		return r, false
-	case !reader.Scope.Allows(auth.Viewer) || len(reader.Groups)+len(reader.Instances) > 0:
+	case !reader.Scope.Allows(auth.Viewer) || len(reader.Instances) > 0:
 		s.refuse(auth.RefusedScope)
 		s.loginPage(w, r, http.StatusForbidden,
-			"This token cannot open the dashboard. Use a viewer's token that is not bound to groups or instances.")
+			"This token cannot open the dashboard. Use a viewer's token that is not bound to instances.")
 		return r, false
 	}
 	s.Login.Renew(w, r)
@@ -170,33 +170,6 @@ func (s *site) loginPage(w http.ResponseWriter, r *http.Request, status int, fau
 	s.renderOnce(w, r, status, views.LoginPage(views.Login{
 		Theme: theme(r), Asset: s.assets.url, Action: s.BasePath + loginPath, Next: localPath(next), Fault: fault,
 	}))
-}
-
-// needed is the scope that an action needs. What decides where events are sent is an admin's.
-func needed(action string) auth.Scope {
-	switch action {
-	case "rotate-secret", "enable", "disable":
-		return auth.Admin
-	}
-	return auth.Operator
-}
-
-// mayDo reports whether the reader may do an action; for "", what operators do.
-func (p *screen) mayDo(action string) bool {
-	return !p.reader.readOnly && (p.Login == nil || p.reader.scope.Allows(needed(action)))
-}
-
-// reader is what somebody may do here.
-type reader struct {
-	// scope is their token's, "" where nobody is asked.
-	scope auth.Scope
-	// readOnly: whatever their token allows.
-	readOnly bool
-}
-
-func (s *site) readerOf(r *http.Request) reader {
-	p, _ := auth.From(r.Context())
-	return reader{p.Scope, s.ReadOnly(r.Context())}
 }
 
 // account is nil in an update, which readers share. The script keeps the one that it has.

@@ -61,6 +61,7 @@ type Reader interface {
 	Plans(group string) []state.Plan
 	Elections(q query.ElectionQuery) (model.List[query.Election], error)
 	Glance(group string) query.Summary
+	SummaryOf(groups []string) query.Summary
 	Events(q query.EventQuery) (model.List[query.JournalEntry], error)
 	Audit(q query.AuditQuery) (model.List[state.AuditRecord], error)
 	Invalidations(ctx context.Context, deliver func(query.Invalidation) error) error

@@ -64,6 +64,11 @@ func (s *site) dispatch(w http.ResponseWriter, r *http.Request, path string) {
 func isUpdate(r *http.Request) bool { return r.Header.Get("X-Live") != "" }
 
 func (s *site) show(w http.ResponseWriter, r *http.Request, page route, id string) {
+	reader := s.readerOf(r)
+	if reader.refusesPage(page, r.URL.Query().Get(paramGroup)) || page.path == "/groups/" && reader.refusesPage(page, id) {
+		s.refuseUnbound(w, r)
+		return
+	}
 	v, err := parseView(page.path+url.PathEscape(id), r.URL.Query())
 	if err != nil {
 		s.failWith(w, r, err)
@@ -74,13 +79,16 @@ func (s *site) show(w http.ResponseWriter, r *http.Request, page route, id strin
 	}
 	render := func(ctx context.Context) picture {
 		p := s.screen(r, v)
+		if reader.bound() && id == "" && !v.has(paramGroup) { // its lists show one group at a time
+			p.look(v.set(paramGroup, p.firstGroup()))
+		}
 		p.id = id
-		p.title = pick(page.path == "/", "", page.label)
+		p.title = pick(page.path == "/", "", p.label(page))
 		parts := page.parts(p)
 		if p.err != nil {
 			return picture{err: p.err}
 		}
-		return draw(ctx, p.frame(append([]node{pick(id == "", views.Heading(page.label), p.crumb)}, parts...)...))
+		return draw(ctx, p.frame(append([]node{pick(id == "", views.Heading(p.label(page)), p.crumb)}, parts...)...))
 	}
 	var p picture
 	if isUpdate(r) {
@@ -96,13 +104,17 @@ func (s *site) show(w http.ResponseWriter, r *http.Request, page route, id strin
 	}
 }
 
+func (p *screen) label(page route) string {
+	return pick(page.path == "/webhooks" && p.reader.bound(), "Silences", page.label)
+}
+
 // navigation carries the group along, unless it does not exist.
 func (p *screen) navigation() (links []views.Link) {
 	group := pick(len(p.groups()) > 0, p.group(), "")
 	for _, page := range routes() {
 		to := pick(page.path == "/groups", p.groupView(group), p.at(page.path, paramGroup, group))
-		if page.label != "" && (page.path != "/groups" || group != "") {
-			l := p.to(page.label, to)
+		if page.label != "" && (page.path != "/groups" || group != "") && !p.reader.refusesPage(page, "") {
+			l := p.to(p.label(page), to)
 			l.Current = p.under(page.path)
 			links = append(links, l)
 		}

@@ -21,6 +21,10 @@ type screen struct {
 	view
 	moment
 
+	// Reader and Webhooks are the site's, restricted to the groups of the reader's token.
+	Reader   Reader
+	Webhooks Webhooks
+
 	r      *http.Request
 	reader reader
 	sum    query.Summary
@@ -36,7 +40,12 @@ type screen struct {
 }
 
 func (s *site) screen(r *http.Request, v view) *screen {
-	p := &screen{site: s, view: v, r: r, reader: s.readerOf(r)}
+	p := &screen{site: s, view: v, r: r, reader: s.readerOf(r), Reader: s.Reader, Webhooks: s.Webhooks}
+	if p.reader.bound() {
+		own := team{s.Reader, p.reader.groups}
+		p.Reader = own
+		p.Webhooks = teamWebhooks{s.Webhooks, own}
+	}
 	p.readCounts(v.group())
 	return p
 }
@@ -163,12 +172,13 @@ func (p *screen) groupSwitch() node {
 	return views.GroupSwitch(p.BasePath+to.route, to.hidden(), f)
 }
 
-// groupField offers the groups, after a choice for none if that has a label. With too many, the name is typed.
+// groupField offers the groups, after a choice for none if that has a label and the token is not bound. With too
+// many, the name is typed.
 func (p *screen) groupField(name, none string, note func(query.GroupSummary) string) views.Field {
 	if len(p.sum.Groups) > query.MaxGroups {
 		return views.Field{Name: name, Label: "Group", Max: "255"}
 	}
-	options := pick(none != "", []string{"", none}, nil)
+	options := pick(none != "" && !p.reader.bound(), []string{"", none}, nil)
 	for _, g := range p.sum.Groups {
 		options = append(options, g.Group, g.Group+note(g))
 	}

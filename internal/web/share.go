@@ -106,5 +106,5 @@ func (s *site) shareKey(r *http.Request) string {
 	if auth.OverTLS(r) {
 		key = "s " + key
 	}
-	return fmt.Sprint(s.readerOf(r), " ", theme(r), " ", key)
+	return fmt.Sprintf("%#v %s %s", s.readerOf(r), theme(r), key)
 }

@@ -18,6 +18,9 @@ const endpointsPerPage, deliveriesPerPage = 50, 20
 
 // webhooks lists the endpoints, and how their deliveries do.
 func (p *screen) webhooks() []node {
+	if p.reader.bound() {
+		return []node{p.silences()}
+	}
 	list, err := p.Webhooks.List(p.page(endpointsPerPage))
 	p.failed(err)
 	t := table(p, "endpoints", "Endpoints", endpointColumns(), list,

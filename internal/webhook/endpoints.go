@@ -198,7 +198,7 @@ func (e *Webhooks) Patch(ctx context.Context, id string, req Patch) (Webhook, er
 		return Webhook{}, err
 	}
 	var f fields
-	if req.URL != nil && *req.URL != shownURL(known) {
+	if changesURL(known, &req) {
 		// It may have to ask for the host's address, and the writer does not wait for that
 		e.checkURL(ctx, *req.URL, &f)
 	}
@@ -215,7 +215,7 @@ func (e *Webhooks) Patch(ctx context.Context, id string, req Patch) (Webhook, er
 }
 
 func patch(w *state.Webhook, req *Patch, now time.Time, f *fields) {
-	if req.URL != nil && *req.URL != shownURL(w) {
+	if changesURL(w, req) {
 		w.URL = *req.URL
 	}
 	if req.EventTypes != nil {
@@ -300,7 +300,8 @@ func (e *Webhooks) RotateSecret(ctx context.Context, id string, req RotateSecret
 func (e *Webhooks) view(w *state.Webhook) Webhook {
 	s := e.ledger.View()
 	v := Webhook{
-		ID: w.ID, URL: shownURL(w), EventTypes: w.EventTypes, Groups: w.Groups, Headers: redactHeaders(w.Headers),
+		ID: w.ID, URL: maskedURL(w), AdminURL: shownURL(w),
+		EventTypes: w.EventTypes, Groups: w.Groups, Headers: redactHeaders(w.Headers),
 		Description: w.Description, Enabled: w.Enabled, DisabledReason: w.DisabledReason, DisabledAt: w.DisabledAt,
 		CreatedAt: w.CreatedAt, UpdatedAt: w.UpdatedAt, Format: string(w.Format),
 		Counts: Counts{

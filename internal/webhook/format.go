@@ -2,9 +2,12 @@ package webhook
 
 import (
 	"crypto/sha256"
+	"encoding/base64"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"net/http"
+	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -54,16 +57,11 @@ func bodies(
 	return all, nil
 }
 
-// withoutSecrets cuts a receiver's answer off where it repeats a secret part of the URL, or the routing key.
+// withoutSecrets cuts a receiver's answer off where it repeats a secret of the request.
 func withoutSecrets(w *state.Webhook, answer string) string {
 	const shortestSecret, recognized = 16, 8 // the answer may be cut short within a secret
-	if w.Format == "" {
-		return answer
-	}
-	_, address, _ := strings.Cut(w.URL, "//")
-	_, path, _ := strings.Cut(address, "/")
-	separates := func(r rune) bool { return strings.ContainsRune("/?&=", r) }
-	for part := range strings.FieldsFuncSeq(path+"/"+w.RoutingKey, separates) {
+	separates := func(r rune) bool { return strings.ContainsRune("/?&=: ", r) }
+	for part := range strings.FieldsFuncSeq(strings.Join(sentSecrets(w), " "), separates) {
 		if len(part) < shortestSecret {
 			continue
 		}
@@ -72,6 +70,23 @@ func withoutSecrets(w *state.Webhook, answer string) string {
 		}
 	}
 	return answer
+}
+
+func sentSecrets(w *state.Webhook) []string {
+	all := append(slices.Collect(maps.Values(w.Headers)), w.RoutingKey)
+	u, err := url.Parse(w.URL)
+	if err != nil {
+		return all
+	}
+	if w.Format != "" {
+		all = append(all, u.EscapedPath())
+	}
+	if u.User != nil {
+		password, _ := u.User.Password()
+		basic := u.User.Username() + ":" + password
+		all = append(all, basic, base64.StdEncoding.EncodeToString([]byte(basic)))
+	}
+	return append(all, u.RawQuery)
 }
 
 // pauseAfter returns how long a webhook waits after an answer, so that it keeps to its service's rate limit.

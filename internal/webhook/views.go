@@ -58,9 +58,9 @@ type RotateSecret struct {
 // Webhook is an endpoint as it is shown.
 type Webhook struct {
 	ID string
-	// URL has its password redacted. With a Format, its path and query are too.
-	URL, Format string
-	EventTypes  []string
+	// URL has its credentials and query redacted, and AdminURL only its password. With a Format, both hide the path too.
+	URL, AdminURL, Format string
+	EventTypes            []string
 	// Groups is empty for every group.
 	Groups []string
 	// Headers has every value redacted.
@@ -105,6 +105,26 @@ func shownURL(w *state.Webhook) string {
 		return rules.PublicURL(w)
 	}
 	return u.Redacted()
+}
+
+// maskedURL also hides the other places where receivers take a key: the query, and a user without a password.
+func maskedURL(w *state.Webhook) string {
+	u, err := url.Parse(w.URL)
+	if err != nil || w.Format != "" {
+		return shownURL(w)
+	}
+	if _, hasPassword := u.User.Password(); u.User != nil && !hasPassword {
+		u.User = url.User("xxxxx")
+	}
+	if u.RawQuery != "" {
+		u.RawQuery = redacted
+	}
+	return u.Redacted()
+}
+
+// changesURL is false for a URL that is sent back as it was shown.
+func changesURL(w *state.Webhook, req *Patch) bool {
+	return req.URL != nil && *req.URL != shownURL(w) && *req.URL != maskedURL(w)
 }
 
 func redactHeaders(headers map[string]string) map[string]string {

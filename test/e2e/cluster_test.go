@@ -63,6 +63,13 @@ func identity(i int) string { return string(rune('a' + i)) }
 
 func (c *cluster) start(i int, args ...string) *service {
 	c.t.Helper()
+	s, err := c.tryStart(i, args...)
+	require.NoError(c.t, err)
+	return s
+}
+
+func (c *cluster) tryStart(i int, args ...string) (*service, error) {
+	c.t.Helper()
 	flag := "--consul-addr"
 	switch {
 	case strings.HasPrefix(c.store, "postgres://"):
@@ -70,11 +77,9 @@ func (c *cluster) start(i int, args ...string) *service {
 	case slices.Contains(c.args, "--kubernetes-namespace"):
 		flag = "--kubernetes-url"
 	}
-	s, err := tryServeWith(c.t, cmp.Or(c.program, binary), c.env, c.t.TempDir(),
+	return tryServeWith(c.t, cmp.Or(c.program, binary), c.env, c.t.TempDir(),
 		slices.Concat([]string{"--cluster", c.name, "--identity", identity(i), flag, c.store}, c.args,
 			args)...)
-	require.NoError(c.t, err)
-	return s
 }
 
 // leader waits for one replica that says it leads, and answers its index.

@@ -132,3 +132,11 @@ func TestOnKubernetesStoreCopyMovesInAndOut(t *testing.T) {
 	copyStore("kubernetes", "embedded", last)
 	assert.Len(t, items(t, serve(t, last, timeless...).get("/v1/claims")), 2)
 }
+
+func TestOnKubernetesKeysRotateWhileReplicasServe(t *testing.T) {
+	k := engine.SharedKubernetes(t)
+	namespace, args := onKubernetes(t, k)
+	newCluster(t, k.URL(), args...).rotateKeys(func() string {
+		return decodeValues(fmt.Sprint(k.Call(t, http.MethodGet, "/api/v1/namespaces/"+namespace+"/secrets", nil)))
+	})
+}

@@ -8,6 +8,7 @@ import threading
 
 import pika
 
+BROKER = pika.URLParameters(os.environ["AMQP_URL"])
 EXCHANGE = os.environ.get("EXCHANGE", "__eventsource_coordination")
 TOPICS = "__eventsource_coordination."
 ME = {"group": "orders", "instance_id": "worker-1", "incarnation": str(os.getpid())}
@@ -22,7 +23,10 @@ def now(later=0):
 
 def publish(channel, topic, body, expiration=None, lasting=False):
     properties = pika.BasicProperties(
-        content_type="application/json", delivery_mode=2 if lasting else 1, expiration=expiration
+        content_type="application/json",
+        delivery_mode=2 if lasting else 1,
+        expiration=expiration,
+        user_id=BROKER.credentials.username,  # for --amqp-require-user-id
     )
     channel.basic_publish(EXCHANGE, TOPICS + topic, json.dumps({**ME, **body}), properties)
 
@@ -40,7 +44,7 @@ def assigned(channel, method, properties, body):
 
 
 def live():
-    connection = pika.BlockingConnection(pika.URLParameters(os.environ["AMQP_URL"]))
+    connection = pika.BlockingConnection(BROKER)
     channel = connection.channel()
     channel.confirm_delivery()  # what is published has arrived, or raises
     channel.exchange_declare(EXCHANGE, "topic", durable=True)

@@ -26,6 +26,11 @@ func (s *Store) compact(limit int64) {
 	if used := size - free; used > limit || 3*used > free {
 		return
 	}
+	s.cramped = s.Scrub() != nil
+}
+
+// Scrub replaces the file by a copy without free pages. It implements ledger.Scrubber.
+func (s *Store) Scrub() error {
 	var smaller *bolt.DB
 	err := s.dir.Replace(func(path string) (err error) {
 		if smaller, err = openDatabase(path, time.Second); err != nil {
@@ -34,7 +39,6 @@ func (s *Store) compact(limit int64) {
 		return bolt.Compact(smaller, s.db, quickToCopy)
 	})
 	unused := smaller
-	s.cramped = err != nil
 	if err == nil {
 		unused = s.db
 		s.db = smaller
@@ -43,6 +47,7 @@ func (s *Store) compact(limit int64) {
 	if unused != nil {
 		_ = unused.Close() // its file is removed already
 	}
+	return err
 }
 
 // update is a transaction that is durable when it returns: a crash must not bring the replaced file back.

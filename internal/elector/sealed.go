@@ -1,0 +1,87 @@
+package elector
+
+import (
+	"context"
+	"encoding/base64"
+	"fmt"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/seal"
+)
+
+const (
+	sealedPrefix = "sealed:"
+	sealedName   = "leader"
+)
+
+// sealedLock encrypts the secret with which the replicas sign forwarded requests.
+type sealedLock struct {
+	Lock
+
+	keys      func() seal.Keys
+	announced atomic.Pointer[announcement]
+	// opened is the last secret that was read. It is the same for a whole session, whatever becomes of the keys.
+	opened atomic.Pointer[announcement]
+}
+
+// announcement is what the lock has, and under which key.
+type announcement struct {
+	session, key string
+	holder       Holder
+}
+
+// Take stores no secret, because followers ignore a leader that still loads. Its key may yet prove to be wrong.
+func (l *sealedLock) Take(ctx context.Context, h Holder) (string, bool, error) {
+	h.Secret = ""
+	return l.Lock.Take(ctx, h)
+}
+
+// Announce implements Lock.
+func (l *sealedLock) Announce(ctx context.Context, session string, h Holder) error {
+	keys := l.keys()
+	stored := h
+	if keys.ID() != seal.None {
+		stored.Secret = sealedPrefix + base64.RawURLEncoding.EncodeToString(keys.Seal(sealedName, []byte(h.Secret)))
+	}
+	err := l.Lock.Announce(ctx, session, stored)
+	if err == nil {
+		l.announced.Store(&announcement{session, keys.ID(), h})
+	}
+	return err
+}
+
+// Renew also announces the secret again after a change of the key, so that the old key can be removed during a term.
+func (l *sealedLock) Renew(ctx context.Context, session string) error {
+	if err := l.Lock.Renew(ctx, session); err != nil {
+		return err
+	}
+	if a := l.announced.Load(); a != nil && a.session == session && a.key != l.keys().ID() {
+		return l.Announce(ctx, session, a.holder)
+	}
+	return nil
+}
+
+// Read implements Lock.
+func (l *sealedLock) Read(ctx context.Context, index uint64, wait time.Duration) (Sight, error) {
+	seen, err := l.Lock.Read(ctx, index, wait)
+	text, sealed := strings.CutPrefix(seen.Holder.Secret, sealedPrefix)
+	if err != nil || !sealed || seen.Session == "" {
+		return seen, err
+	}
+	if known := l.opened.Load(); known != nil && known.session == seen.Session {
+		seen.Holder.Secret = known.holder.Secret
+		return seen, nil
+	}
+	secret, err := base64.RawURLEncoding.DecodeString(text)
+	if err == nil {
+		secret, err = l.keys().Open(sealedName, secret)
+	}
+	if err != nil {
+		return Sight{}, fmt.Errorf("read the secret of the leader %q: %w", seen.Holder.Identity, err)
+	}
+	seen.Holder.Secret = string(secret)
+	l.opened.Store(&announcement{session: seen.Session, holder: seen.Holder})
+	return seen, nil
+}

@@ -1,0 +1,200 @@
+package web
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// team is the Reader of a token that is bound to groups. For it, no other group exists. It embeds nothing, so a new
+// read does not compile until it is restricted here.
+type team struct {
+	all    Reader
+	groups []string
+}
+
+// noGroup is no valid name, so it has no records.
+const noGroup = "\x01"
+
+func (t team) has(group string) bool { return slices.Contains(t.groups, group) }
+
+// own replaces another group by one without records. A list of all groups becomes that of the first.
+func (t team) own(group string) string {
+	group = cmp.Or(group, t.groups[0])
+	return pick(t.has(group), group, noGroup)
+}
+
+func (t team) peer(k model.PeerKey) model.PeerKey {
+	k.Group = t.own(k.Group)
+	return k
+}
+
+func (t team) subscription(k model.SubscriptionKey) model.SubscriptionKey {
+	k.Group = t.own(k.Group)
+	return k
+}
+
+// ifOwn hides a record that was found by its id. An unknown id has no group, so both get the same answer.
+func ifOwn[R any](t team, group string, record R, err error) (R, error) {
+	if !t.has(group) {
+		return *new(R), model.ErrNotFound
+	}
+	return record, err
+}
+
+func (t team) Glance(string) query.Summary { return t.SummaryOf(t.groups) }
+
+func (t team) SummaryOf(groups []string) query.Summary {
+	sum := t.all.SummaryOf(each(groups, t.own))
+	sum.Replicas = nil
+	sum.Parts = each(sum.Parts, func(h model.PartHealth) model.PartHealth {
+		h.Reason = "" // it may quote the token file, or the bindings of the bus
+		return h
+	})
+	return sum
+}
+
+// Standing has only the count of subscriptions that stand still, if it is asked for all groups.
+func (t team) Standing(group string) (sum query.Standing) {
+	if group != "" {
+		return t.all.Standing(t.own(group))
+	}
+	for _, g := range t.groups {
+		s := t.all.Standing(g)
+		sum.Still += s.Still
+		sum.Oldest = append(sum.Oldest, s.Oldest...)
+	}
+	slices.SortStableFunc(sum.Oldest, func(a, b query.Standstill) int { return a.Since.Compare(b.Since) })
+	sum.Oldest = sum.Oldest[:min(len(sum.Oldest), namesShown)]
+	return sum
+}
+
+func (t team) Peers(q query.PeerQuery) (model.List[query.Peer], error) {
+	q.Group = t.own(q.Group)
+	return t.all.Peers(q)
+}
+
+func (t team) Subscriptions(q query.SubscriptionQuery) (model.List[query.Subscription], error) {
+	q.Group = t.own(q.Group)
+	return t.all.Subscriptions(q)
+}
+
+func (t team) Orphans(q query.OrphanQuery) (model.List[query.Orphan], error) {
+	q.Group = t.own(q.Group)
+	return t.all.Orphans(q)
+}
+
+func (t team) Claims(q query.ClaimQuery) (model.List[query.Claim], error) {
+	q.Group = t.own(q.Group)
+	return t.all.Claims(q)
+}
+
+func (t team) Assignments(q query.AssignmentQuery) (model.List[state.Assignment], error) {
+	q.Group = t.own(q.Group)
+	return t.all.Assignments(q)
+}
+
+func (t team) Elections(q query.ElectionQuery) (model.List[query.Election], error) {
+	q.Group = t.own(q.Group)
+	return t.all.Elections(q)
+}
+
+func (t team) Events(q query.EventQuery) (model.List[query.JournalEntry], error) {
+	q.Group = t.own(q.Group)
+	return t.all.Events(q)
+}
+
+func (t team) Audit(q query.AuditQuery) (model.List[state.AuditRecord], error) {
+	q.Group = t.own(q.Group)
+	return t.all.Audit(q)
+}
+
+func (t team) Orphan(id string) (query.Orphan, error) {
+	o, err := t.all.Orphan(id)
+	return ifOwn(t, o.Group, o, err)
+}
+
+func (t team) ClaimByID(id string) (query.Claim, error) {
+	c, err := t.all.ClaimByID(id)
+	return ifOwn(t, c.Group, c, err)
+}
+
+func (t team) PlanByID(id string) (state.Plan, error) {
+	p, err := t.all.PlanByID(id)
+	return ifOwn(t, p.Group, p, err)
+}
+
+func (t team) Conflicts(group string, limit int) []query.Conflict {
+	return t.all.Conflicts(t.own(group), limit)
+}
+
+func (t team) LabelCounts(group, label string, limit int) ([]query.LabelCount, int) {
+	return t.all.LabelCounts(t.own(group), label, limit)
+}
+
+func (t team) Placements(group string, p model.Page, in ...state.Condition) (model.List[query.Placement], error) {
+	return t.all.Placements(t.own(group), p, in...)
+}
+
+func (t team) Lags(group string, most int) []query.Lag { return t.all.Lags(t.own(group), most) }
+func (t team) Names(group string) ([]string, error)    { return t.all.Names(t.own(group)) }
+func (t team) Board(group string) (query.Board, error) { return t.all.Board(t.own(group)) }
+func (t team) Troubles(group string) []query.Trouble   { return t.all.Troubles(t.own(group)) }
+func (t team) Rollout(group string) query.Rollout      { return t.all.Rollout(t.own(group)) }
+func (t team) Plans(group string) []state.Plan         { return t.all.Plans(t.own(group)) }
+
+func (t team) Peer(k model.PeerKey) (query.Peer, error)   { return t.all.Peer(t.peer(k)) }
+func (t team) Lag(k model.PeerKey, sub string) *query.Lag { return t.all.Lag(t.peer(k), sub) }
+func (t team) Successors(k model.PeerKey) []query.Move    { return t.all.Successors(t.peer(k)) }
+func (t team) Pinned(k model.PeerKey) []string            { return t.all.Pinned(t.peer(k)) }
+
+func (t team) PeerOrphans(k model.PeerKey, limit int) model.List[query.Orphan] {
+	return t.all.PeerOrphans(t.peer(k), limit)
+}
+
+func (t team) Subscription(k model.SubscriptionKey) (query.Subscription, error) {
+	return t.all.Subscription(t.subscription(k))
+}
+
+func (t team) Placement(k model.SubscriptionKey) (query.Placement, error) {
+	return t.all.Placement(t.subscription(k))
+}
+
+func (t team) Runs(k model.SubscriptionKey) []state.Run { return t.all.Runs(t.subscription(k)) }
+
+func (t team) Timeline(k model.SubscriptionKey) query.Timeline {
+	return t.all.Timeline(t.subscription(k))
+}
+
+func (t team) MoveTargets(k model.SubscriptionKey, most int) []string {
+	return t.all.MoveTargets(t.subscription(k), most)
+}
+
+// Invalidations name no group.
+func (t team) Invalidations(ctx context.Context, deliver func(query.Invalidation) error) error {
+	return t.all.Invalidations(ctx, deliver)
+}
+
+// teamWebhooks shows a team only its silences. The pages and actions of endpoints refuse it before they read.
+type teamWebhooks struct {
+	Webhooks
+
+	team team
+}
+
+func (teamWebhooks) Failing() int { return 0 }
+
+func (t teamWebhooks) ActiveSilences() []state.Silence {
+	return slices.DeleteFunc(slices.Clone(t.Webhooks.ActiveSilences()), func(s state.Silence) bool {
+		return !t.team.has(s.Group)
+	})
+}
+
+func (t teamWebhooks) Silence(id string) (state.Silence, error) {
+	s, err := t.Webhooks.Silence(id)
+	return ifOwn(t.team, s.Group, s, err)
+}
