@@ -75,7 +75,7 @@ dist: ## Archives for linux and darwin and the Python package in dist/, with che
 
 .PHONY: quick
 quick: ## The unit tests that a change affects, and a few seeds; needs only Go, and takes about a minute
-	SIM_SEEDS=8 SIM_MINUTES=6 $(GO) test -vet=off -parallel 8 ./...
+	SIM_SEEDS=8 SIM_MINUTES=6 $(GO) test -vet=off -parallel 8 -skip AMillion ./...
 
 .PHONY: test
 test: export MAY_LEAVE_OUT ?= yes

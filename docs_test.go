@@ -1,6 +1,7 @@
 package coordsvc_test
 
 import (
+	"bytes"
 	"io/fs"
 	"os"
 	"path"
@@ -127,6 +128,34 @@ func anchors(text string) []string {
 		}, m[1]))
 	}
 	return all
+}
+
+func TestEveryThreatNamesTestsThatExist(t *testing.T) {
+	t.Parallel()
+	var source []byte
+	for _, pattern := range []string{"internal/*/*_test.go", "internal/*/*/*_test.go", "cmd/*/*_test.go", "test/e2e/*_test.go"} {
+		files, _ := filepath.Glob(pattern) // the patterns are valid
+		for _, file := range files {
+			text, err := os.ReadFile(file)
+			if err != nil {
+				t.Fatal(err)
+			}
+			source = append(source, text...)
+		}
+	}
+	_, table, _ := strings.Cut(documents(t)["docs/security.md"], "| threat | control | tests |\n| --- | --- | --- |\n")
+	table, _, _ = strings.Cut(table, "\n\n")
+	for row := range strings.SplitSeq(table, "\n") {
+		names := regexp.MustCompile(`\bTest\w+`).FindAllString(row, -1)
+		if names == nil {
+			t.Errorf("no test in the row %q", row)
+		}
+		for _, name := range names {
+			if !bytes.Contains(source, []byte("\nfunc "+name+"(")) {
+				t.Errorf("there is no test %s", name)
+			}
+		}
+	}
 }
 
 // The README's commands are targets of the Makefile, and every target that a document names exists.

@@ -28,8 +28,9 @@ info:
 
     **Credentials.** With a token file (`--auth-file`), the service requires `Authorization: Bearer coordsvc_…`, or the
     token of a Kubernetes ServiceAccount that the file admits. A token has the scope worker, viewer, operator or admin,
-    and may be bound to groups and instances. A missing or invalid token gets 401. A token that does not allow the call
-    gets 403. Only `/livez`, `/healthz` and `/readyz` without `verbose` need no token.
+    and may be bound to groups and instances. A missing, invalid or expired token gets 401. A token that does not allow
+    the call gets 403. Only `/livez`, `/healthz` and `/readyz` without `verbose` need no token. With `--rate-limit`,
+    any other call may get 429.
   license:
     name: Apache-2.0
     url: https://www.apache.org/licenses/LICENSE-2.0

@@ -147,7 +147,8 @@ func ProblemTypes() []ProblemType { //nolint:funlen // a table
 		},
 		{
 			"limit-reached", http.StatusTooManyRequests, "A configured limit is reached",
-			"The request would exceed a [configured](configuration.md#limits) or [fixed](operations.md#sizes) limit.",
+			"The request would exceed a [configured](configuration.md#limits) or [fixed](operations.md#sizes) limit, " +
+				"or the [rate limit](security.md#rate-limit).",
 			"Yes, after `Retry-After`. If it persists, raise the setting.",
 		},
 		{

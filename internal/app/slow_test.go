@@ -86,6 +86,7 @@ func TestNewServer_LargeHeadersAreRefused(t *testing.T) {
 			require.NoError(t, err)
 			require.NoError(t, answer.Body.Close())
 			assert.Equal(t, want, answer.StatusCode)
+			time.Sleep(time.Second) // net/http lingers after a refusal
 		})
 	}
 }
@@ -119,7 +120,6 @@ func connect(t *testing.T, sent string, handler http.HandlerFunc) net.Conn {
 		require.NoError(t, ours.Close())
 		require.NoError(t, server.Close())
 		require.ErrorIs(t, <-served, http.ErrServerClosed)
-		time.Sleep(time.Second) // net/http lingers after a refusal
 	})
 	return ours
 }

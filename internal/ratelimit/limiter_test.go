@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/netip"
-	"runtime"
 	"testing"
 	"time"
 
@@ -129,25 +128,15 @@ func TestFailedSignIn_LimitsProgramsOnlyWithAGeneralLimit(t *testing.T) {
 	assert.Nil(t, on.Stranger(from("192.0.2.2:1")))
 }
 
-func TestLimiter_AMillionAddressesLeaveMemoryFlat(t *testing.T) {
+func TestRequest_AFloodOfAddressesFillsTwoGenerationsAndLimitsNoOther(t *testing.T) {
+	t.Parallel()
 	l := newRig(1)
 	address := netip.MustParseAddr("10.0.0.0")
-	heapAfter := func(addresses int) int64 {
-		for range addresses {
-			address = address.Next()
-			r := from(address.String() + ":1")
-			if l.Request(r) != nil || l.FailedSignIn(r) != nil {
-				t.Fatalf("the flood has limited %s", address)
-			}
-		}
-		runtime.GC()
-		var m runtime.MemStats
-		runtime.ReadMemStats(&m)
-		return int64(m.HeapAlloc)
+	for range 5 * generationSize {
+		address = address.Next()
+		require.Nil(t, l.Request(from(address.String()+":1")))
 	}
-	full := heapAfter(100_000)
-	assert.Less(t, heapAfter(900_000)-full, int64(256<<10))
-	runtime.KeepAlive(l)
+	assert.LessOrEqual(t, len(l.callers.newer)+len(l.callers.older), 2*generationSize)
 }
 
 func TestWorker_AllocatesNothing(t *testing.T) {

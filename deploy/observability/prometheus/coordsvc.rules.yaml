@@ -134,6 +134,15 @@ groups:
           description: The last valid version stays in force at {{ $labels.instance }}. Later changes are ignored.
           runbook_url: docs/runbooks.md#coordsvctokenfilenotready
 
+      - alert: CoordsvcKeyFileNotReady
+        expr: coordsvc_part_ready{part="keys"} == 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: The key file of {{ $labels.instance }} cannot be used.
+          description: The last valid keys stay in use at {{ $labels.instance }}. It would not start again.
+          runbook_url: docs/runbooks.md#coordsvckeyfilenotready
+
       # No worker on the bus turns stale meanwhile.
       - alert: CoordsvcCrashDetectionSuspended
         expr: max by (job, namespace) (coordsvc_crash_detection_suspended) == 1

@@ -387,6 +387,19 @@ tests:
           - { labels: '{alertname="CoordsvcTokenFileNotReady"}', value: 1 }
       - { expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 80m, exp_samples: [] }
 
+  - name: The key file cannot be used.
+    interval: 15s
+    input_series:
+      - { series: 'up{job="coordsvc", instance="coordsvc-1:8080"}', values: '1x320' }
+      - { series: 'coordsvc_part_ready{job="coordsvc", instance="coordsvc-1:8080", part="keys"}', values: '1x80 0x120 1x120' }
+    promql_expr_test:
+      - { expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 20m45s, exp_samples: [] }
+      - expr: 'count by (alertname) (ALERTS{alertstate="firing"})'
+        eval_time: 22m
+        exp_samples:
+          - { labels: '{alertname="CoordsvcKeyFileNotReady"}', value: 1 }
+      - { expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 80m, exp_samples: [] }
+
   - name: The leader does not hear the bus.
     interval: 15s
     input_series:

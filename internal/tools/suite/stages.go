@@ -38,12 +38,16 @@ func stages() []stage {
 		"TestOrphans_FindsExactNameBeyondTheSearchLimit",
 		"TestPage_CostDoesNotGrowWithTheTable",
 		"TestPeers_SearchStopsAtItsLimitAndResumes",
+		"TestServeHTTP_AMillionStrangersLeaveMemoryAndMetricsFlat",
 		"TestServeHTTP_NoExtremeValueInAnyFieldBreaksTheService",
 	}, "|") + ")$"
 	const buses = "^TestEveryBusCarriesTheLibraryAndSurvivesItsFaults$"
 	return []stage{
 		{name: "lint", packages: []string{"./test/lint"}, tag: "lint"},
-		{name: "scale", packages: []string{"./internal/api", "./internal/coordinator"}, flags: []string{"-run", scale}},
+		{
+			name: "scale", flags: []string{"-run", scale},
+			packages: []string{"./internal/api", "./internal/app", "./internal/coordinator"},
+		},
 		// It waits for two minutes. Among the shuffled tests of the next stage, it could start last.
 		{
 			name: "buses", besideNext: true, repeat: true, tag: "e2e", flags: []string{"-run", buses},
