@@ -133,7 +133,8 @@ func anchors(text string) []string {
 func TestEveryThreatNamesTestsThatExist(t *testing.T) {
 	t.Parallel()
 	var source []byte
-	for _, pattern := range []string{"internal/*/*_test.go", "internal/*/*/*_test.go", "cmd/*/*_test.go", "test/e2e/*_test.go"} {
+	patterns := []string{"internal/*/*_test.go", "internal/*/*/*_test.go", "cmd/*/*_test.go", "test/e2e/*_test.go"}
+	for _, pattern := range patterns {
 		files, _ := filepath.Glob(pattern) // the patterns are valid
 		for _, file := range files {
 			text, err := os.ReadFile(file)

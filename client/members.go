@@ -111,7 +111,7 @@ func (m *Members) names(ctx context.Context, prefix string) (names []string, _ e
 		return at.ListMembers(ctx, m.group, &params)
 	}
 	for {
-		page, err := ask[rest.MemberList](ctx, m.replicas, list)
+		page, err := askPatiently[rest.MemberList](ctx, m.replicas, list)
 		if err != nil {
 			return nil, err
 		}
@@ -122,6 +122,26 @@ func (m *Members) names(ctx context.Context, prefix string) (names []string, _ e
 			return names, nil
 		}
 		params.Cursor = page.NextCursor
+	}
+}
+
+// mostWaits is how often one request waits for the rate limit.
+const mostWaits = 10
+
+// askPatiently waits out the rate limit, or a large Sync would never end. Other limits ask for longer waits.
+func askPatiently[T any](ctx context.Context, at *replicas, send call) (*T, error) {
+	for waits := 0; ; waits++ {
+		answer, err := ask[T](ctx, at, send)
+		refused, is := errors.AsType[*RefusedError](err)
+		limited := is && refused.Status == http.StatusTooManyRequests && refused.RetryAfter == time.Second
+		if !limited || waits == mostWaits {
+			return answer, err
+		}
+		select {
+		case <-time.After(refused.RetryAfter):
+		case <-ctx.Done():
+			return nil, context.Cause(ctx)
+		}
 	}
 }
 
@@ -142,7 +162,7 @@ func (m *Members) edit(ctx context.Context, put []rest.Member, remove []string) 
 		edits = append(edits, rest.MemberEdit{Remove: &part})
 	}
 	for _, e := range edits {
-		got, err := ask[editAnswer](
+		got, err := askPatiently[editAnswer](
 			ctx,
 			m.replicas,
 			func(ctx context.Context, at *rest.Client) (*http.Response, error) {

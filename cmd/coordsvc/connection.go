@@ -178,6 +178,7 @@ func (c *connection) send(ctx context.Context, server string, r request) (*http.
 	if err != nil {
 		return nil, backoff.Permanent(err)
 	}
+	req.Header.Set("User-Agent", "coordsvc-command") // the audit shows it
 	req.Header.Set("Accept", orDefault(r.accept, "application/json"))
 	if c.token != "" {
 		req.Header.Set("Authorization", "Bearer "+c.token)

@@ -189,7 +189,8 @@ const neverExpires, defaultRate = "(never)", "(default)"
 // withoutUnusedLimits drops the last two columns if no entry has an expiry or a rate limit.
 func withoutUnusedLimits(rows table) table {
 	n := len(rows[0]) - 2
-	if slices.ContainsFunc(rows[1:], func(row []any) bool { return row[n] != neverExpires || row[n+1] != defaultRate }) {
+	limited := func(row []any) bool { return row[n] != neverExpires || row[n+1] != defaultRate }
+	if slices.ContainsFunc(rows[1:], limited) {
 		return rows
 	}
 	for i := range rows {

@@ -22,7 +22,7 @@ type Access interface {
 var errUnauthenticated = errors.New("no valid credentials")
 
 // forbiddenError says what a principal may not do.
-type forbiddenError struct{ detail string }
+type forbiddenError struct{ reason, detail string }
 
 func (e *forbiddenError) Error() string { return e.detail }
 
@@ -36,7 +36,8 @@ func (a *API) admit(r *http.Request, path string) (*http.Request, error) {
 		if limited := a.opts.Limiter.Stranger(r); limited != nil {
 			return r, limited
 		}
-		a.refused(r, auth.RefusedUnknown, "")
+		a.countRefusal(auth.RefusedUnknown)
+		a.logRefusal(r, auth.RefusedUnknown)
 		return r, errUnauthenticated
 	}
 	return r.WithContext(auth.With(r.Context(), p)), nil
@@ -54,13 +55,23 @@ func needsNoToken(r *http.Request, path string) bool {
 	return false
 }
 
-// refused counts and logs a refusal.
-func (a *API) refused(r *http.Request, reason, name string) {
+func (a *API) countRefusal(reason string) {
 	if a.opts.Refused != nil {
 		a.opts.Refused(reason)
 	}
+}
+
+// logIfForbidden is called once for a request, unless the rate limit answers it instead.
+func (a *API) logIfForbidden(r *http.Request, err error) {
+	if no, is := errors.AsType[*forbiddenError](err); is {
+		a.logRefusal(r, no.reason)
+	}
+}
+
+func (a *API) logRefusal(r *http.Request, reason string) {
+	p, _ := auth.From(r.Context())
 	a.log.LogAttrs(r.Context(), slog.LevelWarn, "request refused", slog.String("reason", reason),
-		slog.String("principal", name), slog.String("method", r.Method), slog.String("path", r.URL.Path),
+		slog.String("principal", p.Name), slog.String("method", r.Method), slog.String("path", r.URL.Path),
 		slog.String("remote", r.RemoteAddr))
 }
 
@@ -80,7 +91,7 @@ func (a *API) may(r *http.Request, operation string, request any) error {
 	}
 	s, err := a.subjectOf(&call.Binding, request)
 	if err == nil && p != nil {
-		err = a.bound(r, p, &call.Binding, s)
+		err = a.bound(p, &call.Binding, s)
 	}
 	if err == nil && counted {
 		err = a.limitInstance(r, operation, s)
@@ -93,7 +104,7 @@ func (a *API) mayBeat(r *http.Request, operation string, hb *model.Heartbeat) er
 	s := subject{group: hb.Group, instance: hb.InstanceID}
 	p, err := a.inScope(r, operation)
 	if err == nil && p != nil {
-		err = a.bound(r, p, &a.rules[operation].Binding, s)
+		err = a.bound(p, &a.rules[operation].Binding, s)
 	}
 	if err != nil {
 		return err
@@ -112,8 +123,9 @@ func (a *API) inScope(r *http.Request, operation string) (*auth.Principal, error
 		return nil, nil // admit let it in all the same: it is a probe
 	}
 	if !a.mayCall(operation, p.Scope) {
-		a.refused(r, auth.RefusedScope, p.Name)
+		a.countRefusal(auth.RefusedScope)
 		return nil, &forbiddenError{
+			auth.RefusedScope,
 			fmt.Sprintf("The token's scope is %s; this call needs %s.", p.Scope, scopeNames(a.rules[operation].Scopes)),
 		}
 	}
@@ -124,7 +136,7 @@ func (a *API) inScope(r *http.Request, operation string) (*auth.Principal, error
 }
 
 // bound reports what keeps a principal from a subject by its binding.
-func (a *API) bound(r *http.Request, p *auth.Principal, b *contract.Binding, s subject) error {
+func (a *API) bound(p *auth.Principal, b *contract.Binding, s subject) error {
 	about := b.Covers
 	detail := ""
 	switch {
@@ -150,8 +162,8 @@ func (a *API) bound(r *http.Request, p *auth.Principal, b *contract.Binding, s s
 	if detail == "" {
 		return nil
 	}
-	a.refused(r, auth.RefusedBinding, p.Name)
-	return &forbiddenError{detail}
+	a.countRefusal(auth.RefusedBinding)
+	return &forbiddenError{auth.RefusedBinding, detail}
 }
 
 // speaksForCandidate: who is elected adds to its id what tells its starts apart.

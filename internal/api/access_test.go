@@ -155,6 +155,15 @@ func TestGetReadyz_ReadinessTellsStrangersNoAddresses(t *testing.T) {
 }
 
 // The table is written by hand, not from the rules: who reads it sees what a scope is worth.
+func TestGetReadyz_TellsATeamNoCause(t *testing.T) {
+	t.Parallel()
+	g := startGuarded(t)
+	team := bearer(g.token(auth.Viewer, []string{"orders"}, nil))
+	answer := string(g.want(http.StatusOK, http.MethodGet, "/readyz?verbose", nil, team...).body)
+	assert.Contains(t, answer, "tokens: ")
+	assert.NotContains(t, answer, "10.0.0.7")
+}
+
 func TestMay_WhatScopesAreWorth(t *testing.T) {
 	t.Parallel()
 	a := &API{rules: calls(t)}

@@ -48,7 +48,8 @@ func tourInterventions(h *harness) {
 	h.want(http.StatusOK, http.MethodPost, "/v1/heartbeats", beat)
 	h.want(http.StatusOK, http.MethodPost, "/v1/workloads/audited/retry", fields{"all": true})
 	h.want(http.StatusOK, http.MethodPost, "/v1/workloads/audited/restart", fields{"all": true})
-	h.want(http.StatusAccepted, http.MethodPost, "/v1/integrations/aws-nth", fields{"kind": "SPOT_ITN", "node_name": "n"})
+	h.want(http.StatusAccepted, http.MethodPost, "/v1/integrations/aws-nth",
+		fields{"kind": "SPOT_ITN", "node_name": "n"})
 }
 
 // tourAudit ends the tour: each call that only operators may make has left its action.
@@ -67,7 +68,8 @@ func TestListAudit_NamesWhoChangedWhatFromWhere(t *testing.T) {
 	ann := append(bearer(g.token(auth.Operator, nil, nil)), "User-Agent", "deploy/1.2")
 	worker := bearer(g.token(auth.Worker, nil, nil))
 	for id, sender := range map[string][]string{"w1": worker, "w2": ann} {
-		g.want(http.StatusOK, http.MethodPost, "/v1/heartbeats", fields{"group": "orders", "instance_id": id}, sender...)
+		g.want(http.StatusOK, http.MethodPost, "/v1/heartbeats",
+			fields{"group": "orders", "instance_id": id}, sender...)
 	}
 	leave := func(id string) fields { return fields{"group": "orders", "instance_id": id, "intent": "graceful"} }
 	g.want(http.StatusAccepted, http.MethodPost, "/v1/shutdowns", leave("w1"), worker...)
@@ -127,7 +129,7 @@ func TestListAudit_ShowsThatASecretChangedButNotTheSecret(t *testing.T) {
 	h.want(http.StatusOK, http.MethodPatch, "/v1/webhooks/"+made.ID, fields{
 		"url": "http://127.0.0.1:9/in?key=two", "headers": fields{"X-Key": "two", "X-Same": "same"},
 	})
-	const both = `{"url": "http://127.0.0.1:9/in", "headers.X-Key": "[redacted]"}`
+	const both = `{"url": "http://127.0.0.1:9/[redacted]", "headers.X-Key": "[redacted]"}`
 	assert.JSONEq(t, `[{"kind": "webhook", "name": "`+made.ID+`", "partial": false, "before": `+both+`, "after": `+both+`}]`,
 		h.newestChanges())
 	h.want(http.StatusNoContent, http.MethodDelete, "/v1/webhooks/"+made.ID, nil)

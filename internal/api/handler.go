@@ -245,6 +245,7 @@ func (a *API) handleError(err error, c echo.Context) {
 		a.logFailure(c.Request(), err, c.Response().Status)
 		return
 	}
+	err = a.limitRefused(c.Request(), c.Path(), err)
 	out := a.answerTo(err)
 	if out.problem.Status == http.StatusMethodNotAllowed {
 		out.allow = allowed(c.Response().Header().Get("Allow"))
@@ -288,6 +289,7 @@ func (a *API) send(w http.ResponseWriter, r *http.Request, out answer, cause err
 	if out.problem.Status == http.StatusUnsupportedMediaType && r.Header.Get("Content-Encoding") != "" {
 		w.Header().Set("Accept-Encoding", "identity") // RFC 9110, section 15.5.16
 	}
+	a.logIfForbidden(r, cause)
 	a.logFailure(r, cause, out.problem.Status)
 	if err := out.write(w); err != nil {
 		a.log.DebugContext(r.Context(), "cannot send the error response", "error", err)

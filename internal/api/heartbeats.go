@@ -40,7 +40,7 @@ func (a *API) serveHeartbeat(w *recorder, r *http.Request, path string) (answere
 		err = a.heartbeat(w, r)
 	}
 	if err != nil {
-		a.refuse(w, r, err)
+		a.refuse(w, r, a.limitRefused(r, w.route, err))
 	}
 	return true
 }
@@ -111,7 +111,8 @@ func (a *API) heartbeatBatch(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	reply := apigen.HeartbeatBatchReply{Rejected: []apigen.RejectedHeartbeat{}}
-	for i, err := range a.applyBatch(r, items) {
+	fates := a.applyBatch(r, items)
+	for i, err := range fates {
 		switch {
 		case err == nil:
 			reply.Accepted++
@@ -123,6 +124,12 @@ func (a *API) heartbeatBatch(w http.ResponseWriter, r *http.Request) error {
 			Index: i, Problem: a.answerTo(inBatch(i, err)).problem,
 		})
 	}
+	if reply.Accepted == 0 { // no instance has paid for this request
+		if limited := a.opts.Limiter.Request(r); limited != nil {
+			return limited
+		}
+	}
+	a.logIfForbidden(r, errors.Join(fates...))
 	return a.sendJSON(w, http.StatusOK, reply)
 }
 

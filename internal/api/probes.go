@@ -6,6 +6,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
 	"github.com/coordsvc/coordsvc/internal/auth"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 var errStuck = errors.New("the writer is stuck")
@@ -34,7 +35,10 @@ func (h *handlers) GetReadyz(
 	ready, reasons := h.opts.Ready()
 	out := apigen.Readiness{Ready: ready, Reasons: append([]string{}, reasons...)}
 	parts := h.service.Health()
-	_, known := auth.From(ctx)
+	caller, known := auth.From(ctx)
+	if len(caller.Groups) > 0 {
+		parts = model.WithoutReasons(parts)
+	}
 	for _, p := range parts {
 		switch {
 		case p.Ready:

@@ -38,6 +38,22 @@ func (a *API) limitCaller(r *http.Request, route string) error {
 	return nil
 }
 
+// limitRefused counts a worker's call against its caller if it is wrong, because it may name no instance. A conflict,
+// such as a claim that another peer holds, is a usual answer.
+func (a *API) limitRefused(r *http.Request, route string, refusal error) error {
+	if !a.byInstance[r.Method+route] {
+		return refusal
+	}
+	status := a.answerTo(refusal).problem.Status
+	if status == http.StatusConflict || status >= http.StatusTooManyRequests {
+		return refusal
+	}
+	if limited := a.opts.Limiter.Request(r); limited != nil {
+		return limited
+	}
+	return refusal
+}
+
 func (a *API) limitInstance(r *http.Request, operation string, s subject) error {
 	call := ratelimit.Instance{
 		Operation: operation, Group: s.group, ID: s.instance, Election: s.election, Held: operation == opHeld,

@@ -26,12 +26,28 @@ func TestLimitCaller_RefusesEveryCallButProbesAndAWorkersOwn(t *testing.T) {
 	for name, call := range calls(t) {
 		path, body := on.call(call.Path)
 		r := h.do(call.Method, path, body)
-		exempt := byInstance(call) || strings.HasSuffix(call.Path, "z")
+		exempt := strings.HasSuffix(call.Path, "z")
+		if byInstance(call) {
+			continue
+		}
 		if assert.Equal(t, exempt, r.status != http.StatusTooManyRequests, name) && !exempt {
 			assert.Equal(t, "1", r.header.Get("Retry-After"), name)
 			assert.Equal(t, "limit-reached", slug(r.problem(t)), name)
 		}
 	}
+}
+
+func TestLimitRefused_CountsAWorkersWrongCallsAgainstItsCaller(t *testing.T) {
+	t.Parallel()
+	h := startWith(t, setup{api: limited})
+	h.want(http.StatusBadRequest, http.MethodPost, "/v1/heartbeats", "{")
+	for path, body := range map[string]string{
+		"/v1/heartbeats": "{", "/v1/heartbeats/held": "{}", "/v1/heartbeats/batch": `{"heartbeats": [{}]}`,
+		"/v1/shutdowns": "[]", "/v1/assignments/none/ack": "{}",
+	} {
+		h.want(http.StatusTooManyRequests, http.MethodPost, path, body)
+	}
+	h.want(http.StatusOK, http.MethodPost, "/v1/heartbeats", fields{"instance_id": "w"})
 }
 
 func TestLimitInstance_CountsEachWorkerAndEachCallApart(t *testing.T) {
@@ -61,7 +77,8 @@ func TestLimitInstance_OneHolderMayRenewManyElections(t *testing.T) {
 	for i := range 30 {
 		path := fmt.Sprint("/v1/elections/e", i)
 		var won apigen.ElectionAttempt
-		h.want(http.StatusOK, http.MethodPost, path+"/acquire", fields{"identity": "w", "ttl_seconds": 60}).decode(t, &won)
+		h.want(http.StatusOK, http.MethodPost, path+"/acquire",
+			fields{"identity": "w", "ttl_seconds": 60}).decode(t, &won)
 		h.want(http.StatusOK, http.MethodPost, path+"/renew", fields{"identity": "w", "epoch": won.Epoch})
 	}
 }

@@ -56,9 +56,9 @@ func RestoreStore(ctx context.Context, o Options, b *ledger.Backup, replace bool
 	if err := to.Validate(); err != nil {
 		return err
 	}
-	keys, err := seal.Read(o.SecretKeyFile)
+	keys, err := o.keys()
 	if err != nil {
-		return fmt.Errorf("secret-key-file: %w", err)
+		return err
 	}
 	if err := b.Check(keys); err != nil {
 		return fmt.Errorf("the backup: %w", err)
@@ -68,16 +68,29 @@ func RestoreStore(ctx context.Context, o Options, b *ledger.Backup, replace bool
 }
 
 func copyInto(ctx context.Context, to *Options, source ledger.Term, replace bool) (int, error) {
+	keys, err := to.keys()
+	if err != nil {
+		return 0, err
+	}
 	target, release, err := occupy(ctx, to)
 	defer release()
 	if err != nil {
 		return 0, fmt.Errorf("the target: %w", err)
 	}
+	target.Keys = keys
 	n, err := ledger.Copy(ctx, source, target, replace)
 	if errors.Is(err, ledger.ErrNotEmpty) {
 		return 0, fmt.Errorf("%w; --replace deletes it", err)
 	}
 	return n, err
+}
+
+func (o *Options) keys() (seal.Keys, error) {
+	keys, err := seal.Read(o.SecretKeyFile)
+	if err != nil {
+		return keys, fmt.Errorf("secret-key-file: %w", err)
+	}
+	return keys, nil
 }
 
 func (c Copying) check(from, to *Options) error {

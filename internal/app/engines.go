@@ -87,12 +87,11 @@ func (e *engines) electorOptions(o *Options, log *slog.Logger) elector.Options {
 }
 
 func (e *engines) openEmbedded(ctx context.Context, o *Options, listen net.Addr, log *slog.Logger) error {
-	elector := cluster.NewStandalone(o.Identity, o.scheme()+"://"+reachable(listen), e.epoch, log)
 	store, err := file.Open(ctx, file.Options{Dir: o.DataDir})
 	if err != nil {
 		return fmt.Errorf("open the store: %w", err)
 	}
-	e.elector = elector
+	e.elector = cluster.NewStandalone(o.Identity, o.scheme()+"://"+reachable(listen), e.epoch, log)
 	e.ledger = store
 	e.storeKind = "bbolt"
 	e.closeStore = store.Close
@@ -124,7 +123,7 @@ func (e *engines) openConsul(_ context.Context, o *Options, listen net.Addr, log
 		}
 		return replicaURL(ctx, o.scheme(), listen, local, client, log)
 	}
-	elector, err := consulelector.New(consulelector.Options{
+	e.elector, err = consulelector.New(consulelector.Options{
 		Client: client, Key: root + "leader", Identity: o.Identity, Epoch: e.epoch, Keys: e.keys,
 		URL:        e.replicaURL,
 		SessionTTL: o.Consul.SessionTTL, RenewEvery: o.Consul.RenewInterval, TrustWindow: o.Consul.TrustWindow,
@@ -135,7 +134,6 @@ func (e *engines) openConsul(_ context.Context, o *Options, listen net.Addr, log
 		return fmt.Errorf("build the elector: %w", err)
 	}
 	e.ledger = store
-	e.elector = elector
 	e.storeKind = "consul"
 	e.closeStore = func() error {
 		transport.CloseIdleConnections()

@@ -22,6 +22,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/ratelimit"
 	"github.com/coordsvc/coordsvc/internal/rules"
 	"github.com/coordsvc/coordsvc/internal/seal"
+	"github.com/coordsvc/coordsvc/internal/state"
 	"github.com/coordsvc/coordsvc/internal/telemetry"
 	"github.com/coordsvc/coordsvc/internal/web"
 	"github.com/coordsvc/coordsvc/internal/webhook"
@@ -165,7 +166,7 @@ func (p *parts) sessionKey(ctx context.Context) ([]byte, error) {
 	if !p.replica.Active() {
 		return nil, model.ErrNotLeading
 	}
-	return p.coordinator.SharedSecret(ctx, "sessions")
+	return p.coordinator.SharedSecret(ctx, state.SessionKey)
 }
 
 // buildAccess reads the token file: what is wrong with it keeps the service from starting.

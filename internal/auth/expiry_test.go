@@ -20,7 +20,8 @@ func TestVerify_RefusesATokenFromItsExpiryOn(t *testing.T) {
 	id, _ := ID(token)
 	var log bytes.Buffer
 	now := start
-	f, err := Open(Options{Path: path, Now: func() time.Time { return now }, Logger: slog.New(slog.NewTextHandler(&log, nil))})
+	logger := slog.New(slog.NewTextHandler(&log, nil))
+	f, err := Open(Options{Path: path, Now: func() time.Time { return now }, Logger: logger})
 	require.NoError(t, err)
 	for _, c := range []struct {
 		at            time.Time

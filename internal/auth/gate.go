@@ -118,18 +118,20 @@ func (g *Gate) Renew(w http.ResponseWriter, r *http.Request) {
 	_ = g.give(w, r, s)
 }
 
-// Logout takes the session from the browser, and ends its copies. After an error, the copies may still work.
+// Logout ends the session with its copies, and takes it from the browser. After an error, the browser keeps it, so that
+// its user can try again.
 func (g *Gate) Logout(w http.ResponseWriter, r *http.Request) error {
+	if s, p, ok := g.loggedIn(r); ok {
+		// A browser that is closed right after the click must not cancel it.
+		if err := g.opts.Logouts.LogOut(context.WithoutCancel(r.Context()), p.Name, s.name(), s.expires()); err != nil {
+			return err
+		}
+	}
 	http.SetCookie(w, cookie(r, nil, "", -1))
 	if key, err := g.opts.Key(r.Context()); err == nil { // a service without its key has no sessions
 		http.SetCookie(w, cookie(r, key, "", -1))
 	}
-	s, p, ok := g.loggedIn(r)
-	if !ok {
-		return nil
-	}
-	// A browser that is closed right after the click must not cancel it.
-	return g.opts.Logouts.LogOut(context.WithoutCancel(r.Context()), p.Name, s.name(), s.expires())
+	return nil
 }
 
 func (g *Gate) give(w http.ResponseWriter, r *http.Request, s session) error {

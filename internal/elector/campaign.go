@@ -54,7 +54,7 @@ func (e *Elector) campaign(ctx context.Context) error {
 			continue
 		}
 		if ctx.Err() != nil {
-			break
+			return nil //nolint:nilerr // the end of ctx caused it
 		}
 		if errors.Is(err, seal.ErrKey) && e.Epoch() == 0 {
 			return err

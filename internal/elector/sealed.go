@@ -22,9 +22,11 @@ type sealedLock struct {
 
 	keys      func() seal.Keys
 	announced atomic.Pointer[announcement]
-	// opened is the last secret that was read. It is the same for a whole session, whatever becomes of the keys.
-	opened atomic.Pointer[announcement]
+	// opened is the last secret that was read. A Lock may cache it for a whole session, and so outlast its key.
+	opened atomic.Pointer[opening]
 }
+
+type opening struct{ sealed, secret string }
 
 // announcement is what the lock has, and under which key.
 type announcement struct {
@@ -70,8 +72,8 @@ func (l *sealedLock) Read(ctx context.Context, index uint64, wait time.Duration)
 	if err != nil || !sealed || seen.Session == "" {
 		return seen, err
 	}
-	if known := l.opened.Load(); known != nil && known.session == seen.Session {
-		seen.Holder.Secret = known.holder.Secret
+	if known := l.opened.Load(); known != nil && known.sealed == text {
+		seen.Holder.Secret = known.secret
 		return seen, nil
 	}
 	secret, err := base64.RawURLEncoding.DecodeString(text)
@@ -82,6 +84,6 @@ func (l *sealedLock) Read(ctx context.Context, index uint64, wait time.Duration)
 		return Sight{}, fmt.Errorf("read the secret of the leader %q: %w", seen.Holder.Identity, err)
 	}
 	seen.Holder.Secret = string(secret)
-	l.opened.Store(&announcement{session: seen.Session, holder: seen.Holder})
+	l.opened.Store(&opening{text, seen.Holder.Secret})
 	return seen, nil
 }

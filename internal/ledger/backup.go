@@ -94,9 +94,11 @@ func (b *Backup) Check(keys seal.Keys) error {
 	return s.Load(maps.Clone(b.records))
 }
 
-// Load implements Store.
+// Load implements Store. It ends all sessions, because the backup lacks the logouts since.
 func (b *Backup) Load(context.Context, string) (map[string][]byte, uint64, error) {
-	return maps.Clone(b.records), b.entry, nil
+	records := maps.Clone(b.records)
+	state.ForgetSessions(records)
+	return records, b.entry, nil
 }
 
 // Append implements Store.

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/seal"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -25,6 +26,8 @@ var (
 type Term struct {
 	Store   Store
 	Session string
+	// Keys encrypt the secrets that Copy writes to this store in clear otherwise.
+	Keys seal.Keys
 }
 
 // Copy makes the target hold the source's records, and returns their number. The target's next entry is above all of
@@ -51,6 +54,9 @@ func Copy(ctx context.Context, from, to Term, replace bool) (int, error) {
 		if err := state.AddGap(records, state.Gap{LastStored: source.Resumed(), LastSkipped: number}); err != nil {
 			return 0, fmt.Errorf("read the source: %w", err)
 		}
+	}
+	if err := state.SealRecords(records, to.Keys); err != nil {
+		return 0, fmt.Errorf("read the source: %w", err)
 	}
 	for key := range old {
 		old[key] = nil

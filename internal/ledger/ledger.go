@@ -241,7 +241,7 @@ func (l *Ledger) Turn(ctx context.Context, now time.Time) error {
 	l.computing.Store(new(time.Now()))
 	defer l.computing.Store(nil)
 	l.draft.Open(now)
-	l.draft.UseKeys(l.opts.Keys())
+	resealed := l.useKeys()
 	var commands []command
 	var refusals []error
 	for !l.behind && !l.draft.HalfFull() {
@@ -269,21 +269,25 @@ func (l *Ledger) Turn(ctx context.Context, now time.Time) error {
 	for i, c := range commands {
 		c.answer <- cmp.Or(err, refusals[i])
 	}
-	if err == nil && l.draft.Resealing && l.draft.Resealed() {
-		l.endResealing()
+	if err == nil && resealed {
+		l.opts.Logger.Info("all secrets are stored with the first key", "key", l.draft.Keys.ID())
 	}
 	return err
 }
 
-// endResealing tells the operator that the old key can go.
-func (l *Ledger) endResealing() {
-	l.draft.Resealing = false
+// useKeys begins an entry with the keys in force. It reports whether this entry ends a change of the key.
+func (l *Ledger) useKeys() (resealed bool) {
+	l.draft.UseKeys(l.opts.Keys())
+	if !l.draft.Resealed() {
+		return false
+	}
 	if store, can := l.opts.Store.(Scrubber); can {
 		if err := l.awaitStore(store.Scrub); err != nil {
 			l.opts.Logger.Warn("old secrets remain in the store's free pages", "error", err)
 		}
 	}
-	l.opts.Logger.Info("all secrets are stored with the first key", "key", l.draft.Keys.ID())
+	l.draft.EndResealing()
+	return true
 }
 
 // try makes one change. One that panics is refused, like one that its rule refuses.

@@ -1,6 +1,9 @@
 package model
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // Fence proves a term of leadership to the store. It is comparable.
 type Fence struct {
@@ -20,6 +23,17 @@ type PartHealth struct {
 	// Reason says what is wrong and what would help; "" while ready.
 	Reason string
 	Since  time.Time
+}
+
+// WithoutReasons is for a caller that is bound to groups. A reason may quote the token file, or the bus's bindings.
+func WithoutReasons(parts []PartHealth) []PartHealth {
+	parts = slices.Clone(parts)
+	for i := range parts {
+		if !parts[i].Ready {
+			parts[i].Reason = "only a token for all groups sees the cause"
+		}
+	}
+	return parts
 }
 
 // ReplicaView is one replica as every reader sees it.

@@ -84,7 +84,9 @@ type Instance struct {
 
 // key identifies a budget. Only its hash is kept, so that long names take no more memory.
 type key struct {
-	name    string
+	name string
+	// limit keeps apart two tokens of one name with different limits.
+	limit   int
 	network netip.Prefix
 	Instance
 }
@@ -96,7 +98,7 @@ func (l *Limiter) callerOf(r *http.Request) (k key, perSecond int) {
 	if !known && perSecond > 0 {
 		return key{network: networkOf(r)}, perSecond
 	}
-	return key{name: p.Name}, perSecond
+	return key{name: p.Name, limit: p.RateLimit}, perSecond
 }
 
 // networkOf treats a /64 as one address, because an IPv6 host may use all of it.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/netip"
+	"strconv"
 	"testing"
 	"time"
 
@@ -21,7 +22,8 @@ type rig struct {
 
 func newRig(perSecond int) *rig {
 	r := &rig{now: time.Unix(0, 0)}
-	r.Limiter = New(Options{PerSecond: perSecond, HeartbeatTimeout: 15 * time.Second, Now: func() time.Time { return r.now }})
+	now := func() time.Time { return r.now }
+	r.Limiter = New(Options{PerSecond: perSecond, HeartbeatTimeout: 15 * time.Second, Now: now})
 	return r
 }
 
@@ -102,7 +104,7 @@ func TestWorker_NeverLimitsAFleetThatKeepsItsPace(t *testing.T) {
 		admitted(func(int) *Error { return l.Worker(r, Instance{Operation: "claim", ID: "0"}, known) })
 		admitted(func(i int) *Error { return l.Worker(r, Instance{Operation: "beat", ID: fmt.Sprint("new", i)}, unknown) })
 		for i := range 3 * generationSize {
-			require.Nil(t, l.Worker(r, Instance{Operation: "beat", ID: fmt.Sprint(i)}, known))
+			require.Nil(t, l.Worker(r, Instance{Operation: "beat", ID: strconv.Itoa(i)}, known))
 		}
 		l.now = l.now.Add(5 * time.Second)
 	}
@@ -114,7 +116,8 @@ func TestWorker_LimitsALoopAndInventedInstances(t *testing.T) {
 	r := as(t, "fleet", 0)
 	assert.Equal(t, instanceRate, admitted(func(int) *Error { return l.Worker(r, Instance{ID: "w"}, known) }))
 	assert.Equal(t, heldRate, admitted(func(int) *Error { return l.Worker(r, Instance{ID: "w", Held: true}, known) }))
-	assert.Equal(t, newInstances, admitted(func(i int) *Error { return l.Worker(r, Instance{ID: fmt.Sprint(i)}, unknown) }))
+	assert.Equal(t, newInstances,
+		admitted(func(i int) *Error { return l.Worker(r, Instance{ID: strconv.Itoa(i)}, unknown) }))
 	assert.Nil(t, l.Worker(as(t, "other", 0), Instance{ID: "w"}, known), "another token cannot spend a worker's budget")
 }
 

@@ -20,8 +20,8 @@ const (
 	maxAuditBytes = 32 << 20
 )
 
-// Audited applies a command. If it has an author, Audited adds what it changed to the audit. It refuses a change outside the
-// author's groups. It observes the command's writes, so a new command needs no code of its own for either.
+// Audited applies a command. If it has an author, Audited adds what it changed to the audit. It refuses a change
+// outside the author's groups. It observes the command's writes, so a new command needs no code of its own for either.
 func Audited(d *state.Draft, by *model.Author, command func() error) error {
 	if by == nil {
 		return command()

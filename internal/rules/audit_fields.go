@@ -2,6 +2,7 @@ package rules
 
 import (
 	"encoding/json"
+	"net/url"
 	"reflect"
 	"time"
 
@@ -132,14 +133,23 @@ func webhookFields(w *state.Webhook) fields {
 		return nil
 	}
 	f := fields{
-		"url": hidden{w.URL, PublicURL(w)}, "format": string(w.Format), "event_types": w.EventTypes, "groups": w.Groups,
-		"description": w.Description, "enabled": w.Enabled, "secret": hide(w.Secret), "routing_key": hide(w.RoutingKey),
-		"old_secret_expires_at": w.OldSecretUntil,
+		"url": hidden{w.URL, origin(w.URL) + "/[redacted]"}, "format": string(w.Format),
+		"event_types": w.EventTypes, "groups": w.Groups, "description": w.Description, "enabled": w.Enabled,
+		"secret": hide(w.Secret), "routing_key": hide(w.RoutingKey), "old_secret_expires_at": w.OldSecretUntil,
 	}
 	for name, value := range w.Headers {
 		f["headers."+name] = hide(value)
 	}
 	return f
+}
+
+// origin leaves out even the path, because the audit goes into the log.
+func origin(address string) string {
+	u, err := url.Parse(address)
+	if err != nil {
+		return ""
+	}
+	return u.Scheme + "://" + u.Host
 }
 
 func deliveryFields(r *state.Delivery) fields {

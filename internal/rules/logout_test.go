@@ -1,7 +1,7 @@
 package rules
 
 import (
-	"fmt"
+	"strconv"
 	"testing"
 	"time"
 
@@ -14,7 +14,7 @@ func TestLogOut_StaysBoundedAndRevivesNoSession(t *testing.T) {
 	t.Parallel()
 	began := time.Date(2026, 7, 27, 12, 0, 0, 0, time.UTC)
 	session := func(i int) state.Logout {
-		return state.Logout{Session: fmt.Sprint(i), Expires: began.Add(time.Hour + time.Duration(i)*time.Second)}
+		return state.Logout{Session: strconv.Itoa(i), Expires: began.Add(time.Hour + time.Duration(i)*time.Second)}
 	}
 	d := &state.Draft{State: state.New()}
 	d.Open(began)

@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"os"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"time"
 )
@@ -83,6 +84,10 @@ func (f *File) Run(ctx context.Context) error {
 func (f *File) reread() {
 	old := f.current.Load()
 	keys, err := Read(f.path)
+	if err == nil && !keys.follow(old.keys) {
+		err = fmt.Errorf("%s: has none of the keys in use (%s), so it may have been overwritten; keep one of them "+
+			"below the new key", f.path, strings.Join(old.keys.IDs(), ", "))
+	}
 	switch {
 	case err != nil && err.Error() != old.problem:
 		f.log.Error("key file is invalid; keeping the last valid version", "error", err)
@@ -90,6 +95,13 @@ func (f *File) reread() {
 	case err == nil && (old.problem != "" || !slices.Equal(keys.IDs(), old.keys.IDs())):
 		f.adopt(keys)
 	}
+}
+
+// follow reports whether keys can be the next version of old. A file with only new keys is more likely a mistake, and
+// the secrets would be lost with the correction of it.
+func (k Keys) follow(old Keys) bool {
+	had := slices.DeleteFunc(old.IDs(), func(id string) bool { return id == None })
+	return len(had) == 0 || slices.ContainsFunc(had, func(id string) bool { return slices.Contains(k.IDs(), id) })
 }
 
 func (f *File) adopt(keys Keys) {

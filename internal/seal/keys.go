@@ -128,7 +128,8 @@ func (k Keys) Open(name string, value []byte) ([]byte, error) {
 	case k.all == nil:
 		return nil, fmt.Errorf("it is encrypted with the key %s: %w, but is not set", id, ErrKey)
 	case i < 0:
-		return nil, fmt.Errorf("it is encrypted with the key %s: %w, but has %s", id, ErrKey, strings.Join(k.IDs(), ", "))
+		return nil, fmt.Errorf("it is encrypted with the key %s: %w, but has %s",
+			id, ErrKey, strings.Join(k.IDs(), ", "))
 	}
 	plain, err := k.all[i].aead.Open(nil, nil, value[len(magic)+idLength:], []byte(name))
 	if err != nil {

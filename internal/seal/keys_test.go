@@ -89,7 +89,11 @@ func TestReread_KeepsTheLastValidKeys(t *testing.T) {
 	f, err := Open(path, slog.New(slog.DiscardHandler))
 	require.NoError(t, err)
 	for _, step := range []struct{ text, inForce, problem string }{
-		{"", line(1), "holds no key"}, {line(1), line(1), ""}, {line(2) + line(1), line(2), ""},
+		{line(2), line(1), "has none of the keys in use"},
+		{"none", line(1), "has none of the keys in use"},
+		{"", line(1), "holds no key"},
+		{line(1), line(1), ""},
+		{line(2) + line(1), line(2), ""},
 	} {
 		require.NoError(t, os.WriteFile(path, []byte(step.text), 0o600))
 		f.reread()

@@ -35,5 +35,6 @@
 //	secret/audit/       an operator's command, and what it changed
 //	secret/logouts/     a principal's ended sessions
 //
-// The families below secret/ are not secret. docs/compatibility.md explains their prefix, and CONTRIBUTING.md how to add a family.
+// The families below secret/ are not secret. docs/compatibility.md explains their prefix, and CONTRIBUTING.md
+// how to add a family.
 package state

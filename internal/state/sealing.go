@@ -1,52 +1,52 @@
 package state
 
 import (
-	"maps"
-	"slices"
+	"fmt"
 
 	"github.com/coordsvc/coordsvc/internal/seal"
 )
 
-// keyCheck names a record that exists only to be encrypted. So a wrong key stops the start of a store without webhooks
-// too.
+// keyCheck names the record with the id of the key that all secrets have. It is written last, so a change of the key
+// goes on after a crash. It is encrypted itself, so a wrong key stops the start of a store without webhooks too.
 const keyCheck = "key-check"
 
 // resealing is the work of writing all secrets again after a change of the key.
 type resealing struct {
+	// target is the id of the key for which UseKeys has queued that work.
+	target string
 	// unsealed has a function for each record that is still to be written.
-	unsealed []func()
-	// Resealing is true from the change of the key until the ledger has stored the last such record.
-	Resealing bool
+	unsealed   []func()
+	unfinished bool
 }
 
-// UseKeys sets the keys of the following writes. If a stored secret has another key, it queues them all for Reseal.
+// UseKeys sets the keys of the following writes. If a stored secret may have another key, it queues them all.
 func (d *Draft) UseKeys(keys seal.Keys) {
 	d.Keys = keys
-	if keys.ID() != seal.None && d.Secrets.Get(keyCheck) == nil {
-		d.PutSecret(keyCheck, &Secret{Secret: []byte(keyCheck)})
-	}
-	if len(d.keysInUse) == 1 && d.keysInUse[keys.ID()] {
+	if d.target == keys.ID() {
 		return
 	}
-	exposed := d.keysInUse[seal.None] && keys.ID() != seal.None
-	d.keysInUse = map[string]bool{keys.ID(): true}
+	d.target = keys.ID()
+	exposed := d.keysInUse[seal.None] && d.target != seal.None
+	d.keysInUse[d.target] = true
+	if len(d.keysInUse) == 1 && d.checkedKey() == d.target {
+		return
+	}
+	d.keysInUse = map[string]bool{d.target: true}
+	d.unfinished = true
 	d.unsealed = nil
 	for _, t := range d.tables() {
 		d.unsealed = append(d.unsealed, t.rewrites(d)...)
 	}
-	d.Resealing = len(d.unsealed) > 0
-	if exposed {
-		d.forgetSharedSecrets()
+	if exposed { // older backups have it in clear, so the next login creates another
+		d.PutSecret(SessionKey, nil)
 	}
 }
 
-// forgetSharedSecrets deletes the keys that older backups have in clear. Their users create new ones.
-func (d *Draft) forgetSharedSecrets() {
-	for _, name := range slices.Sorted(maps.Keys(maps.Collect(d.Secrets.All()))) {
-		if name != keyCheck && d.Secrets.holdsSecret(d.Secrets.Get(name)) {
-			d.PutSecret(name, nil)
-		}
+func (d *Draft) checkedKey() string {
+	if r := d.Secrets.Get(keyCheck); r != nil {
+		return string(r.Secret)
 	}
+	return seal.None
 }
 
 // Reseal writes queued records with the current key, until the ledger entry is full.
@@ -57,8 +57,46 @@ func (d *Draft) Reseal() {
 	}
 }
 
-// Resealed reports whether Reseal has nothing left to write.
-func (d *Draft) Resealed() bool { return len(d.unsealed) == 0 }
+// Resealed reports whether only EndResealing is left to do.
+func (d *Draft) Resealed() bool { return d.unfinished && len(d.unsealed) == 0 }
+
+// EndResealing records that all secrets have the current key.
+func (d *Draft) EndResealing() {
+	d.unfinished = false
+	if d.target == seal.None {
+		d.PutSecret(keyCheck, nil)
+	} else {
+		d.PutSecret(keyCheck, &Secret{Secret: []byte(d.target)})
+	}
+}
+
+// SealRecords encrypts the secrets that a store's records have in clear, before they are written to another store.
+func SealRecords(records map[string][]byte, keys seal.Keys) error {
+	if keys.ID() == seal.None {
+		return nil
+	}
+	s := New()
+	byFamily := s.tablesByFamily()
+	for stored, value := range records {
+		t, name, err := tableOf(byFamily, stored)
+		if err != nil || seal.IDOf(value) != seal.None { // the copy or the next start reports an unknown record
+			continue
+		}
+		_, secret, err := s.decodeRecord(t, stored, name, value)
+		if err != nil {
+			return fmt.Errorf("read the record %q: %w", stored, err)
+		}
+		if secret && name == SessionKey {
+			ForgetSessions(records)
+		} else if secret {
+			records[stored] = keys.Seal(stored, value)
+		}
+	}
+	return nil
+}
+
+// ForgetSessions ends all dashboard sessions in a store's records.
+func ForgetSessions(records map[string][]byte) { delete(records, key(newSecrets().family, SessionKey)) }
 
 // rewrites returns a function for each record with a secret. It writes the record as it is by then.
 func (t *Table[R]) rewrites(d *Draft) (all []func()) {

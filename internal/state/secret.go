@@ -5,6 +5,9 @@ type Secret struct {
 	Secret []byte `json:"secret"`
 }
 
+// SessionKey names the secret that signs the dashboard's sessions.
+const SessionKey = "sessions"
+
 // Secrets is the table of shared random keys, keyed by name.
 type Secrets struct{ Table[Secret] }
 

@@ -134,50 +134,60 @@ func (s *State) Load(records map[string][]byte) (err error) {
 }
 
 func (s *State) decode(records map[string][]byte, decoded chan<- func(*State)) error {
-	byFamily := map[string]table{}
-	for _, t := range s.tables() {
-		byFamily[t.familyName()] = t
-	}
+	byFamily := s.tablesByFamily()
 	for _, stored := range slices.Sorted(maps.Keys(records)) {
 		value := records[stored]
 		delete(records, stored)
-		family, name, err := parseKey(stored)
+		t, name, err := tableOf(byFamily, stored)
 		if err != nil {
 			return err
 		}
-		t := byFamily[family]
-		// Some key prefixes have two parts, such as "secret/placement". Prefer such a match.
-		if below, rest, is := strings.Cut(name, sep); is && byFamily[family+"/"+below] != nil {
-			t = byFamily[family+"/"+below]
-			name = rest
-		}
-		if t == nil {
-			return fmt.Errorf("there is no table for the record %q: the program that wrote it is newer than this one",
-				stored)
-		}
-		add, err := s.decodeRecord(t, stored, name, value)
+		add, secret, err := s.decodeRecord(t, stored, name, value)
 		if err != nil {
 			return fmt.Errorf("read the record %q: %w", stored, err)
+		}
+		if secret {
+			s.keysInUse[seal.IDOf(value)] = true
 		}
 		decoded <- add
 	}
 	return nil
 }
 
-func (s *State) decodeRecord(t table, stored, name string, sealed []byte) (add func(*State), _ error) {
+func (s *State) tablesByFamily() map[string]table {
+	byFamily := map[string]table{}
+	for _, t := range s.tables() {
+		byFamily[t.familyName()] = t
+	}
+	return byFamily
+}
+
+// tableOf returns the table of a stored key, and the record's name in it.
+func tableOf(byFamily map[string]table, stored string) (_ table, name string, _ error) {
+	family, name, err := parseKey(stored)
+	if err != nil {
+		return nil, "", err
+	}
+	// Some key prefixes have two parts, such as "secret/placement". Prefer such a match.
+	if below, rest, is := strings.Cut(name, sep); is && byFamily[family+"/"+below] != nil {
+		return byFamily[family+"/"+below], rest, nil
+	}
+	if byFamily[family] == nil {
+		return nil, "", fmt.Errorf("there is no table for the record %q: the program that wrote it is newer than this one",
+			stored)
+	}
+	return byFamily[family], name, nil
+}
+
+func (s *State) decodeRecord(t table, stored, name string, sealed []byte) (add func(*State), secret bool, _ error) {
 	value, err := s.Keys.Open(stored, sealed)
+	if err == nil {
+		value, err = s.codec.unpack(value)
+	}
 	if err != nil {
-		return nil, err
+		return nil, false, err
 	}
-	value, err = s.codec.unpack(value)
-	if err != nil {
-		return nil, err
-	}
-	add, secret, err := t.decode(name, value)
-	if secret {
-		s.keysInUse[seal.IDOf(sealed)] = true
-	}
-	return add, err
+	return t.decode(name, value)
 }
 
 // Records yields all records as a store has them.

@@ -97,11 +97,18 @@ func (p *screen) filter(placeholder string, controls ...string) node {
 		keep = keep.set(name, "")
 	}
 	f.Keep = keep.hidden()
-	f.Clear = pick(p.has(narrowing()...), p.url(p.at(p.route)), "")
+	f.Clear = pick(p.filtered(), p.url(p.unfiltered()), "")
 	chip := pick(p.has(paramLabel), paramLabel, paramInstance)
 	f.Chip = say(pick(p.has(paramLabel), "Label {}", "Peer {}"), p.get(chip))
 	f.Without = p.url(p.with(chip, ""))
 	return views.FilterForm(f)
+}
+
+// unfiltered keeps the group of a bound reader, which has no list of all groups.
+func (p *screen) unfiltered() view { return pick(p.reader.bound(), p.beside(p.route), p.at(p.route)) }
+
+func (p *screen) filtered() bool {
+	return p.set(paramGroup, pick(p.reader.bound(), "", p.group())).has(narrowing()...)
 }
 
 // peerQuery folds the peers that have ended, unless the view looks for something.

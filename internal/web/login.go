@@ -20,7 +20,7 @@ type Login interface {
 	Login(w http.ResponseWriter, r *http.Request, token string) (auth.Principal, error)
 	// Renew keeps a session from running out of time.
 	Renew(w http.ResponseWriter, r *http.Request)
-	// Logout ends the session. After an error, it has ended only in this browser.
+	// Logout ends the session. After an error, it goes on.
 	Logout(w http.ResponseWriter, r *http.Request) error
 }
 
@@ -152,8 +152,9 @@ func (s *site) logout(w http.ResponseWriter, r *http.Request) {
 	}
 	if err := s.Login.Logout(w, r); err != nil {
 		s.Logger.Error("logout not stored", slog.Any("error", err))
-		s.loginPage(w, r, http.StatusServiceUnavailable,
-			"This browser is logged out. The store is unavailable, so a copy of its cookie may still work.")
+		w.Header().Set("Retry-After", "5")
+		http.Error(w, "You are still logged in, because the store is unavailable. Reload this page to try again.",
+			http.StatusServiceUnavailable)
 		return
 	}
 	w.Header().Set("Location", s.BasePath+loginPath)

@@ -282,7 +282,7 @@ func (t *panel) links(links ...views.Link) *panel {
 
 // unmatched tells an empty list from a filter without a match.
 func (p *screen) unmatched(noMatch string, empty ...any) node {
-	return pick(p.has(narrowing()...), all(noMatch, p.linkTo(p.at(p.route), "Show all")), all(empty...))
+	return pick(p.filtered(), all(noMatch, p.linkTo(p.unfiltered(), "Show all")), all(empty...))
 }
 
 // columns has a wide part, and narrow ones beside it.

@@ -51,10 +51,7 @@ func (t team) Glance(string) query.Summary { return t.SummaryOf(t.groups) }
 func (t team) SummaryOf(groups []string) query.Summary {
 	sum := t.all.SummaryOf(each(groups, t.own))
 	sum.Replicas = nil
-	sum.Parts = each(sum.Parts, func(h model.PartHealth) model.PartHealth {
-		h.Reason = "" // it may quote the token file, or the bindings of the bus
-		return h
-	})
+	sum.Parts = model.WithoutReasons(sum.Parts)
 	return sum
 }
 
@@ -174,9 +171,12 @@ func (t team) MoveTargets(k model.SubscriptionKey, most int) []string {
 	return t.all.MoveTargets(t.subscription(k), most)
 }
 
-// Invalidations name no group.
+// Invalidations do not say what kind of record has changed, because it may be another group's.
 func (t team) Invalidations(ctx context.Context, deliver func(query.Invalidation) error) error {
-	return t.all.Invalidations(ctx, deliver)
+	return t.all.Invalidations(ctx, func(i query.Invalidation) error {
+		i.Scopes = pick(len(i.Scopes) > 0, []string{"page"}, nil)
+		return deliver(i)
+	})
 }
 
 // teamWebhooks shows a team only its silences. The pages and actions of endpoints refuse it before they read.

@@ -2,12 +2,9 @@ package webhook
 
 import (
 	"crypto/sha256"
-	"encoding/base64"
 	"encoding/json"
 	"fmt"
-	"maps"
 	"net/http"
-	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -55,38 +52,6 @@ func bodies(
 		all = append(all, body)
 	}
 	return all, nil
-}
-
-// withoutSecrets cuts a receiver's answer off where it repeats a secret of the request.
-func withoutSecrets(w *state.Webhook, answer string) string {
-	const shortestSecret, recognized = 16, 8 // the answer may be cut short within a secret
-	separates := func(r rune) bool { return strings.ContainsRune("/?&=: ", r) }
-	for part := range strings.FieldsFuncSeq(strings.Join(sentSecrets(w), " "), separates) {
-		if len(part) < shortestSecret {
-			continue
-		}
-		if before, _, found := strings.Cut(answer, part[:recognized]); found {
-			answer = before + "[redacted]"
-		}
-	}
-	return answer
-}
-
-func sentSecrets(w *state.Webhook) []string {
-	all := append(slices.Collect(maps.Values(w.Headers)), w.RoutingKey)
-	u, err := url.Parse(w.URL)
-	if err != nil {
-		return all
-	}
-	if w.Format != "" {
-		all = append(all, u.EscapedPath())
-	}
-	if u.User != nil {
-		password, _ := u.User.Password()
-		basic := u.User.Username() + ":" + password
-		all = append(all, basic, base64.StdEncoding.EncodeToString([]byte(basic)))
-	}
-	return append(all, u.RawQuery)
 }
 
 // pauseAfter returns how long a webhook waits after an answer, so that it keeps to its service's rate limit.

@@ -58,7 +58,8 @@ type RotateSecret struct {
 // Webhook is an endpoint as it is shown.
 type Webhook struct {
 	ID string
-	// URL has its credentials and query redacted, and AdminURL only its password. With a Format, both hide the path too.
+	// URL has its credentials and query redacted, and AdminURL only its password. With a Format, both hide the
+	// path too.
 	URL, AdminURL, Format string
 	EventTypes            []string
 	// Groups is empty for every group.

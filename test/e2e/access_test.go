@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -37,9 +38,12 @@ func TestALogoutAndTheAuditHoldAtEveryReplicaAndUnderTheNextLeader(t *testing.T)
 	}
 	assertEnded := func() {
 		for _, s := range []*service{first, second} {
-			eventually(t, "the other session works", func() bool { return s.fetch("/", nil, kept...).status == http.StatusOK })
+			eventually(t, "the other session works", func() bool {
+				return s.fetch("/", nil, kept...).status == http.StatusOK
+			})
 			for _, path := range []string{"/v1/peers", "/live", "/metrics", "/peers"} {
-				assert.Contains(t, []int{http.StatusUnauthorized, http.StatusSeeOther}, s.fetch(path, nil, ended...).status, path)
+				assert.Contains(t, []int{http.StatusUnauthorized, http.StatusSeeOther},
+					s.fetch(path, nil, ended...).status, path)
 			}
 		}
 	}
@@ -51,8 +55,23 @@ func TestALogoutAndTheAuditHoldAtEveryReplicaAndUnderTheNextLeader(t *testing.T)
 
 	records := items(t, c.replicas[0].get("/v1/audit"))
 	require.Len(t, records, 2)
-	assert.Subset(t, records[0], object{"action": "leader.hand_over", "by": "ann", "via": "dashboard", "address": "192.0.2.7"})
+	assert.Subset(t, records[0],
+		object{"action": "leader.hand_over", "by": "ann", "via": "dashboard", "address": "192.0.2.7"})
 	assert.Equal(t, 1, strings.Count(first.logged()+second.logged(), `"audit_id":"`+records[0]["id"].(string)))
+}
+
+func TestARestoreRevivesNoSession(t *testing.T) {
+	t.Parallel()
+	dir, file, backup := t.TempDir(), filepath.Join(t.TempDir(), "tokens.yaml"), filepath.Join(t.TempDir(), "backup")
+	token := newToken(t, file, "admin")
+	s := serve(t, dir, "--auth-file", file)
+	session := s.logIn(token)
+	require.NoError(t, os.WriteFile(backup, []byte(s.fetch("/v1/backup", nil, session...).text), 0o600))
+	s.fetch("/logout", url.Values{}, session...)
+	s.terminate()
+	require.Empty(t, operate(t, "", "store", "restore", backup, "--data-dir", dir, "--replace").err)
+	assert.Equal(t, http.StatusUnauthorized,
+		serve(t, dir, "--auth-file", file).fetch("/v1/peers", nil, session...).status)
 }
 
 func TestWorkersThatShareALimitedTokenAreAnsweredBesideAFlood(t *testing.T) {
@@ -93,7 +112,8 @@ func TestOnRabbitMQAWorkerSpeaksOnlyForItself(t *testing.T) {
 	operator := newToken(t, file, "operator")
 	name := fmt.Sprint("senders-", time.Now().UnixNano())
 	plain := serve(t, t.TempDir(), append([]string{
-		"--auth-file", file, "--bus-url", rabbit.URL(1), "--bus-prefix", name, "--cluster", name, "--amqp-require-user-id",
+		"--auth-file", file, "--bus-url", rabbit.URL(1), "--bus-prefix", name, "--cluster", name,
+		"--amqp-require-user-id",
 	}, timeless...)...)
 	s := plain.with(operator)
 	plain.awaitLogged("bus consuming", 1)
@@ -101,7 +121,7 @@ func TestOnRabbitMQAWorkerSpeaksOnlyForItself(t *testing.T) {
 
 	conn, err := amqp.Dial(rabbit.URL(1))
 	require.NoError(t, err)
-	defer conn.Close()
+	t.Cleanup(func() { _ = conn.Close() })
 	publish := func(user, topic string, message object, headers amqp.Table) (confirmed bool) {
 		channel, err := conn.Channel()
 		require.NoError(t, err)
@@ -113,7 +133,8 @@ func TestOnRabbitMQAWorkerSpeaksOnlyForItself(t *testing.T) {
 		}, message))
 		require.NoError(t, err)
 		sent, err := channel.PublishWithDeferredConfirmWithContext(context.Background(), name,
-			"__eventsource_coordination."+topic, false, false, amqp.Publishing{UserId: user, Body: body, Headers: headers})
+			"__eventsource_coordination."+topic, false, false,
+			amqp.Publishing{UserId: user, Body: body, Headers: headers})
 		return err == nil && sent.Wait()
 	}
 	assert.False(t, publish("operator", "shutdown", object{"instance_id": "victim"}, nil), "the broker checks the user-id")

@@ -38,6 +38,16 @@ func TestAnAgentFollowsMembersAndTheirConfigsAcrossAKilledLeader(t *testing.T) {
 	}
 }
 
+func TestMembersSyncWaitsOutTheRateLimit(t *testing.T) {
+	t.Parallel()
+	members, err := client.NewMembers(client.Options{Servers: []string{serve(t, t.TempDir(), "--rate-limit", "1").url}})
+	require.NoError(t, err)
+	defer members.Close()
+	changes, err := members.Sync(t.Context(), "t-{..}", map[string]any{"t-1": nil}, false)
+	require.NoError(t, err)
+	assert.Equal(t, 1, changes.Added)
+}
+
 func TestMembersSyncMakesARangeEqualToATable(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())

@@ -63,19 +63,20 @@ func filesOf(t *testing.T, dir string) string {
 }
 
 // recordsOf decodes a backup.
-func recordsOf(t *testing.T, backup string) (all string) {
+func recordsOf(t *testing.T, backup string) string {
 	t.Helper()
 	text, err := gzip.NewReader(strings.NewReader(backup))
 	require.NoError(t, err)
+	var all strings.Builder
 	for lines := json.NewDecoder(text); lines.More(); {
 		var record struct {
 			Key   string
 			Value []byte
 		}
 		require.NoError(t, lines.Decode(&record))
-		all += record.Key + string(record.Value)
+		all.WriteString(record.Key + string(record.Value))
 	}
-	return all
+	return all.String()
 }
 
 // plantWebhooks registers webhooks with a canary in each secret, and uses them. Their receiver repeats each request.
@@ -137,8 +138,14 @@ func TestNoSecretIsEmittedOrStored(t *testing.T) {
 	require.Contains(t, filesOf(t, dir), "CANARY", "the search finds what is stored in clear")
 	require.Contains(t, recordsOf(t, admin.fetch("/v1/backup", nil).text), "CANARY")
 
+	clearBackup := filepath.Join(t.TempDir(), "backup")
+	require.NoError(t, os.WriteFile(clearBackup, []byte(admin.fetch("/v1/backup", nil).text), 0o600))
+
 	writeKeys(t, keys, key)
 	s.awaitLogged(resealed, 1)
+	restored := t.TempDir()
+	require.Empty(t,
+		operate(t, "", "store", "restore", clearBackup, "--data-dir", restored, "--secret-key-file", keys).err)
 	assert.Equal(t, http.StatusSeeOther, s.fetch("/", nil, clearSession...).status, "that key was in clear")
 	emitted = append(emitted, admin.plantWebhooks()...)
 	session := s.logIn(adminToken)
@@ -148,7 +155,9 @@ func TestNoSecretIsEmittedOrStored(t *testing.T) {
 	for _, page := range admin.crawl("/") {
 		emitted = append(emitted, page.text)
 	}
-	for _, path := range []string{"/metrics", "/readyz?verbose", "/v1/summary", "/v1/events", "/v1/audit", "/v1/webhooks"} {
+	for _, path := range []string{
+		"/metrics", "/readyz?verbose", "/v1/summary", "/v1/events", "/v1/audit", "/v1/webhooks",
+	} {
 		answer := viewer.fetch(path, nil)
 		require.NotContains(t, []int{http.StatusUnauthorized, http.StatusForbidden}, answer.status, path)
 		emitted = append(emitted, answer.text)
@@ -157,6 +166,7 @@ func TestNoSecretIsEmittedOrStored(t *testing.T) {
 	s.terminate()
 	require.NotEmpty(t, traces.spans)
 	require.Contains(t, s.logged(), "webhook.rotate_secret")
+	assert.NotRegexp(t, `"msg":"audit".*visible`, s.logged())
 
 	_, cookie, _ := strings.Cut(session[1], "=")
 	secrets := strings.Join([]string{
@@ -173,7 +183,7 @@ func TestNoSecretIsEmittedOrStored(t *testing.T) {
 	for _, text := range append(emitted, s.logged(), fmt.Sprint(traces.spans)) {
 		assert.Empty(t, around(secrets, text))
 	}
-	for _, text := range []string{backup, filesOf(t, dir)} {
+	for _, text := range []string{backup, filesOf(t, dir), filesOf(t, restored)} {
 		assert.Empty(t, around(secrets+"|visible|whsec_", text))
 	}
 }
@@ -263,7 +273,8 @@ func (c *cluster) rotateKeys(stored func() string) {
 		writeKeys(t, keys, lines...)
 		eventually(t, "the replicas have the keys", func() bool {
 			standby.beat("steady", nil)
-			loaded := min(strings.Count(leader.logged(), "key file loaded"), strings.Count(standby.logged(), "key file loaded"))
+			loaded := min(strings.Count(leader.logged(), "key file loaded"),
+				strings.Count(standby.logged(), "key file loaded"))
 			return loaded == step+2 && strings.Count(leader.logged(), resealed) == min(step+1, 2)
 		})
 	}

@@ -14,6 +14,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -90,7 +91,9 @@ func TestATeamSeesNothingOfAnotherGroup(t *testing.T) {
 	all.furnish("orders", "ours")
 	all.furnish("billing", "also")
 
-	searches := []string{"/", "/groups", "/peers?by=zone", "/peers?by=version", "/orphans?state=all", "/actions/drain?all=1"}
+	searches := []string{
+		"/", "/groups", "/peers?by=zone", "/peers?by=version", "/orphans?state=all", "/actions/drain?all=1",
+	}
 	for _, list := range []string{"/", "/peers", "/subscriptions", "/drains", "/orphans", "/events", "/audit"} {
 		searches = append(searches, list+"?q=alike", list+"?q=nary", list+"?q=left-gone", list+"?instance=alike")
 	}
@@ -101,7 +104,8 @@ func TestATeamSeesNothingOfAnotherGroup(t *testing.T) {
 
 	others := []map[string]string{all.furnish("canary", "canary"), all.furnish("default", "canary")}
 	hook := all.post(http.StatusCreated, "/v1/webhooks", object{"url": "http://127.0.0.1:9/canary", "enabled": false})
-	all.post(http.StatusCreated, "/v1/silences", object{"instance_id": "canary-*", "reason": "canary", "duration_seconds": 3600})
+	all.post(http.StatusCreated, "/v1/silences",
+		object{"instance_id": "canary-*", "reason": "canary", "duration_seconds": 3600})
 	others[0]["/v1/webhooks"] = hook["id"].(string)
 	after := team.crawl(searches...)
 	assert.ElementsMatch(t, slices.Collect(maps.Keys(before)), slices.Collect(maps.Keys(after)))
@@ -160,8 +164,8 @@ func (s *service) walkCalls(ids map[string]string) {
 		list, _, _ := strings.Cut(template, "/{id}")
 		for method := range item {
 			for _, group := range []string{"", "default", "orders"} {
-				path := strings.NewReplacer("{id}", ids[list], "{instance_id}", "alike", "{name}", "alike", "{type}", "drain",
-					"{group}", group).Replace(template)
+				path := strings.NewReplacer("{id}", ids[list], "{instance_id}", "alike", "{name}", "alike",
+					"{type}", "drain", "{group}", group).Replace(template)
 				body := object{"instance_id": "alike", "identity": "alike", "subscription": "alike", "reason": "a test"}
 				if group != "" {
 					path += "?group=" + group
@@ -183,7 +187,7 @@ func (s *service) walkCalls(ids map[string]string) {
 // assertStreamsShowOnly reads both streams while the other group changes, until the team's own change arrives.
 func (s *service) assertStreamsShowOnly(all *service) {
 	s.t.Helper()
-	for path, end := range map[string]string{"/live": `"audit"`, "/v1/events?group=orders": "ours-late"} {
+	for path, end := range map[string]string{"/live": `"page"`, "/v1/events?group=orders": "ours-late"} {
 		ctx, cancel := context.WithCancel(s.t.Context())
 		r, err := http.NewRequestWithContext(ctx, http.MethodGet, s.url+path, http.NoBody)
 		require.NoError(s.t, err)
@@ -191,7 +195,7 @@ func (s *service) assertStreamsShowOnly(all *service) {
 		stream, err := s.client.Do(r)
 		require.NoError(s.t, err)
 		for _, peer := range [][2]string{{"canary", "canary-late"}, {"orders", "ours-late"}} {
-			id := peer[1] + fmt.Sprint(len(path))
+			id := peer[1] + strconv.Itoa(len(path))
 			all.post(http.StatusOK, "/v1/heartbeats", object{"group": peer[0], "instance_id": id})
 			all.call(http.StatusNoContent, http.MethodDelete, "/v1/peers/"+id+"?group="+peer[0], nil)
 		}

@@ -2,7 +2,7 @@ import contextlib
 import sqlite3
 
 import pytest
-from conftest import PACKAGE, eventually, timeout_of
+from conftest import PACKAGE, Service, eventually, timeout_of
 
 import coordsvc
 
@@ -20,6 +20,11 @@ def test_sync_makes_a_range_equal_to_a_table(service):
         coordsvc.sync("t &{..}", {}, **where)
     assert coordsvc.sync("t &{..}", {}, force=True, **where).removed == 1099
     assert coordsvc.remove("other", "other", "none", **where).removed == 1
+
+
+def test_sync_waits_out_the_rate_limit(closing, tmp_path):
+    limited = closing(Service(tmp_path / "data", "--rate-limit", "1"))
+    assert coordsvc.sync("t-{..}", dict.fromkeys(f"t-{i}" for i in range(201)), url=limited.url).added == 201
 
 
 def test_mistakes_are_named_before_anything_changes(service):

@@ -1,4 +1,5 @@
-import { type Options, Service } from "./service.js";
+import { setTimeout as sleep } from "node:timers/promises";
+import { type Options, RateLimited, Service } from "./service.js";
 
 /** How many members a call has added, given another config, and removed. */
 export interface Changes {
@@ -22,6 +23,9 @@ const EDIT_TIMEOUT = 10;
 
 /** This many names keep a request below the service's limit of 1 MiB. */
 const EDITED_AT_ONCE = 200;
+
+/** How often one request waits for the rate limit. */
+const MOST_WAITS = 10;
 
 const OPEN = "{..}";
 
@@ -68,12 +72,24 @@ export async function sync(
 
 const pathOf = (service: Service): string => `/v1/workloads/${encodeURIComponent(service.group)}`;
 
+/** Waits out the rate limit, or a large sync would never end. */
+async function patiently<T>(service: Service, path: string, edit?: object): Promise<T> {
+  for (let waits = 0; ; waits++) {
+    try {
+      return await service.call<T>(path, edit, { method: "PATCH", timeout: EDIT_TIMEOUT });
+    } catch (error) {
+      if (!(error instanceof RateLimited) || waits === MOST_WAITS) throw error;
+      await sleep(1000);
+    }
+  }
+}
+
 async function namesOf(service: Service, prefix: string): Promise<string[]> {
   const names: string[] = [];
   const query = new URLSearchParams({ prefix, limit: "1000" });
   for (;;) {
     const path = `${pathOf(service)}/members?${query}`;
-    const page = await service.call<MemberPage>(path, undefined, { timeout: EDIT_TIMEOUT });
+    const page = await patiently<MemberPage>(service, path);
     names.push(...page.items.map((member) => member.subscription));
     if (!page.next_cursor) return names;
     query.set("cursor", page.next_cursor);
@@ -87,8 +103,7 @@ async function edit(service: Service, put: [string, unknown][], gone: string[]):
   for (const [key, items] of Object.entries(lists)) {
     for (let at = 0; at < items.length; at += EDITED_AT_ONCE) {
       const body = { [key]: items.slice(at, at + EDITED_AT_ONCE) };
-      const call = { method: "PATCH", timeout: EDIT_TIMEOUT };
-      const answer = await service.call<Changes>(`${pathOf(service)}/subscriptions`, body, call);
+      const answer = await patiently<Changes>(service, `${pathOf(service)}/subscriptions`, body);
       total.added += answer.added;
       total.changed += answer.changed;
       total.removed += answer.removed;

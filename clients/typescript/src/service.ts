@@ -51,6 +51,11 @@ const PROBLEM_PREFIX = "urn:coordsvc:problem:";
 
 type Answer = Record<string, unknown> | undefined;
 
+/** The request may pass in a second. */
+export class RateLimited extends Unreachable {
+  override name = "Unreachable";
+}
+
 /** Every call of a worker may be repeated, so each tries all replicas, the last one that answered first. */
 export class Service {
   readonly group: string;
@@ -92,7 +97,7 @@ export class Service {
       try {
         return await this.#ask<T>(replica, path + held, body, { method, hold, timeout, signal });
       } catch (error) {
-        if (!(error instanceof Unreachable)) throw error;
+        if (!(error instanceof Unreachable) || error instanceof RateLimited) throw error; // the leader counts for all
         failures.push(error.message);
       }
       [hold, held] = [0, ""];
@@ -121,6 +126,7 @@ export class Service {
   async #ask<T>(replica: string, path: string, body: object | undefined, call: Timed): Promise<T> {
     const [status, answer] = await this.#request(replica + path, body, call).catch((error: NodeJS.ErrnoException) => {
       call.signal?.throwIfAborted();
+      if (error instanceof RateLimited) throw error;
       throw new Unreachable(`${replica}: ${error.message || error.code}`);
     });
     if (!isResult(status, answer)) throw new Unreachable(`${replica}: ${outage(status, answer)}`);
@@ -168,6 +174,9 @@ export class Service {
       });
       const { socket, statusCode: status = 0 } = response;
       const answer = parse(await text(response));
+      if (status === 429 && response.headers["retry-after"] === "1") {
+        throw new RateLimited(`${new URL(url).origin}: ${outage(status, answer)}`); // other limits ask for longer waits
+      }
       if (!isResult(status, answer) && !isRefusal(status, answer)) {
         closeIdleBeside(socket); // the name may lead to another address by now
         socket.destroy();

@@ -19,6 +19,12 @@ test("sync makes a range equal to a table", async (t) => {
   assert.equal((await remove("other", where)).removed, 1);
 });
 
+test("sync waits out the rate limit", async (t) => {
+  const { url } = await serve(t, "--rate-limit", "1");
+  const table = new Map(Array.from({ length: 201 }, (_, n) => [`t-${n}`, n]));
+  assert.equal((await sync("t-{..}", table, { url })).added, 201);
+});
+
 test("a handler gets its config, and restarts with a new one", async (t) => {
   const { url } = await serve(t);
   const configs: unknown[] = [];

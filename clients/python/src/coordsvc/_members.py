@@ -2,15 +2,19 @@
 
 import contextlib
 import json
+import time
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple, TypedDict, Unpack
 from urllib.parse import quote, urlencode
 
-from ._service import Json, Service
+from ._service import Json, RateLimited, Service
 
 # One replica has this long for one request. This many names keep a request below the service's limit of 1 MiB.
 EDIT_TIMEOUT, EDITED_AT_ONCE = 10.0, 200
+
+# How often one request waits for the rate limit.
+MOST_WAITS = 10
 
 OPEN = "{..}"
 
@@ -97,10 +101,19 @@ def _members(table: Mapping[str, object]) -> list[Json]:
     return [{"subscription": name, "config": config} for name, config in table.items()]
 
 
+def _patiently(service: Service, path: str, edit: Json | None = None) -> Json:
+    """Wait out the rate limit, or a large sync would never end."""
+    for _ in range(MOST_WAITS):
+        with contextlib.suppress(RateLimited):
+            return service.call(path, edit, method="PATCH", timeout=EDIT_TIMEOUT)
+        time.sleep(1)
+    return service.call(path, edit, method="PATCH", timeout=EDIT_TIMEOUT)
+
+
 def _names(service: Service, path: str, prefix: str) -> Iterator[str]:
     query = {"prefix": prefix, "limit": "1000"}
     while True:
-        page = service.call(f"{path}/members?{urlencode(query)}", timeout=EDIT_TIMEOUT)
+        page = _patiently(service, f"{path}/members?{urlencode(query)}")
         yield from (member["subscription"] for member in page["items"])
         if not page["next_cursor"]:
             return
@@ -113,6 +126,6 @@ def _edit(service: Service, path: str, put: Sequence[Json], gone: Sequence[str])
     for key, items in (("put", put), ("remove", gone)):
         for at in range(0, len(items), EDITED_AT_ONCE):
             body = {key: items[at : at + EDITED_AT_ONCE]}
-            answer = service.call(f"{path}/subscriptions", body, method="PATCH", timeout=EDIT_TIMEOUT)
+            answer = _patiently(service, f"{path}/subscriptions", body)
             total.update({count: answer[count] for count in Changes._fields})
     return Changes(total["added"], total["changed"], total["removed"])

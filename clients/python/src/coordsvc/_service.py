@@ -52,6 +52,10 @@ def before_deadline(wait: float, left: float) -> float:
     return wait if left <= 0 else min(wait, max(left * random.uniform(1 / 4, 1 / 3), 0.1))
 
 
+class RateLimited(Unreachable):
+    """The request may pass in a second."""
+
+
 class _Replica:
     def __init__(self, url: str, ca_file: str | None) -> None:
         parts = urlsplit(url)
@@ -65,7 +69,8 @@ class _Replica:
 
     def request(
         self, method: str, path: str, body: bytes | None, headers: dict[str, str], hold: float, timeout: float
-    ) -> tuple[int, bytes]:
+    ) -> tuple[int, str | None, bytes]:
+        """Return the status, the header Retry-After, and the body."""
         try:
             connection, reused = self._idle.pop(), True
         except IndexError:
@@ -77,7 +82,7 @@ class _Replica:
             connection.sock.settimeout(timeout + hold)
             connection.request(method, self._base + path, body, headers)
             with connection.getresponse() as response:
-                answer = response.status, response.read()
+                answer = response.status, response.getheader("Retry-After"), response.read()
         except (OSError, http.client.HTTPException) as error:
             connection.close()
             if isinstance(error, TimeoutError):  # the idle ones may be as silent, and each would cost a timeout
@@ -145,6 +150,8 @@ class Service:
         for replica in self._replicas:
             try:
                 return self._ask(replica, path + held, body, hold, timeout, method)
+            except RateLimited:  # the leader counts for all replicas
+                raise
             except Unreachable as outage:
                 failures.append(str(outage))
             hold, held = 0.0, ""
@@ -168,7 +175,7 @@ class Service:
             raise RuntimeError("this process was forked; create its own Worker or Elector")
         method, data = ("GET", None) if body is None else (method, json.dumps(body).encode())
         try:
-            status, text = replica.request(method, path, data, self._headers(), hold, timeout)
+            status, retry_after, text = replica.request(method, path, data, self._headers(), hold, timeout)
         except (OSError, ValueError, http.client.HTTPException) as error:
             raise Unreachable(f"{replica.url}: {str(error) or type(error).__name__}") from None
         answer = _object(text)
@@ -177,6 +184,8 @@ class Service:
             self._prefer(replica)
             return answer
         outage = _outage(status, answer)
+        if status == 429 and retry_after == "1":  # other limits ask for longer waits
+            raise RateLimited(f"{replica.url}: {outage}")
         replica.close_idle()  # the name may lead to another address by now
         raise Unreachable(f"{replica.url}: {outage}")
 

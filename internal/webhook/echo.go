@@ -1,0 +1,50 @@
+package webhook
+
+import (
+	"encoding/base64"
+	"maps"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// recognised is how many bytes of a secret give it away. A receiver may encode the rest in its own way, or cut it.
+const recognised = 8
+
+// withoutSecrets cuts a receiver's answer off where it begins to repeat a secret of the request.
+func withoutSecrets(w *state.Webhook, answer string) string {
+	secrets := strings.Join(sentSecrets(w), "\n")
+	for at := 0; at+recognised <= len(answer); at++ {
+		if strings.Contains(secrets, answer[at:at+recognised]) {
+			return strings.ToValidUTF8(answer[:at], "") + redacted
+		}
+	}
+	return answer
+}
+
+func sentSecrets(w *state.Webhook) []string {
+	all := append(slices.Collect(maps.Values(w.Headers)), w.RoutingKey)
+	u, err := url.Parse(w.URL)
+	if err != nil {
+		return all
+	}
+	if u.User != nil {
+		password, _ := u.User.Password()
+		basic := u.User.Username() + ":" + password
+		all = append(all, basic, base64.StdEncoding.EncodeToString([]byte(basic)))
+	}
+	for pair := range strings.SplitSeq(u.RawQuery, "&") {
+		value := pair[strings.Index(pair, "=")+1:]
+		decoded, _ := url.QueryUnescape(value)
+		all = append(all, value, decoded)
+	}
+	const longestWord = 15 // a service's path also has words such as "workflows"
+	for segment := range strings.SplitSeq(u.Path, "/") {
+		if w.Format != "" && len(segment) > longestWord {
+			all = append(all, segment)
+		}
+	}
+	return all
+}

@@ -1,0 +1,27 @@
+package webhook
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+func TestWithoutSecrets_CutsAnAnswerInWhateverFormItRepeatsOne(t *testing.T) {
+	t.Parallel()
+	w := &state.Webhook{ //nolint:gosec // of the test alone
+		URL:     "https://ann:open-sesame@example.com/coordination?signature=Qm%2Bx9%2FkL4wZ7",
+		Headers: map[string]string{"X-Key": "a1b2c3d4e5", "Authorization": "Bearer Zq/8Lw/0pRt5Xy2v"},
+	}
+	for answer, want := range map[string]string{
+		"wrong key a1b2c3d4e5":             "wrong key [redacted]",
+		"bad Zq/8Lw/0pRt5Xy2v":             "bad[redacted]",
+		"got Qm+x9/kL4wZ7":                 "got [redacted]",
+		"got Qm%2Bx9%2FkL4wZ7":             "got [redacted]",
+		"Basic YW5uOm9wZW4tc2VzYW1l":       "Basic [redacted]",
+		"no signature at /coordination: 1": "no signature at /coordination: 1",
+	} {
+		assert.Equal(t, want, withoutSecrets(w, answer))
+	}
+}
