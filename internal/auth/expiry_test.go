@@ -15,7 +15,8 @@ import (
 func TestVerify_RefusesATokenFromItsExpiryOn(t *testing.T) {
 	path := newFile(t)
 	end := start.Add(30 * 24 * time.Hour)
-	token, err := Append(path, Entry{Principal: Principal{Name: "ann", Scope: Operator}, CreatedAt: start, ExpiresAt: end})
+	token, err := Append(path,
+		Entry{Principal: Principal{Name: "ann", Scope: Operator}, CreatedAt: start, ExpiresAt: end})
 	require.NoError(t, err)
 	id, _ := ID(token)
 	var log bytes.Buffer

@@ -70,7 +70,8 @@ func allFields(record any) (objectKey, fields) {
 	case *state.Plan:
 		return objectKey{"plan", r.Group, r.ID}, fields{"strategy": r.Strategy, "applied_at": r.AppliedAt}
 	case *state.Election:
-		return objectKey{"election", r.Group, r.Name}, fields{"identity": r.Identity, "epoch": r.Epoch, "state": r.State}
+		return objectKey{"election", r.Group, r.Name},
+			fields{"identity": r.Identity, "epoch": r.Epoch, "state": r.State}
 	case *state.Silence:
 		return objectKey{"silence", r.Group, r.ID},
 			fields{"instance_id": r.InstanceID, "subscription": r.Subscription, "reason": r.Reason, "until": r.End()}
