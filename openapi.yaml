@@ -5279,7 +5279,7 @@ components:
         by: {type: string, nullable: true, description: 'The token''s name; null without a token file.'}
         scope: {type: string, nullable: true, description: 'The token''s scope.'}
         address: {type: string, description: 'The caller''s IP address. Behind a proxy, set `--trusted-proxies`.'}
-        via: {type: string, description: '`api` or `dashboard`. The commands use the API. More values may be added.'}
+        via: {type: string, description: '`api`, `dashboard`, or `store` for a restore, whose `by` and `address` are an account and a host. More values may be added.'}
         user_agent: {type: string, nullable: true, description: 'The first 200 bytes of the caller''s User-Agent.'}
         action: {type: string, description: 'The call''s `x-coordsvc-audit`, such as `peer.drain`. More may be added.'}
         group: {type: string, nullable: true, description: 'The group of the changed objects; null if they have none.'}

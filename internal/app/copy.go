@@ -8,13 +8,17 @@ import (
 	"log/slog"
 	"net"
 	"os"
+	"os/user"
 	"path/filepath"
+	"strconv"
 	"sync"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/ledger"
 	"github.com/coordsvc/coordsvc/internal/ledger/file"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/seal"
+	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 // Copying says what CopyStore copies. From and To name stores, such as StoreEmbedded.
@@ -43,7 +47,7 @@ func CopyStore(ctx context.Context, o Options, c Copying) (int, error) {
 	if err != nil {
 		return 0, fmt.Errorf("the source: %w", err)
 	}
-	n, err := copyInto(ctx, &to, source, c.Replace)
+	n, err := copyInto(ctx, &to, source, c.Replace, nil)
 	if errors.Is(err, ledger.ErrEmpty) {
 		return 0, fmt.Errorf("%w for the cluster %q; check --cluster", err, from.Cluster)
 	}
@@ -63,11 +67,21 @@ func RestoreStore(ctx context.Context, o Options, b *ledger.Backup, replace bool
 	if err := b.Check(keys); err != nil {
 		return fmt.Errorf("the backup: %w", err)
 	}
-	_, err = copyInto(ctx, &to, ledger.Term{Store: b}, replace)
+	_, err = copyInto(ctx, &to, ledger.Term{Store: b}, replace, auditOfRestore(to.store()))
 	return err
 }
 
-func copyInto(ctx context.Context, to *Options, source ledger.Term, replace bool) (int, error) {
+// auditOfRestore names the account and the machine of this process, because a restore has no token.
+func auditOfRestore(store string) *state.AuditRecord {
+	by := model.Author{By: "uid " + strconv.Itoa(os.Getuid()), Via: model.ViaStore, Action: "store.restore"}
+	if account, err := user.Current(); err == nil {
+		by.By = account.Username
+	}
+	by.Address, _ = os.Hostname() // a restore must not fail for a name
+	return &state.AuditRecord{Author: by, At: time.Now().UTC(), Changes: []model.Change{{Kind: "store", Name: store}}}
+}
+
+func copyInto(ctx context.Context, to *Options, source ledger.Term, replace bool, audit *state.AuditRecord) (int, error) {
 	keys, err := to.keys()
 	if err != nil {
 		return 0, err
@@ -78,6 +92,7 @@ func copyInto(ctx context.Context, to *Options, source ledger.Term, replace bool
 		return 0, fmt.Errorf("the target: %w", err)
 	}
 	target.Keys = keys
+	target.Audit = audit
 	n, err := ledger.Copy(ctx, source, target, replace)
 	if errors.Is(err, ledger.ErrNotEmpty) {
 		return 0, fmt.Errorf("%w; --replace deletes it", err)

@@ -28,6 +28,8 @@ type Term struct {
 	Session string
 	// Keys encrypt the secrets that Copy writes to this store in clear otherwise.
 	Keys seal.Keys
+	// Audit is a record that Copy adds to this store; nil for none.
+	Audit *state.AuditRecord
 }
 
 // Copy makes the target hold the source's records, and returns their number. The target's next entry is above all of
@@ -54,6 +56,9 @@ func Copy(ctx context.Context, from, to Term, replace bool) (int, error) {
 		if err := state.AddGap(records, state.Gap{LastStored: source.Resumed(), LastSkipped: number}); err != nil {
 			return 0, fmt.Errorf("read the source: %w", err)
 		}
+	}
+	if to.Audit != nil {
+		state.AddAudit(records, number+1, *to.Audit)
 	}
 	if err := state.SealRecords(records, to.Keys); err != nil {
 		return 0, fmt.Errorf("read the source: %w", err)

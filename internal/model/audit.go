@@ -20,10 +20,11 @@ type Author struct {
 // Via is the entrance of a change.
 type Via string
 
-// The commands use the API.
+// The commands use the API, but a restore writes to the store.
 const (
 	ViaAPI       Via = "api"
 	ViaDashboard Via = "dashboard"
+	ViaStore     Via = "store"
 )
 
 // Change is what happened to one object. Before and After are JSON objects with the fields that differ. Before is nil

@@ -60,13 +60,24 @@ func (t *Audit) Oldest() string {
 
 // PutAudit adds a record to the audit.
 func (d *Draft) PutAudit(by *model.Author, group string, changes []model.Change) {
-	index := uint64(len(d.Audited))
-	r := &AuditRecord{
-		Author: *by, ID: fmt.Sprintf("aud_%d_%d", d.Number, index), At: d.Now.UTC(), Group: group, Changes: changes,
-	}
-	name := padded(math.MaxUint64-d.Number, 20) + "-" + padded(math.MaxUint16-index, 5)
+	r := &AuditRecord{Author: *by, At: d.Now.UTC(), Group: group, Changes: changes}
+	var name string
+	r.ID, name = auditNames(d.Number, uint64(len(d.Audited)))
 	put(d, &d.Audit.Table, name, r)
 	d.Audited = append(d.Audited, r)
+}
+
+// AddAudit adds a record to the audit in a store's records, for a ledger entry that no leader writes.
+func AddAudit(records map[string][]byte, entry uint64, r AuditRecord) {
+	s := New()
+	var name string
+	r.ID, name = auditNames(entry, 0)
+	records[key(s.Audit.family, name)] = s.codec.pack(&r)
+}
+
+func auditNames(entry, index uint64) (id, name string) {
+	id = fmt.Sprintf("aud_%d_%d", entry, index)
+	return id, padded(math.MaxUint64-entry, 20) + "-" + padded(math.MaxUint16-index, 5)
 }
 
 // ForgetAudit deletes a record of the audit.

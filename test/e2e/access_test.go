@@ -60,7 +60,7 @@ func TestALogoutAndTheAuditHoldAtEveryReplicaAndUnderTheNextLeader(t *testing.T)
 	assert.Equal(t, 1, strings.Count(first.logged()+second.logged(), `"audit_id":"`+records[0]["id"].(string)))
 }
 
-func TestARestoreRevivesNoSession(t *testing.T) {
+func TestARestoreRevivesNoSessionAndIsAudited(t *testing.T) {
 	t.Parallel()
 	dir, file, backup := t.TempDir(), filepath.Join(t.TempDir(), "tokens.yaml"), filepath.Join(t.TempDir(), "backup")
 	token := newToken(t, file, "admin")
@@ -70,8 +70,10 @@ func TestARestoreRevivesNoSession(t *testing.T) {
 	s.fetch("/logout", url.Values{}, session...)
 	s.terminate()
 	require.Empty(t, operate(t, "", "store", "restore", backup, "--data-dir", dir, "--replace").err)
-	assert.Equal(t, http.StatusUnauthorized,
-		serve(t, dir, "--auth-file", file).fetch("/v1/peers", nil, session...).status)
+	s = serve(t, dir, "--auth-file", file)
+	assert.Equal(t, http.StatusUnauthorized, s.fetch("/v1/peers", nil, session...).status)
+	newest := s.with(token).get("/v1/audit")["items"].([]any)[0]
+	assert.Subset(t, newest, object{"action": "store.restore", "via": "store"})
 }
 
 func TestWorkersThatShareALimitedTokenAreAnsweredBesideAFlood(t *testing.T) {

@@ -571,7 +571,7 @@ type AuditRecord struct {
 	// UserAgent The first 200 bytes of the caller's User-Agent.
 	UserAgent *string `json:"user_agent"`
 
-	// Via `api` or `dashboard`. The commands use the API. More values may be added.
+	// Via `api`, `dashboard`, or `store` for a restore, whose `by` and `address` are an account and a host. More values may be added.
 	Via string `json:"via"`
 }
 
