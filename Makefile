@@ -65,10 +65,11 @@ build: ## Build the service into bin/
 	$(GO) build -ldflags '$(LDFLAGS)' -o $(BIN)/coordsvc ./cmd/coordsvc
 
 .PHONY: dist
-dist: ## Archives for linux and darwin and the Python package in dist/, with checksums and bills of materials, reproducible
+dist: ## Archives for linux and darwin and the Python and Java packages in dist/, with checksums and bills of materials, reproducible
 	scripts/dist dist
 	scripts/install-python
 	cd clients/python && ../../$(BIN)/python/bin/python -m hatchling build -d ../../dist
+	scripts/dist-java dist
 	cd dist && sha256sum coordsvc-* >>SHA256SUMS
 
 ##@ Test
@@ -93,7 +94,7 @@ compile:
 	$(GO) build ./...
 
 .PHONY: test-all
-test-all: test kubernetes-check dist-test compose-check postgres-versions fuzz-short ## Those, and the tests of releases and manifests
+test-all: test kubernetes-check spring-check dist-test compose-check postgres-versions fuzz-short ## Those, and the tests of releases and manifests
 
 .PHONY: unit
 unit: $(SUITE) ## Unit tests in random order, with the race detector where there are goroutines
@@ -105,7 +106,7 @@ integration: test-deps $(SUITE) ## Tests on a real PostgreSQL, Consul, RabbitMQ 
 
 .PHONY: e2e
 e2e: test-deps $(SUITE) ## End-to-end tests: the real binary, a real browser, a real Prometheus
-	$(BIN)/suite buses e2e browser clients compat
+	$(BIN)/suite buses e2e browser clients java compat
 
 .PHONY: compat
 compat: test-deps ## Compare with the releases in testdata/released: contract, packages, settings, chart, metrics, events, stores, upgrades
@@ -139,6 +140,10 @@ kubernetes-check: test-packages $(BIN)/golangci-lint ## The manifests, the guide
 	cd $(TOOLS)/kubernetes && $(CURDIR)/$(BIN)/golangci-lint run ./...
 	$(GO) -C $(TOOLS)/kubernetes test -shuffle=on -count=1 -parallel 3 -timeout 30m ./...
 	COORDSVC_FULL=1 $(GO) test -tags e2e,kubernetes -count=1 -v -timeout 30m -run OnKubernetes ./test/e2e
+
+.PHONY: spring-check
+spring-check: test-packages ## Applications on Spring Boot 3 and 4 use the built jars, and hand over in time
+	$(GO) test -tags e2e,spring -count=1 -v -timeout 20m -run SpringBoot ./test/e2e/clients
 
 .PHONY: dist-test
 dist-test: $(BIN)/golangci-lint ## Build one platform's archive twice, compare and run it, and check the systemd unit
@@ -205,7 +210,7 @@ bench-parts: ## Benchmark the coordinator, the store and the API separately
 lint: lint-go lint-contract lint-python lint-shell ## golangci-lint, the OpenAPI document, ruff and mypy, shell scripts
 
 lint-go: $(BIN)/golangci-lint
-	$(BIN)/golangci-lint run --build-tags chaos,e2e,faults,integration,kubernetes,lint,load,mistakes,reference ./...
+	$(BIN)/golangci-lint run --build-tags chaos,e2e,faults,integration,kubernetes,lint,load,mistakes,reference,spring ./...
 	cd $(TOOLS) && $(CURDIR)/$(BIN)/golangci-lint run ./...
 
 lint-contract: $(BIN)/openapilint

@@ -27,10 +27,9 @@ import (
 // contents is what every archive holds beside docs/.
 var contents = []string{
 	"CHANGELOG.md", "CONTRIBUTING.md", "LICENSE", "README.md", "SECURITY.md",
-	"clients/python/README.md", "clients/typescript/README.md",
+	"clients/java/README.md", "clients/python/README.md", "clients/typescript/README.md",
 	"completions/_coordsvc", "completions/coordsvc.bash", "completions/coordsvc.fish",
 	"coordsvc",
-	"deploy/examples/java/CoordsvcWorker.java", "deploy/examples/java/Processors.java",
 	"deploy/examples/kubernetes/worker-agent.yaml", "deploy/examples/kubernetes/worker-prestop.yaml",
 	"deploy/examples/projection/doc.go", "deploy/examples/projection/fence.go", "deploy/examples/projection/main.go",
 	"deploy/examples/projection/partition.go", "deploy/examples/projection/schema.sql",

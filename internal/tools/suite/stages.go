@@ -87,6 +87,7 @@ func stages() []stage {
 		{name: "sim", background: true, packages: sim},
 		// The race detector makes a seed ten times slower, so this stage runs fewer.
 		{name: "sim-race", background: true, race: true, packages: sim},
+		{name: "java", background: true, packages: []string{"./test/e2e/java"}, tag: "e2e"},
 		{name: "compat", background: true, packages: []string{"./test/e2e/compat"}, tag: "e2e"},
 	}
 }

@@ -26,10 +26,6 @@ type preparation struct {
 	err  error
 }
 
-// jackson is the class path of Debian's package.
-const jackson = "/usr/share/java/jackson-core.jar:/usr/share/java/jackson-databind.jar:" +
-	"/usr/share/java/jackson-annotations.jar"
-
 var (
 	generatedPython = &preparation{script: `
 		cp "$ROOT"/test/e2e/clients/python/*.py .
@@ -45,9 +41,11 @@ var (
 		cp -R "$ROOT"/clients/typescript/{src,test,package.json,package-lock.json,tsconfig*.json,README.md} .
 		ln -s "$ROOT/bin/node/node_modules" .
 		npm run pretest`}
-	javaGuide = &preparation{script: `
-		cp "$ROOT"/test/e2e/clients/java/* "$ROOT"/deploy/examples/java/* .
-		javac -cp .:` + jackson + ` Handover.java`}
+	javaPackage = &preparation{script: `
+		for class in Invoices Balances; do
+			awk -v RS='\x60\x60\x60' "/\nclass $class /" "$ROOT/clients/java/README.md" | sed 1d >$class.java
+		done
+		` + program.Javac + `*.java "$ROOT"/test/e2e/clients/testdata/stories/Stories.java`}
 	goWorker = &preparation{script: `
 		go -C "$ROOT" build -buildvcs=false -o "$PWD/worker" ./test/e2e/clients/testdata/goworker
 		go -C "$ROOT" build -buildvcs=false -o "$PWD/stories" ./test/e2e/clients/testdata/stories/goworker
@@ -67,7 +65,7 @@ func TestMain(m *testing.M) {
 	// A whole run prepares all clients side by side, before any test measures a time.
 	if flag.Lookup("test.run").Value.String() == "" {
 		var all sync.WaitGroup
-		for _, p := range []*preparation{generatedPython, generatedTypeScript, typeScriptPackage, javaGuide, goWorker} {
+		for _, p := range []*preparation{generatedPython, generatedTypeScript, typeScriptPackage, javaPackage, goWorker} {
 			all.Go(p.run)
 		}
 		all.Wait()

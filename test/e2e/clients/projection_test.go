@@ -46,11 +46,20 @@ func ledgerDatabase(t *testing.T) (url string, db *pgxpool.Pool) {
 
 func TestTheProjectionExampleCountsEachEventOnce(t *testing.T) {
 	t.Parallel()
+	checkProjection(t, 0, func(database string) []string {
+		return []string{"env", "DATABASE_URL=" + database, goWorker.path(t, "projection")}
+	})
+}
+
+// checkProjection ends, kills and freezes the owners of a projection while events arrive.
+func checkProjection(t *testing.T, exitAfterSIGTERM int, command func(database string) []string) {
+	t.Helper()
 	url, db := ledgerDatabase(t)
 	server := serve(t)
+	args := command(url)
 	start := func() *exec.Cmd {
-		cmd := exec.CommandContext(t.Context(), goWorker.path(t, "projection"))
-		cmd.Env = append(os.Environ(), "COORDSVC_SERVER="+server, "DATABASE_URL="+url)
+		cmd := exec.CommandContext(t.Context(), args[0], args[1:]...)
+		cmd.Env = append(os.Environ(), "COORDSVC_SERVER="+server)
 		cmd.Stderr = t.Output()
 		require.NoError(t, cmd.Start())
 		t.Cleanup(func() { _ = cmd.Wait() })
@@ -92,7 +101,8 @@ func TestTheProjectionExampleCountsEachEventOnce(t *testing.T) {
 	handOver(frozen, syscall.SIGSTOP)
 	require.NoError(t, frozen.Process.Signal(syscall.SIGCONT))
 	require.NoError(t, frozen.Process.Signal(syscall.SIGTERM))
-	require.NoError(t, frozen.Wait())
+	_ = frozen.Wait() // the next line checks how it ended
+	require.Equal(t, exitAfterSIGTERM, frozen.ProcessState.ExitCode())
 	stop()
 	appending.Wait()
 	until("SELECT (SELECT sum(total) FROM balances) = (SELECT sum(amount) FROM events)")

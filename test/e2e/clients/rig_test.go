@@ -51,9 +51,10 @@ func blocks(t *testing.T, page, language string) (all [][]byte) {
 }
 
 // serve starts the service with a short heartbeat timeout and answers its URL.
-func serve(t *testing.T) string {
+func serve(t *testing.T, flags ...string) string {
 	t.Helper()
 	cmd := exec.Command(program.Current(t), "serve", "--listen", "127.0.0.1:0", "--data-dir", t.TempDir(), "--log-format", "text", "--heartbeat-timeout", "4s") //nolint:noctx // ended by SIGTERM below, as in life
+	cmd.Args = append(cmd.Args, flags...)
 	stderr, err := cmd.StderrPipe()
 	require.NoError(t, err)
 	require.NoError(t, cmd.Start())

@@ -35,6 +35,10 @@ var ourClients = map[string]func(t *testing.T, kind string) []string{
 		require.NoError(t, os.Symlink(compiledTypeScript(t), filepath.Join(modules, "coordsvc")))
 		return []string{"env", "NODE_PATH=" + modules, "node", stories + "worker.cjs", kind}
 	},
+	"Java": func(t *testing.T, kind string) []string {
+		t.Helper()
+		return javaProgram(t, "Stories", kind)
+	},
 	"agent": func(t *testing.T, kind string) []string {
 		t.Helper()
 		return append(agentWorker(program.Current(t), kind), runtime.GOOS)

@@ -3,8 +3,6 @@
 package clients_test
 
 import (
-	"os"
-	"path/filepath"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -27,14 +25,6 @@ var claimingWorkers = map[string]func(*testing.T) command{
 				python, "testdata/agent_child.py", server, id,
 			}
 		}
-	},
-	"Java guide": func(t *testing.T) command {
-		t.Helper()
-		program.Need(t, "javac")
-		if _, err := os.Stat(filepath.SplitList(jackson)[0]); err != nil {
-			program.LeaveOut(t, "Jackson")
-		}
-		return plain("java", "-XX:TieredStopAtLevel=1", "-cp", javaGuide.path(t, ".")+":"+jackson, "Handover")
 	},
 	"generated Python": func(t *testing.T) command {
 		t.Helper()

@@ -28,7 +28,7 @@ func number(t *testing.T, variable string, fallback uint64) uint64 {
 
 func TestRealClientsKeepThePromisesUnderFaults(t *testing.T) {
 	programs := buildPrograms(t)
-	languages := []string{"go", "python", "node", "agent"}
+	languages := []string{"go", "python", "node", "java", "agent"}
 	first := number(t, "FAULTS_START", 1)
 	lasts := time.Duration(number(t, "FAULTS_SECONDS", 60)) * time.Second
 	table := &gapTable{longest: map[string]map[string]time.Duration{}}

@@ -5,6 +5,7 @@ package faults
 import (
 	"fmt"
 	"math/rand/v2"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -18,7 +19,7 @@ import (
 
 // programs are built once for all worlds of a test.
 type programs struct {
-	coordsvc, goWorker, python string
+	coordsvc, goWorker, python, classes string
 	// env lets Python and Node find our packages.
 	env []string
 }
@@ -28,10 +29,16 @@ func buildPrograms(t *testing.T) *programs {
 	dir := t.TempDir()
 	p := &programs{
 		coordsvc: program.Current(t), goWorker: filepath.Join(dir, "goworker"), python: program.SystemPython(t),
-		env: []string{"PYTHONPATH=" + program.Path(t, "clients/python/src")},
+		classes: dir, env: []string{"PYTHONPATH=" + program.Path(t, "clients/python/src")},
 	}
 	build := exec.CommandContext(t.Context(), "go", "build", "-buildvcs=false", "-o", p.goWorker, "./testdata/goworker")
 	out, err := build.CombinedOutput()
+	require.NoError(t, err, "%s", out)
+	program.Need(t, "javac")
+	build = exec.CommandContext(t.Context(), "bash", "-c", program.Javac+`"$ROOT"/test/e2e/faults/testdata/Faults.java`)
+	build.Dir = p.classes
+	build.Env = append(os.Environ(), "ROOT="+program.Path(t, "."))
+	out, err = build.CombinedOutput()
 	require.NoError(t, err, "%s", out)
 	compiled := program.TypeScriptPackage(t, program.Path(t, "clients/typescript"))
 	p.env = append(p.env, "FAULTS_PACKAGE="+filepath.Join(compiled, "built", "src", "index.js"))
@@ -95,6 +102,7 @@ func (s *slot) startAgain() {
 		"go":     {p.goWorker, s.group, id, version},
 		"python": {p.python, "-B", "testdata/worker.py", s.group, id, version},
 		"node":   {"node", "testdata/worker.mjs", s.group, id, version},
+		"java":   program.Java("-cp", p.classes, "Faults", s.group, id, version),
 		"agent": append([]string{
 			p.coordsvc, "agent", "--group", s.group, "--instance-id", id, "--label", "version=" + version,
 		}, mode...),

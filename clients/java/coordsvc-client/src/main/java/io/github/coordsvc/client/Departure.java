@@ -1,0 +1,108 @@
+package io.github.coordsvc.client;
+
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+
+/** Announces a drain, and sends the last notification once the work has stopped. */
+final class Departure {
+  /** How long the last notification is tried. */
+  static final double FAREWELL = 1;
+
+  /** The seconds of the drain. */
+  final double length;
+
+  /** Is done when the drain has begun. */
+  final CompletableFuture<Void> begun = new CompletableFuture<>();
+
+  private final Member member;
+  private double since = Time.NEVER;
+  private String intent;
+  private List<String> subscriptions;
+  private double due = Time.NEVER;
+
+  /** A notification is on its way. */
+  private boolean open;
+
+  private boolean failed;
+  private double giveUpAt = Time.NEVER;
+
+  Departure(Member member, double length) {
+    this.member = member;
+    this.length = length;
+  }
+
+  void begin(String intent) {
+    if (!hasBegun()) {
+      since = Time.now();
+      this.intent = intent;
+      subscriptions = member.work.serving();
+      due = 0;
+      begun.complete(null);
+    }
+  }
+
+  void blameFailure() {
+    intent = "health_failure";
+  }
+
+  boolean hasBegun() {
+    return begun.isDone();
+  }
+
+  /** Returns when the drain began, or NEVER. */
+  double since() {
+    return since;
+  }
+
+  boolean announcementFailed() {
+    return failed;
+  }
+
+  boolean isFinished() {
+    return giveUpAt != Time.NEVER;
+  }
+
+  double advance(double now) {
+    if (hasBegun() && !isFinished() && member.work.isIdle()) {
+      giveUpAt = now + FAREWELL;
+      due = 0;
+    }
+    if (now >= giveUpAt) {
+      Background.warn(
+          "coordsvc did not take the last notification; it will wait for the heartbeat timeout");
+      member.end();
+    } else if (!open && now >= due) {
+      announce(now, isFinished());
+    }
+    return open ? giveUpAt : Math.min(due, giveUpAt);
+  }
+
+  private void announce(double now, boolean finished) {
+    Map<String, Object> body = member.message();
+    body.put("intent", intent);
+    body.put("drain_timeout_seconds", finished ? 0 : Math.max(0, since + length - now));
+    body.put("finished", finished);
+    body.put("subscriptions", subscriptions);
+    open = true;
+    due = Time.NEVER;
+    Call call =
+        Call.post("/v1/shutdowns", body)
+            .within(finished ? member.service.farewellTimeout() : Call.TIMEOUT);
+    member.loop.onAnswer(
+        member.service.submit(call), answer -> taken(finished), failure -> notTaken());
+  }
+
+  private void taken(boolean finished) {
+    open = false;
+    if (finished) {
+      member.end();
+    }
+  }
+
+  private void notTaken() {
+    open = false;
+    failed = true;
+    due = Math.min(due, Time.now() + Time.between(0.2, 0.5));
+  }
+}

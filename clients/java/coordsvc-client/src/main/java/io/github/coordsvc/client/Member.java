@@ -1,0 +1,83 @@
+package io.github.coordsvc.client;
+
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+
+/** One process as the service sees it. It joins its work, its heartbeats and its departure. */
+final class Member {
+  /** How many workers of each group this process has started under the default id. */
+  private static final Map<String, Integer> STARTED = new ConcurrentHashMap<>();
+
+  final Service service;
+  final Loop loop = new Loop(this::step);
+  final Heartbeats heartbeats;
+  final Departure departure;
+  final Executor callbacks = Background.callbacks();
+
+  /** Is done when the first heartbeat was answered, or has failed twice. */
+  final CompletableFuture<Void> first = new CompletableFuture<>();
+
+  final CompletableFuture<Void> left = new CompletableFuture<>();
+
+  /** Is null if the user has chosen the id. */
+  final String defaultId;
+
+  volatile String instanceId;
+  Work work;
+
+  private final String incarnation = UUID.randomUUID().toString();
+
+  Member(Coordsvc settings, Map<String, String> labels, Duration drain) {
+    service = new Service(settings);
+    instanceId = settings.instanceIdOrDefault();
+    if (settings.instanceId == null) {
+      int n = STARTED.merge(settings.group, 1, Integer::sum);
+      instanceId += n == 1 ? "" : "-" + n;
+    }
+    defaultId = settings.instanceId == null ? instanceId : null;
+    heartbeats = new Heartbeats(this, Map.copyOf(labels));
+    departure = new Departure(this, Time.seconds(drain));
+  }
+
+  /** Waits for the first heartbeat, and throws its refusal. */
+  void start(Work work) {
+    this.work = work;
+    loop.post(() -> {});
+    Background.resultOf(first);
+  }
+
+  private double step(double now) {
+    double nextOfWork = work.advance(now);
+    double nextNotice = departure.advance(now);
+    double nextHeartbeat =
+        departure.isFinished()
+            ? Time.NEVER
+            : heartbeats.advance(now); // or the next owner would wait
+    return Math.min(nextOfWork, Math.min(nextNotice, nextHeartbeat));
+  }
+
+  /** Returns a new message with the keys that name this process. */
+  Map<String, Object> message() {
+    Map<String, Object> message = new LinkedHashMap<>();
+    message.put("instance_id", instanceId);
+    message.put("group", service.settings.group);
+    message.put("incarnation", incarnation);
+    return message;
+  }
+
+  /** Has a change reported soon. Any thread may call it. */
+  void hurry() {
+    loop.post(heartbeats::hurry);
+  }
+
+  void end() {
+    loop.stop();
+    first.complete(null);
+    left.complete(null);
+  }
+}

@@ -1,0 +1,148 @@
+package io.github.coordsvc.client;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+
+/**
+ * The subscriptions of a group that come and go at run time. Workers offer them with an open range
+ * such as {@code tenant-{..}}.
+ *
+ * <p>The token needs the scope operator. Each call may throw {@link RefusedException} or {@link
+ * UnreachableException}, and may be repeated.
+ */
+public final class Members {
+  /** One replica has this many seconds for one request. */
+  private static final double TIMEOUT = 10;
+
+  /** This many names keep a request below the service's limit of 1 MiB. */
+  private static final int EDITED_AT_ONCE = 200;
+
+  /** How often one request waits for the rate limit. */
+  private static final int MOST_WAITS = 10;
+
+  /** How many members a call has added, given another config, and removed. */
+  public record Changes(long added, long changed, long removed) {}
+
+  private final Service service;
+
+  Members(Service service) {
+    this.service = service;
+  }
+
+  /** Adds a member, or replaces its config: JSON of up to 1 KiB, or null for none. */
+  public Changes add(String name, String config) throws InterruptedException {
+    return edit(List.of(member(name, config)), List.of());
+  }
+
+  /** Removes members, which stops their handlers. A name that is no member is ignored. */
+  public Changes remove(String... names) throws InterruptedException {
+    return edit(List.of(), Stream.of(names).distinct().toList());
+  }
+
+  /**
+   * Makes the members of an open range equal to a table of names and configs.
+   *
+   * @throws IllegalStateException instead of removing more than half of them, because a failed
+   *     query often gives an empty table
+   */
+  public Changes sync(String pattern, Map<String, String> table) throws InterruptedException {
+    return sync(pattern, table, false);
+  }
+
+  /** Is like {@link #sync(String, Map)}. With force, it may remove any number. */
+  public Changes sync(String pattern, Map<String, String> table, boolean force)
+      throws InterruptedException {
+    String prefix =
+        Range.prefixOfOpen(pattern)
+            .orElseThrow(
+                () ->
+                    new IllegalArgumentException(
+                        pattern + " is not an open range such as tenant-{..}"));
+    List<Map<String, Object>> wanted = new ArrayList<>();
+    for (Map.Entry<String, String> row : table.entrySet()) {
+      if (!row.getKey().startsWith(prefix)) {
+        throw new IllegalArgumentException("the name " + row.getKey() + " is outside " + pattern);
+      }
+      wanted.add(member(row.getKey(), row.getValue()));
+    }
+    List<String> had = names(prefix);
+    List<String> gone = had.stream().filter(name -> !table.containsKey(name)).toList();
+    if (2 * gone.size() > had.size() && !force) {
+      throw new IllegalStateException(
+          "this would remove "
+              + gone.size()
+              + " of "
+              + had.size()
+              + " members; pass force if that is meant");
+    }
+    return edit(wanted, gone);
+  }
+
+  private static Map<String, Object> member(String name, String config) {
+    Map<String, Object> member = new HashMap<>(Map.of("subscription", name));
+    try {
+      member.put("config", config == null ? null : Json.read(config));
+    } catch (IllegalArgumentException e) {
+      throw new IllegalArgumentException(
+          "the config of " + name + " is not JSON: " + e.getMessage());
+    }
+    return member;
+  }
+
+  private List<String> names(String prefix) throws InterruptedException {
+    List<String> names = new ArrayList<>();
+    String path = service.workloadPath() + "/members?limit=1000&prefix=" + Call.escape(prefix);
+    for (String next = path; next != null; ) {
+      Fields page = patiently(Call.get(next).within(TIMEOUT));
+      page.objects("items").forEach(member -> names.add(member.text("subscription")));
+      next =
+          page.has("next_cursor")
+              ? path + "&cursor=" + Call.escape(page.text("next_cursor"))
+              : null;
+    }
+    return names;
+  }
+
+  /** Removes last. So if the service refuses a new name, the one that it replaces keeps running. */
+  private Changes edit(List<?> put, List<?> gone) throws InterruptedException {
+    List<Fields> answers = patch("put", put);
+    answers.addAll(patch("remove", gone));
+    return new Changes(sum(answers, "added"), sum(answers, "changed"), sum(answers, "removed"));
+  }
+
+  private static long sum(List<Fields> answers, String key) {
+    return answers.stream().mapToLong(answer -> answer.integer(key)).sum();
+  }
+
+  private List<Fields> patch(String key, List<?> items) throws InterruptedException {
+    List<Fields> answers = new ArrayList<>();
+    for (int at = 0; at < items.size(); at += EDITED_AT_ONCE) {
+      Map<String, ?> body =
+          Map.of(key, items.subList(at, Math.min(at + EDITED_AT_ONCE, items.size())));
+      answers.add(
+          patiently(
+              new Call("PATCH", service.workloadPath() + "/subscriptions", body, TIMEOUT, 0, "")));
+    }
+    return answers;
+  }
+
+  /**
+   * Waits out the rate limit, or a large sync would never end. Other limits ask for longer waits.
+   */
+  private Fields patiently(Call call) throws InterruptedException {
+    for (int waits = 0; ; waits++) {
+      try {
+        return service.call(call);
+      } catch (UnreachableException e) {
+        if (e.retryAfter != 1 || waits == MOST_WAITS) {
+          throw e;
+        }
+        TimeUnit.SECONDS.sleep(1);
+      }
+    }
+  }
+}

@@ -1,0 +1,170 @@
+package io.github.coordsvc.client;
+
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Consumer;
+
+/**
+ * Reports a program that chooses its work itself, so that the service notices what does not run. It
+ * keeps the JVM alive until it is closed, and installs no shutdown hook.
+ */
+public final class Reporter implements AutoCloseable {
+  private final Member member;
+  private final Reported work;
+
+  private Reporter(Builder settings) {
+    member = settings.newMember();
+    work = new Reported(member, settings.onLost);
+    work.serves = settings.serves;
+  }
+
+  /** Returns the id under which the dashboard shows this program. */
+  public String instanceId() {
+    return member.instanceId;
+  }
+
+  /** Says what the program serves now. A heartbeat reports a change at once. */
+  public void serves(Collection<String> names) {
+    List<String> sorted = sorted(names);
+    if (!sorted.equals(work.serves)) {
+      work.serves = sorted;
+      member.hurry();
+    }
+  }
+
+  private static List<String> sorted(Collection<String> names) {
+    return names.stream()
+        .map(String::strip)
+        .filter(name -> !name.isEmpty())
+        .distinct()
+        .sorted()
+        .toList();
+  }
+
+  /** Announces that the program is leaving. */
+  public void drain() {
+    member.loop.post(() -> member.departure.begin("graceful"));
+  }
+
+  /**
+   * Returns true after {@link #drain}, or an operator's request. Finish the work and close then.
+   */
+  public boolean isDraining() {
+    return member.departure.hasBegun();
+  }
+
+  /** Reports that the work has failed, and is like {@link #close} otherwise. */
+  public void fail() {
+    drain();
+    member.loop.post(member.departure::blameFailure);
+    close();
+  }
+
+  /** Reports that the work has stopped. It waits for about a second at most. */
+  @Override
+  public void close() {
+    drain();
+    member.loop.post(() -> work.finished = true);
+    member.left.join();
+  }
+
+  private static final class Reported implements Work {
+    private final Member member;
+    private final Consumer<String> onLost;
+    private volatile List<String> serves;
+    private boolean finished;
+    private Set<String> lost = Set.of();
+
+    Reported(Member member, Consumer<String> onLost) {
+      this.member = member;
+      this.onLost = onLost;
+    }
+
+    @Override
+    public void describe(Map<String, Object> heartbeat) {
+      List<String> now = serves;
+      heartbeat.put("subscriptions", now);
+      heartbeat.put("pending", member.departure.hasBegun() ? now : List.of());
+    }
+
+    @Override
+    public List<String> serving() {
+      return serves;
+    }
+
+    @Override
+    public void apply(Fields reply) {
+      Set<String> before = lost;
+      lost = new HashSet<>();
+      for (Fields loss : reply.objects("lost")) {
+        String name = loss.text("subscription");
+        lost.add(name);
+        if (!before.contains(name)) {
+          Background.warn(loss.text("holder") + " has taken " + name + " over; stop serving it");
+          member.callbacks.execute(() -> onLost.accept(name));
+        }
+      }
+    }
+
+    @Override
+    public double advance(double now) {
+      return Time.NEVER;
+    }
+
+    @Override
+    public boolean isIdle() {
+      return finished;
+    }
+
+    @Override
+    public boolean isVacated() {
+      return true;
+    }
+  }
+
+  /** The settings of a reporter. */
+  public static final class Builder extends MemberBuilder<Builder> {
+    private List<String> serves = List.of();
+    private Consumer<String> onLost = name -> {};
+
+    Builder(Coordsvc settings) {
+      super(settings);
+    }
+
+    @Override
+    Builder self() {
+      return this;
+    }
+
+    /** Sets what the program serves at its start. */
+    public Builder serves(Collection<String> names) {
+      serves = sorted(names);
+      return this;
+    }
+
+    /**
+     * Sets what is called when another process has taken a subscription over. Stop it, and report
+     * that.
+     */
+    public Builder onLost(Consumer<String> onLost) {
+      this.onLost = Objects.requireNonNull(onLost, "onLost");
+      return this;
+    }
+
+    /**
+     * Begins the heartbeats, and waits for the first. If the service is unavailable, it returns,
+     * and they go on.
+     *
+     * @throws RefusedException if the service refuses that heartbeat
+     */
+    public Reporter start() {
+      Reporter reporter = new Reporter(this);
+      reporter.member.start(reporter.work);
+      return reporter;
+    }
+  }
+}

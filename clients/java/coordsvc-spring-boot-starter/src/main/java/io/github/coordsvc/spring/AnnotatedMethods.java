@@ -1,0 +1,76 @@
+package io.github.coordsvc.spring;
+
+import io.github.coordsvc.client.Handler;
+import io.github.coordsvc.client.Share;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
+import org.springframework.aop.scope.ScopedProxyUtils;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.core.MethodIntrospector;
+import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.core.annotation.AnnotationUtils;
+import org.springframework.util.ReflectionUtils;
+
+/** Finds the methods with {@link Subscription}. Of a lazy bean, it sees only the declared type. */
+final class AnnotatedMethods {
+  private AnnotatedMethods() {}
+
+  /** Returns one customizer for each name of each method. */
+  static List<WorkerCustomizer> in(ConfigurableListableBeanFactory beans) {
+    List<WorkerCustomizer> found = new ArrayList<>();
+    for (String bean : beans.getBeanNamesForType(Object.class)) {
+      Class<?> type = AutoProxyUtils.determineTargetClass(beans, bean);
+      if (type == null
+          || ScopedProxyUtils.isScopedTarget(bean)
+          || !AnnotationUtils.isCandidateClass(type, Subscription.class)) {
+        continue;
+      }
+      annotated(type)
+          .forEach(
+              (method, subscription) -> {
+                Handler handler = handler(beans.getBean(bean), method);
+                for (String given : subscription.value()) {
+                  String names = beans.resolveEmbeddedValue(given);
+                  found.add(
+                      subscription.staged()
+                          ? w -> w.serveStaged(names, handler)
+                          : w -> w.serve(names, handler));
+                }
+              });
+    }
+    return found;
+  }
+
+  private static Map<Method, Subscription> annotated(Class<?> type) {
+    MethodIntrospector.MetadataLookup<Subscription> lookup =
+        method -> AnnotatedElementUtils.findMergedAnnotation(method, Subscription.class);
+    try {
+      return MethodIntrospector.selectMethods(type, lookup);
+    } catch (IllegalStateException unreadable) {
+      return Map.of(); // a library's bean whose methods name a class that is absent
+    }
+  }
+
+  private static Handler handler(Object bean, Method declared) {
+    List<Class<?>> parameters = List.of(declared.getParameterTypes());
+    if (declared.getReturnType() != void.class
+        || !parameters.isEmpty() && !parameters.equals(List.of(Share.class))) {
+      throw new IllegalStateException(
+          "a method with @Subscription takes a Share or nothing, and returns void: " + declared);
+    }
+    Method method = AopUtils.selectInvocableMethod(declared, bean.getClass());
+    ReflectionUtils.makeAccessible(method);
+    return share -> {
+      try {
+        method.invoke(bean, parameters.isEmpty() ? new Object[0] : new Object[] {share});
+      } catch (InvocationTargetException e) {
+        ReflectionUtils.rethrowException(e.getCause());
+      }
+    };
+  }
+}

@@ -1,0 +1,107 @@
+package io.github.coordsvc.spring;
+
+import io.github.coordsvc.client.Coordsvc;
+import io.github.coordsvc.client.Worker;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import org.apache.commons.logging.LogFactory;
+import org.springframework.boot.SpringApplication;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Lazy;
+import org.springframework.context.event.ContextClosedEvent;
+import org.springframework.context.event.EventListener;
+import org.springframework.core.Ordered;
+import org.springframework.core.annotation.Order;
+import org.springframework.core.env.Environment;
+import org.springframework.core.task.VirtualThreadTaskExecutor;
+import org.springframework.util.StringUtils;
+
+/** Adds a {@link Coordsvc}, a {@link WorkerLifecycle}, and with Actuator a health indicator. */
+@AutoConfiguration
+@EnableConfigurationProperties(CoordsvcProperties.class)
+public final class CoordsvcAutoConfiguration {
+  private final CoordsvcProperties properties;
+  private final Environment environment;
+
+  CoordsvcAutoConfiguration(CoordsvcProperties properties, Environment environment) {
+    this.properties = properties;
+    this.environment = environment;
+  }
+
+  @Bean
+  @ConditionalOnMissingBean
+  @Lazy // an application that is switched off needs no group
+  Coordsvc coordsvc() {
+    Coordsvc coordsvc = Coordsvc.group(group());
+    if (!properties.server().isEmpty()) {
+      coordsvc = coordsvc.withServers(properties.server().toArray(String[]::new));
+    }
+    coordsvc = given(properties.token()).map(coordsvc::withToken).orElse(coordsvc);
+    coordsvc =
+        given(properties.tokenFile()).map(Path::of).map(coordsvc::withTokenFile).orElse(coordsvc);
+    coordsvc =
+        given(properties.tlsCaFile()).map(Path::of).map(coordsvc::withCaFile).orElse(coordsvc);
+    return given(properties.instanceId()).map(coordsvc::withInstanceId).orElse(coordsvc);
+  }
+
+  private String group() {
+    return given(properties.group())
+        .or(() -> given(environment.getProperty("spring.application.name")))
+        .orElseThrow(
+            () -> new IllegalStateException("set coordsvc.group or spring.application.name"));
+  }
+
+  private static Optional<String> given(String text) {
+    return Optional.ofNullable(text).filter(StringUtils::hasText).map(String::strip);
+  }
+
+  @Bean
+  WorkerLifecycle coordsvcLifecycle(ConfigurableApplicationContext context) {
+    return new WorkerLifecycle(
+        () -> properties.enabled() ? worker(context) : Optional.empty(),
+        properties.exitAfterDrain()
+            ? () -> System.exit(SpringApplication.exit(context))
+            : () -> {});
+  }
+
+  /**
+   * Within the last phase, other beans would stop before the worker. This event precedes all
+   * phases.
+   */
+  @EventListener
+  @Order(Ordered.HIGHEST_PRECEDENCE)
+  void drainFirst(ContextClosedEvent event) {
+    // A child, such as the context of the management port, reports its end here too.
+    if (event.getApplicationContext().containsLocalBean("coordsvcLifecycle")) {
+      event.getApplicationContext().getBean(WorkerLifecycle.class).stop();
+    }
+  }
+
+  private Optional<Worker.Builder> worker(ConfigurableApplicationContext context) {
+    List<WorkerCustomizer> customizers = AnnotatedMethods.in(context.getBeanFactory());
+    context.getBeanProvider(WorkerCustomizer.class).orderedStream().forEach(customizers::add);
+    if (customizers.isEmpty()) {
+      LogFactory.getLog(getClass())
+          .warn("no bean has @Subscription; set coordsvc.enabled=false if that is meant");
+      return Optional.empty();
+    }
+    Worker.Builder worker = context.getBean(Coordsvc.class).worker();
+    worker.closeAtExit(false);
+    worker.drainWithin(properties.drain());
+    properties.labels().forEach(worker::label);
+    if (properties.capacity() != null) {
+      worker.capacity(properties.capacity());
+    }
+    if (Runtime.version().feature() >= 21
+        && environment.getProperty("spring.threads.virtual.enabled", Boolean.class, false)) {
+      worker.threads(new VirtualThreadTaskExecutor("coordsvc-handler-").getVirtualThreadFactory());
+    }
+    customizers.forEach(customizer -> customizer.customize(worker));
+    return Optional.of(worker);
+  }
+}

@@ -1,0 +1,71 @@
+package io.github.coordsvc.spring;
+
+import io.github.coordsvc.client.Worker;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Supplier;
+import org.springframework.context.SmartLifecycle;
+
+/** Starts the worker after all other beans, and drains it before they stop. */
+public final class WorkerLifecycle implements SmartLifecycle {
+  private final Supplier<Optional<Worker.Builder>> settings;
+  private final Runnable afterOperatorsDrain;
+
+  /** It is empty while this is stopped, and in an application without subscriptions. */
+  private volatile Optional<Worker> worker = Optional.empty();
+
+  private volatile boolean running;
+
+  WorkerLifecycle(Supplier<Optional<Worker.Builder>> settings, Runnable afterOperatorsDrain) {
+    this.settings = settings;
+    this.afterOperatorsDrain = afterOperatorsDrain;
+  }
+
+  /** Returns the worker while it runs. */
+  public Optional<Worker> worker() {
+    return worker;
+  }
+
+  /** Is like {@link Worker#isReady}. An application without subscriptions is ready. */
+  public boolean isReady() {
+    return running && worker.map(Worker::isReady).orElse(true);
+  }
+
+  Map<String, Object> details() {
+    return worker
+        .map(w -> Map.<String, Object>of("instanceId", w.instanceId(), "serving", w.serving()))
+        .orElse(Map.of());
+  }
+
+  @Override
+  public void start() {
+    worker = settings.get().map(Worker.Builder::start);
+    running = true;
+    worker.ifPresent(started -> new Thread(() -> watch(started), "coordsvc-watch").start());
+  }
+
+  private void watch(Worker started) {
+    try {
+      started.awaitDrain();
+    } catch (InterruptedException e) {
+      return;
+    }
+    if (worker.orElse(null) == started) {
+      afterOperatorsDrain.run();
+    }
+  }
+
+  /** Blocks for at most the drain. So the other beans stop only after the handlers. */
+  @Override
+  public void stop() {
+    Optional<Worker> leaving = worker;
+    running = false;
+    worker = Optional.empty();
+    leaving.ifPresent(Worker::close);
+  }
+
+  @Override
+  public boolean isRunning() {
+    return running;
+  }
+}

@@ -1,0 +1,192 @@
+package io.github.coordsvc.client;
+
+import static io.github.coordsvc.client.RealService.until;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeoutException;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** The stories of worker-check cover signals and outages. These cover what only Java has. */
+class WorkerTest {
+  @RegisterExtension static final RealService SERVICE = new RealService();
+
+  private final Coordsvc group = SERVICE.newGroup();
+  private final BlockingQueue<String> steps = new LinkedBlockingQueue<>();
+
+  private void blocks(Share share) throws InterruptedException {
+    steps.add("start " + share.token());
+    try {
+      new CountDownLatch(1).await();
+    } finally {
+      steps.add("stop " + share.token());
+    }
+  }
+
+  @Test
+  void nextOwnerStartsAfterTheInterruptedHandlerHasReturned() throws Exception {
+    Worker first = group.worker().serve("s", this::blocks).start();
+    long token = Long.parseLong(steps.take().substring("start ".length()));
+    try (Worker second = group.worker().serve("s", this::blocks).start()) {
+      first.close();
+      assertEquals("stop " + token, steps.take());
+      assertTrue(Long.parseLong(steps.take().substring("start ".length())) > token);
+      assertEquals(List.of("s"), second.serving());
+      assertEquals(List.of(), first.serving());
+    }
+  }
+
+  @Test
+  void handlersRunOnTheGivenThreadsAndKnowTheirNumber() throws Exception {
+    Handler handler =
+        share -> {
+          steps.add(
+              Thread.currentThread().getName()
+                  + " "
+                  + share.subscription()
+                  + " "
+                  + share.index().getAsLong());
+          share.awaitEnd();
+        };
+    try (Worker worker =
+        group
+            .worker()
+            .threads(task -> new Thread(task, "mine"))
+            .serve("s-{09..10}", handler)
+            .start()) {
+      assertEquals(Set.of("mine s-09 9", "mine s-10 10"), Set.of(steps.take(), steps.take()));
+      assertTrue(worker.isReady());
+    }
+  }
+
+  @Test
+  void errorOfHandlerReachesTheOperator() {
+    Handler broken =
+        share -> {
+          throw new NoClassDefFoundError("org/postgresql/Driver");
+        };
+    try (Worker worker =
+        group.worker().serve("s", broken).serve("other", Share::awaitEnd).start()) {
+      until(
+          "the reason is shown",
+          () -> SERVICE.placement(group, "s").all().toString().contains("org/postgresql/Driver"));
+      until("the other one runs", () -> worker.serving().equals(List.of("other")));
+    }
+  }
+
+  @Test
+  void processorServesOnlyAfterItsStartAndIsNeverInterrupted() throws Exception {
+    CountDownLatch started = new CountDownLatch(1);
+    Handler processor =
+        Processor.of(
+            () -> started.await(), () -> steps.add("interrupted: " + Thread.interrupted()));
+    try (Worker worker = group.worker().serveStaged("s", processor).start()) {
+      until("it starts", () -> SERVICE.placement(group, "s").text("phase").equals("starting"));
+      assertEquals(List.of(), worker.serving());
+      started.countDown();
+      until("it serves", () -> SERVICE.placement(group, "s").text("phase").equals("serving"));
+    }
+    assertEquals(List.of("interrupted: false"), List.copyOf(steps));
+  }
+
+  @Test
+  void failedStartOfProcessorIsNotHiddenByItsStop() {
+    Handler processor =
+        Processor.of(
+            () -> {
+              throw new IOException("start");
+            },
+            () -> {
+              throw new IllegalStateException("stop");
+            });
+    Exception failure = assertThrows(IOException.class, () -> processor.run(new Share("s", 1)));
+    assertEquals("stop", failure.getSuppressed()[0].getMessage());
+  }
+
+  @Test
+  void handlerMayCloseItsOwnWorker() throws Exception {
+    CompletableFuture<Worker> worker = new CompletableFuture<>();
+    worker.complete(
+        group
+            .worker()
+            .drainWithin(Duration.ofSeconds(1))
+            .serve("s", share -> worker.get().close())
+            .start());
+    worker.get().awaitDrain();
+    assertEquals(List.of(), worker.get().serving());
+  }
+
+  @Test
+  void refusalOfTheFirstHeartbeatIsThrown() {
+    Worker.Builder worker = group.worker().serve("s-{5..1}", Share::awaitEnd);
+    assertEquals(422, assertThrows(RefusedException.class, worker::start).status());
+  }
+
+  @Test
+  void membersStartRestartAndStopTheirHandlers() throws Exception {
+    Handler tenant =
+        share -> {
+          steps.add(share.subscription() + " " + share.config().orElse("none"));
+          share.awaitEnd();
+        };
+    Members members = group.members();
+    try (Worker worker = group.worker().serve("t-{..}", tenant).start()) {
+      assertEquals(new Members.Changes(1, 0, 0), members.add("t-é", "{\"id\": 9007199254740993}"));
+      assertEquals("t-é {\"id\":9007199254740993}", steps.take());
+      assertEquals(
+          new Members.Changes(0, 1, 0), members.sync("t-{..}", Map.of("t-é", "{\"a\":\"b\"}")));
+      assertEquals("t-é {\"a\":\"b\"}", steps.take());
+      assertThrows(IllegalStateException.class, () -> members.sync("t-{..}", Map.of()));
+      assertEquals(new Members.Changes(0, 0, 1), members.remove("t-é"));
+      until("it stops", () -> worker.serving().isEmpty());
+    }
+  }
+
+  @Test
+  void ownersFollowHandover() throws Exception {
+    Duration patience = Duration.ofSeconds(90);
+    Worker first = group.worker().label("address", "one:80").serve("s", Share::awaitEnd).start();
+    try (Owners owners = group.watchOwners()) {
+      assertEquals("one:80", owners.of("s", patience));
+      try (Worker second =
+          group.worker().label("address", "two:80").serve("s", Share::awaitEnd).start()) {
+        first.close();
+        assertEquals("two:80", owners.otherThan("one:80", "s", patience));
+        assertEquals(List.of("s"), second.serving());
+      }
+      assertThrows(TimeoutException.class, () -> owners.of("unknown", Duration.ZERO));
+    }
+  }
+
+  @Test
+  void nextLeaderHasLargerEpochAndItsFailureIsThrown() throws Exception {
+    Elector first = group.election("chief").start(this::blocks);
+    long epoch = Long.parseLong(steps.take().substring("start ".length()));
+    Elector second =
+        group
+            .election("chief")
+            .start(
+                term -> {
+                  throw new IOException("epoch is larger: " + (term.token() > epoch));
+                });
+    assertTrue(first.isLeader());
+    first.close();
+    assertEquals(
+        "epoch is larger: true",
+        assertThrows(ExecutionException.class, second::await).getCause().getMessage());
+    assertFalse(second.isLeader());
+  }
+}

@@ -1,0 +1,134 @@
+package io.github.coordsvc.spring;
+
+import static io.github.coordsvc.client.RealService.until;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.github.coordsvc.client.RealService;
+import io.github.coordsvc.client.Share;
+import java.util.Optional;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.Semaphore;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.springframework.boot.actuate.health.HealthIndicator;
+import org.springframework.boot.actuate.health.Status;
+import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.SmartLifecycle;
+import org.springframework.core.NestedExceptionUtils;
+
+class StarterTest {
+  @RegisterExtension static final RealService SERVICE = new RealService();
+
+  @EnableAutoConfiguration
+  static class App {
+    public static void main(String[] args) {
+      // It stands for a pool that nobody closes.
+      new Thread(() -> new Semaphore(0).acquireUninterruptibly()).start();
+      new SpringApplicationBuilder(App.class, Projections.class).run(args);
+    }
+  }
+
+  /** Stands for a web server or a listener container. */
+  static class Projections implements SmartLifecycle {
+    final BlockingQueue<String> steps = new LinkedBlockingQueue<>();
+    private volatile boolean running;
+
+    @Subscription("${name}-{0..0}")
+    void project(Share share) {
+      steps.add("start " + share.subscription() + ", running: " + running);
+      share.awaitEnd();
+      steps.add("stop, running: " + running);
+    }
+
+    @Override
+    public void start() {
+      running = true;
+    }
+
+    @Override
+    public void stop() {
+      running = false;
+    }
+
+    @Override
+    public boolean isRunning() {
+      return running;
+    }
+  }
+
+  static class Wrong {
+    @Subscription("s")
+    void project(String name) {}
+  }
+
+  private static ConfigurableApplicationContext run(Class<?> bean, String... properties) {
+    return new SpringApplicationBuilder(App.class, bean)
+        .properties(
+            "coordsvc.server=" + SERVICE.url(),
+            "coordsvc.drain=1",
+            "name=s",
+            "spring.main.banner-mode=off")
+        .properties(properties)
+        .run();
+  }
+
+  @Test
+  void startsLastAndDrainsFirstAlsoWithLazyBeans() throws InterruptedException {
+    ConfigurableApplicationContext app =
+        run(
+            Projections.class,
+            "spring.application.name=order",
+            "spring.main.lazy-initialization=true");
+    BlockingQueue<String> steps = app.getBean(Projections.class).steps;
+    HealthIndicator health = app.getBean("coordsvcHealthIndicator", HealthIndicator.class);
+    assertEquals("start s-0, running: true", steps.take());
+    assertEquals(Status.UP, health.health().getStatus());
+    app.close();
+    assertEquals("stop, running: true", steps.poll());
+    assertEquals(Status.OUT_OF_SERVICE, health.health().getStatus());
+  }
+
+  @Test
+  void operatorsDrainEndsTheProcess() throws Exception {
+    Process app =
+        SERVICE.java(
+            App.class,
+            "--coordsvc.group=drained",
+            "--coordsvc.instance-id=a",
+            "--coordsvc.labels.version=v2",
+            "--coordsvc.drain=1",
+            "--name=s");
+    until(
+        "it has joined",
+        () -> SERVICE.call("GET", "/v1/peers/a?group=drained", "").contains("\"version\":\"v2\""));
+    SERVICE.call("POST", "/v1/peers/a/directives?group=drained", "{\"type\":\"drain\"}");
+    assertEquals(0, app.waitFor());
+  }
+
+  @Test
+  void disabledWorkerDoesNotStart() {
+    try (ConfigurableApplicationContext app = run(Projections.class, "coordsvc.enabled=false")) {
+      assertEquals(Optional.empty(), app.getBean(WorkerLifecycle.class).worker());
+    }
+  }
+
+  @Test
+  void mistakesStopTheStartWithTheirCause() {
+    assertTrue(
+        causeOf(Wrong.class, "coordsvc.group=g").contains("Wrong.project(java.lang.String)"));
+    assertEquals(
+        "set coordsvc.group or spring.application.name",
+        causeOf(Projections.class, "coordsvc.group="));
+  }
+
+  private static String causeOf(Class<?> bean, String property) {
+    return NestedExceptionUtils.getMostSpecificCause(
+            assertThrows(RuntimeException.class, () -> run(bean, property)))
+        .getMessage();
+  }
+}

@@ -1,0 +1,89 @@
+//go:build e2e && spring
+
+package clients_test
+
+import (
+	"fmt"
+	"os/exec"
+	"slices"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/test/program"
+)
+
+// This installs the built jars in Maven's local repository, as a user does.
+func TestSpringBootApplicationsHandOverInTime(t *testing.T) {
+	program.Need(t, "mvn")
+	jars := t.TempDir()
+	in(t, root, "scripts/dist-java", jars)
+	in(t, jars, "sh", "-euc", `
+		ls coordsvc-client-*-sources.jar coordsvc-client-*-javadoc.jar coordsvc-spring-*-sources.jar
+		install="mvn -B -q org.apache.maven.plugins:maven-install-plugin:3.1.4:install-file"
+		$install -Dfile=coordsvc-parent.pom -DpomFile=coordsvc-parent.pom
+		for jar in *[0-9].jar; do $install -Dfile=$jar; done`)
+	for _, version := range []string{"3.5.16", "4.2.0"} {
+		t.Run(version, func(t *testing.T) {
+			project := t.TempDir()
+			in(t, ".", "cp", "-R", "testdata/spring/.", project)
+			in(t, project, "sh", "-euc", "sed -i.old s/BOOT_VERSION/"+version+"/ pom.xml; mvn -B -q package")
+			checkSpring(t, project+"/target/app-1.jar")
+		})
+	}
+}
+
+func checkSpring(t *testing.T, jar string) {
+	t.Helper()
+	f := &fleet{t: t, server: serve(t, "--heartbeat-timeout", "15s"), processes: map[string]*exec.Cmd{}}
+	f.command = func(server, id string) []string {
+		return program.Java("-jar", jar, "--coordsvc.server="+server, "--coordsvc.instance-id="+id,
+			"--spring.application.name=orders", "--server.address=127.0.0.1", "--server.port=0",
+			"--management.endpoint.health.probes.enabled=true",
+			"--management.endpoint.health.group.readiness.include=readinessState,coordsvc",
+			"--management.endpoint.health.show-details=always")
+	}
+	f.start("a")
+	f.start("b")
+	for round, c := range []struct {
+		signal syscall.Signal
+		within time.Duration
+	}{{syscall.SIGTERM, time.Second}, {syscall.SIGKILL, 4 * time.Second}} {
+		next := fmt.Sprint("next-", round)
+		f.start(next)
+		probe := "http://127.0.0.1:" + f.portOf(next) + "/actuator/health/readiness"
+		assert.Contains(t, in(t, ".", "curl", "-sSf", probe), `"instanceId":"`+next+`"`)
+		id, subscriptions := f.balanced()
+		told := f.signal(id, c.signal)
+		for _, name := range subscriptions {
+			took := f.await("begin", name, told).at.Sub(told)
+			t.Logf("%s: %s after %v", c.signal, name, took)
+			assert.Less(t, took, c.within)
+		}
+	}
+}
+
+// balanced waits until each of three workers serves two subscriptions, and returns one of them.
+func (f *fleet) balanced() (id string, subscriptions []string) {
+	require.Eventually(f.t, func() bool {
+		id, subscriptions = f.busiest()
+		return len(subscriptions) == 2
+	}, 2*time.Minute, 100*time.Millisecond)
+	return id, subscriptions
+}
+
+func (f *fleet) portOf(id string) (port string) {
+	require.Eventually(f.t, func() bool {
+		f.mu.Lock()
+		defer f.mu.Unlock()
+		i := slices.IndexFunc(f.steps, func(s step) bool { return s.worker == id && s.what == "port" })
+		if i >= 0 {
+			port = f.steps[i].subscription
+		}
+		return i >= 0
+	}, 2*time.Minute, 100*time.Millisecond)
+	return port
+}

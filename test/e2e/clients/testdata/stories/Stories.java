@@ -1,0 +1,65 @@
+import io.github.coordsvc.client.Coordsvc;
+import io.github.coordsvc.client.Reporter;
+import io.github.coordsvc.client.Share;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/** The Java package's worker for coordsvc worker-check. Its argument is one of the kinds in main. */
+class Stories {
+  public static void main(String[] args) throws InterruptedException {
+    Coordsvc group = Coordsvc.group("default");
+    switch (args[0]) {
+      case "placed" -> group.worker().serve("s-{0..1}", Stories::work).serve("t-{..}", Stories::work).start();
+      case "preparing" -> group.worker().serveStaged("s", Stories::preparing).start();
+      case "staged" -> group.worker().serveStaged("s", Stories::staged)
+          .onReady(ready -> System.out.println("ready " + ready)).start();
+      case "elected" -> group.election("chief").start(Stories::work);
+      default -> report(group);
+    }
+  }
+
+  static void work(Share share) throws InterruptedException {
+    System.out.println("coordsvc-check: start " + share.subscription());
+    share.awaitEnd();
+    Thread.sleep((long) (1000 * Double.parseDouble(System.getenv("COORDSVC_WORKER_STOP_SECONDS"))));
+    System.out.println("coordsvc-check: stop " + share.subscription());
+  }
+
+  static void preparing(Share share) throws InterruptedException {
+    share.own();
+    share.ready();
+    work(share);
+  }
+
+  /** Obeys the file that ORDERS names. */
+  static void staged(Share share) throws Exception {
+    try {
+      System.out.println("early token " + share.token());
+    } catch (IllegalStateException notOwned) {
+      System.out.println("token " + share.own());
+    }
+    share.load(2.5);
+    share.load(Double.NaN);
+    for (String order = ""; !order.equals("fail"); order = Files.readString(Path.of(System.getenv("ORDERS")))) {
+      if (order.equals("ready")) {
+        share.ready();
+      }
+      if (order.equals("report")) {
+        share.progress(0);
+      }
+      Thread.sleep(100);
+    }
+  }
+
+  static void report(Coordsvc group) throws InterruptedException {
+    CompletableFuture<Reporter> started = new CompletableFuture<>();
+    Runtime.getRuntime().addShutdownHook(new Thread(() -> started.thenAccept(Reporter::close).join()));
+    started.complete(group.reporter().serves(List.of("s")).onLost(name -> started.join().serves(List.of())).start());
+    while (!started.join().isDraining()) {
+      Thread.sleep(20);
+    }
+    started.join().close();
+  }
+}

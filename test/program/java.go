@@ -1,0 +1,11 @@
+package program
+
+// Java returns the command of a JVM that starts with little processor time.
+func Java(args ...string) []string {
+	return append([]string{"java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData"}, args...)
+}
+
+// Javac is a shell command that compiles the Java package, and the files that follow it, into the current directory.
+// ROOT must name the checkout.
+const Javac = `javac -J-XX:TieredStopAtLevel=1 -encoding UTF-8 -d . ` +
+	`"$ROOT"/clients/java/coordsvc-client/src/main/java/io/github/coordsvc/client/*.java `
