@@ -182,7 +182,7 @@ chaos: test-deps ## End to end in full, one test after the other: twenty stops, 
 .PHONY: faults
 faults: test-deps ## All clients against three replicas under random faults, from 20 seeds, and planted defects; FAULTS_START=N FAULTS_SEEDS=1 for one again
 	COORDSVC_FULL=1 FAULTS_SEEDS=$${FAULTS_SEEDS:-20} FAULTS_SECONDS=$${FAULTS_SECONDS:-120} \
-	  $(GO) test -tags e2e,faults -count=1 -v -parallel 7 -timeout 0 ./test/e2e/faults
+	  $(GO) test -tags e2e,faults -count=1 -v -parallel 4 -timeout 0 ./test/e2e/faults
 
 .PHONY: agent-cycles
 agent-cycles: ## The agent in full: 1,000 starts and stops without a lost signal, a minute of its memory

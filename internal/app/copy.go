@@ -81,7 +81,9 @@ func auditOfRestore(store string) *state.AuditRecord {
 	return &state.AuditRecord{Author: by, At: time.Now().UTC(), Changes: []model.Change{{Kind: "store", Name: store}}}
 }
 
-func copyInto(ctx context.Context, to *Options, source ledger.Term, replace bool, audit *state.AuditRecord) (int, error) {
+func copyInto(
+	ctx context.Context, to *Options, source ledger.Term, replace bool, audit *state.AuditRecord,
+) (int, error) {
 	keys, err := to.keys()
 	if err != nil {
 		return 0, err

@@ -102,7 +102,9 @@ func TestWorker_NeverLimitsAFleetThatKeepsItsPace(t *testing.T) {
 	for range 3 {
 		admitted(func(int) *Error { return l.Request(r) })
 		admitted(func(int) *Error { return l.Worker(r, Instance{Operation: "claim", ID: "0"}, known) })
-		admitted(func(i int) *Error { return l.Worker(r, Instance{Operation: "beat", ID: fmt.Sprint("new", i)}, unknown) })
+		admitted(func(i int) *Error {
+			return l.Worker(r, Instance{Operation: "beat", ID: fmt.Sprint("new", i)}, unknown)
+		})
 		for i := range 3 * generationSize {
 			require.Nil(t, l.Worker(r, Instance{Operation: "beat", ID: strconv.Itoa(i)}, known))
 		}

@@ -65,7 +65,8 @@ func isUpdate(r *http.Request) bool { return r.Header.Get("X-Live") != "" }
 
 func (s *site) show(w http.ResponseWriter, r *http.Request, page route, id string) {
 	reader := s.readerOf(r)
-	if reader.refusesPage(page, r.URL.Query().Get(paramGroup)) || page.path == "/groups/" && reader.refusesPage(page, id) {
+	if reader.refusesPage(page, r.URL.Query().Get(paramGroup)) ||
+		page.path == "/groups/" && reader.refusesPage(page, id) {
 		s.refuseUnbound(w, r)
 		return
 	}

@@ -139,7 +139,8 @@ func TestOnRabbitMQAWorkerSpeaksOnlyForItself(t *testing.T) {
 			amqp.Publishing{UserId: user, Body: body, Headers: headers})
 		return err == nil && sent.Wait()
 	}
-	assert.False(t, publish("operator", "shutdown", object{"instance_id": "victim"}, nil), "the broker checks the user-id")
+	assert.False(t, publish("operator", "shutdown", object{"instance_id": "victim"}, nil),
+		"the broker checks the user-id")
 	for _, topic := range []string{"heartbeat", "shutdown"} {
 		publish("", topic, object{"instance_id": "victim"}, amqp.Table{"coordsvc-replica": "forged"})
 		publish("", topic, object{"instance_id": "orders-2"}, nil)

@@ -65,7 +65,8 @@ func TestMain(m *testing.M) {
 	// A whole run prepares all clients side by side, before any test measures a time.
 	if flag.Lookup("test.run").Value.String() == "" {
 		var all sync.WaitGroup
-		for _, p := range []*preparation{generatedPython, generatedTypeScript, typeScriptPackage, javaPackage, goWorker} {
+		scripts := []*preparation{generatedPython, generatedTypeScript, typeScriptPackage, javaPackage, goWorker}
+		for _, p := range scripts {
 			all.Go(p.run)
 		}
 		all.Wait()

@@ -2,6 +2,7 @@ package faults
 
 import (
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -9,6 +10,8 @@ const (
 	sampleEvery = 2 * time.Second
 	// warmUp is how many samples of a process belong to its start. window is how many are compared at once.
 	warmUp, window = 2, 4
+	// jvmWarmUp replaces warmUp in the check for spinning, because a young JVM compiles what it runs.
+	jvmWarmUp = 10
 )
 
 // allowance is how much a process may use: a share of one core, and growth over its life.
@@ -41,7 +44,11 @@ func (h *history) checkProcesses() (all []finding) {
 }
 
 func (h *history) checkSpin(l *life, allowed allowance) []finding {
-	for i := warmUp; i+window < len(l.samples); i++ {
+	from := warmUp
+	if strings.Contains(l.id, "-java-") {
+		from = jvmWarmUp
+	}
+	for i := from; i+window < len(l.samples); i++ {
 		first := l.samples[i]
 		last := l.samples[i+window]
 		if share := float64(last.cpu-first.cpu) / float64(last.at-first.at); share > allowed.core {

@@ -4,16 +4,23 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
 /** The package's own threads, and its log. */
 final class Background {
-  /** Runs requests, which block. */
-  static final ExecutorService REQUESTS = Executors.newCachedThreadPool(threads("request", true));
+  /** Runs requests, which block. The threads that an outage has needed end soon after it. */
+  static final ExecutorService REQUESTS =
+      new ThreadPoolExecutor(
+          0,
+          Integer.MAX_VALUE,
+          2,
+          TimeUnit.SECONDS,
+          new SynchronousQueue<>(),
+          threads("request", true));
 
   private static final System.Logger LOG = System.getLogger(Background.class.getPackageName());
 
