@@ -19,12 +19,12 @@ func TestWithDefaults_OptionsHaveDefaults(t *testing.T) {
 		t.Fatal(err)
 	}
 	if o.Prefix != model.TopicPrefix || o.Cluster != "coordsvc" || o.HeartbeatTimeout != 15*time.Second ||
-		o.Silence != 6*time.Second {
+		o.Silence != 6*time.Second || o.Admit != nil {
 		t.Errorf("the defaults are %+v", o)
 	}
 	for _, v := range []reflect.Value{reflect.ValueOf(o), reflect.ValueOf(o.Options)} {
 		for field, value := range v.Fields() {
-			if value.IsZero() && field.Name != "TLS" && field.Name != "Bindings" {
+			if value.IsZero() && field.Name != "TLS" && field.Name != "Bindings" && field.Name != "Admit" {
 				t.Errorf("%s has no default", field.Name)
 			}
 		}
