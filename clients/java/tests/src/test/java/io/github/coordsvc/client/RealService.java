@@ -40,8 +40,9 @@ public final class RealService implements BeforeAllCallback, AfterAllCallback {
             "--log-format=text",
             "--data-dir=" + dir.resolve("data")));
     Path log = dir.resolve("log");
-    process =
-        new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(log.toFile()).start();
+    ProcessBuilder builder = new ProcessBuilder(command);
+    builder.environment().remove("COORDSVC_BINARY"); // the service refuses unknown settings
+    process = builder.redirectErrorStream(true).redirectOutput(log.toFile()).start();
     Pattern address = Pattern.compile("\\blisten=(127\\.0\\.0\\.1:\\d+)\\s");
     until("the service listens", () -> address.matcher(Files.readString(log)).find());
     url =
