@@ -47,7 +47,11 @@ func CopyStore(ctx context.Context, o Options, c Copying) (int, error) {
 	if err != nil {
 		return 0, fmt.Errorf("the source: %w", err)
 	}
-	n, err := copyInto(ctx, &to, source, c.Replace, nil)
+	keys, err := to.keys()
+	if err != nil {
+		return 0, err
+	}
+	n, err := copyInto(ctx, &to, source, c.Replace, keys, nil)
 	if errors.Is(err, ledger.ErrEmpty) {
 		return 0, fmt.Errorf("%w for the cluster %q; check --cluster", err, from.Cluster)
 	}
@@ -67,7 +71,7 @@ func RestoreStore(ctx context.Context, o Options, b *ledger.Backup, replace bool
 	if err := b.Check(keys); err != nil {
 		return fmt.Errorf("the backup: %w", err)
 	}
-	_, err = copyInto(ctx, &to, ledger.Term{Store: b}, replace, auditOfRestore(to.store()))
+	_, err = copyInto(ctx, &to, ledger.Term{Store: b}, replace, keys, auditOfRestore(to.store()))
 	return err
 }
 
@@ -82,12 +86,8 @@ func auditOfRestore(store string) *state.AuditRecord {
 }
 
 func copyInto(
-	ctx context.Context, to *Options, source ledger.Term, replace bool, audit *state.AuditRecord,
+	ctx context.Context, to *Options, source ledger.Term, replace bool, keys seal.Keys, audit *state.AuditRecord,
 ) (int, error) {
-	keys, err := to.keys()
-	if err != nil {
-		return 0, err
-	}
 	target, release, err := occupy(ctx, to)
 	defer release()
 	if err != nil {

@@ -75,10 +75,7 @@ func (s *site) live(w http.ResponseWriter, r *http.Request) {
 
 // invalidations formats the service's notices. During the pause after each, the service merges further changes.
 func (s *site) invalidations(ctx context.Context, r *http.Request, messages chan<- string) error {
-	source := s.Reader
-	if caller := s.readerOf(r); caller.bound() {
-		source = team{s.Reader, caller.groups}
-	}
+	source, _ := s.sourcesFor(s.readerOf(r))
 	return source.Invalidations(ctx, func(i query.Invalidation) error {
 		var b strings.Builder
 		id := s.boot + "-" + decimal(i.Revision)

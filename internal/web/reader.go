@@ -25,6 +25,15 @@ func (s *site) readerOf(r *http.Request) reader {
 
 func (r reader) bound() bool { return len(r.groups) > 0 }
 
+// sourcesFor restricts the site's data to the reader's groups.
+func (s *site) sourcesFor(r reader) (Reader, Webhooks) {
+	if !r.bound() {
+		return s.Reader, s.Webhooks
+	}
+	own := team{s.Reader, r.groups}
+	return own, teamWebhooks{s.Webhooks, own}
+}
+
 // needed is the scope that an action needs. What decides where events are sent is an admin's.
 func needed(action string) auth.Scope {
 	switch action {

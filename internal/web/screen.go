@@ -40,12 +40,8 @@ type screen struct {
 }
 
 func (s *site) screen(r *http.Request, v view) *screen {
-	p := &screen{site: s, view: v, r: r, reader: s.readerOf(r), Reader: s.Reader, Webhooks: s.Webhooks}
-	if p.reader.bound() {
-		own := team{s.Reader, p.reader.groups}
-		p.Reader = own
-		p.Webhooks = teamWebhooks{s.Webhooks, own}
-	}
+	p := &screen{site: s, view: v, r: r, reader: s.readerOf(r)}
+	p.Reader, p.Webhooks = s.sourcesFor(p.reader)
 	p.readCounts(v.group())
 	return p
 }

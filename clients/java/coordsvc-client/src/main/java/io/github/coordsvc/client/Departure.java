@@ -2,7 +2,6 @@ package io.github.coordsvc.client;
 
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 
 /** Announces a drain, and sends the last notification once the work has stopped. */
 final class Departure {
@@ -12,11 +11,8 @@ final class Departure {
   /** The seconds of the drain. */
   final double length;
 
-  /** Is done when the drain has begun. */
-  final CompletableFuture<Void> begun = new CompletableFuture<>();
-
   private final Member member;
-  private double since = Time.NEVER;
+  private volatile double since = Time.NEVER;
   private String intent;
   private List<String> subscriptions;
   private double due = Time.NEVER;
@@ -38,7 +34,6 @@ final class Departure {
       this.intent = intent;
       subscriptions = member.work.serving();
       due = 0;
-      begun.complete(null);
     }
   }
 
@@ -46,8 +41,9 @@ final class Departure {
     intent = "health_failure";
   }
 
+  /** Any thread may call it. */
   boolean hasBegun() {
-    return begun.isDone();
+    return since != Time.NEVER;
   }
 
   /** Returns when the drain began, or NEVER. */
