@@ -39,9 +39,13 @@ type replicas struct {
 func newReplicas(o Options) (*replicas, error) {
 	base := o.HTTPClient
 	if base == nil {
-		trust, err := authorities(o.CAFile)
+		roots, err := authorities(o.CAFile)
 		if err != nil {
 			return nil, err
+		}
+		// In an outage, each attempt needs a new connection. A resumed session spares the server a signature.
+		trust := &tls.Config{
+			RootCAs: roots, MinVersion: tls.VersionTLS12, ClientSessionCache: tls.NewLRUClientSessionCache(0),
 		}
 		// With HTTP/2, giving up one request's connection would also break the held heartbeat.
 		var http1 http.Protocols
@@ -72,7 +76,7 @@ func newReplicas(o Options) (*replicas, error) {
 }
 
 // authorities is whom the worker trusts to vouch for servers; nil: whom the system does.
-func authorities(file string) (*tls.Config, error) {
+func authorities(file string) (*x509.CertPool, error) {
 	if file == "" {
 		return nil, nil
 	}
@@ -84,7 +88,7 @@ func authorities(file string) (*tls.Config, error) {
 	if !pool.AppendCertsFromPEM(text) {
 		return nil, fmt.Errorf("client: Options.CAFile: %s holds no PEM certificate", file)
 	}
-	return &tls.Config{RootCAs: pool, MinVersion: tls.VersionTLS12}, nil
+	return pool, nil
 }
 
 // authorize adds the bearer token to a request.

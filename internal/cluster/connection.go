@@ -127,6 +127,12 @@ func (cs *connections) closeIdle() {
 	}
 }
 
+// discard reads an answer to its end, because otherwise its connection would be closed.
+func discard(resp *http.Response) {
+	_, _ = io.Copy(io.Discard, io.LimitReader(resp.Body, maxKept))
+	_ = resp.Body.Close()
+}
+
 // answer gives its connection back once it was read to its end.
 type answer struct {
 	io.ReadCloser

@@ -4,6 +4,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -89,4 +90,44 @@ func TestForwardReachesARestartedLeaderAtOnce(t *testing.T) {
 	server(t, old.Listener.Addr().String(), answers("new"))
 	r.opts.Wait = time.Second
 	assert.Equal(t, "new", ask())
+}
+
+// With TLS, a connection for each retry would cost the struggling leader a handshake.
+func TestRetry_KeepsTheConnectionAfterARefusal(t *testing.T) {
+	t.Parallel()
+	const refusals = 10
+	from := make(chan string, refusals)
+	r := standbyOf(t, server(t, "", func(w http.ResponseWriter, in *http.Request) {
+		if in.URL.Path != statusPath && len(from) < refusals {
+			from <- in.RemoteAddr
+			refuseNotExecuted(w)
+		}
+		answers("text")(w, in)
+	}))
+	r.opts.Wait = time.Minute
+	status, _, _ := r.ask(http.MethodPost, "/v1/heartbeats", "body")
+	require.Equal(t, http.StatusOK, status)
+	used := map[string]bool{}
+	for range refusals {
+		used[<-from] = true
+	}
+	assert.LessOrEqual(t, len(used), 3, "status reports add theirs to the pool")
+}
+
+func TestProbe_KeepsAConnectionToEachReplica(t *testing.T) {
+	t.Parallel()
+	from := make(chan string, 1)
+	notReady := func(w http.ResponseWriter, in *http.Request) {
+		from <- in.RemoteAddr
+		http.Error(w, "not ready", http.StatusServiceUnavailable)
+	}
+	others := []*httptest.Server{server(t, "", notReady), server(t, "", notReady)}
+	r := newRig(t)
+	defer r.close()
+	used := map[string]bool{}
+	for _, other := range slices.Repeat(others, 5) {
+		require.Equal(t, hasNoLeader, r.probe(t.Context(), other.URL))
+		used[<-from] = true
+	}
+	assert.Len(t, used, len(others))
 }

@@ -158,7 +158,7 @@ func (r *Replica) probe(ctx context.Context, url string) probeAnswer {
 	if err != nil {
 		return noAnswer
 	}
-	defer resp.Body.Close()
+	discard(resp)
 	if resp.Header.Get(headerContact) == "" {
 		return hasNoLeader
 	}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io"
 	"maps"
+	"net"
 	"net/http"
 	"strings"
 	"sync"
@@ -22,7 +23,7 @@ type forwarder struct {
 	opts      Options
 	buffers   sync.Pool
 	transport http.RoundTripper
-	// probes has no pool: those requests are rare, and go to any replica.
+	// probes go to any replica, several times a second while there is no leader.
 	probes http.RoundTripper
 	close  func()
 	pauses pauses
@@ -65,9 +66,16 @@ func newForwarder(o Options) *forwarder {
 	// Status reports use the pool too, so that they find silent connections before a caller does.
 	mayReuse := func(r *http.Request) bool { return r.URL.Path == statusPath || s.repeatable(r) }
 	pool := &connections{dialTLS: o.DialTLS, repeatable: mayReuse, idle: make(chan *connection, maxIdle)}
-	s.probes = &connections{dialTLS: o.DialTLS, repeatable: mayReuse}
+	probes := &http.Transport{
+		DialContext: (&net.Dialer{Timeout: probeTimeout}).DialContext, DialTLSContext: o.DialTLS,
+		TLSHandshakeTimeout: probeTimeout, IdleConnTimeout: isolatedAfter,
+	}
 	s.transport = pool
-	s.close = pool.closeIdle
+	s.probes = probes
+	s.close = func() {
+		pool.closeIdle()
+		probes.CloseIdleConnections()
+	}
 	s.buffers.New = func() any { return new([32 << 10]byte) }
 	s.stopping, s.Stop = context.WithCancel(context.Background())
 	return s

@@ -234,6 +234,24 @@ func TestRetry_WhatWasSurelyNotBegunIsAlwaysSentAgain(t *testing.T) {
 	})
 }
 
+func TestRetry_BacksOffFromOneLeaderAndStartsAnewWithTheNext(t *testing.T) {
+	bubble(t, func(t *testing.T, r *rig) {
+		var attempts atomic.Int64
+		refuses := func(w http.ResponseWriter, _ *http.Request) {
+			attempts.Add(1)
+			refuseNotExecuted(w)
+		}
+		r.set("a", refuses)
+		r.leads("a")
+		time.AfterFunc(4*time.Second, func() { r.set("b", refuses); r.leads("b") }) // it is still loading
+		time.AfterFunc(4*time.Second+firstPause/2, func() { r.set("b", answers("b")) })
+		_, answer, took := r.ask(http.MethodPost, "/v1/heartbeats", "")
+		assert.Equal(t, "b", answer)
+		assert.Equal(t, 4*time.Second+firstPause, took)
+		assert.Less(t, attempts.Load(), int64(30))
+	})
+}
+
 func TestRetry_ALeaderThatIsReplacedBeforeItAnswersIsNotWaitedFor(t *testing.T) {
 	bubble(t, func(t *testing.T, r *rig) {
 		r.set("a", hangs) // it is paused

@@ -19,7 +19,8 @@ import (
 // maxKept is how much of a body is kept to send it again.
 const maxKept = 1 << 20
 
-const retryAfter = 20 * time.Millisecond
+// The pause between two attempts at one leader grows by a quarter, because thousands of requests may wait for it.
+const firstPause, longestPause = 20 * time.Millisecond, 250 * time.Millisecond
 
 // traced forwards a request in a span between the caller's and the leader's.
 func (s *forwarder) traced(r *http.Request) (*http.Response, error) {
@@ -44,6 +45,7 @@ func (s *forwarder) retry(r *http.Request) (*http.Response, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errBody, err)
 	}
+	pause := firstPause
 	reason := errNoLeader              // for which no leader answers in time
 	for ; ; r = r.Clone(r.Context()) { // the last attempt may still read what it was given
 		l, err := s.await(r.Context(), arrived.Add(s.opts.Wait))
@@ -62,7 +64,7 @@ func (s *forwarder) retry(r *http.Request) (*http.Response, error) {
 			s.opts.Forwarded(true)
 			return resp, nil
 		case err == nil:
-			_ = resp.Body.Close()
+			discard(resp)
 		case errors.Is(err, errStopping) && wantsStream(r):
 			return nil, err
 		case errors.Is(err, errStopping):
@@ -83,15 +85,30 @@ func (s *forwarder) retry(r *http.Request) (*http.Response, error) {
 		if !whole {
 			return nil, reason
 		}
-		select {
-		case <-time.After(retryAfter):
-		case <-r.Context().Done():
-			return nil, reason
+		if s.isReplacedWithin(r.Context(), l, min(pause, s.opts.Wait-time.Since(arrived))) {
+			pause = firstPause
+		} else {
+			pause = min(pause+pause/4, longestPause)
 		}
-		if time.Since(arrived) >= s.opts.Wait {
+		if r.Context().Err() != nil || time.Since(arrived) >= s.opts.Wait {
 			return nil, reason
 		}
 	}
+}
+
+// isReplacedWithin waits until requests no longer go to l, but no longer than limit.
+func (s *forwarder) isReplacedWithin(ctx context.Context, l *leader, limit time.Duration) bool {
+	changed := s.LeaderChanged()
+	if now, _ := s.target(); now != l {
+		return true
+	}
+	select {
+	case <-changed:
+		return true
+	case <-time.After(limit):
+	case <-ctx.Done():
+	}
+	return false
 }
 
 // await returns the leader as soon as there is one.
