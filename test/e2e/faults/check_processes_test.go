@@ -10,8 +10,6 @@ const (
 	sampleEvery = 2 * time.Second
 	// warmUp is how many samples of a process belong to its start. window is how many are compared at once.
 	warmUp, window = 2, 4
-	// jvmWarmUp replaces warmUp in the check for spinning, because a young JVM compiles what it runs.
-	jvmWarmUp = 10
 )
 
 // allowance is how much a process may use: a share of one core, and growth over its life.
@@ -23,7 +21,19 @@ type allowance struct {
 var (
 	workerAllowance  = allowance{core: 0.1, files: 40, threads: 20, mib: 60}
 	replicaAllowance = allowance{core: 0.2, files: 150, threads: 20, mib: 60}
+	// A JVM interprets and compiles code that it has not run often, such as the TLS handshakes of its first outage.
+	jvmAllowance = allowance{core: 0.2, files: 40, threads: 20, mib: 60}
 )
+
+func (l *life) allowance() allowance {
+	switch {
+	case l.group == "":
+		return replicaAllowance
+	case strings.Contains(l.id, "-java-"):
+		return jvmAllowance
+	}
+	return workerAllowance
+}
 
 // checkProcesses demands that no process ends by itself, spins, or keeps growing.
 func (h *history) checkProcesses() (all []finding) {
@@ -31,10 +41,7 @@ func (h *history) checkProcesses() (all []finding) {
 		if l.exit != "" {
 			all = append(all, found("exit", "%s %s", l.label, l.exit))
 		}
-		allowed := workerAllowance
-		if l.group == "" {
-			allowed = replicaAllowance
-		}
+		allowed := l.allowance()
 		if len(l.samples) >= warmUp+2*window {
 			all = append(all, h.checkSpin(l, allowed)...)
 			all = append(all, checkGrowth(l, allowed)...)
@@ -44,11 +51,7 @@ func (h *history) checkProcesses() (all []finding) {
 }
 
 func (h *history) checkSpin(l *life, allowed allowance) []finding {
-	from := warmUp
-	if strings.Contains(l.id, "-java-") {
-		from = jvmWarmUp
-	}
-	for i := from; i+window < len(l.samples); i++ {
+	for i := warmUp; i+window < len(l.samples); i++ {
 		first := l.samples[i]
 		last := l.samples[i+window]
 		if share := float64(last.cpu-first.cpu) / float64(last.at-first.at); share > allowed.core {
