@@ -1,4 +1,5 @@
 import { randomBytes, randomUUID } from "node:crypto";
+import { setMaxListeners } from "node:events";
 import { Refused } from "./errors.js";
 import { beforeDeadline, clock, type Options, Service } from "./service.js";
 
@@ -86,6 +87,7 @@ export abstract class Member {
     this.#defaultId = options.instanceId ? undefined : id;
     this.#who = { group: this.service.group, instance_id: id, incarnation: randomUUID() };
     this.#labels = { ...options.labels };
+    setMaxListeners(0, this.#ended.signal); // in an outage, many heartbeats are open at once
   }
 
   /** The keys of a heartbeat that say what runs. */

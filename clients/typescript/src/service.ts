@@ -4,6 +4,7 @@ import { readFileSync } from "node:fs";
 import type { Socket } from "node:net";
 import { hostname } from "node:os";
 import { text } from "node:stream/consumers";
+import tls from "node:tls";
 import { Refused, Unreachable } from "./errors.js";
 
 /** What all parts of the package take. Times are in seconds. */
@@ -63,7 +64,7 @@ export class Service {
   readonly logger: NonNullable<Options["logger"]>;
   #replicas: string[];
   readonly #token: () => string | undefined;
-  readonly #ca: Buffer | undefined;
+  readonly #trust: Trust | undefined;
 
   constructor(options: Options) {
     const url = options.url || process.env.COORDSVC_SERVER || "http://127.0.0.1:8080";
@@ -80,7 +81,7 @@ export class Service {
     this.#token = () => (tokenFile ? readFileSync(tokenFile, "utf8") : token);
     this.#headers(); // a wrong token or file is reported at once
     const caFile = options.caFile || process.env.COORDSVC_TLS_CA_FILE;
-    this.#ca = caFile ? readFileSync(caFile) : undefined;
+    this.#trust = caFile ? trusting(caFile) : undefined;
     this.group = options.group ?? "default";
     this.instanceId = options.instanceId || `${hostname()}-${process.pid}`;
     this.logger = options.logger ?? console;
@@ -156,7 +157,7 @@ export class Service {
 
   async #request(url: string, body: object | undefined, call: Timed): Promise<[number, Answer]> {
     const method = body ? (call.method ?? "POST") : "GET";
-    const options = { method, headers: this.#headers(), ca: this.#ca, signal: call.signal };
+    const options = { method, headers: this.#headers(), signal: call.signal, ...this.#trust };
     const request = (url.startsWith("https:") ? https : http).request(url, options);
     const timer = setTimeout(
       () => {
@@ -192,6 +193,17 @@ export class Service {
       clearTimeout(timer);
     }
   }
+}
+
+type Trust = Pick<tls.ConnectionOptions, "ca" | "secureContext">;
+
+/**
+ * Without `secureContext`, each connection would parse the certificates again, and block the event loop meanwhile.
+ * Without `ca`, the agent would share connections with callers that trust other authorities.
+ */
+function trusting(caFile: string): Trust {
+  const ca = readFileSync(caFile);
+  return { ca, secureContext: tls.createSecureContext({ ca, ...https.globalAgent.options }) };
 }
 
 /** A proxy's page may have any status. Every answer that this package needs has one of these keys. */

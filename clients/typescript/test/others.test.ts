@@ -23,6 +23,19 @@ describe("Worker", { concurrency: true }, () => {
     assert.ok(Date.now() - began < 1900);
   });
 
+  test("causes no warning of a leak while many heartbeats are open", async (t) => {
+    const service = await serve(t, "--heartbeat-timeout", "1s");
+    const network = await service.network();
+    const warnings = t.mock.method(process, "emitWarning");
+    const url = Array.from({ length: 20 }, (_, i) => network.url.replace("//", `//replica-${i}@`));
+    const worker = await Worker.start({ url, logger: recorder() });
+    network.requests = false;
+    const port = Number(new URL(network.url).port);
+    await eventually(() => network.sockets.filter((s) => !s.destroyed && s.localPort === port).length > 11);
+    await worker.close();
+    assert.equal(warnings.mock.callCount(), 0);
+  });
+
   test("logs a refusal that comes after the start, and retries", async (t) => {
     const [service, logger] = [await serve(t, "--max-labels", "0"), recorder()];
     const network = await service.network();

@@ -1,10 +1,14 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
+import { writeFileSync } from "node:fs";
 import http from "node:http";
 import type { AddressInfo, Socket } from "node:net";
+import { join } from "node:path";
 import { test } from "node:test";
+import tls from "node:tls";
 import { Unreachable } from "../src/errors.js";
 import { Service } from "../src/service.js";
+import { directory, serve } from "./rig.js";
 
 test("Service gives up all silent connections after one timeout", async (t) => {
   const together: http.ServerResponse[] = [];
@@ -21,4 +25,14 @@ test("Service gives up all silent connections after one timeout", async (t) => {
   await Promise.all([1, 2, 3].map(() => service.call("/together", undefined, { timeout: 30 })));
   await assert.rejects(service.call("/", undefined, { timeout: 0.1 }), Unreachable);
   assert.deepEqual(await service.call("/", undefined, { timeout: 3 }), { epoch: 1 });
+});
+
+test("Service parses its certificates once, however often it connects", async (t) => {
+  const caFile = join(directory(), "ca.pem");
+  writeFileSync(caFile, tls.rootCertificates.join("\n"));
+  const withoutTLS = await serve(t);
+  const parsing = t.mock.method(tls, "createSecureContext");
+  const service = new Service({ url: withoutTLS.url.replace("http:", "https:"), caFile });
+  for (let i = 0; i < 3; i++) await assert.rejects(service.call("/"), Unreachable);
+  assert.equal(parsing.mock.callCount(), 1);
 });
