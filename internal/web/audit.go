@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/query"
@@ -13,6 +14,9 @@ import (
 )
 
 const auditPerPage = 25
+
+// withoutHTMLEscapes undoes what encoding/json does to three characters. The first pair skips an escaped backslash.
+var withoutHTMLEscapes = strings.NewReplacer(`\\`, `\\`, `\u003c`, "<", `\u003e`, ">", `\u0026`, "&")
 
 // audit lists the operators' changes, newest first.
 func (p *screen) audit() []node {
@@ -59,7 +63,7 @@ func changeText(c model.Change) node {
 
 // valueText shows a text without its quotes.
 func valueText(value json.RawMessage) node {
-	text := string(value)
+	text := withoutHTMLEscapes.Replace(string(value))
 	if json.Unmarshal(value, &text) == nil && (text == "" || text == "null") {
 		text = "none"
 	}

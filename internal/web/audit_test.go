@@ -37,7 +37,8 @@ func audited() *stage {
 		model.Change{Kind: "member", Name: "tenant-c", Partial: true}, added("tenant-d"))
 	add("", model.ViaAPI, "webhook.delete", "", model.Change{
 		Kind: "webhook", Name: "wh_1",
-		Before: []byte(`{"url":"https://hooks.example.com/[redacted]","secret":"[redacted]","event_types":["orphan.*"]}`),
+		Before: []byte(`{"url":"https://hooks.example.com/[redacted]","secret":"[redacted]","event_types":["orphan.*"],` +
+			`"groups":["r\u0026d","\u003cb\u003e","\\u003c"]}`),
 	})
 	return s
 }
