@@ -14,6 +14,7 @@ import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.core.MethodIntrospector;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.core.annotation.AnnotationUtils;
+import org.springframework.scheduling.annotation.Async;
 import org.springframework.util.ReflectionUtils;
 
 /** Finds the methods with {@link Subscription}. Of a lazy bean, it sees only the declared type. */
@@ -62,6 +63,12 @@ final class AnnotatedMethods {
         || !parameters.isEmpty() && !parameters.equals(List.of(Share.class))) {
       throw new IllegalStateException(
           "a method with @Subscription takes a Share or nothing, and returns void: " + declared);
+    }
+    if (AnnotatedElementUtils.hasAnnotation(declared, Async.class)
+        || AnnotatedElementUtils.hasAnnotation(AopUtils.getTargetClass(bean), Async.class)) {
+      throw new IllegalStateException(
+          "a method with @Subscription must block, so remove @Async from it and its class: "
+              + declared);
     }
     Method method = AopUtils.selectInvocableMethod(declared, bean.getClass());
     ReflectionUtils.makeAccessible(method);

@@ -20,6 +20,8 @@ import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.core.NestedExceptionUtils;
+import org.springframework.scheduling.annotation.Async;
+import org.springframework.scheduling.annotation.EnableAsync;
 
 class StarterTest {
   @RegisterExtension static final RealService SERVICE = new RealService();
@@ -64,6 +66,20 @@ class StarterTest {
   static class Wrong {
     @Subscription("s")
     void project(String name) {}
+  }
+
+  /** Its work would go on after the subscription has moved. */
+  static class AsyncMethod {
+    @Async
+    @Subscription("s")
+    void project() {}
+  }
+
+  @Async
+  @EnableAsync
+  static class AsyncClass {
+    @Subscription("s")
+    void project() {}
   }
 
   private static ConfigurableApplicationContext run(Class<?> bean, String... properties) {
@@ -121,6 +137,8 @@ class StarterTest {
   void mistakesStopTheStartWithTheirCause() {
     assertTrue(
         causeOf(Wrong.class, "coordsvc.group=g").contains("Wrong.project(java.lang.String)"));
+    assertTrue(causeOf(AsyncMethod.class, "coordsvc.group=g").contains("remove @Async"));
+    assertTrue(causeOf(AsyncClass.class, "coordsvc.group=g").contains("remove @Async"));
     assertEquals(
         "set coordsvc.group or spring.application.name",
         causeOf(Projections.class, "coordsvc.group="));
