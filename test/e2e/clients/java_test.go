@@ -19,7 +19,9 @@ const jdbcDriver = "/usr/share/java/postgresql.jar"
 func javaProgram(t *testing.T, args ...string) []string {
 	t.Helper()
 	program.Need(t, "javac")
-	return program.Java(append([]string{"-cp", javaPackage.path(t, ".") + ":" + jdbcDriver}, args...)...)
+	archive := "-XX:SharedArchiveFile=" + javaPackage.path(t, "classes.jsa")
+	classes := javaPackage.path(t, "programs.jar") + ":" + jdbcDriver
+	return append(program.Java(archive, "-cp", classes), args...)
 }
 
 func TestTheFirstJavaExamplePassesWorkerCheck(t *testing.T) {

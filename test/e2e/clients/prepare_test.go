@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"sync"
 	"testing"
 
@@ -41,11 +42,14 @@ var (
 		cp -R "$ROOT"/clients/typescript/{src,test,package.json,package-lock.json,tsconfig*.json,README.md} .
 		ln -s "$ROOT/bin/node/node_modules" .
 		npm run pretest`}
+	// The stories start about fifty JVMs. Each maps an archive of its classes, and so needs a third less time.
 	javaPackage = &preparation{script: `
 		for class in Invoices Balances; do
 			awk -v RS='\x60\x60\x60' "/\nclass $class /" "$ROOT/clients/java/README.md" | sed 1d >$class.java
 		done
-		` + program.Javac + `*.java "$ROOT"/test/e2e/clients/testdata/stories/Stories.java`}
+		` + program.Javac + `*.java "$ROOT"/test/e2e/clients/testdata/stories/Stories.java
+		jar cf programs.jar *.class io
+		` + strings.Join(program.Java(), " ") + ` -XX:ArchiveClassesAtExit=classes.jsa -cp "$PWD/programs.jar" Stories exits`}
 	goWorker = &preparation{script: `
 		go -C "$ROOT" build -buildvcs=false -o "$PWD/worker" ./test/e2e/clients/testdata/goworker
 		go -C "$ROOT" build -buildvcs=false -o "$PWD/stories" ./test/e2e/clients/testdata/stories/goworker

@@ -89,8 +89,10 @@ func checkProjection(t *testing.T, exitAfterSIGTERM int, command func(database s
 	defer stop()
 	appending.Go(func() {
 		for ticks := time.Tick(30 * time.Millisecond); ctx.Err() == nil; <-ticks {
-			_, err := db.Exec(t.Context(),
-				"INSERT INTO events (account, amount) SELECT n, 1 + random() * 100 FROM generate_series(0, 7) n")
+			// The backlog has a bound, or a projection that is short of CPU would fall ever further behind.
+			_, err := db.Exec(t.Context(), `
+				INSERT INTO events (account, amount) SELECT n, 1 + random() * 100 FROM generate_series(0, 7) n
+				WHERE (SELECT coalesce(max(id), 0) FROM events) < (SELECT coalesce(min(position), 0) + 80 FROM balances)`)
 			assert.NoError(t, err)
 		}
 	})

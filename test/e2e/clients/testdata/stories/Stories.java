@@ -16,6 +16,7 @@ class Stories {
       case "staged" -> group.worker().serveStaged("s", Stories::staged)
           .onReady(ready -> System.out.println("ready " + ready)).start();
       case "elected" -> group.election("chief").start(Stories::work);
+      case "exits" -> group.withServers("http://127.0.0.1:1").worker().serve("s", Stories::work).start().close();
       default -> report(group);
     }
   }
