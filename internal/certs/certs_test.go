@@ -157,6 +157,29 @@ func call(server *tls.Config, dial Dial) error {
 	return err
 }
 
+func TestServer_ResumesASessionOnlyUnderItsCertificate(t *testing.T) {
+	t.Parallel()
+	for _, version := range []uint16{tls.VersionTLS12, tls.VersionTLS13} {
+		a := newAuthority(t)
+		p, at := a.pairFor("a")
+		server := p.Server().Clone() // as net/http does
+		resumed := false
+		worker := tls.Dialer{Config: &tls.Config{
+			RootCAs: a.pool(), ServerName: "a", MinVersion: tls.VersionTLS12, MaxVersion: version,
+			ClientSessionCache: tls.NewLRUClientSessionCache(1),
+			VerifyConnection:   func(to tls.ConnectionState) error { resumed = to.DidResume; return nil },
+		}}
+		require.NoError(t, call(server, worker.DialContext))
+		require.NoError(t, call(server, worker.DialContext))
+		assert.True(t, resumed)
+
+		cert, key := a.sign(&x509.Certificate{DNSNames: []string{"b"}})
+		at.write(t, cert, key)
+		p.polledAt = time.Time{}
+		require.ErrorContains(t, call(server, worker.DialContext), "certificate is valid for b, not a")
+	}
+}
+
 func TestPeers_ReplicasTrustTheirOwnCertificateAndWhatTheirAuthoritySignedForTheirName(t *testing.T) {
 	t.Parallel()
 	a, stranger := newAuthority(t), newAuthority(t)

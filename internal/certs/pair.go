@@ -2,6 +2,7 @@ package certs
 
 import (
 	"bytes"
+	"crypto/sha256"
 	"crypto/tls"
 	"fmt"
 	"log/slog"
@@ -35,12 +36,30 @@ func Open(certFile, keyFile string, logger *slog.Logger) (*Pair, error) {
 	return p, nil
 }
 
-// Server is how to serve with the pair.
+// Server is how to serve with the pair. A session resumes only under the certificate with which it began. Otherwise
+// running workers would not see a new one, and a bad one would show only after the next restart.
 func (p *Pair) Server() *tls.Config {
-	return &tls.Config{
+	config := &tls.Config{
 		MinVersion:     tls.VersionTLS12,
 		GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return p.current(), nil },
 	}
+	config.WrapSession = func(state tls.ConnectionState, session *tls.SessionState) ([]byte, error) {
+		session.Extra = [][]byte{p.fingerprint()}
+		return config.EncryptTicket(state, session)
+	}
+	config.UnwrapSession = func(ticket []byte, state tls.ConnectionState) (*tls.SessionState, error) {
+		session, err := config.DecryptTicket(ticket, state)
+		if session == nil || !bytes.Equal(session.Extra[0], p.fingerprint()) {
+			return nil, err
+		}
+		return session, nil
+	}
+	return config
+}
+
+func (p *Pair) fingerprint() []byte {
+	sum := sha256.Sum256(p.current().Leaf.Raw)
+	return sum[:]
 }
 
 // Problem says why the files' newest content is not in force, or that the certificate has ended; "" while all is well.
