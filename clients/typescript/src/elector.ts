@@ -1,4 +1,5 @@
 import { randomUUID } from "node:crypto";
+import { setMaxListeners } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Refused, Unreachable } from "./errors.js";
 import { beforeDeadline, clock, type Options, Service, TIMEOUT } from "./service.js";
@@ -57,10 +58,11 @@ export class Elector {
     this.#running = true;
     const ended = new AbortController(); // an open long poll would keep the process alive
     const standing = AbortSignal.any(signal ? [signal, ended.signal] : [ended.signal]);
+    setMaxListeners(0, standing); // long polls pile up at a replica that hangs
     try {
       for (;;) {
         const epoch = await this.#win(standing);
-        if (await this.#lead(lead, epoch, signal)) return;
+        if (await this.#lead(lead, epoch, standing)) return;
         standing.throwIfAborted();
         this.#lostEpoch = epoch;
         await this.#release(epoch); // if only the answers were lost, the renewals have kept the lease alive
@@ -136,12 +138,12 @@ export class Elector {
   }
 
   /** Resolves to whether the run is over. The lease is renewed while `lead` stops after an abort. */
-  async #lead(lead: Handler, epoch: number, signal: AbortSignal | undefined): Promise<boolean> {
+  async #lead(lead: Handler, epoch: number, signal: AbortSignal): Promise<boolean> {
     const term = new Share(this.name, epoch);
     const settled = new AbortController();
     const end = (): void => term.end();
     term.valid = () => this.isLeader;
-    signal?.addEventListener("abort", end);
+    signal.addEventListener("abort", end);
     const keeping = this.#keep(term, settled.signal);
     try {
       await lead(term);
@@ -150,7 +152,7 @@ export class Elector {
       if (term.signal.aborted && isStop(error)) return false;
       throw error;
     } finally {
-      signal?.removeEventListener("abort", end);
+      signal.removeEventListener("abort", end);
       settled.abort();
       await keeping;
     }

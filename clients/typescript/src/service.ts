@@ -5,6 +5,7 @@ import type { Socket } from "node:net";
 import { hostname } from "node:os";
 import { text } from "node:stream/consumers";
 import tls from "node:tls";
+import { isDeepStrictEqual } from "node:util";
 import { Refused, Unreachable } from "./errors.js";
 
 /** What all parts of the package take. Times are in seconds. */
@@ -157,7 +158,7 @@ export class Service {
 
   async #request(url: string, body: object | undefined, call: Timed): Promise<[number, Answer]> {
     const method = body ? (call.method ?? "POST") : "GET";
-    const options = { method, headers: this.#headers(), signal: call.signal, ...this.#trust };
+    const options = { method, headers: this.#headers(), signal: call.signal, ...this.#trust?.() };
     const request = (url.startsWith("https:") ? https : http).request(url, options);
     const timer = setTimeout(
       () => {
@@ -195,7 +196,7 @@ export class Service {
   }
 }
 
-type Trust = Pick<tls.ConnectionOptions, "ca" | "secureContext">;
+type Trust = () => Pick<tls.ConnectionOptions, "ca" | "secureContext">;
 
 /**
  * Without `secureContext`, each connection would parse the certificates again, and block the event loop meanwhile.
@@ -203,7 +204,14 @@ type Trust = Pick<tls.ConnectionOptions, "ca" | "secureContext">;
  */
 function trusting(caFile: string): Trust {
   const ca = readFileSync(caFile);
-  return { ca, secureContext: tls.createSecureContext({ ca, ...https.globalAgent.options }) };
+  let parsed: { from: tls.SecureContextOptions; secureContext: tls.SecureContext } | undefined;
+  return () => {
+    const from = { ca, ...https.globalAgent.options }; // a program may renew its client certificate there
+    if (!parsed || !isDeepStrictEqual(from, parsed.from)) {
+      parsed = { from, secureContext: tls.createSecureContext(from) };
+    }
+    return { ca, secureContext: parsed.secureContext };
+  };
 }
 
 /** A proxy's page may have any status. Every answer that this package needs has one of these keys. */

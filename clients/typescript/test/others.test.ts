@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { once } from "node:events";
+import { getEventListeners, once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";
 import http from "node:http";
 import type { AddressInfo } from "node:net";
@@ -130,6 +130,19 @@ describe("Elector", { concurrency: true }, () => {
     }, leave);
     const [{ name, state }] = (await service.call("/v1/elections?group=g%26h")).items;
     assert.deepEqual([name, state], ["a/b ü?", "released"]);
+  });
+
+  test("adds no listener to a signal that many candidates may share", async (t) => {
+    const service = await serve(t);
+    const { signal } = new AbortController();
+    let listeners: unknown[] | undefined;
+    await new Elector("e", { url: service.url }).run(
+      async () => {
+        listeners = getEventListeners(signal, "abort");
+      },
+      { signal },
+    );
+    assert.deepEqual(listeners, []);
   });
 
   test("leaves no request open at a replica that hangs", async (t) => {

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { writeFileSync } from "node:fs";
 import http from "node:http";
+import https from "node:https";
 import type { AddressInfo, Socket } from "node:net";
 import { join } from "node:path";
 import { test } from "node:test";
@@ -27,7 +28,7 @@ test("Service gives up all silent connections after one timeout", async (t) => {
   assert.deepEqual(await service.call("/", undefined, { timeout: 3 }), { epoch: 1 });
 });
 
-test("Service parses its certificates once, however often it connects", async (t) => {
+test("Service parses its certificates again only when the agent's options change", async (t) => {
   const caFile = join(directory(), "ca.pem");
   writeFileSync(caFile, tls.rootCertificates.join("\n"));
   const withoutTLS = await serve(t);
@@ -35,4 +36,8 @@ test("Service parses its certificates once, however often it connects", async (t
   const service = new Service({ url: withoutTLS.url.replace("http:", "https:"), caFile });
   for (let i = 0; i < 3; i++) await assert.rejects(service.call("/"), Unreachable);
   assert.equal(parsing.mock.callCount(), 1);
+  https.globalAgent.options.minVersion = "TLSv1.3";
+  t.after(() => delete https.globalAgent.options.minVersion);
+  await assert.rejects(service.call("/"), Unreachable);
+  assert.equal(parsing.mock.calls[1]?.arguments[0]?.minVersion, "TLSv1.3");
 });
