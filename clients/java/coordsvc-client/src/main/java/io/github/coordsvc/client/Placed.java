@@ -222,9 +222,7 @@ final class Placed implements Work {
     }
     Offers.Match offer = offers.match(name);
     Share share = new Share(name, grant.token, offer.index(), grant.config);
-    if (staged) {
-      share.stage(member::hurry);
-    }
+    share.stage(member::hurry);
     running.put(name, share);
     member.heartbeats.hurry();
     Handler handler = offer.staged() ? offer.handler() : atOnce(offer.handler());
@@ -233,7 +231,10 @@ final class Placed implements Work {
         .thenAccept(outcome -> member.loop.post(() -> ended(share, outcome)));
   }
 
-  /** Lets a handler that is not staged share a worker with one that is. */
+  /**
+   * Makes a handler that is not staged serve as soon as its thread runs. A virtual thread may never
+   * get a carrier.
+   */
   private static Handler atOnce(Handler handler) {
     return share -> {
       share.own();

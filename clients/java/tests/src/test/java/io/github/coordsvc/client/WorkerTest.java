@@ -16,6 +16,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -69,6 +71,25 @@ class WorkerTest {
             .start()) {
       assertEquals(Set.of("mine s-09 9", "mine s-10 10"), Set.of(steps.take(), steps.take()));
       assertTrue(worker.isReady());
+    }
+  }
+
+  @Test
+  void handlerWhoseThreadDoesNotRunYetDoesNotServe() {
+    Semaphore carriers = new Semaphore(0);
+    ThreadFactory starved =
+        task ->
+            new Thread(
+                () -> {
+                  carriers.acquireUninterruptibly();
+                  task.run();
+                });
+    try (Worker worker = group.worker().threads(starved).serve("s", Share::awaitEnd).start()) {
+      until("it starts", () -> SERVICE.placement(group, "s").text("phase").equals("starting"));
+      until("its thread waits", carriers::hasQueuedThreads);
+      assertEquals(List.of(), worker.serving());
+      carriers.release();
+      until("it serves", () -> SERVICE.placement(group, "s").text("phase").equals("serving"));
     }
   }
 
