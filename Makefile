@@ -142,7 +142,7 @@ kubernetes-check: test-packages $(BIN)/golangci-lint ## The manifests, the guide
 	COORDSVC_FULL=1 $(GO) test -tags e2e,kubernetes -count=1 -v -timeout 30m -run OnKubernetes ./test/e2e
 
 .PHONY: spring-check
-spring-check: test-packages ## Applications on Spring Boot 3 and 4 use the built jars, and hand over in time
+spring-check: test-packages $(BIN)/java21/bin/java ## Applications on Spring Boot 3 and 4 use the built jars, and hand over in time, also on virtual threads; needs micromamba
 	$(GO) test -tags e2e,spring -count=1 -v -timeout 20m -run SpringBoot ./test/e2e/clients
 
 .PHONY: dist-test
@@ -275,6 +275,9 @@ $(BIN)/generators/python: test/e2e/clients/python/requirements.txt
 	rm -rf $@ $@.new
 	PIP_ROOT_USER_ACTION=ignore /usr/bin/python3 -m pip install -q --disable-pip-version-check --target $@.new -r $<
 	mv $@.new $@
+
+$(BIN)/java21/bin/java:
+	micromamba create -y -q -p $(CURDIR)/$(BIN)/java21 -c conda-forge openjdk=21
 
 $(BIN)/released/%/coordsvc: testdata/released/%/source.tar.gz
 	rm -rf $(@D) && mkdir -p $(@D) && tar -xzf $< -C $(@D)

@@ -31,16 +31,22 @@ func TestSpringBootApplicationsHandOverInTime(t *testing.T) {
 			project := t.TempDir()
 			in(t, ".", "cp", "-R", "testdata/spring/.", project)
 			in(t, project, "sh", "-euc", "sed -i.old s/BOOT_VERSION/"+version+"/ pom.xml; mvn -B -q package")
-			checkSpring(t, project+"/target/app-1.jar")
+			jar := project + "/target/app-1.jar"
+			t.Run("platform threads", func(t *testing.T) { checkSpring(t, "Thread", program.Java("-jar", jar)) })
+			t.Run("virtual threads", func(t *testing.T) {
+				java := program.Java("-jar", jar, "--spring.threads.virtual.enabled=true")
+				java[0] = program.Built(t, "java21/bin/java")
+				checkSpring(t, "VirtualThread", java)
+			})
 		})
 	}
 }
 
-func checkSpring(t *testing.T, jar string) {
+func checkSpring(t *testing.T, threadClass string, java []string) {
 	t.Helper()
 	f := &fleet{t: t, server: serve(t, "--heartbeat-timeout", "15s"), processes: map[string]*exec.Cmd{}}
 	f.command = func(server, id string) []string {
-		return program.Java("-jar", jar, "--coordsvc.server="+server, "--coordsvc.instance-id="+id,
+		return append(slices.Clone(java), "--coordsvc.server="+server, "--coordsvc.instance-id="+id,
 			"--spring.application.name=orders", "--server.address=127.0.0.1", "--server.port=0",
 			"--management.endpoint.health.probes.enabled=true",
 			"--management.endpoint.health.group.readiness.include=readinessState,coordsvc",
@@ -54,9 +60,10 @@ func checkSpring(t *testing.T, jar string) {
 	}{{syscall.SIGTERM, time.Second}, {syscall.SIGKILL, 4 * time.Second}} {
 		next := fmt.Sprint("next-", round)
 		f.start(next)
-		probe := "http://127.0.0.1:" + f.portOf(next) + "/actuator/health/readiness"
+		probe := "http://127.0.0.1:" + f.printed(next, "port") + "/actuator/health/readiness"
 		assert.Contains(t, in(t, ".", "curl", "-sSf", probe), `"instanceId":"`+next+`"`)
 		id, subscriptions := f.balanced()
+		assert.Equal(t, threadClass, f.printed(id, "thread"))
 		told := f.signal(id, c.signal)
 		for _, name := range subscriptions {
 			took := f.await("begin", name, told).at.Sub(told)
@@ -75,15 +82,16 @@ func (f *fleet) balanced() (id string, subscriptions []string) {
 	return id, subscriptions
 }
 
-func (f *fleet) portOf(id string) (port string) {
+// printed waits for a worker's first line of a kind, and returns its second word.
+func (f *fleet) printed(id, what string) (word string) {
 	require.Eventually(f.t, func() bool {
 		f.mu.Lock()
 		defer f.mu.Unlock()
-		i := slices.IndexFunc(f.steps, func(s step) bool { return s.worker == id && s.what == "port" })
+		i := slices.IndexFunc(f.steps, func(s step) bool { return s.worker == id && s.what == what })
 		if i >= 0 {
-			port = f.steps[i].subscription
+			word = f.steps[i].subscription
 		}
 		return i >= 0
 	}, 2*time.Minute, 100*time.Millisecond)
-	return port
+	return word
 }

@@ -7,7 +7,7 @@ import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
 import org.springframework.context.ConfigurableApplicationContext;
 
-/** Prints "begin" and "stop" for each subscription, and "port" with its port once it has started. */
+/** Prints "thread", "begin" and "stop" for each subscription, and "port" with its port once it has started. */
 @SpringBootApplication
 public class App {
   private static final PrintStream STEPS = System.out;
@@ -20,6 +20,7 @@ public class App {
 
   @Subscription("invoices-{0..5}")
   void project(Share share) {
+    say("thread", Thread.currentThread().getClass().getSimpleName());
     say("begin", share.subscription());
     share.awaitEnd();
     say("stop", share.subscription());
