@@ -34,6 +34,7 @@ type message struct {
 	Group             string   `json:"group"`
 	InstanceID        string   `json:"instance_id"`
 	Incarnation       string   `json:"incarnation"`
+	Timestamp         string   `json:"timestamp"`
 	Subscriptions     []string `json:"subscriptions"`
 	Pending           []string `json:"pending"`
 	Prepared          []string `json:"prepared"`
@@ -59,6 +60,13 @@ type message struct {
 
 func (m *message) runs(sub string) bool {
 	return slices.Contains(m.Subscriptions, sub) || slices.Contains(m.Pending, sub)
+}
+
+// wasOvertakenBy reports whether m is older by its timestamp, as a retry at the next replica may be.
+func (m *message) wasOvertakenBy(other *message) bool {
+	sent, err := time.Parse(time.RFC3339, m.Timestamp)
+	otherSent, otherErr := time.Parse(time.RFC3339, other.Timestamp)
+	return err == nil && otherErr == nil && sent.Before(otherSent)
 }
 
 // vital reports whether the program's work depends on the answers to such messages.

@@ -66,7 +66,7 @@ func (s *scene) stoppedSince(before *message) (name string, stopped bool) {
 	}
 	for _, m := range s.proxy.since(before.at) {
 		for _, sub := range before.Subscriptions {
-			if isBeat(&m) && !slices.Contains(m.Subscriptions, sub) {
+			if isBeat(&m) && !m.wasOvertakenBy(before) && !slices.Contains(m.Subscriptions, sub) {
 				return sub, true
 			}
 		}
