@@ -15,9 +15,6 @@ import (
 
 const auditPerPage = 25
 
-// withoutHTMLEscapes undoes what encoding/json does to three characters. The first pair skips an escaped backslash.
-var withoutHTMLEscapes = strings.NewReplacer(`\\`, `\\`, `\u003c`, "<", `\u003e`, ">", `\u0026`, "&")
-
 // audit lists the operators' changes, newest first.
 func (p *screen) audit() []node {
 	list, err := p.Reader.Audit(query.AuditQuery{Page: p.page(auditPerPage), Group: p.group(), Q: p.get(paramQ)})
@@ -63,9 +60,14 @@ func changeText(c model.Change) node {
 
 // valueText shows a text without its quotes.
 func valueText(value json.RawMessage) node {
-	text := withoutHTMLEscapes.Replace(string(value))
+	text := withoutHTMLEscapes(value)
 	if json.Unmarshal(value, &text) == nil && (text == "" || text == "null") {
 		text = "none"
 	}
 	return name(text)
+}
+
+// withoutHTMLEscapes undoes what encoding/json does to three characters. The first pair skips an escaped backslash.
+func withoutHTMLEscapes(value json.RawMessage) string {
+	return strings.NewReplacer(`\\`, `\\`, `\u003c`, "<", `\u003e`, ">", `\u0026`, "&").Replace(string(value))
 }
