@@ -53,18 +53,25 @@ type spec struct {
 	page func() ([]byte, error)
 }
 
-// New builds the entrance. It fails if the contract cannot be read.
-func New(opts Options) (*API, error) {
-	doc, err := openapi3.NewLoader().LoadFromData(opts.Spec)
+// Document is the parsed openapi.yaml. It never changes, so several APIs may share one.
+type Document struct {
+	text   []byte
+	parsed *openapi3.T
+}
+
+// ParseDocument reads openapi.yaml.
+func ParseDocument(text []byte) (*Document, error) {
+	parsed, err := openapi3.NewLoader().LoadFromData(text)
 	if err != nil {
 		return nil, fmt.Errorf("api: read the contract: %w", err)
 	}
-	return newFromParsed(opts, doc), nil
+	return &Document{text, parsed}, nil
 }
 
-// newFromParsed does not change doc, so tests share one.
-func newFromParsed(opts Options, doc *openapi3.T) *API {
+// New builds the entrance.
+func New(opts Options) *API {
 	opts = opts.withDefaults()
+	doc := opts.Spec.parsed
 	a := &API{
 		opts: opts, service: opts.Service, reader: opts.Service.Reader(),
 		log:      opts.Logger.With("component", "api"),
@@ -75,7 +82,7 @@ func newFromParsed(opts Options, doc *openapi3.T) *API {
 		streams:  newStreams(opts.MaxStreams, errTooManyStreams, opts.Term),
 		polls:    newStreams(opts.MaxPolls, errTooManyPolls, opts.Term),
 		origins:  http.NewCrossOriginProtection(),
-		spec:     spec{text: servedSpec(opts.Spec, opts.BasePath)},
+		spec:     spec{text: servedSpec(opts.Spec.text, opts.BasePath)},
 	}
 	a.byInstance = routesByInstance(opts.Calls)
 	a.parameters = parametersOf(doc)

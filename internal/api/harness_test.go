@@ -116,13 +116,14 @@ func startWith(t *testing.T, with setup) *harness {
 	hooks := webhook.New(c, webhook.Options{Elector: elector})
 	run(t, elector.Run, c.Run, hooks.Run)
 
-	apiOptions := Options{Service: h.service, Webhooks: hooks, Calls: calls(t), Spec: h.contract.raw}
+	shared := &Document{text: h.contract.raw, parsed: h.contract.doc}
+	apiOptions := Options{Service: h.service, Webhooks: hooks, Calls: calls(t), Spec: shared}
 	term, end := context.WithCancel(t.Context())
 	apiOptions.Term, h.endTerm = func() context.Context { return term }, end
 	if with.api != nil {
 		with.api(&apiOptions)
 	}
-	h.api = newFromParsed(apiOptions, h.contract.doc)
+	h.api = New(apiOptions)
 	h.serve(with.server)
 	h.awaitEvent(model.EventLeaderChanged)
 	return h

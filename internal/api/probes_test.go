@@ -34,12 +34,12 @@ func (onlyReplica) IsLeader() bool   { return true }
 
 func TestGetLivez_FailsWhileTheWriterIsStuckButNotWhileItWaitsForTheStore(t *testing.T) {
 	t.Parallel()
-	spec := readContract(t).raw
+	spec, err := ParseDocument(readContract(t).raw)
+	require.NoError(t, err)
 	synctest.Test(t, func(t *testing.T) {
 		store := slowStore{func() error { time.Sleep(time.Minute); return nil }}
 		c := coordinator.New(coordinator.Options{Store: store, Elector: onlyReplica{}, Patience: time.Hour})
-		a, err := New(Options{Service: c, Webhooks: webhook.New(c, webhook.Options{}), Spec: spec})
-		require.NoError(t, err)
+		a := New(Options{Service: c, Webhooks: webhook.New(c, webhook.Options{}), Spec: spec})
 		probe := func(after time.Duration) (statuses []int) {
 			time.Sleep(after)
 			synctest.Wait()
@@ -50,7 +50,7 @@ func TestGetLivez_FailsWhileTheWriterIsStuckButNotWhileItWaitsForTheStore(t *tes
 			}
 			return statuses
 		}
-		_, err = c.Begin(t.Context(), "term")
+		_, err := c.Begin(t.Context(), "term")
 		require.NoError(t, err)
 		go func() {
 			_ = c.Change(t.Context(), func(*state.Draft) error { time.Sleep(20 * time.Second); return nil })

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"sync"
 	"time"
 
 	"github.com/coordsvc/coordsvc"
@@ -57,11 +58,19 @@ type access struct {
 	tokens *pods.Source
 }
 
+// Parsing openapi.yaml is most of a start's work, and worker-check starts a service for each story.
+//
+//nolint:gochecknoglobals // they never change
+var (
+	readContract  = sync.OnceValues(func() (*contract.Contract, error) { return contract.Read(coordsvc.OpenAPI) })
+	parseDocument = sync.OnceValues(func() (*api.Document, error) { return api.ParseDocument(coordsvc.OpenAPI) })
+)
+
 // build makes the parts in the order in which they need one another. On an error what was opened is closed again.
 func build(ctx context.Context, o Options, listen net.Addr, log *slog.Logger) (_ *parts, err error) {
 	p := &parts{options: o, log: log}
 	p.memory = memory.New(memory.Options{Limit: o.Limits.Memory, Getenv: o.Getenv, Logger: log})
-	if p.contract, err = contract.Read(coordsvc.OpenAPI); err != nil {
+	if p.contract, err = readContract(); err != nil {
 		return nil, err
 	}
 	p.metrics, err = telemetry.NewMetrics(telemetry.Options{
@@ -306,8 +315,12 @@ func (p *parts) buildHTTP() error {
 	if err != nil {
 		return fmt.Errorf("build the pages: %w", err)
 	}
-	p.api, err = api.New(api.Options{
-		Service: p.coordinator, Webhooks: p.webhooks, Calls: p.contract.Calls, Spec: coordsvc.OpenAPI, Logger: p.log,
+	document, err := parseDocument()
+	if err != nil {
+		return fmt.Errorf("build the API: %w", err)
+	}
+	p.api = api.New(api.Options{
+		Service: p.coordinator, Webhooks: p.webhooks, Calls: p.contract.Calls, Spec: document, Logger: p.log,
 		Ready: p.replica.Ready, Term: p.replica.Term, Metrics: p.metrics.Handler(), Web: pages,
 		Access: access, Limiter: limiter, Refused: p.metrics.Refusals.Inc,
 		Observe:  p.observe,
@@ -316,9 +329,6 @@ func (p *parts) buildHTTP() error {
 		MaxBody:  p.options.Limits.Body, MaxBatchBody: p.options.Limits.BatchBody,
 		MaxStreams: p.options.Limits.SSEClients, MaxPolls: p.options.Limits.LongPolls,
 	})
-	if err != nil {
-		return fmt.Errorf("build the API: %w", err)
-	}
 	return nil
 }
 
