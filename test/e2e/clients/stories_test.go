@@ -67,8 +67,8 @@ func agentWorker(binary, kind string) []string {
 }
 
 // A story that is added to worker-check binds every client: each must pass it with at least one kind of worker.
+// The stories measure times, and keep two cores busy. So no other test runs meanwhile.
 func TestEveryClientPassesEveryStory(t *testing.T) {
-	t.Parallel()
 	for name, command := range ourClients {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
