@@ -137,7 +137,8 @@ func (s *scene) hangingReplicaAndStop(ctx context.Context) error {
 // launchWithList starts the program with the URLs of three replicas.
 func (s *scene) launchWithList(ctx context.Context, is func(*message) bool) error {
 	s.replicas = 3
-	if err := s.launch(ctx, 5*time.Second+3*s.program.startup, is); err != nil {
+	// A program that takes no list uses up this time, so it is shorter than that of other starts.
+	if err := s.launch(ctx, startWithin/2+3*s.program.startup, is); err != nil {
 		return skipError("it does not start with a comma-separated list of URLs")
 	}
 	return nil
