@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"fmt"
 	"io"
@@ -17,6 +16,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/client/rest"
+	"github.com/coordsvc/coordsvc/internal/certs"
 	"github.com/coordsvc/coordsvc/internal/redial"
 )
 
@@ -39,9 +39,9 @@ type replicas struct {
 func newReplicas(o Options) (*replicas, error) {
 	base := o.HTTPClient
 	if base == nil {
-		roots, err := authorities(o.CAFile)
+		roots, err := certs.Authorities(o.CAFile)
 		if err != nil {
-			return nil, err
+			return nil, fmt.Errorf("client: Options.CAFile: %w", err)
 		}
 		// In an outage, each attempt needs a new connection. A resumed session spares the server a signature.
 		trust := &tls.Config{
@@ -73,22 +73,6 @@ func newReplicas(o Options) (*replicas, error) {
 		r.routes = append(r.routes, route(server, base))
 	}
 	return r, nil
-}
-
-// authorities is whom the worker trusts to vouch for servers; nil: whom the system does.
-func authorities(file string) (*x509.CertPool, error) {
-	if file == "" {
-		return nil, nil
-	}
-	text, err := os.ReadFile(file)
-	if err != nil {
-		return nil, fmt.Errorf("client: Options.CAFile: %w", err)
-	}
-	pool := x509.NewCertPool()
-	if !pool.AppendCertsFromPEM(text) {
-		return nil, fmt.Errorf("client: Options.CAFile: %s holds no PEM certificate", file)
-	}
-	return pool, nil
 }
 
 // authorize adds the bearer token to a request.
