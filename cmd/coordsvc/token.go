@@ -66,7 +66,7 @@ Tokens of one name must have the same scope, groups and instances.`,
 			}
 			e := auth.Entry{
 				Principal: auth.Principal{Name: name, Scope: auth.Scope(scope), Groups: groups, Instances: instances},
-				CreatedAt: time.Now(),
+				CreatedAt: time.Now(), Origin: auth.ThisProcess(),
 			}
 			if err := limitToken(&e, expires, rateLimit); err != nil {
 				return err

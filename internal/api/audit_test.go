@@ -117,6 +117,9 @@ func TestListAudit_ShowsOnlyWhatDiffers(t *testing.T) {
 	declare(append(many, "new")...)
 	assert.JSONEq(t, `[{"kind": "workload", "name": "orders", "partial": true,
 		"before": {"subscriptions": ["old"]}, "after": {"subscriptions": ["new"]}}]`, h.newestChanges())
+	declare(append(many[:99:99], "new", "n99x")...)
+	assert.JSONEq(t, `[{"kind": "workload", "name": "orders", "partial": true,
+		"before": {"subscriptions": ["n99x", "new"]}, "after": {"subscriptions": ["new", "n99x"]}}]`, h.newestChanges())
 }
 
 func TestListAudit_ShowsThatASecretChangedButNotTheSecret(t *testing.T) {

@@ -3,17 +3,17 @@ package app
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
 	"net"
 	"os"
-	"os/user"
 	"path/filepath"
-	"strconv"
 	"sync"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/auth"
 	"github.com/coordsvc/coordsvc/internal/ledger"
 	"github.com/coordsvc/coordsvc/internal/ledger/file"
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -51,7 +51,9 @@ func CopyStore(ctx context.Context, o Options, c Copying) (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	n, err := copyInto(ctx, &to, source, c.Replace, keys, nil)
+	audit := auditOfStore("store.copy", c.To,
+		map[string]any{"store": c.From, "cluster": from.Cluster}, map[string]any{"store": c.To, "cluster": to.Cluster})
+	n, err := copyInto(ctx, &to, source, c.Replace, keys, audit)
 	if errors.Is(err, ledger.ErrEmpty) {
 		return 0, fmt.Errorf("%w for the cluster %q; check --cluster", err, from.Cluster)
 	}
@@ -71,18 +73,22 @@ func RestoreStore(ctx context.Context, o Options, b *ledger.Backup, replace bool
 	if err := b.Check(keys); err != nil {
 		return fmt.Errorf("the backup: %w", err)
 	}
-	_, err = copyInto(ctx, &to, ledger.Term{Store: b}, replace, keys, auditOfRestore(to.store()))
+	audit := auditOfStore("store.restore", to.store(),
+		map[string]any{"backup_taken_at": nil}, map[string]any{"backup_taken_at": b.TakenAt})
+	_, err = copyInto(ctx, &to, ledger.Term{Store: b}, replace, keys, audit)
 	return err
 }
 
-// auditOfRestore names the account and the machine of this process, because a restore has no token.
-func auditOfRestore(store string) *state.AuditRecord {
-	by := model.Author{By: "uid " + strconv.Itoa(os.Getuid()), Via: model.ViaStore, Action: "store.restore"}
-	if account, err := user.Current(); err == nil {
-		by.By = account.Username
+// auditOfStore names the account and the machine of this process, because a command on the store has no token.
+func auditOfStore(action, store string, before, after map[string]any) *state.AuditRecord {
+	origin := auth.ThisProcess()
+	change := model.Change{Kind: "store", Name: store}
+	change.Before, _ = json.Marshal(before) //nolint:errchkjson // texts and times
+	change.After, _ = json.Marshal(after)   //nolint:errchkjson // texts and times
+	return &state.AuditRecord{
+		Author: model.Author{By: origin.Account, Address: origin.Host, Via: model.ViaStore, Action: action},
+		At:     time.Now().UTC(), Changes: []model.Change{change},
 	}
-	by.Address, _ = os.Hostname() // a restore must not fail for a name
-	return &state.AuditRecord{Author: by, At: time.Now().UTC(), Changes: []model.Change{{Kind: "store", Name: store}}}
 }
 
 func copyInto(

@@ -209,6 +209,9 @@ func (p *parts) buildCoordinator() {
 	if p.clustered() {
 		c.Replicas = func() []model.ReplicaView { return p.replica.Views() }
 	}
+	if p.tokens != nil {
+		c.TokenFile = auditedFile{p.tokens.File}
+	}
 	p.coordinator = coordinator.New(c)
 	p.takeEpoch = p.coordinator.Begin
 	p.webhooks = webhook.New(p.coordinator, p.webhookOptions())

@@ -117,8 +117,10 @@ func isAppended(entries, earlier []entry, added entry) bool {
 
 // yaml is the entry as a list of one.
 func (e entry) yaml() (string, error) {
+	id := yaml.Node{LineComment: e.Origin.comment()}
+	id.SetString(e.id)
 	text, err := yaml.Marshal([]any{struct {
-		ID        string    `yaml:"id"`
+		ID        yaml.Node `yaml:"id"`
 		Name      string    `yaml:"name"`
 		Scope     Scope     `yaml:"scope"`
 		Groups    []string  `yaml:"groups,omitempty,flow"`
@@ -128,7 +130,7 @@ func (e entry) yaml() (string, error) {
 		ExpiresAt time.Time `yaml:"expires_at,omitempty"`
 		RateLimit yaml.Node `yaml:"rate_limit,omitempty"`
 	}{
-		e.id, e.Name, e.Scope, e.Groups, e.Instances, "sha256:" + hex.EncodeToString(e.hash[:]), e.CreatedAt,
+		id, e.Name, e.Scope, e.Groups, e.Instances, "sha256:" + hex.EncodeToString(e.hash[:]), e.CreatedAt,
 		e.ExpiresAt, unquoted(e.RateLimitText()),
 	}})
 	if err != nil {

@@ -169,6 +169,7 @@ func (d *decoder) field(e *entry, key, value *yaml.Node) {
 	switch key.Value {
 	case "id":
 		e.id = d.text("id", value)
+		e.Origin = parseOrigin(value.LineComment)
 		if !validID(e.id) {
 			d.fault(value, "id must be %d characters of %s, as in the token behind %s", idLength, alphabet, prefix)
 		}

@@ -73,6 +73,9 @@ func (f *File) Verify(token string) (Principal, bool) {
 	return f.inForce(f.current.Load().tokens.Verify(token))
 }
 
+// Tokens are those of the version in force.
+func (f *File) Tokens() *Tokens { return f.current.Load().tokens }
+
 // Problem says why the newest version of the file is not in force, or "".
 func (f *File) Problem() string { return f.current.Load().problem }
 

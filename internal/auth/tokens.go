@@ -3,10 +3,12 @@ package auth
 import (
 	"crypto/sha256"
 	"crypto/subtle"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
+	"iter"
 	"os"
 	"runtime"
 	"slices"
@@ -23,6 +25,8 @@ type Entry struct {
 	CreatedAt time.Time
 	// ExpiresAt is zero for a token that does not expire.
 	ExpiresAt time.Time
+	// Origin is the file's own claim. It is zero for an entry that was written by hand.
+	Origin Origin
 }
 
 // Tokens are those of one version of a token file. They never change.
@@ -136,6 +140,26 @@ func (t *Tokens) Entries() []Entry {
 		entries[i] = e.Entry
 	}
 	return entries
+}
+
+// Fingerprints identify a token's id and its secret, and reveal neither.
+type Fingerprints struct{ ID, Secret string }
+
+// Fingerprinted yields the tokens with their fingerprints.
+func (t *Tokens) Fingerprinted() iter.Seq2[Fingerprints, Entry] {
+	return func(yield func(Fingerprints, Entry) bool) {
+		for _, e := range t.entries {
+			if !yield(Fingerprints{ID: Fingerprint([]byte(e.id)), Secret: Fingerprint(e.hash[:])}, e.Entry) {
+				return
+			}
+		}
+	}
+}
+
+// Fingerprint is a short digest.
+func Fingerprint(value []byte) string {
+	sum := sha256.Sum256(value)
+	return hex.EncodeToString(sum[:12])
 }
 
 // Accounts are the ServiceAccounts in the file's order.

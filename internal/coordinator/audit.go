@@ -6,6 +6,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/author"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -29,4 +30,51 @@ func (c *Coordinator) auditUnstored(ctx context.Context, what model.Change) {
 		c.opts.Logger.Warn("audit record may not be stored", "action", by.Action, "by", by.By, "address", by.Address,
 			"error", err)
 	}
+}
+
+// TokenFile is the version of the token file that is in force.
+type TokenFile interface {
+	// Since changes with each version.
+	Since() time.Time
+	// Entries have keys that stay the same from version to version.
+	Entries() map[string]rules.TokenFileEntry
+}
+
+type noTokenFile struct{}
+
+func (noTokenFile) Since() time.Time                         { return time.Time{} }
+func (noTokenFile) Entries() map[string]rules.TokenFileEntry { return nil }
+
+// tokenFileEvery is well below the second for which each version of the file is in force.
+const tokenFileEvery = 250 * time.Millisecond
+
+// auditTokenFile audits the token file's changes until ctx ends, and first those that were made before this term.
+func (c *Coordinator) auditTokenFile(ctx context.Context) {
+	var audited *time.Time
+	for tick := time.Tick(tokenFileEvery); ; {
+		since := c.opts.TokenFile.Since()
+		current := audited != nil && audited.Equal(since)
+		if !current && c.auditCredentials(ctx) == nil {
+			audited = &since
+		}
+		select {
+		case <-tick:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+func (c *Coordinator) auditCredentials(ctx context.Context) error {
+	changes := rules.CredentialChanges(c.View(), c.opts.TokenFile.Entries(), c.opts.Elector.Identity())
+	for len(changes) > 0 {
+		stored, err := do(ctx, c, operatorLane, func(d *state.Draft) (int, error) {
+			return rules.AuditCredentials(d, changes), nil
+		})
+		if err != nil {
+			return err
+		}
+		changes = changes[stored:]
+	}
+	return nil
 }

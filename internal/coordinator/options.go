@@ -31,6 +31,8 @@ type Options struct {
 	JournalSize int
 	// AuditSize is how many records the audit keeps (10,000).
 	AuditSize int
+	// TokenFile is audited. Without one, the audit records that the entries of an earlier one are gone.
+	TokenFile TokenFile
 	// AutoAssign has the groups whose unclaimed orphans are assigned automatically.
 	AutoAssign map[string]AutoAssign
 	// Bus is where the coordinator publishes shutdown notifications, assignments and each worker's subscription list.
@@ -75,6 +77,9 @@ func (o *Options) setDefaults() {
 	}
 	if o.Actor == nil {
 		o.Actor = func(context.Context) string { return "" }
+	}
+	if o.TokenFile == nil {
+		o.TokenFile = noTokenFile{}
 	}
 	if o.Bus == nil {
 		o.Bus = ports.NoBus{}

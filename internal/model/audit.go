@@ -20,11 +20,12 @@ type Author struct {
 // Via is the entrance of a change.
 type Via string
 
-// The commands use the API, but a restore writes to the store.
+// The commands use the API, but a restore and a copy write to the store, and `token new` to the token file.
 const (
 	ViaAPI       Via = "api"
 	ViaDashboard Via = "dashboard"
 	ViaStore     Via = "store"
+	ViaFile      Via = "file"
 )
 
 // Change is what happened to one object. Before and After are JSON objects with the fields that differ. Before is nil

@@ -73,6 +73,7 @@ func (m *Monitor) announceTerm(d *state.Draft) {
 		Identity: m.opts.Elector.Identity(), PreviousIdentity: lastLeader(&d.State),
 	})
 	d.RecordTerm()
+	d.AdoptAudit()
 	m.announced = d.Epoch
 }
 

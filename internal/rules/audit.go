@@ -109,8 +109,7 @@ func (r *revision) change() model.Change {
 		wasList, _ := was.([]string)
 		isList, _ := is.([]string)
 		if max(len(wasList), len(isList)) > auditedItems {
-			was = firstMissing(wasList, isList)
-			is = firstMissing(isList, wasList)
+			was, is = differences(wasList, isList)
 			c.Partial = true
 		}
 		before[name] = was
@@ -125,11 +124,26 @@ func (r *revision) change() model.Change {
 	return c
 }
 
-// firstMissing returns the first items of a list that the other lacks.
-func firstMissing(list, other []string) []string {
+// differences returns the first items that were removed, and the first that were added. If only the order has changed,
+// it returns both lists from their first difference on.
+func differences(before, after []string) (was, is []string) {
+	was = missing(before, after)
+	is = missing(after, before)
+	if len(was)+len(is) == 0 {
+		same := 0
+		for same < min(len(before), len(after)) && before[same] == after[same] {
+			same++
+		}
+		was = before[same:]
+		is = after[same:]
+	}
+	return was[:min(len(was), auditedItems)], is[:min(len(is), auditedItems)]
+}
+
+// missing returns the items of a list that the other lacks.
+func missing(list, other []string) []string {
 	has := state.Set(other)
-	missing := slices.DeleteFunc(append([]string{}, list...), func(item string) bool { return has[item] })
-	return missing[:min(len(missing), auditedItems)]
+	return slices.DeleteFunc(append([]string{}, list...), func(item string) bool { return has[item] })
 }
 
 func (f fields) encode() json.RawMessage {

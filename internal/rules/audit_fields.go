@@ -79,6 +79,8 @@ func allFields(record any) (objectKey, fields) {
 		return objectKey{"webhook", "", r.ID}, webhookFields(r)
 	case *state.Delivery:
 		return objectKey{"delivery", "", r.ID}, deliveryFields(r)
+	case *state.Credential:
+		return objectKey{r.Kind, "", r.Name}, credentialFields(r)
 	}
 	return objectKey{}, nil
 }
@@ -158,4 +160,15 @@ func deliveryFields(r *state.Delivery) fields {
 		return nil
 	}
 	return fields{"webhook_id": r.WebhookID, "status": r.Status(), "next_attempt_at": r.NextAttemptAt}
+}
+
+func credentialFields(c *state.Credential) fields {
+	f := fields{
+		"name": c.Name, "scope": c.Scope, "groups": c.Groups, "instances": c.Instances, "rate_limit": c.RateLimit,
+		"created_at": c.CreatedAt, "expires_at": c.ExpiresAt, "secret": hide(c.Fingerprint),
+	}
+	if c.BindToPod {
+		f["bind_to_pod"] = true
+	}
+	return f
 }

@@ -3,7 +3,9 @@ package state
 import (
 	"fmt"
 	"iter"
+	"maps"
 	"math"
+	"slices"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -18,6 +20,8 @@ type AuditRecord struct {
 	// Group is "" if the changes belong to no group.
 	Group   string         `json:"group,omitempty"`
 	Changes []model.Change `json:"changes"`
+	// Unlogged is true until a leader has logged a record that a command wrote to the store.
+	Unlogged bool `json:"unlogged,omitempty"`
 }
 
 // size estimates the record's bytes in memory.
@@ -72,7 +76,24 @@ func AddAudit(records map[string][]byte, entry uint64, r AuditRecord) {
 	s := New()
 	var name string
 	r.ID, name = auditNames(entry, 0)
+	r.Unlogged = true
 	records[key(s.Audit.family, name)] = s.codec.pack(&r)
+}
+
+// AdoptAudit counts the records of AddAudit as this entry's own, so that they are logged once.
+func (d *Draft) AdoptAudit() {
+	unlogged := map[string]AuditRecord{}
+	for name, r := range d.Audit.All() {
+		if r.Unlogged {
+			unlogged[name] = *r
+		}
+	}
+	for _, name := range slices.Backward(slices.Sorted(maps.Keys(unlogged))) {
+		r := unlogged[name]
+		r.Unlogged = false
+		put(d, &d.Audit.Table, name, &r)
+		d.Audited = append(d.Audited, &r)
+	}
 }
 
 func auditNames(entry, index uint64) (id, name string) {

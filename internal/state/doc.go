@@ -34,6 +34,7 @@
 //	secret/member/      a subscription that was declared by itself
 //	secret/audit/       an operator's command, and what it changed
 //	secret/logouts/     a principal's ended sessions
+//	secret/credential/  an entry of the token file, as the audit has last seen it
 //
 // The families below secret/ are not secret. docs/compatibility.md explains their prefix, and CONTRIBUTING.md
 // how to add a family.

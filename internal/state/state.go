@@ -23,10 +23,11 @@ type State struct {
 	ClaimTables
 	Events Events
 	WebhookTables
-	Secrets Secrets
-	Terms   TermLog
-	Audit   Audit
-	Logouts LogoutLog
+	Secrets     Secrets
+	Terms       TermLog
+	Audit       Audit
+	Logouts     LogoutLog
+	Credentials Credentials
 	PlacementTables
 	// Keys encrypt the records that hold secrets. Set them before Load.
 	Keys seal.Keys
@@ -84,7 +85,7 @@ func New() State {
 		Secrets: newSecrets(), orphans: new(btree.Set[string]), codec: newCodec(),
 		unattended: new(btree.Set[string]), workersByLoad: new(btree.Set[string]), groups: new(btree.Set[string]),
 		Terms: newTermLog(), Audit: newAudit(), Logouts: newLogoutLog(), keyBuffer: new(keyChange),
-		keysInUse: map[string]bool{},
+		Credentials: newCredentials(), keysInUse: map[string]bool{},
 		PlacementTables: PlacementTables{
 			Workloads: newWorkloads(), Offers: newOffers(), Placements: newPlacements(), Fleets: newFleets(),
 			Stalls: newStalls(), Runs: newRuns(), Members: newMembers(),
@@ -115,7 +116,7 @@ func (s *State) tables() []table {
 		&s.Peers, &s.Past, &s.StaleGroups, &s.Claims, &s.Assignments, &s.Plans, &s.Conflicts, &s.Elections,
 		&s.Directives, &s.Events, &s.Webhooks, &s.Unsent, &s.Deliveries, &s.Silences, &s.Withheld, &s.Secrets,
 		&s.Workloads, &s.Offers, &s.Placements, &s.Fleets, &s.Stalls, &s.Runs, &s.Terms, &s.Members, &s.Audit,
-		&s.Logouts,
+		&s.Logouts, &s.Credentials,
 	}
 }
 

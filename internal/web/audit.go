@@ -22,8 +22,9 @@ func (p *screen) audit() []node {
 	t := table(p, "audit", "Changes by operators", auditColumns(), list, func(r *state.AuditRecord) views.Row {
 		shown := r.Changes[:min(len(r.Changes), namesShown)]
 		more := plural(len(r.Changes)-len(shown), "1 more is in GET /v1/audit.", "{} more are in GET /v1/audit.")
+		nameless := dim(pick(r.Via == model.ViaFile, "unknown", "no token"))
 		return row(elementID("au", r.ID), all(span("name", r.Action), p.inGroup(r.Group)),
-			all(cmp.Or(name(r.By), dim("no token")), below(say("{} from {}", string(r.Via), r.Address))),
+			all(cmp.Or(name(r.By), nameless), below(say("{} from {}", string(r.Via), r.Address))),
 			all(join("", each(shown, changeText)), below(more)), p.clock(r.At))
 	})
 	return []node{

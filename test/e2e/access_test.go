@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/url"
 	"os"
+	"os/user"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -28,6 +29,7 @@ func TestALogoutAndTheAuditHoldAtEveryReplicaAndUnderTheNextLeader(t *testing.T)
 	first, second := c.start(0), c.start(1)
 	c.replicas = []*service{first.with(token), second.with(token)}
 	ended, kept := first.logIn(token), second.logIn(token)
+	[]*service{first, second}[c.leader()].awaitLogged(`"action":"token.create"`, 1)
 	handOver := func() {
 		old := c.leader()
 		question := c.replicas[old].fetch("/actions/hand-over", nil)
@@ -54,7 +56,7 @@ func TestALogoutAndTheAuditHoldAtEveryReplicaAndUnderTheNextLeader(t *testing.T)
 	assertEnded()
 
 	records := items(t, c.replicas[0].get("/v1/audit"))
-	require.Len(t, records, 2)
+	require.Len(t, records, 3, "the token, and two handoffs")
 	assert.Subset(t, records[0],
 		object{"action": "leader.hand_over", "by": "ann", "via": "dashboard", "address": "192.0.2.7"})
 	assert.Equal(t, 1, strings.Count(first.logged()+second.logged(), `"audit_id":"`+records[0]["id"].(string)))
@@ -72,8 +74,41 @@ func TestARestoreRevivesNoSessionAndIsAudited(t *testing.T) {
 	require.Empty(t, operate(t, "", "store", "restore", backup, "--data-dir", dir, "--replace").err)
 	s = serve(t, dir, "--auth-file", file)
 	assert.Equal(t, http.StatusUnauthorized, s.fetch("/v1/peers", nil, session...).status)
-	newest := s.with(token).get("/v1/audit")["items"].([]any)[0]
-	assert.Subset(t, newest, object{"action": "store.restore", "via": "store"})
+	s.awaitLogged(`"action":"store.restore"`, 1)
+	s.terminate()
+	s = serve(t, dir, "--auth-file", file)
+	s.awaitLogged("leader.changed", 1)
+	assert.NotContains(t, s.logged(), "store.restore", "only one leader logs it")
+	assert.Subset(t, items(t, s.with(token).get("/v1/audit?action=store.restore"))[0], object{"via": "store"})
+}
+
+func TestChangesOfTheTokenFileAreAudited(t *testing.T) {
+	t.Parallel()
+	dir, file := t.TempDir(), filepath.Join(t.TempDir(), "tokens.yaml")
+	admin := newToken(t, file, "admin")
+	onlyAdmin, err := os.ReadFile(file)
+	require.NoError(t, err)
+	s := serve(t, dir, "--auth-file", file)
+	newToken(t, file, "viewer", "--name", "ann", "--group", "orders")
+	s.awaitLogged(`"action":"token.create"`, 2)
+	s.terminate()
+	account := "service_accounts:\n  - {namespace: orders, name: worker, scope: worker}\n"
+	require.NoError(t, os.WriteFile(file, append(onlyAdmin, account...), 0o600))
+	s = serve(t, dir, "--auth-file", file)
+	s.awaitLogged(`"action":"token.delete"`, 1)
+
+	me, err := user.Current()
+	require.NoError(t, err)
+	var records []string
+	for _, r := range items(t, s.with(admin).get("/v1/audit")) {
+		records = append(records, fmt.Sprint(r["action"], " ", r["changes"].([]any)[0].(object)["name"], " ", r["by"]))
+	}
+	assert.ElementsMatch(t, []string{
+		"token.create admin " + me.Username, "token.create ann " + me.Username,
+		"token.create orders/worker <nil>", "token.delete ann <nil>",
+	}, records)
+	s.terminate()
+	serve(t, dir).awaitLogged(`"action":"token.delete"`, 2)
 }
 
 func TestWorkersThatShareALimitedTokenAreAnsweredBesideAFlood(t *testing.T) {

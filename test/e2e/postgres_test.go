@@ -196,5 +196,9 @@ func TestStoreCopyMovesAReleasedStoreThroughAllThree(t *testing.T) {
 		s, from = start(to), to
 		assert.Equal(t, before, contents(s, program.Baseline), to)
 		assert.Greater(t, epochOf(s), max(epoch, token))
+		s.awaitLogged(`"action":"store.copy"`, 1)
+		copies := s.get("/v1/audit?action=store.copy")
+		assert.EqualValues(t, i+1, copies["total"])
+		assert.Contains(t, fmt.Sprint(items(t, copies)[0]["changes"]), "after:map[cluster:"+cluster+" store:"+to+"]")
 	}
 }

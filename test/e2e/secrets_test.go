@@ -257,17 +257,15 @@ func TestOnConsulKeysRotateWhileReplicasServe(t *testing.T) {
 func (c *cluster) rotateKeys(stored func() string) {
 	t := c.t
 	keys, old, next := filepath.Join(t.TempDir(), "keys"), newKey(), newKey()
-	c.args = append(c.args, "--secret-key-file", writeKeys(t, keys, old))
+	c.args = append(c.args, "--secret-key-file", writeKeys(t, keys, "none", old))
 	c.replicas = []*service{c.start(0), c.start(1)}
 	i := c.leader()
 	leader, standby := c.replicas[i], c.replicas[1-i]
 	hooks := newReceiver(t)
 	hooks.register(standby, "peer.joined")
 	epoch := epochOf(standby)
-	values := stored()
-	require.Contains(t, values, "leader.changed", "the search finds what is stored in clear")
-	assert.Contains(t, values, "sealed:")
-	assert.NotRegexp(t, receiverSecret+"|"+hooks.URL, values)
+	require.Contains(t, stored(), receiverSecret, "the search finds what is stored in clear")
+	require.NotContains(t, stored(), "sealed:")
 
 	for step, lines := range [][]string{{old, next}, {next, old}, {next}} {
 		writeKeys(t, keys, lines...)
@@ -277,6 +275,8 @@ func (c *cluster) rotateKeys(stored func() string) {
 				strings.Count(standby.logged(), "key file loaded"))
 			return loaded == step+2 && strings.Count(leader.logged(), resealed) == min(step+1, 2)
 		})
+		eventually(t, "the replicas' secret is encrypted", func() bool { return strings.Contains(stored(), "sealed:") })
+		assert.NotRegexp(t, receiverSecret+"|"+hooks.URL, stored())
 	}
 	assert.InDelta(t, epoch, epochOf(standby), 0, "the term goes on")
 

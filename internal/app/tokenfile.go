@@ -1,0 +1,36 @@
+package app
+
+import (
+	"github.com/coordsvc/coordsvc/internal/auth"
+	"github.com/coordsvc/coordsvc/internal/rules"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// auditedFile implements coordinator.TokenFile.
+type auditedFile struct{ *auth.File }
+
+// Entries implements coordinator.TokenFile.
+func (f auditedFile) Entries() map[string]rules.TokenFileEntry {
+	tokens := f.Tokens()
+	entries := map[string]rules.TokenFileEntry{}
+	for prints, e := range tokens.Fingerprinted() {
+		c := credential("token", e.Principal)
+		c.CreatedAt = e.CreatedAt
+		c.ExpiresAt = e.ExpiresAt
+		c.Fingerprint = prints.Secret
+		entries[prints.ID] = rules.TokenFileEntry{Credential: c, AddedBy: e.Origin.Account, AddedOn: e.Origin.Host}
+	}
+	for _, a := range tokens.Accounts() {
+		c := credential("service_account", a.Principal)
+		c.BindToPod = a.BindToPod
+		entries[auth.Fingerprint([]byte(a.Name))] = rules.TokenFileEntry{Credential: c}
+	}
+	return entries
+}
+
+func credential(kind string, p auth.Principal) state.Credential {
+	return state.Credential{
+		Kind: kind, Name: p.Name, Scope: string(p.Scope), Groups: p.Groups, Instances: p.Instances,
+		RateLimit: p.RateLimitText(),
+	}
+}

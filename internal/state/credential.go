@@ -1,0 +1,27 @@
+package state
+
+import "time"
+
+// Credential is an entry of the token file, as the audit has last seen it. It admits no caller.
+type Credential struct {
+	// Kind is token or service_account.
+	Kind      string    `json:"kind"`
+	Name      string    `json:"name"`
+	Scope     string    `json:"scope"`
+	Groups    []string  `json:"groups,omitempty"`
+	Instances []string  `json:"instances,omitempty"`
+	BindToPod bool      `json:"bind_to_pod,omitempty"`
+	RateLimit string    `json:"rate_limit,omitempty"`
+	CreatedAt time.Time `json:"created_at,omitzero"`
+	ExpiresAt time.Time `json:"expires_at,omitzero"`
+	// Fingerprint changes with the token's secret.
+	Fingerprint string `json:"fingerprint,omitempty"`
+}
+
+// Credentials is the table of the token file's entries.
+type Credentials struct{ Table[Credential] }
+
+func newCredentials() Credentials { return Credentials{newTable[Credential](extension + "credential")} }
+
+// PutCredential writes an entry. If c is nil, it deletes the record.
+func (d *Draft) PutCredential(key string, c *Credential) { put(d, &d.Credentials.Table, key, c) }
