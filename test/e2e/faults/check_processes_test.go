@@ -16,13 +16,15 @@ const (
 type allowance struct {
 	core                float64
 	files, threads, mib int
+	// slowStart is how many samples its start may last beyond warmUp, as long as it is busy without a break.
+	slowStart int
 }
 
 var (
 	workerAllowance  = allowance{core: 0.1, files: 40, threads: 20, mib: 60}
 	replicaAllowance = allowance{core: 0.2, files: 150, threads: 20, mib: 60}
 	// A JVM interprets and compiles code that it has not run often, such as the TLS handshakes of its first outage.
-	jvmAllowance = allowance{core: 0.2, files: 40, threads: 20, mib: 60}
+	jvmAllowance = allowance{core: 0.2, files: 40, threads: 20, mib: 60, slowStart: 6}
 )
 
 func (l *life) allowance() allowance {
@@ -51,14 +53,21 @@ func (h *history) checkProcesses() (all []finding) {
 }
 
 func (h *history) checkSpin(l *life, allowed allowance) []finding {
-	for i := warmUp; i+window < len(l.samples); i++ {
-		first := l.samples[i]
-		last := l.samples[i+window]
-		if share := float64(last.cpu-first.cpu) / float64(last.at-first.at); share > allowed.core {
-			return []finding{found("spin", "%s used %.2f cores %s", l.label, share, h.during(first.at))}
+	started := warmUp
+	for started < warmUp+allowed.slowStart && l.cores(started-1, started) > allowed.core {
+		started++
+	}
+	for i := started; i+window < len(l.samples); i++ {
+		if share := l.cores(i, i+window); share > allowed.core {
+			return []finding{found("spin", "%s used %.2f cores %s", l.label, share, h.during(l.samples[i].at))}
 		}
 	}
 	return nil
+}
+
+// cores is the share of a core that the process used between two samples.
+func (l *life) cores(from, to int) float64 {
+	return float64(l.samples[to].cpu-l.samples[from].cpu) / float64(l.samples[to].at-l.samples[from].at)
 }
 
 func checkGrowth(l *life, allowed allowance) (all []finding) {

@@ -77,6 +77,18 @@ func growing(step sample) func(*handover) {
 	}
 }
 
+// busyJVM uses a whole core between two samples.
+func busyJVM(from, to int) func(*handover) {
+	return func(h *handover) {
+		h.b.id = "b-java-0"
+		for i := range 20 {
+			busy := min(max(i, from), to) - from
+			h.b.samples = append(h.b.samples,
+				sample{at: time.Duration(i) * sampleEvery, cpu: time.Duration(busy) * sampleEvery})
+		}
+	}
+}
+
 func TestCheck_FindsEachBrokenPromiseAndOnlyThat(t *testing.T) {
 	cutOff := []span{{time.Second, 20 * time.Second}}
 	hurt := func(h *handover) { h.a.hurt = cutOff }
@@ -114,19 +126,22 @@ func TestCheck_FindsEachBrokenPromiseAndOnlyThat(t *testing.T) {
 		"an event under two webhook ids": {
 			stopping, after(func(h *handover) { h.delivered["0"] = []string{"x", "y"} }), "events",
 		},
-		"an end without a drain": {stopping, after(emitting("peer.terminated")), "events"},
-		"an open alarm":          {stopping, after(emitting("subscription.unserved")), "events"},
-		"an end of no alarm":     {stopping, after(emitting("subscription.served")), "events"},
-		"an open orphan":         {stopping, after(emitting("orphan.detected")), "events"},
-		"a resolved orphan":      {stopping, after(emitting("orphan.detected", "orphan.resolved")), ""},
-		"a repeated epoch":       {stopping, after(emitting("leader.changed", "leader.changed")), "events"},
-		"a healthy stale worker": {stopping, after(emitting("peer.stale")), "stale"},
-		"a hurt stale worker":    {stopping, after(emitting("peer.stale"), hurt), ""},
-		"an exit":                {stopping, after(func(h *handover) { h.b.exit = "ended" }), "exit"},
-		"a busy loop":            {stopping, after(growing(sample{cpu: time.Second})), "spin"},
-		"leaked files":           {stopping, after(growing(sample{files: 3})), "leak"},
-		"leaked threads":         {stopping, after(growing(sample{threads: 2})), "leak"},
-		"leaked memory":          {stopping, after(growing(sample{mib: 5})), "leak"},
+		"an end without a drain":     {stopping, after(emitting("peer.terminated")), "events"},
+		"an open alarm":              {stopping, after(emitting("subscription.unserved")), "events"},
+		"an end of no alarm":         {stopping, after(emitting("subscription.served")), "events"},
+		"an open orphan":             {stopping, after(emitting("orphan.detected")), "events"},
+		"a resolved orphan":          {stopping, after(emitting("orphan.detected", "orphan.resolved")), ""},
+		"a repeated epoch":           {stopping, after(emitting("leader.changed", "leader.changed")), "events"},
+		"a healthy stale worker":     {stopping, after(emitting("peer.stale")), "stale"},
+		"a hurt stale worker":        {stopping, after(emitting("peer.stale"), hurt), ""},
+		"an exit":                    {stopping, after(func(h *handover) { h.b.exit = "ended" }), "exit"},
+		"a busy loop":                {stopping, after(growing(sample{cpu: time.Second})), "spin"},
+		"a JVM's slow start":         {stopping, after(busyJVM(0, 8)), ""},
+		"a JVM that stays busy":      {stopping, after(busyJVM(0, 9)), "spin"},
+		"a JVM that gets busy again": {stopping, after(busyJVM(3, 6)), "spin"},
+		"leaked files":               {stopping, after(growing(sample{files: 3})), "leak"},
+		"leaked threads":             {stopping, after(growing(sample{threads: 2})), "leak"},
+		"leaked memory":              {stopping, after(growing(sample{mib: 5})), "leak"},
 	} {
 		h := newHandover(c.group)
 		for _, change := range c.changes {
