@@ -5276,12 +5276,12 @@ components:
       properties:
         id: {type: string, description: 'The log line has it as `audit_id`.'}
         at: {type: string, format: date-time, description: 'When the change was made.'}
-        by: {type: string, nullable: true, description: 'The token''s name. It is null without a token file, and for an edit of that file by hand.'}
+        by: {type: string, nullable: true, description: 'The token''s name. It is null without a token file, and for an edit of a file by hand.'}
         scope: {type: string, nullable: true, description: 'The token''s scope.'}
         address: {type: string, description: 'The caller''s IP address. Behind a proxy, set `--trusted-proxies`.'}
-        via: {type: string, description: '`api`, `dashboard`, `store` for a restore or a copy, or `file` for the token file. With the last two, `by` is an account, and `address` a host or a replica. More values may be added.'}
+        via: {type: string, description: '`api`, `dashboard`, `store` for a restore or a copy, or `file` for the token file and the key file. With the last two, `by` is an account, and `address` a host or a replica. More values may be added.'}
         user_agent: {type: string, nullable: true, description: 'The first 200 bytes of the caller''s User-Agent.'}
-        action: {type: string, description: 'The call''s `x-coordsvc-audit`, such as `peer.drain`; or `store.restore`, `store.copy`, `token.create`, `token.update` or `token.delete`. More may be added.'}
+        action: {type: string, description: 'The call''s `x-coordsvc-audit`, such as `peer.drain`; or `store.restore`, `store.copy`, `key.change`, `token.create`, `token.update` or `token.delete`. More may be added.'}
         group: {type: string, nullable: true, description: 'The group of the changed objects; null if they have none.'}
         changes:
           type: array

@@ -544,7 +544,7 @@ type AuditList struct {
 
 // AuditRecord defines model for AuditRecord.
 type AuditRecord struct {
-	// Action The call's `x-coordsvc-audit`, such as `peer.drain`; or `store.restore`, `store.copy`, `token.create`, `token.update` or `token.delete`. More may be added.
+	// Action The call's `x-coordsvc-audit`, such as `peer.drain`; or `store.restore`, `store.copy`, `key.change`, `token.create`, `token.update` or `token.delete`. More may be added.
 	Action string `json:"action"`
 
 	// Address The caller's IP address. Behind a proxy, set `--trusted-proxies`.
@@ -553,7 +553,7 @@ type AuditRecord struct {
 	// At When the change was made.
 	At time.Time `json:"at"`
 
-	// By The token's name. It is null without a token file, and for an edit of that file by hand.
+	// By The token's name. It is null without a token file, and for an edit of a file by hand.
 	By *string `json:"by"`
 
 	// Changes The objects that the request changed. What follows from that, such as a handover, is in the events.
@@ -571,7 +571,7 @@ type AuditRecord struct {
 	// UserAgent The first 200 bytes of the caller's User-Agent.
 	UserAgent *string `json:"user_agent"`
 
-	// Via `api`, `dashboard`, `store` for a restore or a copy, or `file` for the token file. With the last two, `by` is an account, and `address` a host or a replica. More values may be added.
+	// Via `api`, `dashboard`, `store` for a restore or a copy, or `file` for the token file and the key file. With the last two, `by` is an account, and `address` a host or a replica. More values may be added.
 	Via string `json:"via"`
 }
 

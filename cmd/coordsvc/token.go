@@ -109,6 +109,9 @@ func limitToken(e *auth.Entry, expires, rateLimit string) (err error) {
 	if e.Expired(e.CreatedAt) {
 		return usageError("--expires must be in the future")
 	}
+	if e.ExpiresAt.UTC().Year() > 9999 {
+		return usageError("--expires is too far away; leave it out for a token that never expires")
+	}
 	return nil
 }
 

@@ -1,6 +1,8 @@
 package app
 
 import (
+	"time"
+
 	"github.com/coordsvc/coordsvc/internal/auth"
 	"github.com/coordsvc/coordsvc/internal/rules"
 	"github.com/coordsvc/coordsvc/internal/state"
@@ -15,8 +17,8 @@ func (f auditedFile) Entries() map[string]rules.TokenFileEntry {
 	entries := map[string]rules.TokenFileEntry{}
 	for prints, e := range tokens.Fingerprinted() {
 		c := credential("token", e.Principal)
-		c.CreatedAt = e.CreatedAt
-		c.ExpiresAt = e.ExpiresAt
+		c.CreatedAt = timeText(e.CreatedAt)
+		c.ExpiresAt = timeText(e.ExpiresAt)
 		c.Fingerprint = prints.Secret
 		entries[prints.ID] = rules.TokenFileEntry{Credential: c, AddedBy: e.Origin.Account, AddedOn: e.Origin.Host}
 	}
@@ -33,4 +35,11 @@ func credential(kind string, p auth.Principal) state.Credential {
 		Kind: kind, Name: p.Name, Scope: string(p.Scope), Groups: p.Groups, Instances: p.Instances,
 		RateLimit: p.RateLimitText(),
 	}
+}
+
+func timeText(t time.Time) string {
+	if t.IsZero() {
+		return ""
+	}
+	return t.UTC().Format(time.RFC3339Nano)
 }

@@ -22,11 +22,11 @@ func ThisProcess() Origin {
 }
 
 // The origin of an entry is a comment behind its id, because earlier versions refuse a file with an unknown key.
-var originComment = regexp.MustCompile(`^# added by (\PC{1,255}) on ([[:graph:]]{1,255})$`)
+var originComment = regexp.MustCompile(`^# coordsvc token new, run by (\PC{1,255}) on ([[:graph:]]{1,255})$`)
 
 // comment is "" for an origin that parseOrigin would not read.
 func (o Origin) comment() string {
-	text := "# added by " + o.Account + " on " + o.Host
+	text := "# coordsvc token new, run by " + o.Account + " on " + o.Host
 	if parseOrigin(text) != o {
 		return ""
 	}

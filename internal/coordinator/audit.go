@@ -40,11 +40,6 @@ type TokenFile interface {
 	Entries() map[string]rules.TokenFileEntry
 }
 
-type noTokenFile struct{}
-
-func (noTokenFile) Since() time.Time                         { return time.Time{} }
-func (noTokenFile) Entries() map[string]rules.TokenFileEntry { return nil }
-
 // tokenFileEvery is well below the second for which each version of the file is in force.
 const tokenFileEvery = 250 * time.Millisecond
 

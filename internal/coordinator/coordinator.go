@@ -34,7 +34,7 @@ func New(o Options) *Coordinator {
 		Now: o.Now, Logger: o.Logger, Metrics: o.Metrics,
 	})
 	c.ledger = ledger.New(ledger.Options{
-		Store: o.Store, Reconcile: c.monitor.Reconcile, Recipients: c.rules.Recipients,
+		Store: o.Store, Reconcile: c.monitor.Reconcile, Recipients: c.rules.Recipients, Replica: o.Elector.Identity(),
 		Keys: o.Keys, Leads: o.Elector.IsLeader, Appended: o.Metrics.Commit, Logger: o.Logger,
 	})
 	c.reader = query.New(query.Options{

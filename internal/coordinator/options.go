@@ -31,7 +31,7 @@ type Options struct {
 	JournalSize int
 	// AuditSize is how many records the audit keeps (10,000).
 	AuditSize int
-	// TokenFile is audited. Without one, the audit records that the entries of an earlier one are gone.
+	// TokenFile is audited; nil for none.
 	TokenFile TokenFile
 	// AutoAssign has the groups whose unclaimed orphans are assigned automatically.
 	AutoAssign map[string]AutoAssign
@@ -77,9 +77,6 @@ func (o *Options) setDefaults() {
 	}
 	if o.Actor == nil {
 		o.Actor = func(context.Context) string { return "" }
-	}
-	if o.TokenFile == nil {
-		o.TokenFile = noTokenFile{}
 	}
 	if o.Bus == nil {
 		o.Bus = ports.NoBus{}

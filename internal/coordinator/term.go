@@ -123,7 +123,9 @@ func (c *Coordinator) Lead(ctx context.Context) error {
 	})
 	background.Go(func() { c.outbox.Run(ctx) })
 	background.Go(func() { c.autoAssign(ctx) })
-	background.Go(func() { c.auditTokenFile(ctx) })
+	if c.opts.TokenFile != nil {
+		background.Go(func() { c.auditTokenFile(ctx) })
+	}
 
 	c.term.writing.Lock()
 	defer c.term.writing.Unlock()

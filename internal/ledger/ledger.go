@@ -20,7 +20,9 @@ import (
 
 // Options configures New. Logger, Waiting, Appended, Keys and Recipients may be left out.
 type Options struct {
-	Store Store
+	// Replica is this replica's identity, for the audit.
+	Replica string
+	Store   Store
 	// Reconcile is called for every entry, after its commands. It adds the effects of timeouts and of earlier changes.
 	Reconcile func(*state.Draft)
 	// Recipients says to which endpoints an event is to be sent; see state.Draft.
@@ -286,7 +288,7 @@ func (l *Ledger) useKeys() (resealed bool) {
 			l.opts.Logger.Warn("old secrets remain in the store's free pages", "error", err)
 		}
 	}
-	l.draft.EndResealing()
+	l.draft.EndResealing(l.opts.Replica)
 	return true
 }
 

@@ -71,7 +71,7 @@ func allFields(record any) (objectKey, fields) {
 		return objectKey{"plan", r.Group, r.ID}, fields{"strategy": r.Strategy, "applied_at": r.AppliedAt}
 	case *state.Election:
 		return objectKey{"election", r.Group, r.Name},
-			fields{"identity": r.Identity, "epoch": r.Epoch, "state": r.State}
+			fields{"identity": r.Identity, "epoch": r.Epoch, "state": r.State, "ttl_seconds": r.TTL.Seconds()}
 	case *state.Silence:
 		return objectKey{"silence", r.Group, r.ID},
 			fields{"instance_id": r.InstanceID, "subscription": r.Subscription, "reason": r.Reason, "until": r.End()}

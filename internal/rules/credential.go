@@ -73,18 +73,19 @@ func AuditCredentials(d *state.Draft, changes []CredentialChange) (stored int) {
 func storable(c state.Credential) *state.Credential {
 	c.Groups = abridged(c.Groups)
 	c.Instances = abridged(c.Instances)
-	c.CreatedAt = c.CreatedAt.UTC()
-	c.ExpiresAt = c.ExpiresAt.UTC()
 	return &c
 }
 
-// abridged sorts a list, and replaces the end of a long one by a digest. The file has no limit, but a record has.
+// maxListBytes is how much of a list a record keeps. The file has no limit, but a ledger entry has.
+const maxListBytes = 12 << 10
+
+// abridged sorts a list. If the list is too long, it returns only its length and a digest.
 func abridged(list []string) []string {
 	sorted := slices.Sorted(slices.Values(list))
-	if len(sorted) <= auditedItems {
+	text := strings.Join(sorted, "\n")
+	if len(text) <= maxListBytes {
 		return sorted
 	}
-	rest := sorted[auditedItems:]
-	sum := sha256.Sum256([]byte(strings.Join(rest, "\n")))
-	return append(sorted[:auditedItems:auditedItems], fmt.Sprintf("and %d more (%x)", len(rest), sum[:8]))
+	sum := sha256.Sum256([]byte(text))
+	return []string{fmt.Sprintf("(%d names, digest %x)", len(list), sum[:8])}
 }

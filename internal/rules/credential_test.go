@@ -53,13 +53,20 @@ func TestCredentialChanges_NameWhatDiffersInTheTokenFile(t *testing.T) {
 		{func() { slices.Reverse(ann.Groups) }, ""},
 		{func() { ann.AddedBy = "eve" }, ""},
 		{
-			func() { ann.ExpiresAt = time.Date(2027, 1, 1, 1, 0, 0, 0, time.FixedZone("", 3600)) },
+			func() { ann.ExpiresAt = "2027-01-01T00:00:00Z" },
 			`token.update @replica bob {"expires_at":null} {"expires_at":"2027-01-01T00:00:00Z"}`,
 		},
 	} {
 		step.edit()
 		assert.Equal(t, step.want, strings.Join(auditFile(t, d, map[string]TokenFileEntry{"key": ann}), "\n"))
 	}
+	for i := range 60 {
+		ann.Groups = append(ann.Groups, fmt.Sprint("g", i))
+	}
+	auditFile(t, d, map[string]TokenFileEntry{"key": ann})
+	ann.Groups = append(ann.Groups, "payroll")
+	assert.Equal(t, []string{`token.update @replica bob {"groups":[]} {"groups":["payroll"]}`},
+		auditFile(t, d, map[string]TokenFileEntry{"key": ann}))
 	deleted := auditFile(t, d, nil)
 	require.Len(t, deleted, 1)
 	assert.Contains(t, deleted[0], "token.delete @replica bob {")
@@ -78,5 +85,5 @@ func TestAuditCredentials_TakesAFileOfAnySize(t *testing.T) {
 	groups[len(groups)-1] = "another"
 	changed := auditFile(t, d, file)
 	require.Len(t, changed, 1)
-	assert.Contains(t, changed[0], "and 250 more")
+	assert.Contains(t, changed[0], "(300 names, digest ")
 }

@@ -3,6 +3,7 @@ package state
 import (
 	"fmt"
 
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/seal"
 )
 
@@ -60,9 +61,15 @@ func (d *Draft) Reseal() {
 // Resealed reports whether only EndResealing is left to do.
 func (d *Draft) Resealed() bool { return d.unfinished && len(d.unsealed) == 0 }
 
-// EndResealing records that all secrets have the current key.
-func (d *Draft) EndResealing() {
+// EndResealing records that all secrets have the current key, in the audit too. replica has read the key file.
+func (d *Draft) EndResealing(replica string) {
 	d.unfinished = false
+	if old := d.checkedKey(); old != d.target {
+		d.PutAudit(&model.Author{Address: replica, Via: model.ViaFile, Action: "key.change"}, "", []model.Change{{
+			Kind: "encryption", Name: "secret-key-file",
+			Before: fmt.Appendf(nil, `{"key_id":%q}`, old), After: fmt.Appendf(nil, `{"key_id":%q}`, d.target),
+		}})
+	}
 	if d.target == seal.None {
 		d.PutSecret(keyCheck, nil)
 	} else {
@@ -71,24 +78,28 @@ func (d *Draft) EndResealing() {
 }
 
 // SealRecords encrypts the secrets that a store's records have in clear, before they are written to another store.
+// It fails if the others need a key that is missing, because that store would then need two key files.
 func SealRecords(records map[string][]byte, keys seal.Keys) error {
 	if keys.ID() == seal.None {
 		return nil
 	}
 	s := New()
+	s.Keys = keys
 	byFamily := s.tablesByFamily()
 	for stored, value := range records {
 		t, name, err := tableOf(byFamily, stored)
-		if err != nil || seal.IDOf(value) != seal.None { // the copy or the next start reports an unknown record
+		if err != nil { // the copy or the next start reports an unknown record
 			continue
 		}
 		_, secret, err := s.decodeRecord(t, stored, name, value)
 		if err != nil {
 			return fmt.Errorf("read the record %q: %w", stored, err)
 		}
-		if secret && name == SessionKey {
+		switch {
+		case !secret || seal.IDOf(value) != seal.None:
+		case name == SessionKey:
 			ForgetSessions(records)
-		} else if secret {
+		default:
 			records[stored] = keys.Seal(stored, value)
 		}
 	}

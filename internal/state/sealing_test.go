@@ -23,7 +23,7 @@ func lead(t *testing.T, records map[string][]byte, keys seal.Keys, entries int) 
 		d.Open(time.Time{})
 		d.UseKeys(keys)
 		if d.Resealed() {
-			d.EndResealing()
+			d.EndResealing("replica")
 			ended = true
 		}
 		d.Reseal()
@@ -58,6 +58,7 @@ func TestUseKeys_FinishesAChangeOfTheKeyAfterACrashAtAnyEntry(t *testing.T) {
 				}
 			}
 		}
+		maps.DeleteFunc(records, func(name string, _ []byte) bool { return strings.HasPrefix(name, "secret/audit/") })
 		assert.Len(t, records, len(unchanged))
 		assert.Equal(t, unchanged["secret/newer/x"], records["secret/newer/x"])
 	}

@@ -92,8 +92,9 @@ func TestChangesOfTheTokenFileAreAudited(t *testing.T) {
 	newToken(t, file, "viewer", "--name", "ann", "--group", "orders")
 	s.awaitLogged(`"action":"token.create"`, 2)
 	s.terminate()
-	account := "service_accounts:\n  - {namespace: orders, name: worker, scope: worker}\n"
-	require.NoError(t, os.WriteFile(file, append(onlyAdmin, account...), 0o600))
+	const edits = "    expires_at: 9999-12-31T23:59:59-05:00\n" + // in UTC, that is the year 10000
+		"service_accounts:\n  - {namespace: orders, name: worker, scope: worker}\n"
+	require.NoError(t, os.WriteFile(file, append(onlyAdmin, edits...), 0o600))
 	s = serve(t, dir, "--auth-file", file)
 	s.awaitLogged(`"action":"token.delete"`, 1)
 
@@ -105,10 +106,8 @@ func TestChangesOfTheTokenFileAreAudited(t *testing.T) {
 	}
 	assert.ElementsMatch(t, []string{
 		"token.create admin " + me.Username, "token.create ann " + me.Username,
-		"token.create orders/worker <nil>", "token.delete ann <nil>",
+		"token.create orders/worker <nil>", "token.update admin <nil>", "token.delete ann <nil>",
 	}, records)
-	s.terminate()
-	serve(t, dir).awaitLogged(`"action":"token.delete"`, 2)
 }
 
 func TestWorkersThatShareALimitedTokenAreAnsweredBesideAFlood(t *testing.T) {

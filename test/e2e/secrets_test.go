@@ -20,6 +20,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -209,6 +210,11 @@ func TestAWrongKeyStopsTheStartAndARollbackNeedsNone(t *testing.T) {
 		require.ErrorContains(t, err, cause)
 		assert.Contains(t, operate(t, "", slices.Concat(restore, args)...).err, cause)
 	}
+	copied := operate(t, "", slices.Concat([]string{
+		"store", "copy", "--from", "embedded", "--to", "postgres", "--data-dir", dir, "--postgres-url", postgresURL(t),
+		"--to-cluster", fmt.Sprint("wrong-key-", time.Now().UnixNano()),
+	}, withKeys(newKey()))...)
+	assert.Contains(t, copied.err, "--secret-key-file must have that key, but has")
 	released := program.Baseline.Coordsvc(t)
 	_, err := tryServeWith(t, released, nil, dir)
 	require.ErrorContains(t, err, "read the record")
@@ -279,6 +285,7 @@ func (c *cluster) rotateKeys(stored func() string) {
 		assert.NotRegexp(t, receiverSecret+"|"+hooks.URL, stored())
 	}
 	assert.InDelta(t, epoch, epochOf(standby), 0, "the term goes on")
+	assert.EqualValues(t, 2, standby.get("/v1/audit?action=key.change")["total"])
 
 	stranger, _ := c.tryStart(2, "--secret-key-file", writeKeys(t, keys+".old", old))
 	stranger.awaitLogged("--secret-key-file must have that key", 1)
