@@ -136,7 +136,10 @@ func (b *beater) next() func(context.Context) exchange {
 	if b.held && x.seen == "" {
 		m.UnansweredSeconds = new(x.sent.Sub(b.w.Snapshot().AnsweredAt).Seconds())
 	}
-	hold := b.overdue()
+	p := patience{limit: b.w.replicas.timeout, until: b.retryUntil(x.sent)}
+	if b.held && x.seen != "" {
+		p.hold = b.overdue()
+	}
 	b.newest = x
 	b.open = true
 	b.seen = ""
@@ -144,9 +147,9 @@ func (b *beater) next() func(context.Context) exchange {
 	b.timer.Reset(b.beforeDeadlines(b.overdue()))
 	return func(ctx context.Context) exchange {
 		if b.held {
-			x.reply, x.err = b.w.sendHeld(ctx, m, x.seen, hold)
+			x.reply, x.err = b.w.sendHeld(ctx, m, x.seen, p)
 		} else {
-			x.reply, x.err = b.w.sendPlain(ctx, m)
+			x.reply, x.err = b.w.sendPlain(ctx, m, p)
 		}
 		return x
 	}
@@ -156,18 +159,17 @@ func reportsNothing(m *rest.HeartbeatRequest) bool {
 	return len(*m.Subscriptions) == 0 && (m.Pending == nil || len(*m.Pending) == 0)
 }
 
-func (w *Worker) sendPlain(ctx context.Context, m *rest.HeartbeatRequest) (*rest.HeartbeatReply, error) {
-	return ask[rest.HeartbeatReply](ctx, w.replicas,
-		func(ctx context.Context, at *rest.Client) (*http.Response, error) { return at.PostHeartbeat(ctx, *m) })
+func (w *Worker) sendPlain(ctx context.Context, m *rest.HeartbeatRequest, p patience) (*rest.HeartbeatReply, error) {
+	return askInTurn[rest.HeartbeatReply](ctx, w.replicas, p,
+		func(ctx context.Context, at *rest.Client, _ bool) (*http.Response, error) {
+			return at.PostHeartbeat(ctx, *m)
+		})
 }
 
 func (w *Worker) sendHeld(
-	ctx context.Context, m *rest.HeartbeatRequest, seen string, hold time.Duration,
+	ctx context.Context, m *rest.HeartbeatRequest, seen string, p patience,
 ) (*rest.HeartbeatReply, error) {
-	if seen == "" {
-		hold = 0
-	}
-	reply, err := askAndWait[rest.HeartbeatReply](ctx, w.replicas, hold,
+	reply, err := askInTurn[rest.HeartbeatReply](ctx, w.replicas, p,
 		func(ctx context.Context, at *rest.Client, waits bool) (*http.Response, error) {
 			var params rest.PostHeldHeartbeatParams
 			if waits {
@@ -176,7 +178,7 @@ func (w *Worker) sendHeld(
 			return at.PostHeldHeartbeat(ctx, &params, *m)
 		})
 	if refused := refusalOf(err); refused != nil && refused.Status == http.StatusNotFound { // version 4dae72d
-		return w.sendPlain(ctx, m)
+		return w.sendPlain(ctx, m, patience{limit: p.limit, until: p.until})
 	}
 	return reply, err
 }
@@ -259,6 +261,14 @@ func (b *beater) beforeDeadlines(wait time.Duration) time.Duration {
 		wait = beforeDeadline(wait, b.failingSince.Add(b.disconnect))
 	}
 	return beforeDeadline(wait, b.w.staleAt())
+}
+
+// retryUntil keeps the many retries before the heartbeat timeout from each trying the other servers after it.
+func (b *beater) retryUntil(now time.Time) time.Time {
+	if staleAt := b.w.staleAt(); !b.failingSince.IsZero() && now.Before(staleAt) {
+		return staleAt
+	}
+	return time.Time{}
 }
 
 // checkID gives the worker a new id if another process has taken its default one. Under the old id, it first reports

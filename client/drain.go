@@ -224,7 +224,8 @@ func (w *Worker) sendEmptyHeartbeat(ctx context.Context) {
 		m.Subscriptions = &[]string{}
 		m.Pending = nil
 		m.InFlightCount = new(int64(0))
-		_, _ = w.sendPlain(ctx, m) // without it, that version waits for a heartbeat timeout
+		// Without it, that version waits for a heartbeat timeout.
+		_, _ = w.sendPlain(ctx, m, patience{limit: w.replicas.timeout})
 	}
 }
 

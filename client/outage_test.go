@@ -97,6 +97,22 @@ func TestCampaign_OnceDoesNotRepeatAJobThatRanDuringItsOutage(t *testing.T) {
 	}
 }
 
+func TestBeat_RetriesBeforeTheTimeoutTryNoOtherServerAfterIt(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newNetwork("a")
+		n.worker(t, client.Options{}, "a", "b", "c")
+		pass(time.Second)
+		for _, host := range []string{"a", "b", "c"} {
+			n.hang(host, true)
+		}
+		pass(14*time.Second + 200*time.Millisecond)
+		before := len(n.beats())
+		require.Greater(t, before, 10)
+		pass(5 * time.Second)
+		assert.Len(t, hostsOf(n.beats()[before:]), 2, "only the newest heartbeat goes on")
+	})
+}
+
 func TestBeat_NumbersOutOfRangeDoNotStopHeartbeats(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNetwork("a")

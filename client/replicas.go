@@ -113,29 +113,38 @@ func ask[T any](ctx context.Context, r *replicas, do call) (*T, error) {
 
 // askWithin is ask with another limit for each server.
 func askWithin[T any](ctx context.Context, r *replicas, limit time.Duration, do call) (*T, error) {
-	return askInTurn[T](ctx, r, limit, 0, func(ctx context.Context, at *rest.Client, _ bool) (*http.Response, error) {
-		return do(ctx, at)
-	})
+	return askInTurn[T](ctx, r, patience{limit: limit},
+		func(ctx context.Context, at *rest.Client, _ bool) (*http.Response, error) { return do(ctx, at) })
 }
 
 // askAndWait is ask for a long poll. Only the first server is asked to wait.
 func askAndWait[T any](ctx context.Context, r *replicas, hold time.Duration, do waitingCall) (*T, error) {
-	return askInTurn[T](ctx, r, r.timeout, hold, do)
+	return askInTurn[T](ctx, r, patience{limit: r.timeout, hold: hold}, do)
 }
 
-func askInTurn[T any](ctx context.Context, r *replicas, limit, hold time.Duration, do waitingCall) (*T, error) {
+// patience says how long a call waits.
+type patience struct {
+	// limit is for each server. The first has hold in addition.
+	limit, hold time.Duration
+	// until is when the call stops going on to the next server; zero for never.
+	until time.Time
+}
+
+func askInTurn[T any](ctx context.Context, r *replicas, p patience, do waitingCall) (*T, error) {
+	hold := p.hold
 	first := r.current.Load()
 	var failed error
 	for i := range int64(len(r.servers)) {
 		at := (first + i) % int64(len(r.servers))
-		answer, err := askOne[T](ctx, r.servers[at], limit+hold,
+		answer, err := askOne[T](ctx, r.servers[at], p.limit+hold,
 			func(ctx context.Context, at *rest.Client) (*http.Response, error) { return do(ctx, at, hold > 0) })
 		if !isOutage(err) {
 			r.current.Store(at)
 			return answer, err
 		}
 		failed = errors.Join(failed, r.outageAt(at, err))
-		if ctx.Err() != nil {
+		late := !p.until.IsZero() && time.Now().After(p.until)
+		if ctx.Err() != nil || late {
 			break
 		}
 		hold = 0

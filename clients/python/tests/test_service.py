@@ -7,6 +7,7 @@ import pytest
 
 from coordsvc import Unreachable
 from coordsvc._service import Service
+from coordsvc._threads import clock
 
 
 def test_call_gives_up_all_silent_connections_after_one_timeout():
@@ -36,3 +37,10 @@ def test_call_gives_up_all_silent_connections_after_one_timeout():
         with pytest.raises(Unreachable):
             service.call("/", timeout=0.1)
         assert service.call("/", timeout=10) == {"epoch": 1}
+
+
+def test_call_asks_no_further_replica_after_until(service):
+    with contextlib.closing(Service(["http://127.0.0.1:1", service.url], None, None)) as both:
+        with pytest.raises(Unreachable):
+            both.call("/v1/peers", until=clock())
+        assert both.call("/v1/peers", until=clock() + 60, timeout=30)["items"] == []

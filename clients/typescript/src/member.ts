@@ -169,6 +169,8 @@ export abstract class Member {
   async #heartbeat(waiting: { hold?: number; held?: string }): Promise<Reply> {
     const { signal } = this.#ended;
     const unanswered = clock() - this.answeredAt;
+    // The many retries before the heartbeat timeout must not each try the other replicas after it.
+    const until = this.failures > 0 && unanswered < this.timeout ? this.answeredAt + this.timeout : Infinity;
     const body = {
       ...this.#who,
       timestamp: new Date().toISOString(),
@@ -177,7 +179,7 @@ export abstract class Member {
       unanswered_seconds: !waiting.held && Number.isFinite(unanswered) ? unanswered : undefined,
     };
     try {
-      return await this.service.call("/v1/heartbeats/held", body, { ...waiting, signal });
+      return await this.service.call("/v1/heartbeats/held", body, { ...waiting, until, signal });
     } catch (error) {
       if (!(error instanceof Refused && error.status === 404)) throw error;
       return this.service.call("/v1/heartbeats", body, { signal }); // an older service

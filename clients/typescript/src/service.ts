@@ -33,6 +33,8 @@ interface Call {
   hold?: number;
   held?: string;
   timeout?: number;
+  /** From this reading of `clock` on, no further replica is asked. */
+  until?: number;
   signal?: AbortSignal;
 }
 
@@ -92,7 +94,7 @@ export class Service {
   async call<T>(
     path: string,
     body?: object,
-    { method, hold = 0, held = "", timeout = TIMEOUT, signal }: Call = {},
+    { method, hold = 0, held = "", timeout = TIMEOUT, until = Infinity, signal }: Call = {},
   ): Promise<T> {
     const failures = [];
     for (const replica of this.#replicas) {
@@ -102,6 +104,7 @@ export class Service {
         if (!(error instanceof Unreachable) || error instanceof RateLimited) throw error; // the leader counts for all
         failures.push(error.message);
       }
+      if (clock() > until) break;
       [hold, held] = [0, ""];
     }
     throw new Unreachable(failures.join("; "));

@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import tls from "node:tls";
 import { Unreachable } from "../src/errors.js";
-import { Service } from "../src/service.js";
+import { clock, Service } from "../src/service.js";
 import { directory, serve } from "./rig.js";
 
 test("Service gives up all silent connections after one timeout", async (t) => {
@@ -26,6 +26,12 @@ test("Service gives up all silent connections after one timeout", async (t) => {
   await Promise.all([1, 2, 3].map(() => service.call("/together", undefined, { timeout: 30 })));
   await assert.rejects(service.call("/", undefined, { timeout: 0.1 }), Unreachable);
   assert.deepEqual(await service.call("/", undefined, { timeout: 3 }), { epoch: 1 });
+});
+
+test("Service asks no further replica after until", async (t) => {
+  const service = new Service({ url: ["http://127.0.0.1:1", (await serve(t)).url] });
+  await assert.rejects(service.call("/v1/peers", undefined, { until: clock() }), Unreachable);
+  await service.call("/v1/peers", undefined, { until: clock() + 60, timeout: 30 });
 });
 
 test("Service parses its certificates again only when the agent's options change", async (t) => {

@@ -148,9 +148,14 @@ class Member(ABC):
         if not seen and math.isfinite(self.answered_at):
             body["unanswered_seconds"] = now - self.answered_at
         vacated = self._replaced and self.vacated()
+        # The many retries before the heartbeat timeout must not each try the other replicas after it.
+        stale_at = self.answered_at + self.timeout
+        until = stale_at if self.failures > 0 and now < stale_at else math.inf
         # An open heartbeat is never cancelled: a broken connection suggests a crash. The service answers the older
         # one when the next arrives.
-        self._send(lambda: self._heartbeat(body, seen, overdue), lambda answer: self._answered(now, vacated, answer))
+        self._send(
+            lambda: self._heartbeat(body, seen, overdue, until), lambda answer: self._answered(now, vacated, answer)
+        )
         self._seen = ""
         self._sent = now
         self._open = True
@@ -164,11 +169,11 @@ class Member(ABC):
         wait = before_deadline(wait, self._failing_since + self._disconnect_timeout - now)
         return before_deadline(wait, self.answered_at + self.timeout - now)
 
-    def _heartbeat(self, body: Json, seen: str, hold: float) -> Json:
+    def _heartbeat(self, body: Json, seen: str, hold: float, until: float) -> Json:
         try:
             if seen:
                 return self.service.call("/v1/heartbeats/held", body, hold=hold, held=f"?seen={quote(seen)}")
-            return self.service.call("/v1/heartbeats/held", body)
+            return self.service.call("/v1/heartbeats/held", body, until=until)
         except Refused as refused:
             if refused.status != 404:
                 raise

@@ -3,6 +3,7 @@
 import contextlib
 import http.client
 import json
+import math
 import os
 import random
 import socket
@@ -17,7 +18,7 @@ from typing import Any
 from urllib.parse import urlsplit
 
 from ._errors import Refused, Unreachable
-from ._threads import in_thread
+from ._threads import clock, in_thread
 
 Json = dict[str, Any]
 
@@ -144,8 +145,12 @@ class Service:
         hold: float = 0.0,
         held: str = "",
         timeout: float = TIMEOUT,
+        until: float = math.inf,
     ) -> Json:
-        """Send a body, or GET. Only the first replica is asked to wait: for `hold` seconds, by the query `held`."""
+        """Send a body, or GET. Only the first replica is asked to wait: for `hold` seconds, by the query `held`.
+
+        After the time `until`, no further replica is asked.
+        """
         failures = []
         for replica in self._replicas:
             try:
@@ -154,6 +159,8 @@ class Service:
                 raise
             except Unreachable as outage:
                 failures.append(str(outage))
+            if clock() > until:
+                break
             hold, held = 0.0, ""
         raise Unreachable("; ".join(failures))
 

@@ -95,7 +95,9 @@ final class Heartbeats {
     if (answeredAt != Time.LONG_AGO) {
       body.put("unanswered_seconds", now - answeredAt);
     }
-    return member.service.submit(call);
+    // The many retries before the heartbeat timeout must not each try the other replicas after it.
+    boolean hurried = failures > 0 && now < staleAt();
+    return member.service.submit(hurried ? call.until(staleAt()) : call);
   }
 
   /** Shortens the wait for the next heartbeat during an outage. */

@@ -125,7 +125,7 @@ public final class Members {
           Map.of(key, items.subList(at, Math.min(at + EDITED_AT_ONCE, items.size())));
       answers.add(
           patiently(
-              new Call("PATCH", service.workloadPath() + "/subscriptions", body, TIMEOUT, 0, "")));
+              Call.of("PATCH", service.workloadPath() + "/subscriptions", body).within(TIMEOUT)));
     }
     return answers;
   }

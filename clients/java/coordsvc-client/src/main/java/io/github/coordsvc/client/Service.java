@@ -99,6 +99,9 @@ final class Service {
       } catch (UnreachableException e) {
         failures.add(e);
       }
+      if (Time.now() > call.until()) {
+        break;
+      }
     }
     throw joined(failures);
   }
