@@ -22,6 +22,9 @@ PYTHON_PROGRAMS := $(addprefix ../../,deploy/examples/python test/e2e/compat/tes
 BUILD_FLAGS := -trimpath -gcflags=all=-dwarf=false
 export GOFLAGS := $(strip $(BUILD_FLAGS) $(filter-out $(BUILD_FLAGS),$(shell $(GO) env GOFLAGS)))
 
+# Many container images set this. The tests start Python hundreds of times, and each would compile its modules again.
+unexport PYTHONDONTWRITEBYTECODE
+
 # For programs that only the tests run. They compile a third faster, and share the optimised standard library.
 UNOPTIMISED := -N -l -dwarf=false
 
