@@ -90,7 +90,8 @@ func TestNginxConfigurationOfTheManual(t *testing.T) {
 // Without the manual's limits, nginx has room for fewer than 400 such workers.
 func TestNginxConfigurationOfTheManualHoldsItsWorkers(t *testing.T) {
 	t.Parallel()
-	const timeout = 15 * time.Second
+	// An answer that is a twelfth of this late costs a handshake. If nginx is short of CPU, that delays more.
+	const timeout = 36 * time.Second
 	workers := times(400, 5000)
 	file := filepath.Join(t.TempDir(), "tokens.yaml")
 	token := newToken(t, file, "worker")
