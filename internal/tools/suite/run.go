@@ -132,7 +132,9 @@ func (r *runner) test(s stage, out io.Writer) (events []byte, err error) {
 	// The linters have vetted everything.
 	args = append(args, "--", "-shuffle=on", "-count=1", "-vet=off", "-timeout", timeout, "-tags", s.tag)
 	if s.race {
-		args = append(args, "-race")
+		// Before Go 1.27, the timers of a synctest bubble share one context of the race detector. If two threads fire
+		// them at once, the detector crashes (golang/go#78156). It still finds races on one thread.
+		args = append(args, "-race", "-cpu=1")
 	}
 	cmd := exec.Command("nice", append(args, s.flags...)...) //nolint:gosec,noctx // the stages are ours; ends with this program
 	cmd.Dir = s.dir

@@ -22,6 +22,12 @@ func inBackground(s stage) stage {
 	return s
 }
 
+func withRaceDetector(s stage) stage {
+	s.race = true
+	s.flags = nil
+	return s
+}
+
 func newRunner(t *testing.T) (*runner, *strings.Builder) {
 	t.Helper()
 	t.Setenv("SAMPLE_DIR", t.TempDir())
@@ -79,6 +85,9 @@ func TestRunOnce(t *testing.T) {
 		"a package does not compile": {
 			stage:  repeated(sample("./unbuilt", "./steady")),
 			prints: []string{"undefined: undefined", "\nfailed: sample/unbuilt\n"},
+		},
+		"timers in virtual time do not crash the race detector": {
+			stage: withRaceDetector(sample("./timers")), mayLeaveOut: true, ok: true, prints: []string{"ok: 1 tests"},
 		},
 		"a package does not exist": {stage: sample("./absent"), prints: []string{"\nfailed: "}},
 		"a test may be left out": {
