@@ -169,6 +169,14 @@ paths:
           description: The `etag` of the newest answer. Without it, the service answers at once.
           schema: {type: string}
           example: 1x9k2m0q7c3ab
+        - name: Coordsvc-Keep-Alive
+          in: header
+          x-go-name: KeepAlive
+          description: |
+            Send `true` if the peer keeps its connections open between requests. If the connection then closes within 1 s
+            after the answer, and before the next heartbeat, it counts as broken.
+          schema: {type: boolean}
+          example: true
       requestBody:
         required: true
         content:

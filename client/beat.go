@@ -171,7 +171,7 @@ func (w *Worker) sendHeld(
 ) (*rest.HeartbeatReply, error) {
 	reply, err := askInTurn[rest.HeartbeatReply](ctx, w.replicas, p,
 		func(ctx context.Context, at *rest.Client, waits bool) (*http.Response, error) {
-			var params rest.PostHeldHeartbeatParams
+			params := rest.PostHeldHeartbeatParams{KeepAlive: new(true)}
 			if waits {
 				params.Seen = &seen
 			}

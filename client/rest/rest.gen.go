@@ -2681,6 +2681,10 @@ type ListGroupsParams struct {
 type PostHeldHeartbeatParams struct {
 	// Seen The `etag` of the newest answer. Without it, the service answers at once.
 	Seen *string `form:"seen,omitempty" json:"seen,omitempty"`
+
+	// KeepAlive Send `true` if the peer keeps its connections open between requests. If the connection then closes within 1 s
+	// after the answer, and before the next heartbeat, it counts as broken.
+	KeepAlive *bool `json:"Coordsvc-Keep-Alive,omitempty"`
 }
 
 // GetOrphanedSubscriptionsParams defines parameters for GetOrphanedSubscriptions.
@@ -7701,6 +7705,21 @@ func NewPostHeldHeartbeatRequestWithBody(server string, params *PostHeldHeartbea
 	}
 
 	req.Header.Add("Content-Type", contentType)
+
+	if params != nil {
+
+		if params.KeepAlive != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "Coordsvc-Keep-Alive", *params.KeepAlive, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "boolean", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Coordsvc-Keep-Alive", headerParam0)
+		}
+
+	}
 
 	return req, nil
 }

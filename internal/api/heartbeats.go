@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
+	"github.com/coordsvc/coordsvc/internal/cluster"
 	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/wire"
@@ -55,6 +56,7 @@ func (a *API) heldHeartbeat(w http.ResponseWriter, r *http.Request, seen string)
 	if err := a.service.HeldHeartbeat(r.Context(), a.opts.Term().Done(), &hb, seen, &reply); err != nil {
 		return err
 	}
+	cluster.OnCallerClose(r, a.service.CloseAfterReply(&hb, &reply))
 	return a.sendHeartbeatReply(w, r, &reply)
 }
 

@@ -51,7 +51,8 @@ type admission struct {
 	// refused is called when a caller, which may be a worker, could not get in.
 	refused func()
 
-	open connections
+	open    connections
+	callers cluster.Inbounds
 }
 
 type surplusKey struct{}
@@ -59,7 +60,7 @@ type surplusKey struct{}
 // admit makes a server apply the limit, and returns the listener that it must use.
 func admit(server *http.Server, listener net.Listener, a *admission) net.Listener {
 	server.ConnContext = a.accepted
-	server.ConnState = a.open.changed
+	server.ConnState = a.changed
 	server.Handler = a.refuseSurplus(server.Handler)
 	return &watchedListener{listener, a.outOfFiles}
 }
@@ -77,7 +78,12 @@ func (a *admission) accepted(ctx context.Context, c net.Conn) context.Context {
 		a.open.closeWaiting(open, 0)
 		a.refused()
 	}
-	return context.WithValue(ctx, surplusKey{}, open > limit)
+	return context.WithValue(a.callers.Accepted(ctx, c), surplusKey{}, open > limit)
+}
+
+func (a *admission) changed(c net.Conn, state http.ConnState) {
+	a.open.changed(c, state)
+	a.callers.Changed(c, state)
 }
 
 // outOfFiles handles a connection that could not be accepted, as after the limit was lowered.

@@ -57,7 +57,7 @@ func (cs *connections) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 	resp.Body = &answer{ReadCloser: resp.Body, whole: resp.Body == http.NoBody, end: func(whole bool) {
 		if unwatch() && whole && !resp.Close {
-			cs.put(c)
+			cs.put(r, c)
 		} else {
 			_ = c.Close()
 		}
@@ -85,7 +85,7 @@ func (c *connection) exchange(r *http.Request) (*http.Response, error) {
 // connect gives a new connection to a request that is not repeatable, because an idle one may have ended.
 func (cs *connections) connect(r *http.Request) (*connection, error) {
 	if cs.repeatable(r) {
-		for c := cs.take(); c != nil; c = cs.take() {
+		for c := cs.takeFor(r); c != nil; c = cs.take() {
 			if c.host == r.URL.Host && time.Since(c.idleSince) < idleFor {
 				return c, nil
 			}
@@ -104,6 +104,16 @@ func (cs *connections) connect(r *http.Request) (*connection, error) {
 	return &connection{Conn: conn, r: bufio.NewReader(conn), w: bufio.NewWriter(conn), host: r.URL.Host}, err
 }
 
+// takeFor prefers the connection that carried the caller's last answer.
+func (cs *connections) takeFor(r *http.Request) *connection {
+	if in := inboundOf(r); in != nil {
+		if c := in.swapUpstream(nil); c != nil {
+			return c
+		}
+	}
+	return cs.take()
+}
+
 func (cs *connections) take() (c *connection) {
 	select {
 	case c = <-cs.idle:
@@ -112,8 +122,15 @@ func (cs *connections) take() (c *connection) {
 	return c
 }
 
-func (cs *connections) put(c *connection) {
+// put keeps a connection for another request. If the caller keeps its own alive, the two close together.
+func (cs *connections) put(r *http.Request, c *connection) {
 	c.idleSince = time.Now()
+	if in := inboundOf(r); in != nil {
+		c = in.swapUpstream(c)
+	}
+	if c == nil {
+		return
+	}
 	select {
 	case cs.idle <- c:
 	default:

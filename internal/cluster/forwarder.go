@@ -162,6 +162,9 @@ func (s *forwarder) outgoing(r *http.Request) *http.Request {
 	} {
 		delete(out.Header, name)
 	}
+	if !keepsAlive(r) {
+		delete(out.Header, headerKeepAlive)
+	}
 	https := r.TLS != nil || r.URL.Scheme == "https"
 	out.Header[headerCaller] = []string{caller{r.RemoteAddr, https, s.opts.ReadOnly, time.Now()}.String()}
 	out.Header["User-Agent"] = []string{r.UserAgent()} // or net/http makes one up

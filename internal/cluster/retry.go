@@ -163,6 +163,9 @@ func (s *forwarder) send(r *http.Request, l *leader, kept []byte, whole bool) (*
 // addressed is the request to one leader, signed for it.
 func (s *forwarder) addressed(r *http.Request, l *leader, kept []byte, whole bool) *http.Request {
 	r.URL.Scheme, r.URL.Host, _ = strings.Cut(l.URL, "://")
+	if s.stopping.Err() != nil { // its exit must not look like the caller's crash
+		delete(r.Header, headerKeepAlive)
+	}
 	r.Header.Set(headerProof, l.signer.proof(r.Method, r.URL.RequestURI(), r.Header.Get(headerCaller)))
 	switch {
 	case whole && len(kept) == 0:

@@ -38,6 +38,10 @@ func (c *Coordinator) HeldHeartbeat(
 		return nil
 	}
 	if err := c.receiveOverHTTP(ctx, hb, reply); err != nil {
+		// If the store is slow, the client may have closed the connection at its timeout.
+		if ctx.Err() != nil && c.opts.Now().Sub(reply.ReceivedAt) <= promptly {
+			c.monitor.NoteBreakBetweenHolds(reply.name, hb.Incarnation, reply.ReceivedAt)
+		}
 		return err
 	}
 	keepForReply(hb)
@@ -71,6 +75,20 @@ func (c *Coordinator) HeldHeartbeat(
 				c.noteBreak(context.WithoutCancel(ctx), hb.Key(), hb.Incarnation, reply.ReceivedAt)
 			}
 			return ctx.Err()
+		}
+	}
+}
+
+// CloseAfterReply returns the function to call when the connection closes that carries a held heartbeat's reply. A
+// worker that dies before its next heartbeat has no request open, as when a handler crashes at its start.
+func (c *Coordinator) CloseAfterReply(hb *model.Heartbeat, reply *HeartbeatReply) func() {
+	name := reply.name
+	incarnation := hb.Incarnation
+	received := reply.ReceivedAt
+	sent := c.opts.Now()
+	return func() {
+		if c.opts.Now().Sub(sent) <= promptly { // later, a proxy may close the idle connection of a paused worker
+			c.monitor.NoteBreakBetweenHolds(name, incarnation, received)
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -22,7 +23,7 @@ const (
 	askAgain = 500 * time.Millisecond
 )
 
-// linkBreak records that the connection of a held heartbeat closed before its reply.
+// linkBreak records that the connection of a held heartbeat closed before its reply, or just after it.
 type linkBreak struct {
 	name, incarnation string
 	// received is when the held heartbeat arrived.
@@ -146,6 +147,16 @@ func (m *Monitor) NoteBreak(name, incarnation string, received time.Time) {
 	if within := m.rules.DisconnectTimeout(p.Group); within > 0 {
 		m.disconnects.Replace(name, within)
 	}
+}
+
+// NoteBreakBetweenHolds is NoteBreak for a connection whose heartbeat was not being held. That is no break if the peer
+// has sent a later heartbeat, or has terminated.
+func (m *Monitor) NoteBreakBetweenHolds(name, incarnation string, received time.Time) {
+	p := m.Peer(name)
+	if p == nil || p.Status == model.StatusTerminated || m.Presence.LastSeen(name).After(received) {
+		return
+	}
+	m.NoteBreak(name, incarnation, received)
 }
 
 // expireDisconnected ends the heartbeat timeout early for each peer whose broken connection shows a crash.

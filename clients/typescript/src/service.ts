@@ -150,7 +150,11 @@ export class Service {
   }
 
   #headers(): Record<string, string> {
-    const headers: Record<string, string> = { "Content-Type": "application/json", "User-Agent": "coordsvc-node" };
+    const headers: Record<string, string> = {
+      "Content-Type": "application/json",
+      "User-Agent": "coordsvc-node",
+      "Coordsvc-Keep-Alive": "true",
+    };
     const token = this.#token()?.trim();
     if (token) {
       headers.Authorization = `Bearer ${token}`;

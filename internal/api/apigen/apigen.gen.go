@@ -2681,6 +2681,10 @@ type ListGroupsParams struct {
 type PostHeldHeartbeatParams struct {
 	// Seen The `etag` of the newest answer. Without it, the service answers at once.
 	Seen *string `form:"seen,omitempty" json:"seen,omitempty"`
+
+	// KeepAlive Send `true` if the peer keeps its connections open between requests. If the connection then closes within 1 s
+	// after the answer, and before the next heartbeat, it counts as broken.
+	KeepAlive *bool `json:"Coordsvc-Keep-Alive,omitempty"`
 }
 
 // GetOrphanedSubscriptionsParams defines parameters for GetOrphanedSubscriptions.
@@ -3911,6 +3915,23 @@ func (w *ServerInterfaceWrapper) PostHeldHeartbeat(ctx echo.Context) error {
 	err = runtime.BindQueryParameterWithOptions("form", true, false, "seen", ctx.QueryParams(), &params.Seen, runtime.BindQueryParameterOptions{Type: "string", Format: ""})
 	if err != nil {
 		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter seen: %s", err))
+	}
+
+	headers := ctx.Request().Header
+	// ------------- Optional header parameter "Coordsvc-Keep-Alive" -------------
+	if valueList, found := headers[http.CanonicalHeaderKey("Coordsvc-Keep-Alive")]; found {
+		var KeepAlive bool
+		n := len(valueList)
+		if n != 1 {
+			return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Expected one value for Coordsvc-Keep-Alive, got %d", n))
+		}
+
+		err = runtime.BindStyledParameterWithOptions("simple", "Coordsvc-Keep-Alive", valueList[0], &KeepAlive, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "boolean", Format: ""})
+		if err != nil {
+			return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter Coordsvc-Keep-Alive: %s", err))
+		}
+
+		params.KeepAlive = &KeepAlive
 	}
 
 	// Invoke the callback with all the unmarshaled arguments

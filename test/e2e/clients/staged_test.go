@@ -90,6 +90,9 @@ func (w *stagedWorker) tap() string {
 			load := (*sent.Work)["s"].Load
 			w.sentLoad.CompareAndSwap(false, load != nil && *load == 2.5)
 		}
+		if r.URL.Path == "/v1/heartbeats/held" {
+			assert.Equal(w.t, "true", r.Header.Get("Coordsvc-Keep-Alive"))
+		}
 		r.Body = io.NopCloser(bytes.NewReader(body))
 		forward.ServeHTTP(answer, r)
 	}))

@@ -211,7 +211,7 @@ class Service:
             self._replicas = sorted(self._replicas, key=lambda other: other is not replica)
 
     def _headers(self) -> dict[str, str]:
-        headers = {"Content-Type": "application/json", "User-Agent": "coordsvc-python"}
+        headers = {"Content-Type": "application/json", "User-Agent": "coordsvc-python", "Coordsvc-Keep-Alive": "true"}
         token = Path(self._token_file).read_text("utf-8-sig") if self._token_file else self._token
         token = token.strip()
         if not (token.isascii() and token.isprintable()):

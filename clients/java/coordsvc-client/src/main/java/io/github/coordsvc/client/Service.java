@@ -184,6 +184,7 @@ final class Service {
   private HttpResponse<String> send(String replica, Call call) throws InterruptedException {
     HttpRequest.Builder request =
         HttpRequest.newBuilder(URI.create(replica + call.path() + call.held()))
+            .header("Coordsvc-Keep-Alive", "true")
             .header("User-Agent", "coordsvc-java");
     if (call.body() != null) {
       request.header("Content-Type", "application/json");

@@ -1,0 +1,103 @@
+package coordinator
+
+import (
+	"context"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+)
+
+// answered sends a held heartbeat that is answered at once. It returns the function that closes its connection.
+func answered(t *testing.T, c *Coordinator, id string) (closeConnection func()) {
+	t.Helper()
+	hb := model.Heartbeat{InstanceID: id, Incarnation: id}
+	var reply HeartbeatReply
+	require.NoError(t, c.HeldHeartbeat(t.Context(), nil, &hb, "", &reply))
+	return c.CloseAfterReply(&hb, &reply)
+}
+
+func TestCloseAfterReply_ShowsACrashBetweenHeldHeartbeats(t *testing.T) {
+	t.Parallel()
+	const early, usual = 3 * time.Second, 15 * time.Second
+	for name, c := range map[string]struct {
+		// The worker "a" does not return after these steps.
+		steps      func(t *testing.T, c *Coordinator)
+		staleAfter time.Duration
+	}{
+		"it closes at once": {func(t *testing.T, c *Coordinator) {
+			t.Helper()
+			answered(t, c, "a")()
+		}, early},
+		"it stays open, as in a pause": {func(t *testing.T, c *Coordinator) {
+			t.Helper()
+			answered(t, c, "a")
+		}, usual},
+		"it closes after a second": {func(t *testing.T, c *Coordinator) {
+			t.Helper()
+			defer answered(t, c, "a")()
+			time.Sleep(promptly)
+		}, early},
+		"it closes later": {func(t *testing.T, c *Coordinator) {
+			t.Helper()
+			defer answered(t, c, "a")()
+			time.Sleep(promptly + 1)
+		}, usual - promptly},
+		"the next heartbeat follows on another": {func(t *testing.T, c *Coordinator) {
+			t.Helper()
+			answered(t, c, "a")()
+			time.Sleep(early - time.Millisecond)
+			answered(t, c, "a")
+		}, usual},
+		"another worker has closed a spare one": {func(t *testing.T, c *Coordinator) {
+			t.Helper()
+			closeSpare := answered(t, c, "b")
+			time.Sleep(time.Millisecond)
+			answered(t, c, "b")
+			closeSpare()
+			answered(t, c, "a")()
+		}, early},
+		"another worker has exited in order": {func(t *testing.T, c *Coordinator) {
+			t.Helper()
+			exit := answered(t, c, "b")
+			_, err := c.Shutdown(t.Context(), model.Shutdown{
+				InstanceID: "b", Incarnation: "b", Intent: model.IntentGraceful, Finished: true,
+			})
+			require.NoError(t, err)
+			exit()
+			answered(t, c, "a")()
+		}, early},
+		"another worker dies with it": {func(t *testing.T, c *Coordinator) {
+			t.Helper()
+			answered(t, c, "b")()
+			answered(t, c, "a")()
+		}, usual},
+		"it closes while the next heartbeat is stored": {func(t *testing.T, c *Coordinator) {
+			t.Helper()
+			answered(t, c, "a")
+			time.Sleep(time.Millisecond)
+			closed, cancel := context.WithCancel(t.Context())
+			cancel()
+			started := model.Heartbeat{InstanceID: "a", Incarnation: "a", Subscriptions: []string{"s"}}
+			_, err := hold(closed, c, started, "seen")
+			require.ErrorIs(t, err, context.Canceled)
+		}, early},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				service := inMemory(t, Options{})
+				c.steps(t, service)
+				a := &holder{c: service, id: "a"}
+				time.Sleep(c.staleAfter - 10*time.Millisecond)
+				assert.False(t, a.stale())
+				time.Sleep(400 * time.Millisecond)
+				assert.True(t, a.stale())
+			})
+		})
+	}
+}

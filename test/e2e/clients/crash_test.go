@@ -1,0 +1,41 @@
+//go:build e2e
+
+package clients_test
+
+import (
+	"bufio"
+	"os"
+	"os/exec"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/client/rest"
+)
+
+// When a handler starts, its worker has just received an answer, and mostly has no request open.
+// The heartbeat timeout is longer than the test waits, so only the closed connection can show the crash.
+func TestEveryClientsCrashAtAHandlersStartIsNoticedEarly(t *testing.T) {
+	t.Parallel()
+	for name, command := range ourClients {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			args := command(t, "placed")
+			f := &fleet{t: t, server: serve(t, "--heartbeat-timeout", "10m")}
+			cmd := exec.CommandContext(t.Context(), args[0], args[1:]...)
+			cmd.Env = append(os.Environ(), "COORDSVC_SERVER="+f.server, "COORDSVC_WORKER_STOP_SECONDS=0")
+			out, err := cmd.StdoutPipe()
+			require.NoError(t, err)
+			require.NoError(t, cmd.Start())
+			require.True(t, bufio.NewScanner(out).Scan(), "a handler starts")
+			require.NoError(t, cmd.Process.Kill())
+			require.Error(t, cmd.Wait())
+			require.Eventually(t, func() bool {
+				var peers rest.PeerList
+				f.call("GET", "/v1/peers?status=stale", "", &peers)
+				return len(peers.Items) == 1
+			}, time.Minute, 100*time.Millisecond)
+		})
+	}
+}
