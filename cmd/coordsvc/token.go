@@ -110,7 +110,7 @@ func limitToken(e *auth.Entry, expires, rateLimit string) (err error) {
 		return usageError("--expires must be in the future")
 	}
 	if e.ExpiresAt.UTC().Year() > 9999 {
-		return usageError("--expires is too far away; leave it out for a token that never expires")
+		return usageError("--expires must be before the year 10000; leave it out for a token that never expires")
 	}
 	return nil
 }

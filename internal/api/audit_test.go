@@ -122,6 +122,22 @@ func TestListAudit_ShowsOnlyWhatDiffers(t *testing.T) {
 		"before": {"subscriptions": ["n99x", "new"]}, "after": {"subscriptions": ["new", "n99x"]}}]`, h.newestChanges())
 }
 
+func TestListAudit_ShowsThatAnOperatorChangedALease(t *testing.T) {
+	t.Parallel()
+	g := startGuarded(t)
+	ann := bearer(g.token(auth.Operator, nil, nil))
+	for _, ttl := range []int{15, 15, 60} {
+		g.want(http.StatusOK, http.MethodPost, "/v1/elections/chief/acquire",
+			fields{"identity": "w", "ttl_seconds": ttl}, ann...)
+	}
+	records := g.audit("action=election.acquire", ann...).Items
+	require.Len(t, records, 2, "a renewal changes nothing")
+	changes, err := json.Marshal(records[0].Changes)
+	require.NoError(t, err)
+	assert.JSONEq(t, `[{"kind": "election", "name": "chief", "partial": false,
+		"before": {"ttl_seconds": 15}, "after": {"ttl_seconds": 60}}]`, string(changes))
+}
+
 func TestListAudit_ShowsThatASecretChangedButNotTheSecret(t *testing.T) {
 	t.Parallel()
 	h := start(t)

@@ -127,8 +127,8 @@ func (r *revision) change() model.Change {
 // differences returns the first items that were removed, and the first that were added. If only the order has changed,
 // it returns both lists from their first difference on.
 func differences(before, after []string) (was, is []string) {
-	was = missing(before, after)
-	is = missing(after, before)
+	was = append([]string{}, without(before, after)...) // an empty list, and not null
+	is = append([]string{}, without(after, before)...)
 	if len(was)+len(is) == 0 {
 		same := 0
 		for same < min(len(before), len(after)) && before[same] == after[same] {
@@ -138,12 +138,6 @@ func differences(before, after []string) (was, is []string) {
 		is = after[same:]
 	}
 	return was[:min(len(was), auditedItems)], is[:min(len(is), auditedItems)]
-}
-
-// missing returns the items of a list that the other lacks.
-func missing(list, other []string) []string {
-	has := state.Set(other)
-	return slices.DeleteFunc(append([]string{}, list...), func(item string) bool { return has[item] })
 }
 
 func (f fields) encode() json.RawMessage {

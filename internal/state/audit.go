@@ -3,9 +3,7 @@ package state
 import (
 	"fmt"
 	"iter"
-	"maps"
 	"math"
-	"slices"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -82,14 +80,14 @@ func AddAudit(records map[string][]byte, entry uint64, r AuditRecord) {
 
 // AdoptAudit counts the records of AddAudit as this entry's own, so that they are logged once.
 func (d *Draft) AdoptAudit() {
-	unlogged := map[string]AuditRecord{}
-	for name, r := range d.Audit.All() {
+	var unlogged []string
+	for name, r := range d.Audit.Backward() {
 		if r.Unlogged {
-			unlogged[name] = *r
+			unlogged = append(unlogged, name)
 		}
 	}
-	for _, name := range slices.Backward(slices.Sorted(maps.Keys(unlogged))) {
-		r := unlogged[name]
+	for _, name := range unlogged {
+		r := *d.Audit.Get(name)
 		r.Unlogged = false
 		put(d, &d.Audit.Table, name, &r)
 		d.Audited = append(d.Audited, &r)

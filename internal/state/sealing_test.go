@@ -19,6 +19,7 @@ func lead(t *testing.T, records map[string][]byte, keys seal.Keys, entries int) 
 	d := &Draft{State: New()}
 	d.Keys = keys
 	require.NoError(t, d.Load(maps.Clone(records)))
+	d.Number = uint64(100 * d.Audit.Len()) // a record of the audit is named after its entry
 	for range entries {
 		d.Open(time.Time{})
 		d.UseKeys(keys)
@@ -58,8 +59,8 @@ func TestUseKeys_FinishesAChangeOfTheKeyAfterACrashAtAnyEntry(t *testing.T) {
 				}
 			}
 		}
-		maps.DeleteFunc(records, func(name string, _ []byte) bool { return strings.HasPrefix(name, "secret/audit/") })
-		assert.Len(t, records, len(unchanged))
+		const changesOfTheKey = 3
+		assert.Len(t, records, len(unchanged)+changesOfTheKey, "each has one record in the audit")
 		assert.Equal(t, unchanged["secret/newer/x"], records["secret/newer/x"])
 	}
 }

@@ -296,6 +296,7 @@ func (c *cluster) rotateKeys(stored func() string) {
 	late.beat("through-a-new-standby", nil)
 	leader.terminate()
 	late.takes("/v1/heartbeats", object{"instance_id": "after-the-failover"})
+	assert.Contains(t, stored(), "sealed:", "a replica that starts with a key encrypts its secret")
 	eventually(t, "a signed delivery arrives", func() bool {
 		return slices.ContainsFunc(hooks.deliveries("peer.joined"), func(d delivery) bool {
 			return strings.Contains(d.body, "after-the-failover")
