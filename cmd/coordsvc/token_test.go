@@ -65,7 +65,10 @@ func TestTokenNewCommand_TakesAnExpiryAndARateLimit(t *testing.T) {
 	_, out, _ := execute(t, nil, "token", "list", "--auth-file", path)
 	assert.Regexp(t, `EXPIRES +RATE LIMIT\n.* off\n.* 2999-01-31T00:00:00Z +25\n`, out)
 	for _, wrong := range [][]string{
-		{"--expires", "0"}, {"--expires", "2020-01-01"}, {"--expires", "soon"}, {"--rate-limit", "1.5"},
+		{"--expires", "0"},
+		{"--expires", "2020-01-01"},
+		{"--expires", "soon"},
+		{"--rate-limit", "1.5"},
 		{"--expires", "9999-12-31T23:00:00-05:00"},
 	} {
 		code, _, errOut := execute(t, nil, slices.Concat([]string{"token", "new"}, args, wrong)...)

@@ -8,7 +8,10 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"sync/atomic"
 	"time"
+
+	"github.com/coordsvc/coordsvc/internal/coordinator"
 )
 
 const (
@@ -26,12 +29,16 @@ const (
 type connections struct {
 	dialTLS    func(ctx context.Context, network, address string) (net.Conn, error)
 	repeatable func(*http.Request) bool
+	stopping   func() bool
 	idle       chan *connection
+	// tiedAt is when a connection was last tied to a caller's, in Unix nanoseconds.
+	tiedAt atomic.Int64
 }
 
 type connection struct {
 	net.Conn
 
+	pool *connections
 	r    *bufio.Reader
 	w    *bufio.Writer
 	host string
@@ -57,7 +64,7 @@ func (cs *connections) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 	resp.Body = &answer{ReadCloser: resp.Body, whole: resp.Body == http.NoBody, end: func(whole bool) {
 		if unwatch() && whole && !resp.Close {
-			cs.put(r, c)
+			cs.keep(c, r)
 		} else {
 			_ = c.Close()
 		}
@@ -84,14 +91,24 @@ func (c *connection) exchange(r *http.Request) (*http.Response, error) {
 
 // connect gives a new connection to a request that is not repeatable, because an idle one may have ended.
 func (cs *connections) connect(r *http.Request) (*connection, error) {
-	if cs.repeatable(r) {
-		for c := cs.takeFor(r); c != nil; c = cs.take() {
-			if c.host == r.URL.Host && time.Since(c.idleSince) < idleFor {
-				return c, nil
-			}
-			_ = c.Close()
-		}
+	c := inboundOf(r).swapUpstream(nil) // a caller must not occupy two connections to the leader
+	if !cs.repeatable(r) {
+		cs.put(c)
+		return cs.dial(r)
 	}
+	if c == nil {
+		c = cs.take()
+	}
+	for ; c != nil; c = cs.take() {
+		if c.host == r.URL.Host && time.Since(c.idleSince) < idleFor {
+			return c, nil
+		}
+		_ = c.Close()
+	}
+	return cs.dial(r)
+}
+
+func (cs *connections) dial(r *http.Request) (*connection, error) {
 	dialer := &net.Dialer{Timeout: time.Second, KeepAlive: 5 * time.Second}
 	dial := dialer.DialContext
 	if r.URL.Scheme == "https" {
@@ -101,17 +118,7 @@ func (cs *connections) connect(r *http.Request) (*connection, error) {
 		}
 	}
 	conn, err := dial(r.Context(), "tcp", r.URL.Host)
-	return &connection{Conn: conn, r: bufio.NewReader(conn), w: bufio.NewWriter(conn), host: r.URL.Host}, err
-}
-
-// takeFor prefers the connection that carried the caller's last answer.
-func (cs *connections) takeFor(r *http.Request) *connection {
-	if in := inboundOf(r); in != nil {
-		if c := in.swapUpstream(nil); c != nil {
-			return c
-		}
-	}
-	return cs.take()
+	return &connection{Conn: conn, pool: cs, r: bufio.NewReader(conn), w: bufio.NewWriter(conn), host: r.URL.Host}, err
 }
 
 func (cs *connections) take() (c *connection) {
@@ -122,12 +129,33 @@ func (cs *connections) take() (c *connection) {
 	return c
 }
 
-// put keeps a connection for another request. If the caller keeps its own alive, the two close together.
-func (cs *connections) put(r *http.Request, c *connection) {
+// keep keeps a connection for another request. If the caller keeps its own alive, the two close together.
+func (cs *connections) keep(c *connection, answered *http.Request) {
 	c.idleSince = time.Now()
-	if in := inboundOf(r); in != nil {
-		c = in.swapUpstream(c)
+	if keepsAlive(answered) {
+		cs.tiedAt.Store(c.idleSince.UnixNano())
+		c = inboundOf(answered).swapUpstream(c)
 	}
+	cs.put(c)
+}
+
+// closeWithCaller lets the leader see that the caller's connection has closed. A stopping replica closes that one
+// itself, which must not look like the caller's crash.
+func (c *connection) closeWithCaller() {
+	if c.pool.stopping() {
+		time.AfterFunc(coordinator.CloseWindow, func() { _ = c.Close() })
+		return
+	}
+	_ = c.Close()
+}
+
+// shutdown returns when the process can exit without looking like a caller's crash.
+func (cs *connections) shutdown() {
+	<-time.After(time.Until(time.Unix(0, cs.tiedAt.Load()).Add(coordinator.CloseWindow)))
+	cs.closeIdle()
+}
+
+func (cs *connections) put(c *connection) {
 	if c == nil {
 		return
 	}

@@ -65,7 +65,10 @@ func newForwarder(o Options) *forwarder {
 	s.logRefusals.Interval = 10 * time.Second
 	// Status reports use the pool too, so that they find silent connections before a caller does.
 	mayReuse := func(r *http.Request) bool { return r.URL.Path == statusPath || s.repeatable(r) }
-	pool := &connections{dialTLS: o.DialTLS, repeatable: mayReuse, idle: make(chan *connection, maxIdle)}
+	pool := &connections{
+		dialTLS: o.DialTLS, repeatable: mayReuse, idle: make(chan *connection, maxIdle),
+		stopping: func() bool { return s.stopping.Err() != nil },
+	}
 	probes := &http.Transport{
 		DialContext: (&net.Dialer{Timeout: probeTimeout}).DialContext, DialTLSContext: o.DialTLS,
 		TLSHandshakeTimeout: probeTimeout, IdleConnTimeout: isolatedAfter,
@@ -73,7 +76,7 @@ func newForwarder(o Options) *forwarder {
 	s.transport = pool
 	s.probes = probes
 	s.close = func() {
-		pool.closeIdle()
+		pool.shutdown()
 		probes.CloseIdleConnections()
 	}
 	s.buffers.New = func() any { return new([32 << 10]byte) }

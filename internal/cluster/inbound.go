@@ -53,7 +53,7 @@ func (s *Inbounds) Changed(conn net.Conn, state http.ConnState) {
 // OnCallerClose sets the function that runs when a request's connection closes, in place of an earlier one. It does
 // nothing if that close would say nothing about the caller.
 func OnCallerClose(r *http.Request, f func()) {
-	if in := inboundOf(r); in != nil {
+	if in := inboundOf(r); in != nil && keepsAlive(r) {
 		in.mu.Lock()
 		defer in.mu.Unlock()
 		in.onClose = f
@@ -62,21 +62,25 @@ func OnCallerClose(r *http.Request, f func()) {
 
 // keepsAlive reports whether a request's connection lasts as long as its caller. A proxy closes its own at any time.
 func keepsAlive(r *http.Request) bool {
-	proxied := r.Close || r.Header.Get("X-Forwarded-For") != ""
-	return strings.EqualFold(r.Header.Get(headerKeepAlive), "true") && !proxied
+	for _, ofProxies := range []string{"X-Forwarded-For", "X-Forwarded-Proto", "X-Real-Ip", "Forwarded", "Via"} {
+		if r.Header[ofProxies] != nil {
+			return false
+		}
+	}
+	return !r.Close && strings.EqualFold(r.Header.Get(headerKeepAlive), "true")
 }
 
-// inboundOf returns nil unless the caller keeps its connection alive.
+// inboundOf returns nil for a request that has no connection, like a status report.
 func inboundOf(r *http.Request) *inbound {
-	if !keepsAlive(r) {
-		return nil
-	}
 	in, _ := r.Context().Value(inboundKey{}).(*inbound)
 	return in
 }
 
 // swapUpstream ties a connection to this one, or none. It returns the connection that is no longer tied, if any.
 func (in *inbound) swapUpstream(c *connection) (loose *connection) {
+	if in == nil {
+		return c
+	}
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	if in.closed { // with HTTP/2, a handler can outlast its connection
@@ -95,7 +99,7 @@ func (in *inbound) close() {
 	in.upstream = nil
 	in.mu.Unlock()
 	if upstream != nil {
-		_ = upstream.Close()
+		upstream.closeWithCaller()
 	}
 	if onClose != nil {
 		onClose()

@@ -13,6 +13,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/coordinator"
 )
 
 const keepAliveLine = headerKeepAlive + ": true\r\n"
@@ -52,7 +54,7 @@ func beatOn(t *testing.T, conn net.Conn, headers string) string {
 func TestOnCallerClose_WatchesOnlyAWorkersOwnConnection(t *testing.T) {
 	t.Parallel()
 	leader := watchingServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		_, _ = fmt.Fprint(w, inboundOf(r) != nil)
+		_, _ = fmt.Fprint(w, keepsAlive(r))
 	}))
 	forwarding := standbyOf(t, leader)
 	standby := watchingServer(t, forwarding)
@@ -64,6 +66,8 @@ func TestOnCallerClose_WatchesOnlyAWorkersOwnConnection(t *testing.T) {
 		headerKeepAlive + ": false\r\n":         "false",
 		keepAliveLine + "Connection: close\r\n": "false",
 		keepAliveLine + "X-Forwarded-For: 192.0.2.1\r\n": "false",
+		keepAliveLine + "X-Real-IP: 192.0.2.1\r\n":       "false",
+		keepAliveLine + "Forwarded: for=192.0.2.1\r\n":   "false",
 	} {
 		assert.Equal(t, want, beatOn(t, dial(t, leader), headers), "at the leader: %q", headers)
 		assert.Equal(t, want, beatOn(t, dial(t, standby), headers), "at a standby: %q", headers)
@@ -92,5 +96,23 @@ func TestOnCallerClose_AStandbyForwardsTheCloseOfThatCallerAlone(t *testing.T) {
 	require.NoError(t, a.Close())
 	require.Eventually(t, func() bool { return closed.Load() != nil }, time.Minute, time.Millisecond)
 	assert.Equal(t, "a", closed.Load())
-	assert.Equal(t, upstreamOfB, beatOn(t, b, keepAliveLine))
+	assert.Equal(t, upstreamOfB, beatOn(t, b, ""), "a caller occupies one connection, also without the header")
+}
+
+func TestOnCallerClose_AStoppingStandbyClosesTooLateToLookLikeACrash(t *testing.T) {
+	t.Parallel()
+	closedAfter := make(chan time.Duration, 1)
+	leader := watchingServer(t, http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		answered := time.Now()
+		OnCallerClose(r, func() { closedAfter <- time.Since(answered) })
+	}))
+	forwarding := standbyOf(t, leader)
+	standby := watchingServer(t, forwarding)
+	asked := time.Now()
+	beatOn(t, dial(t, standby), keepAliveLine)
+	forwarding.Stop()
+	standby.Close()
+	forwarding.close()
+	assert.Greater(t, time.Since(asked), coordinator.CloseWindow, "the process may exit")
+	assert.Greater(t, <-closedAfter, coordinator.CloseWindow)
 }

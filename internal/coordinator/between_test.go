@@ -21,6 +21,18 @@ func answered(t *testing.T, c *Coordinator, id string) (closeConnection func()) 
 	return c.CloseAfterReply(&hb, &reply)
 }
 
+func closeWhileStored(seen string) func(*testing.T, *Coordinator) {
+	return func(t *testing.T, c *Coordinator) {
+		t.Helper()
+		answered(t, c, "a")
+		closed, cancel := context.WithCancel(t.Context())
+		cancel()
+		started := model.Heartbeat{InstanceID: "a", Incarnation: "a", Subscriptions: []string{"s"}}
+		_, err := hold(closed, c, started, seen)
+		require.ErrorIs(t, err, context.Canceled)
+	}
+}
+
 func TestCloseAfterReply_ShowsACrashBetweenHeldHeartbeats(t *testing.T) {
 	t.Parallel()
 	const early, usual = 3 * time.Second, 15 * time.Second
@@ -40,13 +52,13 @@ func TestCloseAfterReply_ShowsACrashBetweenHeldHeartbeats(t *testing.T) {
 		"it closes after a second": {func(t *testing.T, c *Coordinator) {
 			t.Helper()
 			defer answered(t, c, "a")()
-			time.Sleep(promptly)
+			time.Sleep(CloseWindow)
 		}, early},
 		"it closes later": {func(t *testing.T, c *Coordinator) {
 			t.Helper()
 			defer answered(t, c, "a")()
-			time.Sleep(promptly + 1)
-		}, usual - promptly},
+			time.Sleep(CloseWindow + 1)
+		}, usual - CloseWindow},
 		"the next heartbeat follows on another": {func(t *testing.T, c *Coordinator) {
 			t.Helper()
 			answered(t, c, "a")()
@@ -71,21 +83,25 @@ func TestCloseAfterReply_ShowsACrashBetweenHeldHeartbeats(t *testing.T) {
 			exit()
 			answered(t, c, "a")()
 		}, early},
+		"another worker closes after every reply": {func(t *testing.T, c *Coordinator) {
+			t.Helper()
+			answered(t, c, "b")()
+			answered(t, c, "b")
+			answered(t, c, "a")()
+		}, early},
+		"it closes after every reply": {func(t *testing.T, c *Coordinator) {
+			t.Helper()
+			answered(t, c, "a")()
+			time.Sleep(5 * time.Second)
+			answered(t, c, "a")()
+		}, usual},
 		"another worker dies with it": {func(t *testing.T, c *Coordinator) {
 			t.Helper()
 			answered(t, c, "b")()
 			answered(t, c, "a")()
 		}, usual},
-		"it closes while the next heartbeat is stored": {func(t *testing.T, c *Coordinator) {
-			t.Helper()
-			answered(t, c, "a")
-			time.Sleep(time.Millisecond)
-			closed, cancel := context.WithCancel(t.Context())
-			cancel()
-			started := model.Heartbeat{InstanceID: "a", Incarnation: "a", Subscriptions: []string{"s"}}
-			_, err := hold(closed, c, started, "seen")
-			require.ErrorIs(t, err, context.Canceled)
-		}, early},
+		"it closes while a long poll is stored":    {closeWhileStored("etag"), early},
+		"it gives up on a slow store without etag": {closeWhileStored(""), usual},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -38,8 +38,8 @@ func (c *Coordinator) HeldHeartbeat(
 		return nil
 	}
 	if err := c.receiveOverHTTP(ctx, hb, reply); err != nil {
-		// If the store is slow, the client may have closed the connection at its timeout.
-		if ctx.Err() != nil && c.opts.Now().Sub(reply.ReceivedAt) <= promptly {
+		// Without an etag, the client expects a reply at once, and closes the connection if the store is slow.
+		if ctx.Err() != nil && seen != "" {
 			c.monitor.NoteBreakBetweenHolds(reply.name, hb.Incarnation, reply.ReceivedAt)
 		}
 		return err
@@ -79,6 +79,10 @@ func (c *Coordinator) HeldHeartbeat(
 	}
 }
 
+// CloseWindow is how long after a reply the close of its connection counts as a break. Later, a proxy may close the
+// idle connection of a paused worker.
+const CloseWindow = time.Second
+
 // CloseAfterReply returns the function to call when the connection closes that carries a held heartbeat's reply. A
 // worker that dies before its next heartbeat has no request open, as when a handler crashes at its start.
 func (c *Coordinator) CloseAfterReply(hb *model.Heartbeat, reply *HeartbeatReply) func() {
@@ -87,7 +91,7 @@ func (c *Coordinator) CloseAfterReply(hb *model.Heartbeat, reply *HeartbeatReply
 	received := reply.ReceivedAt
 	sent := c.opts.Now()
 	return func() {
-		if c.opts.Now().Sub(sent) <= promptly { // later, a proxy may close the idle connection of a paused worker
+		if c.opts.Now().Sub(sent) <= CloseWindow {
 			c.monitor.NoteBreakBetweenHolds(name, incarnation, received)
 		}
 	}

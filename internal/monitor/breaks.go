@@ -36,7 +36,14 @@ type linkBreak struct {
 	until time.Time
 	// held is how many heartbeats were held before this series of breaks began.
 	held int
+	// betweenHolds is true if the heartbeat was not being held. Some proxies and clients close after every reply.
+	betweenHolds bool
+	// habit is true if the process has also survived its previous break between holds.
+	habit bool
 }
+
+// routine reports whether a break turned out to be a close after a reply, which says nothing about the network.
+func (b *linkBreak) routine() bool { return b.betweenHolds && !b.back.IsZero() }
 
 type breaks struct {
 	mu sync.Mutex
@@ -56,6 +63,9 @@ func (bs *breaks) add(b *linkBreak) {
 	}
 	if n := len(bs.recent); n > 0 && b.at.Sub(bs.recent[n-1].at) <= together {
 		b.held = max(b.held, bs.recent[n-1].held)
+	}
+	if last := bs.newest[b.name]; last != nil && last.incarnation == b.incarnation {
+		b.habit = b.betweenHolds && last.routine()
 	}
 	if bs.newest == nil {
 		bs.newest = map[string]*linkBreak{}
@@ -96,7 +106,7 @@ func (bs *breaks) judge(name string, now time.Time) (verdict, time.Time) {
 	bs.mu.Lock()
 	defer bs.mu.Unlock()
 	own := bs.newest[name]
-	if own == nil || !own.back.IsZero() || now.After(own.until) {
+	if own == nil || own.habit || !own.back.IsZero() || now.After(own.until) {
 		return usualTimeout, time.Time{}
 	}
 	others := 0
@@ -109,6 +119,9 @@ func (bs *breaks) judge(name string, now time.Time) (verdict, time.Time) {
 		}
 		// Another break of the same process is no independent evidence.
 		if b.name == name || (own.incarnation != "" && b.incarnation == own.incarnation) {
+			continue
+		}
+		if b.routine() {
 			continue
 		}
 		others++
@@ -134,19 +147,7 @@ const maxBreakAge = 2 * time.Minute
 // NoteBreak records that the connection of a held heartbeat closed, and starts the peer's disconnect timeout. received
 // is when that heartbeat arrived.
 func (m *Monitor) NoteBreak(name, incarnation string, received time.Time) {
-	p := m.Peer(name)
-	now := m.opts.Now()
-	if p == nil || incarnation != "" && incarnation != p.Incarnation {
-		return
-	}
-	m.Presence.SetConnected(name, false)
-	m.breaks.add(&linkBreak{
-		name: name, incarnation: incarnation, received: received, at: now, held: m.Held.Count() + 1,
-		until: now.Add(min(m.rules.Timeout(p.Group), maxBreakAge)),
-	})
-	if within := m.rules.DisconnectTimeout(p.Group); within > 0 {
-		m.disconnects.Replace(name, within)
-	}
+	m.noteBreak(&linkBreak{name: name, incarnation: incarnation, received: received})
 }
 
 // NoteBreakBetweenHolds is NoteBreak for a connection whose heartbeat was not being held. That is no break if the peer
@@ -156,7 +157,22 @@ func (m *Monitor) NoteBreakBetweenHolds(name, incarnation string, received time.
 	if p == nil || p.Status == model.StatusTerminated || m.Presence.LastSeen(name).After(received) {
 		return
 	}
-	m.NoteBreak(name, incarnation, received)
+	m.noteBreak(&linkBreak{name: name, incarnation: incarnation, received: received, betweenHolds: true})
+}
+
+func (m *Monitor) noteBreak(b *linkBreak) {
+	p := m.Peer(b.name)
+	if p == nil || b.incarnation != "" && b.incarnation != p.Incarnation {
+		return
+	}
+	b.at = m.opts.Now()
+	b.until = b.at.Add(min(m.rules.Timeout(p.Group), maxBreakAge))
+	b.held = m.Held.Count() + 1
+	m.Presence.SetConnected(b.name, false)
+	m.breaks.add(b)
+	if within := m.rules.DisconnectTimeout(p.Group); within > 0 {
+		m.disconnects.Replace(b.name, within)
+	}
 }
 
 // expireDisconnected ends the heartbeat timeout early for each peer whose broken connection shows a crash.
