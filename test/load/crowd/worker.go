@@ -146,7 +146,7 @@ func (l *link) close() {
 
 func (l *link) post(path string, body, into any) error {
 	const head = "POST %s HTTP/1.1\r\nHost: %s\r\nUser-Agent: crowd\r\nAccept-Encoding: gzip\r\n" +
-		"Content-Type: application/json\r\nContent-Length: %d\r\n\r\n%s"
+		"Coordsvc-Keep-Alive: true\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n%s"
 	text, err := json.Marshal(body)
 	if err != nil {
 		return err
