@@ -56,8 +56,8 @@ func release(t *testing.T) string {
 	t.Helper()
 	once.Do(func() {
 		var dir string
-		dir, building = os.MkdirTemp("", "coordsvc-dist-")
-		if building != nil { //nolint:usetesting // it outlives the test that is first
+		dir, building = os.MkdirTemp("", "coordsvc-dist-") //nolint:usetesting // it outlives the test that is first
+		if building != nil {
 			return
 		}
 		built = filepath.Join(dir, "out")
