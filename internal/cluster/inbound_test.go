@@ -54,7 +54,10 @@ func beatOn(t *testing.T, conn net.Conn, headers string) string {
 func TestOnCallerClose_WatchesOnlyAWorkersOwnConnection(t *testing.T) {
 	t.Parallel()
 	leader := watchingServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		_, _ = fmt.Fprint(w, keepsAlive(r))
+		in := inboundOf(r)
+		in.onClose = nil // a standby reuses its connections
+		OnCallerClose(r, func() {})
+		_, _ = fmt.Fprint(w, in.onClose != nil)
 	}))
 	forwarding := standbyOf(t, leader)
 	standby := watchingServer(t, forwarding)
@@ -68,6 +71,8 @@ func TestOnCallerClose_WatchesOnlyAWorkersOwnConnection(t *testing.T) {
 		keepAliveLine + "X-Forwarded-For: 192.0.2.1\r\n": "false",
 		keepAliveLine + "X-Real-IP: 192.0.2.1\r\n":       "false",
 		keepAliveLine + "Forwarded: for=192.0.2.1\r\n":   "false",
+		keepAliveLine + "X-Forwarded-Proto: https\r\n":   "false",
+		keepAliveLine + "Via: 1.1 proxy\r\n":             "false",
 	} {
 		assert.Equal(t, want, beatOn(t, dial(t, leader), headers), "at the leader: %q", headers)
 		assert.Equal(t, want, beatOn(t, dial(t, standby), headers), "at a standby: %q", headers)
