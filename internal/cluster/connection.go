@@ -33,6 +33,8 @@ type connections struct {
 	idle       chan *connection
 	// tiedAt is when a connection was last tied to a caller's, in Unix nanoseconds.
 	tiedAt atomic.Int64
+	// generation counts the calls of closeIdle, which cannot reach the connections that are tied to callers.
+	generation atomic.Uint64
 }
 
 type connection struct {
@@ -44,6 +46,8 @@ type connection struct {
 	host string
 	// idleSince is zero for a new one.
 	idleSince time.Time
+	// generation is the pool's at idleSince.
+	generation uint64
 }
 
 // RoundTrip implements http.RoundTripper.
@@ -100,7 +104,7 @@ func (cs *connections) connect(r *http.Request) (*connection, error) {
 		c = cs.take()
 	}
 	for ; c != nil; c = cs.take() {
-		if c.host == r.URL.Host && time.Since(c.idleSince) < idleFor {
+		if c.host == r.URL.Host && time.Since(c.idleSince) < idleFor && c.generation == cs.generation.Load() {
 			return c, nil
 		}
 		_ = c.Close()
@@ -132,6 +136,7 @@ func (cs *connections) take() (c *connection) {
 // keep keeps a connection for another request. If the caller keeps its own alive, the two close together.
 func (cs *connections) keep(c *connection, answered *http.Request) {
 	c.idleSince = time.Now()
+	c.generation = cs.generation.Load()
 	if keepsAlive(answered) {
 		cs.tiedAt.Store(c.idleSince.UnixNano())
 		c = inboundOf(answered).swapUpstream(c)
@@ -167,6 +172,7 @@ func (cs *connections) put(c *connection) {
 }
 
 func (cs *connections) closeIdle() {
+	cs.generation.Add(1)
 	for c := cs.take(); c != nil; c = cs.take() {
 		_ = c.Close()
 	}

@@ -121,3 +121,17 @@ func TestOnCallerClose_AStoppingStandbyClosesTooLateToLookLikeACrash(t *testing.
 	assert.Greater(t, time.Since(asked), coordinator.CloseWindow, "the process may exit")
 	assert.Greater(t, <-closedAfter, coordinator.CloseWindow)
 }
+
+// After one connection has failed, the others may be silent.
+func TestCloseIdle_AlsoGivesUpTheConnectionsOfCallers(t *testing.T) {
+	t.Parallel()
+	forwarding := standbyOf(t, server(t, "", func(w http.ResponseWriter, r *http.Request) { answers(r.RemoteAddr)(w, r) }))
+	caller := dial(t, watchingServer(t, forwarding))
+	suspect := beatOn(t, caller, keepAliveLine)
+	require.Equal(t, suspect, beatOn(t, caller, keepAliveLine))
+	pool, _ := forwarding.transport.(*connections)
+	pool.closeIdle()
+	fresh := beatOn(t, caller, keepAliveLine)
+	assert.NotEqual(t, suspect, fresh)
+	assert.Equal(t, fresh, beatOn(t, caller, keepAliveLine))
+}
