@@ -125,7 +125,8 @@ func TestOnCallerClose_AStoppingStandbyClosesTooLateToLookLikeACrash(t *testing.
 // After one connection has failed, the others may be silent.
 func TestCloseIdle_AlsoGivesUpTheConnectionsOfCallers(t *testing.T) {
 	t.Parallel()
-	forwarding := standbyOf(t, server(t, "", func(w http.ResponseWriter, r *http.Request) { answers(r.RemoteAddr)(w, r) }))
+	leader := server(t, "", func(w http.ResponseWriter, r *http.Request) { answers(r.RemoteAddr)(w, r) })
+	forwarding := standbyOf(t, leader)
 	caller := dial(t, watchingServer(t, forwarding))
 	suspect := beatOn(t, caller, keepAliveLine)
 	require.Equal(t, suspect, beatOn(t, caller, keepAliveLine))
