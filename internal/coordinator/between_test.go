@@ -89,8 +89,15 @@ func TestCloseAfterReply_ShowsACrashBetweenHeldHeartbeats(t *testing.T) {
 			answered(t, c, "b")
 			answered(t, c, "a")()
 		}, early},
+		"it has given up its first request": {func(t *testing.T, c *Coordinator) {
+			t.Helper()
+			answered(t, c, "a")()
+			time.Sleep(time.Second)
+			answered(t, c, "a")()
+		}, early},
 		"it closes after every reply": {func(t *testing.T, c *Coordinator) {
 			t.Helper()
+			answered(t, c, "a")()
 			answered(t, c, "a")()
 			time.Sleep(5 * time.Second)
 			answered(t, c, "a")()
