@@ -62,8 +62,12 @@ class Database:
         with self.connect() as connection:
             return connection.execute(sql, args).fetchall()
 
+    async def caught_up(self, names):
+        newest = self.count - 1
+        await soon(lambda: len(self.query("SELECT DISTINCT name FROM rows WHERE n = ?", newest)) == len(names))
+
     async def check_each_event_once(self, names):
-        await soon(lambda: len(self.query("SELECT DISTINCT name FROM rows WHERE n = ?", self.count - 1)) == len(names))
+        await self.caught_up(names)
         for name in names:
             rows = self.query("SELECT n FROM rows WHERE name = ? ORDER BY rowid", name)
             assert [n for (n,) in rows] == list(range(self.count)), name
@@ -105,6 +109,7 @@ async def test_run_projections_misses_nothing_after_kill_and_sigterm(service, da
     async with database.flowing():
         await fleet.start("a", "b", "c")
         for number, limit in (signal.SIGKILL, 4), (signal.SIGTERM, 1):
+            await database.caught_up(NAMES)  # until then, one writer can keep a new owner out of SQLite
             (leaving, names), began = fleet.busiest(), time.time()
             fleet.processes[leaving].signal(number)
             took = await fleet.handled(names, began, but=leaving)

@@ -7,8 +7,10 @@ import random
 import re
 import signal
 import subprocess
+import tempfile
 import time
 import uuid
+from pathlib import Path
 
 import asyncpg
 import pytest
@@ -24,11 +26,18 @@ ROOT = (PACKAGE / "../..").resolve()
 
 
 @pytest.fixture
-def server(tmp_path):
+def disk_path():
+    """A server's files are too large for tmp_path, which may be in memory."""
+    with tempfile.TemporaryDirectory() as path:
+        yield Path(path)
+
+
+@pytest.fixture
+def server(disk_path):
     """A server for each test: an open transaction holds up the library's feed in every database of its server."""
 
     def services(command):
-        env = os.environ | {"SERVICES_DIR": str(tmp_path / "services")}
+        env = os.environ | {"SERVICES_DIR": str(disk_path / "services")}
         return subprocess.check_output([ROOT / "scripts/services", command, "postgres"], env=env, text=True)
 
     if subprocess.run([ROOT / "scripts/services", "installed", "postgres"]).returncode:

@@ -16,8 +16,8 @@ import (
 
 // When a handler starts, its worker has just received an answer, and mostly has no request open.
 // The heartbeat timeout is longer than the test waits, so only the closed connection can show the crash.
+// The kill must follow the answer within a second, so the parallel tests wait.
 func TestEveryClientsCrashAtAHandlersStartIsNoticedEarly(t *testing.T) {
-	t.Parallel()
 	for name, command := range ourClients {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -50,10 +50,22 @@ func blocks(t *testing.T, page, language string) (all [][]byte) {
 	return all
 }
 
+// inMemory returns a directory for a test that measures a time. Beside the other stages, one sync to the disk can take
+// longer than a handover may.
+func inMemory(t *testing.T) string {
+	t.Helper()
+	dir, err := os.MkdirTemp("/dev/shm", "coordsvc-clients") //nolint:usetesting // t.TempDir is on the disk
+	if err != nil {
+		return t.TempDir()
+	}
+	t.Cleanup(func() { require.NoError(t, os.RemoveAll(dir)) })
+	return dir
+}
+
 // serve starts the service with a short heartbeat timeout and answers its URL.
 func serve(t *testing.T, flags ...string) string {
 	t.Helper()
-	cmd := exec.Command(program.Current(t), "serve", "--listen", "127.0.0.1:0", "--data-dir", t.TempDir(), "--log-format", "text", "--heartbeat-timeout", "4s") //nolint:noctx // ended by SIGTERM below, as in life
+	cmd := exec.Command(program.Current(t), "serve", "--listen", "127.0.0.1:0", "--data-dir", inMemory(t), "--log-format", "text", "--heartbeat-timeout", "4s") //nolint:noctx // ended by SIGTERM below, as in life
 	cmd.Args = append(cmd.Args, flags...)
 	stderr, err := cmd.StderrPipe()
 	require.NoError(t, err)

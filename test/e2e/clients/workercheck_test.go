@@ -59,14 +59,22 @@ func TestWorkerCheckNamesWhatAPlacedWorkerGotWrong(t *testing.T) {
 	}
 }
 
+// Beside the parallel tests, this worker could get too little processor time to retry too often.
+func TestWorkerCheckNamesAWorkerThatRetriesAtOnce(t *testing.T) {
+	worker := []string{program.SystemPython(t), "testdata/careless.py", "no-backoff"}
+	report, code := workerCheck(t, []string{"--story", "outage"}, worker)
+	assert.Equal(t, 1, code)
+	assert.Contains(t, report, "FAIL  outage: it sent")
+}
+
 func TestWorkerCheckNamesWhatAWorkerGotWrong(t *testing.T) {
 	t.Parallel()
 	for mistakes, want := range map[string][]string{
 		"no-timeout no-incarnation": {"start: the heartbeat has no incarnation", "lost answer: no heartbeat followed"},
 		"exit-on-lost":              {"loss: the program has ended"},
 		"refused-later":             {"outage: the service refused the heartbeat"},
-		"no-backoff no-signal same-incarnation no-lost": {
-			"outage: it sent", "drain: it ended without POST", "restart: the incarnation is", "loss: it still reports",
+		"no-signal same-incarnation no-lost": {
+			"drain: it ended without POST", "restart: the incarnation is", "loss: it still reports",
 		},
 		"placed no-finished old-list": {`drain: it ended without "finished"`, `loss: it started "s" from a late answer`},
 		"refused":                     {"start: the service refused the heartbeat"},

@@ -54,7 +54,7 @@ func onGeneratedTypeScript(t *testing.T, name string) (interpreter, script strin
 func TestHandover(t *testing.T) {
 	t.Run("Python package", func(t *testing.T) {
 		t.Parallel()
-		pytest(t, "-k", timedPythonTests)
+		pytest(t, "-k", timedPythonTests, "--basetemp", inMemory(t))
 	})
 	t.Run("others", func(t *testing.T) {
 		t.Parallel()
