@@ -92,12 +92,12 @@ func TestCloseAfterReply_ShowsACrashBetweenHeldHeartbeats(t *testing.T) {
 		"it has given up its first request": {func(t *testing.T, c *Coordinator) {
 			t.Helper()
 			answered(t, c, "a")()
-			time.Sleep(time.Second)
+			answered(t, c, "a")
+			time.Sleep(time.Millisecond)
 			answered(t, c, "a")()
 		}, early},
 		"it closes after every reply": {func(t *testing.T, c *Coordinator) {
 			t.Helper()
-			answered(t, c, "a")()
 			answered(t, c, "a")()
 			time.Sleep(5 * time.Second)
 			answered(t, c, "a")()

@@ -21,9 +21,6 @@ const (
 	backFor = 2 * time.Second
 	// askAgain is how often an undecided break is judged again.
 	askAgain = 500 * time.Millisecond
-	// A process that has survived habit breaks between holds in a row closes after every reply. A single one may be a
-	// slow start that gave up its first request.
-	habit = 2
 )
 
 // linkBreak records that the connection of a held heartbeat closed before its reply, or just after it.
@@ -41,8 +38,8 @@ type linkBreak struct {
 	held int
 	// betweenHolds is true if the heartbeat was not being held. Some proxies and clients close after every reply.
 	betweenHolds bool
-	// survived counts the routine breaks of the process that came just before this break between holds.
-	survived int
+	// habit is true if the process has also closed its connection after the reply before, and survived.
+	habit bool
 }
 
 // routine reports whether a break turned out to be a close after a reply, which says nothing about the network.
@@ -67,9 +64,9 @@ func (bs *breaks) add(b *linkBreak) {
 	if n := len(bs.recent); n > 0 && b.at.Sub(bs.recent[n-1].at) <= together {
 		b.held = max(b.held, bs.recent[n-1].held)
 	}
-	last := bs.newest[b.name]
-	if b.betweenHolds && last != nil && last.incarnation == b.incarnation && last.routine() {
-		b.survived = last.survived + 1
+	if last := bs.newest[b.name]; last != nil && last.incarnation == b.incarnation {
+		nextHeartbeat := !b.received.After(last.back)
+		b.habit = b.betweenHolds && last.routine() && nextHeartbeat
 	}
 	if bs.newest == nil {
 		bs.newest = map[string]*linkBreak{}
@@ -110,7 +107,7 @@ func (bs *breaks) judge(name string, now time.Time) (verdict, time.Time) {
 	bs.mu.Lock()
 	defer bs.mu.Unlock()
 	own := bs.newest[name]
-	if own == nil || own.survived >= habit || !own.back.IsZero() || now.After(own.until) {
+	if own == nil || own.habit || !own.back.IsZero() || now.After(own.until) {
 		return usualTimeout, time.Time{}
 	}
 	others := 0
