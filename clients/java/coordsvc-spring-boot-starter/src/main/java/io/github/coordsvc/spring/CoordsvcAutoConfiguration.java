@@ -9,7 +9,9 @@ import org.apache.commons.logging.LogFactory;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.context.event.ApplicationStartedEvent;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.context.ApplicationContext;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Lazy;
@@ -69,6 +71,11 @@ public final class CoordsvcAutoConfiguration {
             : () -> {});
   }
 
+  @EventListener
+  void startLast(ApplicationStartedEvent event) {
+    lifecycleOf(event.getApplicationContext()).ifPresent(WorkerLifecycle::applicationStarted);
+  }
+
   /**
    * Within the last phase, other beans would stop before the worker. This event precedes all
    * phases.
@@ -76,10 +83,14 @@ public final class CoordsvcAutoConfiguration {
   @EventListener
   @Order(Ordered.HIGHEST_PRECEDENCE)
   void drainFirst(ContextClosedEvent event) {
-    // A child, such as the context of the management port, reports its end here too.
-    if (event.getApplicationContext().containsLocalBean("coordsvcLifecycle")) {
-      event.getApplicationContext().getBean(WorkerLifecycle.class).stop();
-    }
+    lifecycleOf(event.getApplicationContext()).ifPresent(WorkerLifecycle::applicationClosed);
+  }
+
+  /** A child, such as the context of the management port, sends its events here too. */
+  private static Optional<WorkerLifecycle> lifecycleOf(ApplicationContext context) {
+    return context.containsLocalBean("coordsvcLifecycle")
+        ? Optional.of(context.getBean(WorkerLifecycle.class))
+        : Optional.empty();
   }
 
   private Optional<Worker.Builder> worker(ConfigurableApplicationContext context) {

@@ -16,6 +16,14 @@ public final class WorkerLifecycle implements SmartLifecycle {
 
   private volatile boolean running;
 
+  /**
+   * While its context is first refreshed, an application ignores SIGTERM, and may fail without
+   * stopping its beans. So the worker waits for the end of that.
+   */
+  private volatile boolean mayStart;
+
+  private boolean closed;
+
   WorkerLifecycle(Supplier<Optional<Worker.Builder>> settings, Runnable afterOperatorsDrain) {
     this.settings = settings;
     this.afterOperatorsDrain = afterOperatorsDrain;
@@ -35,6 +43,23 @@ public final class WorkerLifecycle implements SmartLifecycle {
     return worker
         .map(w -> Map.<String, Object>of("instanceId", w.instanceId(), "serving", w.serving()))
         .orElse(Map.of());
+  }
+
+  synchronized void applicationStarted() {
+    mayStart = !closed;
+    if (mayStart && !running) {
+      start();
+    }
+  }
+
+  synchronized void applicationClosed() {
+    closed = true;
+    stop();
+  }
+
+  @Override
+  public boolean isAutoStartup() {
+    return mayStart;
   }
 
   @Override

@@ -21,6 +21,8 @@ import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.SmartLifecycle;
+import org.springframework.context.event.ContextRefreshedEvent;
+import org.springframework.context.event.EventListener;
 import org.springframework.core.NestedExceptionUtils;
 import org.springframework.scheduling.annotation.Async;
 import org.springframework.scheduling.annotation.EnableAsync;
@@ -63,6 +65,14 @@ class StarterTest {
     @Override
     public boolean isRunning() {
       return running;
+    }
+  }
+
+  static class WarmsUp extends Projections {
+    @EventListener
+    void warmUp(ContextRefreshedEvent event) {
+      boolean working = event.getApplicationContext().getBean(WorkerLifecycle.class).isRunning();
+      throw new IllegalStateException("the warm-up failed, working: " + working);
     }
   }
 
@@ -145,6 +155,11 @@ class StarterTest {
     assertEquals(
         "set coordsvc.group or spring.application.name",
         causeOf(Projections.class, "coordsvc.group="));
+  }
+
+  @Test
+  void failedStartTakesNoWork() {
+    assertEquals("the warm-up failed, working: false", causeOf(WarmsUp.class, "coordsvc.group=g"));
   }
 
   private static String causeOf(Class<?> bean, String property) {
