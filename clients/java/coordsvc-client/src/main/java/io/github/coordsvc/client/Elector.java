@@ -107,8 +107,11 @@ public final class Elector implements AutoCloseable {
         };
     CompletableFuture<Share.Outcome> stopped =
         share.run(marked, threads, () -> isLeader() && !closed.isDone());
-    candidate.keep(epoch, stopped);
-    share.end();
+    try {
+      candidate.keep(epoch, stopped);
+    } finally {
+      share.end();
+    }
     return stopped.join();
   }
 

@@ -1,44 +1,43 @@
 package io.github.coordsvc.client;
 
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.ScheduledFuture;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.DoubleUnaryOperator;
 
-/** One platform thread that owns a worker's state. It keeps the JVM alive until it is stopped. */
+/**
+ * One platform thread that owns a worker's state. It keeps the JVM alive until it is stopped. It is
+ * no executor, because that would need memory to schedule the next step while the heap is full.
+ */
 final class Loop {
-  private final ScheduledThreadPoolExecutor thread =
-      new ScheduledThreadPoolExecutor(
-          1, Background.threads("heartbeats", false), new ThreadPoolExecutor.DiscardPolicy());
+  /** The most seconds between two steps. */
+  private static final double PAUSE = 1;
+
+  private final BlockingQueue<Runnable> tasks = new LinkedBlockingQueue<>();
 
   /** Does what is due at a time, and returns when more will be. */
   private final DoubleUnaryOperator step;
 
-  private ScheduledFuture<?> next;
+  private volatile boolean stopped;
 
   Loop(DoubleUnaryOperator step) {
     this.step = step;
-    thread.setRemoveOnCancelPolicy(true);
-    thread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+  }
+
+  void start() {
+    Background.threads("heartbeats", false).newThread(this::run).start();
   }
 
   /**
    * Runs a task on the loop's thread, and a step after the tasks that wait. Any thread may call it.
    */
   void post(Runnable task) {
-    thread.execute(
-        () -> {
-          try {
-            task.run();
-          } catch (RuntimeException bug) {
-            Background.warn("the worker has met an unexpected error", bug);
-          }
-          stepAt(0);
-        });
+    if (!stopped) {
+      tasks.add(task);
+    }
   }
 
   /** Passes a request's answer, or else its failure, to the loop's thread. */
@@ -51,26 +50,36 @@ final class Loop {
         });
   }
 
-  private void stepAt(double at) {
-    if (next != null) {
-      next.cancel(false);
+  private void run() {
+    while (!stopped) {
+      try {
+        turn();
+      } catch (Throwable expected) {
+        // The heap is still full. Any call here could need memory, and so end the thread.
+      }
     }
-    next =
-        thread.schedule(this::step, Time.nanos(Math.min(at - Time.now(), 1)), TimeUnit.NANOSECONDS);
   }
 
-  private void step() {
-    double at = Time.NEVER;
+  private void turn() throws InterruptedException {
     try {
-      at = step.applyAsDouble(Time.now());
-    } catch (RuntimeException bug) {
-      Background.warn("the worker has met an unexpected error", bug);
-    } finally {
-      stepAt(at);
+      double at = step.applyAsDouble(Time.now());
+      runTasks(Math.min(at - Time.now(), PAUSE));
+    } catch (RuntimeException | Error unexpected) {
+      Thread.sleep((long) (PAUSE * 1000));
+      Background.warn("the worker has met an unexpected error", unexpected);
     }
   }
 
+  /** Waits for the first task, and runs all that there are. */
+  private void runTasks(double wait) throws InterruptedException {
+    Runnable task = tasks.poll(stopped ? 0 : Time.nanos(wait), TimeUnit.NANOSECONDS);
+    for (; task != null && !stopped; task = tasks.poll()) {
+      task.run();
+    }
+  }
+
+  /** Only the loop's thread calls it. */
   void stop() {
-    thread.shutdown();
+    stopped = true;
   }
 }

@@ -47,7 +47,7 @@ final class Member {
   /** Waits for the first heartbeat, and throws its refusal. */
   void start(Work work) {
     this.work = work;
-    loop.post(() -> {});
+    loop.start();
     Background.resultOf(first);
   }
 

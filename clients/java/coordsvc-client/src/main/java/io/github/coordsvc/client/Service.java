@@ -144,6 +144,8 @@ final class Service {
             answer.complete(ask.call());
           } catch (Exception e) {
             failed.accept(e);
+          } catch (OutOfMemoryError e) {
+            failed.accept(new UnreachableException(e.toString(), 0));
           }
         });
   }
@@ -200,6 +202,7 @@ final class Service {
       if (e instanceof HttpTimeoutException) {
         transport.renew();
       }
+      transport.failed();
       throw new UnreachableException(replica + ": " + e, 0);
     }
   }

@@ -30,6 +30,7 @@ final class Transport {
   private final HttpClient.Builder clients;
   private HttpClient client;
   private double renewAt;
+  private boolean failing;
 
   Transport(Path caFile) {
     // With HTTP/2, one silent connection would take all requests with it.
@@ -94,6 +95,15 @@ final class Transport {
   /** Notes that the connections work, so that the next failure replaces them at once. */
   synchronized void worked() {
     renewAt = 0;
+    failing = false;
+  }
+
+  /** A client may be broken for good, as when a full heap has ended its thread. */
+  synchronized void failed() {
+    if (failing) {
+      renew();
+    }
+    failing = true;
   }
 
   /**

@@ -63,7 +63,7 @@ public final class RealService implements BeforeAllCallback, AfterAllCallback {
   /** Starts a class in a JVM of its own, with this service's URL. It is killed with the service. */
   public Process java(Class<?> main, String... arguments) throws IOException {
     String java = ProcessHandle.current().info().command().orElseThrow();
-    List<String> command = new ArrayList<>(List.of(java, "-XX:TieredStopAtLevel=1"));
+    List<String> command = new ArrayList<>(List.of(java, "-XX:TieredStopAtLevel=1", "-Xmx64m"));
     command.addAll(List.of("-cp", System.getProperty("java.class.path"), main.getName()));
     command.addAll(List.of(arguments));
     ProcessBuilder builder =

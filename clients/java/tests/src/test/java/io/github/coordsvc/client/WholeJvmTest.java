@@ -8,6 +8,8 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -38,6 +40,42 @@ class WholeJvmTest {
           "released",
           Fields.read(SERVICE.call("GET", "/v1/elections/chief?group=leader", "")).text("state"));
     }
+  }
+
+  static class FillsTheHeap {
+    private static final AtomicInteger STEPS = new AtomicInteger();
+    private static volatile Object[] kept;
+    private static volatile byte[] message;
+
+    public static void main(String[] args) {
+      Loop loop =
+          new Loop(
+              now -> {
+                STEPS.incrementAndGet();
+                message = new byte[1024];
+                return Time.NEVER;
+              });
+      loop.start();
+      while (STEPS.get() < 1) {
+        Thread.onSpinWait();
+      }
+      for (int size = 1 << 20; STEPS.get() < 4; ) {
+        try {
+          kept = new Object[] {kept, new byte[size]};
+        } catch (OutOfMemoryError full) {
+          size /= 2;
+        }
+      }
+      kept = null;
+      loop.post(loop::stop);
+    }
+  }
+
+  @Test
+  void heartbeatsOutlastTheFullHeap() throws Exception {
+    Process worker = SERVICE.java(FillsTheHeap.class);
+    assertTrue(worker.waitFor(90, TimeUnit.SECONDS));
+    assertEquals(0, worker.exitValue());
   }
 
   static class FillsThePoolAndFailsToStop {
