@@ -5,6 +5,7 @@ import (
 	"os"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 )
 
@@ -23,7 +24,20 @@ func (w *Worker) rename() {
 	w.opts.Logger.Warn("another process has the same default id; changing it", "from", *old, "to", w.InstanceID())
 }
 
-// madeUp is new for every start.
-func madeUp() string { return time.Now().UTC().Format("20060102T150405Z") + "-" + randomText(10) }
+// incarnations numbers this process's workers in each group.
+var incarnations = struct { //nolint:gochecknoglobals // it describes the process
+	sync.Mutex
+	process string
+	started map[string]int
+}{process: time.Now().UTC().Format("20060102T150405Z") + "-" + randomText(10), started: map[string]int{}}
+
+// nextIncarnation is new within a group, and shared with this process's workers in other groups. So the service takes
+// their broken connections for one crash.
+func nextIncarnation(group string) string {
+	incarnations.Lock()
+	defer incarnations.Unlock()
+	incarnations.started[group]++
+	return incarnations.process + "-" + strconv.Itoa(incarnations.started[group])
+}
 
 func randomText(length int) string { return strings.ToLower(rand.Text()[:length]) }

@@ -162,7 +162,6 @@ func (o Options) withDefaults() (Options, error) {
 	}
 	o.Token = strings.TrimSpace(o.Token) // a secret often ends with a newline
 	o.Group = orElse(o.Group, "default")
-	o.Incarnation = orElse(o.Incarnation, madeUp())
 	o.RequestTimeout = orElse(o.RequestTimeout, DefaultRequestTimeout)
 	o.DrainTimeout = orElse(o.DrainTimeout, DefaultDrainTimeout)
 	o.FarewellTimeout = orElse(o.FarewellTimeout, DefaultFarewellTimeout)

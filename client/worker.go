@@ -109,6 +109,7 @@ func Start(ctx context.Context, o Options) (*Worker, error) {
 	if err != nil {
 		return nil, err
 	}
+	o.Incarnation = orElse(o.Incarnation, nextIncarnation(o.Group))
 	life, abandon := context.WithCancel(context.WithoutCancel(ctx))
 	w := &Worker{
 		opts: o, replicas: at, spans: spans{abandon: abandon, life: life},

@@ -52,6 +52,16 @@ function distinct({ group, instanceId }: Service): string {
   return n === 1 ? instanceId : `${instanceId}-${n}`;
 }
 
+const thisProcess = randomUUID();
+const incarnations = new Map<string, number>();
+
+/** Shared with this process's workers in other groups, so the service takes their broken connections for one crash. */
+function nextIncarnation(group: string): string {
+  const n = (incarnations.get(group) ?? 0) + 1;
+  incarnations.set(group, n);
+  return `${thisProcess}-${n}`;
+}
+
 /** One process as the service sees it: heartbeats, the announcement of its drain, and its last notification. */
 export abstract class Member {
   /** Called when the first heartbeat was answered, or has failed twice. */
@@ -85,7 +95,7 @@ export abstract class Member {
     this.service = new Service(options);
     const id = options.instanceId || distinct(this.service);
     this.#defaultId = options.instanceId ? undefined : id;
-    this.#who = { group: this.service.group, instance_id: id, incarnation: randomUUID() };
+    this.#who = { group: this.service.group, instance_id: id, incarnation: nextIncarnation(this.service.group) };
     this.#labels = { ...options.labels };
     setMaxListeners(0, this.#ended.signal); // in an outage, many heartbeats are open at once
   }

@@ -21,20 +21,27 @@ func TestEveryClientsCrashAtAHandlersStartIsNoticedEarly(t *testing.T) {
 	for name, command := range ourClients {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			args := command(t, "placed")
+			kind, workers := "two groups", 2 // their breaks must count as one crash
+			if name == "agent" {
+				kind, workers = "placed", 1
+			}
+			args := command(t, kind)
 			f := &fleet{t: t, server: serve(t, "--heartbeat-timeout", "10m")}
 			cmd := exec.CommandContext(t.Context(), args[0], args[1:]...)
 			cmd.Env = append(os.Environ(), "COORDSVC_SERVER="+f.server, "COORDSVC_WORKER_STOP_SECONDS=0")
 			out, err := cmd.StdoutPipe()
 			require.NoError(t, err)
 			require.NoError(t, cmd.Start())
-			require.True(t, bufio.NewScanner(out).Scan(), "a handler starts")
+			lines := bufio.NewScanner(out)
+			for range workers {
+				require.True(t, lines.Scan(), "a handler starts")
+			}
 			require.NoError(t, cmd.Process.Kill())
 			require.Error(t, cmd.Wait())
 			require.Eventually(t, func() bool {
 				var peers rest.PeerList
 				f.call("GET", "/v1/peers?status=stale", "", &peers)
-				return len(peers.Items) == 1
+				return len(peers.Items) == workers
 			}, time.Minute, 100*time.Millisecond)
 		})
 	}

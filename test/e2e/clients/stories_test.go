@@ -20,6 +20,7 @@ import (
 const stories = "testdata/stories/"
 
 // ourClients return the command of a worker of one kind: placed, preparing, elected, reporting or staged.
+// All but the agent also have the kind "two groups".
 var ourClients = map[string]func(t *testing.T, kind string) []string{
 	"Go": func(t *testing.T, kind string) []string {
 		t.Helper()

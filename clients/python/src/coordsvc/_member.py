@@ -3,9 +3,11 @@
 import collections
 import concurrent.futures
 import datetime
+import functools
 import itertools
 import logging
 import math
+import os
 import queue
 import random
 import secrets
@@ -40,6 +42,20 @@ def _distinct_id(group: str) -> str:
     return name if (n := next(_started[group, name])) == 1 else f"{name}-{n}"
 
 
+_incarnations: dict[str, Iterator[int]] = collections.defaultdict(lambda: itertools.count(1))
+
+
+@functools.cache
+def _process(pid: int) -> str:
+    """A forked child has another pid, and so another name."""
+    return f"{pid}-{uuid.uuid4().hex}"
+
+
+def _next_incarnation(group: str) -> str:
+    """Shared with this process's workers in other groups, so the service takes their breaks for one crash."""
+    return f"{_process(os.getpid())}-{next(_incarnations[group])}"
+
+
 class Member(ABC):
     """One thread owns all state. Other threads and signal handlers only `post`, which takes no lock."""
 
@@ -51,7 +67,7 @@ class Member(ABC):
                 raise TypeError(f"{name} is {value!r}; give a string")
         self.service, self.drain_seconds, self._labels = service, drain, labels
         self.who = {"group": group, "instance_id": instance_id or _distinct_id(group)}
-        self.who["incarnation"] = uuid.uuid4().hex
+        self.who["incarnation"] = _next_incarnation(group)
         self.first_answer: concurrent.futures.Future[None] = concurrent.futures.Future()
         self.timeout, self.answered_at, self.failures = 15.0, -math.inf, 0
         self.leaving_since: float | None = None

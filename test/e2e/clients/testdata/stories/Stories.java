@@ -12,6 +12,8 @@ class Stories {
     Coordsvc group = Coordsvc.group("default");
     switch (args[0]) {
       case "placed" -> group.worker().serve("s-{0..1}", Stories::work).serve("t-{..}", Stories::work).start();
+      case "two groups" -> List.of(group, Coordsvc.group("other"))
+          .forEach(each -> each.worker().serve("s", Stories::work).start());
       case "preparing" -> group.worker().serveStaged("s", Stories::preparing).start();
       case "staged" -> group.worker().serveStaged("s", Stories::staged)
           .onReady(ready -> System.out.println("ready " + ready)).start();

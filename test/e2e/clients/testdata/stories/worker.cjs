@@ -39,6 +39,7 @@ const { signal } = terminated;
 
 const kinds = {
   placed: () => run(work, ["s-{0..1}", "t-{..}"]),
+  "two groups": () => Promise.all([run(work, "s"), run(work, "s", { group: "other" })]),
   preparing: () => run(preparing, "s", { staged: true }),
   staged: () => run(staged, "s", { staged: true, onReady: (ready) => console.log(`ready ${ready}`) }),
   elected: () => new Elector("chief").run(work, { signal }),

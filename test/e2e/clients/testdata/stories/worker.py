@@ -47,6 +47,10 @@ async def elected() -> None:
         await candidacy
 
 
+async def two_groups() -> None:
+    await asyncio.gather(coordsvc.serve(work, "s"), coordsvc.serve(work, "s", group="other"))
+
+
 def reporting() -> None:
     worker = coordsvc.Worker(serves=["s"])
     signal.signal(signal.SIGTERM, lambda *_: worker.drain())
@@ -59,6 +63,8 @@ def reporting() -> None:
 match sys.argv[1]:
     case "placed":
         coordsvc.run(work, ["s-{0..1}", "t-{..}"])
+    case "two groups":
+        asyncio.run(two_groups())
     case "preparing":
         coordsvc.run(preparing, "s", staged=True)
     case "elected":

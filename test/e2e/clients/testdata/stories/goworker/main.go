@@ -61,13 +61,20 @@ func main() {
 		Servers: strings.Split(os.Getenv("COORDSVC_SERVER"), ","), InstanceID: client.DefaultInstanceID(),
 		Logger: slog.Default(),
 	}
+	handler := func(ctx context.Context, s *client.Share) error {
+		work(ctx, s.Subscription)
+		return nil
+	}
 	switch os.Args[1] {
 	case "placed":
-		handler := func(ctx context.Context, s *client.Share) error {
-			work(ctx, s.Subscription)
-			return nil
-		}
 		o.Handlers = map[string]client.Handler{"s-{0..1}": handler, "t-{..}": handler}
+	case "two groups":
+		o.Handlers = map[string]client.Handler{"s": handler}
+		other := o
+		other.Group = "other"
+		if _, err := client.Start(ctx, other); err != nil {
+			log.Fatal(err)
+		}
 	case "preparing":
 		o.Handlers = map[string]client.Handler{"s": preparing}
 		o.Staged = true

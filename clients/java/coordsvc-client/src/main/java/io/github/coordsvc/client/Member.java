@@ -13,6 +13,9 @@ final class Member {
   /** How many workers of each group this process has started under the default id. */
   private static final Map<String, Integer> STARTED = new ConcurrentHashMap<>();
 
+  private static final UUID PROCESS = UUID.randomUUID();
+  private static final Map<String, Integer> INCARNATIONS = new ConcurrentHashMap<>();
+
   final Service service;
   final Loop loop = new Loop(this::step);
   final Heartbeats heartbeats;
@@ -30,10 +33,11 @@ final class Member {
   volatile String instanceId;
   Work work;
 
-  private final String incarnation = UUID.randomUUID().toString();
+  private final String incarnation;
 
   Member(Coordsvc settings, Map<String, String> labels, Duration drain) {
     service = new Service(settings);
+    incarnation = nextIncarnation(settings.group);
     instanceId = settings.instanceIdOrDefault();
     if (settings.instanceId == null) {
       int n = STARTED.merge(settings.group, 1, Integer::sum);
@@ -42,6 +46,14 @@ final class Member {
     defaultId = settings.instanceId == null ? instanceId : null;
     heartbeats = new Heartbeats(this, Map.copyOf(labels));
     departure = new Departure(this, Time.seconds(drain));
+  }
+
+  /**
+   * Is new within a group, and shared with this process's workers in other groups. So the service
+   * takes their broken connections for one crash.
+   */
+  private static String nextIncarnation(String group) {
+    return PROCESS + "-" + INCARNATIONS.merge(group, 1, Integer::sum);
   }
 
   /** Waits for the first heartbeat, and throws its refusal. */
