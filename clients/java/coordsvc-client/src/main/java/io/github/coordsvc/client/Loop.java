@@ -21,6 +21,7 @@ final class Loop {
   /** Does what is due at a time, and returns when more will be. */
   private final DoubleUnaryOperator step;
 
+  private double stepAt;
   private volatile boolean stopped;
 
   Loop(DoubleUnaryOperator step) {
@@ -62,9 +63,12 @@ final class Loop {
 
   private void turn() throws InterruptedException {
     try {
-      double at = step.applyAsDouble(Time.now());
-      runTasks(Math.min(at - Time.now(), PAUSE));
+      runTasks(Math.min(stepAt - Time.now(), PAUSE));
+      if (!stopped) {
+        stepAt = step.applyAsDouble(Time.now());
+      }
     } catch (RuntimeException | Error unexpected) {
+      stepAt = 0;
       Thread.sleep((long) (PAUSE * 1000));
       Background.warn("the worker has met an unexpected error", unexpected);
     }
@@ -72,7 +76,7 @@ final class Loop {
 
   /** Waits for the first task, and runs all that there are. */
   private void runTasks(double wait) throws InterruptedException {
-    Runnable task = tasks.poll(stopped ? 0 : Time.nanos(wait), TimeUnit.NANOSECONDS);
+    Runnable task = tasks.poll(Time.nanos(wait), TimeUnit.NANOSECONDS);
     for (; task != null && !stopped; task = tasks.poll()) {
       task.run();
     }
