@@ -68,7 +68,7 @@ func stages() []stage {
 			name: "clients", repeat: true, tag: "e2e", flags: []string{"-parallel", "12"},
 			packages: []string{"./test/e2e/clients"},
 		},
-		// The stages with the race detector come last, so that they compile in the idle time of the others.
+		// The stages with the race detector come late, so that they compile in the idle time of the others.
 		// These wait more than they work, each for engines of its own.
 		{
 			name: "integration", race: true, repeat: true, tag: "integration", flags: []string{"-p", "4"},
@@ -82,13 +82,14 @@ func stages() []stage {
 			name: "unit", race: true, flags: []string{"-skip", scale},
 			packages: []string{"./..."}, except: slices.Concat(pure, sim),
 		},
+		{name: "java", packages: []string{"./test/e2e/java"}, tag: "e2e"},
+		{name: "compat", packages: []string{"./test/e2e/compat"}, tag: "e2e"},
+		// The race detector makes a seed ten times slower, so this stage runs fewer.
+		// It uses one core, so it must not be the one that is left at the end.
+		{name: "sim-race", background: true, race: true, packages: sim},
 		{name: "pure", background: true, packages: pure},
 		{name: "tools", background: true, dir: "internal/tools", packages: []string{"./..."}},
 		{name: "sim", background: true, packages: sim},
-		// The race detector makes a seed ten times slower, so this stage runs fewer.
-		{name: "sim-race", background: true, race: true, packages: sim},
-		{name: "java", background: true, packages: []string{"./test/e2e/java"}, tag: "e2e"},
-		{name: "compat", background: true, packages: []string{"./test/e2e/compat"}, tag: "e2e"},
 	}
 }
 
