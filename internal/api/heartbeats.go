@@ -54,6 +54,9 @@ func (a *API) heldHeartbeat(w http.ResponseWriter, r *http.Request, seen string)
 	}
 	var reply coordinator.HeartbeatReply
 	if err := a.service.HeldHeartbeat(r.Context(), a.opts.Term().Done(), &hb, seen, &reply); err != nil {
+		if seen == "" && r.Context().Err() != nil {
+			cluster.OnCallerClose(r, a.service.CloseBeforeReply(&hb, &reply))
+		}
 		return err
 	}
 	cluster.OnCallerClose(r, a.service.CloseAfterReply(&hb, &reply))

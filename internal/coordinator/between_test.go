@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 // answered sends a held heartbeat that is answered at once. It returns the function that closes its connection.
@@ -21,15 +22,28 @@ func answered(t *testing.T, c *Coordinator, id string) (closeConnection func()) 
 	return c.CloseAfterReply(&hb, &reply)
 }
 
-func closeWhileStored(seen string) func(*testing.T, *Coordinator) {
+// closeWhileStored has keepsAlive if the caller has sent the header that makes its closes count.
+func closeWhileStored(seen string, keepsAlive bool, after time.Duration) func(*testing.T, *Coordinator) {
 	return func(t *testing.T, c *Coordinator) {
 		t.Helper()
 		answered(t, c, "a")
-		closed, cancel := context.WithCancel(t.Context())
-		cancel()
+		slowStore := make(chan struct{})
+		defer close(slowStore)
+		go func() {
+			assert.NoError(t, c.changeIn(t.Context(), "other", func(*state.Draft) error {
+				<-slowStore
+				return nil
+			}))
+		}()
+		synctest.Wait()
+		closed, cancel := context.WithTimeout(t.Context(), after)
+		defer cancel()
 		started := model.Heartbeat{InstanceID: "a", Incarnation: "a", Subscriptions: []string{"s"}}
-		_, err := hold(closed, c, started, seen)
-		require.ErrorIs(t, err, context.Canceled)
+		reply, err := hold(closed, c, started, seen)
+		require.Error(t, err)
+		if keepsAlive {
+			c.CloseBeforeReply(&started, &reply)()
+		}
 	}
 }
 
@@ -107,8 +121,18 @@ func TestCloseAfterReply_ShowsACrashBetweenHeldHeartbeats(t *testing.T) {
 			answered(t, c, "b")()
 			answered(t, c, "a")()
 		}, usual},
-		"it closes while a long poll is stored":    {closeWhileStored("etag"), early},
-		"it gives up on a slow store without etag": {closeWhileStored(""), usual},
+		"its older heartbeat is the last to break": {func(t *testing.T, c *Coordinator) {
+			t.Helper()
+			older := time.Now()
+			answered(t, c, "a")
+			time.Sleep(time.Millisecond)
+			closeWhileStored("", true, 0)(t, c)
+			c.monitor.NoteBreak(state.Name(model.DefaultGroup, "a"), "a", older)
+		}, early},
+		"it closes while a long poll is stored":    {closeWhileStored("etag", false, 2*time.Second), early},
+		"it closes while its news are stored":      {closeWhileStored("", true, leastPatience), early},
+		"it gives up on a slow store without etag": {closeWhileStored("", true, time.Second), usual - time.Second},
+		"it gives up at once without keep-alive":   {closeWhileStored("", false, 0), usual},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -86,12 +86,23 @@ const CloseWindow = time.Second
 // CloseAfterReply returns the function to call when the connection closes that carries a held heartbeat's reply. A
 // worker that dies before its next heartbeat has no request open, as when a handler crashes at its start.
 func (c *Coordinator) CloseAfterReply(hb *model.Heartbeat, reply *HeartbeatReply) func() {
+	return c.breakUntil(c.opts.Now().Add(CloseWindow), hb, reply)
+}
+
+// leastPatience is how long a client that keeps its connections open waits for a slow store, at least.
+const leastPatience = 500 * time.Millisecond
+
+// CloseBeforeReply is CloseAfterReply for a heartbeat without an etag whose request has ended while it was stored.
+func (c *Coordinator) CloseBeforeReply(hb *model.Heartbeat, reply *HeartbeatReply) func() {
+	return c.breakUntil(reply.ReceivedAt.Add(leastPatience), hb, reply)
+}
+
+func (c *Coordinator) breakUntil(deadline time.Time, hb *model.Heartbeat, reply *HeartbeatReply) func() {
 	name := reply.name
 	incarnation := hb.Incarnation
 	received := reply.ReceivedAt
-	sent := c.opts.Now()
 	return func() {
-		if c.opts.Now().Sub(sent) <= CloseWindow {
+		if !c.opts.Now().After(deadline) {
 			c.monitor.NoteBreakBetweenHolds(name, incarnation, received)
 		}
 	}

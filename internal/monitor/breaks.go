@@ -67,6 +67,10 @@ func (bs *breaks) add(b *linkBreak) {
 	if last := bs.newest[b.name]; last != nil && last.incarnation == b.incarnation {
 		nextHeartbeat := !b.received.After(last.back)
 		b.habit = b.betweenHolds && last.routine() && nextHeartbeat
+		// A process can have two heartbeats open, and their connections close in any order.
+		if last.received.After(b.received) {
+			b.received = last.received
+		}
 	}
 	if bs.newest == nil {
 		bs.newest = map[string]*linkBreak{}
