@@ -40,7 +40,7 @@ func closeWhileStored(seen string, keepsAlive bool, after time.Duration) func(*t
 		defer cancel()
 		started := model.Heartbeat{InstanceID: "a", Incarnation: "a", Subscriptions: []string{"s"}}
 		reply, err := hold(closed, c, started, seen)
-		require.Error(t, err)
+		require.ErrorIs(t, err, context.DeadlineExceeded)
 		if keepsAlive {
 			c.CloseBeforeReply(&started, &reply)()
 		}
