@@ -13,29 +13,9 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/test/pipes"
 )
-
-// pipes is a listener whose connections live in memory, so that their deadlines follow a bubble's clock.
-type pipes struct {
-	connections chan net.Conn
-	closed      chan struct{}
-}
-
-func (p *pipes) Accept() (net.Conn, error) {
-	select {
-	case c := <-p.connections:
-		return c, nil
-	case <-p.closed:
-		return nil, net.ErrClosed
-	}
-}
-
-func (p *pipes) Close() error {
-	close(p.closed)
-	return nil
-}
-
-func (p *pipes) Addr() net.Addr { return &net.UnixAddr{Name: "memory", Net: "unix"} }
 
 func TestNewServer_SlowClientsAreCutAtTheLimit(t *testing.T) {
 	t.Parallel()
@@ -109,12 +89,12 @@ func untilCut(t *testing.T, sent string) time.Duration {
 func connect(t *testing.T, sent string, handler http.HandlerFunc) net.Conn {
 	t.Helper()
 	server := NewServer(handler, slog.New(slog.DiscardHandler))
-	listener := &pipes{make(chan net.Conn), make(chan struct{})}
+	listener := pipes.Listen()
 	served := make(chan error, 1)
 	go func() { served <- server.Serve(listener) }()
 
-	ours, theirs := net.Pipe()
-	listener.connections <- theirs
+	ours, err := listener.Dial(t.Context(), "", "")
+	require.NoError(t, err)
 	go func() { _, _ = io.WriteString(ours, sent) }() // the server may hang up before the end
 	t.Cleanup(func() {
 		require.NoError(t, ours.Close())

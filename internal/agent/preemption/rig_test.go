@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"log/slog"
-	"net"
 	"net/http"
 	"strings"
 	"sync"
@@ -17,44 +16,10 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/coordsvc/coordsvc/test/metadata"
+	"github.com/coordsvc/coordsvc/test/pipes"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
-
-// pipes is a network without sockets, whose time is that of the bubble.
-type pipes struct {
-	conns chan net.Conn
-	done  chan struct{}
-	once  sync.Once
-}
-
-func (p *pipes) Accept() (net.Conn, error) {
-	select {
-	case c := <-p.conns:
-		return c, nil
-	case <-p.done:
-		return nil, net.ErrClosed
-	}
-}
-
-func (p *pipes) Close() error {
-	p.once.Do(func() { close(p.done) })
-	return nil
-}
-
-func (p *pipes) Addr() net.Addr { return &net.UnixAddr{Name: "pipes"} }
-
-func (p *pipes) dial(ctx context.Context, _, _ string) (net.Conn, error) {
-	here, there := net.Pipe()
-	select {
-	case p.conns <- there:
-		return here, nil
-	case <-ctx.Done():
-		return nil, ctx.Err()
-	case <-p.done:
-		return nil, net.ErrClosed
-	}
-}
 
 // watched is a Watch in a bubble, of a service that stands in.
 type watched struct {
@@ -85,7 +50,7 @@ func (b *lockedBuffer) lines() []string {
 
 func watch(t *testing.T, service http.Handler, o Options) *watched {
 	t.Helper()
-	network := &pipes{conns: make(chan net.Conn), done: make(chan struct{})}
+	network := pipes.Listen()
 	server := &http.Server{Handler: service, ReadHeaderTimeout: time.Minute}
 	served := make(chan struct{})
 	go func() {
@@ -93,7 +58,7 @@ func watch(t *testing.T, service http.Handler, o Options) *watched {
 		_ = server.Serve(network)
 	}()
 	w := &watched{began: time.Now()}
-	o.Logger, o.dial = slog.New(slog.NewTextHandler(&w.log, nil)), network.dial
+	o.Logger, o.dial = slog.New(slog.NewTextHandler(&w.log, nil)), network.Dial
 	require.NoError(t, o.Validate())
 	ctx, cancel := context.WithCancel(t.Context())
 	over := make(chan struct{})
