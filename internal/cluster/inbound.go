@@ -23,7 +23,8 @@ type Inbounds struct {
 
 // inbound is a caller's connection to this replica.
 type inbound struct {
-	mu      sync.Mutex
+	mu sync.Mutex
+	// closed can be true during a request: with HTTP/2, a handler can outlast its connection.
 	closed  bool
 	onClose func()
 	// upstream is the idle connection to the leader that carried this caller's last answer.
@@ -53,10 +54,16 @@ func (s *Inbounds) Changed(conn net.Conn, state http.ConnState) {
 // OnCallerClose sets the function that runs when a request's connection closes, in place of an earlier one. It does
 // nothing if that close would say nothing about the caller.
 func OnCallerClose(r *http.Request, f func()) {
-	if in := inboundOf(r); in != nil && keepsAlive(r) {
-		in.mu.Lock()
-		defer in.mu.Unlock()
-		in.onClose = f
+	in := inboundOf(r)
+	if in == nil || !keepsAlive(r) {
+		return
+	}
+	in.mu.Lock()
+	in.onClose = f
+	closed := in.closed
+	in.mu.Unlock()
+	if closed {
+		f()
 	}
 }
 
@@ -83,7 +90,7 @@ func (in *inbound) swapUpstream(c *connection) (loose *connection) {
 	}
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	if in.closed { // with HTTP/2, a handler can outlast its connection
+	if in.closed {
 		return c
 	}
 	loose = in.upstream
