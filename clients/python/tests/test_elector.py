@@ -85,3 +85,22 @@ async def test_run_cancels_a_leader_that_is_handling_its_own_timeout(service):
     running.cancel()
     await asyncio.wait([running], timeout=30)
     assert running.cancelled()
+
+
+async def test_run_cancels_a_leader_whose_renewals_fail_unexpectedly(service, monkeypatch):
+    def out_of_memory(*_, **__):
+        raise MemoryError
+
+    async def lead(_):
+        monkeypatch.setattr("coordsvc._service.Service.call", out_of_memory)
+        try:
+            await asyncio.Event().wait()
+        finally:
+            monkeypatch.undo()
+            stopped.append(True)
+
+    stopped = []
+    running = asyncio.create_task(coordsvc.Elector("e", url=service.url, ttl=1).run(lead))
+    await soon(lambda: stopped)
+    running.cancel()
+    await asyncio.wait([running])

@@ -46,3 +46,17 @@ def test_owners_ignore_the_map_of_a_deposed_leader(monkeypatch):
         answers.join()
         assert owners.of_blocking("s") == "one"
     answers.put((0, "the end"))
+
+
+def test_owners_outlast_an_unexpected_failure(monkeypatch):
+    answers = queue.Queue()
+    answers.put({"version": 1, "owners": [{"instance_id": "w", "address": "one", "subscriptions": ["s"]}]})
+
+    def cannot_start_a_thread(*_):
+        monkeypatch.setattr("coordsvc._service.Service.wait_at_two", lambda *_: answers.get())
+        raise RuntimeError("can't start new thread")
+
+    monkeypatch.setattr("coordsvc._service.Service.wait_at_two", cannot_start_a_thread)
+    with coordsvc.watch_owners(url="http://127.0.0.1:1") as owners:
+        assert owners.of_blocking("s") == "one"
+    answers.put({"version": 0})

@@ -271,7 +271,7 @@ class Elector:
             try:
                 in_thread("renew", lambda: self._renew(term)).result(term.left())
                 failing = False
-            except (Error, TimeoutError, RuntimeError) as error:
+            except Exception as error:  # whatever fails, the leader must stop with its lease
                 if not failing:
                     log.warning("the lease of %s was not renewed; retrying: %r", self._name, error)
                 failing = True

@@ -9,7 +9,7 @@ import threading
 from concurrent.futures import Future
 from typing import Self, Unpack
 
-from ._errors import Error, Refused, Unreachable
+from ._errors import Error, Refused
 from ._member import log
 from ._members import Where, connect
 from ._service import Json
@@ -45,7 +45,7 @@ class Owners:
         self._service, self._path = connect(where)
         self._version = 0
         self._by_name: dict[str, Json] = {}
-        self._failure: Error | None = None
+        self._failure: Exception | None = None
         self._changed: Future[None] = Future()
         self._changing = threading.Lock()
         self._closed = threading.Event()
@@ -103,9 +103,9 @@ class Owners:
         while not self._closed.is_set():
             try:
                 answer = self._service.wait_at_two(f"{self._path}/owners?version={seen}&wait={HOLD}", HOLD)
-            except (Refused, Unreachable) as failure:
+            except Exception as failure:  # whatever fails, the map must not stay old for ever
                 if self._failure is None and not self._closed.is_set():
-                    log.warning("owners not read; using the last map: %s", failure)
+                    log.warning("owners not read; using the last map: %r", failure)
                 self._failure = failure
                 self._notify()
                 self._closed.wait(RETRY)

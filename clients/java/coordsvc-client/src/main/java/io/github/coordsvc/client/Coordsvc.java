@@ -33,7 +33,7 @@ public final class Coordsvc {
   /** Is shared, because it has connections and a thread. */
   private Members members;
 
-  private Coordsvc(
+  Coordsvc(
       String group, List<String> servers, String instanceId, Supplier<String> token, Path caFile) {
     this.group = group;
     this.servers = servers;

@@ -111,6 +111,7 @@ public final class Elector implements AutoCloseable {
       candidate.keep(epoch, stopped);
     } finally {
       share.end();
+      stopped.join(); // also after a failure, because the release follows
     }
     return stopped.join();
   }

@@ -7,6 +7,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.locks.LockSupport;
 
 /**
  * The addresses of a group's subscriptions. Its workers must set the label {@code address}.
@@ -77,16 +78,23 @@ public final class Owners implements AutoCloseable {
   }
 
   private void follow(Service service) {
-    String path = service.workloadPath() + "/owners?wait=" + HOLD + "&version=";
     long seen = 0;
     while (!closed.isDone()) {
-      CompletableFuture<Fields> answer = service.waitAtTwo(Call.get(path + seen).holding(HOLD, ""));
-      Time.awaitAny(Time.NEVER, answer, closed);
-      if (answer.isDone()) {
-        seen = take(answer, seen);
+      try {
+        seen = read(service, seen);
+      } catch (OutOfMemoryError expected) {
+        LockSupport.parkNanos(Time.nanos(RETRY_AFTER)); // any other call could need memory
       }
     }
     known.outdated.countDown();
+  }
+
+  /** Waits for a map that differs from the one seen, and returns the version to wait on next. */
+  private long read(Service service, long seen) {
+    String path = service.workloadPath() + "/owners?wait=" + HOLD + "&version=" + seen;
+    CompletableFuture<Fields> answer = service.waitAtTwo(Call.get(path).holding(HOLD, ""));
+    Time.awaitAny(Time.NEVER, answer, closed);
+    return answer.isDone() ? take(answer, seen) : seen;
   }
 
   /** Returns the version to wait on next. */
@@ -99,7 +107,7 @@ public final class Owners implements AutoCloseable {
       publish(
           Math.max(version, old.version), version < old.version ? old.byName : byName(map), null);
       return version;
-    } catch (CoordsvcException e) {
+    } catch (RuntimeException e) {
       if (old.failure == null) {
         Background.warn("owners not read; using the last map: " + e.getMessage());
       }

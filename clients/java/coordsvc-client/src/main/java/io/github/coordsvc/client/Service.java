@@ -201,8 +201,9 @@ final class Service {
     } catch (IOException | UncheckedIOException | IllegalArgumentException e) {
       if (e instanceof HttpTimeoutException) {
         transport.renew();
+      } else {
+        transport.failed();
       }
-      transport.failed();
       throw new UnreachableException(replica + ": " + e, 0);
     }
   }

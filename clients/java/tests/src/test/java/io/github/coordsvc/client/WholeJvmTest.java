@@ -78,6 +78,30 @@ class WholeJvmTest {
     assertEquals(0, worker.exitValue());
   }
 
+  static class LosesItsSelectorThread {
+    public static void main(String[] args) throws InterruptedException {
+      Service service = new Service(Coordsvc.group("selector"));
+      Call peers = Call.get("/v1/peers").within(30);
+      service.call(peers);
+      Thread selector =
+          Thread.getAllStackTraces().keySet().stream()
+              .filter(thread -> thread.getName().endsWith("SelectorManager"))
+              .findFirst()
+              .orElseThrow();
+      selector.interrupt();
+      selector.join();
+      for (int i = 0; i < 2; i++) {
+        service.submit(peers.within(1)).exceptionally(failure -> null).join();
+      }
+      service.call(peers);
+    }
+  }
+
+  @Test
+  void replacesBrokenHttpClient() throws Exception {
+    assertEquals(0, SERVICE.java(LosesItsSelectorThread.class).waitFor());
+  }
+
   static class FillsThePoolAndFailsToStop {
     public static void main(String[] args) {
       System.setProperty("java.util.concurrent.ForkJoinPool.common.parallelism", "2");

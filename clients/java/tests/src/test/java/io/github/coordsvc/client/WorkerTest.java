@@ -19,6 +19,8 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -209,5 +211,45 @@ class WorkerTest {
         "epoch is larger: true",
         assertThrows(ExecutionException.class, second::await).getCause().getMessage());
     assertFalse(second.isLeader());
+  }
+
+  /** Returns the group, with one request that fails unexpectedly each time that the flag is set. */
+  private Coordsvc failingAfter(AtomicBoolean flag) {
+    Supplier<String> token =
+        () -> {
+          if (Thread.currentThread().getName().equals("coordsvc-request")
+              && flag.getAndSet(false)) {
+            throw new IllegalStateException("unexpected");
+          }
+          return "";
+        };
+    return new Coordsvc(group.group, group.servers, null, token, null);
+  }
+
+  @Test
+  void electorEndsAfterItsHandlerEvenOnUnexpectedFailure() {
+    AtomicBoolean leads = new AtomicBoolean();
+    Handler slowToStop =
+        term -> {
+          leads.set(true);
+          term.awaitEnd();
+          Thread.sleep(500);
+          steps.add("stop");
+        };
+    Elector elector = failingAfter(leads).election("chief").start(slowToStop);
+    assertEquals(
+        "unexpected",
+        assertThrows(ExecutionException.class, elector::await).getCause().getMessage());
+    assertEquals("stop", steps.poll());
+  }
+
+  @Test
+  void ownersOutlastUnexpectedFailure() throws Exception {
+    try (Worker worker =
+            group.worker().label("address", "one:80").serve("s", Share::awaitEnd).start();
+        Owners owners = failingAfter(new AtomicBoolean(true)).watchOwners()) {
+      assertEquals("one:80", owners.of("s", Duration.ofSeconds(90)));
+      assertEquals(List.of("s"), worker.serving());
+    }
   }
 }
