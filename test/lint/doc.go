@@ -1,3 +1,3 @@
-// Package lint runs `make lint` and `make verify` as the first tests of `make test`. So their findings are reported,
+// Package lint runs `make lint` and `make verify` as tests of `make test`. So their findings are reported,
 // and a missing linter is left out, like any other test.
 package lint

@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -21,55 +22,63 @@ type runner struct {
 // runOnce runs all stages, whatever fails, and reports.
 func (r *runner) runOnce(chosen []stage) (ok bool) {
 	began := time.Now()
-	var all, behind results
-	// The background's output follows the rest, so that lines of two stages do not mix.
-	var printedBehind bytes.Buffer
-	var background sync.WaitGroup
-	background.Go(func() {
-		for _, s := range chosen[1:] { // the first compiles at once
-			if s.race {
-				s.precompile()
-			}
-		}
-		for _, s := range chosen {
-			if s.background {
-				behind.add(r.run(s, &printedBehind))
-			}
-		}
-	})
-	var together []stage
+	// A stage with the race detector uses one core. Alone in the background, it would leave the other idle.
+	var foreground, oneCore, allCores []stage
 	for _, s := range chosen {
-		if s.background {
-			continue
-		}
-		together = append(together, s)
-		if !s.besideNext {
-			all.add(r.runTogether(together))
-			together = nil
+		switch {
+		case !s.background:
+			foreground = append(foreground, s)
+		case s.race:
+			oneCore = append(oneCore, s)
+		default:
+			allCores = append(allCores, s)
 		}
 	}
-	all.add(r.runTogether(together))
-	background.Wait()
-	_, _ = printedBehind.WriteTo(r.out)
-	all.add(behind)
+	all := atOnce(r.out,
+		func(out io.Writer) results { return r.inTurn(foreground, out) },
+		func(out io.Writer) results { return r.inTurn(allCores, out) },
+		func(out io.Writer) results {
+			for _, s := range chosen[1:] { // the first compiles at once
+				if s.race {
+					s.precompile()
+				}
+			}
+			return r.inTurn(oneCore, out)
+		})
 	return r.report(all, time.Since(began))
 }
 
-// runTogether prints the last stage's output at once, and that of the others after it.
-func (r *runner) runTogether(stages []stage) (all results) {
-	found := make([]results, len(stages))
-	printed := make([]bytes.Buffer, len(stages))
-	var running sync.WaitGroup
+// A job runs stages, and prints to out.
+type job func(out io.Writer) results
+
+// inTurn runs one stage after the other, or beside it if the earlier one asks for that.
+func (r *runner) inTurn(stages []stage, out io.Writer) (all results) {
+	var together []job
 	for i, s := range stages {
-		out := r.out
-		if i < len(stages)-1 {
-			out = &printed[i]
+		together = slices.Insert(together, 0, func(out io.Writer) results { return r.run(s, out) })
+		if !s.besideNext || i == len(stages)-1 {
+			all.add(atOnce(out, together...))
+			together = nil
 		}
-		running.Go(func() { found[i] = r.run(s, out) })
+	}
+	return all
+}
+
+// atOnce prints the first job's output as it comes, and that of the others after it, so that their lines do not mix.
+func atOnce(out io.Writer, jobs ...job) (all results) {
+	found := make([]results, len(jobs))
+	printed := make([]bytes.Buffer, len(jobs))
+	var running sync.WaitGroup
+	for i, run := range jobs {
+		to := out
+		if i > 0 {
+			to = &printed[i]
+		}
+		running.Go(func() { found[i] = run(to) })
 	}
 	running.Wait()
-	for i := range stages {
-		_, _ = printed[i].WriteTo(r.out)
+	for i := range jobs {
+		_, _ = printed[i].WriteTo(out)
 		all.add(found[i])
 	}
 	return all

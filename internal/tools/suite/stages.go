@@ -43,7 +43,6 @@ func stages() []stage {
 	}, "|") + ")$"
 	const buses = "^TestEveryBusCarriesTheLibraryAndSurvivesItsFaults$"
 	return []stage{
-		{name: "lint", packages: []string{"./test/lint"}, tag: "lint"},
 		{
 			name: "scale", flags: []string{"-run", scale},
 			packages: []string{"./internal/api", "./internal/app", "./internal/coordinator"},
@@ -78,15 +77,16 @@ func stages() []stage {
 				"./internal/redisbus", "./test/engine",
 			},
 		},
+		// Each package uses at most one core, and some wait.
 		{
-			name: "unit", race: true, flags: []string{"-skip", scale},
+			name: "unit", race: true, flags: []string{"-p", "3", "-skip", scale},
 			packages: []string{"./..."}, except: slices.Concat(pure, sim),
 		},
-		{name: "java", packages: []string{"./test/e2e/java"}, tag: "e2e"},
+		{name: "java", besideNext: true, packages: []string{"./test/e2e/java"}, tag: "e2e"},
 		{name: "compat", packages: []string{"./test/e2e/compat"}, tag: "e2e"},
 		// The race detector makes a seed ten times slower, so this stage runs fewer.
-		// It uses one core, so it must not be the one that is left at the end.
 		{name: "sim-race", background: true, race: true, packages: sim},
+		{name: "lint", background: true, packages: []string{"./test/lint"}, tag: "lint"},
 		{name: "pure", background: true, packages: pure},
 		{name: "tools", background: true, dir: "internal/tools", packages: []string{"./..."}},
 		{name: "sim", background: true, packages: sim},
