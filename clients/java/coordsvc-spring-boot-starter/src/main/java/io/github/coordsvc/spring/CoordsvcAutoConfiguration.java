@@ -1,11 +1,14 @@
 package io.github.coordsvc.spring;
 
 import io.github.coordsvc.client.Coordsvc;
+import io.github.coordsvc.client.Elector;
 import io.github.coordsvc.client.Worker;
 import java.nio.file.Path;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import org.apache.commons.logging.LogFactory;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
@@ -16,9 +19,8 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.context.event.ContextClosedEvent;
-import org.springframework.context.event.EventListener;
+import org.springframework.context.event.SmartApplicationListener;
 import org.springframework.core.Ordered;
-import org.springframework.core.annotation.Order;
 import org.springframework.core.env.Environment;
 import org.springframework.core.task.VirtualThreadTaskExecutor;
 import org.springframework.util.StringUtils;
@@ -71,31 +73,56 @@ public final class CoordsvcAutoConfiguration {
             : () -> {});
   }
 
-  @EventListener
-  void startLast(ApplicationStartedEvent event) {
-    lifecycleOf(event.getApplicationContext()).ifPresent(WorkerLifecycle::applicationStarted);
+  /** A child, such as the context of the management port, sends its events here too. */
+  @Bean
+  SmartApplicationListener coordsvcStartsLast(
+      ApplicationContext context, WorkerLifecycle coordsvcLifecycle) {
+    return new InlineListener<>(
+        ApplicationStartedEvent.class,
+        Ordered.LOWEST_PRECEDENCE,
+        event -> {
+          if (event.getApplicationContext() == context) {
+            coordsvcLifecycle.applicationStarted();
+          }
+        });
   }
 
   /**
    * Within the last phase, other beans would stop before the worker. This event precedes all
    * phases.
    */
-  @EventListener
-  @Order(Ordered.HIGHEST_PRECEDENCE)
-  void drainFirst(ContextClosedEvent event) {
-    lifecycleOf(event.getApplicationContext()).ifPresent(WorkerLifecycle::applicationClosed);
+  @Bean
+  SmartApplicationListener coordsvcDrainsFirst(
+      ConfigurableApplicationContext context, WorkerLifecycle coordsvcLifecycle) {
+    return new InlineListener<>(
+        ContextClosedEvent.class,
+        Ordered.HIGHEST_PRECEDENCE,
+        event -> {
+          if (event.getApplicationContext() == context) {
+            closeElectors(context.getBeanFactory());
+            coordsvcLifecycle.applicationClosed();
+          }
+        });
   }
 
-  /** A child, such as the context of the management port, sends its events here too. */
-  private static Optional<WorkerLifecycle> lifecycleOf(ApplicationContext context) {
-    return context.containsLocalBean("coordsvcLifecycle")
-        ? Optional.of(context.getBean(WorkerLifecycle.class))
-        : Optional.empty();
+  /** Does not create the lazy ones. */
+  private static void closeElectors(ConfigurableListableBeanFactory beans) {
+    for (String name : beans.getSingletonNames()) {
+      if (beans.getSingleton(name) instanceof Elector elector) {
+        elector.close();
+      }
+    }
   }
 
   private Optional<Worker.Builder> worker(ConfigurableApplicationContext context) {
     List<WorkerCustomizer> customizers = AnnotatedMethods.in(context.getBeanFactory());
-    context.getBeanProvider(WorkerCustomizer.class).orderedStream().forEach(customizers::add);
+    // Those of a parent context belong to the parent's worker.
+    Collection<WorkerCustomizer> own = context.getBeansOfType(WorkerCustomizer.class).values();
+    context
+        .getBeanProvider(WorkerCustomizer.class)
+        .orderedStream()
+        .filter(own::contains)
+        .forEach(customizers::add);
     if (customizers.isEmpty()) {
       LogFactory.getLog(getClass())
           .warn("no bean has @Subscription; set coordsvc.enabled=false if that is meant");

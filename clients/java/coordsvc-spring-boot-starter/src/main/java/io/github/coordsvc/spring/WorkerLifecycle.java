@@ -47,7 +47,7 @@ public final class WorkerLifecycle implements SmartLifecycle {
 
   synchronized void applicationStarted() {
     mayStart = !closed;
-    if (mayStart && !running) {
+    if (mayStart) {
       start();
     }
   }
@@ -63,7 +63,10 @@ public final class WorkerLifecycle implements SmartLifecycle {
   }
 
   @Override
-  public void start() {
+  public synchronized void start() {
+    if (running) {
+      return;
+    }
     worker = settings.get().map(Worker.Builder::start);
     running = true;
     worker.ifPresent(started -> new Thread(() -> watch(started), "coordsvc-watch").start());

@@ -5,8 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.github.coordsvc.client.Coordsvc;
+import io.github.coordsvc.client.Elector;
 import io.github.coordsvc.client.RealService;
 import io.github.coordsvc.client.Share;
+import io.github.coordsvc.client.Worker;
 import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -21,8 +24,11 @@ import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.SmartLifecycle;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.event.ApplicationEventMulticaster;
 import org.springframework.context.event.ContextRefreshedEvent;
 import org.springframework.context.event.EventListener;
+import org.springframework.context.event.SimpleApplicationEventMulticaster;
 import org.springframework.core.NestedExceptionUtils;
 import org.springframework.scheduling.annotation.Async;
 import org.springframework.scheduling.annotation.EnableAsync;
@@ -65,6 +71,29 @@ class StarterTest {
     @Override
     public boolean isRunning() {
       return running;
+    }
+  }
+
+  static class AsyncEvents extends Projections {
+    @Bean
+    static ApplicationEventMulticaster applicationEventMulticaster() {
+      SimpleApplicationEventMulticaster events = new SimpleApplicationEventMulticaster();
+      events.setTaskExecutor(task -> {}); // as late as can be
+      return events;
+    }
+  }
+
+  static class Leads extends Projections {
+    @Bean
+    Elector elector(Coordsvc group) {
+      return group.election("e").start(this::project);
+    }
+  }
+
+  static class Computes {
+    @Bean
+    WorkerCustomizer names() {
+      return worker -> worker.serve("s", Share::awaitEnd);
     }
   }
 
@@ -120,6 +149,38 @@ class StarterTest {
     app.close();
     assertEquals("stop, running: true", steps.poll());
     assertEquals(Status.OUT_OF_SERVICE, health.health().getStatus());
+  }
+
+  @Test
+  void startsAndDrainsAlsoIfEventsGoToAnExecutor() throws InterruptedException {
+    ConfigurableApplicationContext app = run(AsyncEvents.class, "coordsvc.group=async");
+    BlockingQueue<String> steps = app.getBean(Projections.class).steps;
+    assertEquals("start s-0, running: true", steps.take());
+    app.close();
+    assertEquals("stop, running: true", steps.poll());
+  }
+
+  @Test
+  void electorBeanStopsBeforeOtherBeans() throws InterruptedException {
+    ConfigurableApplicationContext app =
+        run(Leads.class, "coordsvc.group=leads", "coordsvc.enabled=false");
+    BlockingQueue<String> steps = app.getBean(Projections.class).steps;
+    assertTrue(steps.take().startsWith("start e"));
+    app.close();
+    assertEquals("stop, running: true", steps.poll());
+  }
+
+  @Test
+  void secondStartAndChildContextAddNoWorker() {
+    try (ConfigurableApplicationContext app = run(Computes.class, "coordsvc.group=parent");
+        ConfigurableApplicationContext child =
+            new SpringApplicationBuilder(App.class).parent(app).run()) {
+      WorkerLifecycle lifecycle = app.getBean(WorkerLifecycle.class);
+      Worker first = lifecycle.worker().orElseThrow();
+      lifecycle.start();
+      assertEquals(Optional.of(first), lifecycle.worker());
+      assertEquals(Optional.empty(), child.getBean(WorkerLifecycle.class).worker());
+    }
   }
 
   @Test
