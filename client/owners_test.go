@@ -69,3 +69,26 @@ func TestOwners_WaitsForAnotherOwnerIgnoresOlderMapsAndOutlastsAnOutage(t *testi
 		assert.Contains(t, of(), "has ended")
 	})
 }
+
+func TestOwners_ReachTheOnlyServerThatAnswers(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		p := newPlacer()
+		p.set("a", func(request) (int, any) {
+			<-time.After(time.Second)
+			return http.StatusOK, object{"version": 1, "owners": []object{
+				{"instance_id": "w", "address": "one", "subscriptions": []string{"s"}},
+			}}
+		})
+		o := p.options()
+		o.Servers = []string{"http://down", "http://down-too", "http://a"}
+		ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
+		defer cancel()
+		owners, err := client.WatchOwners(ctx, o)
+		require.NoError(t, err)
+		address, err := owners.Of(ctx, "s")
+		require.NoError(t, err)
+		assert.Equal(t, "one", address)
+		pass(time.Minute)
+	})
+}

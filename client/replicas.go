@@ -179,6 +179,9 @@ func waitAtTwo[T any](ctx context.Context, r *replicas, hold time.Duration, do c
 		}
 		failed = errors.Join(failed, r.outageAt(got.at, got.err))
 	}
+	if ctx.Err() == nil {
+		r.passOver() // or a third server would never be asked
+	}
 	return nil, failed
 }
 

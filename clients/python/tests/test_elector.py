@@ -104,3 +104,17 @@ async def test_run_cancels_a_leader_whose_renewals_fail_unexpectedly(service, mo
     await soon(lambda: stopped)
     running.cancel()
     await asyncio.wait([running])
+
+
+async def test_run_stands_again_after_a_leader_that_follows_is_leader(service, network):
+    def lead(term):
+        epochs.append(term.token)
+        network.requests = len(epochs) > 1
+        while elector.is_leader and not network.requests:
+            pass
+        network.requests = True
+
+    epochs, elector = [], coordsvc.Elector("e", url=network.url, ttl=1)
+    elector._until_renewal = lambda *_: 2  # its thread is late, so the leader is first to see the lease end
+    await elector.run(lead)
+    assert epochs[1] > epochs[0]

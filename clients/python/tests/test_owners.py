@@ -15,9 +15,9 @@ def test_shard_of_agrees_with_the_other_packages():
         coordsvc.shard_of("k", "shard-{..}")
 
 
-def test_owners_wait_during_a_handover_and_outlast_an_outage(python, service):
+def test_owners_reach_the_third_replica_wait_during_a_handover_and_outlast_an_outage(python, service):
     script = "import coordsvc, sys; coordsvc.run(lambda s: s.lost.wait(), 's', labels={'address': sys.argv[1]})"
-    with coordsvc.watch_owners(url=service.url) as owners:
+    with coordsvc.watch_owners(url=["http://127.0.0.1:1", "http://127.0.0.1:2", service.url]) as owners:
         first = python(script, "one")
         assert asyncio.run(owners.of("s")) == "one"
         with pytest.raises(TimeoutError):

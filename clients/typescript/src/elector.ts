@@ -147,7 +147,7 @@ export class Elector {
     const keeping = this.#keep(term, settled.signal);
     try {
       await lead(term);
-      return !term.signal.aborted;
+      return !term.signal.aborted && this.isLeader; // isLeader turns false first
     } catch (error) {
       if (term.signal.aborted && isStop(error)) return false;
       throw error;

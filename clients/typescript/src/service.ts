@@ -122,7 +122,10 @@ export class Service {
         this.#ask<T>(replica, path, undefined, { hold, timeout: TIMEOUT, signal }).then(resolve, (error: Error) => {
           failures.push(error.message);
           if (!(error instanceof Unreachable)) reject(error);
-          else if (failures.length === asked.length) reject(new Unreachable(failures.join("; ")));
+          else if (failures.length === asked.length) {
+            this.passOver(); // or a third replica would never be asked
+            reject(new Unreachable(failures.join("; ")));
+          }
         });
       }
     });

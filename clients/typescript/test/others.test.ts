@@ -224,3 +224,14 @@ test("the examples of the README run and end in silence", async (t) => {
     assert.deepEqual([await program.ended, program.lines.filter((line) => !line.startsWith("working on"))], [0, []]);
   }
 });
+
+test("an Elector stands again after a leader that follows isLeader", async (t) => {
+  const service = await serve(t);
+  const elector = new Elector("e", { url: service.url, ttl: 1, logger: recorder() });
+  const epochs: number[] = [];
+  await elector.run(async (term) => {
+    epochs.push(term.token);
+    while (epochs.length === 1 && elector.isLeader); // it blocks the renewals
+  });
+  assert.ok(epochs[1]! > epochs[0]!);
+});

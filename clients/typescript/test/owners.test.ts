@@ -3,8 +3,8 @@ import { once } from "node:events";
 import http from "node:http";
 import type { AddressInfo } from "node:net";
 import { test } from "node:test";
-import { watchOwners } from "../src/index.js";
-import { eventually, recorder } from "./rig.js";
+import { run, watchOwners } from "../src/index.js";
+import { aborted, eventually, recorder, serve } from "./rig.js";
 
 test("watchOwners waits for another owner, ignores an older map, and outlasts an outage", async (t) => {
   const waiting: http.ServerResponse[] = [];
@@ -32,4 +32,18 @@ test("watchOwners waits for another owner, ignores an older map, and outlasts an
   assert.equal(await owners.of("s"), "one");
   await answer(200, 6, "two");
   assert.equal(await other, "two");
+});
+
+test("watchOwners reaches the only replica that answers", async (t) => {
+  const [service, stop] = [await serve(t), new AbortController()];
+  const options = { url: service.url, labels: { address: "one" }, signal: stop.signal, drain: 0, logger: recorder() };
+  const running = run((share) => aborted(share.signal), "s", options);
+  const owners = watchOwners({ url: ["http://127.0.0.1:1", "http://127.0.0.1:2", service.url], logger: recorder() });
+  try {
+    assert.equal(await owners.of("s"), "one");
+  } finally {
+    owners.close();
+    stop.abort();
+    await running;
+  }
 });

@@ -200,7 +200,8 @@ class Elector:
             await outlast_cancellation(task, stop)
         except Lost:  # raised only after a cancellation
             raise asyncio.CancelledError from None
-        if share.lost.is_set() and (task.cancelled() or isinstance(task.exception(), Lost | None)):
+        lost = share.lost.is_set() or not term.left()  # is_leader turns false first
+        if lost and (task.cancelled() or isinstance(task.exception(), Lost | None)):
             return False
         task.result()
         return True

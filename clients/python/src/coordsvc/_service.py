@@ -173,6 +173,7 @@ class Service:
                 return poll.result()
             except Unreachable as outage:
                 failures.append(str(outage))
+        self.pass_over()  # or a third replica would never be asked
         raise Unreachable("; ".join(failures))
 
     def _ask(

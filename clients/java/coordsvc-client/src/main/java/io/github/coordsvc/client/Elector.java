@@ -13,8 +13,8 @@ import java.util.stream.Stream;
  * alive until it has ended.
  *
  * <p>The share's token is the epoch. The handler is interrupted before another candidate can lead.
- * After a lost term, the candidate stands again. If the handler ends by itself, the elector
- * releases the leadership, and ends too.
+ * After a lost term, the candidate stands again, whatever the handler has thrown then. If the
+ * handler ends by itself, the elector releases the leadership, and ends too.
  */
 public final class Elector implements AutoCloseable {
   /** How long close waits for a handler. */
@@ -84,11 +84,18 @@ public final class Elector implements AutoCloseable {
     try {
       for (long epoch = candidate.win(); epoch != 0; epoch = candidate.win()) {
         Share.Outcome outcome = lead(epoch, handler);
-        if (outcome.failure() != null && (!outcome.wasStopped() || outcome.failedWhileStopping())) {
+        if (!outcome.wasStopped() && outcome.failure() != null) {
+          throw outcome.failure();
+        }
+        if (closed.isDone() && outcome.failedWhileStopping()) {
           throw outcome.failure();
         }
         if (!outcome.wasStopped() || closed.isDone()) {
           return;
+        }
+        if (outcome.failedWhileStopping()) {
+          Background.warn(
+              "the leader of " + candidate.name + " stopped with an error", outcome.failure());
         }
         candidate.abandon(epoch);
       }

@@ -11,7 +11,6 @@ import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
@@ -119,7 +118,7 @@ final class Service {
    */
   CompletableFuture<Fields> waitAtTwo(Call call) {
     List<String> asked = replicas().stream().limit(2).toList();
-    List<UnreachableException> failures = new CopyOnWriteArrayList<>();
+    List<UnreachableException> failures = new ArrayList<>();
     CompletableFuture<Fields> first = new CompletableFuture<>();
     Consumer<Exception> failed =
         failure -> {
@@ -127,9 +126,12 @@ final class Service {
             first.completeExceptionally(failure);
             return;
           }
-          failures.add(outage);
-          if (failures.size() == asked.size()) {
-            first.completeExceptionally(joined(failures));
+          synchronized (failures) {
+            failures.add(outage);
+            if (failures.size() == asked.size()) {
+              passOver(); // or a third replica would never be asked
+              first.completeExceptionally(joined(failures));
+            }
           }
         };
     asked.forEach(replica -> inBackground(() -> ask(replica, call), first, failed));

@@ -1,6 +1,7 @@
 package io.github.coordsvc.client;
 
 import java.io.InterruptedIOException;
+import java.net.SocketException;
 import java.nio.channels.ClosedByInterruptException;
 import java.time.Duration;
 import java.util.Collection;
@@ -233,7 +234,10 @@ public final class Share {
         if (cause instanceof LostException
             || cause instanceof InterruptedException
             || cause instanceof InterruptedIOException
-            || cause instanceof ClosedByInterruptException) {
+            || cause instanceof ClosedByInterruptException
+            // A virtual thread in a socket's read gets this.
+            || cause instanceof SocketException
+                && "Closed by interrupt".equals(cause.getMessage())) {
           return false;
         }
         cause = cause.getCause();
@@ -267,7 +271,7 @@ public final class Share {
   }
 
   private synchronized Outcome finish(Throwable failure) {
-    Outcome result = new Outcome(hasEnded(), failure);
+    Outcome result = new Outcome(hasEnded() || !valid.getAsBoolean(), failure);
     thread = null;
     end();
     return result;

@@ -17,4 +17,14 @@ class ServiceTest {
     assertThrows(UnreachableException.class, () -> both.call(peers.until(Time.now())));
     assertEquals(List.of(), both.call(peers.until(Time.now() + 60)).objects("items"));
   }
+
+  @Test
+  void longPollReachesTheOnlyReplicaThatAnswers() {
+    Coordsvc group = SERVICE.newGroup();
+    Service three =
+        new Service(group.withServers("http://127.0.0.1:1", "http://127.0.0.1:2", SERVICE.url()));
+    Call peers = Call.get("/v1/peers").within(30);
+    assertThrows(UnreachableException.class, () -> Background.resultOf(three.waitAtTwo(peers)));
+    assertEquals(List.of(), three.waitAtTwo(peers).join().objects("items"));
+  }
 }

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
+import java.net.SocketException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -211,6 +212,35 @@ class WorkerTest {
         "epoch is larger: true",
         assertThrows(ExecutionException.class, second::await).getCause().getMessage());
     assertFalse(second.isLeader());
+  }
+
+  @Test
+  void electorStandsAgainWhateverItsInterruptedHandlerThrows() throws Exception {
+    Handler driver =
+        term -> {
+          steps.add(String.valueOf(term.token()));
+          term.awaitEnd();
+          throw new IOException("the connection is closed");
+        };
+    try (Elector elector = group.election("chief").ttl(Duration.ofSeconds(5)).start(driver)) {
+      long epoch = Long.parseLong(steps.take());
+      String term = Json.write(Map.of("identity", elector.identity(), "epoch", epoch));
+      SERVICE.call("POST", "/v1/elections/chief/release?group=" + group.group, term);
+      assertTrue(Long.parseLong(steps.take()) > epoch);
+    }
+  }
+
+  @Test
+  void handlerThatSeesTheEndFirstCountsAsStopped() {
+    AtomicBoolean valid = new AtomicBoolean(true);
+    Handler reads =
+        share -> {
+          valid.set(false);
+          throw new IOException(new SocketException("Closed by interrupt"));
+        };
+    Share.Outcome outcome = new Share("s", 1).run(reads, Thread::new, valid::get).join();
+    assertTrue(outcome.wasStopped());
+    assertFalse(outcome.failedWhileStopping());
   }
 
   /** Returns the group, with one request that fails unexpectedly each time that the flag is set. */
