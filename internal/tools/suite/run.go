@@ -128,7 +128,7 @@ func (r *runner) test(s stage, out io.Writer) (events []byte, err error) {
 	timeout := "10m"
 	if s.background {
 		priority = "19"
-		timeout = "30m"
+		timeout = "1h" // on a slow machine, it may get little time until the others have ended
 	}
 	args := []string{
 		"-n", priority, r.gotestsum, "--jsonfile", file.Name(), "--packages", strings.Join(packages, " "),
