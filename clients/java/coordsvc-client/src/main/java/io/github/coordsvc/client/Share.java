@@ -271,8 +271,8 @@ public final class Share {
   }
 
   private synchronized Outcome finish(Throwable failure) {
-    Outcome result = new Outcome(hasEnded() || !valid.getAsBoolean(), failure);
     thread = null;
+    Outcome result = new Outcome(!isHeld(), failure);
     end();
     return result;
   }
