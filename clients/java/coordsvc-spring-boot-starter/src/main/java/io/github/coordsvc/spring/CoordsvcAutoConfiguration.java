@@ -4,7 +4,6 @@ import io.github.coordsvc.client.Coordsvc;
 import io.github.coordsvc.client.Elector;
 import io.github.coordsvc.client.Worker;
 import java.nio.file.Path;
-import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import org.apache.commons.logging.LogFactory;
@@ -117,11 +116,15 @@ public final class CoordsvcAutoConfiguration {
   private Optional<Worker.Builder> worker(ConfigurableApplicationContext context) {
     List<WorkerCustomizer> customizers = AnnotatedMethods.in(context.getBeanFactory());
     // Those of a parent context belong to the parent's worker.
-    Collection<WorkerCustomizer> own = context.getBeansOfType(WorkerCustomizer.class).values();
+    ApplicationContext parent = context.getParent();
+    List<WorkerCustomizer> inherited =
+        parent == null
+            ? List.of()
+            : parent.getBeanProvider(WorkerCustomizer.class).stream().toList();
     context
         .getBeanProvider(WorkerCustomizer.class)
         .orderedStream()
-        .filter(own::contains)
+        .filter(customizer -> !inherited.contains(customizer))
         .forEach(customizers::add);
     if (customizers.isEmpty()) {
       LogFactory.getLog(getClass())

@@ -25,6 +25,7 @@ import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Scope;
 import org.springframework.context.event.ApplicationEventMulticaster;
 import org.springframework.context.event.ContextRefreshedEvent;
 import org.springframework.context.event.EventListener;
@@ -94,6 +95,14 @@ class StarterTest {
     @Bean
     WorkerCustomizer names() {
       return worker -> worker.serve("s", Share::awaitEnd);
+    }
+  }
+
+  @Scope("prototype")
+  static class Prototype implements WorkerCustomizer {
+    @Override
+    public void customize(Worker.Builder worker) {
+      worker.serve("s", Share::awaitEnd);
     }
   }
 
@@ -180,6 +189,13 @@ class StarterTest {
       lifecycle.start();
       assertEquals(Optional.of(first), lifecycle.worker());
       assertEquals(Optional.empty(), child.getBean(WorkerLifecycle.class).worker());
+    }
+  }
+
+  @Test
+  void customizerOfPrototypeScopeApplies() {
+    try (ConfigurableApplicationContext app = run(Prototype.class, "coordsvc.group=prototype")) {
+      assertTrue(app.getBean(WorkerLifecycle.class).worker().isPresent());
     }
   }
 
