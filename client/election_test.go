@@ -102,6 +102,30 @@ func TestCampaign_ALeaderStopsBeforeItsLeaseEndsWhateverTheServersDo(t *testing.
 	}
 }
 
+func TestCampaign_TheLeaseCountsFromTheRequestAndNotFromItsLateAnswer(t *testing.T) {
+	for name, answered := range map[string]time.Duration{
+		"the first": 1600 * time.Millisecond, "a renewal": 10 * time.Second,
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				n, u, l := newNetwork(), &urn{}, &leading{}
+				n.set("a", func(r request) (int, any) {
+					defer time.Sleep(1500 * time.Millisecond)
+					return u.answer(r)
+				})
+				w, _ := n.worker(t, client.Options{}, "a")
+				_, err := w.Campaign(client.Candidacy{Name: "e", TTL: 6 * time.Second, Lead: l.lead})
+				require.NoError(t, err)
+				pass(answered)
+				n.set("a", nil)
+				pass(10 * time.Second)
+				require.Len(t, l.ended, 1)
+				assert.Equal(t, 300*time.Millisecond, u.until.Sub(l.ended[0]), "a twentieth before a rival can lead")
+			})
+		})
+	}
+}
+
 func TestCampaign_ALeadThatReturnsOrPanicsGivesTheTermUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n, u := newNetwork(), &urn{}

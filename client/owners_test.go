@@ -35,7 +35,7 @@ func TestOwners_WaitsForAnotherOwnerIgnoresOlderMapsAndOutlastsAnOutage(t *testi
 		p := newPlacer()
 		answer := func(status, version int, address any) {
 			p.set("a", func(request) (int, any) {
-				<-time.After(time.Second)
+				time.Sleep(time.Second)
 				return status, object{"version": version, "owners": []object{
 					{"instance_id": "w", "address": address, "subscriptions": []string{"s"}},
 				}}
@@ -75,7 +75,7 @@ func TestOwners_ReachTheOnlyServerThatAnswers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPlacer()
 		p.set("a", func(request) (int, any) {
-			<-time.After(time.Second)
+			time.Sleep(time.Second)
 			return http.StatusOK, object{"version": 1, "owners": []object{
 				{"instance_id": "w", "address": "one", "subscriptions": []string{"s"}},
 			}}

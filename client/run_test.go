@@ -33,7 +33,7 @@ func newPlacer() *placer {
 	p := &placer{network: newNetwork("a"), running: map[string]int64{}}
 	p.set("a", func(r request) (int, any) {
 		if r.path == heldPath {
-			<-time.After(time.Second)
+			time.Sleep(time.Second)
 			r.path = "/v1/heartbeats"
 		}
 		return serving(func() object {
@@ -58,7 +58,7 @@ func (p *placer) give(revision int, whenCutOff string, tokens map[string]int64) 
 }
 
 func (p *placer) after(d time.Duration) map[string]int64 {
-	<-time.After(d)
+	time.Sleep(d)
 	synctest.Wait()
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -73,7 +73,7 @@ func (p *placer) handler(stopping time.Duration) client.Handler {
 		p.mu.Unlock()
 		s.Report(7, 1500*time.Millisecond)
 		<-ctx.Done()
-		<-time.After(stopping)
+		time.Sleep(stopping)
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		delete(p.running, s.Subscription)

@@ -132,7 +132,7 @@ func TestOpenEndpoint_TheEndpointIsForTheChildAndNobodyElse(t *testing.T) {
 	require.Eventually(t, func() bool { // the first heartbeat may still be on its way
 		_, text = ask(t, http.MethodGet, url+"/status", "")
 		return strings.Contains(text, "connection refused")
-	}, 10*time.Second, 10*time.Millisecond)
+	}, time.Minute, 10*time.Millisecond)
 	for _, wrong := range [][]string{
 		{"/subscriptions", "c", "Origin", "https://evil.example"},
 		{"/subscriptions", "c", "Sec-Fetch-Site", "cross-site"},

@@ -130,7 +130,7 @@ func tourWorkers(h *harness) {
 	r.decode(t, &beat)
 	assert.Equal(t, apigen.PeerStatusHealthy, beat.Status)
 	assert.EqualValues(t, "accepted", beat.Outcome)
-	assert.InDelta(t, 15, beat.HeartbeatTimeoutSeconds, 0)
+	assert.InDelta(t, 3600, beat.HeartbeatTimeoutSeconds, 0)
 	assert.Equal(t, "node-a", *beat.Leader)
 	h.want(200, "POST", "/v1/heartbeats",
 		`{"instance_id":"worker-3","group":"orders","subscriptions":["order-projection","a/b"]}`)

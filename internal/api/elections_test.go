@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/assert"
@@ -19,13 +20,13 @@ import (
 func tourElections(h *harness) {
 	t := h.t
 	var a apigen.ElectionAttempt
-	h.want(200, "POST", "/v1/elections/nightly%2Freport/acquire", `{"identity":"w-1","ttl_seconds":30}`).decode(t, &a)
+	h.want(200, "POST", "/v1/elections/nightly%2Freport/acquire", `{"identity":"w-1","ttl_seconds":3600}`).decode(t, &a)
 	assert.True(t, a.IsLeader)
 	assert.Equal(t, "nightly/report", a.Name)
 	assert.Equal(t, "w-1", *a.CurrentLeader)
 	epoch := a.Epoch
 	assert.Positive(t, epoch)
-	assert.InDelta(t, 30, a.LeaseRemainingSeconds, 0.1)
+	assert.Positive(t, a.LeaseRemainingSeconds)
 	h.want(200, "POST", "/v1/elections/nightly%2Freport/acquire", `{"identity":"w-2","ttl_seconds":1.5}`).decode(t, &a)
 	assert.False(t, a.IsLeader)
 	assert.Equal(t, "w-1", *a.CurrentLeader)
@@ -183,8 +184,23 @@ func TestLongPoll_AWaitingRequestEndsWithItsClient(t *testing.T) {
 
 func TestLongPoll_AnAnswerMayComeLaterThanTheServersOwnLimit(t *testing.T) {
 	t.Parallel()
-	h := startWith(t, setup{server: shortWriteTimeout})
-	h.want(200, "GET", "/v1/orphans?claimable=true&wait=300ms", nil)
+	synctest.Test(t, func(t *testing.T) {
+		h := startInBubble(t, setup{server: shortWriteTimeout})
+		h.want(200, "GET", "/v1/orphans?claimable=true&wait=300ms", nil)
+	})
+}
+
+func TestGetElection_CountsTheLeaseDown(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		h := startInBubble(t, setup{})
+		var a apigen.ElectionAttempt
+		h.want(200, "POST", "/v1/elections/e/acquire", `{"identity":"a","ttl_seconds":30}`).decode(t, &a)
+		assert.InDelta(t, 30, a.LeaseRemainingSeconds, 0)
+		time.Sleep(10 * time.Second)
+		h.want(200, "POST", "/v1/elections/e/acquire", `{"identity":"b","ttl_seconds":30}`).decode(t, &a)
+		assert.InDelta(t, 20, a.LeaseRemainingSeconds, 0.11, "the timers advance in ticks of 0.1 s")
+	})
 }
 
 func shortWriteTimeout(s *httptest.Server) { s.Config.WriteTimeout = 100 * time.Millisecond }

@@ -28,6 +28,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/rules"
 	"github.com/coordsvc/coordsvc/internal/webhook"
+	"github.com/coordsvc/coordsvc/test/pipes"
 )
 
 // patience is how long a test waits for what must come to be so: only a broken product lets it run out.
@@ -79,6 +80,8 @@ type setup struct {
 	api     func(*Options)
 	service func(*coordinator.Options)
 	server  func(*httptest.Server)
+	// network replaces the sockets, for a test in a synctest bubble.
+	network *pipes.Listener
 }
 
 // impatient is for a store that goes away: a change waits for it only so long.
@@ -87,6 +90,13 @@ func impatient(o *coordinator.Options) { o.Patience = 2 * time.Second }
 func start(t *testing.T) *harness {
 	t.Helper()
 	return startWith(t, setup{})
+}
+
+// startInBubble is for a test that depends on time. Its heartbeat timeout is the default.
+func startInBubble(t *testing.T, with setup) *harness {
+	t.Helper()
+	with.network = pipes.Listen()
+	return startWith(t, with)
 }
 
 func startWith(t *testing.T, with setup) *harness {
@@ -108,6 +118,9 @@ func startWith(t *testing.T, with setup) *harness {
 		Limits: model.DefaultLimits(),
 		Parts:  func() []model.PartHealth { return []model.PartHealth{bus.Health(), elector.Health()} },
 	}
+	if with.network == nil {
+		options.Rules.Default.HeartbeatTimeout = time.Hour
+	}
 	if with.service != nil {
 		with.service(&options)
 	}
@@ -124,7 +137,7 @@ func startWith(t *testing.T, with setup) *harness {
 		with.api(&apiOptions)
 	}
 	h.api = New(apiOptions)
-	h.serve(with.server)
+	h.serve(with)
 	h.awaitEvent(model.EventLeaderChanged)
 	return h
 }
@@ -147,14 +160,19 @@ func run(t *testing.T, parts ...func(context.Context) error) {
 	})
 }
 
-func (h *harness) serve(adjust func(*httptest.Server)) {
+func (h *harness) serve(with setup) {
 	server := httptest.NewUnstartedServer(h.api)
-	if adjust != nil {
-		adjust(server)
+	transport := &http.Transport{}
+	h.url = "http://" + server.Listener.Addr().String()
+	if with.network != nil {
+		require.NoError(h.t, server.Listener.Close())
+		server.Listener = with.network
+		transport.DialContext = with.network.Dial
+	}
+	if with.server != nil {
+		with.server(server)
 	}
 	server.Start()
-	transport := &http.Transport{}
-	h.url = server.URL
 	h.client = &http.Client{Transport: &checkedTransport{h: h, next: transport}}
 	h.t.Cleanup(func() {
 		h.endTerm()

@@ -37,11 +37,10 @@ func startOnPipes(t *testing.T, store *gatedStore, protocols *http.Protocols) (*
 	t.Helper()
 	network := pipes.Listen()
 	h := startWith(t, setup{
+		network: network,
 		service: func(o *coordinator.Options) { store.Store, o.Store = o.Store, store },
 		server: func(s *httptest.Server) {
-			require.NoError(t, s.Listener.Close())
 			var callers cluster.Inbounds
-			s.Listener = network
 			s.Config.Protocols = protocols
 			s.Config.ConnContext = callers.Accepted
 			s.Config.ConnState = callers.Changed

@@ -13,6 +13,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -152,38 +153,42 @@ func TestBind_ABodyOfUnknownLengthIsBoundedToo(t *testing.T) {
 
 func TestAnswerTo_WhileTheStoreIsAwayDurableWritesSayWhenToComeBack(t *testing.T) {
 	t.Parallel()
-	h := startWith(t, setup{service: impatient})
-	h.want(200, "POST", "/v1/heartbeats", `{"instance_id":"a"}`)
-	h.store.goAway(fmt.Errorf("disk: secret/path: %w", model.ErrUnavailable))
-	for _, path := range []string{"/v1/shutdowns", "/v1/webhooks"} {
-		body := `{"instance_id":"a","intent":"graceful","url":"http://127.0.0.1/"}`
-		r := h.want(503, "POST", path, body)
-		assert.Equal(t, "5", r.header.Get("Retry-After"), path)
-		assert.Equal(t, "unavailable", slug(r.problem(t)))
-		assert.NotContains(t, string(r.body), "secret")
-	}
-	h.want(200, "POST", "/v1/heartbeats", `{"instance_id":"a"}`)
-	h.want(200, "GET", "/v1/peers", nil)
-	h.store.goAway(nil)
-	h.want(202, "POST", "/v1/shutdowns", `{"instance_id":"a","intent":"graceful"}`)
+	synctest.Test(t, func(t *testing.T) {
+		h := startInBubble(t, setup{service: impatient})
+		h.want(200, "POST", "/v1/heartbeats", `{"instance_id":"a"}`)
+		h.store.goAway(fmt.Errorf("disk: secret/path: %w", model.ErrUnavailable))
+		for _, path := range []string{"/v1/shutdowns", "/v1/webhooks"} {
+			body := `{"instance_id":"a","intent":"graceful","url":"http://127.0.0.1/"}`
+			r := h.want(503, "POST", path, body)
+			assert.Equal(t, "5", r.header.Get("Retry-After"), path)
+			assert.Equal(t, "unavailable", slug(r.problem(t)))
+			assert.NotContains(t, string(r.body), "secret")
+		}
+		h.want(200, "POST", "/v1/heartbeats", `{"instance_id":"a"}`)
+		h.want(200, "GET", "/v1/peers", nil)
+		h.store.goAway(nil)
+		h.want(202, "POST", "/v1/shutdowns", `{"instance_id":"a","intent":"graceful"}`)
+	})
 }
 
 func TestHeartbeat_AFailingStoreRefusesNewsAndStillRenewsLeases(t *testing.T) {
 	t.Parallel()
-	const holder = `{"identity":"a","ttl_seconds":600}`
-	h := startWith(t, setup{service: impatient})
-	h.want(200, "POST", "/v1/heartbeats", `{"instance_id":"a"}`)
-	var held struct{ Epoch int64 }
-	require.NoError(t, json.Unmarshal(h.want(200, "POST", "/v1/elections/held/acquire", holder).body, &held))
-	term := fields{"identity": "a", "epoch": held.Epoch}
-	h.store.goAway(model.ErrUnavailable)
-	h.want(503, "POST", "/v1/elections/new/acquire", holder)
-	h.want(503, "POST", "/v1/heartbeats", `{"instance_id":"new"}`)
-	h.want(503, "POST", "/v1/heartbeats", `{"instance_id":"a","subscriptions":["new"]}`)
-	h.want(200, "POST", "/v1/elections/held/acquire", holder)
-	h.want(200, "POST", "/v1/elections/held/renew", term)
-	h.want(503, "POST", "/v1/elections/held/acquire", `{"identity":"b","ttl_seconds":600}`)
-	h.want(503, "POST", "/v1/elections/held/release", term)
+	synctest.Test(t, func(t *testing.T) {
+		const holder = `{"identity":"a","ttl_seconds":600}`
+		h := startInBubble(t, setup{service: impatient})
+		h.want(200, "POST", "/v1/heartbeats", `{"instance_id":"a"}`)
+		var held struct{ Epoch int64 }
+		require.NoError(t, json.Unmarshal(h.want(200, "POST", "/v1/elections/held/acquire", holder).body, &held))
+		term := fields{"identity": "a", "epoch": held.Epoch}
+		h.store.goAway(model.ErrUnavailable)
+		h.want(503, "POST", "/v1/elections/new/acquire", holder)
+		h.want(503, "POST", "/v1/heartbeats", `{"instance_id":"new"}`)
+		h.want(503, "POST", "/v1/heartbeats", `{"instance_id":"a","subscriptions":["new"]}`)
+		h.want(200, "POST", "/v1/elections/held/acquire", holder)
+		h.want(200, "POST", "/v1/elections/held/renew", term)
+		h.want(503, "POST", "/v1/elections/held/acquire", `{"identity":"b","ttl_seconds":600}`)
+		h.want(503, "POST", "/v1/elections/held/release", term)
+	})
 }
 
 // Whoever passed a request on to a leader whose term ends under it may ask the next one, whatever the request was.

@@ -58,6 +58,7 @@ func options(t *testing.T) app.Options {
 	t.Helper()
 	o := app.Defaults()
 	o.Listen, o.DataDir = "127.0.0.1:0", t.TempDir()
+	o.HeartbeatTimeout = time.Hour
 	return o
 }
 
@@ -134,7 +135,7 @@ func TestRun_TheFirstHeartbeatIsAnswered(t *testing.T) {
 	})
 	require.Equal(t, http.StatusOK, status)
 	assert.Equal(t, "healthy", answer["status"])
-	assert.InDelta(t, 15, answer["heartbeat_timeout_seconds"], 0)
+	assert.InDelta(t, 3600, answer["heartbeat_timeout_seconds"], 0)
 	assert.Contains(t, s.text("/readyz"), `"ready":true`)
 	assert.Contains(t, s.text("/"), "w1")
 	assert.Contains(t, s.text("/openapi.yaml"), "openapi: 3.0.3")
@@ -180,12 +181,12 @@ func TestRun_GroupsHaveTheirOwnTimeout(t *testing.T) {
 	_, fast := s.call(http.MethodPost, "/v1/heartbeats", map[string]any{"instance_id": "w1", "group": "fast"})
 	_, shared := s.call(http.MethodPost, "/v1/heartbeats", map[string]any{"instance_id": "w1", "group": "shared"})
 	assert.InDelta(t, 1, fast["heartbeat_timeout_seconds"], 0)
-	assert.InDelta(t, 15, shared["heartbeat_timeout_seconds"], 0)
+	assert.InDelta(t, 3600, shared["heartbeat_timeout_seconds"], 0)
 	_, summary := s.call(http.MethodGet, "/v1/summary", nil)
 	groups, ok := summary["groups"].([]any)
 	require.True(t, ok)
 	assert.Contains(t, fmt.Sprint(groups...),
-		"group:shared heartbeat_timeout_seconds:15 mass_staleness_until:<nil> open_orphans:0")
+		"group:shared heartbeat_timeout_seconds:3600 mass_staleness_until:<nil> open_orphans:0")
 	assert.Contains(t, fmt.Sprint(groups...), "shared_subscriptions:true")
 	s.end()
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/query"
+	"github.com/coordsvc/coordsvc/test/timed"
 )
 
 // orphaning makes a peer of a group shut down and leave n orphans.
@@ -113,15 +114,8 @@ func TestPage_CostDoesNotGrowWithTheTable(t *testing.T) {
 		"versions":          func(c *Coordinator) { c.reader.LabelCounts("", "version", 20) },
 		"glance":            func(c *Coordinator) { c.reader.Glance("g") },
 	} {
-		fastest := []time.Duration{time.Hour, time.Hour}
-		for range 50 {
-			for i, c := range []*Coordinator{small, large} {
-				began := time.Now()
-				read(c)
-				fastest[i] = min(fastest[i], time.Since(began))
-			}
-		}
-		assert.Less(t, fastest[1], 6*fastest[0], "%s, with 15 times the records", name)
+		work := func(c *Coordinator) time.Duration { return timed.LeastWork(t, func() { read(c) }) }
+		assert.Less(t, work(large), 6*work(small), "%s, with 15 times the records", name)
 	}
 	list, err := large.reader.Orphans(query.OrphanQuery{Page: one, Claimable: true})
 	require.NoError(t, err)

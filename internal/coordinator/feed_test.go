@@ -130,7 +130,7 @@ func TestInvalidations_EachChangeRaisesTheRevision(t *testing.T) {
 type slow struct{ memory }
 
 func (s *slow) Load(ctx context.Context, term string) (map[string][]byte, uint64, error) {
-	<-time.After(time.Minute)
+	time.Sleep(time.Minute)
 	return s.memory.Load(ctx, term)
 }
 

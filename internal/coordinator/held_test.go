@@ -33,7 +33,7 @@ func holders(t *testing.T, c *Coordinator, n int, canServe ...string) (all []*ho
 		all = append(all, h)
 		go h.run(t.Context(), model.Heartbeat{InstanceID: h.id, Incarnation: h.id, CanServe: canServe})
 	}
-	<-time.After(4 * time.Second)
+	time.Sleep(4 * time.Second)
 	return all
 }
 

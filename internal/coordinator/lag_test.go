@@ -19,7 +19,7 @@ func reportWork(t *testing.T, c *Coordinator, w model.Work) query.Lag {
 		InstanceID: "a", Subscriptions: []string{"s"}, Work: map[string]model.Work{"s": w},
 	})
 	require.NoError(t, err)
-	<-time.After(5 * time.Second)
+	time.Sleep(5 * time.Second)
 	return c.reader.Lags("", 1)[0]
 }
 

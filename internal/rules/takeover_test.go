@@ -303,6 +303,10 @@ func TestAcquire_GrantsOneLeaderWithGrowingEpochs(t *testing.T) {
 	second, won := acquire("b")
 	assert.True(t, won)
 	assert.Greater(t, second.Epoch, first.Epoch)
+	require.NoError(t, resign("b", second.Epoch))
+	earlier := second.Epoch
+	second, _ = acquire("b")
+	require.ErrorIs(t, resign("b", earlier), model.ErrNotHolder, "a late release must not end the holder's next term")
 	require.NoError(t, w.entry(func(d *state.Draft) error {
 		ExpireElection(d, state.Name("g", "report"), start)
 		return nil

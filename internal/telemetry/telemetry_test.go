@@ -68,7 +68,10 @@ func TestHandler_EveryMetricIsShownUnderItsName(t *testing.T) {
 	m.ReadState(func() telemetry.State {
 		return telemetry.State{Summary: query.Summary{
 			Groups: []query.GroupSummary{
-				{Group: "orders", Peers: map[model.Status]int{"healthy": 2, "stale": 1}, OpenOrphans: 5, Overdue: 6},
+				{
+					Group: "orders", Peers: map[model.Status]int{"healthy": 2, "stale": 1},
+					OpenOrphans: 5, Overdue: 6, Stuck: 3, Flapping: 4,
+				},
 			},
 			Leader: query.Leader{IsLeader: true, Epoch: 7}, Parts: []model.PartHealth{{Name: "bus"}},
 		}, WebhookQueueDepth: 9, Streams: 2}
@@ -96,6 +99,8 @@ func TestHandler_EveryMetricIsShownUnderItsName(t *testing.T) {
 		`coordsvc_peers{group="orders",status="stale"} 1`,
 		`coordsvc_orphans_open{group="orders"} 5`,
 		`coordsvc_peers_overdue{group="orders"} 6`,
+		`coordsvc_peers_stuck{group="orders"} 3`,
+		`coordsvc_peers_flapping{group="orders"} 4`,
 		`coordsvc_leader 1`,
 		`coordsvc_epoch 7`,
 		`coordsvc_part_ready{part="bus"} 0`,

@@ -83,7 +83,7 @@ func (f *fleet) drain(id string, within time.Duration) {
 func (f *fleet) crash(id string) string {
 	f.t.Helper()
 	f.beat(id, "work-"+id)
-	<-time.After(16 * time.Second)
+	time.Sleep(16 * time.Second)
 	return f.Reader().PeerOrphans(model.PeerKey{Group: model.DefaultGroup, InstanceID: id}, 1).Items[0].ID
 }
 
@@ -134,7 +134,7 @@ func TestPeerStatus_PagesDoNotCallALateWorkerDead(t *testing.T) {
 	withFleet(t, func(_ *testing.T, f *fleet) {
 		f.drain("a", 5*time.Second)
 		f.shows("/subscriptions", "work-a Draining under a minute a until 00:00:05")
-		<-time.After(6 * time.Second)
+		time.Sleep(6 * time.Second)
 		f.shows("/drains", "due now", "may still be working")
 		f.shows("/?status=draining", "1 Draining Groups", "a Due", "due now 10 in flight")
 		f.shows("/orphans", "a Due")
@@ -145,7 +145,7 @@ func TestPeerStatus_PagesDoNotCallALateWorkerDead(t *testing.T) {
 		f.shows("/peers?status=terminated", "No peer matches")
 		f.shows("/orphans", "a Overdue")
 		f.shows("/subscriptions", "work-a Overdue under a minute a since 00:00:05")
-		<-time.After(16 * time.Second)
+		time.Sleep(16 * time.Second)
 		f.shows("/drains", "No peer is draining")
 		f.shows("/", "0 Peers +1 ended", "ended 00:00:06")
 		f.shows("/subscriptions", "work-a Standing still under a minute none")
@@ -186,7 +186,7 @@ func TestElectionsShowTheExpiredFirst(t *testing.T) {
 			_, _, err := f.AcquireElection(t.Context(), coordinator.Lease{Name: name, Identity: "w", TTL: ttl})
 			require.NoError(t, err)
 		}
-		<-time.After(2 * time.Second)
+		time.Sleep(2 * time.Second)
 		assert.Regexp(t, "ledger-close Expired none .* a Held", f.reads("/elections"))
 	})
 }
@@ -213,7 +213,7 @@ func TestAskReleaseEndsAClaimWhoseHolderDoesNotStart(t *testing.T) {
 		for range 3 {
 			f.shows("/?group=default", "claimed by a ready", "1 claimed")
 			f.beat("a")
-			<-time.After(10 * time.Second)
+			time.Sleep(10 * time.Second)
 		}
 		f.shows("/orphans", "claimed by a has not started", "Release work-z")
 		f.shows("/assignments", "Not started", "Release work-z")

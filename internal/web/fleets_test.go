@@ -49,7 +49,7 @@ func (f *pods) leave(id string, within time.Duration) {
 func (f *pods) live(d time.Duration) {
 	const every = 10 * time.Second
 	for ; d > 0; d -= every {
-		<-time.After(min(d, every))
+		time.Sleep(min(d, every))
 		for _, hb := range f.running {
 			f.must(f.Heartbeat(f.t.Context(), hb))
 		}

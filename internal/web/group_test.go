@@ -37,7 +37,7 @@ func (c *crew) work(d time.Duration) {
 				hb.Subscriptions = each(reply.List.Grants, func(g model.Grant) string { return g.Subscription })
 			}
 		}
-		<-time.After(time.Second / 2)
+		time.Sleep(time.Second / 2)
 	}
 }
 

@@ -116,7 +116,7 @@ func TestWorkloads_PagesShowWhatIsDeclaredMissingAndBehind(t *testing.T) {
 				InstanceID: "a", Subscriptions: []string{"p0", "p1"},
 				Work: map[string]model.Work{"p0": {BehindSeconds: 3}, "p1": {BehindSeconds: 90}},
 			}))
-			<-time.After(4 * time.Second)
+			time.Sleep(4 * time.Second)
 		}
 		f.shows("/", "1 subscription stands still in default, for under a minute. p2", "default 2 of 3 1 1 1 min 30 s p1")
 		f.shows("/subscriptions", "default 3 2 1", "p2 Waiting under a minute No healthy worker")
@@ -132,7 +132,7 @@ func TestSuccessors_ThePageOfAWorkerSaysWhoWouldTakeOver(t *testing.T) {
 				InstanceID: id, Incarnation: "1", CanServe: offer, Subscriptions: runs,
 			}))
 		}
-		<-time.After(4 * time.Second)
+		time.Sleep(4 * time.Second)
 		f.shows("/peers/a", "If it leaves No worker can take u b takes s")
 	})
 }
@@ -148,7 +148,7 @@ func TestSeats_ShowAPreparation(t *testing.T) {
 			return reply.List.Revision
 		}
 		beat("a", 0)
-		<-time.After(6 * time.Second)
+		time.Sleep(6 * time.Second)
 		beat("a", beat("a", 0), "shard")
 		beat("b", 0)
 		f.must(f.Move(t.Context(), model.SubscriptionKey{Group: model.DefaultGroup, Subscription: "shard"}, "b"))
@@ -172,7 +172,7 @@ func TestSeats_ShowWeightsCordonsAndPins(t *testing.T) {
 					follows[id] = int64(reply.List.Revision)
 				}
 			}
-			<-time.After(5 * time.Second)
+			time.Sleep(5 * time.Second)
 		}
 		f.must(f.Cordon(t.Context(), model.PeerKey{Group: model.DefaultGroup, InstanceID: "c"}, "<b>heap</b>"))
 		f.must(f.Move(t.Context(), model.SubscriptionKey{Group: model.DefaultGroup, Subscription: "big"}, "a"))

@@ -16,7 +16,7 @@ import (
 
 func sendOnce(t *testing.T, url string, adapt func(*Options)) (state.Attempt, verdict) {
 	t.Helper()
-	opts := Options{Timeout: 300 * time.Millisecond, DenyNetworks: nil}
+	opts := Options{Timeout: patience, DenyNetworks: nil}
 	if adapt != nil {
 		adapt(&opts)
 	}
@@ -85,12 +85,13 @@ func TestAttempt_AnswersAreJudged(t *testing.T) {
 
 func TestAttempt_RetryAfterAsDate(t *testing.T) {
 	t.Parallel()
+	now := time.Date(2026, 7, 27, 12, 0, 0, 0, time.UTC)
 	rc := newReceiver(t, func(_ int, w http.ResponseWriter, _ *http.Request) {
-		w.Header().Set("Retry-After", time.Now().Add(time.Minute).UTC().Format(http.TimeFormat))
+		w.Header().Set("Retry-After", now.Add(time.Minute).Format(http.TimeFormat))
 		w.WriteHeader(http.StatusServiceUnavailable)
 	})
-	_, v := sendOnce(t, rc.URL, nil)
-	assert.InDelta(t, 60, v.retryAfter.Seconds(), 2)
+	_, v := sendOnce(t, rc.URL, func(o *Options) { o.Now = func() time.Time { return now } })
+	assert.Equal(t, time.Minute, v.retryAfter)
 }
 
 func TestAttempt_RedirectsAreNotFollowed(t *testing.T) {
@@ -107,7 +108,7 @@ func TestAttempt_RedirectsAreNotFollowed(t *testing.T) {
 
 func TestAttempt_NoAnswerIsAFailure(t *testing.T) {
 	t.Parallel()
-	a, v := sendOnce(t, newReceiver(t, hang).URL, nil)
+	a, v := sendOnce(t, newReceiver(t, hang).URL, func(o *Options) { o.Timeout = 300 * time.Millisecond })
 	assert.Equal(t, OutcomeTimeout, v.outcome)
 	assert.Equal(t, "no answer within 300ms", a.Error)
 	assert.GreaterOrEqual(t, a.Duration, 300*time.Millisecond)

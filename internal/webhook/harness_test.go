@@ -72,6 +72,7 @@ func newRig(t *testing.T, adapt func(*Options)) *rig {
 	r := &rig{t: t, dir: t.TempDir(), elector: &elector{}, logs: &lockedBuffer{}}
 	r.opts = Options{
 		RetrySchedule: []time.Duration{20 * time.Millisecond, 20 * time.Millisecond, 20 * time.Millisecond},
+		Timeout:       patience,
 		DashboardURL:  "https://c.example/",
 		StopGrace:     50 * time.Millisecond,
 		Logger:        slog.New(slog.NewTextHandler(r.logs, &slog.HandlerOptions{Level: slog.LevelDebug})),

@@ -29,7 +29,7 @@ func TestRun_RestartedAtRandomInstants(t *testing.T) {
 				expected[deliveryID(event, h.ID)] = true
 			}
 		}
-		<-time.After(time.Duration(random.IntN(20_000)) * time.Microsecond)
+		time.Sleep(time.Duration(random.IntN(20_000)) * time.Microsecond)
 		r.restart()
 	}
 	for id := range expected {

@@ -15,6 +15,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules"
 	"github.com/coordsvc/coordsvc/internal/state"
+	"github.com/coordsvc/coordsvc/test/timed"
 )
 
 // overloaded is a leader whose ledger refuses every attempt.
@@ -45,15 +46,7 @@ func TestNextLooksOnlyAtManualDeliveriesOfADisabledEndpoint(t *testing.T) {
 	d, disabled := &state.Draft{State: state.New()}, &state.Webhook{ID: "wh"}
 	d.Open(time.Now())
 	s := &sender{e: New(nil, Options{})}
-	fastest := func() time.Duration {
-		least := time.Hour
-		for range 100 {
-			began := time.Now()
-			s.next(&d.State, disabled)
-			least = min(least, time.Since(began))
-		}
-		return max(least, time.Microsecond)
-	}
+	fastest := func() time.Duration { return timed.LeastWork(t, func() { s.next(&d.State, disabled) }) }
 	empty := fastest()
 	for i := range 5000 {
 		d.PutDelivery(&state.Delivery{ID: fmt.Sprint("msg_", i), WebhookID: "wh", NextAttemptAt: d.Now})

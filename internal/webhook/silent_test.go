@@ -28,7 +28,7 @@ func TestSend_SilentConnectionsCostOneAttempt(t *testing.T) {
 				}
 			})
 			trust := server.Client().Transport.(*http.Transport).TLSClientConfig
-			opts := Options{Timeout: 3 * time.Second, TLS: trust}.withDefaults()
+			opts := Options{Timeout: 8 * time.Second, TLS: trust}.withDefaults()
 			c := newClient(&opts, newGuard(nil, nil))
 			t.Cleanup(c.close)
 			delivered := func(path string) bool {

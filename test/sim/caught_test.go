@@ -7,55 +7,98 @@ import (
 	"encoding/json"
 	"os"
 	"os/exec"
+	"path"
 	"path/filepath"
+	"regexp"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 )
 
+// suite is some tests of a package, with the settings of the simulation.
+type suite struct{ dir, tests, env string }
+
+// suitesFor returns the tests that must catch a mistake, the quickest first.
+func suitesFor(m mistake) []suite {
+	const rules, gateSeeds = "../../internal/rules", "SIM_SEEDS=32 SIM_MINUTES=6"
+	seeds := "SIM_SEEDS=" + cmp.Or(os.Getenv("SIM_SEEDS"), "1000")
+	switch {
+	case slices.Contains(gateMistakes, m):
+		return []suite{{path.Join("../../internal", path.Dir(m.file)), ".", gateSeeds}, {".", ".", gateSeeds}}
+	case slices.Contains(runMistakes, m):
+		return []suite{{rules, "Place", seeds}, {".", "Trouble", seeds}}
+	case slices.Contains(placementMistakes, m):
+		return []suite{
+			{rules, ".", seeds},
+			{"../../internal/coordinator", "HeldHeartbeat", seeds},
+			{".", "Scenario|WeightsSpread", seeds},
+			{".", "Restored", seeds},
+			{".", "SubscriptionHasOneOwner", seeds},
+		}
+	}
+	return []suite{{".", "NothingIsLost", seeds}}
+}
+
+var failedTest = regexp.MustCompile(`(?m)^ *--- FAIL: (Test\w+)`)
+
+// run returns the name of a test that has failed, or "". A timeout or a failed build shows nothing about a mistake, so
+// it ends the calling test.
+func (s suite) run(t *testing.T, flags ...string) (failed string) {
+	t.Helper()
+	args := slices.Concat([]string{"test", "-vet=off", "-failfast", "-timeout=20m", "-ldflags=-s"}, flags,
+		[]string{"-run", s.tests, "-skip", "AMillion|NoExtremeValue|CanBePlanted", s.dir})
+	cmd := exec.CommandContext(t.Context(), "go", args...)
+	cmd.Env = append(os.Environ(), strings.Fields(s.env)...)
+	out, err := cmd.CombinedOutput()
+	if err == nil {
+		return ""
+	}
+	found := failedTest.FindSubmatch(out)
+	require.NotNil(t, found, "not caught: the run has failed, but names no test\n%s", out[:min(len(out), 3000)])
+	return string(found[1])
+}
+
 func TestMistakesAreCaught(t *testing.T) {
-	caught := 0
-	all := slices.Concat(mistakes, placementMistakes, runMistakes)
-	for _, m := range all {
-		t.Run(m.name, func(t *testing.T) {
-			path, planted := m.plant(t)
-			dir := t.TempDir()
-			changed, overlay := filepath.Join(dir, "changed.go"), filepath.Join(dir, "overlay.json")
-			require.NoError(t, os.WriteFile(changed, []byte(planted), 0o600))
-			text, err := json.Marshal(map[string]map[string]string{"Replace": {path: changed}})
-			require.NoError(t, err)
-			require.NoError(t, os.WriteFile(overlay, text, 0o600))
-			// Most fall within the first few seeds. All of them take half a minute: who needs three times as long runs
-			// in circles, and is caught, too.
-			suites := [][2]string{{".", "NothingIsLost"}}
-			switch {
-			case slices.Contains(runMistakes, m):
-				suites = [][2]string{{"../../internal/rules", "Place"}, {".", "Trouble"}}
-			case slices.Contains(placementMistakes, m):
-				suites = [][2]string{
-					{"../../internal/rules", "."},
-					{".", "Scenario"},
-					{".", "WeightsSpread"},
-					{".", "OneOwner"},
-					{".", "Restored"},
-					{"../../internal/coordinator", "HeldHeartbeat"},
+	all := slices.Concat(mistakes, placementMistakes, runMistakes, gateMistakes)
+	// A test that fails anyway would catch everything.
+	passes := t.Run("control", func(t *testing.T) {
+		tried := map[suite]bool{}
+		for _, m := range all {
+			for _, s := range suitesFor(m) {
+				if !tried[s] {
+					tried[s] = true
+					require.Empty(t, s.run(t), "it fails without a mistake")
 				}
 			}
-			for _, suite := range suites {
-				cmd := exec.CommandContext(t.Context(), "go", "test", "-overlay", overlay, "-vet=off", "-failfast",
-					"-run", suite[1], "-timeout", "90s", suite[0])
-				cmd.Env = append(os.Environ(), "SIM_SEEDS="+cmp.Or(os.Getenv("SIM_SEEDS"), "1000"))
-				out, err := cmd.CombinedOutput()
-				require.NotContains(t, string(out), "build failed", "%s", out)
-				if err != nil {
-					t.Log("caught by", suite[1])
-					caught++
+		}
+	})
+	require.True(t, passes)
+	for _, m := range all {
+		t.Run(m.name, func(t *testing.T) {
+			t.Parallel()
+			overlay := m.overlay(t)
+			for _, s := range suitesFor(m) {
+				if failed := s.run(t, "-overlay", overlay); failed != "" {
+					t.Log("caught by", failed)
 					return
 				}
 			}
 			t.Error("not caught")
 		})
 	}
-	t.Logf("%d of %d caught", caught, len(all))
+}
+
+// overlay returns the file with which the go command builds the mistake.
+func (m mistake) overlay(t *testing.T) string {
+	t.Helper()
+	original, planted := m.plant(t)
+	dir := t.TempDir()
+	changed, overlay := filepath.Join(dir, "changed.go"), filepath.Join(dir, "overlay.json")
+	require.NoError(t, os.WriteFile(changed, []byte(planted), 0o600))
+	text, err := json.Marshal(map[string]map[string]string{"Replace": {original: changed}})
+	require.NoError(t, err)
+	require.NoError(t, os.WriteFile(overlay, text, 0o600))
+	return overlay
 }

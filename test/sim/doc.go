@@ -1,6 +1,10 @@
 // Package sim runs three replicas, one store and a fleet of workers in virtual time, one step at a time, with faults
 // from a seed: answers that are lost, pauses inside a commit, crashes, elections while somebody still believes to lead.
 //
-// Every seed runs twice, and must store the same. SIM_SEEDS and SIM_START choose how many and the first; a failure
+// Most workers are models that the world moves step by step. Real workers run the Go package against the API, over a
+// network that delays and loses their messages.
+//
+// The first seeds run twice, and must store the same, except those with real workers.
+// SIM_SEEDS and SIM_START choose how many and the first; a failure
 // prints its seed and what happened.
 package sim

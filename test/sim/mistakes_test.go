@@ -125,7 +125,7 @@ func (m mistake) plant(t *testing.T) (path, text string) {
 
 func TestMistakesCanBePlanted(t *testing.T) {
 	t.Parallel()
-	for _, m := range slices.Concat(mistakes, placementMistakes, runMistakes) {
+	for _, m := range slices.Concat(mistakes, placementMistakes, runMistakes, gateMistakes) {
 		t.Run(m.name, func(t *testing.T) {
 			t.Parallel()
 			path, text := m.plant(t)

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -17,6 +18,8 @@ import (
 type process struct {
 	state.Process
 
+	// real is nil unless the Go package sends the heartbeats and follows the lists.
+	real    *realWorker
 	route   worker
 	version string
 	// machine is where a supervisor restarts it, and born when that was.
@@ -71,6 +74,14 @@ type fleet struct {
 	// staged is the percentage of new processes that prepare, and loadTime how long a handler needs to load.
 	staged   int
 	loadTime time.Duration
+	// realShare is the percentage of new processes that are real workers.
+	realShare int
+	// slowStop is how many nanoseconds more than usual their handlers need to stop.
+	slowStop atomic.Int64
+	reports  reports
+	// chief is the real worker that leads their election, and epoch the newest term.
+	chief *process
+	epoch int64
 	// drainTime is the workers' drain window, if it is not 10 s.
 	drainTime time.Duration
 	// steered is true if an operator moves and cordons, weights change, and a router reads.
@@ -104,6 +115,9 @@ func (f *fleet) spawn(id, version string) *process {
 	if f.staged > 0 && f.chance(f.staged) {
 		p.loading = map[string]*preparation{}
 	}
+	if f.realShare > 0 && f.chance(f.realShare) {
+		f.startReal(p)
+	}
 	f.processes = append(f.processes, p)
 	f.logf("%v of version %s starts", p.Process, version)
 	return p
@@ -117,10 +131,17 @@ func (f *fleet) kill(p *process) {
 	f.logf("%v dies", p.Process)
 	p.dead = true
 	clear(p.running)
+	if p.real != nil {
+		p.real.Abandon()
+		p.real.leave()
+	}
 }
 
 // send puts a heartbeat on its way.
 func (f *fleet) send(p *process) {
+	if p.real != nil {
+		return
+	}
 	f.stopIfCutOff(p)
 	f.posted++
 	hb := &model.Heartbeat{
@@ -172,6 +193,7 @@ func (f *fleet) deliver(at int) {
 
 // collect puts the answers on their way, in an order that does not depend on the scheduler.
 func (f *fleet) collect() {
+	f.readReports()
 	f.inbox.Lock()
 	defer f.inbox.Unlock()
 	slices.SortFunc(f.inbox.answers, func(a, b letter) int { return a.number - b.number })
@@ -202,6 +224,7 @@ func (f *fleet) receive(l letter) {
 
 // follow tells handlers to stop, and begins those that the list has.
 func (f *fleet) follow(p *process) {
+	f.readReports()
 	f.stopIfCutOff(p)
 	for sub, h := range p.running {
 		h.stopping = h.stopping || p.listed[sub] != h.token
@@ -214,7 +237,7 @@ func (f *fleet) follow(p *process) {
 }
 
 func (f *fleet) stopIfCutOff(p *process) {
-	if f.workload.StopWhenCutOff && !p.frozen && time.Since(p.answered) >= timeout {
+	if f.workload.StopWhenCutOff && p.real == nil && !p.frozen && time.Since(p.answered) >= timeout {
 		p.listed = nil
 		clear(p.running)
 	}
@@ -270,7 +293,7 @@ func (f *fleet) write(sub string, h *handler) {
 func (f *fleet) work(p *process, chance int) {
 	for _, sub := range slices.Sorted(maps.Keys(p.running)) {
 		f.write(sub, p.running[sub])
-		if !f.chance(chance) {
+		if p.real != nil || !f.chance(chance) {
 			continue
 		}
 		h := p.running[sub]
@@ -278,6 +301,9 @@ func (f *fleet) work(p *process, chance int) {
 		if h.stopping {
 			delete(p.running, sub)
 		}
+	}
+	if p.real != nil {
+		return
 	}
 	f.load(p, chance)
 	f.follow(p)
@@ -289,6 +315,10 @@ func (f *fleet) work(p *process, chance int) {
 
 func (f *fleet) announce(p *process, finished bool) {
 	p.leaving = true
+	if p.real != nil {
+		p.real.leave()
+		return
+	}
 	if p.cut {
 		return
 	}
@@ -325,25 +355,5 @@ func (f *fleet) checkEntry(before, after *state.State) {
 		if old != nil && x.Token <= old.Token {
 			f.failf("%v got %s with the token %d, after %d", x.Owner, x.Subscription, x.Token, old.Token)
 		}
-	}
-}
-
-// recover ends all faults, and all pauses and rests.
-func (f *fleet) recover() {
-	f.heal()
-	ids := map[string]bool{}
-	for _, p := range slices.Backward(f.living()) {
-		p.frozen, p.cut, p.version = false, false, "last"
-		if ids[p.ID] || p.leaving {
-			f.kill(p)
-		}
-		ids[p.ID] = true
-	}
-	f.spawn("spare", "last")
-	f.pass(time.Second)
-	f.uncordonAll()
-	f.pass(24 * time.Second)
-	for _, x := range f.stored().Placements.All() {
-		f.remedy(model.RemedyResume, x.Subscription)
 	}
 }

@@ -42,42 +42,6 @@ func (f *fleet) remedy(kind model.RemedyKind, sub string) {
 	})
 }
 
-// pass lets time go by without faults: every process sends a heartbeat, gets its answer, and acts on it.
-func (f *fleet) pass(d time.Duration) {
-	for end := time.Now().Add(d); time.Now().Before(end); {
-		f.sleep(400 * time.Millisecond)
-		f.exchange()
-	}
-}
-
-func (f *fleet) exchange() {
-	for _, p := range f.living() {
-		f.send(p)
-	}
-	for range 2 {
-		for len(f.letters) > 0 {
-			f.deliver(0)
-		}
-		f.turn()
-		f.turn()
-		f.collect()
-	}
-	for _, p := range f.living() {
-		f.work(p, 100)
-	}
-}
-
-// finishHandovers exchanges heartbeats until nothing moves. No time passes.
-func (f *fleet) finishHandovers() {
-	f.exchange()
-	for round := 0; f.leaderView().Placements.InTransition("g") > 0; round++ {
-		if round == 1000 {
-			f.failf("the handovers do not end")
-		}
-		f.exchange()
-	}
-}
-
 func (f *fleet) leaderView() *state.State { return f.leader().View() }
 
 func (f *fleet) leader() *replica {
@@ -97,6 +61,8 @@ func (f *fleet) step() {
 	switch n := f.rnd.IntN(1000); {
 	case n < 560 && len(f.letters) > 0:
 		f.deliver(f.rnd.IntN(min(len(f.letters), 4)))
+	case p.real != nil:
+		f.stepReal(p)
 	case n >= 985:
 		p.frozen, p.everFroze = !p.frozen && f.chance(30), p.everFroze || !p.frozen
 	case p.frozen:

@@ -45,6 +45,9 @@ func TestWhateverHappensNothingIsLostOrToldTwice(t *testing.T) { eachSeed(t, 1, 
 // repeatedSeeds is how many seeds of a test run twice, to show that the same seed is the same run.
 const repeatedSeeds = 16
 
+// unrepeatable is the hash of a run that its seed does not determine.
+const unrepeatable = 0
+
 // eachSeed runs one in so many of the seeds that are asked for.
 func eachSeed(t *testing.T, oneIn uint64, run func(*testing.T, uint64) uint64) {
 	t.Helper()
@@ -64,7 +67,7 @@ func eachSeed(t *testing.T, oneIn uint64, run func(*testing.T, uint64) uint64) {
 					return trace
 				}
 				trace := play()
-				if seed < first+repeatedSeeds && play() != trace {
+				if trace != unrepeatable && seed < first+repeatedSeeds && play() != trace {
 					t.Fatalf("seed %d ran in two ways", seed)
 				}
 			}
@@ -81,6 +84,8 @@ type replica struct {
 	held    bool // inside of Append
 	hooks   *webhook.Webhooks
 	kill    context.CancelFunc
+	// entrance is nil until a real worker needs it.
+	entrance *entrance
 }
 
 type world struct {
@@ -144,6 +149,11 @@ func run(t *testing.T, seed uint64) uint64 {
 
 // end returns the hash of all entries.
 func (w *world) end() uint64 {
+	if w.fleet != nil {
+		for _, p := range w.fleet.living() {
+			w.fleet.kill(p)
+		}
+	}
 	for _, r := range w.replicas {
 		w.crash(r)
 	}
@@ -171,6 +181,9 @@ func (w *world) crash(r *replica) {
 	r.term.set("")
 	r.crashed = true
 	r.kill()
+	if r.entrance != nil {
+		r.entrance.close()
+	}
 }
 
 // seat is a replica's elector.
@@ -260,8 +273,15 @@ func (w *world) step() {
 }
 
 func (w *world) sleep(d time.Duration) {
+	if w.fleet != nil {
+		w.fleet.route()
+	}
 	time.Sleep(d)
 	synctest.Wait() // whoever gave up meanwhile is heard first
+	if w.fleet != nil {
+		w.fleet.readReports()
+		w.fleet.checkCutOff()
+	}
 	for _, r := range w.replicas {
 		if !r.stopped {
 			r.Tick()

@@ -33,15 +33,20 @@ type worker struct {
 	unanswered atomic.Int64
 }
 
-// ask sends a worker's request to a replica that believes to lead, mostly to the one that it asked last, and lets it
-// run until it is answered or waits.
-func (w *world) ask(k *worker, request func(context.Context, *replica) error) {
-	var leading []*replica
+// leading returns the replicas that believe to lead, and can answer.
+func (w *world) leading() (leading []*replica) {
 	for _, r := range w.replicas {
 		if r.term.get() != "" && !r.stopped && !r.held {
 			leading = append(leading, r)
 		}
 	}
+	return leading
+}
+
+// ask sends a worker's request to a replica that believes to lead, mostly to the one that it asked last, and lets it
+// run until it is answered or waits.
+func (w *world) ask(k *worker, request func(context.Context, *replica) error) {
+	leading := w.leading()
 	if len(leading) == 0 {
 		return // the caller hears 503, and asks again
 	}
