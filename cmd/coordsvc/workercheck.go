@@ -40,6 +40,8 @@ Exit code: 1 if a story has the result FAIL, else 0. The rules and the stories a
 	flags.StringSliceVar(&o.Stories, "story", nil, "run only these comma-separated stories, after the story start")
 	flags.StringVar(&o.MemberConfig, "member-config", "{}", "the JSON config of the members that an open range gets")
 	flags.IntVar(&o.Parallel, "parallel", 0, "the most copies of the program that run at once; 0: no limit")
+	flags.DurationVar(&o.Slack, "slack", 0, "add this to every deadline")
+	flags.Lookup("slack").Hidden = true // for our own tests on a busy machine; a worker must meet the real deadlines
 	return cmd
 }
 

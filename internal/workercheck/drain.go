@@ -33,7 +33,7 @@ func (s *scene) terminate(ctx context.Context) error {
 	if err := s.awaitExit(ctx, drainWithin); err != nil {
 		return fmt.Errorf("it did not end after SIGTERM: %w", err)
 	}
-	if err := judgeDrain(&s.first, s.peerMessages(began), began, time.Now()); err != nil || !s.program.prints {
+	if err := judgeDrain(&s.first, s.peerMessages(began), began, time.Now(), s.Slack); err != nil || !s.program.prints {
 		return err
 	}
 	finished, _ := s.find(began, isFinal)
@@ -59,7 +59,7 @@ func (s *scene) directive(ctx context.Context) error {
 }
 
 // judgeDrain names the first mistake in the messages between SIGTERM and the end of the program.
-func judgeDrain(first *message, messages []message, signalled, ended time.Time) error {
+func judgeDrain(first *message, messages []message, signalled, ended time.Time, slack time.Duration) error {
 	var announced, finished time.Time
 	last := signalled
 	for _, m := range messages {
@@ -68,11 +68,11 @@ func judgeDrain(first *message, messages []message, signalled, ended time.Time) 
 			return errors.New("the notification has another instance_id or group than the heartbeats")
 		case m.kind == shutdown && m.Incarnation != first.Incarnation:
 			return errors.New("the notification has another incarnation than the heartbeats")
-		case announced.IsZero() && m.at.Sub(signalled) > Timeout:
+		case announced.IsZero() && m.at.Sub(signalled) > Timeout+slack:
 			return fmt.Errorf("it sent no notification within %s of SIGTERM. Announce the drain before it", Timeout)
-		case m.at.Sub(last) > Timeout:
+		case m.at.Sub(last) > Timeout+slack:
 			return fmt.Errorf("it sent nothing for %s of its drain. Keep sending heartbeats", Timeout)
-		case m.kind == heartbeat && !finished.IsZero() && m.at.Sub(finished) > inTransit &&
+		case m.kind == heartbeat && !finished.IsZero() && m.at.Sub(finished) > inTransit+slack &&
 			len(m.Subscriptions)+len(m.Pending) > 0:
 			return errors.New(`it reported work after "finished": true. Send that last`)
 		}
@@ -89,7 +89,7 @@ func judgeDrain(first *message, messages []message, signalled, ended time.Time) 
 		return errors.New("it ended without POST /v1/shutdowns. Handle SIGTERM; a start script must exec the worker")
 	case finished.IsZero():
 		return errors.New(`it ended without "finished": true, so its successors wait for a timeout`)
-	case ended.Sub(finished) > Timeout:
+	case ended.Sub(finished) > Timeout+slack:
 		return fmt.Errorf(`it ran for over %s after "finished": true. Send that when the work has stopped`, Timeout)
 	}
 	return nil

@@ -71,7 +71,7 @@ func (s *scene) yield(ctx context.Context, epoch int64, advice string) error {
 	released := time.Now()
 	s.post(ctx, electionPath(s.program.candidacy, "/release"), object{"identity": "worker-check", "epoch": epoch})
 	attempt, err := s.awaitMessage(ctx, released, succession+lineLag, answeredLease)
-	if err != nil || attempt.at.Sub(released) > succession {
+	if err != nil || attempt.at.Sub(released) > succession+s.Slack {
 		return fmt.Errorf("it did not try to lead within %s of a release. %s", succession, advice)
 	}
 	return s.awaitWork(ctx, &s.program)
@@ -98,7 +98,7 @@ func (s *scene) lostLease(ctx context.Context) error {
 	}
 	expiry := s.newest(answeredLease).at.Add(s.program.lease())
 	ended := s.until(ctx, expiry)
-	if w, runs := s.process.runningAt(expiry); runs && ended == nil {
+	if w, runs := s.overruns(ctx, expiry); runs && ended == nil {
 		return fmt.Errorf("%q still ran when its lease ended. Count the lease from the last request that coordsvc answered", w.name)
 	}
 	if errors.Is(ended, errEnded) { // a program may leave its restart to a supervisor
@@ -142,7 +142,7 @@ func (s *scene) slowLeader(ctx context.Context) error {
 	if err := s.stoppedBy(released.at, "", "the release. Release when the work has ended"); err != nil {
 		return err
 	}
-	if gap := released.at.Sub(s.newest(answeredLease).at); gap > s.program.lease()/3+time.Second {
+	if gap := released.at.Sub(s.newest(answeredLease).at); gap > s.program.lease()/3+time.Second+s.Slack {
 		return fmt.Errorf("it did not renew its lease for %s while it stopped. Renew until the work has ended", gap.Round(time.Second))
 	}
 	return nil

@@ -21,14 +21,18 @@ func (s *scene) start(ctx context.Context) error {
 	}
 	p := &s.program
 	p.startup = s.first.at.Sub(began)
-	if m, err := s.awaitMessage(ctx, began, secondLook+p.startup, answeredBeat); err == nil {
-		p.beats = &m
-	}
+	_ = s.poll(ctx, secondLook+p.startup, func() bool { // a candidate need not send heartbeats
+		m, found := s.find(began, answeredBeat)
+		if found {
+			p.beats = &m
+		}
+		return found
+	})
 	if err := s.awaitWork(ctx, p); err != nil {
 		return err
 	}
 	// On a busy machine, everything that a program does takes longer.
-	p.prints = s.await(ctx, 4*secondLook+3*p.startup, s.works) == nil
+	p.prints = s.poll(ctx, 4*secondLook+3*p.startup, s.works) == nil
 	if m, found := s.find(began, func(m *message) bool { return m.kind == acquire }); found {
 		p.candidacy = &m
 	}

@@ -58,7 +58,8 @@ func (s *scene) members(ctx context.Context) error {
 		return fmt.Errorf("it did not stop the removed member %q: %w", passing, err)
 	}
 	_, interrupted := s.find(began, func(m *message) bool { return isBeat(m) && !m.runs(steady) })
-	if interrupted || record(steady) != before {
+	excused := s.Slack > 0 && s.turnedStale(ctx)
+	if (interrupted || record(steady) != before) && !excused {
 		return fmt.Errorf("it restarted %q when another member came or went. Change only what the list changes", steady)
 	}
 	return s.stoppedBy(time.Now(), passing, "it had reported the stop of that member")

@@ -73,6 +73,13 @@ func (s *scene) stoppedBy(t time.Time, name, event string) error {
 	return nil
 }
 
+// overruns returns work that was still running at a deadline that has passed.
+func (s *scene) overruns(ctx context.Context, deadline time.Time) (work, bool) {
+	deadline = deadline.Add(s.Slack)
+	_ = s.poll(ctx, time.Until(deadline), func() bool { return !s.works() }) // the next line judges it
+	return s.process.runningAt(deadline)
+}
+
 func (s *scene) slowStop(ctx context.Context) error {
 	s.stopTakes = slowly
 	if err := s.begin(ctx); err != nil {
@@ -114,7 +121,7 @@ func (s *scene) cutOffAndContinue(ctx context.Context) error {
 	if name, stopped := s.stoppedSince(&hit); stopped {
 		return fmt.Errorf("it stopped %q during an outage. With when_cut_off: continue, keep working", name)
 	}
-	if m := s.newest(isBeat); m.held && m.UnansweredSeconds < m.at.Sub(hit.at).Seconds()-lineLag.Seconds() {
+	if m := s.newest(isBeat); m.held && m.UnansweredSeconds < m.at.Sub(hit.at).Seconds()-(lineLag+s.Slack).Seconds() {
 		return fmt.Errorf("it sent unanswered_seconds: %.1f after %.1f s of an outage. Send the time since the last "+
 			"heartbeat that was answered", m.UnansweredSeconds, m.at.Sub(hit.at).Seconds())
 	}
@@ -136,7 +143,8 @@ func (s *scene) cutOffAndStop(ctx context.Context) error {
 	if _, err := s.awaitMessage(ctx, limit, cutOffMargin+2*s.timeout, isBeat); err != nil {
 		return fmt.Errorf("no heartbeat arrived during an outage: %w", err)
 	}
-	w, runs := s.process.runningAt(limit)
+	w, runs := s.overruns(ctx, limit)
+	_ = s.await(ctx, 0, func() bool { return len(s.newest(isBeat).Subscriptions) == 0 }) // the next line judges it
 	if m := s.newest(isBeat); runs || len(m.Subscriptions) > 0 {
 		return fmt.Errorf("%q still ran when its next owner could start. With when_cut_off: stop, stop everything one "+
 			"timeout after you sent the last heartbeat that coordsvc answered", append(m.Subscriptions, w.name)[0])

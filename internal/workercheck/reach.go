@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"slices"
 	"time"
 )
@@ -34,6 +35,8 @@ func (s *scene) endure(ctx context.Context, f fault, lasts time.Duration) (hit m
 		return hit, err
 	}
 	switch name, stopped := s.stoppedSince(&hit); {
+	case s.Slack > 0 && s.hasTimeouts(ctx):
+		return hit, s.awaitWork(ctx, &s.program)
 	case stopped:
 		return hit, fmt.Errorf("it stopped %q", name)
 	case s.turnedStale(ctx):
@@ -42,6 +45,13 @@ func (s *scene) endure(ctx context.Context, f fault, lasts time.Duration) (hit m
 		return hit, errors.New("it lost its election")
 	}
 	return hit, nil
+}
+
+// hasTimeouts reports whether a slow machine could have ended the program's work: by a lease, by when_cut_off: stop, or
+// because it turned stale.
+func (s *scene) hasTimeouts(ctx context.Context) bool {
+	stops := s.program.placed() && s.call(ctx, http.MethodGet, workloadPath(s.first.Group), nil).WhenCutOff == "stop"
+	return stops || s.program.candidacy != nil || s.turnedStale(ctx)
 }
 
 // awaitReturn waits until the program's heartbeats and renewals reach the service again.

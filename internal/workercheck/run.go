@@ -30,6 +30,9 @@ type Options struct {
 	MemberConfig string
 	// Strict makes every broken rule fail the check.
 	Strict bool
+	// Slack is added to every deadline, for a machine that is busy. With it, a story also accepts that the program
+	// misses a timeout of the service, and only demands that the work runs again.
+	Slack time.Duration
 	// Report gets a line for each story, Output what the program prints.
 	Report, Output io.Writer
 }

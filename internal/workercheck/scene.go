@@ -172,8 +172,13 @@ func (s *scene) refusal() error {
 	return fmt.Errorf("the service refused the %s: %s", what, bytes.TrimSpace(m.answer))
 }
 
-// await polls a condition, for as long as the program runs.
+// await waits for something that the program must do within a deadline.
 func (s *scene) await(ctx context.Context, within time.Duration, holds func() bool) error {
+	return s.poll(ctx, within+s.Slack, holds)
+}
+
+// poll tries a condition for a while, and for as long as the program runs.
+func (s *scene) poll(ctx context.Context, within time.Duration, holds func() bool) error {
 	deadline := time.After(within)
 	for ticks := time.Tick(100 * time.Millisecond); !holds(); {
 		select {

@@ -21,12 +21,13 @@ type service struct {
 
 // reply has what the stories read of any answer.
 type reply struct {
-	Ready    bool   `json:"ready"`
-	State    string `json:"state"`
-	Epoch    int64  `json:"epoch"`
-	Revision int64  `json:"revision"`
-	Serve    []item `json:"serve"`
-	Items    []item `json:"items"`
+	Ready      bool   `json:"ready"`
+	State      string `json:"state"`
+	WhenCutOff string `json:"when_cut_off"`
+	Epoch      int64  `json:"epoch"`
+	Revision   int64  `json:"revision"`
+	Serve      []item `json:"serve"`
+	Items      []item `json:"items"`
 }
 
 type item struct {
