@@ -4,6 +4,7 @@ version: "2"
 
 run:
   allow-serial-runners: true
+  build-tags: [browser, chaos, clients, compat, e2e, engines, faults, kubernetes, load, mistakes, reference, spring, timed]
 
 linters:
   default: none
@@ -34,6 +35,7 @@ linters:
     - wastedassign
     # conventions of the house
     - containedctx # contexts are passed, never stored
+    - depguard
     - forbidigo
     - gochecknoglobals # no package state
     - gochecknoinits
@@ -56,6 +58,226 @@ linters:
     - whitespace
 
   settings:
+    # Imports run one way: model ← state ← rules, ledger ← monitor ← query ← coordinator ← entrances ← app ← cmd.
+    # A rule lists the packages of ours that one package may import. Only internal/app may import all.
+    depguard:
+      rules:
+        core-is-pure:
+          list-mode: lax
+          files: ["**/internal/{model,state,rules}/*.go", "!$test"]
+          allow: [net/url$]
+          deny:
+            - {pkg: context}
+            - {pkg: log}
+            - {pkg: math/rand}
+            - {pkg: net}
+            - {pkg: os}
+            - {pkg: runtime}
+            - {pkg: sync}
+            - {pkg: syscall}
+            - {pkg: testing}
+        end-to-end-tests-stay-outside:
+          list-mode: lax
+          files: ["**/test/e2e/**", "!**/test/e2e/compat/**"]
+          deny: [{pkg: github.com/coordsvc/coordsvc/internal}]
+        packages-without-a-rule:
+          list-mode: lax
+          deny: &ours [{pkg: github.com/coordsvc/coordsvc, desc: see depguard in .golangci.yml}]
+          files:
+            - "!$test"
+            - "!**/internal/{model,state,ports,memory,presence,wire,auth,auth/pods,author,ratelimit,contract,kube}/*.go"
+            - "!**/internal/{rules,ledger,ledger/file,ledger/consul,monitor,query,outbox,coordinator,elector}/*.go"
+            - "!**/internal/{consulelector,ledger/postgres,ledger/kubernetes,bus,amqpbus,redisbus,kafkabus}/*.go"
+            - "!**/internal/{conformance,webhook,cluster,telemetry,api,web/views,web,workercheck,demo,agent,app}/*.go"
+            - "!**/{client,test/engine,deploy/examples/projection,cmd/coordsvc}/*.go"
+        model:
+          <<: &only {list-mode: lax, deny: *ours}
+          files: ["**/internal/model/*.go", "!$test"]
+          allow: [&ranges github.com/coordsvc/coordsvc/internal/ranges$]
+        state:
+          <<: *only
+          files: ["**/internal/state/*.go", "!$test"]
+          allow: [&model github.com/coordsvc/coordsvc/internal/model$, *ranges,
+            &seal github.com/coordsvc/coordsvc/internal/seal$]
+        ports:
+          <<: *only
+          files: ["**/internal/ports/*.go", "!$test"]
+          allow: [*model]
+        memory:
+          <<: *only
+          files: ["**/internal/memory/*.go", "!$test"]
+          allow: [*model]
+        presence:
+          <<: *only
+          files: ["**/internal/presence/*.go", "!$test"]
+          allow: [*model, &timers github.com/coordsvc/coordsvc/internal/timers$]
+        wire:
+          <<: *only
+          files: ["**/internal/wire/*.go", "!$test"]
+          allow: [*model]
+        auth:
+          <<: *only
+          files: ["**/internal/auth/*.go", "!$test"]
+          allow: [&glob github.com/coordsvc/coordsvc/internal/glob$]
+        auth-pods:
+          <<: *only
+          files: ["**/internal/auth/pods/*.go", "!$test"]
+          allow: [&auth github.com/coordsvc/coordsvc/internal/auth$]
+        author:
+          <<: *only
+          files: ["**/internal/author/*.go", "!$test"]
+          allow: [*auth, *model]
+        ratelimit:
+          <<: *only
+          files: ["**/internal/ratelimit/*.go", "!$test"]
+          allow: [*auth]
+        contract:
+          <<: *only
+          files: ["**/internal/contract/*.go", "!$test"]
+          allow: [*auth]
+        kube:
+          <<: *only
+          files: ["**/internal/kube/*.go", "!$test"]
+          allow: [&certs github.com/coordsvc/coordsvc/internal/certs$]
+        rules:
+          <<: *only
+          files: ["**/internal/rules/*.go", "!$test"]
+          allow: [*model, &state github.com/coordsvc/coordsvc/internal/state$, *glob, *ranges]
+        ledger:
+          <<: *only
+          files: ["**/internal/ledger/*.go", "!$test"]
+          allow: [*model, *state, *seal]
+        ledger-file:
+          <<: *only
+          files: ["**/internal/ledger/file/*.go", "!$test"]
+          allow: [&ledger github.com/coordsvc/coordsvc/internal/ledger$]
+        ledger-consul:
+          <<: *only
+          files: ["**/internal/ledger/consul/*.go", "!$test"]
+          allow: [*ledger]
+        monitor:
+          <<: *only
+          files: ["**/internal/monitor/*.go", "!$test"]
+          allow: [*model, *state, &rules github.com/coordsvc/coordsvc/internal/rules$, *ledger,
+            &ports github.com/coordsvc/coordsvc/internal/ports$,
+            &presence github.com/coordsvc/coordsvc/internal/presence$, *timers]
+        query:
+          <<: *only
+          files: ["**/internal/query/*.go", "!$test"]
+          allow: [*model, *state, *rules, *presence, &monitor github.com/coordsvc/coordsvc/internal/monitor$, *ranges]
+        outbox:
+          <<: *only
+          files: ["**/internal/outbox/*.go", "!$test"]
+          allow: [*model, *state, *rules, *ports, *presence]
+        coordinator:
+          <<: *only
+          files: ["**/internal/coordinator/*.go", "!$test"]
+          allow: [*model, *state, *rules, *ledger, *ranges, *ports, *monitor,
+            &query github.com/coordsvc/coordsvc/internal/query$,
+            &outbox github.com/coordsvc/coordsvc/internal/outbox$,
+            &author github.com/coordsvc/coordsvc/internal/author$, *seal]
+        elector:
+          <<: *only
+          files: ["**/internal/elector/*.go", "!$test"]
+          allow: [*model, *ports, *seal]
+        consulelector:
+          <<: *only
+          files: ["**/internal/consulelector/*.go", "!$test"]
+          allow: [*model, *ports, &elector github.com/coordsvc/coordsvc/internal/elector$, *seal]
+        ledger-postgres:
+          <<: *only
+          files: ["**/internal/ledger/postgres/*.go", "!$test"]
+          allow: [*ledger, *elector]
+        ledger-kubernetes:
+          <<: *only
+          files: ["**/internal/ledger/kubernetes/*.go", "!$test"]
+          allow: [*ledger, *elector, &kube github.com/coordsvc/coordsvc/internal/kube$]
+        bus:
+          <<: *only
+          files: ["**/internal/bus/*.go", "!$test"]
+          allow: [*model, *ports, &wire github.com/coordsvc/coordsvc/internal/wire$]
+        amqpbus:
+          <<: *only
+          files: ["**/internal/amqpbus/*.go", "!$test"]
+          allow: [*model, &bus github.com/coordsvc/coordsvc/internal/bus$]
+        redisbus:
+          <<: *only
+          files: ["**/internal/redisbus/*.go", "!$test"]
+          allow: [*model, *bus]
+        kafkabus:
+          <<: *only
+          files: ["**/internal/kafkabus/*.go", "!$test"]
+          allow: [*model, *bus]
+        conformance:
+          <<: *only
+          files: ["**/internal/conformance/*.go", "!$test"]
+          allow: [*model, *ports, *ledger, *bus]
+        webhook:
+          <<: *only
+          files: ["**/internal/webhook/*.go", "!$test"]
+          allow: [*model, *state, *rules]
+        cluster:
+          <<: *only
+          files: ["**/internal/cluster/*.go", "!$test"]
+          allow: [*model, *ports, &coordinator github.com/coordsvc/coordsvc/internal/coordinator$,
+            &contract github.com/coordsvc/coordsvc/internal/contract$, *wire]
+        telemetry:
+          <<: *only
+          files: ["**/internal/telemetry/*.go", "!$test"]
+          allow: [*model, *ports, *query]
+        api:
+          <<: *only
+          files: ["**/internal/api/*.go", "!$test"]
+          allow: [*model, *state, *coordinator, *query, &webhook github.com/coordsvc/coordsvc/internal/webhook$,
+            *auth, *wire, *contract, &cluster github.com/coordsvc/coordsvc/internal/cluster$,
+            &spelling github.com/coordsvc/coordsvc/internal/spelling$, *author,
+            &ratelimit github.com/coordsvc/coordsvc/internal/ratelimit$,
+            &api-apigen github.com/coordsvc/coordsvc/internal/api/apigen$]
+        web-views:
+          <<: *only
+          files: ["**/internal/web/views/*.go", "!$test"]
+          allow: [*model]
+        web:
+          <<: *only
+          files: ["**/internal/web/*.go", "!$test"]
+          allow: [*model, *state, *coordinator, *query, *webhook, *auth, *author, *ratelimit, *wire, *ranges,
+            &web-views github.com/coordsvc/coordsvc/internal/web/views$,
+            &web-static github.com/coordsvc/coordsvc/web/static$]
+        client:
+          <<: *only
+          files: ["**/client/*.go", "!$test"]
+          allow: [&client-rest github.com/coordsvc/coordsvc/client/rest$, *ranges,
+            &redial github.com/coordsvc/coordsvc/internal/redial$, *certs]
+        workercheck:
+          <<: *only
+          files: ["**/internal/workercheck/*.go", "!$test"]
+          allow: [*ranges]
+        demo:
+          <<: *only
+          files: ["**/internal/demo/*.go", "!$test"]
+          allow: [&client github.com/coordsvc/coordsvc/client$, *redial]
+        agent:
+          <<: *only
+          files: ["**/internal/agent/*.go", "!$test"]
+          allow: [*model, *client, *ranges, &agent-preemption github.com/coordsvc/coordsvc/internal/agent/preemption$,
+            &agent-keeper github.com/coordsvc/coordsvc/internal/agent/keeper$]
+        test-engine:
+          <<: *only
+          files: ["**/test/engine/*.go", "!$test"]
+          allow: [&test-program github.com/coordsvc/coordsvc/test/program$]
+        deploy-examples-projection:
+          <<: *only
+          files: ["**/deploy/examples/projection/*.go", "!$test"]
+          allow: [*client]
+        cmd-coordsvc:
+          <<: *only
+          files: ["**/cmd/coordsvc/*.go", "!$test"]
+          allow: [github.com/coordsvc/coordsvc/internal/api$,
+            *client, *client-rest, *model, *ranges, *spelling, &app github.com/coordsvc/coordsvc/internal/app$,
+            &agent github.com/coordsvc/coordsvc/internal/agent$, *agent-keeper,
+            &demo github.com/coordsvc/coordsvc/internal/demo$,
+            &workercheck github.com/coordsvc/coordsvc/internal/workercheck$, *bus, *auth, *certs, *webhook,
+            *ledger, &ledger-postgres github.com/coordsvc/coordsvc/internal/ledger/postgres$]
     errcheck:
       exclude-functions:
         - (io.ReadCloser).Close # the body of an answer that was read to its end
@@ -73,6 +295,8 @@ linters:
       forbid:
         - pattern: ^time\.Sleep$
           msg: product code that sleeps cannot be stopped; wait on a timer together with the context
+        - pattern: ^time\.(Now|Since|Until|After|AfterFunc|NewTimer|NewTicker|Tick)$
+          msg: the core takes the time as an argument
         - pattern: ^fmt\.Print(|f|ln)$
           msg: inside internal everything is logged through the injected slog.Logger
         - pattern: ^(log\.(Print|Fatal|Panic).*|slog\.(Debug|Info|Warn|Error|Log|LogAttrs|Default)(Context)?)$
@@ -128,6 +352,8 @@ linters:
         - name: errorf
         - name: exported
           arguments: [sayRepetitiveInsteadOfStutters]
+        - name: file-length-limit
+          arguments: [{max: 400}]
         - name: identical-branches
         - name: increment-decrement
         - name: indent-error-flow
@@ -168,10 +394,20 @@ linters:
       # A text that people search for stays in one piece.
       - linters: [lll]
         source: '("[^"]{60,}"|`|nolint)'
+      - path-except: ^internal/(model|state|rules)/
+        linters: [forbidigo]
+        text: the core takes the time
+      - path: _test\.go$
+        linters: [forbidigo]
+        text: the core takes the time
       # The program, and our tools, are where text is printed, the environment read and the process ended.
-      - path: ^(cmd|internal/tools)/
+      - path: ^(cmd|internal/tools|test/suite)/
         linters: [forbidigo]
         text: (fmt\.Print|os\.(Exit|Getenv|LookupEnv|Environ))
+      # The runner's children are our own tools, and end with it.
+      - path: ^test/suite/
+        linters: [gosec, noctx]
+        text: (G204|exec\.Command)
       # An example is a user's program.
       - path: ^deploy/examples/
         linters: [forbidigo]
@@ -187,7 +423,7 @@ linters:
       - path: _test\.go$
         linters: [forbidigo]
         text: os\.(Getenv|LookupEnv|Environ)
-      # In a test time.Sleep moves the clock of a synctest bubble; arch_test.go sees to it that it is nowhere else.
+      # In a test, time.Sleep moves the clock of a synctest bubble, or waits for a timeout.
       - path: _test\.go$
         linters: [forbidigo]
         text: time\.Sleep

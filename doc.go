@@ -13,8 +13,8 @@
 //   - internal/app: how the parts are put together, run and stopped
 //   - docs/architecture.md and docs/decisions.md: the rest, and the reasons
 //
-// This package embeds the HTTP contract, which the service serves at /openapi.yaml. Its tests check the import rules
-// (arch_test.go) and the documents (docs_test.go).
+// This package embeds the HTTP contract, which the service serves at /openapi.yaml. Its tests check the documents
+// (docs_test.go). The import rules are in .golangci.yml.
 package coordsvc
 
 import _ "embed"

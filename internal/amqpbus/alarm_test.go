@@ -1,8 +1,9 @@
-//go:build integration
+//go:build engines
 
 package amqpbus
 
 import (
+	"context"
 	"errors"
 	"strings"
 	"sync"
@@ -16,6 +17,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/bus"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/test/engine"
+	"github.com/coordsvc/coordsvc/test/timed"
 )
 
 // alarm makes the broker short of memory until the test, or the returned function, ends that.
@@ -71,9 +73,7 @@ func TestRun_AMemoryAlarmIsToldAndSurvived(t *testing.T) {
 			t.Errorf("publishing: %v", err)
 		}
 	}
-	if took := time.Since(began); took > sender.options.ConfirmTimeout {
-		t.Errorf("ten refusals took %v: they waited for confirmations", took)
-	}
+	timed.Within(t, "ten refusals, which wait for no confirmation", time.Since(began), sender.options.ConfirmTimeout)
 	sender.PublishHeartbeat(t.Context(), heartbeatOf("worker"))
 	if s := sender.Stats(); s.Dropped == 0 {
 		t.Errorf("counted %+v, want a heartbeat that was dropped", s)
@@ -102,16 +102,17 @@ func TestPublish_ThePublicationThatMeetsTheAlarmFailsAtOnce(t *testing.T) {
 	broker := engine.SharedRabbitMQ(t)
 	r := up(t, broker.URL(1), unique(t), "replica-a", func(o *Options, _ *recorder) {
 		o.Silence, o.HeartbeatTimeout = time.Hour, time.Hour // it does not ask by itself
-		o.ConfirmTimeout = time.Minute
+		o.ConfirmTimeout = time.Hour
 	})
 	endAlarm := alarm(t, broker)
-	began := time.Now()
-	err := r.PublishShutdown(t.Context(), fullShutdown())
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	defer cancel()
+	err := r.PublishShutdown(ctx, fullShutdown())
+	if ctx.Err() != nil {
+		t.Error("it waited for the confirmation")
+	}
 	if !errors.Is(err, model.ErrUnavailable) || !strings.Contains(err.Error(), "blocks publishers") {
 		t.Errorf("publishing: %v", err)
-	}
-	if took := time.Since(began); took > 30*time.Second {
-		t.Errorf("it took %v: it waited for the confirmation", took)
 	}
 	endAlarm()
 	eventually(t, "publishing is possible again", func() bool {

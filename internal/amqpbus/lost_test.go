@@ -1,4 +1,4 @@
-//go:build integration
+//go:build engines
 
 package amqpbus
 
@@ -13,6 +13,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/test/engine"
+	"github.com/coordsvc/coordsvc/test/timed"
 )
 
 // kill ends the broker until the test, or the returned function, starts it again.
@@ -149,7 +150,5 @@ func stopsSoon(t *testing.T, r *replica) {
 	t.Helper()
 	began := time.Now()
 	r.stop()
-	if took := time.Since(began); took > time.Second {
-		t.Errorf("the stop took %v", took)
-	}
+	timed.Within(t, "the stop", time.Since(began), time.Second)
 }

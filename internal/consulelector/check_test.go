@@ -1,4 +1,4 @@
-//go:build integration
+//go:build engines
 
 package consulelector
 
@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/consul/api"
 
 	"github.com/coordsvc/coordsvc/test/engine"
+	"github.com/coordsvc/coordsvc/test/timed"
 )
 
 // What Consul sees of a process that was killed: no renewals, and nobody listens for the check.
@@ -22,7 +23,7 @@ func TestCheck_AReplicaThatIsGoneIsReplacedByItsCheckNotItsTTL(t *testing.T) {
 		proxy := engine.NewProxy(t, consul.Addr(1))
 		a, gainedA, stopA := started(t, Options{
 			Client: clientAt(t, proxy.Addr(), consul.Token()), Key: key, Identity: "a", Epoch: epochs,
-			CheckListen: "127.0.0.1:0",
+			CheckListen: "127.0.0.1:0", SessionTTL: time.Hour, // so only the check can end the session
 		})
 		await(t, gainedA)
 		_, gainedB, stopB := started(t, Options{
@@ -37,10 +38,7 @@ func TestCheck_AReplicaThatIsGoneIsReplacedByItsCheckNotItsTTL(t *testing.T) {
 		stopB()
 	}
 	slices.Sort(took)
-	t.Logf("median %v, longest %v", took[len(took)/2], took[len(took)-1])
-	if took[0] > 10*time.Second {
-		t.Errorf("the quickest change took %v: it waited for the session's TTL", took[0])
-	}
+	timed.Within(t, "the quickest change", took[0], 10*time.Second)
 	if services, err := clientOf(t).Agent().Services(); err != nil || len(services) > 0 {
 		t.Errorf("services left behind: %v, %v", services, err)
 	}

@@ -1,4 +1,4 @@
-//go:build integration
+//go:build engines
 
 package consulelector
 
@@ -17,6 +17,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/conformance"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/test/engine"
+	"github.com/coordsvc/coordsvc/test/timed"
 )
 
 // clientAt is a client of the agent at an address, with connections of its own.
@@ -207,10 +208,7 @@ func TestRelease_TheNextLeadsAtOnceAfterAStop(t *testing.T) {
 		stop = stopNext
 	}
 	slices.Sort(took)
-	t.Logf("median %v, longest %v", took[len(took)/2], took[len(took)-1])
-	if took[0] > time.Second {
-		t.Errorf("the quickest change took %v: the lock-delay applied", took[0])
-	}
+	timed.Within(t, "the quickest change, which has no lock-delay", took[0], time.Second)
 }
 
 // The client leaves an empty NodeChecks out of its request, and Consul then adds serfHealth.

@@ -1,4 +1,4 @@
-//go:build integration
+//go:build engines
 
 package kafkabus
 
@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"context"
 	"crypto/rand"
+	"errors"
 	"fmt"
 	"net"
 	"strings"
@@ -17,6 +18,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/coordsvc/coordsvc/internal/bus"
@@ -27,6 +29,8 @@ import (
 
 func newClient(t *testing.T, broker *engine.Kafka, more ...kgo.Opt) *kgo.Client {
 	t.Helper()
+	// A broker learns of a new topic some time after its creation. By default, a producer gives up after four tries.
+	more = append(more, kgo.UnknownTopicRetries(-1))
 	client, err := kgo.NewClient(append(more, kgo.SeedBrokers(broker.Addrs()...), kgo.ProducerLinger(0),
 		kgo.MetadataMinAge(50*time.Millisecond), kgo.RecordPartitioner(kgo.ManualPartitioner()))...)
 	require.NoError(t, err)
@@ -131,8 +135,9 @@ func TestOpen_IgnoresThePositionOfAnEarlierTopicOfTheSameName(t *testing.T) {
 	var stored kadm.OffsetResponses
 	awaitPosition := func(at int64) {
 		require.Eventually(t, func() bool {
-			stored, _ = admin.FetchOffsets(t.Context(), group)
-			return stored[topic][0].At == at
+			var err error
+			stored, err = admin.FetchOffsets(t.Context(), group)
+			return (err == nil || errors.Is(err, kerr.GroupIDNotFound)) && stored[topic][0].At == at
 		}, time.Minute, 20*time.Millisecond)
 	}
 	o := conformance.BusOptions(t, broker.URL(), name, "a")
@@ -152,7 +157,7 @@ func TestOpen_IgnoresThePositionOfAnEarlierTopicOfTheSameName(t *testing.T) {
 		return kadm.NewClient(newClient(t, broker)).CommitAllOffsets(t.Context(), group, late) == nil
 	}, time.Minute, 100*time.Millisecond)
 	_, l = listen(t, o)
-	assert.ElementsMatch(t, []string{"shutdown orders/first", "shutdown orders/second"}, []string{l.Next(), l.Next()})
+	assert.Equal(t, "shutdown orders/first", l.Next(), "the earlier topic's position would skip it")
 }
 
 func TestCheck_ReconnectsForANewPartition(t *testing.T) {

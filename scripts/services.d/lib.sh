@@ -1,18 +1,5 @@
-# What scripts/services and its drivers share; sourced. A driver sets dir, its directory of one instance, first.
-
-# chosen_engine prints docker where a Docker engine answers and native elsewhere; SERVICES_ENGINE decides by hand, and
-# what was started stays what it is.
-chosen_engine() {
-	if [[ -f $dir/engine ]]; then
-		cat "$dir/engine"
-	elif [[ -n ${SERVICES_ENGINE:-} ]]; then
-		echo "$SERVICES_ENGINE"
-	elif command -v docker >/dev/null && docker version --format '{{.Server.Version}}' >/dev/null 2>&1; then
-		echo docker
-	else
-		echo native
-	fi
-}
+# shellcheck shell=bash disable=SC2154 # the driver sets dir
+# What the drivers of scripts/services share; sourced. A driver sets dir, its directory of one instance, first.
 
 # in_background COMMAND...: in a process group of its own, which no Ctrl-C reaches, but in the session of whoever calls: Linux
 # shares the processor among sessions first, and one that is alone among busy ones may stand still for seconds. $! is its number.
@@ -20,26 +7,6 @@ in_background() {
 	set -m
 	nohup "$@" &
 	set +m
-}
-
-# with_lock FILE COMMAND...: one process of this machine at a time. What the command starts does not inherit the lock.
-# The file is gone afterwards, so that whoever waited for it looks whether it holds the present one.
-with_lock() {
-	local file=$1
-	shift
-	if ! command -v flock >/dev/null; then
-		"$@"
-		return
-	fi
-	(
-		while :; do
-			exec 9>"$file"
-			flock 9
-			[[ /proc/self/fd/9 -ef $file ]] && break
-		done
-		trap 'rm -f "$file"' EXIT
-		"$@" 9>&-
-	)
 }
 
 # free_port sets `free` to a port that nobody listens on and that no other instance has taken, not even for a node that
@@ -58,6 +25,7 @@ free_port() {
 		fi
 		mkdir -p "$taken_ports"
 		(set -o noclobber && echo "$dir" >"$taken_ports/$p") 2>/dev/null || continue
+		# shellcheck disable=SC2034 # the caller reads it
 		free=$p
 		return
 	done
@@ -75,9 +43,6 @@ random() { od -An -N16 -tx1 /dev/urandom | tr -d ' \n'; }
 port() { sed -n "s/^$2=//p" "$dir/$1/ports"; }
 running_nodes() { cat "$dir/nodes" 2>/dev/null || echo 0; }
 opens() { (exec 3<>"/dev/tcp/127.0.0.1/$1") 2>/dev/null; }
-container() { echo "coordsvc-$(basename "$dir")-$(cksum <<<"$dir" | cut -d' ' -f1)-$1"; }
-container_runs() { [[ $(docker inspect -f '{{.State.Running}}' "$(container "$1")" 2>/dev/null) == true ]]; }
-
 # out is true for a node that `kill` or `pause` took out on purpose: nobody waits for it to serve.
 out() { [[ -e $dir/$1/out ]]; }
 
@@ -92,18 +57,8 @@ until_true() {
 	return 1
 }
 
-# signal_node N SIGNAL reaches the process or the container; a driver's `alive` says whether it is still the node's.
-signal_node() {
-	if [[ $(chosen_engine) == docker ]]; then
-		case $2 in
-		STOP) docker pause "$(container "$1")" >/dev/null ;;
-		CONT) docker unpause "$(container "$1")" >/dev/null 2>&1 || true ;;
-		*) docker kill --signal "$2" "$(container "$1")" >/dev/null 2>&1 || true ;;
-		esac
-	elif alive "$1"; then
-		kill "-$2" "$(cat "$dir/$1/pid")" 2>/dev/null || true
-	fi
-}
+# signal_node N SIGNAL: the driver's `alive` says whether the process is still the node's.
+signal_node() { ! alive "$1" || kill "-$2" "$(cat "$dir/$1/pid")" 2>/dev/null || true; }
 
 dead() { ! alive "$1"; }
 
@@ -144,6 +99,5 @@ end_nodes() {
 	done
 	for ((n = $(running_nodes); n >= 1; n--)); do
 		until_true 15 dead "$n" || { signal_node "$n" KILL && until_true 10 dead "$n"; }
-		[[ $(chosen_engine) != docker ]] || docker rm -f "$(container "$n")" >/dev/null 2>&1 || true
 	done
 }

@@ -1,10 +1,10 @@
+# shellcheck shell=bash disable=SC2154 # the driver sets engine
 # The commands of a driver whose nodes are plain processes; sourced. The driver sets engine, and defines installed,
 # install, configure N, launch N, serves N and print_env. A node's command line must name its directory.
 
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 dir=${SERVICES_DIR:?}/$engine
 nodes=${NODES:-1}
-SERVICES_ENGINE=native
 . "$root/scripts/services.d/lib.sh"
 
 alive() {

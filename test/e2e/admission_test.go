@@ -13,6 +13,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
+
+	"github.com/coordsvc/coordsvc/test/timed"
 )
 
 // crowd lets a replica open only 128 files, and makes its client connect anew for each request.
@@ -53,23 +55,12 @@ func TestIdleConnectionsKeepNoWorkerOut(t *testing.T) {
 	occupy(t, s, 200, "")
 	began := time.Now()
 	eventually(t, "a heartbeat is answered", func() bool { return heartbeatStatus(s) == http.StatusOK })
-	promptly(t, "until a worker gets in", time.Since(began), 2*time.Second)
+	timed.Within(t, "until a worker gets in", time.Since(began), 2*time.Second)
 }
 
 func TestAWorkerThatCannotGetInDoesNotTurnStale(t *testing.T) {
 	t.Parallel()
-	t.Run("to a single replica", func(t *testing.T) {
-		t.Parallel()
-		s := serve(t, t.TempDir(), "--heartbeat-timeout", "4s")
-		keepOut(t, s.crowd())
-	})
-	t.Run("to a standby", func(t *testing.T) {
-		t.Parallel()
-		c := startCluster(t, postgresURL(t), 2, "--heartbeat-timeout", "4s")
-		leader := c.leader()
-		keepOut(t, c.replicas[1-leader].crowd())
-		assert.Contains(t, c.replicas[leader].logged(), "a standby is refusing callers")
-	})
+	keepOut(t, serve(t, t.TempDir(), "--heartbeat-timeout", "4s").crowd())
 }
 
 // keepOut fills a replica with streams for longer than the heartbeat timeout.
@@ -87,15 +78,19 @@ func keepOut(t *testing.T, s *service) {
 		return time.Since(refusedSince) > 6*time.Second
 	})
 	assert.Equal(t, http.StatusServiceUnavailable, heartbeatStatus(s))
-	assert.Contains(t, curl(t, s.url+"/readyz"), "ready")
-	assert.Regexp(t, `coordsvc_dropped_total\{reason="connection_limit"\} [1-9]`, curl(t, s.url+"/metrics"))
+	assert.Contains(t, s.text("/readyz"), "ready")
+	assert.Regexp(t, `coordsvc_dropped_total\{reason="connection_limit"\} [1-9]`, s.text("/metrics"))
 	assert.Contains(t, s.logged(), "limit reached; refusing callers")
 
+	released := time.Now()
 	for _, release := range releases {
 		release()
 	}
 	eventually(t, "it gets in again", func() bool { return heartbeatStatus(s) == http.StatusOK })
-	assert.Empty(t, s.events("peer.stale"))
+	for _, e := range s.events("peer.stale") { // before and after the refusals, only the test can have been late
+		at := moment(t, e["timestamp"])
+		assert.False(t, at.After(refusedSince) && at.Before(released), "it turned stale while it was refused")
+	}
 	eventually(t, "a crash is noticed again", func() bool { return s.status("a") == "stale" })
 }
 
@@ -103,9 +98,8 @@ func TestProbesAnswerAfterTheLimitWasLoweredBelowTheOpenConnections(t *testing.T
 	t.Parallel()
 	s := serve(t, t.TempDir())
 	occupy(t, s, 200, "GET /livez HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n")
-	s.get("/v1/peers")                          // the service has accepted them all
-	s.crowd().client.Timeout = 20 * time.Second // idle connections end by themselves only after two minutes
-	s.get("/livez")
+	s.get("/v1/peers")      // the service has accepted them all
+	s.crowd().get("/livez") // idle connections end by themselves only after two minutes
 }
 
 func TestProbesAnswerWhileBodiesStall(t *testing.T) {
@@ -122,5 +116,7 @@ func TestProbesAnswerWhileBodiesStall(t *testing.T) {
 		status, _, _ := s.try(http.MethodGet, "/livez", nil)
 		return status == http.StatusOK
 	}
-	assert.Eventually(t, answers, 20*time.Second, 100*time.Millisecond, "the bodies time out only after 30 s")
+	began := time.Now()
+	eventually(t, "the probe answers", answers)
+	timed.Within(t, "until the probe answers; the bodies time out after 30 s", time.Since(began), 20*time.Second)
 }

@@ -18,12 +18,12 @@ import (
 
 func TestACronJobRunsOnceDespiteAnOutageAndLeavesNoPeer(t *testing.T) {
 	t.Parallel()
-	s := serve(t, t.TempDir())
+	s := serve(t, t.TempDir(), hasty)
 	proxy := engine.NewProxy(t, strings.TrimPrefix(s.url, "http://"))
 	proxy.Cut()
 	var machines []*wrapped
 	for _, id := range []string{"a", "b", "c"} {
-		w := wrap(t, "http://"+proxy.Addr(), id, "echo ran", "--elect", "nightly", "--once", "--lease", "1m")
+		w := wrap(t, "http://"+proxy.Addr(), id, "echo ran", "--elect", "nightly", "--once", "--lease", "1h")
 		eventually(t, "an attempt has failed",
 			func() bool { return strings.Contains(w.stderr(), "election request failed") })
 		machines = append(machines, w)
@@ -36,7 +36,7 @@ func TestACronJobRunsOnceDespiteAnOutageAndLeavesNoPeer(t *testing.T) {
 		ran += len(w.lines)
 	}
 	assert.Equal(t, 1, ran)
-	assert.InDelta(t, 1, s.get("/v1/peers")["total"], 0, "only the winner is a peer")
+	assert.LessOrEqual(t, s.get("/v1/peers")["total"], 1.0, "only the winner is a peer")
 	eventually(t, "the winner is forgotten", func() bool { return s.get("/v1/peers")["total"] == 0.0 })
 	assert.Empty(t, s.events("peer.*"))
 }

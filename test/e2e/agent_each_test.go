@@ -7,11 +7,13 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 
 	"github.com/coordsvc/coordsvc/test/engine"
 	"github.com/coordsvc/coordsvc/test/program"
+	"github.com/coordsvc/coordsvc/test/timed"
 )
 
 // stubborn is a script that ignores SIGTERM and does not exec its work. It says so if another still holds the lock.
@@ -49,7 +51,7 @@ func TestAProgramEndsBeforeTheNextOwnerStarts(t *testing.T) {
 
 func TestASecondSignalEndsTheWaitForASuccessor(t *testing.T) {
 	t.Parallel()
-	s := serve(t, t.TempDir(), "--heartbeat-timeout", "10m")
+	s := serve(t, t.TempDir())
 	s.post(http.StatusOK, "/v1/heartbeats", object{
 		"instance_id": "unable", "incarnation": "1", "can_serve": []string{"s"}, "cannot": object{"s": "no"},
 	})
@@ -64,13 +66,14 @@ func TestASecondSignalEndsTheWaitForASuccessor(t *testing.T) {
 
 func TestAnElectedProgramGetsItsDrainTimeoutAfterARequestToDrain(t *testing.T) {
 	t.Parallel()
-	s := serve(t, t.TempDir())
+	s := serve(t, t.TempDir(), hasty)
 	program.Need(t, "flock")
 	job := `exec 9>` + t.TempDir() + `/lock; if flock -n 9; then echo runs alone; else echo runs twice; fi; ` +
 		`trap "sleep 7; echo finished; exit" TERM; sleep 120 & wait`
-	first := wrap(t, s.url, "a", job, "--elect", "chief", "--lease", "3s")
+	lease := timed.Timeout(3 * time.Second).String()
+	first := wrap(t, s.url, "a", job, "--elect", "chief", "--lease", lease)
 	first.awaitLine("runs alone")
-	second := wrap(t, s.url, "b", job, "--elect", "chief", "--lease", "3s")
+	second := wrap(t, s.url, "b", job, "--elect", "chief", "--lease", lease)
 	awaitJoin(s, "a")
 	s.post(http.StatusCreated, "/v1/peers/a/directives", object{"type": "drain"})
 	first.awaitLine("finished")
@@ -88,4 +91,24 @@ func TestAProgramAsksItsAgentForTheOwnerOfAKey(t *testing.T) {
 		"--each", "router")
 	router.awaitLine("by name http://shards:9000, by key http://shards:9000")
 	router.awaitLine("ask with ?subscription=NAME, or with ?key=KEY&range=shard-{0..23}")
+}
+
+func TestAnAgentOverTLSReplacesConnectionsThatHaveGoneSilent(t *testing.T) {
+	t.Parallel()
+	const timeout = 12 * time.Second
+	cert := engine.NewCertificate(t)
+	s := serve(t, t.TempDir(), "--heartbeat-timeout", timeout.String(),
+		"--tls-cert-file", cert.File, "--tls-key-file", cert.KeyFile)
+	proxy := engine.NewProxy(t, strings.TrimPrefix(s.url, "http://"))
+	s.secure(cert)
+	wrap(t, "https://"+proxy.Addr(), "held", shard, "--tls-ca-file", cert.File, "--each", "s").awaitLine("s  s")
+	wrap(t, "https://"+proxy.Addr(), "plain", "exec sleep 600", "--tls-ca-file", cert.File)
+	awaitJoin(s, "plain")
+	proxy.Silence()
+	silenced := time.Now()
+	s.outlives("held", silenced, timeout)
+	s.outlives("plain", silenced, timeout)
+	if timed.On() {
+		assert.Empty(t, s.events("peer.stale"))
+	}
 }

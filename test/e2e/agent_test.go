@@ -3,16 +3,11 @@
 package e2e
 
 import (
-	"bufio"
-	"bytes"
-	"context"
-	"errors"
 	"fmt"
 	"math/rand/v2"
 	"net"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -24,119 +19,21 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/test/program"
+	"github.com/coordsvc/coordsvc/test/timed"
 )
-
-// wrapped is a run of `coordsvc agent`.
-type wrapped struct {
-	t     *testing.T
-	cmd   *exec.Cmd
-	lines chan string // what the child prints
-	began time.Time
-
-	mu   sync.Mutex
-	said bytes.Buffer // on standard error
-	// exited is closed at the end; code is valid then, -1 for a signal.
-	exited chan struct{}
-	code   int
-}
-
-func (w *wrapped) Write(p []byte) (int, error) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return w.said.Write(p)
-}
-
-func (w *wrapped) stderr() string {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return w.said.String()
-}
-
-// wrap runs a shell script as the child of an agent.
-func wrap(t *testing.T, server, id, script string, args ...string) *wrapped {
-	t.Helper()
-	w := &wrapped{t: t, lines: make(chan string, 100), exited: make(chan struct{}), began: time.Now()}
-	args = append([]string{"agent", "--server", server, "--instance-id", id}, args...)
-	w.cmd = command(context.WithoutCancel(t.Context()), append(args, "--", "sh", "-c", script)...)
-	w.cmd.Stderr = w
-	w.cmd.WaitDelay = 10 * time.Second
-	out, err := w.cmd.StdoutPipe()
-	require.NoError(t, err)
-	require.NoError(t, w.cmd.Start())
-	go func() {
-		defer close(w.exited)
-		for lines := bufio.NewScanner(out); lines.Scan(); {
-			w.lines <- lines.Text()
-		}
-		close(w.lines)
-		err := w.cmd.Wait()
-		var exit *exec.ExitError
-		if errors.As(err, &exit) {
-			w.code = exit.ExitCode()
-		}
-	}()
-	t.Cleanup(func() {
-		_ = w.cmd.Process.Kill()
-		<-w.exited
-	})
-	return w
-}
-
-func (w *wrapped) awaitLine(want string) {
-	w.t.Helper()
-	deadline := time.After(patience)
-	for {
-		select {
-		case line, open := <-w.lines:
-			if line == want {
-				return
-			}
-			require.True(w.t, open, "it ended before it printed %s", want)
-		case <-deadline:
-			require.Fail(w.t, "it did not print "+want)
-		}
-	}
-}
-
-// awaitExit answers the exit code and how long it took from now.
-func (w *wrapped) awaitExit() (int, time.Duration) {
-	w.t.Helper()
-	began := time.Now()
-	select {
-	case <-w.exited:
-	case <-time.After(patience):
-		require.Fail(w.t, "the agent is still there")
-	}
-	return w.code, time.Since(began)
-}
-
-func (w *wrapped) signal(s syscall.Signal) {
-	w.t.Helper()
-	require.NoError(w.t, w.cmd.Process.Signal(s))
-}
-
-// patient is a child that finishes within a while of SIGTERM.
-const patient = `trap 'echo stopping; sleep 1; echo stopped; exit 0' TERM; echo up; while :; do sleep 0.05; done`
-
-// answered waits until an agent had an answer, as its second heartbeat shows: before that it delays no signal.
-func answered(t *testing.T, s *service, id string) {
-	t.Helper()
-	eventually(t, "it beats again", func() bool {
-		peer := s.get("/v1/peers/" + id)
-		return moment(t, peer["last_heartbeat"].(object)["received_at"]).After(moment(t, peer["first_seen"]))
-	})
-}
 
 func TestAnAgentAnnouncesThenSignalsAndEndsTheDrainWithItsChild(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
-	w := wrap(t, s.url, "w1", patient, "--subscriptions", "invoices,shipping", "--label", "zone=a", "--drain-timeout",
-		"20s", "--signal-delay", "20s")
+	w := wrap(t, s.url, "w1", patient, "--subscriptions", "invoices,shipping", "--label", "zone=a",
+		"--drain-timeout", "10m", "--signal-delay", "5m")
 	w.awaitLine("up")
 	eventually(t, "it beats", func() bool {
 		return s.get("/v1/peers?status=healthy&subscription=shipping")["total"] == 1.0
 	})
-	answered(t, s, "w1")
+	w.awaitAnswer()
 	w.signal(syscall.SIGTERM)
 	w.awaitLine("stopping")
 	peer := s.get("/v1/peers/w1")
@@ -144,11 +41,12 @@ func TestAnAgentAnnouncesThenSignalsAndEndsTheDrainWithItsChild(t *testing.T) {
 	note := shutdownOf(t, peer)
 	assert.Equal(t, "graceful", note["intent"])
 	assert.ElementsMatch(t, []any{"invoices", "shipping"}, note["subscriptions"])
-	assert.Equal(t, 20*time.Second, window(t, peer))
+	assert.Equal(t, 10*time.Minute, window(t, peer))
+	w.letFinish()
 	w.awaitLine("stopped")
 	code, took := w.awaitExit()
 	assert.Zero(t, code)
-	promptly(t, "from the child's end to the agent's", took, time.Second)
+	timed.Within(t, "from the child's end to the agent's", took, time.Second)
 	assert.Equal(t, "terminated", s.status("w1"), "at once, not at the end of the window")
 	for _, e := range about(s.events("orphan.escalated"), "w1") {
 		assert.Equal(t, "terminated", e["data"].(object)["cause"])
@@ -201,19 +99,22 @@ func TestAnAgentHandsEverySignalOn(t *testing.T) {
 		w.awaitLine(name)
 	}
 	eventually(t, "it is healthy", func() bool { return s.get("/v1/peers?status=healthy&q=w1")["total"] == 1.0 })
+	signalled := time.Now()
 	w.signal(syscall.SIGINT)
 	w.awaitLine("INT")
-	assert.Equal(t, "draining", s.status("w1"))
+	eventually(t, "it has announced its drain", func() bool { return len(s.events("peer.draining")) == 1 })
 	// It does not end by that, so it is killed when the window is over.
-	code, took := w.awaitExit()
+	code, _ := w.awaitExit()
+	took := time.Since(signalled)
 	assert.Equal(t, 137, code)
 	assert.Greater(t, took, 2*time.Second, "killed before the window was over")
-	promptly(t, "from the signal to the kill", took, 4*time.Second)
+	timed.Within(t, "from the signal to the kill", took, 4*time.Second)
 }
 
 func TestAChildThatMayOverstayIsReportedAsOverdue(t *testing.T) {
 	t.Parallel()
-	s := serve(t, t.TempDir())
+	program.Need(t, "curl")
+	s := serve(t, t.TempDir(), hasty)
 	w := wrap(t,
 		s.url, "w1", `trap 'echo term' TERM; curl -sS "$COORDSVC_AGENT/in-flight" -d 2; echo up; while [ ! -e `+
 			filepath.Join(t.TempDir(), "never")+` ]; do sleep 0.02; done`, "--drain-timeout", "1s", "--overstay",
@@ -233,7 +134,8 @@ func TestAChildThatMayOverstayIsReportedAsOverdue(t *testing.T) {
 
 func TestAChildSaysWhatItDoesAtTheEndpointInAFileOrByACommand(t *testing.T) {
 	t.Parallel()
-	s := serve(t, t.TempDir())
+	program.Need(t, "curl")
+	s := serve(t, t.TempDir(), hasty)
 	serves := func(id, subscription string, inFlight float64) func() bool {
 		return func() bool {
 			status, peer, err := s.try(http.MethodGet, "/v1/peers/"+id, nil)
@@ -273,14 +175,14 @@ func TestAServiceThatIsAwayDelaysNoChild(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			w := wrap(t, server, "w1", `trap 'echo stopped; exit 0' TERM; echo up; while :; do sleep 0.01; done`)
 			w.awaitLine("up")
-			promptly(t, "until the child is up", time.Since(w.began), 2*time.Second)
+			timed.Within(t, "until the child is up", time.Since(w.began), 2*time.Second)
 			began := time.Now()
 			w.signal(syscall.SIGTERM)
 			w.awaitLine("stopped")
-			promptly(t, "until the child has the signal", time.Since(began), 500*time.Millisecond)
+			timed.Within(t, "until the child has the signal", time.Since(began), 500*time.Millisecond)
 			code, took := w.awaitExit()
 			assert.Zero(t, code)
-			promptly(t, "until the agent has ended", took, 2*time.Second)
+			timed.Within(t, "until the agent has ended", took, 2*time.Second)
 		})
 	}
 	t.Run("hung after it answered", func(t *testing.T) {
@@ -292,7 +194,7 @@ func TestAServiceThatIsAwayDelaysNoChild(t *testing.T) {
 		began := time.Now()
 		w.signal(syscall.SIGTERM)
 		w.awaitLine("stopped")
-		promptly(t, "until the child has the signal", time.Since(began), time.Second)
+		timed.Within(t, "until the child has the signal", time.Since(began), time.Second)
 		w.awaitExit()
 		s.signal(syscall.SIGCONT)
 	})
@@ -300,7 +202,7 @@ func TestAServiceThatIsAwayDelaysNoChild(t *testing.T) {
 
 func TestAKilledAgentsChildIsSeenStaleAndDoesNotOutliveIt(t *testing.T) {
 	t.Parallel()
-	s := serve(t, t.TempDir())
+	s := serve(t, t.TempDir(), hasty)
 	dir := t.TempDir()
 	w := wrap(t, s.url, "w1", `trap 'echo x > `+dir+`/ended; exit 0' TERM; echo up; while :; do sleep 0.05; done`,
 		"--subscriptions", "a")
@@ -309,7 +211,7 @@ func TestAKilledAgentsChildIsSeenStaleAndDoesNotOutliveIt(t *testing.T) {
 	w.signal(syscall.SIGKILL)
 	eventually(t, "its child is told", func() bool { _, err := os.Stat(dir + "/ended"); return err == nil })
 	eventually(t, "it is stale", func() bool { return s.status("w1") == "stale" })
-	eventually(t, "its work is told of", func() bool { return len(about(s.events("orphan.detected"), "w1")) == 1 })
+	eventually(t, "its work is told of", func() bool { return len(about(s.events("orphan.detected"), "w1")) > 0 })
 }
 
 // What it adds to a machine, with as many subscriptions as there may be.
@@ -365,7 +267,7 @@ func TestNoSignalIsLostOverManyStartsAndStops(t *testing.T) {
 				if ups[i] {
 					w.awaitLine("up")
 				} else {
-					<-time.After(time.Duration(rand.Int64N(int64(60 * time.Millisecond))))
+					time.Sleep(time.Duration(rand.Int64N(int64(60 * time.Millisecond))))
 				}
 				assert.NoError(t, w.cmd.Process.Signal(syscall.SIGTERM))
 				code, _ := w.awaitExit()

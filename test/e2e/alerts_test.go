@@ -1,4 +1,4 @@
-//go:build e2e
+//go:build e2e && engines
 
 package e2e
 
@@ -113,7 +113,7 @@ func scrapeWith(t *testing.T, s *service) *prometheus {
 		"--web.listen-address=127.0.0.1:0")
 	pipe, err := cmd.StderrPipe()
 	require.NoError(t, err)
-	require.NoError(t, cmd.Start(), "Debian's package prometheus has it; scripts/install-test-deps installs it")
+	require.NoError(t, cmd.Start())
 	p := &prometheus{t: t, client: &http.Client{Timeout: 10 * time.Second, Transport: &http.Transport{}}}
 	address, ended := make(chan string, 1), make(chan struct{})
 	go func() {

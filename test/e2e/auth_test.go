@@ -10,7 +10,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -30,7 +29,7 @@ func newToken(t *testing.T, file, scope string, more ...string) string {
 // with sends the token along with every further call.
 func (s *service) with(token string) *service {
 	bound := &service{t: s.t, cmd: s.cmd, url: s.url, exited: s.exited}
-	bound.client = &http.Client{Timeout: 10 * time.Second, Transport: tokenTransport{token, s.client.Transport}}
+	bound.client = &http.Client{Timeout: patience, Transport: tokenTransport{token, s.client.Transport}}
 	return bound
 }
 
@@ -68,7 +67,7 @@ func TestTokensAreAskedForBoundAndRevoked(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "tokens.yaml")
 	worker := newToken(t, file, "worker", "--group", "orders", "--instance", "orders-*")
-	s := serve(t, t.TempDir(), "--auth-file", file, "--heartbeat-timeout", "1h")
+	s := serve(t, t.TempDir(), "--auth-file", file)
 	viewer := newToken(t, file, "viewer") // while it runs
 	eventually(t, "the new token is in force", func() bool {
 		status, _, err := s.with(viewer).try(http.MethodGet, "/v1/summary", nil)
@@ -109,7 +108,7 @@ func TestTokensAreAskedForBoundAndRevoked(t *testing.T) {
 	})
 
 	// A stream of a token that is taken out of the file ends; so does all else.
-	ctx, cancel := context.WithTimeout(t.Context(), 40*time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), 2*patience)
 	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, s.url+"/v1/events", http.NoBody)
 	require.NoError(t, err)

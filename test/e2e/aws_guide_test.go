@@ -42,28 +42,34 @@ func rendered(t *testing.T, e nodeEvent) (body object) {
 	return body
 }
 
+// assertDeadline allows for the time that the service has needed between reading the event and storing the drain.
+func assertDeadline(t *testing.T, want time.Time, shutdown object) {
+	t.Helper()
+	assert.WithinRange(t, moment(t, shutdown["deadline"]), want.Add(-time.Second), want.Add(patience/4))
+}
+
 func TestTheTemplateOfTheGuideDrainsTheNodesPeersForGood(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	s := serve(t, dir)
-	w := wrap(t, s.url, "w1", patient, "--subscriptions", "invoices", "--label", "node=ip-10-0-3-17", "--drain-timeout",
-		"20s", "--signal-delay", "20s")
+	w := wrap(t, s.url, "w1", patient, "--subscriptions", "invoices", "--label", "node=ip-10-0-3-17",
+		"--drain-timeout", "70s", "--signal-delay", "1m")
 	w.awaitLine("up")
 	s.beat("w2", object{"group": "other", "labels": object{"node": "ip-10-0-3-17"}})
 	s.beat("w3", object{"labels": object{"node": "ip-10-0-3-18"}})
 	eventually(t, "it beats", func() bool { return s.get("/v1/peers?label=node%3Dip-10-0-3-17")["total"] == 2.0 })
-	answered(t, s, "w1")
+	w.awaitAnswer()
 
 	event := nodeEvent{
 		EventID: "spot-itn-8f3c", Kind: "SPOT_ITN", NodeName: "ip-10-0-3-17", InstanceID: "i-0b66",
-		StartTime: time.Now().UTC().Add(90 * time.Second).Truncate(time.Second),
+		StartTime: time.Now().UTC().Add(2 * time.Minute).Truncate(time.Second),
 	}
 	answer := s.call(http.StatusAccepted, http.MethodPost, "/v1/integrations/aws-nth", rendered(t, event))
 	assert.Len(t, answer["drained"], 2)
 	peer := s.get("/v1/peers/w1")
 	assert.Equal(t, "draining", peer["status"])
 	note := shutdownOf(t, peer)
-	assert.WithinDuration(t, event.StartTime, moment(t, note["deadline"]), time.Second)
+	assertDeadline(t, event.StartTime, note)
 	assert.Equal(t, "preemption", note["intent"])
 	assert.Equal(t, []any{"invoices"}, note["subscriptions"])
 	assert.Equal(t, "i-0b66", note["metadata"].(object)["ec2_instance_id"])
@@ -74,7 +80,8 @@ func TestTheTemplateOfTheGuideDrainsTheNodesPeersForGood(t *testing.T) {
 	w.awaitLine("stopping")
 	peer = s.get("/v1/peers/w1")
 	assert.Equal(t, "preemption", shutdownOf(t, peer)["intent"])
-	assert.Equal(t, 20*time.Second, window(t, peer), "the worker's own word counts")
+	assert.Equal(t, 70*time.Second, window(t, peer), "the worker's own word counts")
+	w.letFinish()
 	code, _ := w.awaitExit()
 	assert.Zero(t, code)
 	assert.Len(t, about(s.events("peer.draining"), "w1"), 1)
@@ -101,8 +108,7 @@ func TestTheTemplateOfTheGuideIsTakenWhateverTheEvent(t *testing.T) {
 	s.call(http.StatusAccepted, http.MethodPost, "/v1/integrations/aws-nth", rendered(t, nodeEvent{
 		Kind: "SQS_TERMINATE", NodeName: `a "quoted" node`, StartTime: given,
 	}))
-	assert.WithinDuration(t, given.Add(2*time.Minute), moment(t, shutdownOf(t, s.get("/v1/peers/w1"))["deadline"]),
-		time.Second, "the notice is two minutes long")
+	assertDeadline(t, given.Add(2*time.Minute), shutdownOf(t, s.get("/v1/peers/w1"))) // the notice is that long
 }
 
 func TestWebhookHeadersOfTheGuideGetPastATokenFile(t *testing.T) {

@@ -1,4 +1,4 @@
-//go:build e2e
+//go:build e2e && engines
 
 package e2e
 
@@ -20,6 +20,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/test/engine"
 	"github.com/coordsvc/coordsvc/test/program"
+	"github.com/coordsvc/coordsvc/test/timed"
 )
 
 const busTimeout = 6 * time.Second
@@ -93,7 +94,7 @@ func (b *onBus) survive(name string, fault func()) {
 	b.awaitUp()
 	up := time.Now()
 	b.await("dead-"+name, "stale")
-	promptly(b.t, name+": the dead worker is found", time.Since(up), busTimeout+time.Second)
+	timed.Within(b.t, name+": the dead worker is found", time.Since(up), busTimeout+time.Second)
 	b.announce(b.t, "bare-after-"+name, false)
 	b.announce(b.t, "wrapped-after-"+name, true)
 	b.await("bare-after-"+name, "draining")
@@ -125,11 +126,7 @@ func (b *onBus) loseLeaderAndBroker() {
 // liveWithTheLibrary runs the guide's worker, which uses eventsource-py's own bus.
 func (b *onBus) liveWithTheLibrary() {
 	t := b.t
-	python := program.ToolsPython(t)
-	if exec.CommandContext(t.Context(), python, "-c", "import aiokafka").Run() != nil {
-		t.Run("library", func(t *testing.T) { program.LeaveOut(t, "Python 3.13") })
-		return
-	}
+	python := program.EventsourcePython(t)
 	cmd := exec.CommandContext(t.Context(), python, "../../deploy/examples/python/eventsource_worker.py", "library")
 	cmd.Env = append(os.Environ(), "BUS_URL="+b.url, "HEARTBEAT_TIMEOUT=2", "PYTHONPATH=../../clients/python/src")
 	var complaints strings.Builder

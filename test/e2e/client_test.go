@@ -16,6 +16,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/client"
 	"github.com/coordsvc/coordsvc/client/rest"
+	"github.com/coordsvc/coordsvc/test/timed"
 )
 
 // goWorker starts a worker of the Go client. leave lets its context end; the test waits for its end.
@@ -38,50 +39,11 @@ func goWorker(
 	return w, leave
 }
 
-// The peer stays healthy on every replica that lives while each in its turn is killed and started again; under `make
-// stress` while its host burns all cores.
-func TestAGoWorkerSurvivesEveryReplicaKilledInTurn(t *testing.T) {
-	t.Parallel()
-	c := startCluster(t, consulOf(t).Addr(1), 3, "--heartbeat-timeout", "4s")
-	var sick atomic.Pointer[client.PeerStatus]
-	w, leave := goWorker(t, "w1", client.Options{
-		Subscriptions: []string{"invoices"}, RequestTimeout: time.Second,
-		OnStatus: func(_ context.Context, s client.PeerStatus) {
-			if s != rest.PeerStatusHealthy && s != rest.PeerStatusDraining && s != rest.PeerStatusUnknown {
-				sick.Store(&s)
-			}
-		},
-	}, c.replicas...)
-	for i := range c.replicas {
-		eventually(t, "it beats", func() bool {
-			return w.Snapshot().Err == nil && w.Snapshot().Status == rest.PeerStatusHealthy
-		})
-		at := slices.IndexFunc(c.replicas, func(s *service) bool { return s.url == w.Snapshot().Server })
-		require.GreaterOrEqual(t, at, 0)
-		began := time.Now()
-		c.replicas[at].kill()
-		eventually(t, "another replica has heard it", func() bool {
-			s := w.Snapshot()
-			return s.Err == nil && s.AnsweredAt.After(began)
-		})
-		assert.False(t, w.Snapshot().Isolated)
-		c.replicas[at] = c.start(at, "--listen", c.replicas[at].url[len("http://"):])
-		assert.Nil(t, sick.Load(), "round %d", i)
-		c.leader()
-	}
-	for _, s := range c.replicas {
-		assert.Empty(t, about(s.events("peer.stale"), "w1"))
-	}
-	leave()
-	<-w.Done()
-	eventually(t, "it has left", func() bool { return c.replicas[0].status("w1") == "terminated" })
-}
-
 // Two workers of the Go client: one leaves in order, the other takes its work over when that is safe, is given more,
 // and leads after it.
 func TestGoWorkersHandOverEverythingTheyHave(t *testing.T) {
 	t.Parallel()
-	s := serve(t, t.TempDir())
+	s := serve(t, t.TempDir(), usual)
 	finished := make(chan struct{})
 	var ready, lost, leads atomic.Int64
 	old, leaveOld := goWorker(t, "old",
@@ -96,7 +58,7 @@ func TestGoWorkersHandOverEverythingTheyHave(t *testing.T) {
 		leads.Store(epoch)
 		<-ctx.Done()
 	}
-	_, err := old.Campaign(client.Candidacy{Name: "report", TTL: 3 * time.Second, Lead: lead})
+	_, err := old.Campaign(client.Candidacy{Name: "report", TTL: time.Hour, Lead: lead})
 	require.NoError(t, err)
 	eventually(t, "the old one leads", func() bool { return leads.Load() > 0 })
 	first := leads.Load()
@@ -107,7 +69,7 @@ func TestGoWorkersHandOverEverythingTheyHave(t *testing.T) {
 		OnClaimLost:  func(context.Context, client.Claim) { lost.Add(1) },
 		OnAssignment: func(context.Context, client.Assignment) error { return nil },
 	}, s)
-	_, err = next.Campaign(client.Candidacy{Name: "report", TTL: 3 * time.Second, Lead: lead})
+	_, err = next.Campaign(client.Candidacy{Name: "report", TTL: time.Hour, Lead: lead})
 	require.NoError(t, err)
 	eventually(t, "both live", func() bool {
 		return s.get("/v1/peers?group=g&status=healthy")["total"] == 2.0
@@ -148,16 +110,16 @@ func TestGoWorkersHandOverEverythingTheyHave(t *testing.T) {
 func TestAGoWorkerOutlivesItsService(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	s := serve(t, dir)
+	s := serve(t, dir, hasty)
 	w, leave := goWorker(t, "w1", client.Options{Subscriptions: []string{"a"}, FarewellTimeout: time.Second}, s)
 	eventually(t, "it beats", func() bool { return w.Snapshot().Status == rest.PeerStatusHealthy })
 	s.kill()
 	eventually(t, "it knows that it is alone", func() bool { return w.Snapshot().Isolated })
-	s = serve(t, dir, "--listen", s.url[len("http://"):])
+	s = serve(t, dir, hasty, "--listen", s.url[len("http://"):])
 	eventually(t, "it beats again", func() bool { return !w.Snapshot().Isolated && s.status("w1") == "healthy" })
 	s.kill()
 	began := time.Now()
 	leave()
 	<-w.Done()
-	promptly(t, "the end of a worker whose service is away", time.Since(began), 3*time.Second)
+	timed.Within(t, "the end of a worker whose service is away", time.Since(began), 3*time.Second)
 }

@@ -1,4 +1,4 @@
-//go:build e2e
+//go:build e2e && engines
 
 package e2e
 
@@ -17,6 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/test/engine"
+	"github.com/coordsvc/coordsvc/test/timed"
 )
 
 // These serve all tests that do not break them. Each test has a cluster's name, and an exchange, of its own.
@@ -117,25 +118,11 @@ func (c *cluster) acts(s *service, after float64) float64 {
 	return epoch
 }
 
-// epochOf is that of who leads, and waits for somebody to: /v1/leader does not.
-func epochOf(s *service) float64 {
-	s.t.Helper()
-	return s.get("/v1/summary")["leader"].(object)["epoch"].(float64)
-}
-
-// times is how often a test that repeats itself does so: a few times, or in full with COORDSVC_FULL.
-func times(short, full int) int {
-	if fullForm {
-		return full
-	}
-	return short
-}
-
 func report(t *testing.T, what string, promise time.Duration, took []time.Duration) {
 	t.Helper()
 	slices.Sort(took)
 	t.Logf("%s: median %v of %d", what, took[len(took)/2].Round(time.Millisecond), len(took))
-	promptly(t, what+", at most", took[len(took)-1], promise)
+	timed.Within(t, what+", at most", took[len(took)-1], promise)
 }
 
 // assertEachEventOnce demands that every replica's journal tells of each drained peer once, under one id.
@@ -202,7 +189,7 @@ func TestWithoutTheCheckAKilledLeaderIsReplacedByItsTTL(t *testing.T) {
 	began := time.Now()
 	c.replicas[old].kill()
 	c.acts(c.replicas[1-old], epoch)
-	promptly(t, "from the kill to the next leader's first event, by the TTL alone", time.Since(began),
+	timed.Within(t, "from the kill to the next leader's first event, by the TTL alone", time.Since(began),
 		2*10*time.Second+1200*time.Millisecond+2*time.Second)
 }
 
@@ -244,7 +231,11 @@ func TestReplicasThatListenEverywhereReachOneAnother(t *testing.T) {
 	}
 }
 
-func asList(v any) []any {
-	list, _ := v.([]any)
-	return list
+// onKubernetes returns the settings of a store in a new namespace.
+func onKubernetes(t *testing.T, k *engine.Kubernetes) (namespace string, args []string) {
+	t.Helper()
+	namespace, accountDir := k.Namespace(t)
+	return namespace, []string{
+		"--kubernetes-namespace", namespace, "--kubernetes-account-dir", accountDir, "--leader-wait", "1m",
+	}
 }

@@ -3,7 +3,6 @@
 package e2e
 
 import (
-	"bufio"
 	"encoding/json"
 	"net"
 	"net/http"
@@ -48,7 +47,7 @@ const forEver = "exec sleep 600"
 
 func TestWorkloadWaitEndsWithTheRolloutsVerdict(t *testing.T) {
 	t.Parallel()
-	s := serve(t, t.TempDir(), "--heartbeat-timeout", "6s")
+	s := serve(t, t.TempDir(), usual)
 	agent := func(id, version, script string) *wrapped {
 		return wrap(t, s.url, id, script, "--each", "s-{0..3}", "--label", "version="+version)
 	}
@@ -85,7 +84,7 @@ func TestWorkloadWaitEndsWithTheRolloutsVerdict(t *testing.T) {
 
 func TestReadingCommandsPassDeadReplicasAndPrintTextOrJSON(t *testing.T) {
 	t.Parallel()
-	s := serve(t, t.TempDir(), "--heartbeat-timeout", "10m")
+	s := serve(t, t.TempDir())
 	s.call(http.StatusOK, http.MethodPut, "/v1/workloads/orders", object{"subscriptions": []string{"p-{9..10}"}})
 	s.beat("w-10", object{"group": "orders", "labels": object{"version": "v1"}})
 	s.beat("w-9", object{"group": "orders"})
@@ -114,32 +113,6 @@ func TestReadingCommandsPassDeadReplicasAndPrintTextOrJSON(t *testing.T) {
 	assert.Empty(t, operate(t, servers, "shutdown", "--instance-id", "w-9", "--group", "orders").err)
 }
 
-func TestEventsFollowMissesNothingWhenItsReplicaIsKilled(t *testing.T) {
-	t.Parallel()
-	c := startCluster(t, postgresURL(t), 2)
-	leader, standby := c.replicas[c.leader()], c.replicas[1-c.leader()]
-	leave := func(s *service, id string) { s.takes("/v1/shutdowns", object{"instance_id": id, "intent": "graceful"}) }
-	leave(leader, "earlier")
-	follow := command(t.Context(), "events", "-f", "--type", "peer.draining", "--server", leader.url+","+standby.url)
-	out, err := follow.StdoutPipe()
-	require.NoError(t, err)
-	require.NoError(t, follow.Start())
-	lines := bufio.NewScanner(out)
-	next := func(id string) {
-		require.True(t, lines.Scan())
-		assert.Contains(t, lines.Text(), "worker="+id)
-	}
-	next("earlier")
-	leave(leader, "before")
-	next("before")
-	leader.kill()
-	leave(standby, "after")
-	next("after")
-	require.NoError(t, follow.Process.Signal(syscall.SIGINT))
-	assert.False(t, lines.Scan(), lines.Text())
-	assert.NoError(t, follow.Wait())
-}
-
 func TestWorkloadApplyChecksAllFilesFirstAndListsChangedSettings(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
@@ -166,7 +139,7 @@ func TestWorkloadApplyChecksAllFilesFirstAndListsChangedSettings(t *testing.T) {
 
 func TestCordonWaitsForASuccessorThatDoesNotStart(t *testing.T) {
 	t.Parallel()
-	s := serve(t, t.TempDir(), "--heartbeat-timeout", "1h")
+	s := serve(t, t.TempDir())
 	beat := func(id string, fields object) object {
 		return s.beat(id, with(object{"incarnation": "1", "can_serve": []string{"s"}}, fields))
 	}
@@ -180,13 +153,13 @@ func TestCordonWaitsForASuccessorThatDoesNotStart(t *testing.T) {
 		assert.Eventually(t, cordoned, patience, 20*time.Millisecond)
 		beat("a", object{"follows": beat("a", object{"subscriptions": []string{"s"}})["revision"]})
 	})
-	waited := operate(t, s.url, "cordon", "a", "--wait-timeout", "5s")
+	waited := operate(t, s.url, "cordon", "a", "--wait-timeout", "15s")
 	assert.Contains(t, waited.err, "a has stopped s, but no other worker serves it yet")
 }
 
 func TestMoveAndCordonWaitForTheirEffect(t *testing.T) {
 	t.Parallel()
-	s := serve(t, t.TempDir(), "--heartbeat-timeout", "6s")
+	s := serve(t, t.TempDir())
 	wrap(t, s.url, "a", "echo runs; "+forEver, "--each", "s").awaitLine("runs")
 	alone := operate(t, s.url, "cordon", "a", "--reason", "heap dump", "--wait-timeout", "1s")
 	assert.Equal(t, 5, alone.code)

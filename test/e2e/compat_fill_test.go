@@ -1,4 +1,4 @@
-//go:build e2e
+//go:build e2e && engines && compat
 
 package e2e
 
@@ -12,14 +12,6 @@ import (
 
 	"github.com/coordsvc/coordsvc/test/program"
 )
-
-// timeless are settings under which a store does not change for ten years.
-var timeless = []string{"--heartbeat-timeout", "1h", "--peer-retention", "87600h"}
-
-func (s *service) post(want int, path string, body object) object {
-	s.t.Helper()
-	return s.call(want, http.MethodPost, path, body)
-}
 
 // fillStore writes records of many kinds, a compressed one among them.
 func fillStore(s *service) {
@@ -95,6 +87,51 @@ func continueWorkload(s *service) {
 		return len(asList(answer["serve"])) == 3
 	})
 	assert.Greater(s.t, asList(answer["serve"])[2].(object)["fencing_token"], stored[1]["fencing_token"])
+	placedBeat(s, answer) // a start that is not reported gets a new token from the next leader
+}
+
+const tenants = "/v1/workloads/tenants"
+
+// fillHistory writes the records of format 3: members with configs, a run that has ended, and encrypted secrets. The
+// audit has these changes, and the earlier ones.
+func fillHistory(s *service) {
+	s.call(200, http.MethodPatch, tenants+"/subscriptions", object{"put": []object{
+		{"subscription": "t-1", "config": object{"url": "https://ü.example", "n": 1}}, {"subscription": "t-2"},
+	}})
+	beat := func(more object) object {
+		return s.beat("poller", with(object{
+			"group": "tenants", "incarnation": "1", "can_serve": []string{"t-{..}"}, "labels": object{"version": "7"},
+		}, more))
+	}
+	eventually(s.t, "it gets both members", func() bool { return len(asList(beat(nil)["serve"])) == 2 })
+	beat(object{"subscriptions": []string{"t-1", "t-2"}, "follows": beat(nil)["revision"]})
+	s.post(200, tenants+"/subscriptions/t-1/pause", object{"reason": "ends the run"})
+	running := object{"subscriptions": []string{"t-1", "t-2"}}
+	beat(object{"subscriptions": []string{"t-2"}, "follows": beat(running)["revision"]})
+	eventually(s.t, "the run has ended", func() bool {
+		return asList(s.get(tenants + "/subscriptions/t-1")["runs"])[0].(object)["ended_at"] != nil
+	})
+	s.post(201, "/v1/webhooks", object{
+		"url": "http://127.0.0.1:1/", "event_types": []string{"store.*"}, "description": "signed",
+		"secret": receiverSecret, "headers": object{"Authorization": "Bearer recorded"},
+	})
+}
+
+// continueHistory checks the recorded values, and that the encrypted secret still signs a delivery.
+func continueHistory(s *service) {
+	member := s.get(tenants + "/subscriptions/t-1")
+	assert.Equal(s.t, object{"url": "https://ü.example", "n": 1.0}, member["config"])
+	assert.Subset(s.t, asList(member["runs"])[0], object{"instance_id": "poller", "version": "7"})
+	assert.EqualValues(s.t, 2, s.get("/v1/audit?action=webhook.create")["total"])
+	receiver := newReceiver(s.t)
+	for _, hook := range items(s.t, s.get("/v1/webhooks")) {
+		if hook["description"] == "signed" {
+			path := fmt.Sprint("/v1/webhooks/", hook["id"])
+			s.call(200, http.MethodPatch, path, object{"url": receiver.URL})
+			s.post(202, path+"/test", nil)
+		}
+	}
+	eventually(s.t, "a signed delivery arrives", func() bool { return len(receiver.deliveries("webhook.test")) > 0 })
 }
 
 // contents is what the API shows of a store, without the fields that follow the clock or the newest heartbeat.
@@ -113,6 +150,11 @@ func contents(s *service, writer program.Release) map[string][]object {
 		lists["workloads/shop/subscriptions"] = "subscription condition phase since owner fencing_token pause"
 		all["workload"] = []object{only(s, s.get("/v1/workloads/shop"),
 			"subscriptions alert_after_seconds start_within_seconds return_within_seconds place when_cut_off updated_at")}
+	}
+	if writer == program.Newest {
+		lists["workloads/tenants/members"] = "subscription"
+		lists["audit"] = "id at via action group changes"
+		all["member"] = []object{only(s, s.get(tenants+"/subscriptions/t-1"), "config runs pause")}
 	}
 	for list, fields := range lists {
 		for _, item := range items(s.t, s.get("/v1/"+list)) {

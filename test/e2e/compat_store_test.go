@@ -1,4 +1,4 @@
-//go:build e2e
+//go:build e2e && engines && compat
 
 package e2e
 
@@ -17,6 +17,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/coordsvc/coordsvc/test/engine"
 	"github.com/coordsvc/coordsvc/test/program"
 )
 
@@ -97,6 +98,31 @@ func postgresCopy(t *testing.T, release program.Release) storeCopy {
 	}
 }
 
+// kubernetesCopy is the Secrets of a namespace. The next leader creates a Lease of its own.
+func kubernetesCopy(t *testing.T, _ program.Release) storeCopy {
+	t.Helper()
+	k := engine.SharedKubernetes(t)
+	namespace, flags := onKubernetes(t, k)
+	secrets := "/api/v1/namespaces/" + namespace + "/secrets"
+	return storeCopy{
+		flags: append(flags, "--kubernetes-url", k.URL(), "--cluster", "released"),
+		save: func(file string) {
+			all := items(t, k.Call(t, http.MethodGet, secrets, nil))
+			for _, secret := range all {
+				for _, assigned := range strings.Fields("creationTimestamp managedFields namespace resourceVersion uid") {
+					delete(secret["metadata"].(object), assigned)
+				}
+			}
+			writeJSON(t, file, all)
+		},
+		load: func(file string) {
+			for _, secret := range readJSON[[]object](t, file) {
+				k.Call(t, http.MethodPost, secrets, secret)
+			}
+		},
+	}
+}
+
 func writeJSON(t *testing.T, file string, value any) {
 	t.Helper()
 	text, err := json.MarshalIndent(value, "", " ")
@@ -129,22 +155,34 @@ func TestCompatReleasedStore(t *testing.T) {
 	}{
 		{program.Oldest, "file-store.tar.gz", embeddedCopy},
 		{program.Oldest, "consul-store.json", consulCopy},
-		{program.Baseline, "file-store.tar.gz", embeddedCopy},
-		{program.Baseline, "consul-store.json", consulCopy},
-		{program.Baseline, "postgres-store.json", postgresCopy},
+		{program.Second, "file-store.tar.gz", embeddedCopy},
+		{program.Second, "consul-store.json", consulCopy},
+		{program.Second, "postgres-store.json", postgresCopy},
+		{program.Newest, "file-store.tar.gz", embeddedCopy},
+		{program.Newest, "consul-store.json", consulCopy},
+		{program.Newest, "postgres-store.json", postgresCopy},
+		{program.Newest, "kubernetes-store.json", kubernetesCopy},
 	} {
 		t.Run(string(c.release)+" "+c.file, func(t *testing.T) {
 			t.Parallel()
-			file := c.release.Store(t, c.file)
-			if *recordRelease {
+			file := c.release.Recorded(t, c.file)
+			create := func() storeCopy {
 				store := c.create(t, c.release)
+				if c.release == program.Newest {
+					store.flags = append(store.flags, "--secret-key-file", c.release.Recorded(t, "secret-key"))
+				}
+				return store
+			}
+			if *recordRelease {
+				store := create()
 				s := store.serve(t, c.release.Coordsvc(t), "--stuck-after", "2s")
 				fillWorkload(s)
 				fillStore(s)
+				fillHistory(s)
 				s.terminate()
 				store.save(file)
 			}
-			store := c.create(t, c.release)
+			store := create()
 			store.load(file)
 			checkReleasedStore(t, c.release, store)
 		})
@@ -174,6 +212,9 @@ func checkReleasedStore(t *testing.T, release program.Release, store storeCopy) 
 	s.beat("gone", object{"incarnation": "2"}) // restarted without its subscriptions
 	if release != program.Oldest {
 		continueWorkload(s)
+	}
+	if release == program.Newest {
+		continueHistory(s)
 	}
 	reopen(s, release.Coordsvc(t))
 }
@@ -233,7 +274,7 @@ func TestCompatTheReleaseTakesAnOpenRangeForNoNameAndKeepsMembers(t *testing.T) 
 	eventually(t, "it gets both", func() bool { return len(asList(beat(s)["serve"])) == 2 })
 	s.terminate()
 
-	s, err := tryServeWith(t, program.Baseline.Coordsvc(t), nil, dir, timeless...)
+	s, err := tryServeWith(t, program.Second.Coordsvc(t), nil, dir, timeless...)
 	require.NoError(t, err)
 	s.beat("other", object{"incarnation": "1", "can_serve": []string{"s"}})
 	for _, x := range items(t, s.get("/v1/workloads/default/subscriptions")) {

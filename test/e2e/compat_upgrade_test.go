@@ -1,11 +1,10 @@
-//go:build e2e
+//go:build e2e && engines && compat
 
 package e2e
 
 import (
 	"context"
 	"fmt"
-	"io"
 	"net/http"
 	"regexp"
 	"strings"
@@ -17,6 +16,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/coordsvc/coordsvc/test/engine"
 	"github.com/coordsvc/coordsvc/test/program"
 )
 
@@ -36,18 +36,31 @@ func TestCompatRollingUpgradeUnderLoad(t *testing.T) {
 	for _, c := range []struct {
 		release program.Release
 		store   string
-	}{{program.Oldest, "Consul"}, {program.Baseline, "Consul"}, {program.Baseline, "PostgreSQL"}} {
+	}{
+		{program.Oldest, "Consul"},
+		{program.Second, "Consul"},
+		{program.Second, "PostgreSQL"},
+		{program.Newest, "Consul"},
+		{program.Newest, "PostgreSQL"},
+		{program.Newest, "Kubernetes"},
+	} {
 		t.Run(string(c.release)+" on "+c.store, func(t *testing.T) {
 			t.Parallel()
+			if c.store == "Kubernetes" {
+				k := engine.SharedKubernetes(t)
+				_, flags := onKubernetes(t, k)
+				checkRollingUpgrade(t, c.release, k.URL(), flags...)
+				return
+			}
 			checkRollingUpgrade(t, c.release, stores[c.store](t))
 		})
 	}
 }
 
-func checkRollingUpgrade(t *testing.T, release program.Release, store string) {
+func checkRollingUpgrade(t *testing.T, release program.Release, store string, flags ...string) {
 	t.Helper()
 	const workers, writers = 200, 4
-	c := newCluster(t, store, "--heartbeat-timeout", "15s", "--leader-wait", "1m")
+	c := newCluster(t, store, append(flags, "--heartbeat-timeout", "1m", "--leader-wait", "1m")...)
 	c.program = release.Coordsvc(t)
 	addresses := []*service{c.start(0), c.start(1), c.start(2)} // they stay the same
 	c.replicas = append(c.replicas, addresses...)
@@ -109,7 +122,7 @@ func checkRollingUpgrade(t *testing.T, release program.Release, store string) {
 func TestCompatMetricSeries(t *testing.T) {
 	t.Parallel()
 	name := regexp.MustCompile(`(?m)^coordsvc_\w+(\{.*\})?`)
-	series := func(build string) []string {
+	series := func(t *testing.T, build string) []string {
 		s, err := tryServeWith(t, build, nil, t.TempDir(), append([]string{"--stuck-after", "2s"}, timeless...)...)
 		require.NoError(t, err)
 		s.beat("a", object{"subscriptions": []string{"a"}})
@@ -117,16 +130,12 @@ func TestCompatMetricSeries(t *testing.T) {
 		s.post(201, "/v1/claims", object{"instance_id": "b", "subscription": "a"})
 		s.post(200, "/v1/elections/e/acquire", object{"identity": "b", "ttl_seconds": 60})
 		fillWorkload(s)
-		req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, s.url+"/metrics", http.NoBody)
-		require.NoError(t, err)
-		resp, err := s.client.Do(req)
-		require.NoError(t, err)
-		defer resp.Body.Close()
-		text, err := io.ReadAll(resp.Body)
-		require.NoError(t, err)
-		return name.FindAllString(string(text), -1)
+		return name.FindAllString(s.text("/metrics"), -1)
 	}
-	released := series(program.Baseline.Coordsvc(t))
-	require.Greater(t, len(released), 50)
-	assert.Subset(t, series(binary), released)
+	current := series(t, binary)
+	program.EachBaseline(t, func(t *testing.T, release program.Release) {
+		released := series(t, release.Coordsvc(t))
+		require.Greater(t, len(released), 50)
+		assert.Subset(t, current, released)
+	})
 }

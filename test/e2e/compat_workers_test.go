@@ -1,4 +1,4 @@
-//go:build e2e
+//go:build e2e && engines && compat
 
 package e2e
 
@@ -21,33 +21,44 @@ import (
 	"github.com/coordsvc/coordsvc/test/program"
 )
 
-// releasedWorkers return the command of a worker in testdata/released, on each package of the baseline. The worker
+// releasedWorkers return the command of a worker in testdata/released, on each package of a release. The worker
 // takes "serve" or "elect". It prints "begin", a name and its token, and later "stop" and the name.
-var releasedWorkers = map[string]func(*testing.T) []string{
-	"Go": func(t *testing.T) []string {
+var releasedWorkers = map[string]func(*testing.T, program.Release) []string{
+	"Go": func(t *testing.T, release program.Release) []string {
 		t.Helper()
 		source, err := filepath.Abs("testdata/released/worker.go")
 		require.NoError(t, err)
 		worker := filepath.Join(t.TempDir(), "worker")
 		build := exec.CommandContext(t.Context(), "go", "build", "-ldflags", "-s -w", "-o", worker, source)
-		build.Dir = program.Baseline.Source(t, ".")
+		build.Dir = release.Source(t, ".")
 		out, err := build.CombinedOutput()
 		require.NoError(t, err, "%s", out)
 		return []string{worker}
 	},
-	"Python": func(t *testing.T) []string {
+	"Python": func(t *testing.T, release program.Release) []string {
 		t.Helper()
-		source := program.Baseline.Source(t, "clients/python/src")
+		source := release.Source(t, "clients/python/src")
 		return []string{"PYTHONPATH=" + source, program.ToolsPython(t), "testdata/released/worker.py"}
 	},
-	"TypeScript": func(t *testing.T) []string {
+	"TypeScript": func(t *testing.T, release program.Release) []string {
 		t.Helper()
-		built := program.TypeScriptPackage(t, program.Baseline.Source(t, "clients/typescript"))
+		built := program.TypeScriptPackage(t, release.Source(t, "clients/typescript"))
 		return []string{"PACKAGE=" + built, "node", "testdata/released/worker.mjs"}
 	},
-	"agent": func(t *testing.T) []string {
+	"Java": func(t *testing.T, release program.Release) []string {
 		t.Helper()
-		return []string{"AGENT=" + program.Baseline.Coordsvc(t), "sh", "testdata/released/agent.sh"}
+		program.Need(t, "javac")
+		javac := exec.CommandContext(t.Context(), "sh", "-c", program.Javac+`"$0"`,
+			program.Path(t, "test/e2e/testdata/released/Released.java"))
+		javac.Dir = t.TempDir()
+		javac.Env = append(os.Environ(), "ROOT="+release.Source(t, "."))
+		out, err := javac.CombinedOutput()
+		require.NoError(t, err, "%s", out)
+		return program.Java("-cp", javac.Dir, "Released")
+	},
+	"agent": func(t *testing.T, release program.Release) []string {
+		t.Helper()
+		return []string{"AGENT=" + release.Coordsvc(t), "sh", "testdata/released/agent.sh"}
 	},
 }
 
@@ -123,40 +134,50 @@ func (f *releasedFleet) awaitTokensAbove(floor int64) (largest int64) {
 
 func TestCompatReleasedWorkersRunThroughAnUpgradeAndHandOver(t *testing.T) {
 	t.Parallel()
-	for name, worker := range releasedWorkers {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			command, dir := worker(t), t.TempDir()
-			s, err := tryServeWith(t, program.Baseline.Coordsvc(t), nil, dir, "--heartbeat-timeout", "8s")
-			require.NoError(t, err)
-			f := newReleasedFleet(t, s.url, command)
-			endFirst := f.start()
-			token := f.awaitTokensAbove(0)
-			// A start that the worker has not reported yet gets a new token from the next leader.
-			eventually(t, "the service knows that the work runs", func() bool {
-				all := items(t, s.get("/v1/workloads/default/subscriptions"))
-				return !slices.ContainsFunc(all, func(x object) bool { return x["phase"] != "serving" })
+	program.EachBaseline(t, func(t *testing.T, release program.Release) {
+		for name, worker := range releasedWorkers {
+			if name == "Java" && release == program.Second { // it had no such package
+				continue
+			}
+			t.Run(name, func(t *testing.T) {
+				t.Parallel()
+				checkReleasedWorker(t, release, worker(t, release))
 			})
+		}
+	})
+}
 
-			s.terminate()
-			s = serve(t, dir, "--heartbeat-timeout", "8s", "--listen", strings.TrimPrefix(s.url, "http://"))
-			upgraded := time.Now()
-			eventually(t, "the worker and the leader reach the new version", func() bool {
-				renewed := moment(t, s.get("/v1/elections/e")["renewed_at"])
-				return held(s) == "1" && renewed.After(upgraded)
-			})
-			assert.Equal(t, token, f.awaitTokensAbove(0), "the upgrade restarts nothing")
+func checkReleasedWorker(t *testing.T, release program.Release, command []string) {
+	t.Helper()
+	dir := t.TempDir()
+	s, err := tryServeWith(t, release.Coordsvc(t), nil, dir, "--heartbeat-timeout", "8s")
+	require.NoError(t, err)
+	f := newReleasedFleet(t, s.url, command)
+	endFirst := f.start()
+	token := f.awaitTokensAbove(0)
+	// A start that the worker has not reported yet gets a new token from the next leader.
+	eventually(t, "the service knows that the work runs", func() bool {
+		all := items(t, s.get("/v1/workloads/default/subscriptions"))
+		return !slices.ContainsFunc(all, func(x object) bool { return x["phase"] != "serving" })
+	})
 
-			endSecond := f.start()
-			eventually(t, "the second worker waits for work", func() bool { return held(s) == "2" })
-			endFirst(syscall.SIGTERM)
-			token = f.awaitTokensAbove(token)
-			assert.Empty(t, s.events("peer.stale"))
+	s.terminate()
+	s = serve(t, dir, "--heartbeat-timeout", "8s", "--listen", strings.TrimPrefix(s.url, "http://"))
+	upgraded := time.Now()
+	eventually(t, "the worker and the leader reach the new version", func() bool {
+		renewed := moment(t, s.get("/v1/elections/e")["renewed_at"])
+		return s.holds(1) && renewed.After(upgraded)
+	})
+	assert.Equal(t, token, f.awaitTokensAbove(0), "the upgrade restarts nothing")
 
-			endSecond(syscall.SIGKILL)
-			f.end(func(string, string) bool { return true })
-			f.start()
-			f.awaitTokensAbove(token)
-		})
-	}
+	endSecond := f.start()
+	eventually(t, "the second worker waits for work", func() bool { return s.holds(2) })
+	endFirst(syscall.SIGTERM)
+	token = f.awaitTokensAbove(token)
+	assert.Empty(t, s.events("peer.stale"))
+
+	endSecond(syscall.SIGKILL)
+	f.end(func(string, string) bool { return true })
+	f.start()
+	f.awaitTokensAbove(token)
 }

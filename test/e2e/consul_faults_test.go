@@ -1,4 +1,4 @@
-//go:build e2e
+//go:build e2e && engines
 
 package e2e
 
@@ -22,6 +22,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/test/engine"
+	"github.com/coordsvc/coordsvc/test/timed"
 )
 
 // consulCall asks a Consul agent over its HTTP API.
@@ -57,16 +58,6 @@ func (c *cluster) destroySession(consul *engine.Consul) (destroyed string) {
 	require.NotEmpty(c.t, destroyed)
 	consulCall(c.t, consul, http.MethodPut, "/v1/session/destroy/"+destroyed, nil, nil)
 	return destroyed
-}
-
-// draining is a notification of a long drain; the peer's one subscription has its name.
-func draining(id string) object {
-	return object{"instance_id": id, "intent": "graceful", "drain_timeout_seconds": 600, "subscriptions": []string{id}}
-}
-
-func (s *service) drain(id string) {
-	s.t.Helper()
-	s.call(http.StatusAccepted, http.MethodPost, "/v1/shutdowns", draining(id))
 }
 
 // watchForTwo asks two replicas in turn, again and again until stop is called, whether they lead: one that says so
@@ -185,12 +176,12 @@ func timesDelivered(r *receiver) map[string]int {
 func TestConsulAwayNobodyIsBlamedAndItRecoversByItself(t *testing.T) {
 	t.Parallel()
 	consul := engine.StartConsul(t, 1)
-	c := startCluster(t, consul.Addr(1), 2, "--leader-wait", "100ms")
+	c := startCluster(t, consul.Addr(1), 2, "--leader-wait", "100ms", "--heartbeat-timeout", "8s")
 	s := c.replicas[0]
 	s.drain("kept")
 	keep := s.keepBeating("w1", always(object{"subscriptions": []string{"s"}}))
 	consul.Kill(1)
-	away := time.Duration(times(4, 60)) * time.Second
+	away := time.Duration(times(9, 60)) * time.Second
 	for _, r := range c.replicas {
 		eventually(t, "no leader", func() bool { return !leads(r) && r.get("/v1/leader")["identity"] == nil })
 	}
@@ -212,7 +203,7 @@ func TestConsulAwayNobodyIsBlamedAndItRecoversByItself(t *testing.T) {
 	back := time.Now()
 	c.replicas = append(c.replicas, <-restarted) // it may be the one that leads
 	c.leader()
-	promptly(t, "somebody leads after Consul came back", time.Since(back), 5*time.Second)
+	timed.Within(t, "somebody leads after Consul came back", time.Since(back), 5*time.Second)
 	for i, r := range c.replicas {
 		eventually(t, "shutdowns are taken again", func() bool {
 			status, _, err := r.try(http.MethodPost, "/v1/shutdowns", draining(identity(i)))
@@ -256,14 +247,14 @@ func TestNoFactIsLostWithConsulsLeader(t *testing.T) {
 	}
 	consul.Kill(dead)
 	taken := 20
-	for until := time.Now().Add(10 * time.Second); time.Now().Before(until); <-time.After(50 * time.Millisecond) {
+	eventually(t, "20 more are taken", func() bool {
 		status, _, err := c.replicas[taken%2].try(http.MethodPost, "/v1/shutdowns",
 			draining(fmt.Sprintf("during-%d", taken)))
 		if err == nil && status == http.StatusAccepted {
 			taken++
 		}
-	}
-	assert.Greater(t, taken, 20, "nothing was taken in ten seconds")
+		return taken == 40
+	})
 	for _, s := range c.replicas {
 		eventually(t, "every accepted fact is known and told", func() bool {
 			return s.get("/v1/peers?status=draining")["total"].(float64) >= float64(taken) &&
@@ -324,7 +315,7 @@ func TestALeaderThatCannotReachConsulIsReplacedBeforeItsSessionEnds(t *testing.T
 			began := time.Now()
 			fault(path)
 			c.acts(standby, epoch)
-			promptly(t, "until the next leader acts", time.Since(began), 6*time.Second)
+			timed.Within(t, "until the next leader acts", time.Since(began), 6*time.Second)
 		})
 	}
 }

@@ -18,6 +18,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/test/timed"
 )
 
 func TestTheDemonstrationShowsEverything(t *testing.T) {
@@ -42,7 +44,7 @@ func TestTheDemonstrationShowsEverything(t *testing.T) {
 	require.NotNil(t, rollout, out.String())
 	gap, err := time.ParseDuration(rollout[1])
 	require.NoError(t, err)
-	promptly(t, "the longest gap of a rollout", gap, time.Second)
+	timed.Within(t, "the longest gap of a rollout", gap, time.Second)
 	assert.NotContains(t, out.String(), "signature is wrong")
 	assert.NotContains(t, out.String(), "does not answer")
 	assert.NotContains(t, out.String(), "the service failed")
@@ -51,7 +53,7 @@ func TestTheDemonstrationShowsEverything(t *testing.T) {
 
 func TestTheDemonstrationJoinsAServiceAndLeavesItClean(t *testing.T) {
 	t.Parallel()
-	s := serve(t, t.TempDir())
+	s := serve(t, t.TempDir(), hasty)
 	cmd := command(context.WithoutCancel(t.Context()), "demo", "--server", s.url, "--heartbeat-timeout", "2s")
 	pipe, err := cmd.StdoutPipe()
 	require.NoError(t, err)
@@ -80,7 +82,7 @@ func TestTheDemonstrationJoinsAServiceAndLeavesItClean(t *testing.T) {
 	for range printed { //nolint:revive // until the output ends
 	}
 	require.NoError(t, cmd.Wait(), "Ctrl-C is a clean end")
-	promptly(t, "from Ctrl-C to the end", time.Since(began), 5*time.Second)
+	timed.Within(t, "from Ctrl-C to the end", time.Since(began), 5*time.Second)
 	assert.Empty(t, items(t, s.get("/v1/webhooks")), "its webhook is taken back")
 }
 

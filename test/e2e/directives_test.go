@@ -18,7 +18,7 @@ import (
 // The demonstration's workers follow directives, as real ones should.
 func TestAWorkerThatIsAskedToDrainLeaves(t *testing.T) {
 	t.Parallel()
-	s := serve(t, t.TempDir())
+	s := serve(t, t.TempDir(), hasty)
 	cmd := command(context.WithoutCancel(t.Context()), "demo", "--server", s.url, "--heartbeat-timeout", "2s")
 	pipe, err := cmd.StdoutPipe()
 	require.NoError(t, err)

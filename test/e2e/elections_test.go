@@ -1,13 +1,11 @@
-//go:build e2e
+//go:build e2e && engines
 
 package e2e
 
 import (
 	"fmt"
-	"io"
 	"net/http"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -15,6 +13,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/test/timed"
 )
 
 func (s *service) acquire(name, who string, ttl float64) object {
@@ -33,7 +33,7 @@ func (s *service) holder(want int, call, who string, epoch float64) object {
 // does not renew.
 func TestAnElectionOutlivesTheReplicaThatGrantedIt(t *testing.T) {
 	t.Parallel()
-	c := startCluster(t, consulOf(t).Addr(1), 3)
+	c := startCluster(t, consulOf(t).Addr(1), 3, "--leader-wait", "1m")
 	granter := c.leader()
 	a, b := c.replicas[(granter+1)%3], c.replicas[(granter+2)%3]
 	won := c.replicas[granter].acquire("report", "w1", 5)
@@ -45,7 +45,7 @@ func TestAnElectionOutlivesTheReplicaThatGrantedIt(t *testing.T) {
 		lost := b.acquire("report", "w2", 5)
 		assert.Equal(t, false, lost["is_leader"], "%v", lost)
 		assert.Equal(t, "w1", lost["current_leader"])
-		<-time.After(2 * time.Second)
+		time.Sleep(2 * time.Second)
 	}
 	renewed := time.Now()
 	held := a.holder(http.StatusOK, "renew", "w1", epoch)
@@ -114,19 +114,6 @@ func TestWorkThatComesUpAtOneReplicaAnswersWhoWaitsAtAnother(t *testing.T) {
 	})
 	code, took := c.replicas[1].terminate()
 	assert.Zero(t, code)
-	promptly(t, "the end of a replica where a request waits", took, 5*time.Second)
+	timed.Within(t, "the end of a replica where a request waits", took, 5*time.Second)
 	assert.InDelta(t, 0, (<-found)["total"], 0)
-}
-
-// scrapes reports whether the metrics have a line.
-func (s *service) scrapes(line string) bool {
-	s.t.Helper()
-	req, err := http.NewRequestWithContext(s.t.Context(), http.MethodGet, s.url+"/metrics", http.NoBody)
-	require.NoError(s.t, err)
-	resp, err := s.client.Do(req)
-	require.NoError(s.t, err)
-	defer resp.Body.Close()
-	text, err := io.ReadAll(resp.Body)
-	require.NoError(s.t, err)
-	return strings.Contains(string(text), "\n"+line+"\n")
 }

@@ -1,4 +1,4 @@
-//go:build e2e
+//go:build e2e && engines
 
 package e2e
 
@@ -13,7 +13,7 @@ import (
 func TestNoTimeOnRabbitMQStopsTheServiceOrOutlastsMaxDrain(t *testing.T) {
 	t.Parallel()
 	rabbit := rabbitMQOf(t)
-	c := onBoth(t, rabbit, 1, "--max-drain", "1h", "--heartbeat-timeout", "10m")
+	c := onBoth(t, rabbit, 1, "--max-drain", "1h")
 	s, w := c.replicas[0], newWorker(t, rabbit, c.name)
 	var instants []time.Time
 	for _, year := range []int{1, 1970, 2099, 2263, 2555, 2600, 9999} {

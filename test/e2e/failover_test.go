@@ -1,4 +1,4 @@
-//go:build e2e
+//go:build e2e && engines
 
 package e2e
 
@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/assert"
+
+	"github.com/coordsvc/coordsvc/test/timed"
 )
 
 // callers are plain HTTP clients, which try nothing again, of some replicas.
@@ -90,7 +92,7 @@ func nobodySeesTheLeaderGo(t *testing.T, store string) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			var args []string
-			if !fullForm {
+			if !timed.On() {
 				args = []string{"--leader-wait", "1m"} // beside other tests everything may take long
 			}
 			c := startCluster(t, store, 3, args...)
@@ -102,7 +104,7 @@ func nobodySeesTheLeaderGo(t *testing.T, store string) {
 				others[0].drain(fmt.Sprintf("w%d", round))
 				calling, stop := keepCalling(others, times(20, 100))
 				// The leader may go at any moment between two renewals or checks.
-				<-time.After(time.Second + time.Duration(rand.Int64N(int64(time.Second))))
+				time.Sleep(time.Second + time.Duration(rand.Int64N(int64(time.Second))))
 				began := time.Now()
 				c.replicas[old].signal(way.signal)
 				eventually(t, "the next leader answers", func() bool {

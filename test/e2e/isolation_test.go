@@ -1,4 +1,4 @@
-//go:build e2e
+//go:build e2e && engines
 
 package e2e
 
@@ -15,15 +15,6 @@ import (
 
 	"github.com/coordsvc/coordsvc/test/engine"
 )
-
-// outlives waits until a peer has sent a heartbeat more than a timeout after an instant.
-func (s *service) outlives(id string, since time.Time, timeout time.Duration) {
-	s.t.Helper()
-	eventually(s.t, id+" sends heartbeats for a timeout", func() bool {
-		status, peer, _ := s.try(http.MethodGet, "/v1/peers/"+id, nil)
-		return status == http.StatusOK && moment(s.t, peer["last_seen"]).After(since.Add(timeout))
-	})
-}
 
 func (s *service) ready() bool {
 	status, _, _ := s.try(http.MethodGet, "/readyz", nil)
@@ -107,24 +98,6 @@ func TestNoWorkMovesWhenOneReplicaOfThreeLosesTheStore(t *testing.T) {
 			eventually(t, "it is ready again", loser.ready)
 		})
 	}
-}
-
-func TestAnAgentOverTLSReplacesConnectionsThatHaveGoneSilent(t *testing.T) {
-	t.Parallel()
-	const timeout = 12 * time.Second
-	cert := engine.NewCertificate(t)
-	s := serve(t, t.TempDir(), "--heartbeat-timeout", timeout.String(),
-		"--tls-cert-file", cert.File, "--tls-key-file", cert.KeyFile)
-	proxy := engine.NewProxy(t, strings.TrimPrefix(s.url, "http://"))
-	s.secure(cert)
-	wrap(t, "https://"+proxy.Addr(), "held", shard, "--tls-ca-file", cert.File, "--each", "s").awaitLine("s  s")
-	wrap(t, "https://"+proxy.Addr(), "plain", "exec sleep 600", "--tls-ca-file", cert.File)
-	awaitJoin(s, "plain")
-	proxy.Silence()
-	silenced := time.Now()
-	s.outlives("held", silenced, timeout)
-	s.outlives("plain", silenced, timeout)
-	assert.Empty(t, s.events("peer.stale"))
 }
 
 func TestOneOfTwoReplicasOnPostgresIsIsolatedWhenItCannotReachTheLeader(t *testing.T) {

@@ -1,4 +1,4 @@
-//go:build e2e && kubernetes
+//go:build e2e && engines && kubernetes
 
 package e2e
 
@@ -15,16 +15,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/test/engine"
+	"github.com/coordsvc/coordsvc/test/timed"
 )
-
-// onKubernetes returns the settings of a store in a new namespace.
-func onKubernetes(t *testing.T, k *engine.Kubernetes) (namespace string, args []string) {
-	t.Helper()
-	namespace, accountDir := k.Namespace(t)
-	return namespace, []string{
-		"--kubernetes-namespace", namespace, "--kubernetes-account-dir", accountDir, "--leader-wait", "1m",
-	}
-}
 
 // failOver ends the leader, and returns how long it took until the next one answered.
 func (c *cluster) failOver(signal syscall.Signal) time.Duration {
@@ -32,7 +24,7 @@ func (c *cluster) failOver(signal syscall.Signal) time.Duration {
 	old := c.leader()
 	asked := c.replicas[(old+1)%len(c.replicas)]
 	asked.get("/v1/summary")
-	<-time.After(rand.N(time.Second)) // any moment between two renewals
+	time.Sleep(rand.N(time.Second)) // any moment between two renewals
 	began := time.Now()
 	c.replicas[old].signal(signal)
 	eventually(c.t, "the next leader answers", func() bool {
@@ -71,7 +63,7 @@ func TestOnKubernetesTenThousandPeersFit(t *testing.T) {
 	const peers, batch = 10_000, 500
 	k := engine.SharedKubernetes(t)
 	namespace, args := onKubernetes(t, k)
-	c := startCluster(t, k.URL(), 3, append(args, "--heartbeat-timeout", "10m")...)
+	c := startCluster(t, k.URL(), 3, args...)
 	s := c.replicas[c.leader()]
 	for round := range 6 {
 		began := time.Now()
@@ -87,7 +79,7 @@ func TestOnKubernetesTenThousandPeersFit(t *testing.T) {
 		}
 		t.Logf("round %d: all peers joined or changed in %v", round, time.Since(began).Round(time.Millisecond))
 	}
-	promptly(t, "from a stop to the next leader's answer", c.failOver(syscall.SIGTERM), time.Second)
+	timed.Within(t, "from a stop to the next leader's answer", c.failOver(syscall.SIGTERM), time.Second)
 	assert.EqualValues(t, peers, c.replicas[c.leader()].get("/v1/peers?limit=1")["total"])
 	secrets := asList(k.Call(t, http.MethodGet, "/api/v1/namespaces/"+namespace+"/secrets", nil)["items"])
 	t.Logf("%d Secrets", len(secrets))

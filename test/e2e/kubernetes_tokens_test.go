@@ -1,4 +1,4 @@
-//go:build e2e && kubernetes
+//go:build e2e && engines && kubernetes
 
 package e2e
 

@@ -5,6 +5,7 @@ package e2e
 import (
 	"bytes"
 	"crypto/sha256"
+	"fmt"
 	"maps"
 	"net/http"
 	"os"
@@ -16,87 +17,68 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/test/timed"
 )
 
-// A restart is the service's own trouble: nobody is reported dead for it, and nothing is told twice.
+// A restart is the service's own trouble: no peer is reported dead for it, and no event is emitted twice.
 func TestARestartGivesEveryKnownPeerGrace(t *testing.T) {
 	t.Parallel()
 	dir, hook := t.TempDir(), newReceiver(t)
-	s := serve(t, dir)
+	s := serve(t, dir, hasty)
 	hook.register(s, "*")
 	s.beat("dead", object{"subscriptions": []string{"a"}})
-	for _, id := range []string{"one", "two", "silent"} {
-		s.beat(id, object{"subscriptions": []string{id}})
-	}
-	stopAll := func() {}
-	for _, id := range []string{"one", "two", "silent"} {
-		stop := s.keepBeating(id, always(object{"subscriptions": []string{id}}))
-		stopAll = func(rest func()) func() { return func() { stop(); rest() } }(stopAll)
-	}
-	eventually(t, "the dead one's orphan is told", func() bool { return len(hook.deliveries("orphan.detected")) == 1 })
-	stopAll()
+	eventually(t, "its orphan is delivered", func() bool { return len(hook.deliveries("orphan.detected")) > 0 })
 	epoch := epochOf(s)
 	s.kill()
 
-	began := time.Now()
 	s = serve(t, dir)
 	assert.Greater(t, epochOf(s), epoch)
-	for _, id := range []string{"one", "two", "silent", "dead"} {
-		want := "healthy"
-		if id == "dead" {
-			want = "stale"
-		}
-		assert.Equal(t, want, s.status(id), id)
-	}
-	orphans := items(t, s.get("/v1/orphans?state=open"))
-	require.Len(t, orphans, 1, "the open orphan stays open")
-	assert.Equal(t, "dead", orphans[0]["instance_id"])
-
-	s.keepBeating("one", always(object{"subscriptions": []string{"one"}}))
-	s.keepBeating("two", always(object{"subscriptions": []string{"two"}}))
-	assert.Equal(t, "healthy", s.status("one"))
-	eventually(t, "who stays silent turns stale", func() bool { return s.status("silent") == "stale" })
-	assert.Greater(t, time.Since(began), 1900*time.Millisecond, "grace is a full timeout")
-	eventually(t, "the new crash is told", func() bool {
-		return slices.ContainsFunc(hook.deliveries("orphan.detected"),
-			func(d delivery) bool { return d.event.Data.InstanceID == "silent" })
-	})
 	assert.Equal(t, "stale", s.status("dead"))
-	assert.Empty(t, about(s.events("peer.stale"), "one"))
-	// A delivery that was made just before the kill may be made again, as what it is: the same event.
+	require.Len(t, items(t, s.get("/v1/orphans?state=open")), 1, "the open orphan stays open")
+	s.beat("silent", object{"subscriptions": []string{"b"}})
+	s.kill()
+	time.Sleep(2 * time.Second) // a whole timeout without a service
+
+	restarted := time.Now()
+	s = serve(t, dir, hasty)
+	assert.GreaterOrEqual(t, s.awaitStale("silent").Sub(restarted), 2*time.Second, "grace is a full timeout")
+	// A delivery that was made just before a kill may be made again, with the same id.
 	instances := map[string]string{}
-	for _, d := range hook.deliveries("orphan.detected") {
-		instances[d.event.ID] = d.event.Data.InstanceID
-	}
+	eventually(t, "the new orphan is delivered", func() bool {
+		for _, d := range hook.deliveries("orphan.detected") {
+			instances[d.event.ID] = d.event.Data.InstanceID
+		}
+		return len(instances) > 1
+	})
 	assert.ElementsMatch(t, []string{"dead", "silent"}, slices.Collect(maps.Values(instances)))
 	assertDeliveries(t, hook.deliveries("*"))
 }
 
-// A paused service missed heartbeats itself; it must not hold that against its peers.
+// awaitStale returns the time at which a peer has first turned stale.
+func (s *service) awaitStale(id string) time.Time {
+	s.t.Helper()
+	eventually(s.t, id+" turns stale", func() bool { return len(about(s.events("peer.stale"), id)) > 0 })
+	return moment(s.t, about(s.events("peer.stale"), id)[0]["timestamp"])
+}
+
+// A paused service has missed heartbeats itself, so its peers get a whole timeout afterwards.
 func TestNobodyTurnsStaleBecauseTheServiceWasPaused(t *testing.T) {
 	t.Parallel()
-	s := serve(t, t.TempDir(), "--heartbeat-timeout", "1s")
-	stops := map[string]func(){}
-	for _, id := range []string{"one", "two", "three"} {
-		stops[id] = s.keepBeating(id, always(object{"subscriptions": []string{id}}))
-	}
-	for range 3 {
+	s := serve(t, t.TempDir(), hasty)
+	for attempt := 0; ; attempt++ {
+		id := fmt.Sprint("w", attempt)
+		s.beat(id, nil)
 		s.signal(syscall.SIGSTOP)
-		timer := time.NewTimer(2500 * time.Millisecond)
-		<-timer.C
+		paused := time.Now()
+		time.Sleep(3 * time.Second)
+		resumed := time.Now()
 		s.signal(syscall.SIGCONT)
-		deadline := time.Now().Add(1500 * time.Millisecond)
-		for time.Now().Before(deadline) {
-			for id := range stops {
-				require.Equal(t, "healthy", s.status(id))
-			}
+		if stale := s.awaitStale(id); stale.After(paused) { // else the test was too slow to pause it in time
+			assert.GreaterOrEqual(t, stale.Sub(resumed), 2*time.Second)
+			return
 		}
 	}
-	assert.Empty(t, s.events("peer.stale"))
-	assert.Empty(t, s.events("orphan.detected"))
-	stops["one"]()
-	eventually(t, "a real crash is still noticed", func() bool { return s.status("one") == "stale" })
-	assert.Equal(t, "healthy", s.status("two"))
 }
 
 func TestStoppingIsOrderlyWithOpenStreamsAndAHangingWebhook(t *testing.T) {
@@ -111,7 +93,7 @@ func TestStoppingIsOrderlyWithOpenStreamsAndAHangingWebhook(t *testing.T) {
 	events, page := s.openStream("/v1/events"), s.openStream("/live")
 	code, took := s.terminate()
 	assert.Zero(t, code, s.logged())
-	promptly(t, "an orderly end", took, 10*time.Second)
+	timed.Within(t, "an orderly end", took, 10*time.Second)
 	<-events.ended
 	<-page.ended
 	assert.Contains(t, s.logged(), `"msg":"stopped"`)
@@ -224,45 +206,10 @@ func fingerprint(t *testing.T, file string) string {
 	return string(sum[:])
 }
 
-// A sender's clock orders its own heartbeats; it never decides who is alive.
-func TestWrongClocksMakeNobodyStaleAndNobodyImmortal(t *testing.T) {
-	t.Parallel()
-	s := serve(t, t.TempDir(), "--heartbeat-timeout", "1s")
-	offsets := map[string]time.Duration{"ahead": time.Hour, "behind": -time.Hour, "right": 0}
-	stops := map[string]func(){}
-	for id, offset := range offsets {
-		stops[id] = s.keepBeating(id, func() object {
-			return object{
-				"subscriptions": []string{id}, "timestamp": time.Now().Add(offset).UTC().Format(time.RFC3339Nano),
-			}
-		})
-	}
-	began := time.Now()
-	stops["stepping"] = s.keepBeating("stepping", func() object {
-		stamp := time.Now()
-		if time.Since(began) > time.Second {
-			stamp = stamp.Add(-time.Hour)
-		}
-		return object{"subscriptions": []string{"stepping"}, "timestamp": stamp.UTC().Format(time.RFC3339Nano)}
-	})
-	for deadline := time.Now().Add(4 * time.Second); time.Now().Before(deadline); {
-		for id := range stops {
-			require.Equal(t, "healthy", s.status(id), id)
-		}
-	}
-	assert.InDelta(t, 3600, s.get("/v1/peers/ahead")["clock_skew_seconds"], 5)
-	assert.InDelta(t, -3600, s.get("/v1/peers/behind")["clock_skew_seconds"], 5)
-	s.keepBeating("witness", always(object{}))
-	for id, stop := range stops {
-		stop()
-		eventually(t, id+" stopped", func() bool { return s.status(id) == "stale" })
-	}
-}
-
 func TestItIsReadyAtOnce(t *testing.T) {
 	t.Parallel()
 	began := time.Now()
 	s := serve(t, t.TempDir())
 	s.beat("w1", nil)
-	promptly(t, "from the start to the first answer", time.Since(began), 2*time.Second)
+	timed.Within(t, "from the start to the first answer", time.Since(began), 2*time.Second)
 }

@@ -4,7 +4,6 @@ package e2e
 
 import (
 	"fmt"
-	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -21,6 +20,7 @@ import (
 
 func TestOperatorCommandsOfTheManualWorkWithAndWithoutATokenFile(t *testing.T) {
 	t.Parallel()
+	program.Need(t, "curl")
 	file, tokens := filepath.Join(t.TempDir(), "tokens.yaml"), map[string]string{}
 	for _, scope := range []string{"viewer", "operator", "admin"} {
 		tokens[scope] = newToken(t, file, scope)
@@ -73,15 +73,7 @@ func TestASingleReplicaHasThePartsAndVariablesOfTheManual(t *testing.T) {
 		assert.Equal(t, true, part["ready"], part)
 	}
 	assert.Equal(t, []string{"store", "bus", "elector", "tokens", "certificate"}, parts)
-	assert.Regexp(t, `(?m)^coordsvc_replicas 0$`, curl(t, "--cacert", cert.File, "--oauth2-bearer", token, s.url+"/metrics"))
-}
-
-func curl(t *testing.T, args ...string) string {
-	t.Helper()
-	args = append([]string{"-fsS"}, args...)
-	out, err := exec.CommandContext(t.Context(), program.Need(t, "curl"), args...).CombinedOutput()
-	require.NoError(t, err, "%s", out)
-	return string(out)
+	assert.Regexp(t, `(?m)^coordsvc_replicas 0$`, s.with(token).text("/metrics"))
 }
 
 func TestAgentExitCodesForAProgramThatCannotStart(t *testing.T) {
@@ -91,35 +83,5 @@ func TestAgentExitCodesForAProgramThatCannotStart(t *testing.T) {
 		cmd := command(t.Context(), "agent", "--server", s.url, "--instance-id", "a", "--", program)
 		require.Error(t, cmd.Run())
 		assert.Equal(t, code, cmd.ProcessState.ExitCode(), program)
-	}
-}
-
-// The steps are those of docs/upgrade.md.
-func TestMoveToConsulAndBackStartsEmptyAndKeepsNumbersGrowing(t *testing.T) {
-	t.Parallel()
-	dir, last := t.TempDir(), 0.0
-	c := newCluster(t, consulOf(t).Addr(1))
-	for _, args := range [][]string{
-		nil,
-		{"--consul-addr", c.store, "--cluster", c.name},
-		{"--data-dir", t.TempDir()},
-	} {
-		s := serve(t, dir, append(args, "--leader-wait", "1m")...)
-		for _, list := range []string{"peers", "webhooks", "claims", "elections"} {
-			assert.Empty(t, items(t, s.get("/v1/"+list)), list)
-		}
-		s.beat("a", nil)
-		r := newReceiver(t)
-		r.register(s, "orphan.claimed")
-		claim := s.call(http.StatusCreated, http.MethodPost, "/v1/claims",
-			object{"instance_id": "a", "subscription": "s"})
-		term := s.call(http.StatusOK, http.MethodPost, "/v1/elections/e/acquire",
-			object{"identity": "a", "ttl_seconds": 1})
-		for _, number := range []any{claim["fencing_token"], term["epoch"]} {
-			require.Greater(t, number, last)
-			last, _ = number.(float64)
-		}
-		eventually(t, "the old secret verifies", func() bool { return len(r.deliveries("orphan.claimed")) > 0 })
-		s.terminate()
 	}
 }

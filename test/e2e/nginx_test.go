@@ -1,4 +1,4 @@
-//go:build e2e
+//go:build e2e && engines
 
 package e2e
 
@@ -24,6 +24,7 @@ import (
 	"github.com/coordsvc/coordsvc/client"
 	"github.com/coordsvc/coordsvc/test/engine"
 	"github.com/coordsvc/coordsvc/test/program"
+	"github.com/coordsvc/coordsvc/test/timed"
 )
 
 // behindNginx runs the configuration of docs/nginx.md before a service, and returns its origin.
@@ -91,7 +92,7 @@ func TestNginxConfigurationOfTheManual(t *testing.T) {
 func TestNginxConfigurationOfTheManualHoldsItsWorkers(t *testing.T) {
 	t.Parallel()
 	// An answer that is a twelfth of this late costs a handshake. If nginx is short of CPU, that delays more.
-	const timeout = 36 * time.Second
+	timeout := timed.Timeout(36 * time.Second)
 	workers := times(400, 5000)
 	file := filepath.Join(t.TempDir(), "tokens.yaml")
 	token := newToken(t, file, "worker")
@@ -110,7 +111,7 @@ func TestNginxConfigurationOfTheManualHoldsItsWorkers(t *testing.T) {
 			Servers: []string{front}, CAFile: cert.File, Token: token, InstanceID: fmt.Sprint("w", i),
 			Handlers: map[string]client.Handler{"s": idle},
 			// Each request that times out costs a TLS handshake, so an nginx that is short of CPU would fall behind.
-			RequestTimeout: timeout,
+			RequestTimeout: patience,
 		})
 		require.NoError(t, err)
 		t.Cleanup(func() {
@@ -122,10 +123,23 @@ func TestNginxConfigurationOfTheManualHoldsItsWorkers(t *testing.T) {
 			eventually(t, "it joins", func() bool { return !w.Snapshot().AnsweredAt.IsZero() })
 		}
 	}
-	outlasted := time.Now().Add(timeout)
-	waits := func(w *client.Worker) bool { return w.Snapshot().AnsweredAt.Before(outlasted) }
-	eventually(t, "all get answers for longer than a timeout", func() bool { return !slices.ContainsFunc(all, waits) })
 	ask := func(path string) string { return curl(t, "--cacert", cert.File, "--oauth2-bearer", admin, front+path) }
+	require.Eventually(t, func() bool {
+		return strings.Contains(ask("/metrics"), fmt.Sprintf("\ncoordsvc_held_heartbeats %d\n", workers))
+	}, patience, time.Second/3, "nginx carries the held heartbeats of all at once")
+	if timed.On() {
+		outlasted := time.Now().Add(timeout)
+		waits := func(w *client.Worker) bool { return w.Snapshot().AnsweredAt.Before(outlasted) }
+		eventually(t, "all get answers for a whole timeout", func() bool { return !slices.ContainsFunc(all, waits) })
+	}
 	assert.Contains(t, ask("/v1/events?type=peer.stale&limit=1"), `"total":0`)
 	assert.Contains(t, ask("/v1/peers?status=healthy&limit=1"), fmt.Sprintf(`"total":%d`, workers))
+}
+
+func curl(t *testing.T, args ...string) string {
+	t.Helper()
+	args = append([]string{"-fsS"}, args...)
+	out, err := exec.CommandContext(t.Context(), program.Need(t, "curl"), args...).CombinedOutput()
+	require.NoError(t, err, "%s", out)
+	return string(out)
 }

@@ -5,9 +5,7 @@ package e2e
 import (
 	"context"
 	"fmt"
-	"io"
 	"maps"
-	"math/rand/v2"
 	"net/http"
 	"slices"
 	"strings"
@@ -22,69 +20,11 @@ import (
 	"github.com/coordsvc/coordsvc/client"
 	"github.com/coordsvc/coordsvc/test/engine"
 	"github.com/coordsvc/coordsvc/test/program"
+	"github.com/coordsvc/coordsvc/test/timed"
 )
 
 // shard prints its subscription, and runs until it is stopped.
 const shard = `echo "{subscription} $COORDSVC_INDEX $COORDSVC_SUBSCRIPTION"; exec sleep 600`
-
-// behindHAProxy runs the shipped configuration with replicas as its backends.
-func behindHAProxy(t *testing.T, replicas ...*service) (url string) {
-	t.Helper()
-	var urls []string
-	for _, s := range replicas {
-		urls = append(urls, s.url)
-	}
-	return engine.StartHAProxy(t, nil, urls...)
-}
-
-// The heartbeat timeout is longer than the test waits, so only the broken connection can show the crash.
-func TestWorkMovesAfterKillAndAfterSIGTERMThroughHAProxyAndAStandby(t *testing.T) {
-	t.Parallel()
-	c := startCluster(t, consulOf(t).Addr(1), 2, "--heartbeat-timeout", "10m")
-	standby := c.replicas[1-c.leader()]
-	url := behindHAProxy(t, standby)
-	join := func(id string) *wrapped {
-		w := wrap(t, url, id, shard, "--each", "bot-{7..7}")
-		awaitJoin(standby, id)
-		return w
-	}
-	first := join("a")
-	first.awaitLine("bot-7 7 bot-7")
-	second := join("b")
-	eventually(t, "both wait for news", func() bool {
-		return standby.get("/v1/workloads/default")["counts"].(object)["served"] == 1.0 &&
-			held(c.replicas[c.leader()]) == "2"
-	})
-	began := time.Now()
-	first.signal(syscall.SIGKILL)
-	second.awaitLine("bot-7 7 bot-7")
-	promptly(t, "from kill -9 to the next handler", time.Since(began), 4*time.Second)
-
-	third := join("c")
-	began = time.Now()
-	second.signal(syscall.SIGTERM)
-	third.awaitLine("bot-7 7 bot-7")
-	promptly(t, "from SIGTERM to the next handler", time.Since(began), time.Second)
-	code, _ := second.awaitExit()
-	assert.Zero(t, code)
-}
-
-func awaitJoin(s *service, id string) {
-	s.t.Helper()
-	eventually(s.t, id+" has joined", func() bool { return len(about(s.events("peer.joined"), id)) > 0 })
-}
-
-func held(s *service) string {
-	resp, err := http.Get(s.url + "/metrics") //nolint:noctx // the test's own service
-	if err != nil {
-		return ""
-	}
-	defer resp.Body.Close()
-	text, _ := io.ReadAll(resp.Body)
-	_, rest, _ := strings.Cut(string(text), "\ncoordsvc_held_heartbeats ")
-	value, _, _ := strings.Cut(rest, "\n")
-	return value
-}
 
 // owners notes who runs what, and fails the test if two do.
 type owners struct {
@@ -124,7 +64,7 @@ func (o *owners) await(n int, prefix string) {
 }
 
 func (o *owners) placed(id, names string) client.Options {
-	return client.Options{DrainTimeout: 4 * time.Second, Handlers: map[string]client.Handler{
+	return client.Options{DrainTimeout: patience, Handlers: map[string]client.Handler{
 		names: func(ctx context.Context, s *client.Share) error {
 			o.begin(id, s.Subscription, s.Token)
 			<-ctx.Done()
@@ -150,7 +90,7 @@ func (o *owners) claiming(id string) client.Options {
 
 func TestAGroupMovesFromClaimsToCanServeAndBack(t *testing.T) {
 	t.Parallel()
-	s, o := serve(t, t.TempDir(), "--heartbeat-timeout", "15s"), newOwners(t)
+	s, o := serve(t, t.TempDir(), usual), newOwners(t)
 	var leaving []context.CancelFunc
 	start := func(id string, options client.Options) *client.Worker {
 		w, leave := goWorker(t, id, options, s)
@@ -187,68 +127,6 @@ func TestAGroupMovesFromClaimsToCanServeAndBack(t *testing.T) {
 	}
 }
 
-func TestNoLiveWorkerTurnsStaleBehindProxiesThatDropConnections(t *testing.T) {
-	t.Parallel()
-	s, o := serve(t, t.TempDir(), "--heartbeat-timeout", "15s"), newOwners(t)
-	var proxies []*engine.Proxy
-	var workers []*client.Worker
-	for i := range 30 {
-		proxy, id := engine.NewProxy(t, strings.TrimPrefix(s.url, "http://")), fmt.Sprint("w", i)
-		w, _ := goWorker(t, id, o.placed(id, "p{1..30}"), &service{url: "http://" + proxy.Addr()})
-		proxies, workers = append(proxies, proxy), append(workers, w)
-	}
-	o.await(30, "w")
-	pace := time.Tick(100 * time.Millisecond)
-	for range times(40, 1000) {
-		proxies[rand.IntN(len(proxies))].Reset()
-		<-pace
-	}
-	for _, proxy := range proxies { // as if they were one that restarts, while some workers stop
-		proxy.Refuse()
-	}
-	for _, w := range workers[:3] {
-		w.Drain(client.Departure{Within: 4 * time.Second})
-	}
-	for range 10 {
-		<-pace
-	}
-	for _, proxy := range proxies {
-		proxy.Restore()
-	}
-	judged := time.Now().Add(4 * time.Second)
-	eventually(t, "all were answered after the disconnect timeout", func() bool {
-		return !slices.ContainsFunc(workers[3:],
-			func(w *client.Worker) bool { return w.Snapshot().AnsweredAt.Before(judged) })
-	})
-	assert.Empty(t, s.events("peer.stale"))
-	o.await(30, "w")
-}
-
-func TestAWorkerOnRabbitMQGetsItsListAsAWorkAssignment(t *testing.T) {
-	t.Parallel()
-	rabbit := rabbitMQOf(t)
-	c := onBoth(t, rabbit, 1, "--heartbeat-timeout", "10m")
-	w := newWorker(t, rabbit, c.name)
-	lists := w.listen("__eventsource_coordination.work_assignment")
-	next := func(want ...any) (list object) {
-		for list == nil || !slices.Equal(list["subscriptions"].([]any), want) {
-			list = heard(t, lists)
-		}
-		return list
-	}
-	w.publish(topicHeartbeat, with(beatOf("w", time.Now()), object{
-		"incarnation": "1", "can_serve": []string{"p{0..1}"}, "subscriptions": []string{},
-	}))
-	list := next("p0", "p1")
-	assert.Equal(t, []string{
-		"assigned_at", "priority", "revision", "serve", "source_instance_id", "subscriptions", "target_incarnation",
-		"target_instance_id", "when_cut_off",
-	}, keys(list))
-	assert.Equal(t, object{"subscription": "p0", "fencing_token": list["revision"]}, list["serve"].([]any)[0])
-	c.replicas[0].call(200, http.MethodPost, "/v1/workloads/default/subscriptions/p0/pause", object{"reason": "a test"})
-	assert.Greater(t, next("p1")["revision"], list["revision"])
-}
-
 func TestWorkloadCommandsDeclareShowAndPauseAndAWebhookHearsOfWhatIsUnserved(t *testing.T) {
 	t.Parallel()
 	s, r := serve(t, t.TempDir()), newReceiver(t)
@@ -265,7 +143,7 @@ func TestWorkloadCommandsDeclareShowAndPauseAndAWebhookHearsOfWhatIsUnserved(t *
 	began := time.Now()
 	assert.Equal(t, "orders declared alert_after changes from 30s to 1s + p0 + p1", run("apply", "-f", "-"))
 	eventually(t, "the webhook is called", func() bool { return len(r.deliveries("subscription.unserved")) > 0 })
-	promptly(t, "from the declaration to the webhook", time.Since(began), 2*time.Second)
+	timed.Within(t, "from the declaration to the webhook", time.Since(began), 2*time.Second)
 	run("pause", "orders", "p1", "--reason", "migration")
 	assert.Equal(t, "orders: 2 declared, 0 served, 1 missing, 1 paused SUBSCRIPTION CONDITION WORKER BEHIND NOTE "+
 		`p0 unserved - - no_worker p1 paused - - "migration"`, run("show", "orders"))

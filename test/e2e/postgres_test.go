@@ -1,4 +1,4 @@
-//go:build e2e
+//go:build e2e && engines
 
 package e2e
 
@@ -7,9 +7,7 @@ import (
 	"io"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -18,30 +16,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/test/engine"
-	"github.com/coordsvc/coordsvc/test/program"
+	"github.com/coordsvc/coordsvc/test/timed"
 )
 
 func postgresURL(t *testing.T) string {
 	t.Helper()
 	return postgresOf(t).URL(postgresOf(t).Addr(1))
-}
-
-// takes repeats a request until the service has taken it.
-func (s *service) takes(path string, body object) (answer object) {
-	s.t.Helper()
-	eventually(s.t, "it takes "+path, func() bool {
-		status, got, err := s.try(http.MethodPost, path, body)
-		answer = got
-		return err == nil && status/100 == 2
-	})
-	return answer
-}
-
-// token claims a subscription for a new peer.
-func (s *service) token(name string) float64 {
-	s.t.Helper()
-	s.takes("/v1/heartbeats", object{"instance_id": name})
-	return s.takes("/v1/claims", object{"instance_id": name, "subscription": name})["fencing_token"].(float64)
 }
 
 func TestALeaderCutOffFromPostgresStopsBeforeAnotherLeadsBehindPgBouncer(t *testing.T) {
@@ -57,7 +37,7 @@ func TestALeaderCutOffFromPostgresStopsBeforeAnotherLeadsBehindPgBouncer(t *test
 	proxy.Cut()
 	began := time.Now()
 	eventually(t, "the other leads", func() bool { return leads(other) })
-	promptly(t, "from the cut to the next leader", time.Since(began), 3500*time.Millisecond)
+	timed.Within(t, "from the cut to the next leader", time.Since(began), 3500*time.Millisecond)
 	c.acts(other, epoch)
 	cutOff.call(http.StatusServiceUnavailable, http.MethodPost, "/v1/shutdowns", draining("w1"))
 	assert.Contains(t, cutOff.awaitIsolation(), "PostgreSQL")
@@ -81,7 +61,7 @@ func TestPostgresRestartedOrKilledLosesNothingAndBlamesNobody(t *testing.T) {
 		db.Start(1)
 		back := time.Now()
 		c.acts(s, epoch)
-		promptly(t, "from the database's return to the next term", time.Since(back), 1500*time.Millisecond)
+		timed.Within(t, "from the database's return to the next term", time.Since(back), 1500*time.Millisecond)
 		next := s.token("after-" + identity(i))
 		assert.Greater(t, next, token)
 		token = next
@@ -94,7 +74,7 @@ func TestPostgresRestartedOrKilledLosesNothingAndBlamesNobody(t *testing.T) {
 func TestAFailoverToAStandbyThatIsBehindIsLoggedCountedAndEmitted(t *testing.T) {
 	t.Parallel()
 	db := engine.StartPostgres(t, 3)
-	c := startCluster(t, db.URL(db.Addr(1), db.Addr(2), db.Addr(3)), 3, "--heartbeat-timeout", "10m")
+	c := startCluster(t, db.URL(db.Addr(1), db.Addr(2), db.Addr(3)), 3)
 	s, hook := c.replicas[0], newReceiver(t)
 	hook.register(s, "store.*")
 	kept := s.token("kept")
@@ -144,61 +124,4 @@ func TestARoleWithoutPrivilegesIsToldWhatAnAdministratorMustRun(t *testing.T) {
 	db.SQL(1, string(statements))
 	s.takes("/v1/shutdowns", draining("w1"))
 	assert.NotContains(t, s.logged(), "hunter2")
-}
-
-func TestStoreCopyMovesAReleasedStoreThroughAllThree(t *testing.T) {
-	t.Parallel()
-	dir, cluster := t.TempDir(), fmt.Sprintf("copy-%d", time.Now().UnixNano())
-	archive := program.Baseline.Store(t, "file-store.tar.gz")
-	unpack := exec.CommandContext(t.Context(), "tar", "-xzf", archive, "-C", dir)
-	require.NoError(t, unpack.Run())
-	where := map[string][]string{
-		"embedded": nil, "postgres": {"--postgres-url", postgresURL(t)},
-		"consul": {"--consul-addr", consulOf(t).Addr(1)},
-	}
-	start := func(store string) *service {
-		flags := []string{"--cluster", cluster, "--leader-wait", "1m", "--postgres-lease", "6s"}
-		return serve(t, dir, slices.Concat(where[store], timeless, flags)...)
-	}
-	copyStore := func(from, to string, more ...string) (string, int) {
-		cmd := command(t.Context(), slices.Concat([]string{
-			"store", "copy", "--from", from, "--to", to, "--cluster", cluster, "--data-dir", dir,
-		}, where["postgres"], where["consul"], more)...)
-		out, _ := cmd.CombinedOutput() // the code tells
-		return string(out), cmd.ProcessState.ExitCode()
-	}
-	refused := func(want string, code int, from, to string) {
-		out, got := copyStore(from, to)
-		assert.Contains(t, out, want)
-		assert.Equal(t, code, got, out)
-	}
-	refused("is not a store", 2, "embedded", "mysql")
-	refused("the same store", 2, "consul", "consul")
-	refused("holds nothing", 1, "postgres", "consul")
-
-	s, from := start("embedded"), "embedded"
-	refused("in use", 1, from, "postgres")
-	for i, to := range []string{"postgres", "consul", "embedded"} {
-		token, before, epoch := s.token(identity(i)), contents(s, program.Baseline), epochOf(s)
-		var more []string
-		if to == "consul" {
-			refused("stop all replicas", 1, from, to)
-			s.kill() // its lease is longer than the default
-		} else {
-			s.terminate()
-		}
-		if to == "embedded" {
-			refused("--replace", 1, from, to)
-			more = []string{"--replace"}
-		}
-		out, code := copyStore(from, to, more...)
-		require.Zero(t, code, out)
-		s, from = start(to), to
-		assert.Equal(t, before, contents(s, program.Baseline), to)
-		assert.Greater(t, epochOf(s), max(epoch, token))
-		s.awaitLogged(`"action":"store.copy"`, 1)
-		copies := s.get("/v1/audit?action=store.copy")
-		assert.EqualValues(t, i+1, copies["total"])
-		assert.Contains(t, fmt.Sprint(items(t, copies)[0]["changes"]), "after:map[cluster:"+cluster+" store:"+to+"]")
-	}
 }

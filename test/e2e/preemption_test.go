@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -15,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/test/metadata"
+	"github.com/coordsvc/coordsvc/test/timed"
 )
 
 // cloud is a stand-in for a metadata service.
@@ -32,16 +34,17 @@ func TestACloudsNoticeDrainsTheChildAsAPreemption(t *testing.T) {
 		service cloud
 		notice  func()
 		drain   string
-		window  float64
+		window  time.Duration
 		what    string
 	}{
 		"aws": {
-			aws, func() { aws.Interrupt("terminate", time.Now().Add(2*time.Minute)) }, "20s", 20,
+			aws, func() { aws.Interrupt("terminate", time.Now().Add(2*time.Minute)) }, "70s", 70 * time.Second,
 			"spot interruption: terminate",
 		},
-		"gcp": {gcp, gcp.Preempt, "10m", 30, "preempted"},
+		"gcp": {gcp, gcp.Preempt, "10m", 30 * time.Second, "preempted"},
 		"azure": {
-			azure, func() { azure.Schedule("Preempt", time.Now().Add(40*time.Second), "vm-1") }, "10m", 40, "Preempt",
+			azure, func() { azure.Schedule("Preempt", time.Now().Add(90*time.Second), "vm-1") },
+			"10m", 90 * time.Second, "Preempt",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -49,23 +52,26 @@ func TestACloudsNoticeDrainsTheChildAsAPreemption(t *testing.T) {
 			at := httptest.NewServer(c.service)
 			defer at.Close()
 			w := wrap(t,
-				s.url, "w1", `trap 'echo stopping; sleep 1; exit 5' TERM; echo up; while :; do sleep 0.05; done`,
+				s.url, "w1", strings.Replace(patient, "exit 0", "exit 5", 1),
 				"--subscriptions", "invoices", "--drain-timeout", c.drain, "--watch-preemption", name,
 				"--preemption-endpoint", at.URL, "--signal-delay", "20s")
 			w.awaitLine("up")
 			eventually(t, "it beats", func() bool { return s.get("/v1/peers?status=healthy")["total"] == 1.0 })
-			answered(t, s, "w1")
+			w.awaitAnswer()
 			eventually(t, "it watches", func() bool { return len(c.service.Asked()) > 0 })
+			noticed := time.Now()
 			c.notice()
 			w.awaitLine("stopping")
-			promptly(t, "from the notice to the signal", time.Since(c.service.NoticedAt()), time.Second)
+			timed.Within(t, "from the notice to the signal", time.Since(c.service.NoticedAt()), time.Second)
 			peer := s.get("/v1/peers/w1")
 			assert.Equal(t, "draining", peer["status"], "before the child knows")
 			note := shutdownOf(t, peer)
 			assert.Equal(t, "preemption", note["intent"])
 			assert.Equal(t, []any{"invoices"}, note["subscriptions"])
 			assert.Equal(t, object{"cloud": name, "notice": c.what}, note["metadata"])
-			assert.InDelta(t, c.window, peer["time_remaining_seconds"], 3)
+			assert.LessOrEqual(t, window(t, peer), c.window)
+			assert.GreaterOrEqual(t, moment(t, note["deadline"]).Sub(noticed), c.window-2*time.Second)
+			w.letFinish()
 			code, _ := w.awaitExit()
 			assert.Equal(t, 5, code)
 			assert.Equal(t, "terminated", s.status("w1"), "at once, not at the end of the window")
@@ -80,13 +86,15 @@ func TestARebalanceRecommendationDrainsOnlyIfAskedFor(t *testing.T) {
 	service := &metadata.AWS{}
 	at := httptest.NewServer(service)
 	defer at.Close()
-	watching := []string{"--watch-preemption", "aws", "--preemption-endpoint", at.URL, "--drain-timeout", "20s"}
+	watching := []string{"--watch-preemption", "aws", "--preemption-endpoint", at.URL, "--drain-timeout", "10m"}
 	stays := wrap(t, s.url, "stays", patient, watching...)
 	stays.awaitLine("up")
+	stays.letFinish()
 	goes := wrap(t, s.url, "goes", patient, append(watching, "--drain-on-rebalance")...)
 	goes.awaitLine("up") // a shell that has not set its trap yet dies without a word
 	service.Recommend(time.Now())
 	goes.awaitLine("stopping")
+	goes.letFinish()
 	code, _ := goes.awaitExit()
 	assert.Zero(t, code)
 	assert.Equal(t, "preemption", shutdownOf(t, s.get("/v1/peers/goes"))["intent"])
@@ -112,15 +120,15 @@ func TestAMetadataServiceThatIsAwayDelaysNoChild(t *testing.T) {
 			w := wrap(t, s.url, name, `trap 'echo stopped; exit 3' TERM; echo up; while :; do sleep 0.01; done`,
 				"--watch-preemption", "aws,gcp,azure", "--preemption-endpoint", endpoint)
 			w.awaitLine("up")
-			promptly(t, "until the child is up", time.Since(w.began), 2*time.Second)
+			timed.Within(t, "until the child is up", time.Since(w.began), 2*time.Second)
 			eventually(t, "it beats", func() bool { return s.get("/v1/peers?status=healthy")["total"] == 1.0 })
 			began := time.Now()
 			w.signal(syscall.SIGTERM)
 			w.awaitLine("stopped")
-			promptly(t, "until the child has the signal", time.Since(began), 500*time.Millisecond)
+			timed.Within(t, "until the child has the signal", time.Since(began), 500*time.Millisecond)
 			code, took := w.awaitExit()
 			assert.Equal(t, 3, code)
-			promptly(t, "until the agent has ended", took, 2*time.Second)
+			timed.Within(t, "until the agent has ended", took, 2*time.Second)
 		})
 	}
 }

@@ -17,7 +17,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/client"
-	"github.com/coordsvc/coordsvc/test/engine"
 )
 
 // restorable is a service with a way to back its store up, as the manual has it. backUp returns the restore.
@@ -43,13 +42,6 @@ func onEmbedded(t *testing.T, args ...string) *restorable {
 	return r
 }
 
-func onPostgres(t *testing.T, args ...string) *restorable {
-	t.Helper()
-	db := engine.StartPostgres(t, 1)
-	s := startCluster(t, db.URL(db.Addr(1)), 1, args...).replicas[0]
-	return &restorable{s, func() func() { return db.BackUp(t) }}
-}
-
 // nextToken waits for an agent's program to start, and returns the token that it prints.
 func (w *wrapped) nextToken() int64 {
 	w.t.Helper()
@@ -66,53 +58,51 @@ func (w *wrapped) nextToken() int64 {
 
 func TestAfterARestoreFormerOwnersAndLeadersStartWithHigherTokens(t *testing.T) {
 	t.Parallel()
-	const job = `echo $COORDSVC_FENCING_TOKEN; exec sleep 600`
-	for name, start := range map[string]func(*testing.T, ...string) *restorable{
-		"embedded": onEmbedded, "PostgreSQL": onPostgres,
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			s := start(t, "--heartbeat-timeout", "6s")
-			agents := func(id string) []*wrapped {
-				return []*wrapped{
-					wrap(t, s.url, id, job, "--each", "stock"),
-					wrap(t, s.url, id+"-candidate", job, "--elect", "chief", "--lease", "6s"),
-				}
-			}
-			former := agents("a")
-			for _, w := range former {
-				w.nextToken()
-			}
-			restore := s.backUp()
-			latter := agents("b")
-			for _, w := range former {
-				w.signal(syscall.SIGSTOP)
-			}
-			highest := []int64{latter[0].nextToken(), latter[1].nextToken()}
-			for _, w := range former {
-				w.signal(syscall.SIGCONT)
-			}
-			eventually(t, "a has stopped its work", func() bool {
-				peer := s.get("/v1/peers/a")
-				return peer["status"] == "healthy" && len(asList(peer["subscriptions"])) == 0
-			})
-			for _, w := range latter { // else either may get the work
-				w.signal(syscall.SIGKILL)
-			}
-			const pause = "/v1/workloads/default/subscriptions/stock/pause" // a must not get it back before the restore
-			s.post(http.StatusOK, pause, object{"reason": "r"})
+	checkTokensAfterARestore(t, onEmbedded)
+}
 
-			restore()
-			for i, w := range former {
-				assert.Greater(t, w.nextToken(), highest[i])
-			}
-		})
+func checkTokensAfterARestore(t *testing.T, start func(*testing.T, ...string) *restorable) {
+	t.Helper()
+	const job = `echo $COORDSVC_FENCING_TOKEN; exec sleep 600`
+	s := start(t, "--heartbeat-timeout", "6s")
+	agents := func(id string) []*wrapped {
+		return []*wrapped{
+			wrap(t, s.url, id, job, "--each", "stock"),
+			wrap(t, s.url, id+"-candidate", job, "--elect", "chief", "--lease", "6s"),
+		}
+	}
+	former := agents("a")
+	for _, w := range former {
+		w.nextToken()
+	}
+	restore := s.backUp()
+	latter := agents("b")
+	for _, w := range former {
+		w.signal(syscall.SIGSTOP)
+	}
+	highest := []int64{latter[0].nextToken(), latter[1].nextToken()}
+	for _, w := range former {
+		w.signal(syscall.SIGCONT)
+	}
+	eventually(t, "a has stopped its work", func() bool {
+		peer := s.get("/v1/peers/a")
+		return peer["status"] == "healthy" && len(asList(peer["subscriptions"])) == 0
+	})
+	for _, w := range latter { // else either may get the work
+		w.signal(syscall.SIGKILL)
+	}
+	const pause = "/v1/workloads/default/subscriptions/stock/pause" // a must not get it back before the restore
+	s.post(http.StatusOK, pause, object{"reason": "r"})
+
+	restore()
+	for i, w := range former {
+		assert.Greater(t, w.nextToken(), highest[i])
 	}
 }
 
 func TestAClaimFromBeforeARestoreGetsANewTokenForItsStart(t *testing.T) {
 	t.Parallel()
-	s := onEmbedded(t, "--heartbeat-timeout", "10m")
+	s := onEmbedded(t)
 	claim := object{"instance_id": "a", "subscription": "stock"}
 	s.beat("a", nil)
 	first := s.post(http.StatusCreated, "/v1/claims", claim)

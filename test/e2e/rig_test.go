@@ -78,7 +78,14 @@ type service struct {
 	code   int
 }
 
-// serve starts the service on a free port with short timeouts, and waits until it answers.
+// hasty is for a test that waits for a timeout, or for the next heartbeat. Nothing in it may depend on a peer that
+// stays healthy.
+const hasty = "--heartbeat-timeout=2s"
+
+// usual is for a test whose workers must both stay healthy and send further heartbeats.
+const usual = "--heartbeat-timeout=15s"
+
+// serve starts the service on a free port, and waits until it answers. Its peers time out only after an hour.
 func serve(t *testing.T, dir string, args ...string) *service {
 	t.Helper()
 	s, err := tryServe(t, dir, args...)
@@ -106,7 +113,7 @@ func tryServeWith(t *testing.T, build string, env []string, dir string, args ...
 		client: &http.Client{Timeout: patience, Transport: &http.Transport{MaxIdleConnsPerHost: 64}},
 	}
 	args = append([]string{
-		"serve", "--listen", "127.0.0.1:0", "--data-dir", dir, "--log-format", "json", "--heartbeat-timeout", "2s",
+		"serve", "--listen", "127.0.0.1:0", "--data-dir", dir, "--log-format", "json", "--heartbeat-timeout", "1h",
 	}, args...)
 	s.cmd = command(context.WithoutCancel(t.Context()), args...)
 	s.cmd.Path, s.cmd.Env = build, append(s.cmd.Env, env...)
@@ -265,16 +272,6 @@ func about(events []object, id string) []object {
 func eventually(t *testing.T, what string, holds func() bool) {
 	t.Helper()
 	require.Eventually(t, holds, patience, 20*time.Millisecond, what)
-}
-
-// promptly holds a measured time against its promise in the full form, when nothing else runs. Beside other tests a
-// time tells how busy the machine is.
-func promptly(t *testing.T, what string, took, promise time.Duration) {
-	t.Helper()
-	t.Logf("%s: %v", what, took.Round(time.Millisecond))
-	if fullForm {
-		assert.LessOrEqual(t, took, promise, what)
-	}
 }
 
 // beat sends one heartbeat.

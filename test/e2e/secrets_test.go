@@ -3,13 +3,11 @@
 package e2e
 
 import (
-	"bytes"
 	"compress/gzip"
 	"crypto/rand"
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
-	"io"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
@@ -17,16 +15,13 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/test/engine"
-	"github.com/coordsvc/coordsvc/test/program"
 )
 
 const resealed = "all secrets are stored with the first key"
@@ -43,11 +38,6 @@ func writeKeys(t *testing.T, path string, keys ...string) string {
 	require.NoError(t, os.WriteFile(path+".new", []byte(strings.Join(keys, "\n")), 0o600))
 	require.NoError(t, os.Rename(path+".new", path))
 	return path
-}
-
-func (s *service) awaitLogged(line string, times int) {
-	s.t.Helper()
-	eventually(s.t, line, func() bool { return strings.Count(s.logged(), line) >= times })
 }
 
 func filesOf(t *testing.T, dir string) string {
@@ -187,119 +177,4 @@ func TestNoSecretIsEmittedOrStored(t *testing.T) {
 	for _, text := range []string{backup, filesOf(t, dir), filesOf(t, restored)} {
 		assert.Empty(t, around(secrets+"|visible|whsec_", text))
 	}
-}
-
-func TestAWrongKeyStopsTheStartAndARollbackNeedsNone(t *testing.T) {
-	t.Parallel()
-	dir, keys, key := t.TempDir(), filepath.Join(t.TempDir(), "keys"), newKey()
-	withKeys := func(lines ...string) []string { return []string{"--secret-key-file", writeKeys(t, keys, lines...)} }
-	s := serve(t, dir, withKeys(key)...)
-	hooks := newReceiver(t)
-	hooks.register(s, "peer.joined")
-	backup := filepath.Join(t.TempDir(), "backup")
-	s.prints("store", "backup", backup)
-	s.terminate()
-
-	restore := []string{"store", "restore", backup, "--data-dir", dir, "--replace"}
-	for cause, args := range map[string][]string{
-		"--secret-key-file must have that key, but is not set": nil,
-		"--secret-key-file must have that key, but has":        withKeys(newKey()),
-		"secret-key-file: open":                                {"--secret-key-file", keys + ".gone"},
-	} {
-		_, err := tryServe(t, dir, args...)
-		require.ErrorContains(t, err, cause)
-		assert.Contains(t, operate(t, "", slices.Concat(restore, args)...).err, cause)
-	}
-	copied := operate(t, "", slices.Concat([]string{
-		"store", "copy", "--from", "embedded", "--to", "postgres", "--data-dir", dir, "--postgres-url", postgresURL(t),
-		"--to-cluster", fmt.Sprint("wrong-key-", time.Now().UnixNano()),
-	}, withKeys(newKey()))...)
-	assert.Contains(t, copied.err, "--secret-key-file must have that key, but has")
-	released := program.Baseline.Coordsvc(t)
-	_, err := tryServeWith(t, released, nil, dir)
-	require.ErrorContains(t, err, "read the record")
-	restored := operate(t, "", slices.Concat(restore, withKeys(key))...)
-	require.Zero(t, restored.code, restored.err)
-
-	s = serve(t, dir, withKeys("none", key)...)
-	s.awaitLogged(resealed, 1)
-	s.terminate()
-	s, err = tryServeWith(t, released, nil, dir)
-	require.NoError(t, err)
-	s.beat("w", nil)
-	eventually(t, "a signed delivery arrives", func() bool { return len(hooks.deliveries("peer.joined")) > 0 })
-	s.terminate()
-	assert.EqualValues(t, 1, serve(t, dir).get("/v1/audit?action=webhook.create")["total"])
-}
-
-// decodeValues replaces each base64 value in an engine's answer by its content.
-func decodeValues(answer string) string {
-	return regexp.MustCompile(`[\w+/]{16,}=*`).ReplaceAllStringFunc(answer, func(value string) string {
-		plain, _ := base64.StdEncoding.DecodeString(value)
-		if packed, err := gzip.NewReader(bytes.NewReader(plain)); err == nil {
-			plain, _ = io.ReadAll(packed)
-		}
-		return string(plain)
-	})
-}
-
-func TestOnPostgresKeysRotateWhileReplicasServe(t *testing.T) {
-	t.Parallel()
-	c := newCluster(t, postgresURL(t))
-	c.rotateKeys(func() string {
-		return postgresOf(t).SQL(1, fmt.Sprintf(`SELECT max(holder) || string_agg(encode(value, 'escape'), '')
-			FROM coordsvc.coordsvc_leases JOIN coordsvc.coordsvc_records USING (cluster) WHERE cluster = '%s'`, c.name))
-	})
-}
-
-func TestOnConsulKeysRotateWhileReplicasServe(t *testing.T) {
-	t.Parallel()
-	c := newCluster(t, consulOf(t).Addr(1))
-	agent := &service{t: t, url: "http://" + c.store, client: &http.Client{Transport: http.DefaultTransport}}
-	c.rotateKeys(func() string { return decodeValues(agent.fetch("/v1/kv/coordsvc/"+c.name+"/?recurse", nil).text) })
-}
-
-// rotateKeys starts the replicas. stored returns all values of the store, with the leader's lock.
-func (c *cluster) rotateKeys(stored func() string) {
-	t := c.t
-	keys, old, next := filepath.Join(t.TempDir(), "keys"), newKey(), newKey()
-	c.args = append(c.args, "--secret-key-file", writeKeys(t, keys, "none", old))
-	c.replicas = []*service{c.start(0), c.start(1)}
-	i := c.leader()
-	leader, standby := c.replicas[i], c.replicas[1-i]
-	hooks := newReceiver(t)
-	hooks.register(standby, "peer.joined")
-	epoch := epochOf(standby)
-	require.Contains(t, stored(), receiverSecret, "the search finds what is stored in clear")
-	require.NotContains(t, stored(), "sealed:")
-
-	for step, lines := range [][]string{{old, next}, {next, old}, {next}} {
-		writeKeys(t, keys, lines...)
-		eventually(t, "the replicas have the keys", func() bool {
-			standby.beat("steady", nil)
-			loaded := min(strings.Count(leader.logged(), "key file loaded"),
-				strings.Count(standby.logged(), "key file loaded"))
-			return loaded == step+2 && strings.Count(leader.logged(), resealed) == min(step+1, 2)
-		})
-		eventually(t, "the replicas' secret is encrypted", func() bool { return strings.Contains(stored(), "sealed:") })
-		assert.NotRegexp(t, receiverSecret+"|"+hooks.URL, stored())
-	}
-	assert.InDelta(t, epoch, epochOf(standby), 0, "the term goes on")
-	assert.EqualValues(t, 2, standby.get("/v1/audit?action=key.change")["total"])
-
-	stranger, _ := c.tryStart(2, "--secret-key-file", writeKeys(t, keys+".old", old))
-	stranger.awaitLogged("--secret-key-file must have that key", 1)
-	<-stranger.exited
-	assert.Equal(t, 1, stranger.code)
-	c.replicas[1-i].terminate()
-	late := c.start(1 - i)
-	late.beat("through-a-new-standby", nil)
-	leader.terminate()
-	late.takes("/v1/heartbeats", object{"instance_id": "after-the-failover"})
-	assert.Contains(t, stored(), "sealed:", "a replica that starts with a key encrypts its secret")
-	eventually(t, "a signed delivery arrives", func() bool {
-		return slices.ContainsFunc(hooks.deliveries("peer.joined"), func(d delivery) bool {
-			return strings.Contains(d.body, "after-the-failover")
-		})
-	})
 }

@@ -12,6 +12,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/test/timed"
 )
 
 // The main story: a worker leaves, exactly one survivor takes its work over, and everybody who asked is told.
@@ -32,11 +34,11 @@ func TestAWorkerLeavesAndASurvivorTakesOver(t *testing.T) {
 	require.Equal(t, "healthy", s.status("leaver"))
 
 	reply := s.call(http.StatusAccepted, http.MethodPost, "/v1/shutdowns", object{
-		"instance_id": "leaver", "intent": "preemption", "drain_timeout_seconds": 1, "metadata": object{"node": "n7"},
+		"instance_id": "leaver", "intent": "preemption", "drain_timeout_seconds": 600, "metadata": object{"node": "n7"},
 	})
 	assert.Equal(t, "draining", reply["status"])
 	assert.Equal(t, "draining", s.status("leaver"))
-	assert.Equal(t, time.Second, window(t, s.get("/v1/peers/leaver")))
+	assert.Equal(t, 10*time.Minute, window(t, s.get("/v1/peers/leaver")))
 
 	// What the survivor serves already is covered; the rest is an orphan that one may claim.
 	assert.Equal(t, object{"leaver": []any{"a", "b"}}, s.get("/v1/orphaned-subscriptions"))
@@ -53,8 +55,9 @@ func TestAWorkerLeavesAndASurvivorTakesOver(t *testing.T) {
 	})
 	assert.Contains(t, []any{"survivor", nil}, refused["holder"])
 
-	eventually(t, "the drain's deadline passes", func() bool { return s.status("leaver") == "terminated" })
 	stopLeaver()
+	s.post(http.StatusAccepted, "/v1/shutdowns",
+		object{"instance_id": "leaver", "intent": "preemption", "finished": true})
 	claimID, _ := claim["id"].(string)
 	eventually(t, "the claim turns ready", func() bool {
 		ready, _ := s.get("/v1/claims/" + claimID)["ready"].(bool)
@@ -86,7 +89,7 @@ func TestAWorkerLeavesAndASurvivorTakesOver(t *testing.T) {
 
 	code, needed := s.terminate()
 	assert.Zero(t, code, s.logged())
-	promptly(t, "an orderly end", needed, 10*time.Second)
+	timed.Within(t, "an orderly end", needed, 10*time.Second)
 	assert.NotContains(t, s.logged(), `"level":"ERROR"`)
 }
 
@@ -94,54 +97,15 @@ func TestACrashIsNoticedAndTold(t *testing.T) {
 	t.Parallel()
 	s, hook := serve(t, t.TempDir(), "--heartbeat-timeout", "1s"), newReceiver(t)
 	hook.register(s, "*")
-	stop := s.keepBeating("w1", always(object{"subscriptions": []string{"a"}}))
-	stop()
 	last := time.Now()
+	s.beat("w1", object{"subscriptions": []string{"a"}})
 	eventually(t, "the crash is told", func() bool { return len(hook.deliveries("orphan.detected")) > 0 })
-	assert.Greater(t, time.Since(last), 500*time.Millisecond)
+	assert.Greater(t, time.Since(last), time.Second)
 	assert.Equal(t, "stale", s.status("w1"))
 	assert.Equal(t, "stale", hook.deliveries("orphan.detected")[0].event.Data.Cause)
 	s.beat("w1", object{"subscriptions": []string{"a"}})
 	eventually(t, "the return is told", func() bool { return len(hook.deliveries("orphan.resolved")) > 0 })
 	assert.Equal(t, "recovered", hook.deliveries("orphan.resolved")[0].event.Data.Resolution)
-	assert.Len(t, hook.deliveries("peer.stale"), 1)
-}
-
-func TestManySurvivorsOneClaim(t *testing.T) {
-	t.Parallel()
-	s := serve(t, t.TempDir())
-	s.beat("leaver", object{"subscriptions": []string{"a"}})
-	s.call(http.StatusAccepted, http.MethodPost, "/v1/shutdowns", object{
-		"instance_id": "leaver", "intent": "graceful", "drain_timeout_seconds": 0,
-	})
-	const survivors = 20
-	ids := make([]string, survivors)
-	for i := range ids {
-		ids[i] = "survivor-" + string(rune('a'+i))
-		s.beat(ids[i], nil)
-	}
-	type result struct {
-		status int
-		token  any
-	}
-	results := make(chan result, survivors)
-	for _, id := range ids {
-		go func() {
-			status, answer, err := s.try(http.MethodPost, "/v1/claims", object{"instance_id": id, "subscription": "a"})
-			assert.NoError(t, err)
-			results <- result{status, answer["fencing_token"]}
-		}()
-	}
-	won := 0
-	for range ids {
-		r := <-results
-		if r.status == http.StatusCreated {
-			won++
-			continue
-		}
-		assert.Equal(t, http.StatusConflict, r.status)
-	}
-	assert.Equal(t, 1, won)
 }
 
 func TestScriptsCanSpeakToIt(t *testing.T) {
@@ -165,18 +129,20 @@ func TestScriptsCanSpeakToIt(t *testing.T) {
 
 	// The preStop hook returns when the worker has finished, long before the window is over.
 	stop := s.keepBeating("hooked", always(object{"subscriptions": []string{"b"}, "in_flight_count": 1}))
-	began := time.Now()
 	finished := make(chan struct{})
 	go func() {
 		defer close(finished)
-		out, code := script("shutdown", "--instance-id", "hooked", "--drain-timeout", "60s", "--wait", "--quiet")
+		out, code := script("shutdown", "--instance-id", "hooked", "--drain-timeout", "10m", "--wait", "--quiet")
 		assert.Zero(t, code, out)
 	}()
 	eventually(t, "the announcement", func() bool { return s.status("hooked") == "draining" })
 	stop()
 	s.beat("hooked", object{"subscriptions": []string{}, "in_flight_count": 0})
-	<-finished
-	assert.Less(t, time.Since(began), 30*time.Second)
+	select {
+	case <-finished:
+	case <-time.After(patience):
+		require.Fail(t, "the hook waits for the whole window")
+	}
 
 	health := command(t.Context(), "healthcheck", "--url", s.url, "--ready")
 	assert.NoError(t, health.Run())

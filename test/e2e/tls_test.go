@@ -1,4 +1,4 @@
-//go:build e2e
+//go:build e2e && engines
 
 package e2e
 
@@ -15,12 +15,6 @@ import (
 
 	"github.com/coordsvc/coordsvc/test/engine"
 )
-
-// secure has the test call a service over TLS.
-func (s *service) secure(cert *engine.Certificate) {
-	s.client.Transport = cert.Transport()
-	s.url = strings.Replace(s.url, "http://", "https://", 1)
-}
 
 // The certificate names no address but 127.0.0.1, and the replicas call one another at the one that Consul's
 // agent advertises.

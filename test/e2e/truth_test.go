@@ -1,4 +1,4 @@
-//go:build e2e
+//go:build e2e && engines
 
 package e2e
 
@@ -33,7 +33,7 @@ func (c *crowd) live(id string, rng *rand.Rand) {
 	beat := object{"instance_id": id, "subscriptions": []string{id}, "in_flight_count": 1}
 	for range 1 + rng.IntN(4) {
 		c.send(rng, "/v1/heartbeats", beat)
-		<-time.After(time.Duration(rng.IntN(50)) * time.Millisecond)
+		time.Sleep(time.Duration(rng.IntN(50)) * time.Millisecond)
 	}
 	c.send(rng, "/v1/shutdowns", object{
 		"instance_id": id, "intent": "graceful", "drain_timeout_seconds": c.drains[rng.IntN(len(c.drains))],

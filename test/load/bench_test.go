@@ -310,7 +310,7 @@ func settledHeap(b *testing.B) int64 {
 	b.Helper()
 	last := heap()
 	for range 120 {
-		<-time.After(time.Second)
+		time.Sleep(time.Second)
 		now := heap()
 		if d := now - last; d < now/100 && -d < now/100 {
 			return now

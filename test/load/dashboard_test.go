@@ -52,7 +52,7 @@ func measurePage(b *testing.B, address, path string) {
 				b.Fatal(err)
 			}
 			times, heaviest = append(times, took.Seconds()*1000), max(heaviest, size)
-			<-time.After(30 * time.Millisecond)
+			time.Sleep(30 * time.Millisecond)
 		}
 	}
 	b.ReportMetric(0, "ns/op")

@@ -102,7 +102,7 @@ func (f *placedFleet) roll(b *testing.B) {
 	b.Helper()
 	for quarter := range slices.Chunk(f.workers, len(f.workers)/4) {
 		f.join(len(quarter), "b")
-		<-time.After(2 * time.Second)
+		time.Sleep(2 * time.Second)
 		f.leave(b, quarter)
 	}
 }
@@ -119,11 +119,11 @@ func atRest(b *testing.B, server process, workers int) (seconds, kibibytes float
 	defer f.end()
 	f.join(workers, "a")
 	f.awaitRunning(b)
-	<-time.After(5 * time.Second)
+	time.Sleep(5 * time.Second)
 	cpu, answered := f.cpuSeconds(b), f.answered.Load()
 	resident := 0.0
 	for range restFor / time.Second {
-		<-time.After(time.Second)
+		time.Sleep(time.Second)
 		resident += f.mebibytes(b, "VmRSS") / restFor.Seconds()
 	}
 	seconds = (f.cpuSeconds(b) - cpu) / float64(f.answered.Load()-answered)

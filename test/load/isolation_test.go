@@ -79,7 +79,7 @@ func percentile(of []float64, p int) float64 {
 func register(b *testing.B, address string) (took []float64) {
 	b.Helper()
 	for range 400 {
-		<-time.After(rand.N(10 * time.Millisecond))
+		time.Sleep(rand.N(10 * time.Millisecond))
 		began := time.Now()
 		post(b, address, "/v1/heartbeats",
 			fmt.Sprintf(`{"group":"calm","instance_id":"w%d","subscriptions":["s%[1]d"]}`, began.UnixNano()))
@@ -105,7 +105,7 @@ func crashLoop(b *testing.B, address string) (stop func()) {
 	looping.Go(func() {
 		for ctx.Err() == nil {
 			restarts(b, address, 1)
-			<-time.After(200 * time.Millisecond)
+			time.Sleep(200 * time.Millisecond)
 		}
 	})
 	return func() { cancel(); looping.Wait() }

@@ -57,7 +57,7 @@ func BenchmarkOwners(b *testing.B) {
 	}
 	idleCores := func() float64 {
 		spent := service.cpuSeconds(b)
-		<-time.After(31 * time.Second) // one whole wait
+		time.Sleep(31 * time.Second) // one whole wait
 		return (service.cpuSeconds(b) - spent) / 31
 	}
 	ofWorkers := idleCores()

@@ -130,7 +130,7 @@ func BenchmarkHeldHeartbeats(b *testing.B) {
 	var shares []float64
 	for b.Loop() {
 		spent := service.cpuSeconds(b)
-		<-time.After(10 * time.Second)
+		time.Sleep(10 * time.Second)
 		shares = append(shares, (service.cpuSeconds(b)-spent)/10)
 	}
 	b.ReportMetric(0, "ns/op")

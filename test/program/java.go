@@ -9,6 +9,6 @@ func Java(args ...string) []string {
 }
 
 // Javac is a shell command that compiles the Java package, and the files that follow it, into the current directory.
-// ROOT must name the checkout.
+// ROOT must name the checkout, or the source of a release.
 const Javac = `javac -J-XX:TieredStopAtLevel=1 -J-XX:+UseSerialGC -encoding UTF-8 -d . ` +
 	`"$ROOT"/clients/java/coordsvc-client/src/main/java/io/github/coordsvc/client/*.java `

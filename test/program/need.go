@@ -7,11 +7,11 @@ import (
 )
 
 // LeaveOut ends a test that needs something which this machine lacks. The test fails, unless MAY_LEAVE_OUT is yes.
-// `make test` sets that, and lists the skipped tests at its end. .ci/run forbids it.
+// The Makefile sets that, and the skipped tests are listed at the end. .ci/run forbids it.
 func LeaveOut(tb testing.TB, missing string) {
 	tb.Helper()
 	if os.Getenv("MAY_LEAVE_OUT") != "yes" { //nolint:forbidigo // tests have no other way to learn it
-		tb.Fatalf("%s is not installed; run make test-deps", missing)
+		tb.Fatalf("%s is not installed; the make target of its tier installs it", missing)
 	}
 	tb.Skipf("left out: %s is not installed", missing)
 }
@@ -39,26 +39,7 @@ func Need(tb testing.TB, name string) string {
 	return path
 }
 
-// SystemPython returns the Python of the operating system, or leaves the test out if that lacks one of the modules.
-func SystemPython(tb testing.TB, modules ...string) string {
-	tb.Helper()
-	python := Need(tb, "/usr/bin/python3")
-	for _, module := range modules {
-		if exec.CommandContext(tb.Context(), python, "-c", "import "+module).Run() != nil { //nolint:gosec // the tests name the modules
-			LeaveOut(tb, "the module "+module+" of "+python)
-		}
-	}
-	return python
-}
-
-// ToolsPython returns the Python of scripts/install-python, or leaves the test out.
-func ToolsPython(tb testing.TB) string {
-	tb.Helper()
-	Built(tb, "python/requirements.txt") // the script writes it last
-	return Built(tb, "python/bin/python")
-}
-
-// Built returns the absolute path of a file that `make test-deps` puts into bin/, or leaves the test out.
+// Built returns the absolute path of a file that scripts/install links into bin/, or leaves the test out.
 func Built(tb testing.TB, name string) string {
 	tb.Helper()
 	path := Path(tb, "bin/"+name)

@@ -11,9 +11,22 @@ type Release string
 const (
 	// Oldest is the oldest release that users may upgrade from and roll back to. It wrote store format 1.
 	Oldest Release = "4dae72d"
-	// Baseline is the newest release. Its interfaces must keep working. It wrote store format 2.
-	Baseline Release = "e4b7771"
+	// Second wrote store format 2: workloads, and PostgreSQL.
+	Second Release = "e4b7771"
+	// Newest wrote store format 3: runs, members, the audit, encrypted secrets, and Kubernetes.
+	Newest Release = "3a8643e"
 )
+
+// EachBaseline runs a parallel subtest for each release whose interfaces must keep working.
+func EachBaseline(t *testing.T, test func(*testing.T, Release)) {
+	t.Helper()
+	for _, r := range []Release{Second, Newest} {
+		t.Run(string(r), func(t *testing.T) {
+			t.Parallel()
+			test(t, r)
+		})
+	}
+}
 
 // Coordsvc returns the path of the release's program.
 func (r Release) Coordsvc(tb testing.TB) string {
@@ -24,11 +37,15 @@ func (r Release) Coordsvc(tb testing.TB) string {
 // Source returns the absolute path of a file in the release's source.
 func (r Release) Source(tb testing.TB, name string) string {
 	tb.Helper()
-	return filepath.Join(filepath.Dir(r.Coordsvc(tb)), name)
+	dir, err := filepath.EvalSymlinks(filepath.Dir(r.Coordsvc(tb))) // the go command resolves the link too
+	if err != nil {
+		tb.Fatal(err)
+	}
+	return filepath.Join(dir, name)
 }
 
-// Store returns the absolute path of a store that the release wrote.
-func (r Release) Store(tb testing.TB, name string) string {
+// Recorded returns the absolute path of a store that the release wrote, or of its rendered chart.
+func (r Release) Recorded(tb testing.TB, name string) string {
 	tb.Helper()
 	return Path(tb, filepath.Join("testdata", "released", string(r), name))
 }

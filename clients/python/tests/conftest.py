@@ -20,13 +20,13 @@ import pytest
 
 PACKAGE = Path(__file__).parent.parent
 BINARY = os.environ.get("COORDSVC_BINARY", str(PACKAGE / "../../bin/coordsvc"))
-PATIENCE = 30
+PATIENCE = 60
 
-collect_ignore = [] if importlib.util.find_spec("eventsource") else ["test_eventsource.py", "test_postgres.py"]
+collect_ignore = [] if importlib.util.find_spec("eventsource") else ["eventsource_py"]
 
 
-def pytest_terminal_summary(terminalreporter):
-    if collect_ignore:
+def pytest_terminal_summary(terminalreporter, config):
+    if collect_ignore and "tests/eventsource_py" not in (config.getoption("ignore") or []):
         terminalreporter.write_line("left out: eventsource-py, which needs Python 3.13, is not installed")
 
 
@@ -36,6 +36,12 @@ def eventually(condition):
         assert time.monotonic() < deadline, "the condition never held"
         time.sleep(0.01)
     return value
+
+
+def within(limit, took):
+    """A real duration counts only under `make timed`, which runs the tests with the mark timed."""
+    print(f"took {took:.2f} s, at most {limit} s")
+    assert took < limit or os.environ.get("TIMED") != "yes"
 
 
 async def soon(condition):
@@ -153,8 +159,8 @@ def closing():
 
 @pytest.fixture
 def service(closing, tmp_path, request):
-    """The heartbeat timeout is the default, unless a test is parametrized with another."""
-    return closing(Service(tmp_path / "data", "--heartbeat-timeout", getattr(request, "param", "15s")))
+    """Peers time out after an hour, unless a test is parametrized with another timeout."""
+    return closing(Service(tmp_path / "data", "--heartbeat-timeout", getattr(request, "param", "1h")))
 
 
 def timeout_of(duration):

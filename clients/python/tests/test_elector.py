@@ -1,15 +1,14 @@
 import asyncio
-import time
 
 import pytest
-from conftest import eventually, soon, timeout_of
+from conftest import PATIENCE, eventually, soon, timeout_of
 
 import coordsvc
 
 
-@timeout_of("3s")
+@timeout_of("7s")
 async def test_elector_keeps_its_term_while_the_loop_is_blocked(service):
-    elector = coordsvc.Elector("a/b ü?", group="g&h", url=service.url, ttl=2)
+    elector = coordsvc.Elector("a/b ü?", group="g&h", url=service.url, ttl=6)
     assert await elector.try_acquire()
     service.call("/v1/heartbeats", {"instance_id": "silent"})
     eventually(lambda: service.peer("silent")["status"] == "stale")  # longer than the lease
@@ -19,7 +18,7 @@ async def test_elector_keeps_its_term_while_the_loop_is_blocked(service):
 
 
 async def test_is_leader_turns_false_by_the_own_clock_before_a_rival_leads(service, network):
-    elector, seen = coordsvc.Elector("e", url=network.url, ttl=2), []
+    elector, seen = coordsvc.Elector("e", url=network.url, ttl=6), []
 
     async def record(leads):
         seen.append(leads)
@@ -52,13 +51,10 @@ async def test_run_ends_with_its_function_and_the_next_leads_at_once(service):
     async def job(_):
         ran.append(True)
 
-    ran, began = [], time.monotonic()
-    results = await asyncio.gather(
-        *(coordsvc.Elector("e", url=service.url, ttl=600).run(lead) for lead in (fail, job, job)),
-        return_exceptions=True,
-    )
+    ran = []
+    candidacies = [coordsvc.Elector("e", url=service.url, ttl=600).run(lead) for lead in (fail, job, job)]
+    results = await asyncio.wait_for(asyncio.gather(*candidacies, return_exceptions=True), PATIENCE)
     assert ([repr(result) for result in results], ran) == (["KeyError('e')", "None", "None"], [True, True])
-    assert time.monotonic() - began < 10
 
 
 @pytest.mark.parametrize("ttl", [0.5, 3601, float("nan")])

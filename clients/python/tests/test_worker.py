@@ -1,12 +1,13 @@
 import asyncio
 import contextlib
 import os
+import shutil
 import subprocess
 import threading
 import time
 
 import pytest
-from conftest import BINARY, PACKAGE, Network, Service, eventually, soon, timeout_of
+from conftest import BINARY, Network, Service, eventually, soon, timeout_of, within
 
 import coordsvc
 
@@ -64,24 +65,15 @@ def test_worker_reads_a_list_of_urls_as_people_type_it(service, caplog):
     assert caplog.text == ""
 
 
+@pytest.mark.timed
 def test_worker_ends_within_a_second_when_the_service_hangs(network):
     with coordsvc.Worker(url=network.url):
         network.answers = False
         began = time.monotonic()
-    assert time.monotonic() - began < 1.9
+    within(1.9, time.monotonic() - began)
 
 
-@pytest.mark.parametrize("commit", sorted(os.listdir(PACKAGE / "../../testdata/released")))
-def test_worker_runs_on_the_released_service(closing, tmp_path, commit):
-    binary = PACKAGE / f"../../bin/released/{commit}/coordsvc"
-    if not binary.exists():
-        pytest.skip(f"left out: bin/released/{commit}/coordsvc is not installed")
-    released = closing(Service(tmp_path, binary=str(binary)))
-    with coordsvc.Worker(url=released.url, instance_id="a", serves="s"):
-        assert released.peer("a")["status"] == "healthy"
-    assert released.peer("a")["status"] == "terminated"
-
-
+@pytest.mark.skipif(not shutil.which("openssl"), reason="left out: openssl is not installed")
 def test_worker_uses_tls_and_a_token_from_the_environment(closing, tmp_path, monkeypatch, caplog):
     def output(*args):
         return subprocess.run(args, check=True, capture_output=True, text=True).stdout

@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { describe, test } from "node:test";
 import { Elector, verify, Worker } from "../src/index.js";
-import { aborted, binary, directory, eventually, recorder, root, serve } from "./rig.js";
+import { aborted, binary, directory, eventually, recorder, root, serve, within } from "./rig.js";
 
 describe("Worker", { concurrency: true }, () => {
   test("passes a replica that hangs, and ends within a second when all do", async (t) => {
@@ -20,7 +20,7 @@ describe("Worker", { concurrency: true }, () => {
     second.answers = false;
     const began = Date.now();
     await worker.close();
-    assert.ok(Date.now() - began < 1900);
+    within(1900, began);
   });
 
   test("causes no warning of a leak while many heartbeats are open", async (t) => {
@@ -156,19 +156,18 @@ describe("Elector", { concurrency: true }, () => {
     await eventually(() => network.sockets.length);
     await service.call("/v1/elections/e/release", { identity: "rival", epoch });
     const released = Date.now();
-    assert.deepEqual([await program.ended, Date.now() - released < 8000], [0, true]);
+    assert.equal(await program.ended, 0);
+    within(8000, released);
   });
 
-  test("ends with its function, and the next leads at once", async (t) => {
+  test("ends with its function, and the next leads before its lease ends", { timeout: 120_000 }, async (t) => {
     const { url } = await serve(t);
-    const began = Date.now();
     const leads = [() => Promise.reject(new Error("no report")), async () => {}, async () => {}];
     const results = await Promise.allSettled(leads.map((lead) => new Elector("e", { url, ttl: 600 }).run(lead)));
     assert.deepEqual(
       results.map(({ status }) => status),
       ["rejected", "fulfilled", "fulfilled"],
     );
-    assert.ok(Date.now() - began < 10_000);
     assert.throws(() => new Elector("e", { ttl: NaN }), /give 1 to 3600/);
   });
 

@@ -15,11 +15,17 @@ export const root = fileURLToPath(new URL("../..", import.meta.url));
 export const binary = process.env.COORDSVC_BINARY ?? join(root, "../../bin/coordsvc");
 
 export async function eventually<T>(condition: () => T | Promise<T>): Promise<NonNullable<T>> {
-  for (const deadline = Date.now() + 30_000; ; await sleep(10)) {
+  for (const deadline = Date.now() + 60_000; ; await sleep(10)) {
     const value = await condition();
     if (value) return value;
     assert.ok(Date.now() < deadline, `never held: ${condition.toString()}`);
   }
+}
+
+/** A real duration counts only under `make timed`. */
+export function within(milliseconds: number, since: number): void {
+  const took = Date.now() - since;
+  assert.ok(took < milliseconds || process.env.TIMED !== "yes", `it took ${took} ms`);
 }
 
 export const aborted = async (signal: AbortSignal): Promise<unknown> => signal.aborted || once(signal, "abort");
@@ -44,7 +50,8 @@ export function start(t: TestContext, command: string, args: string[], env: obje
 }
 
 export async function serve(t: TestContext, ...flags: string[]) {
-  const args = ["serve", "--listen", "127.0.0.1:0", "--data-dir", directory(), "--log-format", "text", ...flags];
+  const args = ["serve", "--listen", "127.0.0.1:0", "--data-dir", directory(), "--log-format", "text"];
+  args.push("--heartbeat-timeout", "1h", ...flags);
   const port = Number((await start(t, binary, args).expect(/\blisten=127\.0\.0\.1:(\d+)/))[1]);
   const url = `http://127.0.0.1:${port}`;
   const call = async (path: string, body?: object, method = body ? "POST" : "GET"): Promise<any> =>

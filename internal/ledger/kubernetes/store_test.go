@@ -1,4 +1,4 @@
-//go:build integration
+//go:build engines
 
 package kubernetes
 
@@ -177,7 +177,7 @@ func TestAppendOfWritersThatIgnoreTheLeaseLosesAndRepeatsNothing(t *testing.T) {
 				if err != nil {
 					assert.ErrorIs(t, err, ledger.ErrDeposed)
 				}
-				<-time.After(mathrand.N(time.Second))
+				time.Sleep(mathrand.N(time.Second))
 			}
 		})
 	}

@@ -1,4 +1,4 @@
-//go:build e2e
+//go:build browser
 
 package browser
 
@@ -8,6 +8,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"regexp"
 	"strconv"
 	"strings"
 	"testing"
@@ -35,8 +36,16 @@ func withAndWithoutScript(t *testing.T, test func(t *testing.T, s *coordsvc, b *
 	}
 }
 
+var selectsLink = regexp.MustCompile(`(^| )a(\[[^ ]*)?$`)
+
+// click opens a link with the keyboard. A live update can move it away between finding its place and a mouse's click.
 func (b *tab) click(selector string) {
 	b.t.Helper()
+	if selectsLink.MatchString(selector) {
+		link := chromedp.CSS(selector)
+		b.do(chromedp.WaitVisible(link), chromedp.Focus(link), chromedp.KeyEvent("\r"))
+		return
+	}
 	b.do(chromedp.Click(chromedp.CSS(selector)))
 }
 
@@ -97,7 +106,7 @@ func (s *coordsvc) peer(id string) shownPeer {
 func TestAPeerIsAskedToDrainAndTheRequestWithdrawn(t *testing.T) {
 	t.Parallel()
 	withAndWithoutScript(t, func(t *testing.T, s *coordsvc, b *tab) {
-		s.keepAlive("worker-1", map[string]any{"subscriptions": []string{"orders"}, "in_flight_count": 1})
+		s.beat("worker-1", map[string]any{"subscriptions": []string{"orders"}, "in_flight_count": 1})
 		b.open(s.url("/peers/worker-1"))
 		b.click(`#part-peer a[href*="/actions/drain"]`)
 		b.says("#h-confirm", "Ask worker-1 to drain?")
@@ -120,7 +129,7 @@ func TestAPeerIsAskedToDrainAndTheRequestWithdrawn(t *testing.T) {
 func TestADrainIsCancelled(t *testing.T) {
 	t.Parallel()
 	withAndWithoutScript(t, func(t *testing.T, s *coordsvc, b *tab) {
-		s.keepAlive("worker-1", map[string]any{"subscriptions": []string{"orders"}, "in_flight_count": 1})
+		s.beat("worker-1", map[string]any{"subscriptions": []string{"orders"}, "in_flight_count": 1})
 		s.post("/v1/shutdowns", map[string]any{
 			"instance_id": "worker-1", "intent": "graceful", "drain_timeout_seconds": 600, "in_flight_count": 1,
 		})
@@ -136,7 +145,7 @@ func TestADrainIsCancelled(t *testing.T) {
 func TestTickedPeersAreAskedAndForgotten(t *testing.T) {
 	t.Parallel()
 	withAndWithoutScript(t, func(t *testing.T, s *coordsvc, b *tab) {
-		s.keepAllAlive([]string{"worker-1", "worker-2", "worker-3"}, nil)
+		s.beatAll([]string{"worker-1", "worker-2", "worker-3"})
 		b.open(s.url("/peers?q=worker"))
 		b.click(`input.pick[value="default/worker-1"]`)
 		b.click(`input.pick[value="default/worker-3"]`)
@@ -155,8 +164,8 @@ func TestTickedPeersAreAskedAndForgotten(t *testing.T) {
 		b.says("#result", "1 peer asked to drain 2 needed no change")
 
 		s.beat("silent", nil)
-		require.Eventually(t, func() bool { return s.peer("silent").Status == "stale" }, patience, 50*time.Millisecond)
-		b.open(s.url("/peers?status=stale"))
+		s.leave("silent")
+		b.open(s.url("/peers?status=terminated"))
 		b.click("#bulk-peers-all")
 		b.click(`.bulk button[formaction="/actions/forget"]`)
 		b.confirm("Forget 1 peer?")
@@ -173,7 +182,7 @@ func TestALargeBulkActionWantsItsNumber(t *testing.T) {
 		for i := range 22 {
 			ids = append(ids, "worker-"+strconv.Itoa(100+i))
 		}
-		s.keepAllAlive(ids, nil)
+		s.beatAll(ids)
 		b.open(s.url("/peers"))
 		b.click("#bulk-peers-all")
 		b.click(`.bulk button[formaction="/actions/drain"]`)
@@ -191,7 +200,7 @@ func TestAPeerThatIsGoneIsForgotten(t *testing.T) {
 	t.Parallel()
 	withAndWithoutScript(t, func(t *testing.T, s *coordsvc, b *tab) {
 		s.beat("gone", map[string]any{"subscriptions": []string{"orders"}})
-		require.Eventually(t, func() bool { return s.peer("gone").Status == "stale" }, patience, 50*time.Millisecond)
+		s.leave("gone")
 		b.open(s.url("/peers/gone"))
 		b.click(`#part-peer a[href*="/actions/forget"]`)
 		b.says(".consequences", "1 open orphan resolves as removed")
@@ -214,7 +223,7 @@ func TestAStaleConfirmationIsToldAndASecondClickDoesNothing(t *testing.T) {
 		b.click(`#part-peer a[href*="/actions/drain"]`)
 		b.says("#h-confirm", "Ask worker-1 to drain?")
 		more["incarnation"] = "second"
-		s.keepAlive("worker-1", more)
+		s.beat("worker-1", more)
 		b.confirm("Ask worker-1 to drain?")
 		b.says(".confirm .banner", "Something has changed meanwhile")
 		assert.Empty(t, s.peer("worker-1").Directives)
@@ -265,7 +274,7 @@ func TestWhatAnActionSaysComesIntoView(t *testing.T) {
 	for i := range 30 {
 		ids = append(ids, "worker-"+strconv.Itoa(100+i))
 	}
-	s.keepAllAlive(ids, nil)
+	s.beatAll(ids)
 	inView := func(selector string) string {
 		return `(() => { const r = document.querySelector(` + quoted(selector) +
 			`)?.getBoundingClientRect(); return r && r.top >= 0 && r.bottom <= innerHeight; })()`
@@ -287,11 +296,11 @@ func TestWhatAnActionSaysComesIntoView(t *testing.T) {
 func TestTheNextPageComesWhereverTheFocusIs(t *testing.T) {
 	t.Parallel()
 	s, b := startService(t), openTab(t)
-	s.keepAlive("worker-1", nil)
+	s.beat("worker-1", nil)
 	b.open(s.url("/peers"))
 	b.until(status("worker-1") + ` === "Healthy"`)
 	eval[bool](b, `(document.getElementById("main").focus(), document.activeElement.id === "main")`)
-	s.keepAlive("worker-2", nil)
+	s.beat("worker-2", nil)
 	b.until(row("worker-2"))
 	b.follow("Events")
 	b.until(`document.querySelector(".event > .claim") && !document.querySelector("#part-peers")`)
@@ -306,7 +315,7 @@ func TestHostileNamesStayTextInConfirmations(t *testing.T) {
 		`%2F%00`,
 	}
 	for _, name := range names {
-		s.keepAlive(name, map[string]any{"group": `<b onclick=window.hit=1>`, "subscriptions": []string{name}})
+		s.beat(name, map[string]any{"group": `<b onclick=window.hit=1>`, "subscriptions": []string{name}})
 	}
 	for _, name := range names {
 		b.open(s.url("/actions/drain?peer=" +
@@ -329,7 +338,7 @@ func TestAReadOnlyDashboardOffersNothing(t *testing.T) {
 	t.Parallel()
 	s, b := startService(t, "--read-only"), openTab(t)
 	b.failing = true // its refusals have a status
-	s.keepAlive("worker-1", map[string]any{"subscriptions": []string{"orders"}})
+	s.beat("worker-1", map[string]any{"subscriptions": []string{"orders"}})
 	for _, path := range []string{"/", "/peers", "/peers/worker-1", "/orphans", "/system"} {
 		b.open(s.url(path))
 		assert.Zero(t, eval[int](b, `document.querySelectorAll('[href*="/actions/"], [formaction], .pick').length`),
@@ -348,7 +357,7 @@ func TestAReadOnlyDashboardOffersNothing(t *testing.T) {
 func TestOtherSitesCannotAct(t *testing.T) {
 	t.Parallel()
 	s := startService(t)
-	s.keepAlive("worker-1", nil)
+	s.beat("worker-1", nil)
 	for _, header := range [][2]string{
 		{"Origin", "https://evil.example"}, {"Sec-Fetch-Site", "cross-site"}, {"Origin", "null"},
 	} {

@@ -1,9 +1,10 @@
-//go:build e2e
+//go:build browser
 
 package browser
 
 import (
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -11,12 +12,14 @@ import (
 	"github.com/chromedp/chromedp"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/test/timed"
 )
 
 // The page stays the same document all along: nothing here reloads it.
 func TestEveryStatusShowsWithoutReloading(t *testing.T) {
 	t.Parallel()
-	s, b := startService(t), openTab(t)
+	s, b := startService(t, hasty), openTab(t)
 	b.open(s.url("/"))
 	b.until(`document.getElementById("curl")`)
 	eval[bool](b, `window.sameDocument = true`)
@@ -28,7 +31,7 @@ func TestEveryStatusShowsWithoutReloading(t *testing.T) {
 	assert.Equal(t, "1.4.2", eval[string](b, row("worker-1")+`.querySelector(".ver").textContent`))
 
 	s.post("/v1/shutdowns", map[string]any{
-		"instance_id": "worker-1", "intent": "maintenance", "drain_timeout_seconds": 60, "in_flight_count": 3,
+		"instance_id": "worker-1", "intent": "maintenance", "drain_timeout_seconds": 600, "in_flight_count": 3,
 	})
 	b.until(status("worker-1") + ` === "Draining"`)
 	s.delete("/v1/peers/worker-1/shutdown")
@@ -37,8 +40,9 @@ func TestEveryStatusShowsWithoutReloading(t *testing.T) {
 	stop()
 	b.until(status("worker-1") + ` === "Stale"`)
 	b.until(`document.getElementById("tile-stale")?.querySelector(".count").textContent === "1"`)
-	s.beat("worker-1", nil)
+	stop = s.keepAlive("worker-1", nil)
 	b.until(status("worker-1") + ` === "Healthy"`)
+	stop()
 	s.post("/v1/shutdowns", map[string]any{"instance_id": "worker-1", "intent": "graceful", "drain_timeout_seconds": 0})
 	b.until(status("worker-1") + ` === "Terminated"`)
 	assert.True(t, eval[bool](b, `window.sameDocument === true`), "the page was loaded anew")
@@ -47,7 +51,7 @@ func TestEveryStatusShowsWithoutReloading(t *testing.T) {
 // A restart is held against nobody: a peer has its whole timeout again to be heard, and is stale only then.
 func TestAPeerThatIsSilentAfterARestartIsStaleAfterItsTimeout(t *testing.T) {
 	t.Parallel()
-	s, b := startService(t), openTab(t)
+	s, b := startService(t, hasty), openTab(t)
 	b.outage = true
 	stop := s.keepAlive("restored", nil)
 	b.open(s.url("/"))
@@ -56,17 +60,17 @@ func TestAPeerThatIsSilentAfterARestartIsStaleAfterItsTimeout(t *testing.T) {
 	s.stop()
 	s.start()
 	b.until(status("restored") + ` === "Stale"`)
-	s.beat("restored", nil)
+	s.keepAlive("restored", nil)
 	b.until(status("restored") + ` === "Healthy"`)
 }
 
 func TestTheGroupSwitchKnowsNewGroupsAndStaysInTheAddress(t *testing.T) {
 	t.Parallel()
 	s, b := startService(t), openTab(t)
-	s.keepAlive("steady", nil)
+	s.beat("steady", nil)
 	b.open(s.url("/peers?status=healthy"))
 	b.until(status("steady") + ` === "Healthy"`)
-	s.keepAlive("invoices", map[string]any{"group": "billing"})
+	s.beat("invoices", map[string]any{"group": "billing"})
 	b.until(`[...document.getElementById("group").options].some(o => o.value === "billing")`)
 	b.choose("group", "billing")
 	b.until(`location.search === "?group=billing&status=healthy" || location.search === "?status=healthy&group=billing"`)
@@ -120,7 +124,8 @@ func TestAnOrphanAppearsIsClaimedAndGoes(t *testing.T) {
 	s, b := startService(t), openTab(t)
 	b.open(s.url("/"))
 	s.beat("old-owner", map[string]any{"subscriptions": []string{"orders.eu"}})
-	s.keepAlive("survivor", map[string]any{"subscriptions": []string{"orders.us"}})
+	s.leave("old-owner")
+	s.beat("survivor", map[string]any{"subscriptions": []string{"orders.us"}})
 	b.until(`[...document.querySelectorAll("#part-orphans li")].some(o => o.textContent.includes("orders.eu") && o.textContent.includes("unclaimed"))`)
 	b.until(`document.title.startsWith("(1) ")`)
 	b.until(`document.getElementById("icon").getAttribute("href") === "/icon.svg?n=1"`)
@@ -130,7 +135,7 @@ func TestAnOrphanAppearsIsClaimedAndGoes(t *testing.T) {
 	b.until(`document.querySelector('#part-orphans .claim[data-k="healthy"]')?.textContent === "ready"`)
 	b.until(`[...document.querySelectorAll(".event > .claim")].some(e => e.textContent === "orphan.claimed")`)
 
-	s.keepAlive("second", map[string]any{"subscriptions": []string{"orders.eu"}})
+	s.beat("second", map[string]any{"subscriptions": []string{"orders.eu"}})
 	b.until(`document.querySelectorAll("#part-orphans li").length === 0`)
 	b.until(`document.title === "coordsvc"`)
 	b.until(`document.getElementById("icon").getAttribute("href").startsWith("/static/icon.svg")`)
@@ -140,7 +145,7 @@ func TestAnOutageIsToldAndAReturnFetchesEverything(t *testing.T) {
 	t.Parallel()
 	s, b := startService(t), openTab(t)
 	b.outage = true
-	s.keepAlive("before", nil)
+	s.beat("before", nil)
 	b.open(s.url("/"))
 	b.until(`document.getElementById("conn").textContent === "Live"`)
 	b.until(status("before") + ` === "Healthy"`)
@@ -153,11 +158,11 @@ func TestAnOutageIsToldAndAReturnFetchesEverything(t *testing.T) {
 	assert.NotEmpty(t, eval[string](b, status("before")), "the last known data stay")
 
 	s.start()
-	s.keepAlive("after", nil)
+	s.beat("after", nil)
 	b.until(`document.getElementById("lost").hidden`)
 	b.until(status("after") + ` === "Healthy"`)
 	b.until(`document.getElementById("conn").textContent === "Live"`)
-	s.keepAlive("later", nil)
+	s.beat("later", nil)
 	b.until(status("later") + ` === "Healthy"`)
 }
 
@@ -181,8 +186,8 @@ func TestWhatDidNotChangeIsNotSentAgain(t *testing.T) {
 	gaps := eval[[]float64](b, `window.updates.slice(1).map((u, i) => u.at - window.updates[i].at)`)
 	b.do(chromedp.Click(chromedp.CSS(`.nav a[href="/elections"]`))) // heartbeats do not change this one
 	b.until(`window.updates.filter(u => u.status === 304).length >= 2`)
-	for _, gap := range gaps {
-		assert.Greater(t, gap, 700.0, "more often than once a second")
+	if timed.On() {
+		assert.Greater(t, slices.Min(gaps), 700.0, "more often than once a second")
 	}
 }
 
@@ -224,8 +229,8 @@ func TestFocusTypingAndScrollSurviveUpdates(t *testing.T) {
 func TestFiltersAndHistory(t *testing.T) {
 	t.Parallel()
 	s, b := startService(t), openTab(t)
-	s.keepAlive("steady", nil)
-	s.keepAlive("leaving", map[string]any{"group": "billing"})
+	s.beat("steady", nil)
+	s.beat("leaving", map[string]any{"group": "billing"})
 	s.post("/v1/shutdowns", map[string]any{
 		"instance_id": "leaving", "group": "billing", "intent": "graceful", "drain_timeout_seconds": 120,
 		"in_flight_count": 1,
@@ -236,7 +241,7 @@ func TestFiltersAndHistory(t *testing.T) {
 	b.until(`location.search === "?status=draining" && !` + row("steady"))
 	assert.Equal(t, "draining", eval[string](b, `document.getElementById("status").value`))
 	// Live updates go on with the filter.
-	s.keepAlive("leaving-too", nil)
+	s.beat("leaving-too", nil)
 	s.post("/v1/shutdowns", map[string]any{
 		"instance_id": "leaving-too", "intent": "graceful", "drain_timeout_seconds": 120, "in_flight_count": 1,
 	})

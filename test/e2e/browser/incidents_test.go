@@ -1,4 +1,4 @@
-//go:build e2e
+//go:build browser
 
 package browser
 
@@ -115,7 +115,7 @@ func TestGroupPageShowsTheCauseOfEachIncidentAndItsRemedyWorks(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			// The service starts first, so that it outlives the tab.
-			s := startService(t, "--heartbeat-timeout", "6s", "--stuck-after", "2s")
+			s := startService(t, "--heartbeat-timeout", "9s", "--stuck-after", "2s")
 			i := &incident{s: s, tab: openTab(t), broken: filepath.Join(t.TempDir(), "broken")}
 			require.NoError(t, os.WriteFile(i.broken, nil, 0o600))
 			play(i)
@@ -226,7 +226,7 @@ func failingCanary(i *incident) {
 
 func TestAnOperatorMovesASubscriptionAndCordonsAWorker(t *testing.T) {
 	t.Parallel()
-	s := startService(t, "--heartbeat-timeout", "6s")
+	s := startService(t)
 	i := &incident{s: s, tab: openTab(t)}
 	ownedBy := func(id string) func(shownPlacement) bool {
 		return func(p shownPlacement) bool { return p.Owner == id && p.Phase == "serving" }

@@ -1,4 +1,4 @@
-//go:build e2e
+//go:build browser
 
 package browser
 
@@ -24,7 +24,7 @@ const focused = `document.activeElement.closest("tr")?.querySelector("bdi").text
 func TestTheKeyboardSearchesWalksAndOpens(t *testing.T) {
 	t.Parallel()
 	s, b := startService(t), openTab(t)
-	s.keepAllAlive([]string{"alpha", "beta", "gamma"}, nil)
+	s.beatAll([]string{"alpha", "beta", "gamma"})
 	b.open(s.url("/peers"))
 	b.until(live)
 	b.press("j")
@@ -48,7 +48,7 @@ func TestTheKeyboardSearchesWalksAndOpens(t *testing.T) {
 func TestKeysAreExplainedAndSwitchedOff(t *testing.T) {
 	t.Parallel()
 	s, b := startService(t), openTab(t)
-	s.keepAlive("alpha", nil)
+	s.beat("alpha", nil)
 	b.open(s.url("/peers"))
 	b.press("?")
 	b.until(`document.getElementById("keys").open`)
@@ -76,7 +76,7 @@ func TestTheFocusIsNeverUnderTheStickyHeader(t *testing.T) {
 	for i := range 45 {
 		ids = append(ids, "worker-"+strconv.Itoa(100+i))
 	}
-	s.keepAllAlive(ids, nil)
+	s.beatAll(ids)
 	b.open(s.url("/peers"))
 	b.until(live)
 	for range 44 {
@@ -93,7 +93,7 @@ func TestTheFocusIsNeverUnderTheStickyHeader(t *testing.T) {
 func TestPaperShowsTheDataAndNothingToPress(t *testing.T) {
 	t.Parallel()
 	s, b := startService(t), openTab(t)
-	s.keepAlive("alpha", nil)
+	s.beat("alpha", nil)
 	b.open(s.url("/peers"))
 	b.until(live)
 	_, err := chromedp.Call(b.ctx, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{Media: "print"})

@@ -1,4 +1,4 @@
-//go:build e2e
+//go:build browser
 
 package browser
 
@@ -27,7 +27,7 @@ func TestHostileNamesStayText(t *testing.T) {
 			"labels": map[string]string{"version": name, name: name}, "incarnation": name,
 		})
 	}
-	s.keepAlive(names[0], map[string]any{"group": `<b onclick=window.hit=1>`, "subscriptions": []string{names[0]}})
+	s.beat(names[0], map[string]any{"group": `<b onclick=window.hit=1>`, "subscriptions": []string{names[0]}})
 	b.open(s.url("/"))
 	b.until(`document.getElementById("conn").textContent === "Live"`)
 	// Follow each peer's link, on the smallest screen.
@@ -50,7 +50,7 @@ func TestHostileNamesStayText(t *testing.T) {
 func TestAPhoneNeedsNoScrollingSideways(t *testing.T) {
 	t.Parallel()
 	s, b := startService(t), openTab(t)
-	s.keepAlive("orders-projection-worker-7d9f4c6b8-x2kqp", map[string]any{
+	s.beat("orders-projection-worker-7d9f4c6b8-x2kqp", map[string]any{
 		"subscriptions":   []string{"orders.projection.customers", "orders.projection.invoices", "orders.search"},
 		"in_flight_count": 100000, "load_factor": 0.93,
 		"labels": map[string]string{"version": "2026.3.14-rc.1+build.4711"},
@@ -110,8 +110,8 @@ func TestItWorksWithoutScript(t *testing.T) {
 	_, err := chromedp.Call(b.ctx, emulation.SetScriptExecutionDisabled,
 		emulation.SetScriptExecutionDisabledParams{Value: true})
 	require.NoError(t, err)
-	s.keepAlive("alpha", nil)
-	s.keepAlive("beta", map[string]any{"group": "billing"})
+	s.beat("alpha", nil)
+	s.beat("beta", map[string]any{"group": "billing"})
 	b.open(s.url("/"))
 	page := b.text()
 	assert.Contains(t, page, "alpha")
@@ -150,7 +150,7 @@ func TestItWorksWithoutScript(t *testing.T) {
 
 	// It reloads itself: a peer that comes later appears.
 	b.open(s.url("/"))
-	s.keepAlive("gamma", nil)
+	s.beat("gamma", nil)
 	require.Eventually(t, func() bool { return strings.Contains(b.text(), "gamma") }, patience, 500*time.Millisecond)
 }
 

@@ -1,4 +1,4 @@
-//go:build e2e
+//go:build browser
 
 package browser
 
@@ -36,7 +36,7 @@ func TestARefusedClickShowsItsReason(t *testing.T) {
 func TestAFollowerWithoutALeaderIsNotLive(t *testing.T) {
 	t.Parallel()
 	consul := engine.StartConsul(t, 1)
-	args := []string{"--consul-addr", consul.Addr(1), "--leader-wait", "500ms", "--heartbeat-timeout", "1h"}
+	args := []string{"--consul-addr", consul.Addr(1), "--leader-wait", "500ms"}
 	leader := startService(t, args...)
 	follower := startService(t, append(args, "--identity", "replica-b")...)
 	leader.beat("a", nil)

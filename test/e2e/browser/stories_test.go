@@ -1,4 +1,4 @@
-//go:build e2e
+//go:build browser
 
 package browser
 
@@ -199,7 +199,7 @@ func TestEveryRealPageIsAccessible(t *testing.T) {
 	t.Parallel()
 	s, b := startService(t), openTab(t)
 	b.failing = true // the reference has no icon
-	s.keepAlive("steady", map[string]any{
+	s.beat("steady", map[string]any{
 		"subscriptions": []string{"orders"}, "labels": map[string]string{"version": "1"},
 	})
 	s.beat("leaving", map[string]any{

@@ -1,4 +1,4 @@
-//go:build e2e
+//go:build browser
 
 package browser
 
@@ -17,6 +17,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/test/timed"
 )
 
 // gate stands before a service, counts the streams that are open, and can cut them off.
@@ -109,13 +111,13 @@ func TestTabsOfOneBrowserShareOneStream(t *testing.T) {
 	g := openGate(t, s)
 	first := openTab(t)
 	second := first.sibling()
-	s.keepAlive("before", nil)
+	s.beat("before", nil)
 	for _, b := range []*tab{first, second} {
 		b.open(g.URL + "/")
 		b.until(live)
 	}
 	g.settle(t, 1, "one stream for both")
-	s.keepAlive("during", nil)
+	s.beat("during", nil)
 	for _, b := range []*tab{first, second} {
 		b.until(status("during") + ` === "Healthy"`)
 	}
@@ -124,7 +126,7 @@ func TestTabsOfOneBrowserShareOneStream(t *testing.T) {
 	first.until(`!document.querySelector(".htmx-request")`) // what it had asked for has come
 	second.until(live)
 	g.settle(t, 1, "the other one carries it now")
-	s.keepAlive("after", nil)
+	s.beat("after", nil)
 	second.until(status("after") + ` === "Healthy"`)
 	assert.True(t, eval[bool](first, `!`+row("after")), "a hidden tab fetches nothing")
 	second.hide(true)
@@ -237,7 +239,7 @@ func TestAPageWithoutAStreamAsksEveryTenSeconds(t *testing.T) {
 
 	b.open(g.URL + "/")
 	b.until(`document.getElementById("conn").textContent === "Every 10 s"`)
-	s.keepAlive("late", nil)
+	s.beat("late", nil)
 	b.until(status("late") + ` === "Healthy"`)
 	assert.True(t, eval[bool](b, `document.getElementById("lost").hidden`), "the data is of now")
 	leave()
@@ -248,7 +250,7 @@ func TestAPageWithoutAStreamAsksEveryTenSeconds(t *testing.T) {
 func TestScreenReadersAreToldAtMostEveryTenSeconds(t *testing.T) {
 	t.Parallel()
 	s, b := startService(t), openTab(t)
-	s.keepAlive("one", nil)
+	s.beat("one", nil)
 	b.open(s.url("/"))
 	b.until(live)
 	eval[bool](b, `(() => {
@@ -259,11 +261,13 @@ func TestScreenReadersAreToldAtMostEveryTenSeconds(t *testing.T) {
 		return true;
 	})()`)
 	for _, id := range []string{"two", "three", "four"} {
-		s.keepAlive(id, map[string]any{"subscriptions": []string{id}, "in_flight_count": 1})
+		s.beat(id, map[string]any{"subscriptions": []string{id}, "in_flight_count": 1})
 		s.post("/v1/shutdowns", map[string]any{"instance_id": id, "intent": "graceful", "drain_timeout_seconds": 600})
 		b.until(status(id) + ` === "Draining"`)
 	}
-	b.until(`window.said.length === 1`)
-	b.until(`window.said.length === 2 && window.said[1][1].includes("3 subscriptions are being handed over")`)
-	assert.GreaterOrEqual(t, eval[float64](b, `window.said[1][0] - window.said[0][0]`), 9500.0)
+	b.until(`window.said.at(-1)?.[1].includes("3 subscriptions are being handed over")`)
+	if timed.On() {
+		require.Equal(t, 2, eval[int](b, `window.said.length`))
+		assert.GreaterOrEqual(t, eval[float64](b, `window.said[1][0] - window.said[0][0]`), 9500.0)
+	}
 }

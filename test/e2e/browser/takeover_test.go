@@ -1,4 +1,4 @@
-//go:build e2e
+//go:build browser
 
 package browser
 
@@ -19,11 +19,10 @@ import (
 func TestOrphansAreAssignedAndDismissed(t *testing.T) {
 	t.Parallel()
 	withAndWithoutScript(t, func(t *testing.T, s *coordsvc, b *tab) {
-		stop := s.keepAlive("gone", map[string]any{"subscriptions": []string{"orders.a", "orders.b", "orders.c"}})
-		s.keepAlive("busy", map[string]any{"load_factor": 0.9})
-		s.keepAlive("idle", map[string]any{"load_factor": 0.1})
-		stop()
-		require.Eventually(t, func() bool { return s.peer("gone").Status == "stale" }, patience, 50*time.Millisecond)
+		s.beat("gone", map[string]any{"subscriptions": []string{"orders.a", "orders.b", "orders.c"}})
+		s.beat("busy", map[string]any{"load_factor": 0.9})
+		s.beat("idle", map[string]any{"load_factor": 0.1})
+		s.leave("gone")
 		b.open(s.url("/orphans?q=orders.a"))
 		b.click(`#part-orphans a[href*="/actions/assign"]`)
 		b.says(".suggestion", "Least loaded: idle, load 0.10")
@@ -63,11 +62,10 @@ func TestOrphansAreAssignedAndDismissed(t *testing.T) {
 func TestAPlanIsMadeLookedAtAndApplied(t *testing.T) {
 	t.Parallel()
 	withAndWithoutScript(t, func(t *testing.T, s *coordsvc, b *tab) {
-		stop := s.keepAlive("gone", map[string]any{"subscriptions": []string{"orders.a", "orders.b", "orders.c"}})
-		s.keepAlive("busy", map[string]any{"subscriptions": []string{"x", "y", "z"}})
-		s.keepAlive("idle", map[string]any{})
-		stop()
-		require.Eventually(t, func() bool { return s.peer("gone").Status == "stale" }, patience, 50*time.Millisecond)
+		s.beat("gone", map[string]any{"subscriptions": []string{"orders.a", "orders.b", "orders.c"}})
+		s.beat("busy", map[string]any{"subscriptions": []string{"x", "y", "z"}})
+		s.beat("idle", map[string]any{})
+		s.leave("gone")
 		b.open(s.url("/assignments"))
 		b.click(`#part-plans a[href*="/actions/plan"]`)
 		b.confirm("Plan takeovers for the open orphans?")

@@ -1,6 +1,5 @@
-// Package clients proves that openapi.yaml is usable by programs in other languages: it generates clients from it into
-// a temporary folder, with generators that others use, and lets the workers of the guides live a whole life against the
-// real service: beat, drain, claim, assignment, election.
+// Package clients tests the workers' side against the real service: the Go, Python, TypeScript and Java packages, the
+// agent, and clients that other generators make from openapi.yaml. Each passes the stories of worker-check.
 //
-// What the service does is tested elsewhere; here it is whether a generated client can be driven.
+// The tests have the build tag clients. What the service does is tested elsewhere.
 package clients

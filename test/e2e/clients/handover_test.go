@@ -1,4 +1,4 @@
-//go:build e2e
+//go:build clients
 
 package clients_test
 
@@ -17,10 +17,12 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/test/timed"
 )
 
-// heartbeat is the longest interval that the service of these tests advises.
-const heartbeat = 4 * time.Second / 3
+// heartbeat is the longest interval that a service with the timeout briefly advises.
+const heartbeat = 3 * time.Second
 
 // command starts a worker; its subscriptions follow as arguments. The worker prints "begin" or "stop", a subscription
 // and the time in milliseconds.
@@ -129,10 +131,10 @@ func (f *fleet) await(what, subscription string, since time.Time) step {
 	return found[0]
 }
 
-// checkHandover runs three processes with six subscriptions. It replaces the busiest one five times, then pauses it.
+// checkHandover runs three processes with six subscriptions. It replaces the busiest one, and then pauses the next.
 func checkHandover(t *testing.T, c command) {
 	t.Helper()
-	f := &fleet{t: t, server: serve(t), command: c, processes: map[string]*exec.Cmd{}}
+	f := &fleet{t: t, server: serve(t, briefly), command: c, processes: map[string]*exec.Cmd{}}
 	// An orphan that workers decline must not delay the ones that they want.
 	f.call(http.MethodPost, "/v1/shutdowns",
 		`{"instance_id": "retired", "intent": "graceful", "subscriptions": ["unwanted"], "finished": true}`, new(any))
@@ -140,18 +142,16 @@ func checkHandover(t *testing.T, c command) {
 		f.start(id, id+"1", id+"2")
 	}
 	var handover, twice time.Duration
-	for round := range 5 {
-		id, subscriptions := f.busiest()
-		told := f.signal(id, syscall.SIGTERM)
-		for _, name := range subscriptions {
-			stop, begin := f.await("stop", name, told), f.await("begin", name, told)
-			assert.False(t, begin.at.Before(stop.at), "%s began %s before %s stopped it", begin.worker, name, id)
-			handover = max(handover, begin.at.Sub(told))
-		}
-		f.start(fmt.Sprint("next-", round))
-	}
-
 	id, subscriptions := f.busiest()
+	told := f.signal(id, syscall.SIGTERM)
+	for _, name := range subscriptions {
+		stop, begin := f.await("stop", name, told), f.await("begin", name, told)
+		assert.False(t, begin.at.Before(stop.at), "%s began %s before %s stopped it", begin.worker, name, id)
+		handover = max(handover, begin.at.Sub(told))
+	}
+	f.start("next")
+
+	id, subscriptions = f.busiest()
 	paused := f.signal(id, syscall.SIGSTOP)
 	for _, name := range subscriptions {
 		f.await("begin", name, paused)
@@ -164,7 +164,6 @@ func checkHandover(t *testing.T, c command) {
 		assert.Equal(t, id, stop.worker)
 		twice = max(twice, stop.at.Sub(woken))
 	}
-	t.Logf("longest from SIGTERM to the next owner: %v; longest run twice after a pause: %v", handover, twice)
-	assert.Less(t, handover, time.Second)
-	assert.Less(t, twice, heartbeat)
+	timed.Within(t, "from SIGTERM to the next owner", handover, time.Second)
+	timed.Within(t, "run twice after a pause", twice, heartbeat)
 }

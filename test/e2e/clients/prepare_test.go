@@ -1,9 +1,8 @@
-//go:build e2e
+//go:build clients
 
 package clients_test
 
 import (
-	"flag"
 	"fmt"
 	"os"
 	"os/exec"
@@ -60,21 +59,11 @@ var (
 var prepared string
 
 func TestMain(m *testing.M) {
-	flag.Parse()
 	var err error
 	if prepared, err = os.MkdirTemp("", "coordsvc-clients"); err != nil {
 		panic(err)
 	}
 	defer os.RemoveAll(prepared) //nolint:errcheck // a temporary directory
-	// A whole run prepares all clients side by side, before any test measures a time.
-	if flag.Lookup("test.run").Value.String() == "" {
-		var all sync.WaitGroup
-		scripts := []*preparation{generatedPython, generatedTypeScript, typeScriptPackage, javaPackage, goWorker}
-		for _, p := range scripts {
-			all.Go(p.run)
-		}
-		all.Wait()
-	}
 	m.Run()
 }
 

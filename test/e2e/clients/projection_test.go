@@ -1,4 +1,4 @@
-//go:build e2e
+//go:build clients
 
 package clients_test
 
@@ -55,7 +55,7 @@ func TestTheProjectionExampleCountsEachEventOnce(t *testing.T) {
 func checkProjection(t *testing.T, exitAfterSIGTERM int, command func(database string) []string) {
 	t.Helper()
 	url, db := ledgerDatabase(t)
-	server := serve(t)
+	server := serve(t, briefly)
 	args := command(url)
 	start := func() *exec.Cmd {
 		cmd := exec.CommandContext(t.Context(), args[0], args[1:]...)

@@ -1,53 +1,38 @@
-//go:build e2e
+//go:build clients
 
 package clients_test
 
 import (
 	"os"
 	"path/filepath"
-	"regexp"
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/test/program"
+	"github.com/coordsvc/coordsvc/test/timed"
 )
 
 const pythonPackage = root + "/clients/python"
 
-// timedPythonTests selects those that measure how long a handover takes.
-const timedPythonTests = "after_kill_and"
-
-// pytest runs some of the package's own tests.
-func pytest(t *testing.T, args ...string) {
-	t.Helper()
-	out := in(t, pythonPackage, "env", append([]string{
-		"COORDSVC_BINARY=" + program.Current(t), program.ToolsPython(t),
-		"-m", "pytest", "-q", "-rfEs", "-p", "no:cacheprovider",
-	}, args...)...)
-	t.Log(out)
-	var missing []string
-	for _, m := range regexp.MustCompile(`left out: (.*) is not installed`).FindAllStringSubmatch(out, -1) {
-		missing = append(missing, m[1])
-	}
-	if len(missing) > 0 {
-		program.LeaveOut(t, strings.Join(missing, " or "))
-	}
-	assert.NotRegexp(t, `\d+ skipped`, out)
-}
-
-func TestThePythonPackagePassesItsOwnTests(t *testing.T) {
+// The gate runs the tests that do not need eventsource-py.
+func TestThePythonPackageWorksWithEventsource(t *testing.T) {
 	t.Parallel()
-	program.Need(t, "openssl")
-	pytest(t, "-k", "not "+timedPythonTests, "-n", "4", "--dist", "worksteal")
+	python := program.EventsourcePython(t)
+	if timed.On() {
+		program.Pytest(t, python, "-m", "timed", "--basetemp", inMemory(t), "tests/eventsource_py")
+		return
+	}
+	in(t, pythonPackage, python, "-m", "mypy", "--cache-dir", ".mypy_cache/eventsource")
+	program.Pytest(t, python, "-n", "3", "--dist", "worksteal", "tests/eventsource_py",
+		"tests/test_examples.py::test_the_examples_of_the_readme_run_and_end_in_silence")
 }
 
 func TestThePythonPackageBuildsAndInstallsFromGitOnTheSystemsPython(t *testing.T) {
 	t.Parallel()
 	program.Need(t, "git")
-	python, tools := program.SystemPython(t, "pip"), program.ToolsPython(t)
+	python, tools := program.SystemPython(t, "pip"), program.EventsourcePython(t)
 	repository, site := t.TempDir(), t.TempDir()
 	copied := filepath.Join(repository, "clients", "python")
 	require.NoError(t, os.CopyFS(copied, os.DirFS(pythonPackage)))

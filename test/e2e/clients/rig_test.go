@@ -1,4 +1,4 @@
-//go:build e2e
+//go:build clients
 
 package clients_test
 
@@ -50,8 +50,8 @@ func blocks(t *testing.T, page, language string) (all [][]byte) {
 	return all
 }
 
-// inMemory returns a directory for a test that measures a time. Beside the other stages, one sync to the disk can take
-// longer than a handover may.
+// inMemory returns a directory for a test that measures a time. One sync to a busy disk can take longer than a
+// handover may.
 func inMemory(t *testing.T) string {
 	t.Helper()
 	dir, err := os.MkdirTemp("/dev/shm", "coordsvc-clients") //nolint:usetesting // t.TempDir is on the disk
@@ -62,10 +62,10 @@ func inMemory(t *testing.T) string {
 	return dir
 }
 
-// serve starts the service with a short heartbeat timeout and answers its URL.
+// serve starts the service and returns its URL. Its peers time out only after an hour.
 func serve(t *testing.T, flags ...string) string {
 	t.Helper()
-	cmd := exec.Command(program.Current(t), "serve", "--listen", "127.0.0.1:0", "--data-dir", inMemory(t), "--log-format", "text", "--heartbeat-timeout", "4s") //nolint:noctx // ended by SIGTERM below, as in life
+	cmd := exec.Command(program.Current(t), "serve", "--listen", "127.0.0.1:0", "--data-dir", inMemory(t), "--log-format", "text", "--heartbeat-timeout", "1h") //nolint:noctx // ended by SIGTERM below, as in life
 	cmd.Args = append(cmd.Args, flags...)
 	stderr, err := cmd.StderrPipe()
 	require.NoError(t, err)
@@ -87,3 +87,6 @@ func serve(t *testing.T, flags ...string) string {
 	require.Fail(t, "serve ended without an address")
 	return ""
 }
+
+// briefly is the heartbeat timeout of a test that freezes a worker, or waits for further heartbeats.
+const briefly = "--heartbeat-timeout=9s"

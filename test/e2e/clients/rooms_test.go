@@ -1,4 +1,4 @@
-//go:build e2e
+//go:build clients
 
 package clients_test
 
@@ -21,6 +21,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/client/rest"
+	"github.com/coordsvc/coordsvc/test/timed"
 )
 
 // nodeProject returns a directory in which a script can import the TypeScript package.
@@ -73,11 +74,13 @@ func TestTheRoomsExampleFailsNoRequestInARollout(t *testing.T) {
 	var asking sync.WaitGroup
 	var answered atomic.Int64
 	asking.Go(func() {
+		var slowest time.Duration
 		for ticks := time.Tick(20 * time.Millisecond); ctx.Err() == nil; <-ticks {
 			began := time.Now()
 			assert.Contains(t, ask(t, fmt.Sprint(address, "/rooms/r", answered.Add(1))), "has the token")
-			assert.Less(t, time.Since(began), loadTime*3/4, "the shard was dark for its load time")
+			slowest = max(slowest, time.Since(began))
 		}
+		timed.Within(t, "the slowest answer, which must not wait for a shard to load", slowest, loadTime*3/4)
 	})
 	defer asking.Wait()
 	defer stop()

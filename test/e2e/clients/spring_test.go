@@ -1,4 +1,4 @@
-//go:build e2e && spring
+//go:build clients && spring
 
 package clients_test
 

@@ -1,4 +1,4 @@
-//go:build e2e
+//go:build clients
 
 package clients_test
 
@@ -60,7 +60,7 @@ func (w *stagedWorker) last(pattern string) string {
 
 func startStaged(t *testing.T, args []string) *stagedWorker {
 	t.Helper()
-	w := &stagedWorker{fleet: &fleet{t: t, server: serve(t)}, orders: filepath.Join(t.TempDir(), "orders")}
+	w := &stagedWorker{fleet: &fleet{t: t, server: serve(t, briefly)}, orders: filepath.Join(t.TempDir(), "orders")}
 	w.order("wait")
 	w.call("PUT", "/v1/workloads/default", `{"subscriptions":["s"],"report_within_seconds":3}`, new(any))
 	cmd := exec.CommandContext(t.Context(), args[0], args[1:]...)

@@ -1,4 +1,4 @@
-//go:build e2e
+//go:build clients
 
 package clients_test
 
@@ -9,12 +9,14 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/test/program"
+	"github.com/coordsvc/coordsvc/test/timed"
 )
 
 const stories = "testdata/stories/"
@@ -68,27 +70,36 @@ func agentWorker(binary, kind string) []string {
 }
 
 // A story that is added to worker-check binds every client: each must pass it with at least one kind of worker.
-// The stories measure times, and keep two cores busy. So no other test runs meanwhile.
+// Only `make timed` checks the deadlines that users get.
 func TestEveryClientPassesEveryStory(t *testing.T) {
+	t.Parallel()
+	flags := []string{"--strict"}
+	if !timed.On() {
+		flags = append(flags, slack)
+	}
+	// They mostly wait, and are the longest. Parallel subtests would begin only after all other tests.
+	var all sync.WaitGroup
+	defer all.Wait()
 	for name, command := range ourClients {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			var reports strings.Builder
-			skips := regexp.MustCompile("(?m)^skip +(.*?):")
-			onlyStory := map[string]string{"placed": "", "elected": "", "reporting": "", "preparing": "prepare"}
-			for kind, only := range onlyStory {
-				report, code := workerCheck(t, []string{"--strict", "--story=" + only}, command(t, kind))
-				assert.Zero(t, code, "%s:\n%s", kind, report)
-				reports.WriteString(report)
-			}
-			for _, skipped := range skips.FindAllStringSubmatch(reports.String(), -1) {
-				assert.Contains(t, reports.String(), "ok    "+skipped[1]+"\n")
-			}
-		})
+		all.Go(func() { t.Run(name, func(t *testing.T) { passEveryStory(t, flags, command) }) })
 	}
 }
 
-// The released clients have faults that the newer stories were written for.
+func passEveryStory(t *testing.T, flags []string, command func(*testing.T, string) []string) {
+	t.Helper()
+	var reports strings.Builder
+	onlyStory := map[string]string{"placed": "", "elected": "", "reporting": "", "preparing": "prepare"}
+	for kind, only := range onlyStory {
+		report, code := workerCheck(t, slices.Concat(flags, []string{"--story=" + only}), command(t, kind))
+		assert.Zero(t, code, "%s:\n%s", kind, report)
+		reports.WriteString(report)
+	}
+	for _, skipped := range regexp.MustCompile("(?m)^skip +(.*?):").FindAllStringSubmatch(reports.String(), -1) {
+		assert.Contains(t, reports.String(), "ok    "+skipped[1]+"\n")
+	}
+}
+
+// The clients of that release have faults that the newer stories were written for.
 func TestWorkerCheckOnlyWarnsOfTheReleasedClients(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
@@ -98,14 +109,14 @@ func TestWorkerCheckOnlyWarnsOfTheReleasedClients(t *testing.T) {
 		"Python": {
 			func(t *testing.T) []string {
 				t.Helper()
-				return pythonWorker(t, program.Baseline.Source(t, "clients/python"), "placed")
+				return pythonWorker(t, program.Second.Source(t, "clients/python"), "placed")
 			},
 			[]string{"foreign answers", "cut off and continue", "same id"},
 		},
 		"agent": {
 			func(t *testing.T) []string {
 				t.Helper()
-				return agentWorker(program.Baseline.Coordsvc(t), "elected")
+				return agentWorker(program.Second.Coordsvc(t), "elected")
 			},
 			[]string{"standby", "slow leader"},
 		},

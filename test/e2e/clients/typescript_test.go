@@ -1,4 +1,4 @@
-//go:build e2e
+//go:build clients
 
 package clients_test
 
@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/test/program"
+	"github.com/coordsvc/coordsvc/test/timed"
 )
 
 func compiledTypeScript(t *testing.T) (dir string) {
@@ -18,8 +19,10 @@ func compiledTypeScript(t *testing.T) (dir string) {
 	return typeScriptPackage.path(t, ".")
 }
 
-// Some of them measure a handover, so no other test runs meanwhile. The preparation has run "pretest".
+// The preparation has run "pretest".
 func TestTheTypeScriptPackagePassesItsOwnTests(t *testing.T) {
+	t.Parallel()
+	t.Log("real durations count:", timed.On())
 	program.Need(t, "openssl")
 	in(t, compiledTypeScript(t), "env", "COORDSVC_BINARY="+program.Current(t), "npm", "test", "--ignore-scripts")
 }

@@ -1,4 +1,4 @@
-//go:build e2e
+//go:build clients
 
 package clients_test
 
@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"github.com/coordsvc/coordsvc/test/program"
+	"github.com/coordsvc/coordsvc/test/timed"
 )
 
 func workerCheck(t *testing.T, flags, worker []string) (report string, code int) {
@@ -23,14 +24,14 @@ func workerCheck(t *testing.T, flags, worker []string) (report string, code int)
 	return string(out), cmd.ProcessState.ExitCode()
 }
 
-func basicCheck(t *testing.T, worker ...string) (report string, code int) {
-	t.Helper()
-	return workerCheck(t, []string{"--story", "lost answer,outage,drain,restart,loss"}, worker)
-}
+const basicStories = "--story=lost answer,outage,drain,restart,loss"
+
+// slack is for a worker that must pass. Beside other tests, it gets a minute more for every deadline.
+const slack = "--slack=1m"
 
 func passesWorkerCheck(t *testing.T, worker ...string) {
 	t.Helper()
-	report, code := basicCheck(t, worker...)
+	report, code := workerCheck(t, []string{basicStories, slack}, worker)
 	assert.Equal(t, "ok    start\nok    lost answer\nok    outage\nok    drain\nok    restart\nok    loss\n", report)
 	assert.Zero(t, code)
 }
@@ -59,14 +60,6 @@ func TestWorkerCheckNamesWhatAPlacedWorkerGotWrong(t *testing.T) {
 	}
 }
 
-// Beside the parallel tests, this worker could get too little processor time to retry too often.
-func TestWorkerCheckNamesAWorkerThatRetriesAtOnce(t *testing.T) {
-	worker := []string{program.SystemPython(t), "testdata/careless.py", "no-backoff"}
-	report, code := workerCheck(t, []string{"--story", "outage"}, worker)
-	assert.Equal(t, 1, code)
-	assert.Contains(t, report, "FAIL  outage: it sent")
-}
-
 func TestWorkerCheckNamesWhatAWorkerGotWrong(t *testing.T) {
 	t.Parallel()
 	for mistakes, want := range map[string][]string{
@@ -82,12 +75,13 @@ func TestWorkerCheckNamesWhatAWorkerGotWrong(t *testing.T) {
 		t.Run(mistakes, func(t *testing.T) {
 			t.Parallel()
 			args := append([]string{program.SystemPython(t), "testdata/careless.py"}, strings.Fields(mistakes)...)
-			report, code := basicCheck(t, args...)
+			report, code := workerCheck(t, []string{basicStories}, args)
 			assert.Equal(t, 1, code)
 			for _, line := range want {
 				assert.Contains(t, report, "FAIL  "+line)
 			}
-			if !regexp.MustCompile("no-timeout|later").MatchString(mistakes) { // those fail whatever follows
+			failsAll := regexp.MustCompile("no-timeout|later").MatchString(mistakes)
+			if timed.On() && !failsAll { // a busy machine can fail further stories
 				assert.Len(t, regexp.MustCompile("(?m)^FAIL").FindAllString(report, -1), len(want), report)
 			}
 		})

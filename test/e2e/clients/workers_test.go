@@ -1,8 +1,9 @@
-//go:build e2e
+//go:build clients
 
 package clients_test
 
 import (
+	"maps"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -50,29 +51,24 @@ func onGeneratedTypeScript(t *testing.T, name string) (interpreter, script strin
 	return program.Need(t, "node"), generatedTypeScript.path(t, "built/"+name)
 }
 
-// These measure how long a handover takes. So the parallel tests wait, and only two run at a time.
 func TestHandover(t *testing.T) {
-	t.Run("Python package", func(t *testing.T) {
-		t.Parallel()
-		pytest(t, "-k", timedPythonTests, "--basetemp", inMemory(t))
-	})
-	t.Run("others", func(t *testing.T) {
-		t.Parallel()
-		for name, worker := range claimingWorkers {
-			t.Run(name, func(t *testing.T) { checkHandover(t, worker(t)) })
-		}
-		t.Run("busy Go", func(t *testing.T) {
-			checkHandover(t, plain("env", "FINISHING=200ms", goWorker.path(t, "worker")))
+	t.Parallel()
+	workers := maps.Clone(claimingWorkers)
+	workers["busy Go"] = func(t *testing.T) command {
+		t.Helper()
+		return plain("env", "FINISHING=200ms", goWorker.path(t, "worker"))
+	}
+	for name, worker := range workers {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			checkHandover(t, worker(t))
 		})
-	})
+	}
 }
 
 func TestWorkerCheckPassesTheWorkersThatClaim(t *testing.T) {
 	t.Parallel()
 	for name, worker := range claimingWorkers {
-		if name == slowToStart {
-			continue
-		}
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			passesWorkerCheck(t, append(worker(t)("{server}", "checked"), "s")...)
@@ -80,21 +76,14 @@ func TestWorkerCheckPassesTheWorkersThatClaim(t *testing.T) {
 	}
 }
 
-// slowToStart needs a second of processor time for its imports. Beside all other checks, its start can time out.
-const slowToStart = "generated Python"
-
-func TestWorkerCheckPassesTheWorkerThatIsSlowToStart(t *testing.T) {
-	passesWorkerCheck(t, append(claimingWorkers[slowToStart](t)("{server}", "checked"), "s")...)
-}
-
 func TestAGeneratedTypeScriptClientLivesAWholeLife(t *testing.T) {
 	t.Parallel()
 	node, script := onGeneratedTypeScript(t, "life.js")
-	require.Contains(t, in(t, ".", node, script, serve(t)), "a whole life")
+	require.Contains(t, in(t, ".", node, script, serve(t, briefly)), "a whole life")
 }
 
 func TestAGeneratedPythonClientLivesAWholeLife(t *testing.T) {
 	t.Parallel()
 	python, script := onGeneratedPython(t, "life.py")
-	require.Contains(t, in(t, ".", python, script, serve(t)), "a whole life")
+	require.Contains(t, in(t, ".", python, script, serve(t, briefly)), "a whole life")
 }

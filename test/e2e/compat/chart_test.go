@@ -1,4 +1,4 @@
-//go:build e2e
+//go:build compat
 
 package compat
 
@@ -68,8 +68,11 @@ func isAsLoose(keyword string, released, current any) bool {
 
 func TestCompatChartAcceptsEveryReleasedValue(t *testing.T) {
 	t.Parallel()
-	released, current := versions(t, chart+"values.schema.json")
-	assert.Empty(t, stricter("", parse(t, released), parse(t, current)))
+	program.EachBaseline(t, func(t *testing.T, release program.Release) {
+		released, current := versions(t, release, chart+"values.schema.json")
+		assert.Empty(t, stricter("", parse(t, released), parse(t, current)))
+	})
+	released := read(t, program.Second.Source(t, chart+"values.schema.json"))
 
 	for _, c := range []struct {
 		old, replacement string
@@ -104,32 +107,36 @@ func otherDefaults(at string, released, current any) (places []string) {
 
 func TestCompatChartKeepsItsDefaults(t *testing.T) {
 	t.Parallel()
-	released, current := versions(t, chart+"values.yaml")
-	assert.Empty(t, otherDefaults("", parseYAML(t, released), parseYAML(t, current)))
-	for _, c := range []struct{ old, replacement, want string }{
-		{"replicas: 3", "replicas: 1", "/replicas"},
-		{"nodeSelector: {}", "nodeSelector: {pool: a}", "/nodeSelector"},
-		{"tolerations: []", "tolerations: [{key: a}]", "/tolerations"},
-	} {
-		other := changed(t, released, c.old, c.replacement)
-		assert.Equal(t, []string{c.want}, otherDefaults("", parseYAML(t, released), parseYAML(t, other)))
-	}
+	program.EachBaseline(t, func(t *testing.T, release program.Release) {
+		released, current := versions(t, release, chart+"values.yaml")
+		assert.Empty(t, otherDefaults("", parseYAML(t, released), parseYAML(t, current)))
+		for _, c := range []struct{ old, replacement, want string }{
+			{"replicas: 3", "replicas: 1", "/replicas"},
+			{"nodeSelector: {}", "nodeSelector: {pool: a}", "/nodeSelector"},
+			{"tolerations: []", "tolerations: [{key: a}]", "/tolerations"},
+		} {
+			other := changed(t, released, c.old, c.replacement)
+			assert.Equal(t, []string{c.want}, otherDefaults("", parseYAML(t, released), parseYAML(t, other)))
+		}
+	})
 }
 
 func TestCompatChartUsesEveryReleasedValue(t *testing.T) {
 	t.Parallel()
-	used := func(dir string) []string {
-		templates, err := filepath.Glob(dir + "/templates/*.*l") // .yaml and .tpl, but not the notes
-		require.NoError(t, err)
-		var text strings.Builder
-		for _, file := range templates {
-			text.WriteString(read(t, file))
+	program.EachBaseline(t, func(t *testing.T, release program.Release) {
+		used := func(dir string) []string {
+			templates, err := filepath.Glob(dir + "/templates/*.*l") // .yaml and .tpl, but not the notes
+			require.NoError(t, err)
+			var text strings.Builder
+			for _, file := range templates {
+				text.WriteString(read(t, file))
+			}
+			// Inside `with`, a template names a value without its path.
+			value := regexp.MustCompile(`(\.Values|\$\w+)(\.\w+)+|\B\.[a-z]\w+`)
+			return value.FindAllString(strings.NewReplacer("(", " ", ")", "").Replace(text.String()), -1)
 		}
-		// Inside `with`, a template names a value without its path.
-		value := regexp.MustCompile(`(\.Values|\$\w+)(\.\w+)+|\B\.[a-z]\w+`)
-		return value.FindAllString(strings.NewReplacer("(", " ", ")", "").Replace(text.String()), -1)
-	}
-	released := used(program.Baseline.Source(t, chart))
-	require.Subset(t, released, []string{".Values.postgres.existingSecret", ".apiFrom"})
-	assert.Subset(t, used(program.Path(t, chart)), released)
+		released := used(release.Source(t, chart))
+		require.Subset(t, released, []string{".Values.postgres.existingSecret", ".apiFrom"})
+		assert.Subset(t, used(program.Path(t, chart)), released)
+	})
 }

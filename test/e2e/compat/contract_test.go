@@ -1,4 +1,4 @@
-//go:build e2e
+//go:build compat
 
 package compat
 
@@ -22,31 +22,36 @@ const eventSchema = "internal/webhook/schema/event.schema.json"
 
 func TestCompatHTTPContract(t *testing.T) {
 	t.Parallel()
-	oasdiff, released := program.Built(t, "oasdiff"), program.Baseline.Source(t, "openapi.yaml")
-	breaks := func(contract string) string {
-		file := filepath.Join(t.TempDir(), "openapi.yaml")
-		require.NoError(t, os.WriteFile(file, []byte(contract), 0o600))
-		return strings.TrimSpace(run(t, ".", oasdiff, "breaking", "--format", "json", "--flatten-params",
-			"--severity-levels", "testdata/severity.txt", released, file))
-	}
-	current := read(t, program.Path(t, "openapi.yaml"))
-	assert.Equal(t, "[]", breaks(current))
+	program.EachBaseline(t, func(t *testing.T, release program.Release) {
+		oasdiff, released := program.Built(t, "oasdiff"), release.Source(t, "openapi.yaml")
+		breaks := func(contract string) string {
+			file := filepath.Join(t.TempDir(), "openapi.yaml")
+			require.NoError(t, os.WriteFile(file, []byte(contract), 0o600))
+			return strings.TrimSpace(run(t, ".", oasdiff, "breaking", "--format", "json", "--flatten-params",
+				"--severity-levels", "testdata/severity.txt", released, file))
+		}
+		current := read(t, program.Path(t, "openapi.yaml"))
+		assert.Equal(t, "[]", breaks(current))
 
-	broken := changed(t, changed(t, current, "load_factor", "load"), "enum: [open, held,", "enum: [open, novel, held,")
-	found := breaks(broken)
-	assert.Contains(t, found, "load_factor", "the check detects a renamed field")
-	assert.Contains(t, found, "novel", "the check detects a new value in a closed list")
+		broken := changed(t, current, "load_factor", "load")
+		broken = changed(t, broken, "enum: [open, held,", "enum: [open, novel, held,")
+		found := breaks(broken)
+		assert.Contains(t, found, "load_factor", "the check detects a renamed field")
+		assert.Contains(t, found, "novel", "the check detects a new value in a closed list")
+	})
 }
 
 func TestCompatEventSchema(t *testing.T) {
 	t.Parallel()
-	prose := regexp.MustCompile(`"description": ".*"`)
-	schema := func(text string) any { return parse(t, prose.ReplaceAllString(text, `"description": ""`)) }
-	released, current := versions(t, eventSchema)
-	assert.Empty(t, missing("", schema(released), schema(current)))
-	for _, name := range []string{"peer.stale", "uncovered"} {
-		assert.NotEmpty(t, missing("", schema(released), schema(changed(t, current, name, "renamed"))), name)
-	}
+	program.EachBaseline(t, func(t *testing.T, release program.Release) {
+		prose := regexp.MustCompile(`"description": ".*"`)
+		schema := func(text string) any { return parse(t, prose.ReplaceAllString(text, `"description": ""`)) }
+		released, current := versions(t, release, eventSchema)
+		assert.Empty(t, missing("", schema(released), schema(current)))
+		for _, name := range []string{"peer.stale", "uncovered"} {
+			assert.NotEmpty(t, missing("", schema(released), schema(changed(t, current, name, "renamed"))), name)
+		}
+	})
 }
 
 // closedLists collects the enumerations that a part of a document has, or refers to.
@@ -111,38 +116,40 @@ func closedListsOf(document any, parts ...any) []string {
 // new one would be a promise that nothing is ever added.
 func TestCompatClosedListsNeitherGrowNorAppear(t *testing.T) {
 	t.Parallel()
-	inAnswers := func(text string) []string {
-		contract := parseYAML(t, text)
-		var answers []any
-		for _, calls := range lookUp(contract, "paths").(map[string]any) {
-			for _, call := range calls.(map[string]any) {
-				answers = append(answers, lookUp(call, "responses"))
+	program.EachBaseline(t, func(t *testing.T, release program.Release) {
+		inAnswers := func(text string) []string {
+			contract := parseYAML(t, text)
+			var answers []any
+			for _, calls := range lookUp(contract, "paths").(map[string]any) {
+				for _, call := range calls.(map[string]any) {
+					answers = append(answers, lookUp(call, "responses"))
+				}
 			}
+			return closedListsOf(contract, answers, lookUp(contract, "webhooks"))
 		}
-		return closedListsOf(contract, answers, lookUp(contract, "webhooks"))
-	}
-	inEvents := func(text string) []string {
-		schema := parse(t, text)
-		return closedListsOf(schema, schema)
-	}
-	const advice = "use a string without enum, and name its values in the description; see docs/compatibility.md"
-	released, contract := versions(t, "openapi.yaml")
-	assert.Equal(t, inAnswers(released), inAnswers(contract), advice)
-	released, schema := versions(t, eventSchema)
-	assert.Equal(t, inEvents(released), inEvents(schema), advice)
+		inEvents := func(text string) []string {
+			schema := parse(t, text)
+			return closedListsOf(schema, schema)
+		}
+		const advice = "use a string without enum, and name its values in the description; see docs/compatibility.md"
+		released, contract := versions(t, release, "openapi.yaml")
+		assert.Equal(t, inAnswers(released), inAnswers(contract), advice)
+		released, schema := versions(t, release, eventSchema)
+		assert.Equal(t, inEvents(released), inEvents(schema), advice)
 
-	for name, c := range map[string]struct {
-		lists                  func(string) []string
-		text, old, replacement string
-		breaks                 bool
-	}{
-		"a value in an answer":  {inAnswers, contract, "enum: [served,", "enum: [served, novel,", true},
-		"a list in an answer":   {inAnswers, contract, " stalled: {type: boolean,", " stalled: {enum: [novel],", true},
-		"a value in a request":  {inAnswers, contract, "enum: [newest,", "enum: [newest, novel,", false},
-		"constants in an event": {inEvents, schema, `"minLength": 1`, `"oneOf": [{"const": "novel"}]`, true},
-		"a value in an event":   {inEvents, schema, `"dropped",`, `"dropped", "novel",`, true},
-	} {
-		found := strings.Join(c.lists(changed(t, c.text, c.old, c.replacement)), " ")
-		assert.Equal(t, c.breaks, strings.Contains(found, "novel"), name)
-	}
+		for name, c := range map[string]struct {
+			lists                  func(string) []string
+			text, old, replacement string
+			breaks                 bool
+		}{
+			"a value in an answer":  {inAnswers, contract, "enum: [served,", "enum: [served, novel,", true},
+			"a list in an answer":   {inAnswers, contract, "stalled: {type: boolean", "stalled: {enum: [novel]", true},
+			"a value in a request":  {inAnswers, contract, "enum: [newest,", "enum: [newest, novel,", false},
+			"constants in an event": {inEvents, schema, `"minLength": 1`, `"oneOf": [{"const": "novel"}]`, true},
+			"a value in an event":   {inEvents, schema, `"dropped",`, `"dropped", "novel",`, true},
+		} {
+			found := strings.Join(c.lists(changed(t, c.text, c.old, c.replacement)), " ")
+			assert.Equal(t, c.breaks, strings.Contains(found, "novel"), name)
+		}
+	})
 }

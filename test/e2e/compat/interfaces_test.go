@@ -1,4 +1,4 @@
-//go:build e2e
+//go:build compat
 
 package compat
 
@@ -24,10 +24,10 @@ func read(t *testing.T, file string) string {
 	return string(text)
 }
 
-// versions returns the text of a file in the baseline, and in this tree.
-func versions(t *testing.T, name string) (released, current string) {
+// versions returns the text of a file in a release, and in this tree.
+func versions(t *testing.T, release program.Release, name string) (released, current string) {
 	t.Helper()
-	return read(t, program.Baseline.Source(t, name)), read(t, program.Path(t, name))
+	return read(t, release.Source(t, name)), read(t, program.Path(t, name))
 }
 
 // changed replaces every occurrence of a text, and fails if there is none.
@@ -51,15 +51,17 @@ func run(t *testing.T, dir, name string, args ...string) string {
 
 func TestCompatGoAPI(t *testing.T) {
 	t.Parallel()
-	// Only the generated client implements these interfaces.
-	allowed := regexp.MustCompile(`(?m)^- Client(WithResponses)?Interface\.\w+: added\n`)
-	apidiff := program.Built(t, "apidiff")
-	for _, pkg := range []string{"", "/client", "/client/rest"} {
-		pkg = "github.com/coordsvc/coordsvc" + pkg
-		released := filepath.Join(t.TempDir(), "api")
-		run(t, program.Baseline.Source(t, "."), apidiff, "-w", released, pkg)
-		assert.Empty(t, allowed.ReplaceAllString(run(t, ".", apidiff, "-incompatible", released, pkg), ""), pkg)
-	}
+	program.EachBaseline(t, func(t *testing.T, release program.Release) {
+		// Only the generated client implements these interfaces.
+		allowed := regexp.MustCompile(`(?m)^- Client(WithResponses)?Interface\.\w+: added\n`)
+		apidiff := program.Built(t, "apidiff")
+		for _, pkg := range []string{"", "/client", "/client/rest"} {
+			pkg = "github.com/coordsvc/coordsvc" + pkg
+			released := filepath.Join(t.TempDir(), "api")
+			run(t, release.Source(t, "."), apidiff, "-w", released, pkg)
+			assert.Empty(t, allowed.ReplaceAllString(run(t, ".", apidiff, "-incompatible", released, pkg), ""), pkg)
+		}
+	})
 }
 
 var (
@@ -87,34 +89,40 @@ func flags(t *testing.T, binary string, command ...string) []string {
 
 func TestCompatCommandsAndFlags(t *testing.T) {
 	t.Parallel()
-	current := program.Current(t)
-	released := flags(t, program.Baseline.Coordsvc(t))
-	require.Subset(t, released, []string{"token new", "shutdown --drain-timeout duration(default 30s)"})
-	assert.Subset(t, flags(t, current), released)
+	program.EachBaseline(t, func(t *testing.T, release program.Release) {
+		current := program.Current(t)
+		released := flags(t, release.Coordsvc(t))
+		require.Subset(t, released, []string{"token new", "shutdown --drain-timeout duration(default 30s)"})
+		assert.Subset(t, flags(t, current), released)
+	})
 }
 
 // Other checks keep the two current files equal to what the program does.
 func TestCompatSettingsAndMetricTypes(t *testing.T) {
 	t.Parallel()
-	for file, promised := range map[string]*regexp.Regexp{
-		// All columns but the description: flag, variable, form, default.
-		"docs/configuration.md":                regexp.MustCompile("(?m)^\\| `[-a-z].* \\| "),
-		"internal/app/testdata/metrics.golden": regexp.MustCompile(`(?m)^# TYPE .*`),
-	} {
-		released, current := versions(t, file)
-		rows := promised.FindAllString(released, -1)
-		require.Greater(t, len(rows), 20)
-		assert.Subset(t, promised.FindAllString(current, -1), rows, file)
-	}
+	program.EachBaseline(t, func(t *testing.T, release program.Release) {
+		for file, promised := range map[string]*regexp.Regexp{
+			// All columns but the description: flag, variable, form, default.
+			"docs/configuration.md":                regexp.MustCompile("(?m)^\\| `[-a-z].* \\| "),
+			"internal/app/testdata/metrics.golden": regexp.MustCompile(`(?m)^# TYPE .*`),
+		} {
+			released, current := versions(t, release, file)
+			rows := promised.FindAllString(released, -1)
+			require.Greater(t, len(rows), 20)
+			assert.Subset(t, promised.FindAllString(current, -1), rows, file)
+		}
+	})
 }
 
 func TestCompatKeysOfTheSettingsFile(t *testing.T) {
 	t.Parallel()
-	keys := func(binary string) []string {
-		return regexp.MustCompile(`(?m)^\w+:`).FindAllString(run(t, ".", binary, "config", "check"), -1)
-	}
-	current := program.Current(t)
-	released := keys(program.Baseline.Coordsvc(t))
-	require.Greater(t, len(released), 40)
-	assert.Subset(t, keys(current), released)
+	program.EachBaseline(t, func(t *testing.T, release program.Release) {
+		keys := func(binary string) []string {
+			return regexp.MustCompile(`(?m)^\w+:`).FindAllString(run(t, ".", binary, "config", "check"), -1)
+		}
+		current := program.Current(t)
+		released := keys(release.Coordsvc(t))
+		require.Greater(t, len(released), 40)
+		assert.Subset(t, keys(current), released)
+	})
 }

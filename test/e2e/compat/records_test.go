@@ -1,4 +1,4 @@
-//go:build e2e
+//go:build compat
 
 package compat
 
@@ -17,6 +17,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/coordsvc/coordsvc/internal/seal"
 	"github.com/coordsvc/coordsvc/internal/state"
 	"github.com/coordsvc/coordsvc/test/program"
 )
@@ -37,8 +38,8 @@ func encode[R any](t *testing.T, all map[string]any, family string, records iter
 
 func TestCompatRecordsLoadWithEveryField(t *testing.T) {
 	t.Parallel()
-	for _, release := range []program.Release{program.Oldest, program.Baseline} {
-		t.Run(string(release), func(t *testing.T) { checkRecords(t, release.Store(t, "consul-store.json")) })
+	for _, release := range []program.Release{program.Oldest, program.Second, program.Newest} {
+		t.Run(string(release), func(t *testing.T) { checkRecords(t, release.Recorded(t, "consul-store.json")) })
 	}
 }
 
@@ -49,10 +50,16 @@ func checkRecords(t *testing.T, store string) {
 	unpacker, err := zstd.NewReader(nil)
 	require.NoError(t, err)
 	defer unpacker.Close()
+	keys, err := seal.Parse([]byte(read(t, program.Newest.Recorded(t, "secret-key"))))
+	require.NoError(t, err)
 	records, released := map[string][]byte{}, map[string]any{}
 	for key, value := range exported {
 		if key, is := strings.CutPrefix(key, "record/"); is {
 			records[key] = value
+			if seal.IDOf(value) != seal.None {
+				value, err = keys.Open(key, value)
+				require.NoError(t, err)
+			}
 			if value[0] != '{' {
 				value, err = unpacker.DecodeAll(value, nil)
 				require.NoError(t, err)
@@ -61,6 +68,7 @@ func checkRecords(t *testing.T, store string) {
 		}
 	}
 	s, current := state.New(), map[string]any{}
+	s.Keys = keys
 	require.NoError(t, s.Load(records))
 	encode(t, current, "peer", s.Peers.All())
 	encode(t, current, "past", s.Past.All())
@@ -83,6 +91,9 @@ func checkRecords(t *testing.T, store string) {
 	encode(t, current, "secret/fleet", s.Fleets.All())
 	encode(t, current, "secret/stall", s.Stalls.All())
 	encode(t, current, "secret/terms", s.Terms.All())
+	encode(t, current, "secret/member", s.Members.All())
+	encode(t, current, "secret/runs", s.Runs.All())
+	encode(t, current, "secret/audit", s.Audit.All())
 	require.Greater(t, len(released), 20)
 	assert.Empty(t, missing("", released, current))
 }
@@ -90,19 +101,21 @@ func checkRecords(t *testing.T, store string) {
 // The recorded stores do not have every field.
 func TestCompatRecordsKeepEveryFieldAndItsType(t *testing.T) {
 	t.Parallel()
-	source, err := filepath.Abs("testdata/fields/main.go")
-	require.NoError(t, err)
-	fields := func(module string) []string {
-		// The overlay puts the program into the module, where it may import internal packages.
-		overlay := filepath.Join(t.TempDir(), "overlay.json")
-		text, err := json.Marshal(map[string]any{"Replace": map[string]string{module + "/fields/main.go": source}})
+	program.EachBaseline(t, func(t *testing.T, release program.Release) {
+		source, err := filepath.Abs("testdata/fields/main.go")
 		require.NoError(t, err)
-		require.NoError(t, os.WriteFile(overlay, text, 0o600))
-		return strings.Split(run(t, module, "go", "run", "-overlay", overlay, "fields/main.go"), "\n")
-	}
-	released, current := fields(program.Baseline.Source(t, ".")), fields(program.Path(t, "."))
-	require.Subset(t, released, []string{"webhook.headers{} string", "secret/placement.not_before string"})
-	assert.Empty(t, slices.DeleteFunc(released, func(field string) bool { return slices.Contains(current, field) }))
+		fields := func(module string) []string {
+			// The overlay puts the program into the module, where it may import internal packages.
+			overlay := filepath.Join(t.TempDir(), "overlay.json")
+			text, err := json.Marshal(map[string]any{"Replace": map[string]string{module + "/fields/main.go": source}})
+			require.NoError(t, err)
+			require.NoError(t, os.WriteFile(overlay, text, 0o600))
+			return strings.Split(run(t, module, "go", "run", "-overlay", overlay, "fields/main.go"), "\n")
+		}
+		released, current := fields(release.Source(t, ".")), fields(program.Path(t, "."))
+		require.Subset(t, released, []string{"webhook.headers{} string", "secret/placement.not_before string"})
+		assert.Empty(t, slices.DeleteFunc(released, func(field string) bool { return slices.Contains(current, field) }))
+	})
 }
 
 func TestCompatReleaseKnowsEveryRecordFamily(t *testing.T) {

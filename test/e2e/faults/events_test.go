@@ -1,4 +1,4 @@
-//go:build e2e
+//go:build clients
 
 package faults
 
@@ -38,7 +38,7 @@ func (w *world) followEvents() {
 		position := before.Head
 		for turn := 0; w.t.Context().Err() == nil; turn++ {
 			position = w.stream(w.replicas[turn%len(w.replicas)], position)
-			<-time.After(100 * time.Millisecond)
+			time.Sleep(100 * time.Millisecond)
 		}
 	})
 	w.t.Cleanup(following.Wait)

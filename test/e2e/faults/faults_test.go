@@ -1,4 +1,4 @@
-//go:build e2e
+//go:build clients
 
 package faults
 
@@ -10,10 +10,9 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
-)
 
-// fullForm is true under `make faults`, when no other test runs. Only then are times held against their promises.
-var fullForm = os.Getenv("COORDSVC_FULL") != ""
+	"github.com/coordsvc/coordsvc/test/timed"
+)
 
 func number(t *testing.T, variable string, fallback uint64) uint64 {
 	t.Helper()
@@ -31,10 +30,14 @@ func TestRealClientsKeepThePromisesUnderFaults(t *testing.T) {
 	languages := []string{"go", "python", "node", "java", "agent"}
 	first := number(t, "FAULTS_START", 1)
 	lasts := time.Duration(number(t, "FAULTS_SECONDS", 60)) * time.Second
+	recovery := 4 * time.Minute
+	if timed.On() {
+		recovery = 3 * heartbeatTimeout
+	}
 	table := &gapTable{longest: map[string]map[string]time.Duration{}}
 	t.Cleanup(func() { t.Log("\n" + table.String()) })
 	for i := range number(t, "FAULTS_SEEDS", 1) {
-		s := setting{seed: first + i, languages: languages, recovery: 3 * heartbeatTimeout}
+		s := setting{seed: first + i, languages: languages, recovery: recovery}
 		t.Run(fmt.Sprint("seed ", s.seed), func(t *testing.T) {
 			t.Parallel()
 			t.Logf("Consul: %t, TLS: %t", s.onConsul(), s.withTLS())
@@ -42,7 +45,7 @@ func TestRealClientsKeepThePromisesUnderFaults(t *testing.T) {
 			w.playFor(lasts)
 			w.playRestore()
 			for _, f := range w.allFindings() {
-				if f.timed() && !fullForm {
+				if f.timed() && !timed.On() {
 					t.Logf("%s, perhaps because the machine is busy: %s", f.check, f.text)
 					continue
 				}

@@ -1,4 +1,4 @@
-//go:build e2e
+//go:build clients
 
 package faults
 
@@ -147,7 +147,7 @@ func (w *world) allFindings() (all []finding) {
 }
 
 // hold lets a fault last.
-func hold(d time.Duration) { <-time.After(d) }
+func hold(d time.Duration) { time.Sleep(d) }
 
 // within polls a condition, and reports whether it came true in time.
 func within(limit time.Duration, holds func() bool) bool {

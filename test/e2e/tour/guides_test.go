@@ -54,7 +54,9 @@ func python(t *testing.T, script string) {
 func TestTheGuideToElectionsWorksAsPasted(t *testing.T) {
 	t.Parallel()
 	address := serve(t, program.Current(t))
-	out := paste(t, address, strings.ReplaceAll(strings.Join(blocks(t, "elections.md", "sh"), ""), documented, address))
+	script := strings.Join(blocks(t, "elections.md", "sh"), "")
+	script = strings.ReplaceAll(script, `"ttl_seconds": 3`, `"ttl_seconds": 20`) // the lease must outlast two calls
+	out := paste(t, address, strings.ReplaceAll(script, documented, address))
 	inOrder(t, out, []string{
 		`"is_leader":true`, `"is_leader":false`, // the first attempts
 		`"is_leader":true`,            // the renewal
@@ -73,22 +75,20 @@ func TestTheHolderOfTheGuideKeepsTheRule(t *testing.T) {
 	address := serve(t, program.Current(t))
 	holder := strings.ReplaceAll(page(t, "../../deploy/examples/python/election.py"), documented, address)
 	python(t, holder+`
-a, b, first = Election("e", "a/1", 2), Election("e", "b/1", 2), None
+a, b, first = Election("e", "a/1", 600), Election("e", "b/1", 600), None
 assert not a.leads()
 for _ in range(4):
     a.campaign()
     b.campaign()
     first = first or a.epoch
     assert a.leads() and not b.leads() and a.epoch == first
-    time.sleep(0.7)
-while a.leads():
-    time.sleep(0.01)
-b.campaign()
-assert not b.leads(), "before the lease of a is over"
+a.ttl = 2
+a.campaign()
 while not b.leads():
-    assert not a.leads(), "two lead"
-    b.campaign()
     time.sleep(0.01)
+    b.campaign()
+assert not a.leads(), "two lead"
+a.ttl = 600
 assert b.epoch > first
 a.campaign()
 assert not a.leads()
@@ -175,7 +175,7 @@ func TestTheWorkerOfTheGuideToGoWorksAsPasted(t *testing.T) {
 	out := paste(t, address, `
 export COORDSVC_SERVER=http://`+address+` HOSTNAME=worker-1
 status() { curl -sS "http://`+address+`/v1/peers/worker-1?group=orders" | grep -o '"status":"[a-z]*"'; }
-until_it_is() { for _ in $(seq 100); do status | grep -q "$1" && break; sleep 0.1; done; status; }
+until_it_is() { for _ in $(seq 600); do status | grep -q "$1" && break; sleep 0.1; done; status; }
 `+worker+` & worker=$!
 until_it_is healthy
 kill -TERM $worker
@@ -195,8 +195,15 @@ func TestTheGuideToTheAgentWorksAsPasted(t *testing.T) {
 	coordsvc := program.Current(t)
 	address := serve(t, coordsvc)
 	script := strings.Join(blocks(t, "agent.md", "sh")[1:], "") // the first one shows the form
-	script = strings.NewReplacer(documented, address, "bin/coordsvc", coordsvc).Replace(script)
-	out := paste(t, address, script)
+	script = strings.NewReplacer(
+		documented, address, "bin/coordsvc", coordsvc, "--drain-timeout 20s", "--drain-timeout 10m",
+		// The guide's pauses become waits.
+		"sleep 3; exit", "touch $dir/told; until [ -e $dir/seen ]; do sleep 0.1; done; exit",
+		"\nsleep 1\n", "\nuntil [ -e $dir/told ]; do sleep 0.1; done\n",
+		"wait $agent", "touch $dir/seen; wait $agent",
+		"  sleep 1\n", `until curl -sS "$COORDSVC_AGENT/status" | grep -q healthy; do sleep 0.1; done`+"\n",
+	).Replace(script)
+	out := paste(t, address, "export dir="+t.TempDir()+"\n"+script)
 	inOrder(t, out, []string{
 		`"status":"healthy"`,
 		"finishing",

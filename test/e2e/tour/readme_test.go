@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/test/program"
@@ -18,7 +17,6 @@ func TestReadmeWorksAsPasted(t *testing.T) {
 	program.Need(t, "git")
 	steps := blocks(t, "../../README.md", "sh")
 	require.Len(t, steps, 3)
-	assert.Contains(t, page(t, "../../.ci/run"), "exec "+strings.TrimSpace(steps[2])+" ", "CI runs the last block")
 	out := paste(t, "", `
 set -e
 trap 'tail -n 40 "$dir"/*.log; trap "" TERM; kill 0; wait' EXIT
@@ -30,7 +28,7 @@ git init -q -b main "$REPO"
 git -C `+root+` --git-dir "$REPO/.git" --work-tree . add -A
 git -C "$REPO" -c user.name=test -c user.email=test@example.com -c commit.gpgsign=false commit -qm snapshot
 cd "$dir"
-export COORDSVC_LISTEN=127.0.0.1:0 COORDSVC_LOG_FORMAT=text COORDSVC_HEARTBEAT_TIMEOUT=6s
+export COORDSVC_LISTEN=127.0.0.1:0 COORDSVC_LOG_FORMAT=text COORDSVC_HEARTBEAT_TIMEOUT=20s
 (`+steps[0]+`) >run.log 2>&1 &
 await ' listen=127' run.log
 COORDSVC_LISTEN=$(grep -o ' listen=[0-9.:]*' run.log | head -1 | cut -d= -f2)
@@ -42,7 +40,7 @@ await 'heartbeat timeout' demo.log
 cat ../demo.log
 `)
 	served := "8 declared, 8 served"
-	inOrder(t, out, []string{served, served, "joining the service", "heartbeat timeout 6s"})
+	inOrder(t, out, []string{served, served, "joining the service", "heartbeat timeout 20s"})
 }
 
 func TestTheWorkerOfTheReadmeServesUntilItsSignal(t *testing.T) {

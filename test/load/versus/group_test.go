@@ -101,7 +101,7 @@ func (g *group) awaitWithout(worker *os.Process) (float64, error) {
 
 // settle returns the number of starts, once the group is at rest.
 func (g *group) settle() (starts int, err error) {
-	<-time.After(settleFor)
+	time.Sleep(settleFor)
 	_, err = g.awaitWithout(nil)
 	_, _, starts = g.count(nil)
 	return starts, err
@@ -140,7 +140,7 @@ func (g *group) measure(ctx context.Context) (r result, err error) {
 		if all[i], err = g.start(ctx, "2"); err != nil {
 			return r, err
 		}
-		<-time.After(readyAfter)
+		time.Sleep(readyAfter)
 		if err := g.end(old, syscall.SIGTERM, &r.stops); err != nil {
 			return r, err
 		}
@@ -149,6 +149,6 @@ func (g *group) measure(ctx context.Context) (r result, err error) {
 	r.moves = float64(after-before) / names
 	// A third crash would measure something else: coordsvc rests a name whose owners keep crashing.
 	err = errors.Join(err, g.end(all[0], syscall.SIGSTOP, &r.freezes))
-	<-time.After(readyAfter)
+	time.Sleep(readyAfter)
 	return r, errors.Join(err, g.end(all[1], syscall.SIGKILL, &r.kills))
 }

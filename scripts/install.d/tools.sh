@@ -1,0 +1,113 @@
+# shellcheck shell=bash disable=SC2034,SC2154 # scripts/install reads from, recipe and inputs, and sets root and out
+# The tools of scripts/install; sourced. A recipe runs in the checkout's root, and creates the file or directory $out.
+
+# describe TOOL says where it comes from, how it is made, and of which files. It fails for an unknown name.
+describe() {
+	local pinned=(internal/tools/go.{mod,sum}) compat=(internal/tools/compat/go.{mod,sum})
+	local requirements=clients/python/requirements
+	from="built with Go" inputs=()
+	case $1 in
+	gotestsum) recipe=(go_tool . gotest.tools/gotestsum) inputs=("${pinned[@]}") ;;
+	templ) recipe=(go_tool . github.com/a-h/templ/cmd/templ) inputs=("${pinned[@]}") ;;
+	oapi-codegen) recipe=(go_tool . github.com/oapi-codegen/oapi-codegen/v2/cmd/oapi-codegen) inputs=("${pinned[@]}") ;;
+	oasdiff) recipe=(go_tool compat github.com/oasdiff/oasdiff) inputs=("${compat[@]}") ;;
+	# These two cannot read the packages of a newer Go than the one that built them.
+	apidiff) recipe=(go_tool compat golang.org/x/exp/cmd/apidiff "$(go env GOVERSION)") inputs=("${compat[@]}") ;;
+	golangci-lint) recipe=(linter 2.12.2 "$(go env GOVERSION)") ;;
+	consul) recipe=(consul) && mapfile -t inputs < <(find internal/tools/consul -type f | sort) ;;
+	released/*) recipe=(release "$1") inputs=("testdata/$1/source.tar.gz") ;;
+	python) from=PyPI recipe=(python_tools) inputs=("$requirements-dev.txt") ;;
+	python313) from="PyPI, and conda-forge without python3.13" recipe=(python313) inputs=("$requirements"-*.txt) ;;
+	generators/python) from=PyPI recipe=(python_generator) inputs=(test/e2e/clients/python/requirements.txt) ;;
+	node) from=npm recipe=(node_modules clients/typescript) inputs=(clients/typescript/package*.json) ;;
+	generators/typescript)
+		from=npm recipe=(node_modules test/e2e/clients/typescript) inputs=(test/e2e/clients/typescript/package*.json)
+		;;
+	kafka) from="Maven Central" recipe=(kafka 4.4.0) ;;
+	japicmp) from="Maven Central" recipe=(japicmp 0.23.1) ;;
+	kubernetes) from=conda-forge recipe=(conda kubernetes-server=1.34.3 etcd) ;;
+	kubernetes-tools) from=conda-forge recipe=(conda kubernetes-client=1.34.3 kubernetes-helm=4) ;;
+	java21) from=conda-forge recipe=(conda openjdk=21) ;;
+	*) return 1 ;;
+	esac
+}
+
+# Unoptimised programs compile a third faster. They share the optimised standard library with the service.
+unoptimised='-N -l -dwarf=false'
+build_quickly() { go -C "$1" build -gcflags="all=$unoptimised" -gcflags=std=-dwarf=false -ldflags=-s -o "$out" "${@:2}"; }
+
+go_tool() { build_quickly "internal/tools/$1" "$2"; }
+
+linter() { GOBIN=${out%/*} go install -ldflags=-s "github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v$1"; }
+
+# consul is the last release under the MPL.
+consul() {
+	local consul=github.com/hashicorp/consul module=internal/tools/consul source=$out.source
+	local methods=$source/consul/agent/consul/acl_authmethod.go
+	mkdir "$source"
+	go -C "$module" mod download "$consul"
+	cp -r "$(go -C "$module" list -m -f '{{.Dir}}' "$consul")" "$source/consul"
+	chmod -R u+w "$source"
+	# Half of all packages are there only to know every message of Envoy, and logins through Kubernetes and AWS.
+	rm "$source/consul/agent/xds/z_xds_packages.go"
+	grep -v '_ ".*/authmethod/\(kube\|aws\)auth"' "$methods" >"$source/methods"
+	mv "$source/methods" "$methods"
+	cp "$module"/go.{mod,sum} "$source"
+	go mod edit -replace "$consul=$source/consul" "$source/go.mod"
+	build_quickly "$module" -modfile "$source/go.mod" .
+	rm -rf "$source"
+}
+
+# release shares its libraries with the service.
+release() {
+	mkdir "$out"
+	tar -xzf "testdata/$1/source.tar.gz" -C "$out"
+	go -C "$out" build -buildvcs=false -gcflags="./...=$unoptimised" -ldflags=-s -o coordsvc ./cmd/coordsvc
+}
+
+pip_install() { PIP_ROOT_USER_ACTION=ignore "$1" -m pip install -q --disable-pip-version-check "${@:2}"; }
+
+# Most modules are never imported. Python compiles the others when they are.
+python_tools() {
+	python3 -m venv "$out"
+	pip_install "$out/bin/python" --no-compile -r clients/python/requirements-dev.txt
+}
+
+# python313 is for eventsource-py. pyenv offers a version only if it is named.
+python313() {
+	PYENV_VERSION=3.13 python3.13 -m venv "$out" 2>/dev/null || { rm -rf "$out" && conda python=3.13 pip; }
+	pip_install "$out/bin/python" --no-compile -r clients/python/requirements-eventsource.txt
+}
+
+python_generator() { pip_install /usr/bin/python3 --target "$out" -r test/e2e/clients/python/requirements.txt; }
+
+node_modules() {
+	mkdir "$out"
+	cp "$1"/package*.json "$out"
+	(cd "$out" && npm ci --no-audit --no-fund --ignore-scripts --loglevel error >/dev/null)
+}
+
+kafka() {
+	cat >"$out.xml" <<-POM
+		<project>
+		<modelVersion>4.0.0</modelVersion>
+		<groupId>coordsvc</groupId><artifactId>services</artifactId><version>1</version>
+		<dependencies>
+		<dependency><groupId>org.apache.kafka</groupId><artifactId>kafka_2.13</artifactId><version>$1</version></dependency>
+		<dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><version>1.7.36</version></dependency>
+		</dependencies>
+		</project>
+	POM
+	mvn -q -B -f "$out.xml" dependency:copy-dependencies -DoutputDirectory="$out"
+}
+
+japicmp() {
+	mvn -q -B dependency:copy -Dartifact="com.github.siom79.japicmp:japicmp:$1:jar:jar-with-dependencies" \
+		-DoutputDirectory="${out%/*}"
+	mv "$out"-*.jar "$out"
+}
+
+conda() {
+	command -v micromamba >/dev/null || { echo "installing $* needs micromamba" >&2 && return 1; }
+	with_lock "${out%/*/*}/conda.lock" micromamba create -y -q -p "$out" --override-channels -c conda-forge "$@" >/dev/null
+}

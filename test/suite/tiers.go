@@ -1,0 +1,172 @@
+package main
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// tier is what a make target runs.
+type tier struct {
+	name string
+	// needs are names for scripts/install.
+	needs string
+	// inputs are Git's pathspecs of the files that only this tier tests in full. The gate's tiers have none.
+	inputs string
+	stages []stage
+}
+
+// stage is one run of go test, or of make.
+type stage struct {
+	name string
+	// target, if set, is a make target that runs in place of tests.
+	target string
+	// packages are patterns, and tags the build tags.
+	packages, tags string
+	// takes chooses among the tests of those packages.
+	takes func(test) bool
+	// env and flags are for go test.
+	env, flags string
+	race       bool
+	// cached lets Go's test cache answer. That cache does not see what a child process reads.
+	cached bool
+	// repeat runs a failed test once more, alone. If it then passes, it is listed as unsteady.
+	repeat bool
+}
+
+// sharedInputs can break every tier.
+const sharedInputs = "go.mod Makefile scripts/install scripts/install.d test/program test/suite test/timed"
+
+// Each of these sends thousands of requests, one after the other. Other tests make the same calls.
+func isScale(t test) bool {
+	return slices.Contains([]string{
+		"TestEvents_SearchStopsAtItsLimitAndResumes",
+		"TestHeartbeat_CostDoesNotGrowWithTheFleet",
+		"TestOrphans_FindsExactNameBeyondTheSearchLimit",
+		"TestPage_CostDoesNotGrowWithTheTable",
+		"TestPeers_SearchStopsAtItsLimitAndResumes",
+		"TestServeHTTP_AMillionStrangersLeaveMemoryAndMetricsFlat",
+		"TestServeHTTP_NoExtremeValueInAnyFieldBreaksTheService",
+	}, t.name)
+}
+
+func isRule(t test) bool { return t.pkg == "./internal/model" || t.pkg == "./internal/rules" }
+
+// canRace is false for the packages whose own code starts no goroutine.
+func canRace(t test) bool { return !isRule(t) && t.pkg != "." && t.pkg != "./test/suite" }
+
+func isSimulation(t test) bool { return t.pkg == "./test/sim" }
+
+func tagged(tag string) func(test) bool {
+	return func(t test) bool { return slices.Contains(t.tags, tag) }
+}
+
+func tiers() []tier {
+	const (
+		all     = "./..."
+		engines = "postgresql pgbouncer rabbitmq-server redis-server maven default-jdk-headless openssl procps curl " +
+			"haproxy nginx prometheus python3-pika consul kafka kubernetes python313"
+		clients = "nodejs npm default-jdk-headless maven libpostgresql-jdbc-java python3-pip openssl curl postgresql " +
+			"haproxy procps consul node python313 generators/python generators/typescript released/e4b7771"
+		browser = "chromium-headless-shell curl consul"
+	)
+	return []tier{
+		{name: "quick", stages: []stage{
+			{name: "rules", packages: "./internal/rules ./internal/model", takes: isRule, cached: true},
+			{
+				name: "unit", packages: all, cached: true, env: "SIM_SEEDS=32 SIM_MINUTES=6", flags: "-p 3 -parallel 8",
+				takes: func(t test) bool { return !isRule(t) && !isScale(t) && !t.startsProcesses },
+			},
+		}},
+		{name: "checks", needs: "golangci-lint oapi-codegen templ python", stages: []stage{
+			{name: "lint", target: "lint"},
+			{
+				name: "processes", packages: all, tags: "e2e", flags: "-p 4 -parallel 16",
+				takes: func(t test) bool { return t.startsProcesses && !isScale(t) },
+			},
+		}},
+		{
+			name: "engines", needs: engines + " shellcheck",
+			inputs: "internal/ledger internal/*bus/* internal/*elector/* internal/cluster internal/kube " +
+				"internal/conformance internal/app internal/auth/pods deploy/haproxy.cfg deploy/observability " +
+				"docs/nginx.md scripts .ci test/engine test/observability :(glob)test/e2e/*.go",
+			stages: []stage{
+				{name: "scripts", target: "lint-shell"},
+				{
+					name: "engines", packages: all, tags: "e2e,engines", takes: tagged("engines"),
+					race: true, repeat: true, flags: "-p 3 -parallel 9",
+				},
+			},
+		},
+		{
+			name: "clients", needs: clients,
+			inputs: "client clients internal/agent internal/workercheck openapi.yaml deploy/examples " +
+				"test/e2e/clients test/e2e/faults",
+			stages: []stage{{
+				name: "clients", packages: all, tags: "clients", takes: tagged("clients"),
+				repeat: true, flags: "-p 2 -parallel 10",
+			}},
+		},
+		{
+			name: "browser", needs: browser, inputs: "web internal/web test/e2e/browser",
+			stages: []stage{{
+				name: "browser", packages: all, tags: "browser", takes: tagged("browser"),
+				repeat: true, flags: "-parallel 8",
+			}},
+		},
+		{
+			name: "race", inputs: "internal/*.go client/*.go cmd test/sim",
+			stages: []stage{
+				{
+					name: "race", packages: all, race: true, flags: "-p 3",
+					takes: func(t test) bool { return canRace(t) && !isScale(t) },
+				},
+				{name: "scale", packages: all, takes: func(t test) bool { return isScale(t) || isSimulation(t) }},
+			},
+		},
+		{
+			name: "compat",
+			needs: "postgresql openssl procps curl nodejs npm default-jdk-headless maven consul kubernetes kubernetes-tools " +
+				"node python golangci-lint oasdiff apidiff japicmp released/4dae72d released/e4b7771 released/3a8643e",
+			inputs: "openapi.yaml internal/state internal/ledger internal/telemetry internal/webhook/schema internal/tools " +
+				"cmd client clients deploy/helm testdata/released test/e2e/compat* test/e2e/testdata",
+			stages: []stage{
+				{name: "contract", target: "lint-contract"},
+				{
+					name: "compat", packages: all, tags: "e2e,engines,compat", takes: tagged("compat"),
+					repeat: true, flags: "-parallel 8",
+				},
+			},
+		},
+		{
+			name: "timed", needs: engines + " " + clients + " " + browser,
+			stages: []stage{{
+				name: "timed", packages: all, tags: "e2e,engines,clients,browser,timed", env: "TIMED=yes",
+				takes: func(t test) bool { return t.timed }, flags: "-p 1 -parallel 1 -timeout 2h",
+			}},
+		},
+	}
+}
+
+func choose(names []string) (chosen []tier, err error) {
+	all := tiers()
+	for _, name := range names {
+		i := slices.IndexFunc(all, func(t tier) bool { return t.name == name })
+		if i < 0 {
+			return nil, fmt.Errorf("there is no tier %q; give %s", name, tierNames(all))
+		}
+		chosen = append(chosen, all[i])
+	}
+	if len(chosen) == 0 {
+		return nil, fmt.Errorf("give one or more of the tiers %s", tierNames(all))
+	}
+	return chosen, nil
+}
+
+func tierNames(all []tier) string {
+	var names []string
+	for _, t := range all {
+		names = append(names, t.name)
+	}
+	return strings.Join(names, " ")
+}

@@ -1,0 +1,85 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+const root = "../.."
+
+func TestTiers_RunEveryTestAndTheGateRunsNoneTwice(t *testing.T) {
+	t.Parallel()
+	listings := map[string][]test{}
+	list := func(s stage) []test {
+		if listings[s.tags+s.packages] == nil {
+			var err error
+			listings[s.tags+s.packages], err = listTests(root, s)
+			require.NoError(t, err)
+		}
+		return listings[s.tags+s.packages]
+	}
+	runs := map[string][]string{}
+	for _, tier := range tiers() {
+		for _, s := range slices.DeleteFunc(tier.stages, func(s stage) bool { return s.target != "" }) {
+			for _, x := range slices.DeleteFunc(slices.Clone(list(s)), func(x test) bool { return !s.takes(x) }) {
+				runs[x.pkg+" "+x.name] = append(runs[x.pkg+" "+x.name], tier.name)
+				assert.False(t, s.cached && x.startsProcesses, "%s may be answered from the cache", x.name)
+			}
+		}
+	}
+	for _, x := range list(stage{packages: "./...", tags: "e2e,engines,clients,browser,compat,timed"}) {
+		in := strings.Join(slices.Compact(runs[x.pkg+" "+x.name]), " ")
+		assert.Regexp(t, `^((quick|checks)( race)?|engines|clients|browser|race|compat)( timed)?$|^timed$`, in,
+			"%s %s", x.pkg, x.name)
+		assert.Equal(t, x.timed, strings.HasSuffix(in, "timed"), x.name)
+	}
+	assert.Equal(t, []string{"engines", "timed"}, runs["./test/e2e TestNobodySeesTheLeaderGo"])
+}
+
+func TestTiers_NameOnlyInputsThatExist(t *testing.T) {
+	t.Parallel()
+	for _, tier := range tiers() {
+		for input := range strings.FieldsSeq(tier.inputs + " " + sharedInputs) {
+			pattern := strings.NewReplacer(":(glob)", "", "/*.go", "").Replace(input)
+			found, err := filepath.Glob(filepath.Join(root, pattern))
+			require.NoError(t, err)
+			assert.NotEmpty(t, found, "%s: %s", tier.name, input)
+		}
+	}
+}
+
+func TestAdviceSince_NamesTheTiersOfCommittedChangedAndNewFiles(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	git := func(line string) {
+		settings := "-c user.name=test -c user.email=test@example.com -c commit.gpgsign=false "
+		_, err := output(dir, "git", strings.Fields(settings+line)...)
+		require.NoError(t, err)
+	}
+	write := func(name, text string) {
+		require.NoError(t, os.MkdirAll(filepath.Dir(filepath.Join(dir, name)), 0o700))
+		require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
+	}
+	commit := func(name string) {
+		write(name, "committed")
+		git("add --all")
+		git("commit --no-verify --message change")
+	}
+	git("init")
+	commit("deploy/helm/values.yaml")
+	assert.Contains(t, adviceSince(dir, "HEAD~1"), "run: make tiers", "the first commit has no parent")
+	commit("web/static/app.css")
+	assert.Equal(t, "for the changes since HEAD~1, also run: make browser", adviceSince(dir, "HEAD~1"))
+	commit("docs/faq.md")
+	assert.Equal(t, "no input of a tier has changed since HEAD~1", adviceSince(dir, "HEAD~1"))
+	write("deploy/helm/values.yaml", "changed")
+	write("internal/kafkabus/new.go", "new")
+	assert.Equal(t, "for the changes since HEAD~1, also run: make engines race compat", adviceSince(dir, "HEAD~1"))
+	assert.Contains(t, adviceSince(dir, "HEAD~2"), "make engines browser race compat")
+}
