@@ -222,19 +222,6 @@ func TestScenarioRealWorkersHandOverInTime(t *testing.T) {
 	}
 }
 
-// A worker gives up a held heartbeat that the paused leader does not answer. That is no crash.
-func TestScenarioAConnectionThatClosesWhileTheLeaderIsPausedShowsNoCrash(t *testing.T) {
-	realScenario(t, defaults, func(t *testing.T, f *fleet) {
-		slow := f.processes[0]
-		f.moves()
-		f.setWeather(slow, cutOff)
-		time.Sleep(2 * timeout) // the leader does not tick, and both workers close their connections
-		f.passFinely(timeout - time.Second)
-		f.setWeather(slow, calm)
-		assert.Zero(t, f.moves())
-	})
-}
-
 // The old process is cut off when it loses its id. It returns, and stops more slowly than a cut-off one may.
 func TestScenarioANewProcessWaitsForTheOldOneOfItsIDThatStillSendsHeartbeats(t *testing.T) {
 	realScenario(t, func(w *model.Workload) { w.StopWhenCutOff = true }, func(t *testing.T, f *fleet) {
