@@ -14,7 +14,7 @@ func TestAStuckPeerStaysStuckAcrossARestartOfTheService(t *testing.T) {
 	s := serve(t, dir, "--stuck-after", "1s")
 	stuck := func() bool {
 		s.beat("worker-1", object{"subscriptions": []string{"orders"}, "in_flight_count": 3, "progress": 7})
-		return s.get("/v1/peers/worker-1")["stuck"] == true
+		return len(items(t, s.get("/v1/peers?stuck=true"))) == 1
 	}
 	eventually(t, "it is stuck", stuck)
 	s.kill()

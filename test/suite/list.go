@@ -40,9 +40,11 @@ func listTests(dir string, s stage) (all []test, err error) {
 	if err != nil {
 		return nil, err
 	}
-	asked, err := goList(dir, s.tags, strings.Fields(s.packages)...)
-	if err != nil {
-		return nil, err
+	asked := ours
+	if s.packages != "./..." {
+		if asked, err = goList(dir, s.tags, strings.Fields(s.packages)...); err != nil {
+			return nil, err
+		}
 	}
 	imports := map[string][]string{}
 	for _, p := range ours {

@@ -107,7 +107,7 @@ assert a.leads(), "no answer costs nothing until the deadline"
 func TestTheGuideToTakeOversWorksAsPasted(t *testing.T) {
 	t.Parallel()
 	const mark = "end-of-block"
-	address := serve(t, program.Current(t))
+	address := serve(t, program.Current(t), "--heartbeat-timeout=15s") // the guide waits for the default
 	script := strings.Join(blocks(t, "takeover.md", "sh"), "echo "+mark+"\n")
 	out := paste(t, address, strings.ReplaceAll(script, documented, address))
 	outputs, quoted := strings.Split(out, mark), 0
