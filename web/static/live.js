@@ -256,6 +256,7 @@
 
   let spoken = "";
   let spokenAt = 0;
+  let speakLater = 0;
 
   function renderTab() {
     const icon = byId("icon");
@@ -271,7 +272,13 @@
       spoken = text; // what the page said when it was opened is on the page
       return;
     }
-    if (text === spoken || Date.now() - spokenAt < SPOKEN) return;
+    if (text === spoken) return;
+    const wait = spokenAt + SPOKEN - Date.now();
+    if (wait > 0) {
+      clearTimeout(speakLater);
+      speakLater = setTimeout(renderTab, wait); // the page may not change again
+      return;
+    }
     spoken = text;
     spokenAt = Date.now();
     byId("announce").textContent = inFull;
