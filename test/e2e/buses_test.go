@@ -93,7 +93,12 @@ func (b *onBus) survive(name string, fault func()) {
 	fault()
 	b.awaitUp()
 	up := time.Now()
-	b.await("dead-"+name, "stale")
+	eventually(b.t, "the dead worker is stale", func() bool {
+		if suspended, _ := b.view("/v1/summary")["crash_detection_suspended"].(bool); suspended {
+			up = time.Now() // the service notices a wipe only later
+		}
+		return b.view("/v1/peers/dead-" + name)["status"] == "stale"
+	})
 	timed.Within(b.t, name+": the dead worker is found", time.Since(up), busTimeout+time.Second)
 	b.announce(b.t, "bare-after-"+name, false)
 	b.announce(b.t, "wrapped-after-"+name, true)

@@ -16,6 +16,7 @@ func (r *runner) report(all results, took time.Duration) (ok bool) {
 	_ = slowest.Run() // the verdict does not depend on it
 
 	_, _ = fmt.Fprintln(r.out, "\ntiers:", strings.Join(all.took, ", "))
+	r.list("measured", all.measured)
 	r.list("left out", all.leftOut)
 	r.list("unsteady", all.unsteady)
 	r.list("failed", all.failed)

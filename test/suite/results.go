@@ -12,6 +12,8 @@ import (
 type results struct {
 	total                     int
 	failed, unsteady, leftOut []string
+	// measured has the durations that timed.Within has checked.
+	measured []string
 	// took has the name and the duration of each tier.
 	took []string
 	// events is the output of go test -json.
@@ -23,6 +25,7 @@ func (r *results) add(other results) {
 	r.failed = append(r.failed, other.failed...)
 	r.unsteady = append(r.unsteady, other.unsteady...)
 	r.leftOut = append(r.leftOut, other.leftOut...)
+	r.measured = append(r.measured, other.measured...)
 	r.events = append(r.events, other.events...)
 }
 
@@ -35,7 +38,8 @@ type history struct {
 	last       string
 	everFailed bool
 	// missing is what program.LeaveOut reported.
-	missing string
+	missing  string
+	measured []string
 }
 
 // packageRun is one run of a package's tests.
@@ -66,6 +70,9 @@ func (h *history) note(e event) {
 	case "output":
 		if _, missing, found := strings.Cut(e.Output, ": left out: "); found {
 			h.missing = strings.TrimSpace(missing)
+		}
+		if _, duration, found := strings.Cut(e.Output, ": measured: "); found {
+			h.measured = append(h.measured, strings.TrimSpace(duration))
 		}
 	}
 }
@@ -111,6 +118,9 @@ func (r *results) count(name string, h *history) {
 	_, test, _ := strings.Cut(name, " ")
 	if !strings.Contains(test, "/") {
 		r.total++
+	}
+	for _, duration := range h.measured {
+		r.measured = append(r.measured, test+": "+duration)
 	}
 	switch {
 	case h.last == "skip" && h.missing != "":

@@ -39,7 +39,10 @@ func TestRunOnce(t *testing.T) {
 		mayLeaveOut, ok bool
 		prints          []string
 	}{
-		"all pass": {stage: sample("./steady"), ok: true, prints: []string{"ok: 1 tests", "0 failed, 0 unsteady"}},
+		"all pass": {
+			stage: sample("./steady"), ok: true,
+			prints: []string{"ok: 1 tests", "0 failed, 0 unsteady", "\nmeasured: TestSteady: a handover: 20ms\n"},
+		},
 		"a test passes when repeated": {
 			stage: repeated(sample("./steady", "./unsteady")), ok: true,
 			prints: []string{"the first time", "\nunsteady: sample/unsteady TestUnsteady/part\n"},

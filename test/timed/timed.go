@@ -22,10 +22,12 @@ func On() bool { return os.Getenv("TIMED") == "yes" } //nolint:forbidigo // test
 // Within logs a duration. If real durations count, it fails the test for one that exceeds the promise.
 func Within(tb testing.TB, what string, took, promise time.Duration) {
 	tb.Helper()
-	tb.Logf("%s: %v (at most %v)", what, took.Round(time.Millisecond), promise)
+	label := "unchecked"
 	if On() {
+		label = "measured" // test/suite lists these lines
 		assert.LessOrEqual(tb, took, promise, what)
 	}
+	tb.Logf("%s: %s: %v (at most %v)", label, what, took.Round(time.Millisecond), promise)
 }
 
 // Timeout returns a timeout or a lease that the test must not run into: the given one if real durations count, and

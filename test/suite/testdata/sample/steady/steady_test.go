@@ -2,4 +2,4 @@ package steady
 
 import "testing"
 
-func TestSteady(*testing.T) {}
+func TestSteady(t *testing.T) { t.Log("measured: a handover: 20ms") }
