@@ -112,7 +112,7 @@ stress: # Repeat TIERS for STRESS_TIME beside busy loops, and count the failures
 .PHONY: pictures
 pictures: # A picture of every state of every page, wide and light, narrow and dark, into artefacts/pictures
 	scripts/install chromium-headless-shell
-	COORDSVC_PICTURES=$(CURDIR)/artefacts/pictures $(GO) test -tags browser -count=1 -run EveryState ./test/e2e/browser
+	COORDSVC_PICTURES="$$PWD/artefacts/pictures" $(GO) test -tags browser -count=1 -run EveryState ./test/e2e/browser
 
 .PHONY: fuzz-short
 fuzz-short: # Every fuzz target for a few seconds
@@ -177,13 +177,13 @@ postgres-versions: # The tests of PostgreSQL on conda-forge's oldest and newest;
 .PHONY: compose-check
 compose-check: # Check docker-compose.yml, the balancer's configuration and the Dockerfile; the first run builds BuildKit
 	scripts/install haproxy golangci-lint
-	cd $(TOOLS)/compose && $(CURDIR)/$(BIN)/golangci-lint run ./...
+	cd $(TOOLS)/compose && "$$OLDPWD/$(BIN)/golangci-lint" run ./...
 	$(GO) -C $(TOOLS)/compose test -shuffle=on -timeout 20m ./...
 
 .PHONY: kubernetes-check
 kubernetes-check: # The manifests, the guide, rollouts and failovers on a real control plane
 	scripts/install postgresql openssl procps curl consul kubernetes kubernetes-tools golangci-lint
-	cd $(TOOLS)/kubernetes && $(CURDIR)/$(BIN)/golangci-lint run ./...
+	cd $(TOOLS)/kubernetes && "$$OLDPWD/$(BIN)/golangci-lint" run ./...
 	$(GO) -C $(TOOLS)/kubernetes test -shuffle=on -count=1 -parallel 3 -timeout 30m ./...
 	TIMED=yes $(GO) test -tags e2e,engines,kubernetes -count=1 -v -timeout 30m -run OnKubernetes ./test/e2e
 
@@ -195,7 +195,7 @@ spring-check: # Applications on Spring Boot 3 and 4 use the built jars, and hand
 .PHONY: dist-test
 dist-test: # Build one platform's archive twice, compare and run it, and check the systemd unit
 	scripts/install golangci-lint
-	cd $(TOOLS)/dist && $(CURDIR)/$(BIN)/golangci-lint run ./...
+	cd $(TOOLS)/dist && "$$OLDPWD/$(BIN)/golangci-lint" run ./...
 	$(GO) -C $(TOOLS)/dist test -shuffle=on -count=1 -timeout 15m ./...
 
 .PHONY: dist-check
@@ -213,7 +213,7 @@ lint-go:
 
 lint-python:
 	scripts/install python
-	cd clients/python && PATH=$(CURDIR)/$(BIN)/python/bin:$$PATH && ruff check -q . $(PYTHON_PROGRAMS) && \
+	cd clients/python && PATH="$$OLDPWD/$(BIN)/python/bin:$$PATH" && ruff check -q . $(PYTHON_PROGRAMS) && \
 	  ruff format -q --check && mypy --exclude 'eventsource|_bus|_feed|_fence'
 
 verify:
@@ -222,7 +222,7 @@ verify:
 
 lint-contract: # The OpenAPI document, and its linter; part of compat
 	scripts/install golangci-lint
-	cd $(TOOLS) && $(GO) run ./openapilint $(CURDIR)/openapi.yaml && $(GO) test ./... && $(CURDIR)/$(BIN)/golangci-lint run ./...
+	cd $(TOOLS) && $(GO) run ./openapilint ../../openapi.yaml && $(GO) test ./... && "$$OLDPWD/$(BIN)/golangci-lint" run ./...
 
 lint-shell: # Part of engines
 	scripts/install shellcheck
@@ -241,7 +241,7 @@ generate: ## Generate code from openapi.yaml and *.templ, and the reference page
 
 .PHONY: clean
 clean: # Remove bin/, the linter's cache and Go's test cache; the tools stay in the user's cache directory
-	rm -rf $(BIN) $(GOLANGCI_LINT_CACHE)
+	rm -rf $(BIN) "$$GOLANGCI_LINT_CACHE"
 	$(GO) clean -testcache
 
 .PHONY: help

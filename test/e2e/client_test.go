@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"net/http"
@@ -29,6 +30,7 @@ func goWorker(
 		o.Servers = append(o.Servers, s.url)
 	}
 	o.InstanceID = id
+	o.RequestTimeout, o.FarewellTimeout = cmp.Or(o.RequestTimeout, patience/3), cmp.Or(o.FarewellTimeout, patience/3)
 	o.Logger = slog.New(slog.NewTextHandler(t.Output(), nil)).With("worker", id)
 	w, err := client.Start(ctx, o)
 	require.NoError(t, err)

@@ -10,7 +10,8 @@ func adviceSince(dir, base string) string {
 	due, err := dueSince(dir, base)
 	switch {
 	case err != nil:
-		return fmt.Sprintf("cannot tell what has changed since %s: %v\nto be sure, run: make tiers", base, err)
+		cause, _, _ := strings.Cut(err.Error(), "\n")
+		return fmt.Sprintf("cannot tell what has changed since %s: %s\nto be sure, run: make tiers", base, cause)
 	case len(due) == 0:
 		return "no input of a tier has changed since " + base
 	}
@@ -25,11 +26,11 @@ func dueSince(dir, base string) (due []tier, err error) {
 		git := func(args ...string) ([]byte, error) {
 			return output(dir, "git", append(args, strings.Fields("-- "+t.inputs+" "+sharedInputs)...)...)
 		}
-		changed, err := git("diff", "--name-only", "--merge-base", base)
+		added, err := git("ls-files", "--others", "--exclude-standard")
 		if err != nil {
 			return nil, err
 		}
-		added, err := git("ls-files", "--others", "--exclude-standard")
+		changed, err := git("diff", "--name-only", "--merge-base", base)
 		if err != nil {
 			return nil, err
 		}

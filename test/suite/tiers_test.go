@@ -71,6 +71,7 @@ func TestAdviceSince_NamesTheTiersOfCommittedChangedAndNewFiles(t *testing.T) {
 		git("add --all")
 		git("commit --no-verify --message change")
 	}
+	assert.Equal(t, 1, strings.Count(adviceSince(dir, "HEAD~1"), "\n"), "outside Git, the advice stays short")
 	git("init")
 	commit("deploy/helm/values.yaml")
 	assert.Contains(t, adviceSince(dir, "HEAD~1"), "run: make tiers", "the first commit has no parent")
