@@ -5,7 +5,7 @@ import pty
 import signal
 import sys
 
-agent = f"{sys.argv[1]} agent --server {sys.argv[2]} --instance-id a"
+agent = f"'{sys.argv[1]}' agent --server {sys.argv[2]} --instance-id a"
 pid, terminal = pty.fork()
 if pid == 0:
     os.execvp("bash", ["bash", "--norc", "-i"])
@@ -30,6 +30,6 @@ ask(f"""sh -c '"$@"; read word; echo then $word' - {agent} -- {program}""", "up3
 ask("one", "got one")
 ask("two", "then two")
 # Without a controlling terminal, the program starts all the same.
-detach = f"{sys.executable} -c 'import subprocess, sys; subprocess.run(sys.argv[1:], start_new_session=True)'"
+detach = f"'{sys.executable}' -c 'import subprocess, sys; subprocess.run(sys.argv[1:], start_new_session=True)'"
 ask(f"{detach} {agent} -- sh -c 'echo up$((3+1))'", "up4")
 os.kill(pid, signal.SIGKILL)

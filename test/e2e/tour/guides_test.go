@@ -196,7 +196,7 @@ func TestTheGuideToTheAgentWorksAsPasted(t *testing.T) {
 	address := serve(t, coordsvc)
 	script := strings.Join(blocks(t, "agent.md", "sh")[1:], "") // the first one shows the form
 	script = strings.NewReplacer(
-		documented, address, "bin/coordsvc", coordsvc, "--drain-timeout 20s", "--drain-timeout 10m",
+		documented, address, "bin/coordsvc", "'"+coordsvc+"'", "--drain-timeout 20s", "--drain-timeout 10m",
 		// The guide's pauses become waits.
 		"sleep 3; exit", "touch $dir/told; until [ -e $dir/seen ]; do sleep 0.1; done; exit",
 		"\nsleep 1\n", "\nuntil [ -e $dir/told ]; do sleep 0.1; done\n",

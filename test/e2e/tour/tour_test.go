@@ -54,7 +54,7 @@ func TestTutorialWorksAsPasted(t *testing.T) {
 	script = awaiting(t, script, "owners 2", "owners 1", "bin/coordsvc events | grep -q unserved",
 		"healthy 3", "healthy 3",
 		`[ -s "$db" ]`, `grep -q rejected "$said"`)
-	script = strings.ReplaceAll(script, "bin/coordsvc", coordsvc)
+	script = strings.ReplaceAll(script, "bin/coordsvc", "'"+coordsvc+"'")
 	out := paste(t, address, "said="+t.TempDir()+"/said; exec > >(tee $said) 2>&1\n"+script+"wait $first $second $b\n")
 	quoted := []string{
 		"subscription.unserved", "no_worker", "v1 is complete", "v2 is failing", "exit code 6", "failed", "rejected",
