@@ -157,7 +157,7 @@ func TestOpen_IgnoresThePositionOfAnEarlierTopicOfTheSameName(t *testing.T) {
 		return kadm.NewClient(newClient(t, broker)).CommitAllOffsets(t.Context(), group, late) == nil
 	}, time.Minute, 100*time.Millisecond)
 	_, l = listen(t, o)
-	assert.Equal(t, "shutdown orders/first", l.Next(), "the earlier topic's position would skip it")
+	assert.ElementsMatch(t, []string{"shutdown orders/first", "shutdown orders/second"}, []string{l.Next(), l.Next()})
 }
 
 func TestCheck_ReconnectsForANewPartition(t *testing.T) {
