@@ -52,9 +52,15 @@ func (w *world) at(now time.Time) {
 	}
 }
 
+// maxEntries ends a test's endless loop, whatever the machine's speed.
+const maxEntries = 20_000
+
 // entry applies a change, and then reconciles.
 func (w *world) entry(change func(d *state.Draft) error) error {
 	w.t.Helper()
+	if w.draft.Number > maxEntries {
+		w.t.Fatal("the test waits for something that never happens")
+	}
 	w.draft.Open(w.now)
 	err := w.draft.Try(change)
 	w.rules.Reconcile(&w.draft)
