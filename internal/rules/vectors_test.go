@@ -27,6 +27,8 @@ type world struct {
 	now      time.Time
 	emitted  []model.Event // by the newest entry
 	size     int           // of the newest entry, in bytes
+	// entries also counts those that store nothing.
+	entries int
 }
 
 func newWorld(t testing.TB, start time.Time, timeout time.Duration) *world {
@@ -58,7 +60,7 @@ const maxEntries = 20_000
 // entry applies a change, and then reconciles.
 func (w *world) entry(change func(d *state.Draft) error) error {
 	w.t.Helper()
-	if w.draft.Number > maxEntries {
+	if w.entries++; w.entries > maxEntries {
 		w.t.Fatal("the test waits for something that never happens")
 	}
 	w.draft.Open(w.now)
