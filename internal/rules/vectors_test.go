@@ -60,7 +60,8 @@ const maxEntries = 20_000
 // entry applies a change, and then reconciles.
 func (w *world) entry(change func(d *state.Draft) error) error {
 	w.t.Helper()
-	if w.entries++; w.entries > maxEntries {
+	w.entries++
+	if w.entries > maxEntries {
 		w.t.Fatal("the test waits for something that never happens")
 	}
 	w.draft.Open(w.now)
