@@ -45,7 +45,7 @@ func goWorker(
 // and leads after it.
 func TestGoWorkersHandOverEverythingTheyHave(t *testing.T) {
 	t.Parallel()
-	s := serve(t, t.TempDir(), usual)
+	s := serveEagerly(t)
 	finished := make(chan struct{})
 	var ready, lost, leads atomic.Int64
 	old, leaveOld := goWorker(t, "old",

@@ -47,7 +47,7 @@ const forEver = "exec sleep 600"
 
 func TestWorkloadWaitEndsWithTheRolloutsVerdict(t *testing.T) {
 	t.Parallel()
-	s := serve(t, t.TempDir(), usual)
+	s := serveEagerly(t)
 	agent := func(id, version, script string) *wrapped {
 		return wrap(t, s.url, id, script, "--each", "s-{0..3}", "--label", "version="+version)
 	}

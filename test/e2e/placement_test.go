@@ -90,7 +90,7 @@ func (o *owners) claiming(id string) client.Options {
 
 func TestAGroupMovesFromClaimsToCanServeAndBack(t *testing.T) {
 	t.Parallel()
-	s, o := serve(t, t.TempDir(), usual), newOwners(t)
+	s, o := serveEagerly(t), newOwners(t)
 	var leaving []context.CancelFunc
 	start := func(id string, options client.Options) *client.Worker {
 		w, leave := goWorker(t, id, options, s)

@@ -82,8 +82,6 @@ type service struct {
 // stays healthy.
 const hasty = "--heartbeat-timeout=2s"
 
-// usual is for a test whose workers must both stay healthy and send further heartbeats.
-const usual = "--heartbeat-timeout=15s"
 
 // serve starts the service on a free port, and waits until it answers. Its peers time out only after an hour.
 func serve(t *testing.T, dir string, args ...string) *service {

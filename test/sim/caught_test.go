@@ -3,8 +3,12 @@
 package sim
 
 import (
+	"bufio"
 	"cmp"
+	"context"
 	"encoding/json"
+	"io"
+	"iter"
 	"os"
 	"os/exec"
 	"path"
@@ -12,6 +16,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -41,23 +46,49 @@ func suitesFor(m mistake) []suite {
 	return []suite{{".", "NothingIsLost", seeds}}
 }
 
-var failedTest = regexp.MustCompile(`(?m)^ *--- FAIL: (Test\w+)`)
+var failedTest = regexp.MustCompile(`^ *--- FAIL: (Test\w+)`)
 
-// run returns the name of a test that has failed, or "". A timeout or a failed build shows nothing about a mistake, so
-// it ends the calling test.
+
+// run returns the name of the first test that fails, or "". It does not wait for the other tests, because a mistake can
+// make them loop. A timeout or a failed build shows nothing about a mistake, so it ends the calling test.
 func (s suite) run(t *testing.T, flags ...string) (failed string) {
 	t.Helper()
-	args := slices.Concat([]string{"test", "-vet=off", "-failfast", "-timeout=20m", "-ldflags=-s"}, flags,
+	args := slices.Concat([]string{"test", "-v", "-vet=off", "-timeout=20m", "-ldflags=-s"}, flags,
 		[]string{"-run", s.tests, "-skip", "AMillion|NoExtremeValue|CanBePlanted", s.dir})
-	cmd := exec.CommandContext(t.Context(), "go", args...)
-	cmd.Env = append(os.Environ(), strings.Fields(s.env)...)
-	out, err := cmd.CombinedOutput()
-	if err == nil {
-		return ""
+	ctx, stop := context.WithCancel(t.Context())
+	defer stop()
+	cmd := exec.CommandContext(ctx, "go", args...)
+	cmd.Env = slices.Concat(os.Environ(), strings.Fields(s.env), []string{"GOTMPDIR=" + t.TempDir()})
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
+	out, err := cmd.StdoutPipe()
+	require.NoError(t, err)
+	cmd.Stderr = cmd.Stdout
+	require.NoError(t, cmd.Start())
+	var printed []string
+	for line := range lines(out) {
+		if found := failedTest.FindStringSubmatch(line); found != nil {
+			stop()
+			_ = cmd.Wait() // it reports the kill
+			return found[1]
+		}
+		printed = append(printed, line)
 	}
-	found := failedTest.FindSubmatch(out)
-	require.NotNil(t, found, "not caught: the run has failed, but names no test\n%s", out[:min(len(out), 3000)])
-	return string(found[1])
+	require.NoError(t, cmd.Wait(), "not caught: the run has failed, but names no test\n%s",
+		strings.Join(printed[max(0, len(printed)-100):], ""))
+	return ""
+}
+
+// lines has no limit on a line's length: a failed seed prints whole records.
+func lines(r io.Reader) iter.Seq[string] {
+	return func(yield func(string) bool) {
+		for reader := bufio.NewReader(r); ; {
+			line, err := reader.ReadString('\n')
+			if !yield(line) || err != nil {
+				return
+			}
+		}
+	}
 }
 
 func TestMistakesAreCaught(t *testing.T) {
