@@ -64,7 +64,7 @@ linters:
       rules:
         core-is-pure:
           list-mode: lax
-          files: ["**/internal/{model,state,rules}/*.go", "!$test"]
+          files: ["**/internal/{model,state,choice,rules}/*.go", "!$test"]
           allow: [net/url$]
           deny:
             - {pkg: context}
@@ -86,7 +86,7 @@ linters:
           files:
             - "!$test"
             - "!**/internal/{model,state,ports,memory,presence,wire,auth,auth/pods,author,ratelimit,contract,kube}/*.go"
-            - "!**/internal/{rules,ledger,ledger/file,ledger/consul,monitor,query,outbox,coordinator,elector}/*.go"
+            - "!**/internal/{choice,rules,ledger,ledger/file,ledger/consul,monitor,query,outbox,coordinator,elector}/*.go"
             - "!**/internal/{consulelector,ledger/postgres,ledger/kubernetes,bus,amqpbus,redisbus,kafkabus}/*.go"
             - "!**/internal/{conformance,webhook,cluster,telemetry,api,web/views,web,workercheck,demo,agent,app}/*.go"
             - "!**/{client,test/engine,deploy/examples/projection,cmd/coordsvc}/*.go"
@@ -139,10 +139,14 @@ linters:
           <<: *only
           files: ["**/internal/kube/*.go", "!$test"]
           allow: [&certs github.com/coordsvc/coordsvc/internal/certs$]
+        choice:
+          <<: *only
+          files: ["**/internal/choice/*.go", "!$test"]
+          allow: [*model, &state github.com/coordsvc/coordsvc/internal/state$]
         rules:
           <<: *only
           files: ["**/internal/rules/*.go", "!$test"]
-          allow: [*model, &state github.com/coordsvc/coordsvc/internal/state$, *glob, *ranges]
+          allow: [*model, *state, &choice github.com/coordsvc/coordsvc/internal/choice$, *glob, *ranges]
         ledger:
           <<: *only
           files: ["**/internal/ledger/*.go", "!$test"]

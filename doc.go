@@ -5,6 +5,7 @@
 //
 //   - README.md and docs/tutorial.md: what it does
 //   - internal/state: the stored records, in tables
+//   - internal/choice: which worker gets a subscription, and why not the others
 //   - internal/rules: what heartbeats, notifications, claims and the passing of time do to it; one of them, with the
 //     table of its tests
 //   - internal/coordinator: the commands, a file each, on the ledger that one replica writes

@@ -83,7 +83,7 @@ func Obstacle(s *state.State, x *state.Placement) string {
 		return "failed"
 	case s.Claims.Get(x.Name()).Active():
 		return "claimed"
-	case gathering(s, x.Group):
+	case s.Fleets.Gathering(x.Group):
 		return "gathering"
 	case s.AnyOffer(x.Group, x.Subscription) && !s.Workloads.Of(x.Group).WatchOnly:
 		return "no_room"

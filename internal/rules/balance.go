@@ -3,8 +3,8 @@ package rules
 import (
 	"cmp"
 	"slices"
-	"time"
 
+	"github.com/coordsvc/coordsvc/internal/choice"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -15,7 +15,7 @@ import (
 // balance moves one subscription away from a group's most loaded worker that has one to give. It does nothing if
 // workers have recently joined or left. It also does nothing while a tenth of the subscriptions are starting, stopping
 // or being prepared.
-func (r *Rules) balance(d *state.Draft, group string, immovable map[string]bool) {
+func balance(d *state.Draft, group string, immovable map[string]bool) {
 	f := d.Fleets.Get(group)
 	if f == nil || d.Now.Before(settledAt(f)) {
 		return
@@ -24,11 +24,11 @@ func (r *Rules) balance(d *state.Draft, group string, immovable map[string]bool)
 		return
 	}
 	skipped := len(immovable) > 0
-	x, to := r.findMove(d, group, immovable)
+	x, to := findMove(d, group, immovable)
 	if x == nil {
 		clear(immovable)
 		if skipped { // the moves since then may have made room for their subscriptions
-			x, to = r.findMove(d, group, immovable)
+			x, to = findMove(d, group, immovable)
 		}
 	}
 	if x != nil {
@@ -59,8 +59,7 @@ func mostWeight(d *state.Draft, group string, from, to int) int {
 }
 
 // findMove returns a subscription to move and its new worker, or nil.
-func (r *Rules) findMove(d *state.Draft, group string, immovable map[string]bool) (*state.Placement, *state.Peer) {
-	startedBy := d.Now.Add(-leastAge(d, group))
+func findMove(d *state.Draft, group string, immovable map[string]bool) (*state.Placement, *state.Peer) {
 	least := d.LeastLoad(group)
 	for from := range d.WorkersByLoad(group) {
 		load := d.Placements.Load(group, from.ID)
@@ -76,10 +75,9 @@ func (r *Rules) findMove(d *state.Draft, group string, immovable map[string]bool
 		})
 		slices.SortStableFunc(owned, func(a, b *state.Placement) int { return cmp.Compare(a.Token, b.Token) })
 		for i, x := range owned {
-			admits := func(p *state.Peer) bool { return !p.StartedAt.After(startedBy) && safeMove(d, x, from, p) }
-			to := r.leastLoaded(d, x, admits)
+			to := choose(d, x, choice.ToBalance).Best()
 			if to != nil && x.Weight() <= mostWeight(d, group, load, d.Placements.Load(group, to.ID)) {
-				return r.surplus(d, owned[i:], from, to), to
+				return surplus(d, owned[i:], from, to), to
 			}
 		}
 		immovable[from.Name()] = true
@@ -98,7 +96,7 @@ func movable(x *state.Placement) bool {
 // equal. Among equal weights, it prefers the Kind in which the source worker's count most exceeds the target's. Kinds
 // differ in cost, so each kind should be spread evenly. In a tie, the first subscription wins. The caller must ensure
 // that owned[0] can move to the target.
-func (r *Rules) surplus(d *state.Draft, owned []*state.Placement, from, to *state.Peer) *state.Placement {
+func surplus(d *state.Draft, owned []*state.Placement, from, to *state.Peer) *state.Placement {
 	fromLoad := d.Placements.Load(from.Group, from.ID)
 	toLoad := d.Placements.Load(to.Group, to.ID)
 	heaviest := mostWeight(d, from.Group, fromLoad, toLoad)
@@ -118,41 +116,10 @@ func (r *Rules) surplus(d *state.Draft, owned []*state.Placement, from, to *stat
 	for _, x := range owned[1:] {
 		lead := leadOf(x)
 		better := gapAfter(x) < gapAfter(chosen) || gapAfter(x) == gapAfter(chosen) && lead > mostLead
-		if better && x.Weight() <= heaviest && r.fits(&d.State, to, x) && safeMove(d, x, from, to) {
+		if better && x.Weight() <= heaviest && choose(d, x, choice.ToBalance).Allows(to) {
 			chosen = x
 			mostLead = lead
 		}
 	}
 	return chosen
-}
-
-// safeMove reports whether nothing suggests that a running subscription would do worse on another worker.
-func safeMove(d *state.Draft, x *state.Placement, from, to *state.Peer) bool {
-	counts := countBadRuns(x, to, d.Now.Add(-badRunWindow))
-	switch {
-	case x.HangsOn(to), x.FailedOn == to.ID, counts.onID > 1:
-		return false
-	case counts.onVersion >= badVersionAfter && to.Version() != from.Version():
-		return false
-	}
-	// Avoid a target on which several handlers have failed. If they have failed on the source too, the workers are
-	// probably not the cause, so allow the move.
-	return !troubled(d, to) || troubled(d, from)
-}
-
-// troubledAfter is how many different handlers must fail on a worker before balancing gives it nothing.
-const troubledAfter = 3
-
-func troubled(d *state.Draft, p *state.Peer) bool {
-	return d.Placements.FailedHandlers(p.Group, p.ID, d.Now.Add(-failureWindow), troubledAfter) == troubledAfter
-}
-
-// leastAge returns how long a process must have run before balancing gives it work. It doubles with each recent crash
-// in the group. Otherwise a machine that crashes again and again would get healthy subscriptions after each restart.
-func leastAge(d *state.Draft, group string) time.Duration {
-	crashes := d.Placements.CrashedProcesses(group)
-	if crashes == 0 {
-		return 0
-	}
-	return min(settleAfter<<min(crashes-1, 10), restlessFor)
 }

@@ -3,6 +3,7 @@ package rules
 import (
 	"cmp"
 
+	"github.com/coordsvc/coordsvc/internal/choice"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -48,9 +49,8 @@ const cordonCause = "its worker is cordoned"
 
 // leaveCordoned moves a subscription off its cordoned owner. Unlike a drain, a cordon has no deadline. So the owner
 // serves on for as long as no other worker can safely take over.
-func (o *ownership) leaveCordoned(owner *state.Peer) {
-	safe := func(p *state.Peer) bool { return safeMove(o.d, o.Placement, owner, p) }
-	switch to := o.r.pickAmong(o.d, o.Placement, safe); {
+func (o *ownership) leaveCordoned() {
+	switch to := o.choose(choice.ToEvacuate).Best(); {
 	case to == nil:
 		o.Waiting = true
 	case o.PrepareAfter.IsZero():

@@ -11,5 +11,5 @@
 //   - ownership.go: the phase of a placed subscription
 //   - replaced.go: a process whose instance id a new one has taken
 //
-// choice.go explains how placement chooses a worker.
+// The package choice says which worker gets a subscription.
 package rules

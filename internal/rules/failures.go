@@ -3,6 +3,7 @@ package rules
 import (
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/choice"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -94,54 +95,7 @@ func (o *ownership) endBackoffEarly() {
 	if o.Streak == 0 || !o.BacksOff() {
 		return
 	}
-	promising := func(p *state.Peer) bool { return mayDoBetter(o.Placement, p) }
-	if o.r.leastLoaded(o.d, o.Placement, promising) != nil {
+	if o.choose(choice.ToRetry).Best() != nil {
 		o.endBackoff()
 	}
-}
-
-// mayDoBetter reports whether a subscription has a better chance on a worker than in its bad runs, as after a rollback.
-// A worker qualifies if its version has no unredeemed bad run. If its process started after the last bad run, fewer
-// than badVersionAfter are enough. Without a version label, only such a new process qualifies, and never during a rest.
-func mayDoBetter(x *state.Placement, p *state.Peer) bool {
-	newProcess := p.StartedAt.After(x.LastOfStreak().At)
-	if p.Version() == "" {
-		return newProcess && !x.Resting // every crash is followed by a new process
-	}
-	onVersion := countBadRuns(x, p, time.Time{}).onVersion
-	return onVersion == 0 || newProcess && onVersion < badVersionAfter
-}
-
-// A trial finds the subscription that causes a crash by bisection. A worker may run suspects whose blame adds up to
-// half of WholeBlame, or a single suspect with any blame. So each further crash halves the number of suspects, even if
-// the group has only one worker. Suspects that fit on no worker wait until the running ones have proved healthy.
-
-// trialProofs limits the length of a trial. If the group has had no crash for trialProofs times the subscription's
-// Proof, the trial ends.
-const trialProofs = 3
-
-// trialUntil returns when the rules must next look at a subscription's trial. It returns the zero time if the trial
-// does not limit the choice of a worker now.
-func trialUntil(d *state.Draft, x *state.Placement) time.Time {
-	if !x.OnTrial() {
-		return time.Time{}
-	}
-	calm := trialProofs * x.Proof()
-	crashed, found := d.Placements.FirstCrashAfter(x.Group, d.Now.Add(-calm))
-	if !found {
-		return time.Time{}
-	}
-	return crashed.Add(calm)
-}
-
-// trialAdmits reports whether a worker may take a subscription without exceeding its limit of suspects on trial.
-func trialAdmits(d *state.Draft, p *state.Peer, x *state.Placement) bool {
-	if trialUntil(d, x).IsZero() {
-		return true
-	}
-	others := d.Placements.TrialOn(p.Group, p.ID)
-	if x.Next == p.ID {
-		others -= x.Blame()
-	}
-	return others <= 0 || others+x.Blame() <= state.WholeBlame/2
 }

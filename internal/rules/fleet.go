@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/choice"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -104,7 +105,7 @@ func putFleet(d *state.Draft, f state.Fleet) {
 		}
 	}
 	if !d.Now.Before(f.Due) { // balancing may still wait for the newest process
-		f.Due = f.ChangedAt.Add(leastAge(d, f.Group))
+		f.Due = f.ChangedAt.Add(choice.LeastAge(&d.State, f.Group))
 	}
 	if !d.Now.Before(f.Due) {
 		f.Due = time.Time{}
@@ -125,9 +126,4 @@ func earlier(a, b time.Time) time.Time {
 		return b
 	}
 	return a
-}
-
-func gathering(s *state.State, group string) bool {
-	f := s.Fleets.Get(group)
-	return f != nil && !f.GatheringSince.IsZero()
 }

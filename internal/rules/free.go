@@ -3,6 +3,7 @@ package rules
 import (
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/choice"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -17,11 +18,11 @@ func (o *ownership) place() {
 	case len(runners) > 0:
 		// A peer is running the subscription without owning it. That peer may become the owner. No other worker may
 		// start meanwhile.
-		to = o.r.adopter(s, o.d.Now, o.Placement, runners)
+		to = adopter(s, o.d.Now, o.Placement, runners)
 		o.Waiting = runners[0].Worker != nil
 	case o.AwaitsReturn:
 		o.Waiting = true
-		if o.r.fits(s, o.peer(o.Last), o.Placement) {
+		if choice.Fits(s, o.peer(o.Last), o.Placement) {
 			to = o.peer(o.Last)
 		}
 	case o.Resting, !o.NotBefore.IsZero(), s.Claims.Get(o.Name()).Active():
@@ -29,7 +30,7 @@ func (o *ownership) place() {
 		// A peer has an open assignment for this subscription, so do not place it. Poll, because the end of an
 		// assignment triggers no evaluation.
 		o.waitsUntil(o.d.Now.Truncate(assignmentPoll).Add(assignmentPoll))
-	case o.r.fits(s, o.peer(o.Next), o.Placement):
+	case choice.Fits(s, o.peer(o.Next), o.Placement):
 		// Use the successor that was chosen when the subscription was revoked. Choosing again could undo a balancing
 		// move.
 		to = o.peer(o.Next)
@@ -37,10 +38,10 @@ func (o *ownership) place() {
 		o.Waiting = true
 		return
 	default:
-		to = o.r.pick(o.d, o.Placement)
+		to = o.choose(choice.ToRun).Best()
 		o.Waiting = o.d.AnyOffer(o.Group, o.Subscription)
 		if to == nil {
-			o.waitsUntil(trialUntil(o.d, o.Placement))
+			o.waitsUntil(choice.TrialUntil(s, o.d.Now, o.Placement))
 		}
 	}
 	o.Next = ""
@@ -54,13 +55,13 @@ func (o *ownership) place() {
 // successor is full only because it is still stopping a subscription, and no other worker is available.
 func (o *ownership) successorIsStopping() bool {
 	next := o.peer(o.Next)
-	if !offers(&o.d.State, next, o.Placement) || o.d.Placements.Count(o.Group, o.Next) > next.Worker.Capacity {
+	if !choice.Offers(&o.d.State, next, o.Placement) || o.d.Placements.Count(o.Group, o.Next) > next.Worker.Capacity {
 		return false
 	}
 	if owned, _ := o.d.Placements.ListSize(o.Group, o.Next); owned < next.Worker.Capacity {
 		return false
 	}
-	return o.r.leastLoaded(o.d, o.Placement, func(p *state.Peer) bool { return untried(o.Placement, p) }) == nil
+	return o.choose(choice.ToSwap).Best() == nil
 }
 
 // assignmentPoll is how often the rules try again to place a subscription while a peer has an open assignment for it.

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/choice"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -53,7 +54,7 @@ func (o *ownership) moveTarget(id string) (to *state.Peer, obstacle string) {
 	case o.Next != "" && o.Next != o.Owner.ID && o.obstacleOn(o.Next) == "": // it is moving already
 		return o.peer(o.Next), ""
 	}
-	to = o.r.pickOther(o.d, o.Placement)
+	to = o.choose(choice.ToMove).Best()
 	if to == nil {
 		return nil, "no other healthy worker offers it and has room"
 	}
@@ -63,23 +64,11 @@ func (o *ownership) moveTarget(id string) (to *state.Peer, obstacle string) {
 // obstacleOn returns why a worker cannot take the subscription, or "".
 func (o *ownership) obstacleOn(id string) string {
 	p := o.peer(id)
-	switch {
-	case p == nil:
+	if p == nil {
 		return fmt.Sprintf("the group has no worker %q", id)
-	case p.Gone():
-		return fmt.Sprintf("%q is %s", id, p.Status)
-	case p.Cordon != nil:
-		return fmt.Sprintf("%q is cordoned", id)
-	case p.Stuck != nil:
-		return fmt.Sprintf("%q is stuck", id)
-	case p.Worker == nil || !o.d.Offered(o.Group, p.Worker.OfferID, o.Subscription):
-		return fmt.Sprintf("%q does not offer it", id)
-	case !offers(&o.d.State, p, o.Placement):
-		return fmt.Sprintf("%q refuses it: %s", id, p.Worker.Refusals[o.Subscription])
-	case o.HangsOn(p):
-		return fmt.Sprintf("%q still runs it after a forced handover", id)
-	case id != o.Owner.ID && !o.r.fits(&o.d.State, p, o.Placement):
-		return fmt.Sprintf("%q is full", id)
+	}
+	if words := o.choose(choice.ToObey).Refusal(p); words != "" {
+		return fmt.Sprintf("%q %s", id, words)
 	}
 	return ""
 }

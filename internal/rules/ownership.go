@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/choice"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -111,6 +112,14 @@ func (o *ownership) key() model.SubscriptionKey {
 
 func (o *ownership) peer(id string) *state.Peer { return o.d.Peers.Get(state.Name(o.Group, id)) }
 
+func (o *ownership) choose(purpose choice.Purpose) *choice.Choice {
+	return choose(o.d, o.Placement, purpose)
+}
+
+func choose(d *state.Draft, x *state.Placement, purpose choice.Purpose) *choice.Choice {
+	return choice.For(&d.State, d.Now, x, purpose)
+}
+
 // waitsUntil reports whether a deadline is in the future. If so, it schedules the record's next evaluation for then.
 func (o *ownership) waitsUntil(deadline time.Time) bool {
 	future := o.d.Now.Before(deadline)
@@ -196,7 +205,7 @@ func (o *ownership) checkOwner() {
 		case p.Gone():
 			o.handOver(p)
 		case p.Cordon != nil:
-			o.leaveCordoned(p)
+			o.leaveCordoned()
 		}
 		o.followReport(informed, reported)
 		o.checkProof(p)
@@ -253,7 +262,7 @@ func (o *ownership) handOver(owner *state.Peer) {
 		o.revoke("", model.RunDrained, "")
 		return
 	}
-	switch to := o.r.pick(o.d, o.Placement); {
+	switch to := o.choose(choice.ToRun).Best(); {
 	case to != nil && (!to.Worker.Prepares || o.mustLeave(owner)):
 		o.revoke(to.ID, model.RunDrained, "")
 	case to != nil && o.PrepareAfter.IsZero():

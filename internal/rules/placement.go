@@ -3,6 +3,7 @@ package rules
 import (
 	"iter"
 
+	"github.com/coordsvc/coordsvc/internal/choice"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -40,7 +41,7 @@ func (r *Rules) Place(d *state.Draft) {
 	// other workers with the same list.
 	unneeded := map[string]bool{}
 	for name := range d.DirtyWorkers() {
-		if !r.fillWorker(d, d.Peers.Get(name), unneeded, reconcile) {
+		if !fillWorker(d, d.Peers.Get(name), unneeded, reconcile) {
 			d.MarkWorker(name)
 			return
 		}
@@ -54,8 +55,8 @@ func (r *Rules) Place(d *state.Draft) {
 	// move.
 	crowded := map[string]bool{}
 	for group := range d.DirtyBalance() {
-		if !r.makeRoom(d, group, crowded) {
-			r.balance(d, group, immovable)
+		if !makeRoom(d, group, crowded) {
+			balance(d, group, immovable)
 		}
 		if d.Full() || !reconcile() {
 			return
@@ -81,8 +82,8 @@ func storeWeights(d *state.Draft) (done bool) {
 
 // fillWorker gives waiting subscriptions to a worker until it has no capacity left. It returns false if the work must
 // continue in the next ledger entry.
-func (r *Rules) fillWorker(d *state.Draft, p *state.Peer, unneeded map[string]bool, reconcile func() bool) (done bool) {
-	if !p.Eligible() || gathering(&d.State, p.Group) || unneeded[state.Name(p.Group, p.Worker.OfferID)] {
+func fillWorker(d *state.Draft, p *state.Peer, unneeded map[string]bool, reconcile func() bool) (done bool) {
+	if !p.Eligible() || d.Fleets.Gathering(p.Group) || unneeded[state.Name(p.Group, p.Worker.OfferID)] {
 		return true
 	}
 	isFull := func() bool { return d.Placements.Count(p.Group, p.ID) >= p.Worker.Capacity }
@@ -101,7 +102,7 @@ func (r *Rules) fillWorker(d *state.Draft, p *state.Peer, unneeded map[string]bo
 		// Skip the subscriptions that p cannot get. Evaluating them again and again would starve the other placement
 		// work.
 		reserved := x.AwaitsReturn && x.Last != p.ID
-		admitted := !reserved && r.fits(&d.State, p, x) && trialAdmits(d, p, x)
+		admitted := !reserved && choose(d, x, choice.ToRun).Allows(p)
 		if !admitted || (!x.Owned() && runsElsewhere(&d.State, x, p)) {
 			continue
 		}
@@ -139,7 +140,7 @@ func (r *Rules) Successors(d *state.Draft, p *state.Peer) (moves []Move) {
 	for _, x := range d.Placements.OwnedBy(p.Group, p.ID) {
 		o := ownership{Placement: new(*x), d: d}
 		if x.Next == "" && x.Phase != model.PhaseStopping {
-			if to := r.pick(d, x); to != nil {
+			if to := choose(d, x, choice.ToRun).Best(); to != nil {
 				o.revoke(to.ID, model.RunDrained, "")
 				d.PutPlacement(o.Name(), o.Placement)
 			}

@@ -130,15 +130,3 @@ func (o *ownership) failPreparation(end model.RunEnd, reason string) {
 		Preparing: true, Convicts: convicts,
 	})
 }
-
-// versionOnProbation returns the version on which the subscription's only and newest bad run was a failed preparation.
-// The next try should be on that version too, so that a bad version is found before its rollout goes on.
-func versionOnProbation(x *state.Placement) (version string, found bool) {
-	n := len(x.BadRuns)
-	if n == 0 || !x.BadRuns[n-1].Preparing || x.BadRuns[n-1].Redeemed {
-		return "", false
-	}
-	version = x.BadRuns[n-1].Version
-	onIt := func(run state.BadRun) bool { return run.Version == version && !run.Redeemed }
-	return version, !slices.ContainsFunc(x.BadRuns[:n-1], onIt)
-}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/choice"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -127,7 +128,7 @@ func (o *ownership) forgive() {
 // restart chooses the successor before the stop. Afterwards the owner would have the lowest load, and win again.
 func (o *ownership) restart() {
 	next := ""
-	if to := o.r.pickOther(o.d, o.Placement); to != nil {
+	if to := o.choose(choice.ToMove).Best(); to != nil {
 		next = to.ID
 	}
 	o.revoke(next, model.RunRestarted, "by "+cmp.Or(o.d.Actor, "an operator"))

@@ -1,8 +1,10 @@
 package rules
 
 import (
+	"cmp"
 	"slices"
 
+	"github.com/coordsvc/coordsvc/internal/choice"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -12,7 +14,7 @@ import (
 // another subscription off a full worker, and reserve the freed slot for this one.
 
 // makeRoom makes one such move, and reports whether it did. crowded remembers the full workers that it has tried.
-func (r *Rules) makeRoom(d *state.Draft, group string, crowded map[string]bool) bool {
+func makeRoom(d *state.Draft, group string, crowded map[string]bool) bool {
 	if d.Peers.Places(group) <= d.Placements.Owned(group) {
 		return false
 	}
@@ -24,14 +26,14 @@ func (r *Rules) makeRoom(d *state.Draft, group string, crowded map[string]bool) 
 			continue
 		}
 		if needy == nil {
-			needy = r.needRoom(d, group)
+			needy = needRoom(d, group)
 		}
 		if len(needy) == 0 {
 			return false
 		}
-		if !slices.ContainsFunc(needy, func(x *state.Placement) bool { return offers(&d.State, full, x) }) {
+		if !slices.ContainsFunc(needy, func(x *state.Placement) bool { return choice.Offers(&d.State, full, x) }) {
 			unneededOffers[full.Worker.OfferID] = len(full.Worker.Refusals) == 0
-		} else if x := firstSuited(d, needy, full); x != nil && r.displace(d, full) {
+		} else if x := firstSuited(d, needy, full); x != nil && displace(d, full) {
 			reserve(d, x, full)
 			return true
 		}
@@ -43,7 +45,7 @@ func (r *Rules) makeRoom(d *state.Draft, group string, crowded map[string]bool) 
 // firstSuited returns the first subscription in needy that the full worker could take if it had room, or nil.
 func firstSuited(d *state.Draft, needy []*state.Placement, full *state.Peer) *state.Placement {
 	for _, x := range needy {
-		if offers(&d.State, full, x) && untried(x, full) && len(runnersOf(&d.State, x)) == 0 {
+		if choice.Offers(&d.State, full, x) && !choice.Tried(x, full) && len(runnersOf(&d.State, x)) == 0 {
 			return x
 		}
 	}
@@ -51,7 +53,7 @@ func firstSuited(d *state.Draft, needy []*state.Placement, full *state.Peer) *st
 }
 
 // needRoom returns a group's subscriptions for which room should be made.
-func (r *Rules) needRoom(d *state.Draft, group string) (needy []*state.Placement) {
+func needRoom(d *state.Draft, group string) (needy []*state.Placement) {
 	if d.Peers.DifferentOffers(group) > 1 { // with one offer, a subscription waits only if all workers are full
 		for x := range d.Placements.Waiting(group) {
 			if !x.Owned() && x.Next == "" && !x.AwaitsReturn && !x.OnTrial() {
@@ -63,7 +65,7 @@ func (r *Rules) needRoom(d *state.Draft, group string) (needy []*state.Placement
 		if x.Owned() || x.Resting || x.Pause != nil || !x.Failing() || workersTried(x) > maxWorkersTried {
 			continue
 		}
-		if r.leastLoaded(d, x, func(p *state.Peer) bool { return untried(x, p) }) == nil {
+		if choose(d, x, choice.ToSwap).Best() == nil {
 			needy = append(needy, x)
 		}
 	}
@@ -82,22 +84,17 @@ func workersTried(x *state.Placement) int {
 	return len(ids)
 }
 
-// untried reports whether the subscription's current streak has no bad run on the given worker.
-func untried(x *state.Placement, p *state.Peer) bool {
-	return !slices.ContainsFunc(x.StreakRuns(), func(run state.BadRun) bool { return run.ID == p.ID })
-}
-
 // displace moves one of a full worker's subscriptions to a worker with room, and reports whether one could move.
 // It takes a pinned one last.
-func (r *Rules) displace(d *state.Draft, full *state.Peer) bool {
+func displace(d *state.Draft, full *state.Peer) bool {
 	owned := d.Placements.OwnedBy(full.Group, full.ID)
-	pinnedLast := func(a, b *state.Placement) int { return falseFirst(a.PinnedTo != "", b.PinnedTo != "") }
+	pinnedLast := func(a, b *state.Placement) int { return cmp.Compare(a.PinnedTo, b.PinnedTo) }
 	slices.SortStableFunc(owned, pinnedLast)
 	for _, x := range owned {
 		if !movable(x) {
 			continue
 		}
-		if to := r.leastLoaded(d, x, func(p *state.Peer) bool { return safeMove(d, x, full, p) }); to != nil {
+		if to := choose(d, x, choice.ToMakeRoom).Best(); to != nil {
 			o := ownership{Placement: new(*x), d: d}
 			o.revoke(to.ID, model.RunMoved, "it makes room for a subscription that can run nowhere else")
 			d.PutPlacement(o.Name(), o.Placement)

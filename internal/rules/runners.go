@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/choice"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -21,9 +22,9 @@ func runsElsewhere(s *state.State, x *state.Placement, p *state.Peer) bool {
 
 // adopter finds an owner for a subscription that is already running without one. If exactly one worker runs it, and
 // that worker qualifies, adopter returns the worker. Otherwise it returns nil.
-func (r *Rules) adopter(s *state.State, now time.Time, x *state.Placement, runners []*state.Peer) *state.Peer {
+func adopter(s *state.State, now time.Time, x *state.Placement, runners []*state.Peer) *state.Peer {
 	mustWait := x.Pause != nil || x.Resting || (now.Before(x.NotBefore) && !x.AwaitsReturn)
-	if len(runners) != 1 || mustWait || s.Claims.Get(x.Name()).Active() || !r.fits(s, runners[0], x) {
+	if len(runners) != 1 || mustWait || s.Claims.Get(x.Name()).Active() || !choice.Fits(s, runners[0], x) {
 		return nil
 	}
 	return runners[0]

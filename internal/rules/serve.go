@@ -106,7 +106,7 @@ func (r *Rules) ServeList(s *state.State, now time.Time, who model.PeerKey, inca
 		}
 	}
 	for sub := range unowned {
-		if r.willAdopt(s, now, p, sub) {
+		if willAdopt(s, now, p, sub) {
 			return nil
 		}
 	}
@@ -124,10 +124,10 @@ func addPreparations(s *state.State, p *state.Peer, list *model.ServeList) {
 	}
 }
 
-func (r *Rules) willAdopt(s *state.State, now time.Time, p *state.Peer, sub string) bool {
+func willAdopt(s *state.State, now time.Time, p *state.Peer, sub string) bool {
 	x := s.Placements.Get(state.Name(p.Group, sub))
 	if x == nil {
 		return s.Offered(p.Group, p.Worker.OfferID, sub)
 	}
-	return !x.Owned() && r.adopter(s, now, x, runnersOf(s, x)) == p
+	return !x.Owned() && adopter(s, now, x, runnersOf(s, x)) == p
 }

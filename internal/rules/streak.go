@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/choice"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -21,12 +22,8 @@ import (
 //
 // Time alone ends no streak, because the owner may be dead.
 
-const (
-	// maxBadRuns limits the bad runs that a placement keeps.
-	maxBadRuns = 16
-	// badRunWindow is how long a bad run counts against its worker and its version.
-	badRunWindow = time.Hour
-)
+// maxBadRuns limits the bad runs that a placement keeps.
+const maxBadRuns = 16
 
 // addBadRun adds a run that has just ended to the streak.
 func (o *ownership) addBadRun(run *state.Run) *state.BadRun {
@@ -140,34 +137,15 @@ func (o *ownership) pardonReturned() {
 // would retry it there at once. If even the newest kept run is that old, the runs no longer mark a version as failing.
 func (o *ownership) forgetOldRuns() {
 	if o.Streak > 0 || o.Resting {
-		if last := o.LastOfStreak(); last != nil && !o.waitsUntil(last.At.Add(badRunWindow)) {
+		if last := o.LastOfStreak(); last != nil && !o.waitsUntil(last.At.Add(choice.BadRunWindow)) {
 			o.editBadRuns(func(run *state.BadRun) { run.Convicts = false })
 		}
 		return
 	}
-	for len(o.BadRuns) > 0 && !o.waitsUntil(o.BadRuns[0].At.Add(badRunWindow)) {
+	for len(o.BadRuns) > 0 && !o.waitsUntil(o.BadRuns[0].At.Add(choice.BadRunWindow)) {
 		o.BadRuns = o.BadRuns[1:]
 	}
 	if len(o.BadRuns) == 0 {
 		o.BadRuns = nil
 	}
-}
-
-// badRunCounts counts one subscription's bad runs on a worker's instance id, and on that worker's version.
-type badRunCounts struct{ onID, onVersion int }
-
-// countBadRuns counts the subscription's bad runs after a time, on a worker's id and on its version.
-func countBadRuns(x *state.Placement, p *state.Peer, after time.Time) (counts badRunCounts) {
-	for _, run := range x.BadRuns {
-		if !run.At.After(after) {
-			continue
-		}
-		if run.ID == p.ID {
-			counts.onID++
-		}
-		if run.Version == p.Version() && !run.Redeemed {
-			counts.onVersion++
-		}
-	}
-	return counts
 }

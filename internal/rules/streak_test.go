@@ -259,7 +259,7 @@ func TestPlace_ACrashIsPardonedIfItsProcessReturns(t *testing.T) {
 
 func TestPlace_BalancingGivesNothingToATroubledWorker(t *testing.T) {
 	t.Parallel()
-	for failed, moves := range map[int]bool{troubledAfter - 1: true, troubledAfter: false} {
+	for failed, moves := range map[int]bool{2: true, 3: false} {
 		c := newCrew(t)
 		c.join("a", "s{1..8}")
 		c.join("b", "s{1..8}")

@@ -71,3 +71,9 @@ func (d *Draft) VoidTokens(group string, upTo uint64) {
 	}
 	d.Restored = append(d.Restored, group)
 }
+
+// Gathering reports whether a new group still waits for more workers to join.
+func (t *Fleets) Gathering(group string) bool {
+	f := t.Get(group)
+	return f != nil && !f.GatheringSince.IsZero()
+}

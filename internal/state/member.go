@@ -42,5 +42,5 @@ func (d *Draft) PutMember(name string, m *Member) {
 
 // Declared reports whether a subscription is in its group's workload, or is a member.
 func (s *State) Declared(group, sub string) bool {
-	return s.Workloads.Declares(group, sub) || s.Members.Get(Name(group, sub)) != nil
+	return s.Workloads.Declares(group, sub) || s.Members.lookUp(group, sub) != nil
 }

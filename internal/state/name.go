@@ -5,6 +5,7 @@ import (
 	"math"
 	"net/url"
 	"strings"
+	"unsafe"
 
 	"github.com/coordsvc/coordsvc/internal/model"
 )
@@ -91,3 +92,12 @@ func keyAfter(part string) string { return part + "\x01" }
 func descending(n uint64) string { return EventName(math.MaxUint64 - n) }
 
 func fromDescending(key string) uint64 { return math.MaxUint64 - EventNumber(key) }
+
+// lookupKey is room on the stack for a name that is only looked up. A longer name moves to the heap.
+type lookupKey [256]byte
+
+// name is Name without an allocation. The result must not be stored, and is valid until the next call.
+func (k *lookupKey) name(parts ...string) string {
+	text := appendParts(k[:0], parts)
+	return unsafe.String(unsafe.SliceData(text), max(0, len(text)-len(sep))) //nolint:gosec // the buffer is not written meanwhile
+}

@@ -83,10 +83,10 @@ func (s *State) InOpenRange(group, sub string) bool {
 
 // Offered reports whether the offer with this id includes a subscription.
 func (s *State) Offered(group, id, sub string) bool {
-	if s.Offers.indexes[s.Offers.bySubscription].set.Contains(Name(group, sub, group, id)) {
+	if s.Offers.has(s.Offers.bySubscription, group, sub, group, id) {
 		return true
 	}
-	o := s.Offers.Get(Name(group, id))
+	o := s.Offers.lookUp(group, id)
 	begins := func(prefix string) bool { return strings.HasPrefix(sub, prefix) }
 	return o != nil && slices.ContainsFunc(o.Prefixes, begins) && s.Declared(group, sub)
 }

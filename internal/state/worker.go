@@ -179,7 +179,7 @@ func (s *State) reseat(group, id string, oldPart, newPart burden) {
 }
 
 func (s *State) workerAt(group, key string) *Peer {
-	return s.Peers.Get(Name(group, LastPart(key)))
+	return s.Peers.lookUp(group, LastPart(key))
 }
 
 // Candidates yields the workers that can serve a subscription and have free capacity. Workers with the same version and

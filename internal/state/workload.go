@@ -61,7 +61,7 @@ func (t *Workloads) Of(group string) model.Workload {
 
 // Declares reports whether a group's workload names a subscription.
 func (t *Workloads) Declares(group, sub string) bool {
-	return t.indexes[t.bySubscription].set.Contains(Name(group, sub, group))
+	return t.has(t.bySubscription, group, sub, group)
 }
 
 // PutWorkload writes a group's workload, and queues its subscriptions for placement. If w is nil, it deletes the

@@ -1,0 +1,112 @@
+package choice
+
+import (
+	"slices"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+const (
+	// BadRunWindow is how long a bad run counts against its worker and its version.
+	BadRunWindow = time.Hour
+	// badVersionAfter is how many bad runs make a subscription avoid a version.
+	badVersionAfter = 2
+	// A worker is troubled if troubledAfter different handlers have failed on it within troubledFor.
+	troubledAfter = 3
+	troubledFor   = 10 * time.Minute
+)
+
+// badRunCounts counts one subscription's bad runs on a worker's instance id, and on that worker's version.
+type badRunCounts struct{ onID, onVersion int }
+
+// countBadRuns counts the subscription's bad runs after a time, on a worker's id and on its version.
+func countBadRuns(x *state.Placement, p *state.Peer, after time.Time) (counts badRunCounts) {
+	for _, run := range x.BadRuns {
+		if !run.At.After(after) {
+			continue
+		}
+		if run.ID == p.ID {
+			counts.onID++
+		}
+		if run.Version == p.Version() && !run.Redeemed {
+			counts.onVersion++
+		}
+	}
+	return counts
+}
+
+// versionOnProbation returns the version on which the subscription's only and newest bad run was a failed preparation.
+// The next try should be on that version too, so that a bad version is found before its rollout goes on.
+func versionOnProbation(x *state.Placement) (version string, found bool) {
+	n := len(x.BadRuns)
+	if n == 0 || !x.BadRuns[n-1].Preparing || x.BadRuns[n-1].Redeemed {
+		return "", false
+	}
+	version = x.BadRuns[n-1].Version
+	onIt := func(run state.BadRun) bool { return run.Version == version && !run.Redeemed }
+	return version, !slices.ContainsFunc(x.BadRuns[:n-1], onIt)
+}
+
+func (c *Choice) badRuns(p *state.Peer) badRunCounts {
+	return countBadRuns(c.x, p, c.now.Add(-BadRunWindow))
+}
+
+func badRunsOn(c *Choice, p *state.Peer) int      { return c.badRuns(p).onID }
+func hasBadVersion(c *Choice, p *state.Peer) bool { return c.badRuns(p).onVersion >= badVersionAfter }
+func hasFailedAtIt(c *Choice, p *state.Peer) bool {
+	return c.x.FailedOn == p.ID || c.badRuns(p).onID > 1
+}
+
+func changesToBadVersion(c *Choice, p *state.Peer) bool {
+	return hasBadVersion(c, p) && p.Version() != c.owner.Version()
+}
+
+// leavesVersion keeps a subscription on its version after one failure. The retry shows whether the error was transient.
+func leavesVersion(c *Choice, p *state.Peer) bool {
+	if version, found := versionOnProbation(c.x); found {
+		return p.Version() != version
+	}
+	last := c.x.LastOfStreak()
+	return c.x.Streak == 1 && last.Failed && p.Version() != last.Version
+}
+
+func wasTried(c *Choice, p *state.Peer) bool { return Tried(c.x, p) }
+
+// Tried reports whether the subscription's current streak has a bad run on the given worker.
+func Tried(x *state.Placement, p *state.Peer) bool {
+	return slices.ContainsFunc(x.StreakRuns(), func(run state.BadRun) bool { return run.ID == p.ID })
+}
+
+// offersNoBetterChance is false for a version without an unredeemed bad run, as after a rollback. For a process that
+// started after the last bad run, fewer than badVersionAfter are enough. Without a version label, only such a new
+// process is better, and never during a rest.
+func offersNoBetterChance(c *Choice, p *state.Peer) bool {
+	newProcess := p.StartedAt.After(c.x.LastOfStreak().At)
+	if p.Version() == "" {
+		return !newProcess || c.x.Resting // every crash is followed by a new process
+	}
+	onVersion := countBadRuns(c.x, p, time.Time{}).onVersion
+	return onVersion > 0 && (!newProcess || onVersion >= badVersionAfter)
+}
+
+// isMoreTroubled is false if handlers have failed on the owner too. The workers are then probably not the cause.
+func isMoreTroubled(c *Choice, p *state.Peer) bool { return c.troubled(p) && !c.troubled(c.owner) }
+
+func (c *Choice) troubled(p *state.Peer) bool {
+	return c.Placements.FailedHandlers(p.Group, p.ID, c.now.Add(-troubledFor), troubledAfter) == troubledAfter
+}
+
+func isTooNew(c *Choice, p *state.Peer) bool {
+	return c.now.Sub(p.StartedAt) < LeastAge(c.State, p.Group)
+}
+
+// LeastAge returns how long a process must have run before balancing gives it work. It doubles with each recent crash
+// in the group. Otherwise a machine that crashes again and again would get healthy subscriptions after each restart.
+func LeastAge(s *state.State, group string) time.Duration {
+	crashes := s.Placements.CrashedProcesses(group)
+	if crashes == 0 {
+		return 0
+	}
+	return min(30*time.Second<<min(crashes-1, 10), 10*time.Minute)
+}

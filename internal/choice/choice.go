@@ -1,0 +1,142 @@
+package choice
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// Purpose is why the rules look for a worker.
+type Purpose uint16
+
+// The purposes.
+const (
+	// ToRun is for a subscription without an owner, or whose owner drains.
+	ToRun Purpose = 1 << iota
+	// ToMove is for an operator's move or restart without a named worker.
+	ToMove
+	// ToObey is for an operator's move to a named worker.
+	ToObey
+	// ToEvacuate is for a subscription whose owner is cordoned.
+	ToEvacuate
+	// ToBalance is for a move that evens out the loads.
+	ToBalance
+	// ToMakeRoom is for a move that frees a place for another subscription.
+	ToMakeRoom
+	// ToRetry asks for a worker that ends the wait after a bad run early.
+	ToRetry
+	// ToSwap asks for a worker that a failing subscription has not tried.
+	ToSwap
+
+	always = ^Purpose(0)
+	// placing has the purposes for which a subscription must leave its place, or has none.
+	placing = ToRun | ToMove | ToEvacuate
+	// elective has the purposes for which a subscription runs, and may stay.
+	elective = ToEvacuate | ToBalance | ToMakeRoom
+)
+
+// Choice compares workers for one subscription and one purpose.
+type Choice struct {
+	*state.State
+
+	now     time.Time
+	x       *state.Placement
+	purpose Purpose
+	fleet   *state.Fleet
+	// owner is nil if the subscription has none.
+	owner *state.Peer
+	// trialEnds is zero unless the subscription's trial limits the choice.
+	trialEnds time.Time
+}
+
+// For begins a choice. It is valid until the state changes.
+func For(s *state.State, now time.Time, x *state.Placement, purpose Purpose) *Choice {
+	return &Choice{
+		State: s, now: now, x: x, purpose: purpose, fleet: s.Fleets.Get(x.Group),
+		owner: s.Peers.Get(state.Name(x.Group, x.Owner.ID)), trialEnds: TrialUntil(s, now, x),
+	}
+}
+
+// maxObjections is the room for the table's rows in a judgement.
+const maxObjections = 24
+
+// judgement says how well one worker suits the subscription.
+type judgement struct {
+	worker *state.Peer
+	// veto is the first objection that forbids the worker, or nil.
+	veto *objection
+	// costs has the cost of each objection that ranks, in the order of the table.
+	costs [maxObjections]int
+}
+
+func (c *Choice) judge(p *state.Peer) judgement {
+	j := judgement{worker: p}
+	for i := range objections {
+		switch o := &objections[i]; {
+		case o.ranks&c.purpose != 0:
+			j.costs[i] = o.cost(c, p)
+		case o.forbids&c.purpose != 0 && o.cost(c, p) > 0:
+			j.veto = o
+			return j
+		}
+	}
+	return j
+}
+
+func (j *judgement) beats(other *judgement) bool {
+	return other.worker == nil ||
+		cmp.Or(slices.Compare(j.costs[:], other.costs[:]), cmp.Compare(j.worker.ID, other.worker.ID)) < 0
+}
+
+// Best returns the best worker, or nil if all are forbidden. It also returns nil while a new group waits for more
+// workers.
+//
+// For speed, it ranks only a few workers. Those with the same version and the same can_serve list are equivalent, and
+// an index sorts them by load. Only the least loaded ones of each such set are ranked.
+func (c *Choice) Best() *state.Peer {
+	if c.purpose&placing != 0 && (c.fleet == nil || c.Fleets.Gathering(c.x.Group)) {
+		return nil
+	}
+	var best judgement
+	for equivalent := range c.Candidates(c.x.Group, c.x.Subscription) {
+		left := c.candidates()
+		for p := range equivalent {
+			j := c.judge(p)
+			if j.veto != nil {
+				continue
+			}
+			if j.beats(&best) {
+				best = j
+			}
+			left--
+			if left == 0 {
+				break
+			}
+		}
+	}
+	return best.worker
+}
+
+// candidates returns how many equivalent workers are ranked: two, and one more for each that may be avoided.
+func (c *Choice) candidates() int {
+	switch {
+	case c.purpose&placing == 0:
+		return 1
+	case c.x.Failing():
+		return 100
+	}
+	return 2 + len(c.x.Abandoned) + len(c.x.BadRuns)
+}
+
+// Allows reports whether no objection forbids a worker.
+func (c *Choice) Allows(p *state.Peer) bool { return c.judge(p).veto == nil }
+
+// Refusal returns the words of the objection that forbids a worker, such as "is full", or "".
+func (c *Choice) Refusal(p *state.Peer) string {
+	if veto := c.judge(p).veto; veto != nil {
+		return veto.say(c, p)
+	}
+	return ""
+}

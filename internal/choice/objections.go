@@ -1,0 +1,82 @@
+package choice
+
+import (
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// objection is one reason against a worker.
+type objection struct {
+	// words continue a sentence that begins with the worker. detail, if set, continues the words.
+	words  string
+	detail func(*Choice, *state.Peer) string
+	// For the purposes in forbids, the worker gets nothing. For those in ranks, it gets the work if none is better.
+	forbids, ranks Purpose
+	// cost is 0 if the objection does not apply.
+	cost func(*Choice, *state.Peer) int
+}
+
+// objections is the whole policy. Of two rows that rank, the earlier one decides.
+var objections = []objection{
+	{words: "is ", detail: status, forbids: always, cost: when(isGone)},
+	{words: "is cordoned", forbids: always, cost: when(isCordoned)},
+	{words: "is stuck", forbids: always, cost: when(isStuck)},
+	{words: "does not offer it", forbids: always, cost: when(lacksOffer)},
+	{words: "refuses it: ", detail: refusal, forbids: always, cost: when(refuses)},
+	{words: "is its owner", forbids: ToMove, cost: when(isOwner)},
+	{words: "still runs it after a forced handover", forbids: ToMove | ToObey | elective, ranks: ToRun, cost: when(hangs)},
+	{words: "is full", forbids: always, cost: when(isFull)},
+	{words: "runs enough suspects of a crash", forbids: placing, cost: when(hasEnoughSuspects)},
+	{words: "offers no better chance", forbids: ToRetry, cost: when(offersNoBetterChance)},
+	{words: "was tried in this streak", forbids: ToSwap, cost: when(wasTried)},
+	{words: "has failed at it", forbids: elective, cost: when(hasFailedAtIt)},
+	{words: "would put it on a bad version", forbids: elective, cost: when(changesToBadVersion)},
+	{words: "has failing handlers", forbids: elective, cost: when(isMoreTroubled)},
+	{words: "is too new after crashes", forbids: ToBalance, cost: when(isTooNew)},
+	{words: "has a bad version", ranks: placing, cost: when(hasBadVersion)},
+	{words: "lacks the version on probation", ranks: placing, cost: when(leavesVersion)},
+	{words: "had more bad runs of it", ranks: placing, cost: badRunsOn},
+	{words: "is young", ranks: placing, cost: when(isYoung)},
+	{words: "is passed over in the rollout", ranks: placing, cost: when(isPassedOver)},
+	{words: "runs more suspects", ranks: placing, cost: blameOn},
+	{words: "has more load", ranks: always, cost: load},
+}
+
+func (o *objection) say(c *Choice, p *state.Peer) string {
+	if o.detail != nil {
+		return o.words + o.detail(c, p)
+	}
+	return o.words
+}
+
+func when(holds func(*Choice, *state.Peer) bool) func(*Choice, *state.Peer) int {
+	return func(c *Choice, p *state.Peer) int {
+		if holds(c, p) {
+			return 1
+		}
+		return 0
+	}
+}
+
+func status(_ *Choice, p *state.Peer) string   { return string(p.Status) }
+func isGone(_ *Choice, p *state.Peer) bool     { return p.Gone() }
+func isCordoned(_ *Choice, p *state.Peer) bool { return p.Cordoned() }
+func isStuck(_ *Choice, p *state.Peer) bool    { return p.Stuck != nil }
+func isOwner(c *Choice, p *state.Peer) bool    { return p.ID == c.x.Owner.ID }
+func hangs(c *Choice, p *state.Peer) bool      { return c.x.HangsOn(p) }
+func load(c *Choice, p *state.Peer) int        { return c.Placements.Load(p.Group, p.ID) }
+
+func isPassedOver(c *Choice, p *state.Peer) bool {
+	return !c.fleet.MixedSince.IsZero() && (p.Version() != c.fleet.NewestVersion || load(c, p) >= 2*c.fairShare())
+}
+
+// fairShare returns the mean load of the workers if all subscriptions run, rounded up to whole subscriptions.
+func (c *Choice) fairShare() int {
+	subscriptions := (c.Placements.Weight(c.x.Group)-1)/state.AverageWeight/c.Peers.Sharing(c.x.Group) + 1
+	return subscriptions * state.AverageWeight
+}
+
+func isYoung(c *Choice, p *state.Peer) bool {
+	return c.x.Streak > 0 && c.now.Sub(p.StartedAt) < time.Minute
+}

@@ -1,0 +1,48 @@
+package choice
+
+import (
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// Offers reports whether a worker may get more work, lists a subscription in can_serve, and has not refused it.
+// p may be nil.
+func Offers(s *state.State, p *state.Peer, x *state.Placement) bool {
+	c := Choice{State: s, x: x}
+	return p.Eligible() && !lacksOffer(&c, p) && !refuses(&c, p)
+}
+
+// Fits reports whether a worker Offers a subscription, and has room for it.
+func Fits(s *state.State, p *state.Peer, x *state.Placement) bool {
+	return Offers(s, p, x) && !isFull(&Choice{State: s, x: x}, p)
+}
+
+func lacksOffer(c *Choice, p *state.Peer) bool {
+	return p.Worker == nil || !c.Offered(p.Group, p.Worker.OfferID, c.x.Subscription)
+}
+
+func refuses(c *Choice, p *state.Peer) bool {
+	_, found := p.Worker.Refusals[c.x.Subscription]
+	return found
+}
+
+func refusal(c *Choice, p *state.Peer) string { return p.Worker.Refusals[c.x.Subscription] }
+
+// isFull counts the subscriptions that the worker is still stopping too. The worker's list must also stay within the
+// size limits of a heartbeat.
+func isFull(c *Choice, p *state.Peer) bool {
+	if c.purpose == ToObey && isOwner(c, p) {
+		return false
+	}
+	count := c.Placements.Count(p.Group, p.ID)
+	if c.x.Next == p.ID {
+		count-- // it already includes this subscription
+	}
+	names, bytes := c.Placements.ListSize(p.Group, p.ID)
+	if c.x.Preparer() == p.ID { // likewise
+		names--
+		bytes -= len(c.x.Subscription)
+	}
+	return count >= p.Worker.Capacity || names >= p.Worker.Capacity ||
+		bytes+len(c.x.Subscription) > model.DefaultLimits().SubscriptionsBytes
+}

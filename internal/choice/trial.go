@@ -1,0 +1,47 @@
+package choice
+
+import (
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// A trial finds the subscription that causes a crash by bisection. A worker may run suspects whose blame adds up to
+// half of WholeBlame, or a single suspect with any blame. So each further crash halves the number of suspects, even if
+// the group has only one worker. Suspects that fit on no worker wait until the running ones have proved healthy.
+
+// trialProofs limits the length of a trial. If the group has had no crash for trialProofs times the subscription's
+// Proof, the trial ends.
+const trialProofs = 3
+
+// TrialUntil returns when the rules must next look at a subscription's trial. It returns the zero time if the trial
+// does not limit the choice of a worker now.
+func TrialUntil(s *state.State, now time.Time, x *state.Placement) time.Time {
+	if !x.OnTrial() {
+		return time.Time{}
+	}
+	quiet := trialProofs * x.Proof()
+	crashed, found := s.Placements.FirstCrashAfter(x.Group, now.Add(-quiet))
+	if !found {
+		return time.Time{}
+	}
+	return crashed.Add(quiet)
+}
+
+func hasEnoughSuspects(c *Choice, p *state.Peer) bool {
+	if c.trialEnds.IsZero() {
+		return false
+	}
+	others := c.Placements.TrialOn(p.Group, p.ID)
+	if c.x.Next == p.ID {
+		others -= c.x.Blame()
+	}
+	return others > 0 && others+c.x.Blame() > state.WholeBlame/2
+}
+
+func blameOn(c *Choice, p *state.Peer) int {
+	if c.x.Blame() == 0 {
+		return 0
+	}
+	return c.Placements.BlameOn(p.Group, p.ID)
+}
