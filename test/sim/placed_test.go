@@ -41,6 +41,8 @@ type process struct {
 	// goneAt is the newest entry in which the service gave up on it.
 	goneAt                                uint64
 	dead, frozen, cut, leaving, everFroze bool
+	// unready is true if its newest answer says that its version is failing.
+	unready bool
 }
 
 type handler struct {
@@ -56,12 +58,13 @@ type handler struct {
 
 // letter is a request or an answer on its way.
 type letter struct {
-	number int
-	of     *process
-	sent   time.Time
-	hb     *model.Heartbeat
-	list   *model.ServeList
-	floors map[string]uint64
+	number  int
+	of      *process
+	sent    time.Time
+	hb      *model.Heartbeat
+	list    *model.ServeList
+	floors  map[string]uint64
+	unready bool
 }
 
 // fleet is a group whose work the service places, and the network between them.
@@ -74,6 +77,8 @@ type fleet struct {
 	// staged is the percentage of new processes that prepare, and loadTime how long a handler needs to load.
 	staged   int
 	loadTime time.Duration
+	// capacity is that of each worker, or 0.
+	capacity int
 	// realShare is the percentage of new processes that are real workers.
 	realShare int
 	// slowStop is how many nanoseconds more than usual their handlers need to stop.
@@ -147,6 +152,7 @@ func (f *fleet) send(p *process) {
 	hb := &model.Heartbeat{
 		Group: "g", InstanceID: p.ID, Incarnation: p.Incarnation, CanServe: p.canServe, Follows: int64(p.follows),
 		Timestamp: time.Now().Add(time.Duration(f.posted)), Labels: map[string]string{model.VersionLabel: p.version},
+		Capacity: int64(f.capacity),
 	}
 	for _, sub := range slices.Sorted(maps.Keys(p.running)) {
 		if h := p.running[sub]; h.started && !h.stopping {
@@ -182,7 +188,8 @@ func (f *fleet) deliver(at int) {
 			if err == nil {
 				f.inbox.Lock()
 				defer f.inbox.Unlock()
-				f.inbox.answers = append(f.inbox.answers, letter{l.number, l.of, l.sent, nil, reply.List, floors})
+				answer := letter{l.number, l.of, l.sent, nil, reply.List, floors, reply.VersionFailing}
+				f.inbox.answers = append(f.inbox.answers, answer)
 			}
 			return err
 		})
@@ -204,6 +211,7 @@ func (f *fleet) receive(l letter) {
 	p := l.of
 	if l.sent.After(p.answered) {
 		p.answered = l.sent
+		p.unready = l.unready
 	}
 	if l.list == nil || l.list.Revision < p.follows {
 		return

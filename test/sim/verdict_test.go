@@ -7,7 +7,6 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/query"
 )
 
@@ -47,16 +46,14 @@ func TestScenarioAGoodRolloutProgressesAndCompletes(t *testing.T) {
 
 func TestScenarioACanaryFailsItsRolloutUntilItIsUndone(t *testing.T) {
 	scenario(t, 3, 6, defaults, func(t *testing.T, f *fleet) {
-		w := f.watch(trouble{newVersions: 1, fate: func(_ string, p *process, _ time.Duration) fate {
-			return when(p.version == "new", fate{model.RunFailed, time.Second})
-		}})
+		w := f.watch(trouble{fate: badVersion(fails(1)), scripts: scripts{replace(1)}})
 		w.play(time.Minute)
 		f.checkServed()
 		report := f.rollout("")
 		assert.Equal(t, query.VerdictFailing, report.Verdict)
 		assert.Equal(t, []string{"s1", "s4"}, report.Versions[1].Failing)
 		assert.Equal(t, 4, report.Versions[1].BadRuns)
-		assert.InDelta(t, w.down["s1"].Seconds(), report.LongestGap.Seconds(), 1)
+		assert.InDelta(t, w.down["s1"], report.LongestGap.Seconds(), 1)
 
 		canary := f.living()[2]
 		f.kill(canary)
