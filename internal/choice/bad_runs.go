@@ -78,18 +78,6 @@ func Tried(x *state.Placement, p *state.Peer) bool {
 	return slices.ContainsFunc(x.StreakRuns(), func(run state.BadRun) bool { return run.ID == p.ID })
 }
 
-// offersNoBetterChance is false for a version without an unredeemed bad run, as after a rollback. For a process that
-// started after the last bad run, fewer than badVersionAfter are enough. Without a version label, only such a new
-// process is better, and never during a rest.
-func offersNoBetterChance(c *Choice, p *state.Peer) bool {
-	newProcess := p.StartedAt.After(c.x.LastOfStreak().At)
-	if p.Version() == "" {
-		return !newProcess || c.x.Resting // every crash is followed by a new process
-	}
-	onVersion := countBadRuns(c.x, p, time.Time{}).onVersion
-	return onVersion > 0 && (!newProcess || onVersion >= badVersionAfter)
-}
-
 // isMoreTroubled is false if handlers have failed on the owner too. The workers are then probably not the cause.
 func isMoreTroubled(c *Choice, p *state.Peer) bool { return c.troubled(p) && !c.troubled(c.owner) }
 
@@ -109,4 +97,8 @@ func LeastAge(s *state.State, group string) time.Duration {
 		return 0
 	}
 	return min(30*time.Second<<min(crashes-1, 10), 10*time.Minute)
+}
+
+func hasTriedVersion(c *Choice, p *state.Peer) bool {
+	return slices.ContainsFunc(c.x.StreakRuns(), func(run state.BadRun) bool { return run.Version == p.Version() })
 }

@@ -28,7 +28,7 @@ var objections = []objection{
 	{words: "still runs it after a forced handover", forbids: ToMove | ToObey | elective, ranks: ToRun, cost: when(hangs)},
 	{words: "is full", forbids: always, cost: when(isFull)},
 	{words: "runs enough suspects of a crash", forbids: placing, cost: when(hasEnoughSuspects)},
-	{words: "offers no better chance", forbids: ToRetry, cost: when(offersNoBetterChance)},
+	{words: "runs a version on which it has failed", forbids: ToRetry, cost: when(hasTriedVersion)},
 	{words: "was tried in this streak", forbids: ToSwap, cost: when(wasTried)},
 	{words: "has failed at it", forbids: elective, cost: when(hasFailedAtIt)},
 	{words: "would put it on a bad version", forbids: elective, cost: when(changesToBadVersion)},

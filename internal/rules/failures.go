@@ -10,17 +10,13 @@ import (
 
 // A subscription backs off in two ways:
 //
-//   - If its handler fails or does not start in time, it waits. The wait starts at one second, and doubles each time.
+//   - If its handler fails or does not start in time, it waits: see choice.RetryWait.
 //   - If its streak has three crashes or more, and it is the only suspect in the last one, it rests. The rest starts at
 //     one minute, and doubles each time.
 //
-// The rules compute both delays from stored counters, so they survive a failover. If a worker is available on which the
-// subscription may do better, either delay ends early: see mayDoBetter.
+// The rules compute both delays from stored counters, so they survive a failover. A worker of a version that the streak
+// has not tried ends either delay.
 const (
-	// maxRetryWait caps the wait after a failure.
-	maxRetryWait = 5 * time.Minute
-	// steadyAfter is how long a subscription must run so that its next failure has the shortest wait.
-	steadyAfter = time.Minute
 	// failureWindow is how long a handler's failure counts against its worker in balancing. Once a subscription has
 	// served for that long, the rules also clear its FailedOn and Failure.
 	failureWindow = 10 * time.Minute
@@ -34,10 +30,14 @@ const (
 // fail records that the handler failed, or did not start in time. It tells the owner to stop, because a late start
 // could still succeed.
 func (o *ownership) fail(reason string) {
-	if o.Phase == model.PhaseServing && o.d.Now.Sub(o.Since) >= steadyAfter {
+	steady := o.Phase == model.PhaseServing && o.d.Now.Sub(o.Since) >= choice.SteadyAfter
+	if steady {
 		o.Failures = 0
 	}
-	o.NotBefore = o.d.Now.Add(retryWait(o.Failures)).UTC()
+	if steady || o.RetryingSince.IsZero() {
+		o.RetryingSince = o.d.Now.UTC()
+	}
+	o.NotBefore = o.d.Now.Add(choice.RetryWait(o.Placement, o.Failures, o.d.Now.Sub(o.RetryingSince))).UTC()
 	o.Failures++
 	o.FailedOn = o.Owner.ID
 	o.Failure = reason
@@ -46,14 +46,11 @@ func (o *ownership) fail(reason string) {
 	o.convict(o.addBadRun(&run))
 }
 
-func retryWait(earlierFailures int) time.Duration {
-	return min(time.Second<<min(earlierFailures, 10), maxRetryWait)
-}
-
 // forgetFailures makes the subscription's backoff start from the beginning.
 func forgetFailures(x *state.Placement) {
 	x.RestCount = 0
 	x.Failures = 0
+	x.RetryingSince = time.Time{}
 	x.FailedOn = ""
 	x.Failure = ""
 }
@@ -90,7 +87,7 @@ func (o *ownership) endBackoff() {
 	o.NotBefore = time.Time{}
 }
 
-// endBackoffEarly ends a wait or a rest early if a worker can take the subscription and passes mayDoBetter.
+// endBackoffEarly ends a wait or a rest if a worker of an untried version can take the subscription, as after an undo.
 func (o *ownership) endBackoffEarly() {
 	if o.Streak == 0 || !o.BacksOff() {
 		return
@@ -98,4 +95,22 @@ func (o *ownership) endBackoffEarly() {
 	if o.choose(choice.ToRetry).Best() != nil {
 		o.endBackoff()
 	}
+}
+
+// wakeAfterRecoveries shortens the waits of the subscriptions whose streaks began together with one that has ended. It
+// returns false if the work must continue in the next ledger entry.
+func wakeAfterRecoveries(d *state.Draft) (done bool) {
+	for group, onset := range d.Recoveries() {
+		for old := range d.Placements.RetryingFrom(group, onset.Add(-choice.SameCause), onset.Add(choice.SameCause)) {
+			if d.Full() {
+				d.QueueRecovery(group, onset)
+				return false
+			}
+			x := *old
+			x.Failures = 0
+			x.NotBefore = earlier(x.NotBefore, d.Now.Add(choice.WakeWait(old)).UTC())
+			d.PutPlacement(x.Name(), &x)
+		}
+	}
+	return true
 }

@@ -68,13 +68,14 @@ func placementOf(d *state.Draft, group, sub string) *state.Placement {
 
 // reconcilePlacement advances a subscription by at most one phase. If the record changes, it is queued to be evaluated
 // again.
-func (r *Rules) reconcilePlacement(d *state.Draft, name string, events *batch) {
+func (r *Rules) reconcilePlacement(d *state.Draft, name string, events *batch, failures *failureBatch) {
 	group, sub := state.SplitName(name)
 	old := placementOf(d, group, sub)
 	if old == nil {
 		return
 	}
 	o := ownership{Placement: new(*old), r: r, d: d, workload: d.Workloads.Of(group), wanted: d.Wanted(group, sub)}
+	knownRuns := len(d.EndedRuns())
 	// Clear the fields that the steps below compute from scratch.
 	o.Waiting = false
 	o.Retired = false
@@ -98,6 +99,7 @@ func (r *Rules) reconcilePlacement(d *state.Draft, name string, events *batch) {
 			return
 		}
 	}
+	o.reportBadRuns(d.EndedRuns()[knownRuns:], failures)
 	o.checkPin()
 	o.forgetOldRuns()
 	o.updateAlarm(events)

@@ -22,9 +22,7 @@ func (r *Rules) Place(d *state.Draft) {
 	evaluated := 0
 	reconcile := func() (done bool) {
 		for name := range d.DirtyPlacements() {
-			known := len(d.EndedRuns())
-			r.reconcilePlacement(d, name, &events)
-			failures.add(d, d.EndedRuns()[known:])
+			r.reconcilePlacement(d, name, &events, &failures)
 			events.emit(d, 1)
 			evaluated++
 			if evaluated >= maxEvaluations || d.Full() {
@@ -34,7 +32,7 @@ func (r *Rules) Place(d *state.Draft) {
 		return true
 	}
 	d.QueueDrains()
-	if !r.reconcileFleets(d) || !reconcile() {
+	if !r.reconcileFleets(d) || !wakeAfterRecoveries(d) || !reconcile() {
 		return
 	}
 	// Workers often share a can_serve list. If no waiting subscription matches a list, remember that here, and skip the

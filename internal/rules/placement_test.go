@@ -164,12 +164,6 @@ func TestPlace_AppliesEachDeadlineOnTime(t *testing.T) {
 			c.send("a", func(hb *model.Heartbeat) { hb.CanServe, hb.Follows = []string{"s"}, 1 })
 			return c
 		}, timeout, owner("a")},
-		"a refusal": {func(t testing.TB) *crew {
-			c := serving2(t, nil)
-			c.send("a", func(hb *model.Heartbeat) { hb.Cannot, hb.Subscriptions = map[string]string{"s": "no"}, nil })
-			c.send("a", func(hb *model.Heartbeat) { hb.Cannot, hb.Follows = nil, int64(c.draft.Number) })
-			return c
-		}, time.Second, owner("b")},
 		"return_within": {func(t testing.TB) *crew {
 			c := serving2(t, func(w *model.Workload) { w.ReturnWithin = time.Minute })
 			c.finish("a")

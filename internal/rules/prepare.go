@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/choice"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -122,7 +123,7 @@ func (o *ownership) failPreparation(end model.RunEnd, reason string) {
 			earlier++
 		}
 	}
-	o.PrepareAfter = now.Add(retryWait(earlier))
+	o.PrepareAfter = now.Add(choice.RetryWait(o.Placement, earlier, 0))
 	untestedConfig := o.NewConfig && now.Sub(o.Run.ReadyAt) < state.LeastProof
 	convicts := !untestedConfig && (end == model.RunFailed || earlier > 0) // one lost node blames no version
 	o.keepBadRun(state.BadRun{

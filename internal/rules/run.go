@@ -81,6 +81,23 @@ func forgetRuns(d *state.Draft) {
 	}
 }
 
+// After reportedRuns bad runs in a row, a subscription is in at most one run.failed in each reportEvery. The history and
+// the metric have every run.
+const (
+	reportedRuns = 3
+	reportEvery  = time.Minute
+)
+
+func (o *ownership) reportBadRuns(ended []state.Run, failures *failureBatch) {
+	for i := range ended {
+		due := len(o.Attempts()) <= reportedRuns || o.d.Now.Sub(o.ReportedAt) >= reportEvery
+		if ended[i].End.Bad() && due {
+			o.ReportedAt = o.d.Now.UTC()
+			failures.add(o.d, &ended[i])
+		}
+	}
+}
+
 // failureBatch merges the bad runs of one worker into one run.failed event.
 type failureBatch []model.EventData
 
@@ -88,15 +105,7 @@ type failureBatch []model.EventData
 // only emitted events, so a larger batch could overfill the entry.
 const maxBatchedWorkers = 10
 
-func (b *failureBatch) add(d *state.Draft, ended []state.Run) {
-	for i := range ended {
-		if ended[i].End.Bad() {
-			b.addBad(d, &ended[i])
-		}
-	}
-}
-
-func (b *failureBatch) addBad(d *state.Draft, run *state.Run) {
+func (b *failureBatch) add(d *state.Draft, run *state.Run) {
 	i := slices.IndexFunc(*b, func(e model.EventData) bool {
 		return e.Group == run.Group && e.InstanceID == run.ID && e.Incarnation == run.Incarnation && e.End == run.End
 	})

@@ -39,9 +39,15 @@ func (o *ownership) addBadRun(run *state.Run) *state.BadRun {
 	return o.LastOfStreak()
 }
 
+// keepBadRun drops the oldest bad run if there are too many, but never the first of the streak.
 func (o *ownership) keepBadRun(bad state.BadRun) {
-	kept := o.BadRuns[max(0, len(o.BadRuns)-maxBadRuns+1):]
-	o.BadRuns = append(slices.Clone(kept), bad)
+	o.BadRuns = append(slices.Clone(o.BadRuns), bad)
+	switch {
+	case o.Streak >= maxBadRuns:
+		o.BadRuns = slices.Delete(o.BadRuns, 1, 2)
+	case len(o.BadRuns) > maxBadRuns:
+		o.BadRuns = o.BadRuns[1:]
+	}
 }
 
 // highestPosition returns the highest stream position that the current run or a bad run has reported, or nil. It
@@ -88,9 +94,13 @@ func (o *ownership) checkProof(owner *state.Peer) {
 	if !o.Unproved() || !o.ProvedBy(owner.LastSeen, o.lastWork()) {
 		return
 	}
+	if o.Streak > 0 {
+		o.d.QueueRecovery(o.Group, o.StreakRuns()[0].At)
+	}
 	o.Streak = 0
 	o.FirstFailing = nil
 	o.Failures = 0
+	o.RetryingSince = time.Time{}
 	o.RestCount = 0
 	o.editBadRuns(func(run *state.BadRun) {
 		if run.Version == o.Run.Version {
@@ -147,5 +157,6 @@ func (o *ownership) forgetOldRuns() {
 	}
 	if len(o.BadRuns) == 0 {
 		o.BadRuns = nil
+		o.ReportedAt = time.Time{}
 	}
 }

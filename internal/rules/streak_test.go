@@ -147,7 +147,7 @@ func TestPlace_SpreadsTheAccusedOverWorkers(t *testing.T) {
 	assert.Len(t, c.list("idle"), 2)
 }
 
-func TestPlace_OnlyAPromisingWorkerEndsABackoff(t *testing.T) {
+func TestPlace_OnlyAnUntriedVersionEndsABackoff(t *testing.T) {
 	t.Parallel()
 	failures := func(n int) func(*crew) {
 		return func(c *crew) {
@@ -169,13 +169,10 @@ func TestPlace_OnlyAPromisingWorkerEndsABackoff(t *testing.T) {
 		backOff        func(*crew)
 		ends           bool
 	}{
-		"a wait, another version":         {"v2", "v1", failures(5), true},
-		"a wait, a version with one":      {"v2", "v2", failures(1), true},
-		"a wait, a version with two":      {"v2", "v2", failures(2), false},
-		"a wait, a group with no version": {"", "", failures(5), true},
-		"a rest, another version":         {"v2", "v1", rests, true},
-		"a rest, the same version":        {"v2", "v2", rests, false},
-		"a rest, a group with no version": {"", "", rests, false},
+		"a wait, another version":  {"v2", "v1", failures(5), true},
+		"a wait, the same version": {"v2", "v2", failures(1), false},
+		"a rest, another version":  {"v2", "v1", rests, true},
+		"a rest, the same version": {"v2", "v2", rests, false},
 	} {
 		c := alone(t, tc.version)
 		tc.backOff(c)

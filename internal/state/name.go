@@ -5,6 +5,7 @@ import (
 	"math"
 	"net/url"
 	"strings"
+	"time"
 	"unsafe"
 
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -100,4 +101,10 @@ type lookupKey [256]byte
 func (k *lookupKey) name(parts ...string) string {
 	text := appendParts(k[:0], parts)
 	return unsafe.String(unsafe.SliceData(text), max(0, len(text)-len(sep))) //nolint:gosec // the buffer is not written meanwhile
+}
+
+// timeOfKey reads the timeKey with which a key begins.
+func timeOfKey(key string) time.Time {
+	first, _ := SplitName(key)
+	return time.Unix(0, 0).Add(time.Duration(EventNumber(first))).UTC()
 }

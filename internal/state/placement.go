@@ -88,8 +88,12 @@ type Placement struct {
 	// subscription's new bad runs count against no other version.
 	FirstFailing *string `json:"first_failing,omitempty"`
 	// Failures counts the handler's consecutive failures. Each one doubles the wait before the next grant. A run that
-	// proves healthy or lasts a minute resets the count.
+	// proves healthy or lasts a minute resets the count. So does the recovery of a subscription with the same cause.
 	Failures int `json:"failures,omitempty"`
+	// RetryingSince is the first failure since a run proved healthy or lasted a minute, or zero.
+	RetryingSince time.Time `json:"retrying_since,omitzero"`
+	// ReportedAt is when a bad run was last in the event run.failed.
+	ReportedAt time.Time `json:"reported_at,omitzero"`
 	// FailedOn and Failure are the instance id and the reason of the newest failure, for operators.
 	FailedOn string `json:"failed_on,omitempty"`
 	Failure  string `json:"failure,omitempty"`

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"reflect"
 	"slices"
+	"time"
 
 	"github.com/tidwall/btree"
 
@@ -24,6 +25,8 @@ type placementQueues struct {
 	// dirtyRuns names the records of ended runs to check for deletion, because newer runs may have replaced those runs.
 	dirtyRuns    btree.Set[string]
 	fleetChanges []FleetChange
+	// recoveries has the group and the start of each streak that has ended.
+	recoveries btree.Set[string]
 	// newWeights has the measured weights that are not stored yet, by the placement's name.
 	newWeights btree.Map[string, int]
 	// The queue of placements serves the groups round-robin. turnOf is the group being served, and turnLeft is how many
@@ -174,6 +177,22 @@ func (d *Draft) PopFleetChange() (c FleetChange, found bool) {
 	c = d.fleetChanges[0]
 	d.fleetChanges = d.fleetChanges[1:]
 	return c, true
+}
+
+// QueueRecovery tells the rules that a streak has ended, and when it began.
+func (d *Draft) QueueRecovery(group string, onset time.Time) {
+	d.recoveries.Insert(Name(group, timeKey(onset)))
+}
+
+// Recoveries pops and yields what QueueRecovery has queued.
+func (d *Draft) Recoveries() iter.Seq2[string, time.Time] {
+	return func(yield func(string, time.Time) bool) {
+		for key := range popAll(&d.recoveries) {
+			if group, onset := SplitName(key); !yield(group, timeOfKey(onset)) {
+				return
+			}
+		}
+	}
 }
 
 // QueueWeight makes the rules store a subscription's weight. 0 removes it.

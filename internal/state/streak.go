@@ -59,6 +59,16 @@ func (x *Placement) loaded() {
 // StreakRuns returns the bad runs since the subscription last proved itself, the newest last.
 func (x *Placement) StreakRuns() []BadRun { return x.BadRuns[len(x.BadRuns)-x.Streak:] }
 
+// Attempts returns the bad runs that the next choice must avoid: those of the streak, or else the preparations that have
+// failed since the newest grant.
+func (x *Placement) Attempts() []BadRun {
+	first := len(x.BadRuns) - x.Streak
+	for x.Streak == 0 && first > 0 && x.BadRuns[first-1].Preparing && x.BadRuns[first-1].Token >= x.Token {
+		first--
+	}
+	return x.BadRuns[first:]
+}
+
 // LastOfStreak returns the newest bad run, or nil if the subscription has proved itself since.
 func (x *Placement) LastOfStreak() *BadRun {
 	if x == nil || x.Streak == 0 {
@@ -148,8 +158,8 @@ func (x *Placement) OnTrial() bool { return x.Blame() > 0 && x.Proof() <= longes
 // streakIndexes are the indexes and tallies of Placements that derive from bad runs. A subscription without any has no
 // key in them.
 type streakIndexes struct {
-	unproved, backingOff, byCrashTime, byFailure, byFailingVersion indexID
-	blameCounts, suspectCounts, crashCounts                        tallyID
+	unproved, backingOff, byOnset, byCrashTime, byFailure, byFailingVersion indexID
+	blameCounts, suspectCounts, crashCounts                                 tallyID
 }
 
 // The names of the counters in blameCounts.
@@ -167,6 +177,11 @@ func (t *Placements) addStreakIndexes() {
 	t.backingOff = t.addIndex(func(x *Placement, keys *keyList) {
 		if x.BacksOff() {
 			keys.add()
+		}
+	})
+	t.byOnset = t.addIndex(func(x *Placement, keys *keyList) {
+		if x.Streak > 0 && x.Failures > 0 && x.BacksOff() && !x.Resting {
+			keys.add(x.Group, timeKey(x.StreakRuns()[0].At))
 		}
 	})
 	t.byCrashTime = t.addIndex(func(x *Placement, keys *keyList) {
@@ -268,10 +283,26 @@ func (t *Placements) BackingOff(group string) iter.Seq[*Placement] {
 	}
 }
 
+// RetryingFrom yields the subscriptions that wait after a failure, and whose streaks began in a period. The caller must
+// reset the Failures of each, so a mass recovery visits a subscription only once.
+func (t *Placements) RetryingFrom(group string, from, to time.Time) iter.Seq[*Placement] {
+	return func(yield func(*Placement) bool) {
+		for {
+			key, found := t.span(t.byOnset, group).first(timeKey(from))
+			if !found || key > keyAfter(timeKey(to)) {
+				return
+			}
+			if _, x := t.readSortKey(key); !yield(x) {
+				return
+			}
+		}
+	}
+}
+
 // FirstCrashAfter returns the time of a group's earliest crash after the given time.
 func (t *Placements) FirstCrashAfter(group string, after time.Time) (at time.Time, found bool) {
 	key, found := t.span(t.byCrashTime, group).first(keyAfter(timeKey(after)))
-	return time.Unix(0, 0).Add(time.Duration(EventNumber(Parts(key)[0]))), found
+	return timeOfKey(key), found
 }
 
 // CrashedProcesses counts the processes in the remembered crashes of a group's subscriptions.

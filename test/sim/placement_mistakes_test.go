@@ -79,7 +79,10 @@ var placementMistakes = []mistake{
 	},
 	{"a lost successor is awaited", prepare, "case !p.Eligible() ||", "case p == nil || p.Worker == nil ||"},
 	{"a preparation outlasts the drain", prepare, ", o.mustLeave(owner):", ":"},
-	{"a failed preparation is repeated at once", prepare, "now.Add(retryWait(earlier))", "time.Time{}"},
+	{
+		"a failed preparation is repeated at once", prepare,
+		"now.Add(choice.RetryWait(o.Placement, earlier, 0))", "time.Time{}",
+	},
 	{"a failed preparation convicts no version", prepare, "Convicts: convicts", "Convicts: convicts && false"},
 	{"preparations do not count as moving", "state/placements.go", " || x.Preparation != nil) {", ") {"},
 	{"an old token starts with a new config", "rules/serve.go", "case !configOutdated(s, x):", "default:"},
@@ -138,7 +141,7 @@ var runMistakes = []mistake{
 	{"the accused stay together", objections, "ranks: placing, cost: blameOn", "cost: blameOn"},
 	{"a failing subscription waits for its worker", ownership, "ReturnWithin > 0 && !o.Failing()", "ReturnWithin > 0"},
 	{"no worker ends a backoff", free, "	o.endBackoffEarly()\n", ""},
-	{"a new process ends a rest", "choice/bad_runs.go", "!newProcess || c.x.Resting", "!newProcess"},
+	{"any worker ends a backoff", objections, "forbids: ToRetry, ", ""},
 	{"all subscriptions of a crashed worker rest", failures, "bad.Accused == 1 &&", ""},
 	{
 		"no subscription is on trial", objections,
@@ -156,4 +159,7 @@ var runMistakes = []mistake{
 		"when(isMoreTroubled)", "func(*Choice, *state.Peer) int { return 0 }",
 	},
 	{"a crashing machine gets more after each start", "choice/bad_runs.go", "if crashes == 0 {", "if crashes >= 0 {"},
+	{"retries stay in step", "choice/retry.go", "wait - jitter(x, wait/2)", "wait"},
+	{"a recovery wakes no other streak", streak, "o.d.QueueRecovery(o.Group, o.StreakRuns()[0].At)", ""},
+	{"every retry is in the journal", "rules/run.go", "End.Bad() && due {", "End.Bad() && (due || true) {"},
 }

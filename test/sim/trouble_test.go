@@ -12,6 +12,11 @@ func TestTroubleThatAllWorkersShare(t *testing.T) {
 			figures{ends: 67, down: 81, runs: 14, even: 14},
 		},
 		{
+			"an outage, one name",
+			trouble{workers: 2, names: 1, fate: outage(0, 300)},
+			figures{ends: 300, down: 316, runs: 16, even: 16},
+		},
+		{
 			"a lone worker exits for 300 s",
 			trouble{workers: 1, names: 64, dies: allExit},
 			figures{ends: 300, down: 301, runs: 26, even: 26},
