@@ -49,14 +49,18 @@ type Choice struct {
 	owner *state.Peer
 	// trialEnds is zero unless the subscription's trial limits the choice.
 	trialEnds time.Time
+	// trialWaits is true if a less suspected subscription has yet to get its trial.
+	trialWaits bool
 }
 
 // For begins a choice. It is valid until the state changes.
 func For(s *state.State, now time.Time, x *state.Placement, purpose Purpose) *Choice {
-	return &Choice{
+	c := &Choice{
 		State: s, now: now, x: x, purpose: purpose, fleet: s.Fleets.Get(x.Group),
 		owner: s.Peers.Get(state.Name(x.Group, x.Owner.ID)), trialEnds: TrialUntil(s, now, x),
 	}
+	c.trialWaits = !c.trialEnds.IsZero() && s.Placements.LeastBlameAwaitingTrial(x.Group) < x.Blame()
+	return c
 }
 
 // maxObjections is the room for the table's rows in a judgement.

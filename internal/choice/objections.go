@@ -27,6 +27,7 @@ var objections = []objection{
 	{words: "is its owner", forbids: ToMove, cost: when(isOwner)},
 	{words: "still runs it after a forced handover", forbids: ToMove | ToObey | elective, ranks: ToRun, cost: when(hangs)},
 	{words: "is full", forbids: always, cost: when(isFull)},
+	{words: "first tries the subscriptions that are less suspected", forbids: ToRun, cost: when(waitsForLessSuspected)},
 	{words: "runs enough suspects of a crash", forbids: placing, cost: when(hasEnoughSuspects)},
 	{words: "runs a version on which it has failed", forbids: ToRetry, cost: when(hasTriedVersion)},
 	{words: "was tried in this streak", forbids: ToSwap, cost: when(wasTried)},

@@ -9,6 +9,7 @@ import (
 // A trial finds the subscription that causes a crash by bisection. A worker may run suspects whose blame adds up to
 // half of WholeBlame, or a single suspect with any blame. So each further crash halves the number of suspects, even if
 // the group has only one worker. Suspects that fit on no worker wait until the running ones have proved healthy.
+// The less suspected go first.
 
 // trialProofs limits the length of a trial. If the group has had no crash for trialProofs times the subscription's
 // Proof, the trial ends.
@@ -44,4 +45,44 @@ func blameOn(c *Choice, p *state.Peer) int {
 		return 0
 	}
 	return c.Placements.BlameOn(p.Group, p.ID)
+}
+
+func waitsForLessSuspected(c *Choice, _ *state.Peer) bool { return c.trialWaits }
+
+const (
+	// RestAfter is how many crashes a subscription has in its streak before it can rest.
+	RestAfter   = 3
+	firstRest   = time.Minute
+	longestRest = 16 * time.Minute
+)
+
+// Rest returns the length of a killer's rest.
+func Rest(earlierRests int) time.Duration { return doubled(firstRest, earlierRests, longestRest) }
+
+// IsKiller reports whether a subscription must rest after the crash that its streak has just recorded. It must be the
+// only suspect, and another subscription must have lasted for its Proof. If everything crashes, nothing rests.
+func IsKiller(s *state.State, x *state.Placement, crashedAt time.Time) bool {
+	crash := x.LastOfStreak()
+	if crash.Accused != 1 || x.Crashes() < RestAfter {
+		return false
+	}
+	proof := x.Proof()
+	for _, other := range s.Placements.All(x.Group) {
+		if other.Subscription != x.Subscription && lastedUntil(other, crash.Process, crashedAt) >= proof {
+			return true
+		}
+	}
+	return false
+}
+
+// lastedUntil returns how long a subscription is known to have run when a process crashed. An unproved run elsewhere
+// does not count, because its process may be dead too.
+func lastedUntil(x *state.Placement, crashed state.Process, at time.Time) time.Duration {
+	if last := x.LastOfStreak(); last != nil && last.Process == crashed && !last.Failed {
+		return last.Lasted
+	}
+	if x.ServingOn() != "" && (x.Streak == 0 || x.Owner == crashed) {
+		return at.Sub(x.Since)
+	}
+	return 0
 }

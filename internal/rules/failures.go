@@ -11,8 +11,7 @@ import (
 // A subscription backs off in two ways:
 //
 //   - If its handler fails or does not start in time, it waits: see choice.RetryWait.
-//   - If its streak has three crashes or more, and it is the only suspect in the last one, it rests. The rest starts at
-//     one minute, and doubles each time.
+//   - If its streak has three crashes or more, and it is the only suspect in the last one, it rests: see choice.IsKiller.
 //
 // The rules compute both delays from stored counters, so they survive a failover. A worker of a version that the streak
 // has not tried ends either delay.
@@ -20,11 +19,6 @@ const (
 	// failureWindow is how long a handler's failure counts against its worker in balancing. Once a subscription has
 	// served for that long, the rules also clear its FailedOn and Failure.
 	failureWindow = 10 * time.Minute
-	// restAfter is how many crashes a subscription has in its streak before it rests.
-	restAfter = 3
-	// maxRests is how many consecutive rests have a time limit. Later ones have none: they last until an operator
-	// resumes the subscription, or the rules end them early.
-	maxRests = 5
 )
 
 // fail records that the handler failed, or did not start in time. It tells the owner to stop, because a late start
@@ -64,22 +58,20 @@ func (o *ownership) crash(p *state.Peer) {
 		return // the worker had died before the grant
 	}
 	bad := o.addBadRun(&run)
-	if most, accused := o.d.Placements.Suspects(o.Group, o.Owner); o.Crashes() == most {
+	switch most, accused := o.d.Placements.Suspects(o.Group, o.Owner); {
+	case o.Crashes() == most:
 		bad.Accused = accused
 		o.convict(bad)
+	case accused == 1 && most >= choice.RestAfter:
+		// The least blame keeps it apart from the suspect until it has proved healthy. Otherwise the two could crash
+		// together for ever, and no run would last to show the contrast.
+		bad.Accused = state.WholeBlame
 	}
-	if bad.Accused == 1 && o.Crashes() >= restAfter {
-		o.rest()
+	if choice.IsKiller(&o.d.State, o.Placement, run.EndedAt) {
+		o.Resting = true
+		o.NotBefore = o.d.Now.Add(choice.Rest(o.RestCount)).UTC()
+		o.RestCount++
 	}
-}
-
-func (o *ownership) rest() {
-	o.Resting = true
-	o.NotBefore = time.Time{}
-	if o.RestCount < maxRests {
-		o.NotBefore = o.d.Now.Add(time.Minute << o.RestCount).UTC()
-	}
-	o.RestCount++
 }
 
 func (o *ownership) endBackoff() {

@@ -138,6 +138,9 @@ func (o *ownership) endWaits(events *batch) {
 		o.endPause()
 		events.add(o.Placement, model.EventSubscriptionResumed, "expired")
 	}
+	if o.Resting && o.NotBefore.IsZero() { // a released version lets the sixth rest wait for an operator
+		o.NotBefore = o.Since.Add(choice.Rest(o.RestCount))
+	}
 	awaitsInVain := o.AwaitsReturn && o.peer(o.Last).Cordoned()
 	if awaitsInVain || !o.NotBefore.IsZero() && !o.waitsUntil(o.NotBefore) {
 		o.endBackoff()

@@ -319,28 +319,6 @@ func TestForceHandover_IsNeededIfAHandlerNeverStops(t *testing.T) {
 	assert.Equal(t, []string{"s"}, c.list("b"))
 }
 
-func TestPlace_CrashLoopBacksOffThenNeedsAnOperator(t *testing.T) {
-	t.Parallel()
-	c := newCrew(t)
-	c.join("a", "s")
-	c.wait(gatherFor)
-	crash := func() { c.obey("a"); c.join("a", "s") }
-	crash()
-	crash()
-	for minutes := 1; minutes <= 16; minutes *= 2 {
-		require.Equal(t, []string{"s"}, c.list("a"))
-		crash()
-		c.wait(time.Duration(minutes)*time.Minute - 1)
-		require.Empty(t, c.list("a"), minutes)
-		c.wait(1)
-	}
-	crash()
-	c.wait(time.Hour)
-	require.Empty(t, c.list("a"))
-	require.True(t, c.edit(model.RemedyResume, "s"))
-	assert.Equal(t, []string{"s"}, c.list("a"))
-}
-
 func TestPlace_RebalancesAfterTenMinutesOfChurn(t *testing.T) {
 	t.Parallel()
 	c := newCrew(t)

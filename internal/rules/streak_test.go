@@ -157,13 +157,7 @@ func TestPlace_OnlyAnUntriedVersionEndsABackoff(t *testing.T) {
 			c.fail("a", "s")
 		}
 	}
-	rests := func(c *crew) {
-		for range restAfter {
-			c.obey("a")
-			c.wait(time.Second)
-			c.joinAs(c.peer("a").Version(), "a", "s")
-		}
-	}
+	rests := func(c *crew) { c.witness("v2"); c.crashes(3) }
 	for name, tc := range map[string]struct {
 		version, joins string
 		backOff        func(*crew)
@@ -223,7 +217,7 @@ func TestPlace_EachCrashHalvesTheSuspectsOfALoneWorker(t *testing.T) {
 		granted = append(granted, len(c.list("a")))
 		c.join("a", "s{001..256}")
 	}
-	assert.Equal(t, []int{256, 256, 128, 64, 32, 16}, granted)
+	assert.Equal(t, []int{256, 256, 128, 128, 64, 64}, granted, "the less suspected half goes first")
 	for _, x := range c.draft.Placements.All() {
 		require.False(t, x.Resting, "none is accused alone")
 	}
@@ -245,7 +239,7 @@ func TestPlace_ATrialEndsWhenTheGroupIsCalm(t *testing.T) {
 func TestPlace_ACrashIsPardonedIfItsProcessReturns(t *testing.T) {
 	t.Parallel()
 	c := alone(t, "")
-	for range restAfter + 1 {
+	for range 4 {
 		c.beating["a"] = c.vanish("a")
 		c.send("a", func(*model.Heartbeat) {})
 		c.obey("a")

@@ -101,7 +101,7 @@ type Placement struct {
 	// as long as the previous one.
 	RestCount int `json:"rests,omitempty"`
 	// Resting is true while the subscription is on hold, because it may have crashed several owners. No worker gets it
-	// before NotBefore. If NotBefore is zero, the hold lasts until an operator ends it.
+	// before NotBefore.
 	Resting bool `json:"resting,omitempty"`
 	// Crashed is true if the last owner disappeared without announcing a shutdown. It is cleared when the subscription
 	// gets a new owner.

@@ -250,6 +250,9 @@ func (d *Draft) PutPlacement(name string, x *Placement) {
 	if id := old.ChargedTo(); id != "" && (id != x.ChargedTo() || old.OnTrial() && !x.OnTrial()) {
 		d.dirtyWorkers.Insert(Name(group, id))
 	}
+	if old.awaitsTrial() && !x.awaitsTrial() {
+		d.markNextSuspects(group, old.Blame())
+	}
 	if old.Owned() && !x.Owned() {
 		d.dirtyWorkers.Insert(Name(group, old.Owner.ID))
 		d.markReserved(Name(group, old.Owner.ID))

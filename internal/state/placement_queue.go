@@ -49,8 +49,7 @@ func (d *Draft) behindIn(group string) bool {
 // markHandover queues a placement, ahead of the others if it has no owner, or its owner was told to stop it.
 func (d *Draft) markHandover(name string, x *Placement) {
 	d.dirtyPlacements.Insert(name)
-	// Suspects of a crash keep their order. Otherwise the search for the poisoned one keeps the others down for longer.
-	if x != nil && !x.Running() && !x.OnTrial() {
+	if x != nil && !x.Running() {
 		d.dirtyHandovers.Insert(name)
 	}
 }

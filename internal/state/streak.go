@@ -152,14 +152,14 @@ func (x *Placement) Blame() int {
 }
 
 // OnTrial reports whether the subscription is a suspect in its last crash, and can prove healthy within longestTrial.
-// The rules limit how many such subscriptions share a worker: see rules/failures.go.
+// The rules limit how many such subscriptions share a worker: see choice/trial.go.
 func (x *Placement) OnTrial() bool { return x.Blame() > 0 && x.Proof() <= longestTrial }
 
 // streakIndexes are the indexes and tallies of Placements that derive from bad runs. A subscription without any has no
 // key in them.
 type streakIndexes struct {
-	unproved, backingOff, byOnset, byCrashTime, byFailure, byFailingVersion indexID
-	blameCounts, suspectCounts, crashCounts                                 tallyID
+	unproved, backingOff, awaitingTrial, byOnset, byCrashTime, byFailure, byFailingVersion indexID
+	blameCounts, suspectCounts, crashCounts                                                tallyID
 }
 
 // The names of the counters in blameCounts.
@@ -177,6 +177,11 @@ func (t *Placements) addStreakIndexes() {
 	t.backingOff = t.addIndex(func(x *Placement, keys *keyList) {
 		if x.BacksOff() {
 			keys.add()
+		}
+	})
+	t.awaitingTrial = t.addIndex(func(x *Placement, keys *keyList) {
+		if x.awaitsTrial() {
+			keys.add(x.Group, EventName(uint64(x.Blame())))
 		}
 	})
 	t.byOnset = t.addIndex(func(x *Placement, keys *keyList) {
@@ -256,6 +261,27 @@ func (t *Placements) BlameOn(group, id string) int {
 // TrialOn adds up the blame of a worker's subscriptions that are on trial.
 func (t *Placements) TrialOn(group, id string) int {
 	return t.counted(t.blameCounts, group, id, trialBlame)
+}
+
+func (x *Placement) awaitsTrial() bool {
+	return x.OnTrial() && !x.Owned() && !x.Resting && x.NotBefore.IsZero() && x.Pause == nil
+}
+
+// LeastBlameAwaitingTrial looks at a group's suspects without an owner. If there is none, it returns WholeBlame.
+func (t *Placements) LeastBlameAwaitingTrial(group string) int {
+	if x := firstRecord(&t.Table, t.awaitingTrial, group); x != nil {
+		return x.Blame()
+	}
+	return WholeBlame
+}
+
+// markNextSuspects queues the suspects that have waited for the last one with the given blame.
+func (d *Draft) markNextSuspects(group string, blame int) {
+	if least := d.Placements.LeastBlameAwaitingTrial(group); least > blame {
+		for name := range d.Placements.keysUnder(d.Placements.awaitingTrial, group, EventName(uint64(least))) {
+			d.dirtyPlacements.Insert(name)
+		}
+	}
 }
 
 // Unproved yields the subscriptions of a worker that are unproved.

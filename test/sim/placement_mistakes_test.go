@@ -142,7 +142,7 @@ var runMistakes = []mistake{
 	{"a failing subscription waits for its worker", ownership, "ReturnWithin > 0 && !o.Failing()", "ReturnWithin > 0"},
 	{"no worker ends a backoff", free, "	o.endBackoffEarly()\n", ""},
 	{"any worker ends a backoff", objections, "forbids: ToRetry, ", ""},
-	{"all subscriptions of a crashed worker rest", failures, "bad.Accused == 1 &&", ""},
+	{"all subscriptions of a crashed worker rest", "choice/trial.go", "crash.Accused != 1 || ", ""},
 	{
 		"no subscription is on trial", objections,
 		"when(hasEnoughSuspects)", "func(*Choice, *state.Peer) int { return 0 }",
@@ -162,4 +162,13 @@ var runMistakes = []mistake{
 	{"retries stay in step", "choice/retry.go", "wait - jitter(x, wait/2)", "wait"},
 	{"a recovery wakes no other streak", streak, "o.d.QueueRecovery(o.Group, o.StreakRuns()[0].At)", ""},
 	{"every retry is in the journal", "rules/run.go", "End.Bad() && due {", "End.Bad() && (due || true) {"},
+	{
+		"a lone suspect rests without a contrast", "choice/trial.go",
+		"crashedAt) >= proof {", "crashedAt) >= 0*proof {",
+	},
+	{
+		"the most suspected go first", objections,
+		"forbids: ToRun, cost: when(waitsForLessSuspected)", "cost: when(waitsForLessSuspected)",
+	},
+	{"a lone suspect takes the others down for ever", failures, "bad.Accused = state.WholeBlame", ""},
 }

@@ -28,3 +28,16 @@ func TestTroubleEndsWithinSecondsOfTheUndoOfABadRollout(t *testing.T) {
 		})
 	}
 }
+
+func TestTroubleAFixForPoisonCrashesNoOldWorker(t *testing.T) {
+	scenario(t, 3, 12, defaults, func(t *testing.T, f *fleet) {
+		killsOld := where(crashes(1), func(a attempt) bool { return a.n == 1 && a.version == "old" })
+		w := f.watch(trouble{fate: killsOld})
+		w.play(100 * time.Minute)
+		fix := w.join("new")
+		processes := len(f.processes)
+		w.play(time.Minute)
+		assert.Len(t, f.processes, processes)
+		assert.Contains(t, fix.running, "s1")
+	})
+}

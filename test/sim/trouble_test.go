@@ -22,6 +22,11 @@ func TestTroubleThatAllWorkersShare(t *testing.T) {
 			figures{ends: 300, down: 301, runs: 26, even: 26},
 		},
 		{
+			"workers with work exit for 40 s",
+			trouble{workers: 6, names: 6, fate: where(crashes(1), func(a attempt) bool { return a.now < 40 })},
+			figures{ends: 40, down: 40},
+		},
+		{
 			"pollers fail every 200 s",
 			trouble{
 				workers: 3, names: 6,

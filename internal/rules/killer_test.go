@@ -1,0 +1,80 @@
+package rules
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// witness starts a worker whose own subscription has run for a minute.
+func (c *crew) witness(version string) {
+	c.joinAs(version, "witness", "u")
+	c.obey("witness")
+	c.wait(time.Minute)
+}
+
+// crashes lets "a" start its list, and restart.
+func (c *crew) crashes(times int) {
+	for range times {
+		c.obey("a")
+		c.joinAs(c.peer("a").Version(), "a", c.beating["a"].CanServe...)
+		c.wait(time.Nanosecond)
+	}
+}
+
+func TestCrash_AKillerRestsForUpTo16MinutesAndNeedsNoOperator(t *testing.T) {
+	t.Parallel()
+	c := alone(t, "")
+	c.witness("")
+	c.crashes(2)
+	for _, minutes := range []time.Duration{1, 2, 4, 8, 16, 16, 16} {
+		require.Equal(t, []string{"s"}, c.list("a"))
+		c.crashes(1)
+		c.wait(minutes*time.Minute - 2)
+		require.Empty(t, c.list("a"), minutes)
+		c.wait(1)
+	}
+}
+
+func TestCrash_NothingRestsIfNothingLasts(t *testing.T) {
+	t.Parallel()
+	c := alone(t, "")
+	c.crashes(10)
+	assert.Equal(t, []string{"s"}, c.list("a"))
+}
+
+func TestCrash_ALoneSuspectLetsTheOthersProveThemselves(t *testing.T) {
+	t.Parallel()
+	c := alone(t, "")
+	c.crashes(3)
+	c.declare(nil, "s", "u")
+	c.send("a", func(hb *model.Heartbeat) { hb.CanServe = []string{"s", "u"} })
+	for range 3 {
+		if slices.Contains(c.list("a"), "s") {
+			c.crashes(1)
+		}
+	}
+	require.Equal(t, []string{"u"}, c.list("a"))
+	c.obey("a")
+	c.wait(10 * time.Second)
+	c.obey("a")
+	c.crashes(1)
+	assert.True(t, c.record("s").Resting)
+}
+
+func TestEndWaits_EndsTheEndlessRestOfAReleasedRecord(t *testing.T) {
+	t.Parallel()
+	c := alone(t, "")
+	c.fail("a", "s")
+	c.change("s", func(x *state.Placement) { x.Resting, x.RestCount, x.NotBefore = true, 6, time.Time{} })
+	c.wait(16*time.Minute - 1)
+	require.Empty(t, c.list("a"))
+	c.wait(1)
+	assert.Equal(t, []string{"s"}, c.list("a"))
+}
