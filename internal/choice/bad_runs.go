@@ -12,9 +12,6 @@ const (
 	BadRunWindow = time.Hour
 	// badVersionAfter is how many bad runs make a subscription avoid a version.
 	badVersionAfter = 2
-	// A worker is troubled if troubledAfter different handlers have failed on it within troubledFor.
-	troubledAfter = 3
-	troubledFor   = 10 * time.Minute
 )
 
 // badRunCounts counts one subscription's bad runs on a worker's instance id, and on that worker's version.
@@ -54,13 +51,6 @@ func (c *Choice) badRuns(p *state.Peer) badRunCounts {
 
 func badRunsOn(c *Choice, p *state.Peer) int      { return c.badRuns(p).onID }
 func hasBadVersion(c *Choice, p *state.Peer) bool { return c.badRuns(p).onVersion >= badVersionAfter }
-func hasFailedAtIt(c *Choice, p *state.Peer) bool {
-	return c.x.FailedOn == p.ID || c.badRuns(p).onID > 1
-}
-
-func changesToBadVersion(c *Choice, p *state.Peer) bool {
-	return hasBadVersion(c, p) && p.Version() != c.owner.Version()
-}
 
 // leavesVersion keeps a subscription on its version after one failure. The retry shows whether the error was transient.
 func leavesVersion(c *Choice, p *state.Peer) bool {
@@ -76,27 +66,6 @@ func wasTried(c *Choice, p *state.Peer) bool { return Tried(c.x, p) }
 // Tried reports whether the subscription's current streak has a bad run on the given worker.
 func Tried(x *state.Placement, p *state.Peer) bool {
 	return slices.ContainsFunc(x.StreakRuns(), func(run state.BadRun) bool { return run.ID == p.ID })
-}
-
-// isMoreTroubled is false if handlers have failed on the owner too. The workers are then probably not the cause.
-func isMoreTroubled(c *Choice, p *state.Peer) bool { return c.troubled(p) && !c.troubled(c.owner) }
-
-func (c *Choice) troubled(p *state.Peer) bool {
-	return c.Placements.FailedHandlers(p.Group, p.ID, c.now.Add(-troubledFor), troubledAfter) == troubledAfter
-}
-
-func isTooNew(c *Choice, p *state.Peer) bool {
-	return c.now.Sub(p.StartedAt) < LeastAge(c.State, p.Group)
-}
-
-// LeastAge returns how long a process must have run before balancing gives it work. It doubles with each recent crash
-// in the group. Otherwise a machine that crashes again and again would get healthy subscriptions after each restart.
-func LeastAge(s *state.State, group string) time.Duration {
-	crashes := s.Placements.CrashedProcesses(group)
-	if crashes == 0 {
-		return 0
-	}
-	return min(30*time.Second<<min(crashes-1, 10), 10*time.Minute)
 }
 
 func hasTriedVersion(c *Choice, p *state.Peer) bool {

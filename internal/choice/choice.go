@@ -34,33 +34,46 @@ const (
 	// placing has the purposes for which a subscription must leave its place, or has none.
 	placing = ToRun | ToMove | ToEvacuate
 	// elective has the purposes for which a subscription runs, and may stay.
-	elective = ToEvacuate | ToBalance | ToMakeRoom
+	elective = ToBalance | ToMakeRoom
 )
 
-// Choice compares workers for one subscription and one purpose.
+// Choice compares workers for one purpose.
 type Choice struct {
 	*state.State
 
 	now     time.Time
-	x       *state.Placement
+	group   string
 	purpose Purpose
-	fleet   *state.Fleet
-	// owner is nil if the subscription has none.
-	owner *state.Peer
+	// x is nil in a choice for the whole group.
+	x *state.Placement
+	// Again is the earliest time at which an objection lapses that has forbidden a worker, or zero.
+	Again time.Time
+
+	// The other fields are read once, for all workers.
+	fleet        *state.Fleet
+	lostSetbacks [state.MostSetbacks + 1]time.Time
 	// trialEnds is zero unless the subscription's trial limits the choice.
 	trialEnds time.Time
 	// trialWaits is true if a less suspected subscription has yet to get its trial.
 	trialWaits bool
 }
 
-// For begins a choice. It is valid until the state changes.
+// For begins a choice for a subscription. It is valid until the state changes.
 func For(s *state.State, now time.Time, x *state.Placement, purpose Purpose) *Choice {
-	c := &Choice{
-		State: s, now: now, x: x, purpose: purpose, fleet: s.Fleets.Get(x.Group),
-		owner: s.Peers.Get(state.Name(x.Group, x.Owner.ID)), trialEnds: TrialUntil(s, now, x),
-	}
+	c := InGroup(s, now, x.Group)
+	c.x = x
+	c.purpose = purpose
+	c.trialEnds = trialUntil(s, now, x)
 	c.trialWaits = !c.trialEnds.IsZero() && s.Placements.LeastBlameAwaitingTrial(x.Group) < x.Blame()
 	return c
+}
+
+// InGroup begins a choice that asks only which workers can get anything from balancing.
+func InGroup(s *state.State, now time.Time, group string) *Choice {
+	return &Choice{
+		State: s, now: now, group: group, purpose: ToBalance, fleet: s.Fleets.Get(group),
+		lostSetbacks: s.Peers.LostSetbacks(group, now.Add(-setbacksFor+1)),
+	}
 }
 
 // maxObjections is the room for the table's rows in a judgement.
@@ -79,14 +92,22 @@ func (c *Choice) judge(p *state.Peer) judgement {
 	j := judgement{worker: p}
 	for i := range objections {
 		switch o := &objections[i]; {
+		case c.x == nil && !o.ofWorker:
 		case o.ranks&c.purpose != 0:
 			j.costs[i] = o.cost(c, p)
 		case o.forbids&c.purpose != 0 && o.cost(c, p) > 0:
 			j.veto = o
+			c.noteEnd(o.end(c, p))
 			return j
 		}
 	}
 	return j
+}
+
+func (c *Choice) noteEnd(end time.Time) {
+	if c.Again.IsZero() || !end.IsZero() && end.Before(c.Again) {
+		c.Again = end
+	}
 }
 
 func (j *judgement) beats(other *judgement) bool {
@@ -132,6 +153,16 @@ func (c *Choice) candidates() int {
 		return 100
 	}
 	return 2 + len(c.x.Abandoned) + len(c.x.BadRuns)
+}
+
+// Receiver returns the least loaded worker that no objection forbids, or nil.
+func (c *Choice) Receiver() *state.Peer {
+	for p := range c.LeastLoaded(c.group) {
+		if c.Allows(p) {
+			return p
+		}
+	}
+	return nil
 }
 
 // Allows reports whether no objection forbids a worker.

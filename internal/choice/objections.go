@@ -15,6 +15,10 @@ type objection struct {
 	forbids, ranks Purpose
 	// cost is 0 if the objection does not apply.
 	cost func(*Choice, *state.Peer) int
+	// ends, if set, returns when the objection lapses by time alone. It returns zero if only a change can end it.
+	ends func(*Choice, *state.Peer) time.Time
+	// ofWorker is true if the objection is the same for every subscription.
+	ofWorker bool
 }
 
 // objections is the whole policy. Of two rows that rank, the earlier one decides.
@@ -25,16 +29,15 @@ var objections = []objection{
 	{words: "does not offer it", forbids: always, cost: when(lacksOffer)},
 	{words: "refuses it: ", detail: refusal, forbids: always, cost: when(refuses)},
 	{words: "is its owner", forbids: ToMove, cost: when(isOwner)},
-	{words: "still runs it after a forced handover", forbids: ToMove | ToObey | elective, ranks: ToRun, cost: when(hangs)},
+	{words: "still runs it after a forced handover", forbids: ToMove | ToObey | ToEvacuate | elective, ranks: ToRun, cost: when(hangs)},
 	{words: "is full", forbids: always, cost: when(isFull)},
-	{words: "first tries the subscriptions that are less suspected", forbids: ToRun, cost: when(waitsForLessSuspected)},
-	{words: "runs enough suspects of a crash", forbids: placing, cost: when(hasEnoughSuspects)},
+	{words: "first tries the subscriptions that are less suspected", forbids: ToRun, cost: when(waitsForLessSuspected), ends: trialEnds},
+	{words: "runs enough suspects of a crash", forbids: placing, cost: when(hasEnoughSuspects), ends: trialEnds},
 	{words: "runs a version on which it has failed", forbids: ToRetry, cost: when(hasTriedVersion)},
 	{words: "was tried in this streak", forbids: ToSwap, cost: when(wasTried)},
-	{words: "has failed at it", forbids: elective, cost: when(hasFailedAtIt)},
-	{words: "would put it on a bad version", forbids: elective, cost: when(changesToBadVersion)},
-	{words: "has failing handlers", forbids: elective, cost: when(isMoreTroubled)},
-	{words: "is too new after crashes", forbids: ToBalance, cost: when(isTooNew)},
+	{words: "waits after a setback", ofWorker: true, forbids: elective, cost: when(waitsOutSetback), ends: (*Choice).CalmAt},
+	{words: "has just started, or a run has just failed on it", ofWorker: true, forbids: ToBalance, cost: when(isNotCalm), ends: (*Choice).CalmAt},
+	{words: "tries one subscription first, after a setback", ofWorker: true, forbids: elective, cost: when(triesItsFirst), ends: firstWorksAt},
 	{words: "has a bad version", ranks: placing, cost: when(hasBadVersion)},
 	{words: "lacks the version on probation", ranks: placing, cost: when(leavesVersion)},
 	{words: "had more bad runs of it", ranks: placing, cost: badRunsOn},
@@ -49,6 +52,13 @@ func (o *objection) say(c *Choice, p *state.Peer) string {
 		return o.words + o.detail(c, p)
 	}
 	return o.words
+}
+
+func (o *objection) end(c *Choice, p *state.Peer) time.Time {
+	if o.ends != nil {
+		return o.ends(c, p)
+	}
+	return time.Time{}
 }
 
 func when(holds func(*Choice, *state.Peer) bool) func(*Choice, *state.Peer) int {

@@ -15,9 +15,9 @@ import (
 // Proof, the trial ends.
 const trialProofs = 3
 
-// TrialUntil returns when the rules must next look at a subscription's trial. It returns the zero time if the trial
+// trialUntil returns when the rules must next look at a subscription's trial. It returns the zero time if the trial
 // does not limit the choice of a worker now.
-func TrialUntil(s *state.State, now time.Time, x *state.Placement) time.Time {
+func trialUntil(s *state.State, now time.Time, x *state.Placement) time.Time {
 	if !x.OnTrial() {
 		return time.Time{}
 	}
@@ -28,6 +28,8 @@ func TrialUntil(s *state.State, now time.Time, x *state.Placement) time.Time {
 	}
 	return crashed.Add(quiet)
 }
+
+func trialEnds(c *Choice, _ *state.Peer) time.Time { return c.trialEnds }
 
 func hasEnoughSuspects(c *Choice, p *state.Peer) bool {
 	if c.trialEnds.IsZero() {

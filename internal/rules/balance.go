@@ -1,26 +1,18 @@
 package rules
 
 import (
-	"cmp"
-	"slices"
-
 	"github.com/coordsvc/coordsvc/internal/choice"
-	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 // Balancing moves a subscription only if its receiver then stays below the load that the giver had: see mostWeight.
 // Each such move lowers the sum of the squared loads. So while the weights stay the same, balancing comes to an end.
 
-// balance moves one subscription away from a group's most loaded worker that has one to give. It does nothing if
-// workers have recently joined or left. It also does nothing while a tenth of the subscriptions are starting, stopping
-// or being prepared.
+// balance moves one subscription away from a group's most loaded worker that has one to give. Each move is an
+// experiment: see noteSetback.
 func balance(d *state.Draft, group string, immovable map[string]bool) {
-	f := d.Fleets.Get(group)
-	if f == nil || d.Now.Before(settledAt(f)) {
-		return
-	}
-	if d.Placements.InTransition(group) >= max(1, d.Placements.In(group, "")/10) {
+	if words, until := choice.BalanceWait(&d.State, d.Now, group); words != "" {
+		d.MarkGroupAt(group, until)
 		return
 	}
 	skipped := len(immovable) > 0
@@ -34,7 +26,21 @@ func balance(d *state.Draft, group string, immovable map[string]bool) {
 	if x != nil {
 		o := ownership{Placement: new(*x), d: d}
 		o.moveTo(to, "balancing")
+		o.NextReason = state.ForBalance
 		d.PutPlacement(o.Name(), o.Placement)
+	}
+}
+
+// noteSetback makes a worker wait longer for its next elective move, if a bad run came from one.
+func (o *ownership) noteSetback(run *state.Run, reason state.Reason) {
+	old := o.peer(run.ID)
+	if old == nil || !reason.Elective() {
+		return
+	}
+	if setback := choice.SetbackAfter(&o.d.State, o.d.Now, old, run); setback != nil {
+		p := *old
+		p.Setback = setback
+		o.d.PutPeer(&p)
 	}
 }
 
@@ -58,38 +64,71 @@ func mostWeight(d *state.Draft, group string, from, to int) int {
 	return gap - state.AverageWeight
 }
 
-// findMove returns a subscription to move and its new worker, or nil.
+// findMove returns a subscription to move and its new worker, or nil. It schedules the group's next check.
 func findMove(d *state.Draft, group string, immovable map[string]bool) (*state.Placement, *state.Peer) {
 	least := d.LeastLoad(group)
+	var receiver *state.Peer
 	for from := range d.WorkersByLoad(group) {
-		load := d.Placements.Load(group, from.ID)
-		heaviest := mostWeight(d, group, load, least)
-		if heaviest <= 0 {
+		if mostWeight(d, group, d.Placements.Load(group, from.ID), least) <= 0 {
 			break
+		}
+		if receiver == nil { // while no worker is calm, this saves a search for each subscription
+			c := choice.InGroup(&d.State, d.Now, group)
+			receiver = c.Receiver()
+			d.MarkGroupAt(group, c.Again)
+			if receiver == nil {
+				break
+			}
+			least = d.Placements.Load(group, receiver.ID)
 		}
 		if immovable[from.Name()] {
 			continue
 		}
-		owned := slices.DeleteFunc(d.Placements.OwnedBy(group, from.ID), func(x *state.Placement) bool {
-			return !movable(x) || x.PinnedTo != "" || x.Weight() > heaviest
-		})
-		slices.SortStableFunc(owned, func(a, b *state.Placement) int { return cmp.Compare(a.Token, b.Token) })
-		for i, x := range owned {
-			to := choose(d, x, choice.ToBalance).Best()
-			if to != nil && x.Weight() <= mostWeight(d, group, load, d.Placements.Load(group, to.ID)) {
-				return surplus(d, owned[i:], from, to), to
-			}
+		if x, to := findMoveFrom(d, from, least); x != nil {
+			return x, to
 		}
 		immovable[from.Name()] = true
 	}
 	return nil, nil
 }
 
-// movable reports whether a subscription is serving and may be moved. If it is failing, or a bad run counts against its
-// owner's version, it must stay. A move would interrupt the run that can end the alarm or clear the version.
+func findMoveFrom(d *state.Draft, from *state.Peer, least int) (*state.Placement, *state.Peer) {
+	load := d.Placements.SteadyLoad(from.Group, from.ID)
+	heaviest := mostWeight(d, from.Group, load, least)
+	if heaviest <= 0 {
+		return nil, nil
+	}
+	var owned []*state.Placement
+	for x := range d.Placements.ServedBy(from.Group, from.ID) {
+		if works := x.Since.Add(state.LeastProof); d.Now.Before(works) {
+			d.MarkGroupAt(from.Group, works)
+			break
+		}
+		if movable(x) && x.PinnedTo == "" && x.Weight() <= heaviest {
+			owned = append(owned, x)
+		}
+	}
+	for i, x := range owned {
+		to := bestInGroup(d, x, choice.ToBalance)
+		if to != nil && x.Weight() <= mostWeight(d, from.Group, load, d.Placements.Load(from.Group, to.ID)) {
+			return surplus(d, owned[i:], from, to), to
+		}
+	}
+	return nil, nil
+}
+
+// bestInGroup returns the best worker, and checks the group again when an objection lapses.
+func bestInGroup(d *state.Draft, x *state.Placement, purpose choice.Purpose) *state.Peer {
+	c := choose(d, x, purpose)
+	to := c.Best()
+	d.MarkGroupAt(x.Group, c.Again)
+	return to
+}
+
+// movable reports whether a served subscription may be moved. If a bad run counts against its owner's version, it must
+// stay: a move would interrupt the run that can clear the version.
 func movable(x *state.Placement) bool {
-	settled := x.Phase == model.PhaseServing && x.Preparation == nil && x.PrepareAfter.IsZero()
-	return settled && !x.Failing() && !x.Convicts(x.Run.Version)
+	return x.Preparation == nil && x.PrepareAfter.IsZero() && !x.Convicts(x.Run.Version)
 }
 
 // surplus chooses which of the movable subscriptions to move. It prefers the weight that leaves both workers nearest to
@@ -97,7 +136,7 @@ func movable(x *state.Placement) bool {
 // differ in cost, so each kind should be spread evenly. In a tie, the first subscription wins. The caller must ensure
 // that owned[0] can move to the target.
 func surplus(d *state.Draft, owned []*state.Placement, from, to *state.Peer) *state.Placement {
-	fromLoad := d.Placements.Load(from.Group, from.ID)
+	fromLoad := d.Placements.SteadyLoad(from.Group, from.ID)
 	toLoad := d.Placements.Load(to.Group, to.ID)
 	heaviest := mostWeight(d, from.Group, fromLoad, toLoad)
 	gap := fromLoad - toLoad

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -12,6 +13,9 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
+
+// calmAfter is how long a new worker waits for work from balancing.
+const calmAfter = 30 * time.Second
 
 // settle lets all workers follow their lists until nothing moves.
 func (c *crew) settle() {
@@ -30,11 +34,11 @@ func kindSpread(t *testing.T, ranges map[string]string, before, more int) (sprea
 	for i := range before + more {
 		c.join(fmt.Sprint("w", i), slices.Sorted(maps.Values(ranges))...)
 		if i+1 == before {
-			c.wait(settleAfter) // many names take several entries
+			c.wait(calmAfter) // many names take several entries
 			c.settle()
 		}
 	}
-	c.wait(settleAfter)
+	c.wait(calmAfter)
 	c.settle()
 	for kind := range ranges {
 		var loads []int
@@ -79,7 +83,7 @@ func TestPlace_MovesASubscriptionToMakeRoom(t *testing.T) {
 	c.wait(gatherFor)
 	c.settle()
 	assert.Equal(t, 6, c.draft.Placements.In(model.DefaultGroup, state.Served))
-	c.wait(settleAfter)
+	c.wait(calmAfter)
 	assert.Zero(t, c.draft.Placements.InTransition(model.DefaultGroup), "balancing does not undo it")
 }
 
@@ -142,8 +146,9 @@ func TestPlace_BalancingMovesTheWeightNearestToHalfOfTheGap(t *testing.T) {
 		crew := newCrew(t)
 		crew.join("a", "s{1..6}")
 		crew.join("b", "s{1..6}")
-		crew.wait(settleAfter)
+		crew.wait(calmAfter)
 		crew.settle()
+		crew.wait(state.LeastProof)
 		crew.weigh(map[string]int{"s1": c.s1, "s3": c.s3, "s5": c.s5})
 		crew.settle()
 		assert.Equal(t, c.kept, crew.list("a"), name)

@@ -40,6 +40,7 @@ func Uncordon(d *state.Draft, k model.PeerKey) error {
 	if old.Cordon != nil {
 		p := *old
 		p.Cordon = nil
+		p.UncordonedAt = d.Now.UTC()
 		d.PutPeer(&p)
 	}
 	return nil
@@ -48,9 +49,10 @@ func Uncordon(d *state.Draft, k model.PeerKey) error {
 const cordonCause = "its worker is cordoned"
 
 // leaveCordoned moves a subscription off its cordoned owner. Unlike a drain, a cordon has no deadline. So the owner
-// serves on for as long as no other worker can safely take over.
+// serves on for as long as no other worker can take over.
 func (o *ownership) leaveCordoned() {
-	switch to := o.choose(choice.ToEvacuate).Best(); {
+	to := o.best(choice.ToEvacuate)
+	switch {
 	case to == nil:
 		o.Waiting = true
 	case o.PrepareAfter.IsZero():

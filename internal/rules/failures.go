@@ -16,8 +16,7 @@ import (
 // The rules compute both delays from stored counters, so they survive a failover. A worker of a version that the streak
 // has not tried ends either delay.
 const (
-	// failureWindow is how long a handler's failure counts against its worker in balancing. Once a subscription has
-	// served for that long, the rules also clear its FailedOn and Failure.
+	// failureWindow is how long a subscription must serve until the rules clear its FailedOn and Failure.
 	failureWindow = 10 * time.Minute
 )
 

@@ -4,19 +4,7 @@ import (
 	"cmp"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/choice"
 	"github.com/coordsvc/coordsvc/internal/state"
-)
-
-// Balancing waits until a fleet has settled, so that a rollout does not move each subscription several times.
-const (
-	// Rebalancing starts once no worker has joined or left for settleAfter. If workers keep changing, it starts after
-	// restlessFor anyway.
-	settleAfter = 30 * time.Second
-	restlessFor = 10 * time.Minute
-	// Workers with different versions suggest a rollout. Rebalancing then uses these longer waits.
-	mixedSettleAfter = 10 * time.Minute
-	mixedFor         = time.Hour
 )
 
 // Placement waits for more workers after the first one joins, so that the first does not get every subscription. The
@@ -26,7 +14,7 @@ const (
 	gatherAtMost = 10 * time.Second
 )
 
-// reconcileFleets updates each group's Fleet record after workers have joined or left, or after one of its waits has
+// reconcileFleets updates each group's Fleet record after workers have joined or left, or after its wait has
 // ended. It also deletes unused can_serve lists. It returns false if the ledger entry is full.
 func (r *Rules) reconcileFleets(d *state.Draft) (done bool) {
 	for !d.Full() {
@@ -57,24 +45,33 @@ func (r *Rules) changeFleet(d *state.Draft, c state.FleetChange) {
 		return
 	}
 	now := d.Now.UTC()
-	f := *cmp.Or(d.Fleets.Get(c.Group), &state.Fleet{Group: c.Group, GatheringSince: now})
-	if now.Sub(f.ChangedAt) >= settleAfter {
-		f.RestlessSince = now
-	}
+	old := d.Fleets.Get(c.Group)
+	f := *cmp.Or(old, &state.Fleet{Group: c.Group, GatheringSince: now})
 	if d.Peers.Mixed(c.Group) {
 		f.MixedSince = cmp.Or(f.MixedSince, now)
 	} else {
 		f.MixedSince = time.Time{}
 	}
+	if c.Before == nil && c.After == nil && old != nil && f == *old {
+		d.MarkGroup(c.Group)
+		return
+	}
 	f.ChangedAt = now
+	f.RestlessSince = now
 	f.Relaxed = false
-	if c.Joined != nil {
-		f.NewestVersion = c.Joined.Version()
+	if c.Arrived() {
+		f.JoinedAt = now
+	}
+	if c.Drained() {
+		f.DrainedAt = now
+	}
+	if c.Joined() {
+		f.NewestVersion = c.After.Version()
 		for x := range d.Placements.BackingOff(c.Group) {
 			d.MarkPlacement(x.Name())
 		}
 	}
-	if !f.GatheringSince.IsZero() && isForgotten(c.Joined) {
+	if !f.GatheringSince.IsZero() && c.Joined() && isForgotten(c.After) {
 		f.GatherUntil = f.GatheringSince.Add(r.Timeout(c.Group))
 	}
 	putFleet(d, f)
@@ -84,13 +81,13 @@ func (r *Rules) changeFleet(d *state.Draft, c state.FleetChange) {
 // means that the store was emptied or restored. The group's other workers may then be running subscriptions of which
 // the store has no record.
 func isForgotten(joined *state.Peer) bool {
-	return joined != nil && joined.Worker.SeenRevision > 0 && joined.FirstSeen.Equal(joined.Since)
+	return joined.Worker.SeenRevision > 0 && joined.FirstSeen.Equal(joined.Since)
 }
 
 // putFleet stores a group's Fleet record, and schedules its next check. A new group first waits for more workers to
 // join. Once that wait is over, putFleet queues the group's subscriptions for placement.
 func putFleet(d *state.Draft, f state.Fleet) {
-	f.Due = settledAt(&f)
+	f.Due = time.Time{}
 	if !f.GatheringSince.IsZero() {
 		end := earlier(f.ChangedAt.Add(gatherFor), f.GatheringSince.Add(gatherAtMost))
 		end = later(end, f.GatherUntil)
@@ -104,21 +101,7 @@ func putFleet(d *state.Draft, f state.Fleet) {
 			}
 		}
 	}
-	if !d.Now.Before(f.Due) { // balancing may still wait for the newest process
-		f.Due = f.ChangedAt.Add(choice.LeastAge(&d.State, f.Group))
-	}
-	if !d.Now.Before(f.Due) {
-		f.Due = time.Time{}
-	}
 	d.PutFleet(f.Group, &f)
-}
-
-// settledAt returns the time from which a group's subscriptions may be rebalanced.
-func settledAt(f *state.Fleet) time.Time {
-	if !f.MixedSince.IsZero() {
-		return earlier(f.ChangedAt.Add(mixedSettleAfter), f.MixedSince.Add(mixedFor))
-	}
-	return earlier(f.ChangedAt.Add(settleAfter), f.RestlessSince.Add(restlessFor))
 }
 
 func earlier(a, b time.Time) time.Time {

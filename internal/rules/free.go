@@ -38,17 +38,14 @@ func (o *ownership) place() {
 		o.Waiting = true
 		return
 	default:
-		to = o.choose(choice.ToRun).Best()
+		to = o.best(choice.ToRun)
 		o.Waiting = o.d.AnyOffer(o.Group, o.Subscription)
-		if to == nil {
-			o.waitsUntil(choice.TrialUntil(s, o.d.Now, o.Placement))
-		}
 	}
-	o.Next = ""
 	if to != nil {
 		o.grant(to)
 		o.Waiting = false
 	}
+	o.Next = ""
 }
 
 // successorIsStopping reports whether the subscription should wait for its chosen successor. That is so if the

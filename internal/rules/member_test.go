@@ -184,11 +184,12 @@ func TestRelax_ARemovalMovesNoOtherMemberUnlessTheLoadsAreFarApart(t *testing.T)
 	c := newCrew(t)
 	c.join("a", "t-{..}")
 	c.join("b", "t-{..}")
-	c.wait(settleAfter)
+	c.wait(calmAfter)
 	for i := range 8 {
 		c.put("t-"+strconv.Itoa(i), "")
 	}
 	c.obey("a", "b")
+	c.wait(state.LeastProof)
 	for i, sub := range c.list("b") {
 		c.drop(sub)
 		c.obey("b")

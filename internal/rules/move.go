@@ -29,7 +29,7 @@ func (r *Rules) Move(d *state.Draft, k model.SubscriptionKey, to string) (*state
 	case !o.Running():
 		o.endBackoff()
 		o.AwaitsReturn = false
-		o.Next = target.ID
+		o.setNext(target.ID)
 	case target.ID == o.Owner.ID:
 		o.cancelPreparation()
 	case target.ID != o.Preparer():

@@ -23,8 +23,9 @@ func TestMove_BalancingMovesOthersAndLeavesThePinnedAlone(t *testing.T) {
 	c := newCrew(t)
 	c.join("a", "s{1..4}")
 	c.join("b", "s{1..4}")
-	c.wait(settleAfter)
+	c.wait(calmAfter)
 	c.settle()
+	c.wait(state.LeastProof)
 	require.Equal(t, []string{"s1", "s3"}, c.list("a"))
 	require.NoError(t, c.move("s2", "b"), "it stays where it is")
 	require.NoError(t, c.move("s1", ""))
@@ -36,6 +37,7 @@ func TestMove_BalancingMovesOthersAndLeavesThePinnedAlone(t *testing.T) {
 	assert.Empty(t, c.list("a"))
 	assert.Equal(t, "by an operator", c.draft.Runs.Of(model.DefaultGroup, "s3")[0].Detail)
 
+	c.wait(state.LeastProof)
 	c.edit(model.RemedyResume, "s3")
 	c.settle()
 	assert.Equal(t, []string{"s3"}, c.list("a"))

@@ -118,6 +118,16 @@ func (o *ownership) choose(purpose choice.Purpose) *choice.Choice {
 	return choose(o.d, o.Placement, purpose)
 }
 
+// best returns the best worker. If there is none, the subscription is evaluated again when an objection lapses.
+func (o *ownership) best(purpose choice.Purpose) *state.Peer {
+	c := o.choose(purpose)
+	to := c.Best()
+	if to == nil {
+		o.waitsUntil(c.Again)
+	}
+	return to
+}
+
 func choose(d *state.Draft, x *state.Placement, purpose choice.Purpose) *choice.Choice {
 	return choice.For(&d.State, d.Now, x, purpose)
 }
@@ -267,7 +277,8 @@ func (o *ownership) handOver(owner *state.Peer) {
 		o.revoke("", model.RunDrained, "")
 		return
 	}
-	switch to := o.choose(choice.ToRun).Best(); {
+	to := o.best(choice.ToRun)
+	switch {
 	case to != nil && (!to.Worker.Prepares || o.mustLeave(owner)):
 		o.revoke(to.ID, model.RunDrained, "")
 	case to != nil && o.PrepareAfter.IsZero():
@@ -357,6 +368,10 @@ func (o *ownership) grant(to *state.Peer) {
 	o.Owner = to.Process()
 	o.Run = state.RunState{Version: to.Version(), GrantedAt: o.Since}
 	o.Last = to.ID
+	o.Reason = ""
+	if to.ID == o.Next {
+		o.Reason = o.NextReason
+	}
 	o.ListRevision = o.d.Number
 	o.Token = o.d.Number
 	if c := o.d.Claims.Get(o.Name()); c != nil {
@@ -376,7 +391,14 @@ func (o *ownership) revoke(next string, end model.RunEnd, detail string) {
 	o.noteEnd(end, detail)
 	o.enter(model.PhaseStopping)
 	o.ListRevision = o.d.Number
-	o.Next = next
+	o.setNext(next)
+}
+
+func (o *ownership) setNext(id string) {
+	if id != o.Next {
+		o.NextReason = ""
+	}
+	o.Next = id
 }
 
 // makeFree removes the subscription's owner. The owner has stopped, or the rules no longer wait for it.

@@ -12,28 +12,6 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-func TestPlace_ForgetsFailuresAfterTenHealthyMinutes(t *testing.T) {
-	t.Parallel()
-	c := newCrew(t)
-	c.join("a", "s{1..2}")
-	c.join("b", "s{1..2}")
-	c.wait(gatherFor)
-	for range 2 { // the second time, b gets the other one
-		require.Len(t, c.list("b"), 1)
-		refused := map[string]string{c.list("b")[0]: "no database"}
-		c.send("b", func(hb *model.Heartbeat) { hb.Cannot, hb.Follows = refused, int64(c.draft.Number) })
-		c.send("b", func(hb *model.Heartbeat) { hb.Cannot, hb.Follows = nil, int64(c.draft.Number) })
-		c.wait(settleAfter)
-		c.obey("a", "a")
-	}
-	c.wait(failureWindow - settleAfter - 1)
-	c.obey("a")
-	require.Empty(t, c.list("b"))
-	c.wait(settleAfter + 1)
-	c.obey("a")
-	assert.Len(t, c.list("b"), 1)
-}
-
 func TestPlace_MovesWorkEarlyIfADrainingOwnerCrashes(t *testing.T) {
 	t.Parallel()
 	c := serving2(t, nil)
@@ -121,7 +99,7 @@ func TestPlace_SearchesImmovableSubscriptionsOnce(t *testing.T) {
 		c.beating[fmt.Sprint("w", i)] = nil
 	}
 	settle()
-	c.wait(settleAfter - 1)
+	c.wait(calmAfter - 1)
 	balancing := cost(func() { c.wait(1) })
 	require.Greater(t, c.draft.Placements.InTransition(model.DefaultGroup), 50)
 	assert.Less(t, joining, 80_000.0, "a search for each worker needs 225,000")

@@ -319,20 +319,6 @@ func TestForceHandover_IsNeededIfAHandlerNeverStops(t *testing.T) {
 	assert.Equal(t, []string{"s"}, c.list("b"))
 }
 
-func TestPlace_RebalancesAfterTenMinutesOfChurn(t *testing.T) {
-	t.Parallel()
-	c := newCrew(t)
-	c.join("a", "s{1..2}")
-	c.wait(gatherFor)
-	c.obey("a")
-	for c.now.Sub(start) < restlessFor {
-		require.Len(t, c.list("a"), 2)
-		c.join("b", "s{1..2}")
-		c.wait(20 * time.Second)
-	}
-	assert.Len(t, c.list("a"), 1)
-}
-
 // For any offers and capacities, every subscription that fits is placed, and no move to a worker with two fewer
 // remains.
 func TestPlace_BalancesAsEvenlyAsCanServeAllows(t *testing.T) {
@@ -346,9 +332,10 @@ func TestPlace_BalancesAsEvenlyAsCanServeAllows(t *testing.T) {
 			c.wait(gatherFor)
 			c.obey(id)
 		}
-		c.wait(settleAfter)
+		c.wait(calmAfter)
 		for range 20 {
 			c.obey(ids...)
+			c.wait(state.LeastProof / 2)
 		}
 		for _, x := range c.draft.Placements.All() {
 			for _, id := range ids {

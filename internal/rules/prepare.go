@@ -30,7 +30,7 @@ func (o *ownership) moveTo(to *state.Peer, cause string) {
 		o.revokeFor(to.ID, cause)
 		return
 	}
-	o.Next = to.ID
+	o.setNext(to.ID)
 	o.Preparation = &state.Preparation{
 		By: to.Process(), Version: to.Version(), Revision: o.d.Number, Since: o.d.Now.UTC(), Cause: cause,
 	}
@@ -106,14 +106,16 @@ func (o *ownership) failPreparation(end model.RunEnd, reason string) {
 	failed := o.Preparation
 	o.cancelPreparation()
 	now := o.d.Now.UTC()
-	o.d.EndRun(&state.Run{
+	run := state.Run{
 		Group: o.Group, Subscription: o.Subscription, Process: failed.By, Token: failed.Revision, EndedAt: now,
 		Preparation: true,
 		RunState: state.RunState{
 			Version: failed.Version, GrantedAt: failed.Since, End: end,
 			Detail: clipDetail("while preparing: " + reason),
 		},
-	})
+	}
+	o.d.EndRun(&run)
+	o.noteSetback(&run, o.NextReason)
 	if o.Streak > 0 { // a streak must stay the last of the bad runs
 		return
 	}

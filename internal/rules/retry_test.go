@@ -48,7 +48,7 @@ func TestWakeAfterRecoveries_WakesOnlyStreaksThatBeganTogether(t *testing.T) {
 		c.fail("a", "s")
 		c.wait(time.Second)
 		c.obey("a")
-		c.wait(10 * time.Second)
+		c.wait(62 * time.Second)
 		c.obey("a")
 		require.Zero(t, c.record("s").Streak)
 		c.tick()
@@ -80,4 +80,14 @@ func TestReportBadRuns_EmitsTheFirstThreeAndThenOneAMinute(t *testing.T) {
 		assert.WithinRange(t, reported[i], reported[i-1].Add(time.Minute), reported[i-1].Add(95*time.Second))
 	}
 	assert.Greater(t, len(reported), 8)
+}
+
+func TestFollowReport_ForgetsTheErrorAfterTenHealthyMinutes(t *testing.T) {
+	t.Parallel()
+	c := alone(t, "")
+	c.failAndRetry()
+	c.wait(failureWindow - 1)
+	require.Equal(t, "no database", c.record("s").Failure)
+	c.wait(1)
+	assert.Empty(t, c.record("s").Failure)
 }

@@ -87,16 +87,17 @@ func workersTried(x *state.Placement) int {
 // displace moves one of a full worker's subscriptions to a worker with room, and reports whether one could move.
 // It takes a pinned one last.
 func displace(d *state.Draft, full *state.Peer) bool {
-	owned := d.Placements.OwnedBy(full.Group, full.ID)
+	owned := slices.Collect(d.Placements.ServedBy(full.Group, full.ID))
 	pinnedLast := func(a, b *state.Placement) int { return cmp.Compare(a.PinnedTo, b.PinnedTo) }
 	slices.SortStableFunc(owned, pinnedLast)
 	for _, x := range owned {
 		if !movable(x) {
 			continue
 		}
-		if to := choose(d, x, choice.ToMakeRoom).Best(); to != nil {
+		if to := bestInGroup(d, x, choice.ToMakeRoom); to != nil {
 			o := ownership{Placement: new(*x), d: d}
 			o.revoke(to.ID, model.RunMoved, "it makes room for a subscription that can run nowhere else")
+			o.NextReason = state.ForRoom
 			d.PutPlacement(o.Name(), o.Placement)
 			return true
 		}
@@ -109,6 +110,6 @@ func displace(d *state.Draft, full *state.Peer) bool {
 func reserve(d *state.Draft, x *state.Placement, to *state.Peer) {
 	o := ownership{Placement: new(*x), d: d}
 	o.endBackoff()
-	o.Next = to.ID
+	o.setNext(to.ID)
 	d.PutPlacement(o.Name(), o.Placement)
 }

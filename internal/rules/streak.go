@@ -29,11 +29,12 @@ const maxBadRuns = 16
 func (o *ownership) addBadRun(run *state.Run) *state.BadRun {
 	bad := state.BadRun{
 		Process: run.Process, At: o.d.Now.UTC(), Version: run.Version, Token: run.Token,
-		Failed: run.End == model.RunFailed, Position: o.highestPosition(),
+		Failed: run.End == model.RunFailed, First: o.Streak == 0, Position: o.highestPosition(),
 	}
 	if !run.ReadyAt.IsZero() {
 		bad.Lasted = run.EndedAt.Sub(run.ReadyAt)
 	}
+	o.noteSetback(run, o.Reason)
 	o.keepBadRun(bad)
 	o.Streak = min(o.Streak+1, len(o.BadRuns))
 	return o.LastOfStreak()

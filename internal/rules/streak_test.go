@@ -248,23 +248,6 @@ func TestPlace_ACrashIsPardonedIfItsProcessReturns(t *testing.T) {
 	}
 }
 
-func TestPlace_BalancingGivesNothingToATroubledWorker(t *testing.T) {
-	t.Parallel()
-	for failed, moves := range map[int]bool{2: true, 3: false} {
-		c := newCrew(t)
-		c.join("a", "s{1..8}")
-		c.join("b", "s{1..8}")
-		c.wait(gatherFor)
-		c.obey("a", "b")
-		c.fail("b", c.list("b")[:failed]...)
-		for range 12 {
-			c.wait(5 * time.Second)
-			c.obey("a", "a", "b")
-		}
-		assert.Equal(t, moves, len(c.list("b")) == 4, "%d failed", failed)
-	}
-}
-
 func TestPlace_AnUndoEndsTheWaitDespiteEarlierErrorsOfItsVersion(t *testing.T) {
 	t.Parallel()
 	c := alone(t, "v1")

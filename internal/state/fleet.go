@@ -5,15 +5,17 @@ import (
 	"time"
 )
 
-// Fleet tracks how recently a group's workers joined or left, because the rules rebalance only after a calm period. The
-// record exists while the group has workers that let the service place their subscriptions.
+// Fleet tracks how recently a group's workers joined or left. The record exists while the group has workers that let the
+// service place their subscriptions.
 type Fleet struct {
 	Group string `json:"group"`
 	// ChangedAt is when a worker last joined, left or began to drain.
 	ChangedAt time.Time `json:"changed_at"`
-	// RestlessSince is when the current burst of joins and departures began. A burst ends after 30 seconds without
-	// either.
+	// RestlessSince is a copy of ChangedAt. Released versions rebalance ten minutes after it at the latest.
 	RestlessSince time.Time `json:"restless_since"`
+	// JoinedAt is when a worker last joined, and DrainedAt when one last began to drain or was cordoned.
+	JoinedAt  time.Time `json:"joined_at,omitzero"`
+	DrainedAt time.Time `json:"drained_at,omitzero"`
 	// MixedSince is when the workers began to run different software versions, as in a rollout. It is zero while they
 	// all run the same version.
 	MixedSince time.Time `json:"mixed_since,omitzero"`
@@ -24,8 +26,7 @@ type Fleet struct {
 	GatherUntil time.Time `json:"gather_until,omitzero"`
 	// NewestVersion is the version label of the worker that joined last.
 	NewestVersion string `json:"newest,omitempty"`
-	// Due is when the group's current wait ends, or zero if there is none. Placement and rebalancing both wait for the
-	// set of workers to settle.
+	// Due is when the wait for more workers ends, or zero.
 	Due time.Time `json:"due,omitzero"`
 	// VoidTokens is set after the store was restored from a backup. The group's fencing tokens up to this value must be
 	// replaced, because workers may have used higher tokens that the backup lacks.

@@ -60,6 +60,10 @@ type Peer struct {
 	Worker *Worker `json:"worker,omitempty"`
 	// Cordon is set while an operator keeps subscriptions away from the worker. It outlasts a restart.
 	Cordon *Cordon `json:"cordon,omitempty"`
+	// UncordonedAt is when the newest cordon was withdrawn, or zero.
+	UncordonedAt time.Time `json:"uncordoned_at,omitzero"`
+	// Setback is set once a move that was meant to improve the spread has ended badly there. It outlasts a restart.
+	Setback *Setback `json:"setback,omitempty"`
 	// Transient is true for one run of a job, as long as nothing has gone wrong. See rules/transient.go.
 	Transient bool `json:"transient,omitempty"`
 

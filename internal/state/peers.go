@@ -16,7 +16,7 @@ type Peers struct {
 	// These indexes find peers by subscription name. Their key functions are in peer_keys.go.
 	byServed, byOrphan, byLeaving, byRun, byDrop indexID
 	// These indexes list peers by a point in time, the earliest first.
-	byDeadline, byRemovable, byDelayEnd, byFlappingEnd, byDropDue, byTransientEnd indexID
+	byDeadline, byRemovable, byDelayEnd, byFlappingEnd, byDropDue, byTransientEnd, byLostSetback indexID
 	// These indexes serve the lists that operators read.
 	byClass, byUrgency, byEpisode indexID
 
@@ -36,6 +36,7 @@ func newPeers() Peers {
 	t.byFlappingEnd = t.addIndex((*Peer).flappingEndKeys)
 	t.byDropDue = t.addIndex((*Peer).dropDueKeys)
 	t.byTransientEnd = t.addIndex((*Peer).transientEndKeys)
+	t.byLostSetback = t.addIndex((*Peer).lostSetbackKeys)
 	t.byClass = t.addIndex((*Peer).classKeys)
 	t.byUrgency = t.addIndex((*Peer).urgencyKeys)
 	t.byEpisode = t.addIndex((*Peer).episodeKeys)

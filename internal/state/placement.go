@@ -41,6 +41,10 @@ type Placement struct {
 	// chosen. The subscription already counts towards that worker's load. In PhaseStarting and PhaseServing, Next is
 	// set only together with Preparation.
 	Next string `json:"next,omitempty"`
+	// Reason says why the owner got the subscription, and NextReason why Next will. PutPlacement clears NextReason
+	// together with Next.
+	Reason     Reason `json:"reason,omitempty"`
+	NextReason Reason `json:"next_reason,omitempty"`
 	// Preparation is set from when Next is told to load the subscription, until its grant. PutPlacement clears it if
 	// Next has changed.
 	Preparation *Preparation `json:"preparation,omitempty"`
@@ -130,6 +134,19 @@ type Placement struct {
 	// is no deadline.
 	Due time.Time `json:"due,omitzero"`
 }
+
+// Reason says why a worker got a subscription.
+type Reason string
+
+// The reasons of the moves that only improve the spread.
+const (
+	ForBalance Reason = "balancing"
+	ForRoom    Reason = "room"
+)
+
+// Elective reports whether the subscription could have stayed where it was. If such a move ends badly, its worker has a
+// Setback.
+func (r Reason) Elective() bool { return r == ForBalance || r == ForRoom }
 
 // Preparation is the order to a subscription's next owner to load it. It gives no right to serve or to write.
 type Preparation struct {

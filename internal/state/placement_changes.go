@@ -6,7 +6,6 @@ import (
 	"maps"
 	"reflect"
 	"slices"
-	"time"
 
 	"github.com/tidwall/btree"
 
@@ -25,6 +24,9 @@ type placementQueues struct {
 	// dirtyRuns names the records of ended runs to check for deletion, because newer runs may have replaced those runs.
 	dirtyRuns    btree.Set[string]
 	fleetChanges []FleetChange
+	// groupChecks has the times and groups of MarkGroupAt. nextCheck has the same keys by group.
+	groupChecks btree.Set[string]
+	nextCheck   btree.Map[string, string]
 	// recoveries has the group and the start of each streak that has ended.
 	recoveries btree.Set[string]
 	// newWeights has the measured weights that are not stored yet, by the placement's name.
@@ -35,24 +37,15 @@ type placementQueues struct {
 	turnLeft int
 }
 
-// FleetChange records that a worker joined, left, began to drain, or was cordoned or uncordoned.
-// Joined is nil unless the worker joined.
-type FleetChange struct {
-	Group  string
-	Joined *Peer
-}
-
 // markPlacements queues the subscriptions and workers that placement must evaluate again after a peer has changed. The
 // parameter changed lists the subscriptions that the peer has started or stopped serving.
 func (d *Draft) markPlacements(name string, old, p *Peer, changed []string) {
 	group := cmp.Or(p, old).Group
-	joined := p.Placed() && !p.Gone() && (!old.Placed() || old.Gone() || old.Incarnation != p.Incarnation)
-	switch {
-	case joined:
-		d.fleetChanges = append(d.fleetChanges, FleetChange{group, p})
-	case old.Placed() != p.Placed(), p.Placed() && (old.Gone() != p.Gone() || old.Version() != p.Version()),
-		p.Placed() && old.Cordoned() != p.Cordoned():
-		d.fleetChanges = append(d.fleetChanges, FleetChange{Group: group})
+	change := FleetChange{group, old, p}
+	joined := change.Joined()
+	if joined || old.Placed() != p.Placed() ||
+		p.Placed() && (old.Gone() != p.Gone() || old.Version() != p.Version() || old.Cordoned() != p.Cordoned()) {
+		d.fleetChanges = append(d.fleetChanges, change)
 	}
 	if old.Placed() && p.Placed() && old.Labels[model.AddressLabel] != p.Labels[model.AddressLabel] {
 		d.rerouted = append(d.rerouted, group)
@@ -159,39 +152,11 @@ func (d *Draft) markAllPlacements() {
 	for group := range d.Fleets.All() {
 		groups[group] = true
 	}
-	// After a failover, dead workers look healthy for one timeout. Treat the failover like a worker joining, so that
-	// rebalancing waits.
 	for _, group := range slices.Sorted(maps.Keys(groups)) {
 		d.fleetChanges = append(d.fleetChanges, FleetChange{Group: group})
 	}
 	for _, s := range d.Stalls.All() {
 		d.MarkPeer(Name(s.Group, s.InstanceID), nil)
-	}
-}
-
-// PopFleetChange removes and returns the oldest queued change. found is false if there is none.
-func (d *Draft) PopFleetChange() (c FleetChange, found bool) {
-	if len(d.fleetChanges) == 0 {
-		return c, false
-	}
-	c = d.fleetChanges[0]
-	d.fleetChanges = d.fleetChanges[1:]
-	return c, true
-}
-
-// QueueRecovery tells the rules that a streak has ended, and when it began.
-func (d *Draft) QueueRecovery(group string, onset time.Time) {
-	d.recoveries.Insert(Name(group, timeKey(onset)))
-}
-
-// Recoveries pops and yields what QueueRecovery has queued.
-func (d *Draft) Recoveries() iter.Seq2[string, time.Time] {
-	return func(yield func(string, time.Time) bool) {
-		for key := range popAll(&d.recoveries) {
-			if group, onset := SplitName(key); !yield(group, timeOfKey(onset)) {
-				return
-			}
-		}
 	}
 }
 
@@ -219,15 +184,14 @@ func (d *Draft) DirtyWorkers() iter.Seq[string] { return popAll(&d.dirtyWorkers)
 // MarkWorker queues a worker, so that the rules look for more subscriptions to give to it.
 func (d *Draft) MarkWorker(name string) { d.dirtyWorkers.Insert(name) }
 
-// DirtyBalance pops and yields the groups whose loads may be uneven. Every change of a placement queues its group
-// again.
-func (d *Draft) DirtyBalance() iter.Seq[string] { return popAll(&d.dirtyBalance) }
-
 // PutPlacement writes a placement, and queues the records that it affects. If x is nil, it deletes the placement.
 func (d *Draft) PutPlacement(name string, x *Placement) {
 	old := d.Placements.Get(name)
 	if x != nil {
 		x.Losses = x.newestCrashes()
+		if x.Next == "" {
+			x.NextReason = ""
+		}
 		if x.Preparer() != x.Next {
 			x.Preparation = nil
 		}

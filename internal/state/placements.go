@@ -2,6 +2,7 @@ package state
 
 import (
 	"iter"
+	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
 )
@@ -11,20 +12,21 @@ type Placements struct {
 	Table[Placement]
 	streakIndexes
 
-	byOwner, byReservation, byUnconfirmed, waiting, byDue, byCondition indexID
-	conditionCounts, loadCounts                                        tallyID
+	byOwner, byServing, byReservation, byUnconfirmed, waiting, byDue, byCondition indexID
+	conditionCounts, loadCounts                                                   tallyID
 }
 
 // These are the names of the counters that the table keeps.
 const (
-	inTransition = "in transition"
-	owned        = "owned"
-	ofKind       = "kind"
-	listedNames  = "names"
-	listedBytes  = "bytes"
-	weighed      = "weighed"
-	weight       = "weight"
-	ownedWeight  = "owned weight"
+	inTransition  = "in transition"
+	owned         = "owned"
+	ofKind        = "kind"
+	listedNames   = "names"
+	listedBytes   = "bytes"
+	weighed       = "weighed"
+	weight        = "weight"
+	ownedWeight   = "owned weight"
+	failingWeight = "failing weight"
 )
 
 func newPlacements() Placements {
@@ -33,6 +35,11 @@ func newPlacements() Placements {
 	t.byOwner = t.addIndex(func(x *Placement, keys *keyList) {
 		if x.Owned() {
 			keys.add(x.Group, x.Owner.ID)
+		}
+	})
+	t.byServing = t.addIndex(func(x *Placement, keys *keyList) {
+		if x.Phase == model.PhaseServing && !x.Failing() {
+			keys.add(x.Group, x.Owner.ID, timeKey(x.Since))
 		}
 	})
 	t.byReservation = t.addIndex(func(x *Placement, keys *keyList) {
@@ -82,6 +89,9 @@ func newPlacements() Placements {
 			keys.count(1, x.Group, id)
 			keys.count(x.Weight(), x.Group, id, weight)
 			keys.count(1, x.Group, id, ofKind, x.Kind())
+			if x.Failing() {
+				keys.count(x.Weight(), x.Group, id, failingWeight)
+			}
 		}
 		for _, id := range []string{x.Owner.ID, x.Preparer()} {
 			if id != "" {
@@ -132,6 +142,31 @@ func (t *Placements) CountOfKind(group, id, kind string) int {
 
 // Load adds up the weights of the subscriptions in a worker's Count.
 func (t *Placements) Load(group, id string) int { return t.counted(t.loadCounts, group, id, weight) }
+
+// SteadyLoad is Load without the subscriptions that are failing. Those come and go with each retry.
+func (t *Placements) SteadyLoad(group, id string) int {
+	return t.Load(group, id) - t.counted(t.loadCounts, group, id, failingWeight)
+}
+
+// ServedBy yields the subscriptions that a worker serves, except the failing ones. The longest run is first.
+func (t *Placements) ServedBy(group, id string) iter.Seq[*Placement] {
+	return func(yield func(*Placement) bool) {
+		for key := range t.keysUnder(t.byServing, group, id) {
+			if _, x := t.readSortKey(key); !yield(x) {
+				return
+			}
+		}
+	}
+}
+
+// ServingSince returns when the first run of ServedBy began to serve.
+func (t *Placements) ServingSince(group, id string) (since time.Time, found bool) {
+	key, found := t.firstUnder(t.byServing, group, id, "")
+	if found {
+		since = timeOfKey(key)
+	}
+	return since, found
+}
 
 // ListSize returns the number and the total length of the names that a worker must list in a heartbeat. It includes the
 // subscriptions that the worker is stopping or preparing.

@@ -18,6 +18,8 @@ type BadRun struct {
 	Token   uint64    `json:"token,omitempty"`
 	// Failed is true if the handler failed, and false if the worker crashed.
 	Failed bool `json:"failed,omitempty"`
+	// First is true if the run began a streak.
+	First bool `json:"first,omitempty"`
 	// Preparing is true if the handler failed while it only prepared the subscription. That is no part of a streak.
 	Preparing bool `json:"preparing,omitempty"`
 	// Lasted is how long the subscription ran after its start.
@@ -158,8 +160,8 @@ func (x *Placement) OnTrial() bool { return x.Blame() > 0 && x.Proof() <= longes
 // streakIndexes are the indexes and tallies of Placements that derive from bad runs. A subscription without any has no
 // key in them.
 type streakIndexes struct {
-	unproved, backingOff, awaitingTrial, byOnset, byCrashTime, byFailure, byFailingVersion indexID
-	blameCounts, suspectCounts, crashCounts                                                tallyID
+	unproved, backingOff, awaitingTrial, byOnset, byCrashTime, byFirstBadRun, byFailingVersion indexID
+	blameCounts, suspectCounts                                                                 tallyID
 }
 
 // The names of the counters in blameCounts.
@@ -196,23 +198,16 @@ func (t *Placements) addStreakIndexes() {
 			}
 		}
 	})
-	t.byFailure = t.addIndex(func(x *Placement, keys *keyList) {
+	t.byFirstBadRun = t.addIndex(func(x *Placement, keys *keyList) {
 		for _, run := range x.BadRuns {
-			if run.Failed {
-				keys.add(x.Group, run.ID, timeKey(run.At))
+			if run.First {
+				keys.add(x.Group, run.ID, descending(unixNano(run.At)))
 			}
 		}
 	})
 	t.byFailingVersion = t.addIndex((*Placement).failingVersionKeys)
 	t.blameCounts = t.addTally((*Placement).countBlame)
 	t.suspectCounts = t.addTally((*Placement).countSuspect)
-	t.crashCounts = t.addTally(func(x *Placement, keys *keyList) {
-		for _, run := range x.BadRuns {
-			if !run.Failed {
-				keys.count(1, x.Group, run.ID, run.Incarnation)
-			}
-		}
-	})
 }
 
 func (x *Placement) countBlame(keys *keyList) {
@@ -331,22 +326,12 @@ func (t *Placements) FirstCrashAfter(group string, after time.Time) (at time.Tim
 	return timeOfKey(key), found
 }
 
-// CrashedProcesses counts the processes in the remembered crashes of a group's subscriptions.
-func (t *Placements) CrashedProcesses(group string) int {
-	return t.countedKeys(t.crashCounts).under(group).count()
-}
-
-// FailedHandlers counts the distinct subscriptions whose handlers have failed on a worker after the given time. It
-// stops counting at the limit most.
-func (t *Placements) FailedHandlers(group, id string, after time.Time, most int) int {
-	var subs []string
-	for key := range t.span(t.byFailure, group, id).from(keyAfter(timeKey(after))) {
-		if sub := LastPart(key); !slices.Contains(subs, sub) {
-			subs = append(subs, sub)
-		}
-		if len(subs) == most {
-			break
-		}
+// LastOnsetOn returns when a streak last began on a worker, or zero.
+func (t *Placements) LastOnsetOn(group, id string) time.Time {
+	key, found := t.firstUnder(t.byFirstBadRun, group, id, "")
+	if !found {
+		return time.Time{}
 	}
-	return len(subs)
+	at, _ := SplitName(key)
+	return time.Unix(0, 0).Add(time.Duration(fromDescending(at))).UTC()
 }

@@ -1,6 +1,9 @@
 package state
 
-import "slices"
+import (
+	"slices"
+	"time"
+)
 
 // Gap is a range of ledger entry numbers that a new leader skipped, so this store has never used them. A worker can
 // know such a number only if the store was restored from a backup, and has lost entries.
@@ -16,6 +19,8 @@ type Gap struct {
 // Terms lists the entry numbers that each recent leader skipped when it took over, oldest leader first.
 type Terms struct {
 	Gaps []Gap `json:"gaps"`
+	// BeganAt is when the newest leader wrote its first entry, or zero.
+	BeganAt time.Time `json:"began_at,omitzero"`
 }
 
 // TermLog is the table that stores the single Terms record.
@@ -43,6 +48,14 @@ func (t *TermLog) LastSkipped() uint64 {
 		return 0
 	}
 	return gaps[len(gaps)-1].LastSkipped
+}
+
+// BeganAt returns when the current leader took over, or zero.
+func (t *TermLog) BeganAt() time.Time {
+	if r := t.Get(termsName); r != nil {
+		return r.BeganAt
+	}
+	return time.Time{}
 }
 
 // Inherited reports whether the given fencing token was issued before the last failover. Such a token is unsafe for new
@@ -93,4 +106,6 @@ func AddGap(records map[string][]byte, g Gap) error {
 }
 
 // RecordTerm stores which entry numbers the new leader has skipped.
-func (d *Draft) RecordTerm() { put(d, &d.Terms.Table, termsName, d.Terms.Get(termsName)) }
+func (d *Draft) RecordTerm() {
+	put(d, &d.Terms.Table, termsName, &Terms{Gaps: d.Terms.gaps(), BeganAt: d.Now.UTC()})
+}

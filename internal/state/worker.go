@@ -34,9 +34,11 @@ func (w *Worker) SameOffer(o *Worker) bool {
 // Placed is true if the peer lets the service choose its subscriptions, and has not stopped yet.
 func (p *Peer) Placed() bool { return p != nil && p.Worker != nil && (!p.Gone() || p.Leaving()) }
 
-// Eligible reports whether the service may give the peer more subscriptions. That is true for a healthy peer that sends
-// can_serve, and is neither stuck nor cordoned.
-func (p *Peer) Eligible() bool { return p.Placed() && !p.Gone() && p.Stuck == nil && p.Cordon == nil }
+// Open is true for a healthy peer that sends can_serve, and is not cordoned.
+func (p *Peer) Open() bool { return p.Placed() && !p.Gone() && p.Cordon == nil }
+
+// Eligible reports whether the service may give the peer more subscriptions.
+func (p *Peer) Eligible() bool { return p.Open() && p.Stuck == nil }
 
 // Cordon is an operator's order that a worker hands over its subscriptions, and gets no others.
 type Cordon struct {
@@ -209,10 +211,19 @@ func (s *State) FullWorkers(group string) iter.Seq[*Peer] {
 	}
 }
 
+// LeastLoaded yields a group's eligible workers. The least loaded one is first.
+func (s *State) LeastLoaded(group string) iter.Seq[*Peer] {
+	return func(yield func(*Peer) bool) {
+		spanOf(s.workersByLoad).under(group, "").from("")(func(key string) bool { return yield(s.workerAt(group, key)) })
+	}
+}
+
 // LeastLoad returns the load of a group's least loaded eligible worker, or 0.
 func (s *State) LeastLoad(group string) int {
-	lightest, _ := spanOf(s.workersByLoad).under(group, "").first("")
-	return s.Placements.Load(group, LastPart(lightest))
+	for p := range s.LeastLoaded(group) {
+		return s.Placements.Load(group, p.ID)
+	}
+	return 0
 }
 
 // WorkersByLoad yields a group's eligible workers. The most loaded one is first.

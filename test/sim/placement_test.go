@@ -220,9 +220,9 @@ func TestScenarioARolloutTakesTheLeastPossibleMoves(t *testing.T) {
 		// The history of runs must add no entry.
 		entries uint64
 	}{
-		"new worker first":  {surge: true, moves: 100, entries: 51},
+		"new worker first":  {surge: true, moves: 100, entries: 50},
 		"old worker first":  {moves: 120, entries: 53},
-		"under the same id": {sameID: true, moves: 100, entries: 51}, // each gets its work back, with a new token
+		"under the same id": {sameID: true, moves: 100, entries: 50}, // each gets its work back, with a new token
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -318,9 +318,9 @@ func TestScenarioAnOwnerThatIsCutOffWritesOnAndIsRefused(t *testing.T) {
 func TestScenarioTwoVersionsThatStayComeToRest(t *testing.T) {
 	scenario(t, 2, 12, defaults, func(t *testing.T, f *fleet) {
 		f.spawn("canary", "new")
-		f.pass(9 * time.Minute)
+		f.pass(119 * time.Second)
 		assert.Zero(t, f.moves())
-		f.pass(2 * time.Minute)
+		f.pass(10 * time.Second)
 		assert.Equal(t, 4, f.moves())
 		assert.Equal(t, []int{4, 4, 4}, f.loads())
 	})

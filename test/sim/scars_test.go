@@ -41,3 +41,47 @@ func TestTroubleAFixForPoisonCrashesNoOldWorker(t *testing.T) {
 		assert.Contains(t, fix.running, "s1")
 	})
 }
+
+func TestTroubleALongCanaryAddsNoMoveToItsRollout(t *testing.T) {
+	scenario(t, 4, 40, defaults, func(t *testing.T, f *fleet) {
+		w := f.watch(trouble{})
+		w.join("new")
+		f.pass(61 * time.Minute)
+		f.moves()
+		for _, old := range w.on("old") {
+			w.join("new")
+			f.pass(10 * time.Second)
+			f.announce(old, false)
+			f.pass(3 * time.Second)
+		}
+		f.pass(time.Minute)
+		assert.Equal(t, 32, f.moves())
+	})
+}
+
+func TestTroubleAWorkerThatKeepsLosingContactGetsLessWork(t *testing.T) {
+	scenario(t, 3, 30, defaults, func(t *testing.T, f *fleet) {
+		p, lost := f.living()[0], 0
+		for range 15 {
+			lost += len(p.running)
+			p.cut = true
+			f.pass(20 * time.Second)
+			p.cut = false
+			f.pass(100 * time.Second)
+		}
+		assert.LessOrEqual(t, lost, 30)
+	})
+}
+
+func TestTroubleACordonEmptiesItsWorkerSoonAfterFailures(t *testing.T) {
+	scenario(t, 1, 12, defaults, func(t *testing.T, f *fleet) {
+		threeFailOnce := where(fails(0), func(a attempt) bool { return a.n <= 3 && a.began < 0 })
+		w := f.watch(trouble{fate: threeFailOnce, scripts: scripts{joins("old", 60)}})
+		w.play(2 * time.Minute)
+		second := f.processes[1]
+		assert.Len(t, second.running, 6)
+		f.cordon(second)
+		w.play(3 * time.Second)
+		assert.Empty(t, second.running)
+	})
+}

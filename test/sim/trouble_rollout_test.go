@@ -9,6 +9,17 @@ func TestTroubleInAGoodRollout(t *testing.T) {
 			trouble{workers: 6, names: 24, scripts: scripts{deployment{until: 100}.script, undo(100)}},
 			figures{lasts: 300},
 		},
+		{"a canary", trouble{workers: 5, names: 24, scripts: scripts{joins("new", 0)}}, figures{ends: 1, even: 121}},
+		{
+			"a canary, and an outage of 1 s",
+			trouble{workers: 20, names: 100, scripts: scripts{joins("new", 0)}, fate: outage(10, 11)},
+			figures{ends: 11, down: 1, even: 109},
+		},
+		{
+			"each pod has its own label",
+			trouble{workers: 3, names: 30, scripts: scripts{joins("a", 0), joins("b", 5)}},
+			figures{ends: 5, even: 123},
+		},
 	})
 }
 
@@ -83,6 +94,19 @@ func TestTroubleWithABadVersion(t *testing.T) {
 			"a lone pod stops, and then starts",
 			trouble{workers: 1, names: 4, scripts: scripts{stopThenStart}, fate: badVersion(fails(1))},
 			figures{lasts: 200, down: 200, failing: 37, oldLeft: 0},
+		},
+		{
+			"a canary",
+			trouble{workers: 5, names: 24, scripts: scripts{joins("new", 0)}, fate: badVersion(fails(1))},
+			figures{lasts: 900, down: 7, failing: 143, oldLeft: 5},
+		},
+		{
+			"it is repaired",
+			trouble{
+				workers: 3, names: 12, scripts: scripts{deployment{}.script},
+				fate: where(fails(1), func(a attempt) bool { return a.version == "new" && a.now < 100 }),
+			},
+			figures{ends: 100, down: 4, even: 56, failing: 54},
 		},
 	})
 }

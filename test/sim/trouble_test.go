@@ -7,14 +7,29 @@ import "testing"
 func TestTroubleThatAllWorkersShare(t *testing.T) {
 	playEach(t, []expectation{
 		{
+			"an outage of 300 s",
+			trouble{workers: 3, names: 24, fate: outage(0, 300)},
+			figures{ends: 300, down: 313, runs: 13, even: 13},
+		},
+		{
 			"an outage of 67 s",
 			trouble{workers: 3, names: 12, fate: outage(0, 67)},
 			figures{ends: 67, down: 81, runs: 14, even: 14},
 		},
 		{
+			"an outage of 2 h",
+			trouble{workers: 3, names: 24, fate: outage(0, 7200)},
+			figures{ends: 7200, down: 7218, runs: 18, even: 24},
+		},
+		{
 			"an outage, one name",
 			trouble{workers: 2, names: 1, fate: outage(0, 300)},
 			figures{ends: 300, down: 316, runs: 16, even: 16},
+		},
+		{
+			"a pod joins in an outage of 100 s",
+			trouble{workers: 3, names: 60, fate: outage(0, 100), scripts: scripts{joins("old", 90)}},
+			figures{ends: 100, down: 112, runs: 12, even: 20},
 		},
 		{
 			"a lone worker exits for 300 s",
@@ -55,9 +70,22 @@ func TestTroubleWithMachines(t *testing.T) {
 			figures{ends: 60, even: 31},
 		},
 		{
+			"three of six new pods are lost",
+			trouble{
+				workers: 3, names: 36, newIDs: true, scripts: scripts{joins("old", 0, 0, 0, 0, 0, 0)},
+				dies: lostAt(120, func(m int) bool { return m > 106 }),
+			},
+			figures{ends: 123, down: 3, even: 72},
+		},
+		{
 			"two of five machines are bad",
 			trouble{workers: 5, names: 20, fate: badMachines(2, forEver)},
 			figures{down: 4},
+		},
+		{
+			"two machines are bad for 300 s",
+			trouble{workers: 5, names: 20, fate: badMachines(2, 300)},
+			figures{ends: 300, down: 2, even: 166},
 		},
 		{
 			"half of the names fail on two machines",

@@ -1,0 +1,113 @@
+package choice
+
+import (
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+const (
+	// calmAfter is how long a worker without setbacks waits for work from balancing. Each setback doubles it.
+	calmAfter   = 30 * time.Second
+	longestCalm = 10 * time.Minute
+	// An elective move is a setback if its run ends badly within experimentFor. The count lapses after setbacksFor.
+	experimentFor = 10 * time.Minute
+	setbacksFor   = time.Hour
+	// Balancing waits for afterDrain, because another drain often follows. While versions are mixed, it waits for
+	// betweenSteps of the rollout after each join or drain.
+	afterDrain   = 30 * time.Second
+	betweenSteps = 2 * time.Minute
+)
+
+// BalanceWait returns why a whole group is not balanced now, or "". until is zero if only a change ends the wait.
+func BalanceWait(s *state.State, now time.Time, group string) (words string, until time.Time) {
+	f := s.Fleets.Get(group)
+	if f == nil {
+		return "the group has no worker", time.Time{}
+	}
+	stepEnds := later(f.JoinedAt, f.DrainedAt).Add(betweenSteps)
+	drainEnds := f.DrainedAt.Add(afterDrain)
+	graceEnds := s.Terms.BeganAt().Add(afterDrain) // after a failover, dead workers look healthy for a while
+	switch {
+	case s.Peers.Mixed(group) && now.Before(stepEnds):
+		return "versions are mixed, and a worker has just joined or left", stepEnds
+	case now.Before(drainEnds):
+		return "a worker has just begun to drain", drainEnds
+	case now.Before(graceEnds):
+		return "coordsvc has just started or failed over", graceEnds
+	case s.Placements.InTransition(group) >= max(1, s.Placements.In(group, "")/10):
+		return "a tenth of the subscriptions are starting or stopping", time.Time{}
+	}
+	return "", time.Time{}
+}
+
+// SetbackAfter returns a worker's new Setback after the bad run of an elective move, or nil if it stays the same.
+func SetbackAfter(s *state.State, now time.Time, p *state.Peer, run *state.Run) *state.Setback {
+	sameRound := p.Setback != nil && !p.Setback.At.Before(run.GrantedAt)
+	if sameRound || run.EndedAt.Sub(run.GrantedAt) >= experimentFor {
+		return nil
+	}
+	count := InGroup(s, now, p.Group).setbacks(p)
+	return &state.Setback{Count: min(count+1, state.MostSetbacks), At: run.EndedAt}
+}
+
+// setbacks includes those of the workers that were lost before this process started. It may be one of them, under a
+// new id.
+func (c *Choice) setbacks(p *state.Peer) (count int) {
+	if p.Setback != nil && c.now.Sub(p.Setback.At) < setbacksFor {
+		count = p.Setback.Count
+	}
+	for inherited, at := range c.lostSetbacks {
+		if !at.IsZero() && !p.StartedAt.Before(at) {
+			count = max(count, inherited)
+		}
+	}
+	return count
+}
+
+// CalmAt returns the time from which balancing may give work to a worker, if nothing happens until then.
+func (c *Choice) CalmAt(p *state.Peer) time.Time {
+	wait := doubled(calmAfter, c.setbacks(p), longestCalm)
+	since := later(later(p.StartedAt, p.Since), p.UncordonedAt)
+	if p.Setback != nil {
+		since = later(since, p.Setback.At)
+	}
+	// Only the start of a streak counts. The retries of a few broken subscriptions would keep an empty worker empty.
+	afterBadRun := c.Placements.LastOnsetOn(p.Group, p.ID).Add(wait)
+	if works, found := c.worksAt(p); found && works.Before(afterBadRun) {
+		afterBadRun = works
+	}
+	return later(since.Add(wait), afterBadRun)
+}
+
+// worksAt returns when a worker's oldest run has lasted long enough to show that the worker can work.
+func (c *Choice) worksAt(p *state.Peer) (at time.Time, found bool) {
+	since, found := c.Placements.ServingSince(p.Group, p.ID)
+	return since.Add(state.LeastProof), found
+}
+
+func (c *Choice) works(p *state.Peer) bool {
+	at, found := c.worksAt(p)
+	return found && !c.now.Before(at)
+}
+
+func isNotCalm(c *Choice, p *state.Peer) bool       { return c.now.Before(c.CalmAt(p)) }
+func waitsOutSetback(c *Choice, p *state.Peer) bool { return c.setbacks(p) > 0 && isNotCalm(c, p) }
+
+func triesItsFirst(c *Choice, p *state.Peer) bool {
+	return c.setbacks(p) > 0 && c.Placements.SteadyLoad(p.Group, p.ID) > 0 && !c.works(p)
+}
+
+func firstWorksAt(c *Choice, p *state.Peer) time.Time {
+	if at, found := c.worksAt(p); found {
+		return at
+	}
+	return time.Time{}
+}
+
+func later(a, b time.Time) time.Time {
+	if b.After(a) {
+		return b
+	}
+	return a
+}

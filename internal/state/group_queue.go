@@ -1,0 +1,86 @@
+package state
+
+import (
+	"iter"
+	"time"
+)
+
+// FleetChange records that a worker joined, left, began to drain, or was cordoned or uncordoned. Before and After are its
+// records, and either may be nil. If both are, a new leader only checks the group.
+type FleetChange struct {
+	Group         string
+	Before, After *Peer
+}
+
+// Joined reports whether a process has begun to send heartbeats, or is back.
+func (c FleetChange) Joined() bool {
+	old, p := c.Before, c.After
+	return p.Placed() && !p.Gone() && (!old.Placed() || old.Gone() || old.Incarnation != p.Incarnation)
+}
+
+// Arrived reports whether a worker can get work from now on. A return after a crash is no arrival.
+func (c FleetChange) Arrived() bool {
+	old, p := c.Before, c.After
+	if !p.Open() {
+		return false
+	}
+	return old == nil || old.Worker == nil || old.Drain != nil || old.Cordoned() || old.Version() != p.Version()
+}
+
+// Drained reports whether a worker has begun to give up its work in order.
+func (c FleetChange) Drained() bool {
+	return c.Before.Open() && c.After != nil && (c.After.Drain != nil || c.After.Cordoned())
+}
+
+// PopFleetChange removes and returns the oldest queued change. found is false if there is none.
+func (d *Draft) PopFleetChange() (c FleetChange, found bool) {
+	if len(d.fleetChanges) == 0 {
+		return c, false
+	}
+	c = d.fleetChanges[0]
+	d.fleetChanges = d.fleetChanges[1:]
+	return c, true
+}
+
+// DirtyBalance pops and yields the groups whose loads may be uneven. Every change of a placement queues its group
+// again.
+func (d *Draft) DirtyBalance() iter.Seq[string] {
+	for key, found := d.groupChecks.Min(); found && !d.Now.Before(timeOfKey(key)); key, found = d.groupChecks.Min() {
+		d.groupChecks.Delete(key)
+		d.nextCheck.Delete(LastPart(key))
+		d.MarkGroup(LastPart(key))
+	}
+	return popAll(&d.dirtyBalance)
+}
+
+// MarkGroup queues a group for DirtyBalance.
+func (d *Draft) MarkGroup(group string) { d.dirtyBalance.Insert(group) }
+
+// MarkGroupAt queues a group at a later time, unless that is zero. Only the earliest time is kept, so the rules must ask
+// again at each check. A new leader checks every group.
+func (d *Draft) MarkGroupAt(group string, at time.Time) {
+	key := Name(timeKey(at), group)
+	known, found := d.nextCheck.Get(group)
+	if at.IsZero() || found && known <= key {
+		return
+	}
+	d.groupChecks.Delete(known)
+	d.groupChecks.Insert(key)
+	d.nextCheck.Set(group, key)
+}
+
+// QueueRecovery tells the rules that a streak has ended, and when it began.
+func (d *Draft) QueueRecovery(group string, onset time.Time) {
+	d.recoveries.Insert(Name(group, timeKey(onset)))
+}
+
+// Recoveries pops and yields what QueueRecovery has queued.
+func (d *Draft) Recoveries() iter.Seq2[string, time.Time] {
+	return func(yield func(string, time.Time) bool) {
+		for key := range popAll(&d.recoveries) {
+			if group, onset := SplitName(key); !yield(group, timeOfKey(onset)) {
+				return
+			}
+		}
+	}
+}

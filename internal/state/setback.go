@@ -1,0 +1,39 @@
+package state
+
+import (
+	"strconv"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+)
+
+// Setback counts the rounds of balancing that have ended badly on a worker.
+type Setback struct {
+	// Count is from 1 to MostSetbacks.
+	Count int `json:"count"`
+	// At is when the newest ended.
+	At time.Time `json:"at"`
+}
+
+// MostSetbacks is the count at which a worker's wait is longest.
+const MostSetbacks = 5
+
+func (p *Peer) lostSetbackKeys(keys *keyList) {
+	if p.Setback != nil && p.Status == model.StatusStale {
+		keys.add(p.Group, strconv.Itoa(p.Setback.Count), timeKey(p.Setback.At))
+	}
+}
+
+// LostSetbacks looks at the setbacks of a group's stale workers since a time. For each count, it returns the earliest
+// time of one, or zero.
+func (t *Peers) LostSetbacks(group string, since time.Time) (earliest [MostSetbacks + 1]time.Time) {
+	if t.indexes[t.byLostSetback].set.Len() == 0 {
+		return earliest
+	}
+	for count := range earliest {
+		if key, found := t.span(t.byLostSetback, group, strconv.Itoa(count)).first(timeKey(since)); found {
+			earliest[count] = timeOfKey(key)
+		}
+	}
+	return earliest
+}
