@@ -46,11 +46,15 @@ type Choice struct {
 	purpose Purpose
 	// x is nil in a choice for the whole group.
 	x *state.Placement
+	// roomOn is a worker that counts as having room.
+	roomOn *state.Peer
 	// Again is the earliest time at which an objection lapses that has forbidden a worker, or zero.
 	Again time.Time
 
 	// The other fields are read once, for all workers.
 	fleet        *state.Fleet
+	mixed        bool
+	attempts     []state.BadRun
 	lostSetbacks [state.MostSetbacks + 1]time.Time
 	// trialEnds is zero unless the subscription's trial limits the choice.
 	trialEnds time.Time
@@ -63,6 +67,7 @@ func For(s *state.State, now time.Time, x *state.Placement, purpose Purpose) *Ch
 	c := InGroup(s, now, x.Group)
 	c.x = x
 	c.purpose = purpose
+	c.attempts = x.Attempts()
 	c.trialEnds = trialUntil(s, now, x)
 	c.trialWaits = !c.trialEnds.IsZero() && s.Placements.LeastBlameAwaitingTrial(x.Group) < x.Blame()
 	return c
@@ -71,7 +76,7 @@ func For(s *state.State, now time.Time, x *state.Placement, purpose Purpose) *Ch
 // InGroup begins a choice that asks only which workers can get anything from balancing.
 func InGroup(s *state.State, now time.Time, group string) *Choice {
 	return &Choice{
-		State: s, now: now, group: group, purpose: ToBalance, fleet: s.Fleets.Get(group),
+		State: s, now: now, group: group, purpose: ToBalance, fleet: s.Fleets.Get(group), mixed: s.Peers.Mixed(group),
 		lostSetbacks: s.Peers.LostSetbacks(group, now.Add(-setbacksFor+1)),
 	}
 }
@@ -86,6 +91,8 @@ type judgement struct {
 	veto *objection
 	// costs has the cost of each objection that ranks, in the order of the table.
 	costs [maxObjections]int
+	// flawed is true if an equivalent worker with more load may be better.
+	flawed bool
 }
 
 func (c *Choice) judge(p *state.Peer) judgement {
@@ -95,6 +102,7 @@ func (c *Choice) judge(p *state.Peer) judgement {
 		case c.x == nil && !o.ofWorker:
 		case o.ranks&c.purpose != 0:
 			j.costs[i] = o.cost(c, p)
+			j.flawed = j.flawed || j.costs[i] > 0 && !o.ofVersion
 		case o.forbids&c.purpose != 0 && o.cost(c, p) > 0:
 			j.veto = o
 			c.noteEnd(o.end(c, p))
@@ -115,18 +123,21 @@ func (j *judgement) beats(other *judgement) bool {
 		cmp.Or(slices.Compare(j.costs[:], other.costs[:]), cmp.Compare(j.worker.ID, other.worker.ID)) < 0
 }
 
+// mostRanked limits the search in a set of equivalent workers if all have a flaw, as in an outage.
+const mostRanked = 100
+
 // Best returns the best worker, or nil if all are forbidden. It also returns nil while a new group waits for more
 // workers.
 //
 // For speed, it ranks only a few workers. Those with the same version and the same can_serve list are equivalent, and
-// an index sorts them by load. Only the least loaded ones of each such set are ranked.
+// an index sorts them by load. In each such set, it stops at the first worker without a flaw of its own.
 func (c *Choice) Best() *state.Peer {
 	if c.purpose&placing != 0 && (c.fleet == nil || c.Fleets.Gathering(c.x.Group)) {
 		return nil
 	}
 	var best judgement
 	for equivalent := range c.Candidates(c.x.Group, c.x.Subscription) {
-		left := c.candidates()
+		left := mostRanked
 		for p := range equivalent {
 			j := c.judge(p)
 			if j.veto != nil {
@@ -136,23 +147,12 @@ func (c *Choice) Best() *state.Peer {
 				best = j
 			}
 			left--
-			if left == 0 {
+			if left == 0 || !j.flawed {
 				break
 			}
 		}
 	}
 	return best.worker
-}
-
-// candidates returns how many equivalent workers are ranked: two, and one more for each that may be avoided.
-func (c *Choice) candidates() int {
-	switch {
-	case c.purpose&placing == 0:
-		return 1
-	case c.x.Failing():
-		return 100
-	}
-	return 2 + len(c.x.Abandoned) + len(c.x.BadRuns)
 }
 
 // Receiver returns the least loaded worker that no objection forbids, or nil.
@@ -167,6 +167,13 @@ func (c *Choice) Receiver() *state.Peer {
 
 // Allows reports whether no objection forbids a worker.
 func (c *Choice) Allows(p *state.Peer) bool { return c.judge(p).veto == nil }
+
+// AllowsIfRoom is Allows for a worker that would first give up one of its subscriptions.
+func (c *Choice) AllowsIfRoom(p *state.Peer) bool {
+	roomy := *c
+	roomy.roomOn = p
+	return roomy.Allows(p)
+}
 
 // Refusal returns the words of the objection that forbids a worker, such as "is full", or "".
 func (c *Choice) Refusal(p *state.Peer) string {

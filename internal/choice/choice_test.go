@@ -77,3 +77,73 @@ func TestBest_AllocatesNothingForEachWorker(t *testing.T) {
 	}
 	assert.InDelta(t, allocations(2), allocations(100), 0)
 }
+
+// serve gives a worker a subscription that has run for an hour.
+func (g group) serve(id, sub string) {
+	x := free(sub)
+	x.Phase, x.Since, x.Owner = model.PhaseServing, now.Add(-time.Hour), g.worker(id).Process()
+	g.PutPlacement(x.Name(), x)
+}
+
+// failed returns a free subscription whose streak has had a run on each of the workers, a minute ago.
+func (g group) failed(sub string, ids ...string) *state.Placement {
+	x := free(sub)
+	for _, id := range ids {
+		p := g.worker(id)
+		x.BadRuns = append(x.BadRuns, state.BadRun{
+			Process: p.Process(), Version: p.Version(), At: now.Add(-time.Minute), Failed: true, First: x.Streak == 0,
+		})
+		x.Streak++
+	}
+	g.PutPlacement(x.Name(), x)
+	return x
+}
+
+func (g group) label(id, version string) {
+	g.edit(id, func(p *state.Peer) { p.Labels = map[string]string{model.VersionLabel: version} })
+}
+
+// In each case a has one subscription, and b, c and d have two. A case returns the subscription to place.
+func TestBest_FollowsThePreferencesInOrder(t *testing.T) {
+	t.Parallel()
+	young := func(p *state.Peer) { p.StartedAt = now.Add(-29 * time.Second) }
+	setBack := func(p *state.Peer) { p.Setback = &state.Setback{Count: 1, At: now.Add(-59 * time.Second)} }
+	for name, c := range map[string]struct {
+		arrange func(group) *state.Placement
+		want    string
+	}{
+		"the least load":            {func(group) *state.Placement { return free("s1") }, "a"},
+		"a new worker":              {func(g group) *state.Placement { g.edit("a", young); return free("s1") }, "a"},
+		"but not for a retry":       {func(g group) *state.Placement { g.edit("a", young); return g.failed("s1", "b") }, "c"},
+		"not after a setback":       {func(g group) *state.Placement { g.edit("a", setBack); return free("s1") }, "b"},
+		"not one of the last three": {func(g group) *state.Placement { return g.failed("s1", "a", "b", "c") }, "d"},
+		"but the one before them":   {func(g group) *state.Placement { return g.failed("s1", "a", "b", "b", "b") }, "a"},
+		"not the last, at equal load": {func(g group) *state.Placement {
+			g.serve("a", "s9")
+			g.edit("b", young)
+			return g.failed("s1", "d", "c", "a")
+		}, "b"},
+		"an untried version": {func(g group) *state.Placement {
+			g.label("d", "v2")
+			g.edit("d", young)
+			return g.failed("s1", "b", "c")
+		}, "d"},
+		"not a worker on which runs only fail": {func(g group) *state.Placement {
+			g.PutPlacement(state.Name("g", "s2"), nil)
+			g.failed("s9", "a")
+			return g.failed("s1", "b")
+		}, "c"},
+		"an ended streak is forgotten": {func(g group) *state.Placement {
+			x := *g.failed("s1", "a", "a")
+			x.Streak = 0
+			return &x
+		}, "a"},
+	} {
+		g := newGroup("a", "b", "c", "d")
+		for i, id := range []string{"a", "b", "b", "c", "c", "d", "d"} {
+			g.serve(id, fmt.Sprint("s", i+2))
+		}
+		x := c.arrange(g)
+		assert.Equal(t, c.want, For(&g.State, now, x, ToRun).Best().ID, name)
+	}
+}

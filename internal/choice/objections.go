@@ -19,32 +19,60 @@ type objection struct {
 	ends func(*Choice, *state.Peer) time.Time
 	// ofWorker is true if the objection is the same for every subscription.
 	ofWorker bool
+	// ofVersion is true if no worker of the same version with more load has a lower cost.
+	ofVersion bool
 }
 
 // objections is the whole policy. Of two rows that rank, the earlier one decides.
 var objections = []objection{
+	// What a worker cannot do.
 	{words: "is ", detail: status, forbids: always, cost: when(isGone)},
 	{words: "is cordoned", forbids: always, cost: when(isCordoned)},
 	{words: "is stuck", forbids: always, cost: when(isStuck)},
 	{words: "does not offer it", forbids: always, cost: when(lacksOffer)},
 	{words: "refuses it: ", detail: refusal, forbids: always, cost: when(refuses)},
 	{words: "is its owner", forbids: ToMove, cost: when(isOwner)},
-	{words: "still runs it after a forced handover", forbids: ToMove | ToObey | ToEvacuate | elective, ranks: ToRun, cost: when(hangs)},
+	{
+		words:   "still runs it after a forced handover",
+		forbids: ToMove | ToObey | ToEvacuate | elective, ranks: ToRun, cost: when(hangs),
+	},
 	{words: "is full", forbids: always, cost: when(isFull)},
-	{words: "first tries the subscriptions that are less suspected", forbids: ToRun, cost: when(waitsForLessSuspected), ends: trialEnds},
+
+	// The trial of a crash's suspects.
+	{
+		words:   "first tries the subscriptions that are less suspected of a crash",
+		forbids: ToRun, cost: when(waitsForLessSuspected), ends: trialEnds,
+	},
 	{words: "runs enough suspects of a crash", forbids: placing, cost: when(hasEnoughSuspects), ends: trialEnds},
-	{words: "runs a version on which it has failed", forbids: ToRetry, cost: when(hasTriedVersion)},
-	{words: "was tried in this streak", forbids: ToSwap, cost: when(wasTried)},
-	{words: "waits after a setback", ofWorker: true, forbids: elective, cost: when(waitsOutSetback), ends: (*Choice).CalmAt},
-	{words: "has just started, or a run has just failed on it", ofWorker: true, forbids: ToBalance, cost: when(isNotCalm), ends: (*Choice).CalmAt},
-	{words: "tries one subscription first, after a setback", ofWorker: true, forbids: elective, cost: when(triesItsFirst), ends: firstWorksAt},
-	{words: "has a bad version", ranks: placing, cost: when(hasBadVersion)},
-	{words: "lacks the version on probation", ranks: placing, cost: when(leavesVersion)},
-	{words: "had more bad runs of it", ranks: placing, cost: badRunsOn},
-	{words: "is young", ranks: placing, cost: when(isYoung)},
-	{words: "is passed over in the rollout", ranks: placing, cost: when(isPassedOver)},
-	{words: "runs more suspects", ranks: placing, cost: blameOn},
-	{words: "has more load", ranks: always, cost: load},
+
+	// The preferences, and what keeps an elective move from a worker.
+	{
+		words: "runs the version that is failing", ofVersion: true,
+		forbids: elective, ranks: placing, cost: when(runsFailingVersion),
+	},
+	{words: "has twice its share during a rollout", ofVersion: true, ranks: placing, cost: when(hasTwiceItsShare)},
+	{words: "lacks the version that gets a second try", ofVersion: true, ranks: placing, cost: when(leavesVersion)},
+	{
+		words: "runs a version on which it has just failed", ofVersion: true,
+		forbids: ToRetry, ranks: placing, cost: when(hasTriedVersion),
+	},
+	{words: "has had a run of this streak", forbids: ToSwap, cost: when(wasTried)},
+	{words: "has just started, or has had recent bad runs", ranks: placing, cost: when(isPoorForRetry)},
+	{
+		words: "waits after a move to it ended badly", ofWorker: true,
+		forbids: elective, ranks: placing, cost: when(waitsOutSetback), ends: (*Choice).CalmAt,
+	},
+	{
+		words: "has just started, or a run has just failed on it", ofWorker: true,
+		forbids: ToBalance, cost: when(isNotCalm), ends: (*Choice).CalmAt,
+	},
+	{
+		words: "tries one subscription first, after a move to it ended badly", ofWorker: true,
+		forbids: elective, cost: when(triesItsFirst), ends: firstWorksAt,
+	},
+	{words: "runs the version that is being replaced", ofVersion: true, ranks: placing, cost: when(isBeingReplaced)},
+	{words: "has more load", ofVersion: true, ranks: always, cost: load},
+	{words: "had its last bad run", ranks: placing, cost: when(wasTriedLast)},
 }
 
 func (o *objection) say(c *Choice, p *state.Peer) string {
@@ -78,16 +106,18 @@ func isOwner(c *Choice, p *state.Peer) bool    { return p.ID == c.x.Owner.ID }
 func hangs(c *Choice, p *state.Peer) bool      { return c.x.HangsOn(p) }
 func load(c *Choice, p *state.Peer) int        { return c.Placements.Load(p.Group, p.ID) }
 
-func isPassedOver(c *Choice, p *state.Peer) bool {
-	return !c.fleet.MixedSince.IsZero() && (p.Version() != c.fleet.NewestVersion || load(c, p) >= 2*c.fairShare())
+func runsFailingVersion(c *Choice, p *state.Peer) bool {
+	return c.mixed && c.Placements.VersionFailing(p)
+}
+
+func hasTwiceItsShare(c *Choice, p *state.Peer) bool { return c.mixed && load(c, p) >= 2*c.fairShare() }
+
+func isBeingReplaced(c *Choice, p *state.Peer) bool {
+	return c.mixed && len(c.attempts) == 0 && p.Version() != c.fleet.NewestVersion
 }
 
 // fairShare returns the mean load of the workers if all subscriptions run, rounded up to whole subscriptions.
 func (c *Choice) fairShare() int {
 	subscriptions := (c.Placements.Weight(c.x.Group)-1)/state.AverageWeight/c.Peers.Sharing(c.x.Group) + 1
 	return subscriptions * state.AverageWeight
-}
-
-func isYoung(c *Choice, p *state.Peer) bool {
-	return c.x.Streak > 0 && c.now.Sub(p.StartedAt) < time.Minute
 }

@@ -31,7 +31,7 @@ func refusal(c *Choice, p *state.Peer) string { return p.Worker.Refusals[c.x.Sub
 // isFull counts the subscriptions that the worker is still stopping too. The worker's list must also stay within the
 // size limits of a heartbeat.
 func isFull(c *Choice, p *state.Peer) bool {
-	if c.purpose == ToObey && isOwner(c, p) {
+	if p == c.roomOn || c.purpose == ToObey && isOwner(c, p) {
 		return false
 	}
 	count := c.Placements.Count(p.Group, p.ID)

@@ -9,7 +9,7 @@ import (
 // A trial finds the subscription that causes a crash by bisection. A worker may run suspects whose blame adds up to
 // half of WholeBlame, or a single suspect with any blame. So each further crash halves the number of suspects, even if
 // the group has only one worker. Suspects that fit on no worker wait until the running ones have proved healthy.
-// The less suspected go first.
+// The less suspected go first. A version that the streak has not tried takes all suspects, as after an undo.
 
 // trialProofs limits the length of a trial. If the group has had no crash for trialProofs times the subscription's
 // Proof, the trial ends.
@@ -32,7 +32,7 @@ func trialUntil(s *state.State, now time.Time, x *state.Placement) time.Time {
 func trialEnds(c *Choice, _ *state.Peer) time.Time { return c.trialEnds }
 
 func hasEnoughSuspects(c *Choice, p *state.Peer) bool {
-	if c.trialEnds.IsZero() {
+	if c.trialEnds.IsZero() || !hasTriedVersion(c, p) {
 		return false
 	}
 	others := c.Placements.TrialOn(p.Group, p.ID)
@@ -42,14 +42,9 @@ func hasEnoughSuspects(c *Choice, p *state.Peer) bool {
 	return others > 0 && others+c.x.Blame() > state.WholeBlame/2
 }
 
-func blameOn(c *Choice, p *state.Peer) int {
-	if c.x.Blame() == 0 {
-		return 0
-	}
-	return c.Placements.BlameOn(p.Group, p.ID)
+func waitsForLessSuspected(c *Choice, p *state.Peer) bool {
+	return c.trialWaits && hasTriedVersion(c, p)
 }
-
-func waitsForLessSuspected(c *Choice, _ *state.Peer) bool { return c.trialWaits }
 
 const (
 	// RestAfter is how many crashes a subscription has in its streak before it can rest.

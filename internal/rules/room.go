@@ -45,7 +45,7 @@ func makeRoom(d *state.Draft, group string, crowded map[string]bool) bool {
 // firstSuited returns the first subscription in needy that the full worker could take if it had room, or nil.
 func firstSuited(d *state.Draft, needy []*state.Placement, full *state.Peer) *state.Placement {
 	for _, x := range needy {
-		if choice.Offers(&d.State, full, x) && !choice.Tried(x, full) && len(runnersOf(&d.State, x)) == 0 {
+		if choose(d, x, choice.ToSwap).AllowsIfRoom(full) && len(runnersOf(&d.State, x)) == 0 {
 			return x
 		}
 	}

@@ -4,7 +4,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/choice"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -106,7 +105,6 @@ func (o *ownership) checkProof(owner *state.Peer) {
 	o.editBadRuns(func(run *state.BadRun) {
 		if run.Version == o.Run.Version {
 			run.Convicts = false
-			run.Redeemed = true
 		}
 	})
 }
@@ -143,17 +141,15 @@ func (o *ownership) pardonReturned() {
 	}
 }
 
-// forgetOldRuns drops the bad runs that are older than badRunWindow. It keeps them all during a streak, and while the
-// subscription rests after repeated crashes. Otherwise a version on which it crashed would look untried, and the rules
-// would retry it there at once. If even the newest kept run is that old, the runs no longer mark a version as failing.
+// forgetOldRuns drops the bad runs that no longer lengthen a proof. It keeps them all during a streak.
 func (o *ownership) forgetOldRuns() {
 	if o.Streak > 0 || o.Resting {
-		if last := o.LastOfStreak(); last != nil && !o.waitsUntil(last.At.Add(choice.BadRunWindow)) {
+		if last := o.LastOfStreak(); last != nil && !o.waitsUntil(last.At.Add(state.LoopWindow)) {
 			o.editBadRuns(func(run *state.BadRun) { run.Convicts = false })
 		}
 		return
 	}
-	for len(o.BadRuns) > 0 && !o.waitsUntil(o.BadRuns[0].At.Add(choice.BadRunWindow)) {
+	for len(o.BadRuns) > 0 && !o.waitsUntil(o.BadRuns[0].At.Add(state.LoopWindow)) {
 		o.BadRuns = o.BadRuns[1:]
 	}
 	if len(o.BadRuns) == 0 {

@@ -110,43 +110,6 @@ func TestPlace_OneBadRunRaisesNoAlarm(t *testing.T) {
 	}
 }
 
-func TestPlace_TriesAVersionTwiceAndThenAvoidsIt(t *testing.T) {
-	t.Parallel()
-	versions := map[string]string{"b": "good", "c": "bad", "d": "bad"}
-	for _, joining := range [][]string{{"b", "c", "d"}, {"d", "c", "b"}} { // the last one's version is preferred
-		c := alone(t, "bad")
-		for _, id := range joining {
-			c.joinAs(versions[id], id, "s")
-		}
-		var owners []string
-		for range 2 {
-			c.fail(c.record("s").Owner.ID, "s")
-			require.True(t, c.record("s").Owned(), "an untried version ends the wait")
-			owners = append(owners, c.record("s").Owner.ID)
-			c.obey(c.record("s").Owner.ID)
-		}
-		assert.Equal(t, []string{"c", "b"}, owners, joining)
-	}
-}
-
-func TestPlace_SpreadsTheAccusedOverWorkers(t *testing.T) {
-	t.Parallel()
-	c := newCrew(t)
-	c.join("a", "s{1..4}")
-	c.join("busy", "u{1..9}")
-	c.join("idle", "other")
-	c.wait(gatherFor)
-	c.join("a", "s{1..4}")
-	c.obey("a", "busy")
-	c.wait(time.Minute)      // too long for a trial, which would spread them too
-	c.join("new", "nothing") // balancing waits again
-	c.send("idle", func(hb *model.Heartbeat) { hb.CanServe = []string{"s{1..4}"} })
-	c.send("busy", func(hb *model.Heartbeat) { hb.CanServe = []string{"s{1..4}", "u{1..9}"} })
-	c.obey("idle")
-	c.join("a", "nothing")
-	assert.Len(t, c.list("idle"), 2)
-}
-
 func TestPlace_OnlyAnUntriedVersionEndsABackoff(t *testing.T) {
 	t.Parallel()
 	failures := func(n int) func(*crew) {

@@ -80,7 +80,7 @@ type Placement struct {
 	PastPauses []Period `json:"past_pauses,omitempty"`
 
 	// BadRuns lists the most recent runs that failed or crashed, oldest first. While Streak is 0, the rules drop each
-	// one an hour after it ended.
+	// one LoopWindow after it ended.
 	BadRuns []BadRun `json:"bad_runs,omitempty"`
 	// Losses is a copy of the newest crashes in BadRuns. Version e4b7771 of coordsvc reads this field instead of
 	// BadRuns. PutPlacement sets it.

@@ -29,8 +29,6 @@ type BadRun struct {
 	Accused int `json:"accused,omitempty"`
 	// Convicts is true while the run counts against its version: see verdict.go.
 	Convicts bool `json:"convicts,omitempty"`
-	// Redeemed is true once a later run has proved itself on the same version.
-	Redeemed bool `json:"redeemed,omitempty"`
 	// Position is the highest stream position that this run or an earlier bad run reported, or nil if none did.
 	Position *int64 `json:"position,omitempty"`
 }
@@ -98,8 +96,8 @@ const (
 	LeastProof = 10 * time.Second
 	// A run that lasted longer than longRun was no part of a crash loop.
 	longRun = 5 * time.Minute
-	// loopWindow limits the bad runs that Proof considers to those that ended within this time of the newest one.
-	loopWindow = 10 * time.Minute
+	// LoopWindow limits the bad runs that Proof considers to those that ended within this time of the newest one.
+	LoopWindow = 10 * time.Minute
 	// If a suspect's Proof exceeds longestTrial, it gets no trial. In a trial, half of the suspects may wait while the
 	// other half run for that long. A longer wait would cost more downtime than the crashes do.
 	longestTrial = time.Minute
@@ -110,7 +108,7 @@ const (
 // first, which was healthy until the fault began. BadRuns must not be empty.
 func (x *Placement) Proof() time.Duration {
 	last := &x.BadRuns[len(x.BadRuns)-1]
-	first := slices.IndexFunc(x.BadRuns, func(run BadRun) bool { return last.At.Sub(run.At) < loopWindow })
+	first := slices.IndexFunc(x.BadRuns, func(run BadRun) bool { return last.At.Sub(run.At) < LoopWindow })
 	proof := LeastProof
 	for _, run := range x.BadRuns[min(first+1, len(x.BadRuns)-1):] {
 		if run.Lasted <= longRun {
@@ -161,14 +159,8 @@ func (x *Placement) OnTrial() bool { return x.Blame() > 0 && x.Proof() <= longes
 // key in them.
 type streakIndexes struct {
 	unproved, backingOff, awaitingTrial, byOnset, byCrashTime, byFirstBadRun, byFailingVersion indexID
-	blameCounts, suspectCounts                                                                 tallyID
+	trialCounts, suspectCounts, badRunCounts                                                   tallyID
 }
-
-// The names of the counters in blameCounts.
-const (
-	allBlame   = "all"
-	trialBlame = "trial"
-)
 
 func (t *Placements) addStreakIndexes() {
 	t.unproved = t.addIndex(func(x *Placement, keys *keyList) {
@@ -206,19 +198,17 @@ func (t *Placements) addStreakIndexes() {
 		}
 	})
 	t.byFailingVersion = t.addIndex((*Placement).failingVersionKeys)
-	t.blameCounts = t.addTally((*Placement).countBlame)
+	t.trialCounts = t.addTally(func(x *Placement, keys *keyList) {
+		if id := x.ChargedTo(); id != "" && x.OnTrial() {
+			keys.count(x.Blame(), x.Group, id)
+		}
+	})
+	t.badRunCounts = t.addTally(func(x *Placement, keys *keyList) {
+		for _, run := range x.BadRuns {
+			keys.count(1, x.Group, run.ID)
+		}
+	})
 	t.suspectCounts = t.addTally((*Placement).countSuspect)
-}
-
-func (x *Placement) countBlame(keys *keyList) {
-	id := x.ChargedTo()
-	if id == "" || x.Blame() == 0 {
-		return
-	}
-	keys.count(x.Blame(), x.Group, id, allBlame)
-	if x.OnTrial() {
-		keys.count(x.Blame(), x.Group, id, trialBlame)
-	}
 }
 
 // countSuspect adds the subscription to the tally that Suspects reads. The key is a process, and the number of crashes
@@ -248,14 +238,9 @@ func (t *Placements) Suspects(group string, p Process) (crashes, subscriptions i
 	return int(fromDescending(key)), t.counted(t.suspectCounts, group, p.ID, p.Incarnation, key)
 }
 
-// BlameOn adds up the blame of a worker's subscriptions.
-func (t *Placements) BlameOn(group, id string) int {
-	return t.counted(t.blameCounts, group, id, allBlame)
-}
-
 // TrialOn adds up the blame of a worker's subscriptions that are on trial.
 func (t *Placements) TrialOn(group, id string) int {
-	return t.counted(t.blameCounts, group, id, trialBlame)
+	return t.counted(t.trialCounts, group, id)
 }
 
 func (x *Placement) awaitsTrial() bool {
@@ -335,3 +320,6 @@ func (t *Placements) LastOnsetOn(group, id string) time.Time {
 	at, _ := SplitName(key)
 	return time.Unix(0, 0).Add(time.Duration(fromDescending(at))).UTC()
 }
+
+// BadRunsOn counts the bad runs on a worker that the placements still keep.
+func (t *Placements) BadRunsOn(group, id string) int { return t.counted(t.badRunCounts, group, id) }

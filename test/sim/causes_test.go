@@ -81,16 +81,15 @@ func flakyStarts(from, to float64) cause {
 	})
 }
 
-// gateway drops all connections, and then admits one login in each half of a second.
+// gateway drops all connections, and then admits two logins in each second.
 func gateway() cause {
-	admitted := map[int]int{}
+	admitted := map[int][]int{}
 	return where(fails(1), func(a attempt) bool {
-		slot := int(a.began * 2)
-		if a.began < 0 {
-			return true
+		second := int(a.began)
+		if a.began >= 0 && len(admitted[second]) < 2 && !slices.Contains(admitted[second], a.n) {
+			admitted[second] = append(admitted[second], a.n)
 		}
-		admitted[slot] = cmp.Or(admitted[slot], a.n)
-		return admitted[slot] != a.n
+		return a.began < 0 || !slices.Contains(admitted[second], a.n)
 	})
 }
 

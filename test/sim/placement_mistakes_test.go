@@ -38,8 +38,14 @@ var placementMistakes = []mistake{
 	{"what runs without an owner is placed", free, "case len(runners) > 0:", "case false:"},
 	{"balance and preference undo one another", free, "choice.Fits(s, o.peer(o.Next), o.Placement):", "false:"},
 	{"balance while versions are mixed", "choice/calm.go", "case s.Peers.Mixed(group) &&", "case false &&"},
-	{"the new version is not preferred", objections, "p.Version() != c.fleet.NewestVersion || ", ""},
-	{"the first of a new version gets the share of many", objections, "load(c, p) >= 2*c.fairShare()", "false"},
+	{
+		"the new version is not preferred", objections,
+		"ranks: placing, cost: when(isBeingReplaced)", "cost: when(isBeingReplaced)",
+	},
+	{
+		"the first of a new version gets the share of many", objections,
+		"ranks: placing, cost: when(hasTwiceItsShare)", "cost: when(hasTwiceItsShare)",
+	},
 	{"the first worker gets everything", fleetRules, "= 3 * time.Second", "= 0 * time.Second"},
 	{"all moves at once", "choice/calm.go", `s.Placements.In(group, "")/10)`, `s.Placements.In(group, ""))`},
 	{
@@ -124,17 +130,9 @@ var runMistakes = []mistake{
 	{"a process that is back has crashed", ownership, "	o.pardonReturned()\n", ""},
 	{"each start ends the alarm", "rules/alarm.go", "PhaseServing && !o.Failing()", "PhaseServing"},
 	{"one bad run raises the alarm", "state/streak.go", "x.Streak >= 2", "x.Streak >= 1"},
-	{"a bad version gets it again", objections, "when(hasBadVersion)", "func(*Choice, *state.Peer) int { return 0 }"},
-	{
-		"a first failure leaves the version", objections,
-		"when(leavesVersion)", "func(*Choice, *state.Peer) int { return 0 }",
-	},
-	{"a bad worker gets it again", objections, "ranks: placing, cost: badRunsOn", "cost: badRunsOn"},
-	{
-		"a young process gets it during a streak", objections,
-		"when(isYoung)", "func(*Choice, *state.Peer) int { return 0 }",
-	},
-	{"the accused stay together", objections, "ranks: placing, cost: blameOn", "cost: blameOn"},
+	{"a bad version gets it again", objections, "forbids: ToRetry, ranks: placing,", "forbids: ToRetry,"},
+	{"a bad worker gets it again", "choice/attempts.go", "recentAttempts = 3", "recentAttempts = 0"},
+	{"a young process gets it during a streak", "choice/attempts.go", " || isNotCalm(c, p)", ""},
 	{"a failing subscription waits for its worker", ownership, "ReturnWithin > 0 && !o.Failing()", "ReturnWithin > 0"},
 	{"no worker ends a backoff", free, "	o.endBackoffEarly()\n", ""},
 	{"any worker ends a backoff", objections, "forbids: ToRetry, ", ""},
@@ -148,7 +146,6 @@ var runMistakes = []mistake{
 	{"a proof on one version clears all", streak, "if run.Version == o.Run.Version {", "{"},
 	{"balancing ignores kinds", balance, "&& lead > mostLead", "&& lead > mostLead+1000"},
 	{"no subscription moves to make room", "rules/room.go", "&& displace(", "&& false && displace("},
-	{"a proved version stays bad", "choice/bad_runs.go", "p.Version() && !run.Redeemed", "p.Version()"},
 	{"a stopping subscription takes no place", "choice/room.go", " || names >= p.Worker.Capacity", " || names < 0"},
 	{"a bad move is no setback", balance, "!reason.Elective()", "true"},
 	{
@@ -171,5 +168,9 @@ var runMistakes = []mistake{
 	{
 		"each retry moves a healthy subscription", balance,
 		"load := d.Placements.SteadyLoad(", "load := d.Placements.Load(",
+	},
+	{
+		"a worker on which nothing works gets retries", "choice/attempts.go",
+		"return onlyFails ||", "return onlyFails && false ||",
 	},
 }

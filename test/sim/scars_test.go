@@ -73,6 +73,23 @@ func TestTroubleAWorkerThatKeepsLosingContactGetsLessWork(t *testing.T) {
 	})
 }
 
+func TestTroubleARolloutWithSIGKILLRaisesNoAlarm(t *testing.T) {
+	for _, gap := range []time.Duration{10, 30, 90} {
+		scenario(t, 6, 60, defaults, func(t *testing.T, f *fleet) {
+			w := f.watch(trouble{})
+			for _, old := range f.living() {
+				w.join("new")
+				w.play(time.Second)
+				f.kill(old)
+				w.play(gap * time.Second)
+			}
+			w.play(3 * time.Minute)
+			assert.Empty(t, w.alarms, gap)
+			assert.LessOrEqual(t, f.moves(), 84, gap)
+		})
+	}
+}
+
 func TestTroubleACordonEmptiesItsWorkerSoonAfterFailures(t *testing.T) {
 	scenario(t, 1, 12, defaults, func(t *testing.T, f *fleet) {
 		threeFailOnce := where(fails(0), func(a attempt) bool { return a.n <= 3 && a.began < 0 })

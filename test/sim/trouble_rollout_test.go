@@ -100,13 +100,5 @@ func TestTroubleWithABadVersion(t *testing.T) {
 			trouble{workers: 5, names: 24, scripts: scripts{joins("new", 0)}, fate: badVersion(fails(1))},
 			figures{lasts: 900, down: 7, failing: 143, oldLeft: 5},
 		},
-		{
-			"it is repaired",
-			trouble{
-				workers: 3, names: 12, scripts: scripts{deployment{}.script},
-				fate: where(fails(1), func(a attempt) bool { return a.version == "new" && a.now < 100 }),
-			},
-			figures{ends: 100, down: 4, even: 56, failing: 54},
-		},
 	})
 }

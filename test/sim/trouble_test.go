@@ -27,9 +27,24 @@ func TestTroubleThatAllWorkersShare(t *testing.T) {
 			figures{ends: 300, down: 316, runs: 16, even: 16},
 		},
 		{
+			"a pod joins in an outage of 10 s",
+			trouble{workers: 3, names: 24, fate: outage(0, 10), scripts: scripts{joins("old", 7)}},
+			figures{ends: 10, down: 10},
+		},
+		{
 			"a pod joins in an outage of 100 s",
 			trouble{workers: 3, names: 60, fate: outage(0, 100), scripts: scripts{joins("old", 90)}},
 			figures{ends: 100, down: 112, runs: 12, even: 20},
+		},
+		{
+			"an outage with timeouts",
+			trouble{workers: 3, names: 24, fate: timeouts(0, 300, 24), scripts: scripts{joins("old", 100)}},
+			figures{ends: 300, down: 85, runs: 25, even: 25},
+		},
+		{
+			"three workers exit for 300 s",
+			trouble{workers: 3, names: 24, dies: allExit},
+			figures{ends: 300, down: 306, runs: 26, even: 36},
 		},
 		{
 			"a lone worker exits for 300 s",
@@ -81,6 +96,11 @@ func TestTroubleWithMachines(t *testing.T) {
 			"two of five machines are bad",
 			trouble{workers: 5, names: 20, fate: badMachines(2, forEver)},
 			figures{down: 4},
+		},
+		{
+			"eight of 24 machines are bad",
+			trouble{workers: 24, names: 96, fate: badMachines(8, forEver)},
+			figures{lasts: 300, down: 4},
 		},
 		{
 			"two machines are bad for 300 s",

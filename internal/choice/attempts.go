@@ -1,0 +1,39 @@
+package choice
+
+import (
+	"slices"
+
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// recentAttempts is how many of its newest bad runs a subscription holds against their workers. If it held all of them,
+// a worker that joins in an outage would get everything.
+const recentAttempts = 3
+
+func hasTriedVersion(c *Choice, p *state.Peer) bool {
+	return slices.ContainsFunc(c.attempts, func(run state.BadRun) bool { return run.Version == p.Version() })
+}
+
+func wasTried(c *Choice, p *state.Peer) bool { return anyOn(c.attempts, p) }
+
+func wasTriedLast(c *Choice, p *state.Peer) bool { return anyOn(newest(c.attempts, 1), p) }
+
+func anyOn(runs []state.BadRun, p *state.Peer) bool {
+	return slices.ContainsFunc(runs, func(run state.BadRun) bool { return run.ID == p.ID })
+}
+
+func newest(runs []state.BadRun, n int) []state.BadRun { return runs[max(0, len(runs)-n):] }
+
+// isPoorForRetry has three cases of equal rank. In an outage one of them holds for every worker, so the load decides.
+func isPoorForRetry(c *Choice, p *state.Peer) bool {
+	if !hasTriedVersion(c, p) { // nothing speaks against the young workers of a rollout
+		return false
+	}
+	onlyFails := c.Placements.BadRunsOn(p.Group, p.ID) > 0 && !c.works(p)
+	return onlyFails || anyOn(newest(c.attempts, recentAttempts), p) || isNotCalm(c, p)
+}
+
+// leavesVersion keeps a subscription on its version after one failure. The retry shows whether the error was transient.
+func leavesVersion(c *Choice, p *state.Peer) bool {
+	return len(c.attempts) == 1 && (c.attempts[0].Failed || c.attempts[0].Preparing) && !hasTriedVersion(c, p)
+}
