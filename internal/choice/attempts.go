@@ -10,10 +10,6 @@ import (
 // a worker that joins in an outage would get everything.
 const recentAttempts = 3
 
-func hasTriedVersion(c *Choice, p *state.Peer) bool {
-	return slices.ContainsFunc(c.attempts, func(run state.BadRun) bool { return run.Version == p.Version() })
-}
-
 func wasTried(c *Choice, p *state.Peer) bool { return anyOn(c.attempts, p) }
 
 func wasTriedLast(c *Choice, p *state.Peer) bool { return anyOn(newest(c.attempts, 1), p) }
@@ -31,9 +27,4 @@ func isPoorForRetry(c *Choice, p *state.Peer) bool {
 	}
 	onlyFails := c.Placements.BadRunsOn(p.Group, p.ID) > 0 && !c.works(p)
 	return onlyFails || anyOn(newest(c.attempts, recentAttempts), p) || isNotCalm(c, p)
-}
-
-// leavesVersion keeps a subscription on its version after one failure. The retry shows whether the error was transient.
-func leavesVersion(c *Choice, p *state.Peer) bool {
-	return len(c.attempts) == 1 && (c.attempts[0].Failed || c.attempts[0].Preparing) && !hasTriedVersion(c, p)
 }

@@ -7,16 +7,16 @@ import (
 )
 
 const (
-	// calmAfter is how long a worker without setbacks waits for work from balancing. Each setback doubles it.
-	calmAfter   = 30 * time.Second
+	// CalmAfter is how long a worker without setbacks waits for work from balancing. Each setback doubles it.
+	CalmAfter   = 30 * time.Second
 	longestCalm = 10 * time.Minute
 	// An elective move is a setback if its run ends badly within experimentFor. The count lapses after setbacksFor.
 	experimentFor = 10 * time.Minute
 	setbacksFor   = time.Hour
 	// Balancing waits for afterDrain, because another drain often follows. While versions are mixed, it waits for
-	// betweenSteps of the rollout after each join or drain.
+	// BetweenSteps of the rollout after each join or drain.
 	afterDrain   = 30 * time.Second
-	betweenSteps = 2 * time.Minute
+	BetweenSteps = 2 * time.Minute
 )
 
 // BalanceWait returns why a whole group is not balanced now, or "". until is zero if only a change ends the wait.
@@ -25,7 +25,7 @@ func BalanceWait(s *state.State, now time.Time, group string) (words string, unt
 	if f == nil {
 		return "the group has no worker", time.Time{}
 	}
-	stepEnds := later(f.JoinedAt, f.DrainedAt).Add(betweenSteps)
+	stepEnds := later(f.JoinedAt, f.DrainedAt).Add(BetweenSteps)
 	drainEnds := f.DrainedAt.Add(afterDrain)
 	graceEnds := s.Terms.BeganAt().Add(afterDrain) // after a failover, dead workers look healthy for a while
 	switch {
@@ -67,7 +67,7 @@ func (c *Choice) setbacks(p *state.Peer) (count int) {
 
 // CalmAt returns the time from which balancing may give work to a worker, if nothing happens until then.
 func (c *Choice) CalmAt(p *state.Peer) time.Time {
-	wait := doubled(calmAfter, c.setbacks(p), longestCalm)
+	wait := doubled(CalmAfter, c.setbacks(p), longestCalm)
 	since := later(later(p.StartedAt, p.Since), p.UncordonedAt)
 	if p.Setback != nil {
 		since = later(since, p.Setback.At)
@@ -95,7 +95,7 @@ func isNotCalm(c *Choice, p *state.Peer) bool { return c.now.Before(c.CalmAt(p))
 
 // waitsOutSetback ranks no retry, because isPoorForRetry includes it.
 func waitsOutSetback(c *Choice, p *state.Peer) bool {
-	retries := len(c.attempts) > 0 && c.purpose&placing != 0
+	retries := len(c.attempts) > 0 && c.purpose&elective == 0
 	return !retries && c.setbacks(p) > 0 && isNotCalm(c, p)
 }
 

@@ -25,6 +25,8 @@ const (
 	ToBalance
 	// ToMakeRoom is for a move that frees a place for another subscription.
 	ToMakeRoom
+	// ToTry is for a marked subscription that tries the new version again.
+	ToTry
 	// ToRetry asks for a worker that ends the wait after a bad run early.
 	ToRetry
 	// ToSwap asks for a worker that a failing subscription has not tried.
@@ -53,7 +55,7 @@ type Choice struct {
 
 	// The other fields are read once, for all workers.
 	fleet        *state.Fleet
-	mixed        bool
+	rollout      rollout
 	attempts     []state.BadRun
 	lostSetbacks [state.MostSetbacks + 1]time.Time
 	// trialEnds is zero unless the subscription's trial limits the choice.
@@ -76,13 +78,13 @@ func For(s *state.State, now time.Time, x *state.Placement, purpose Purpose) *Ch
 // InGroup begins a choice that asks only which workers can get anything from balancing.
 func InGroup(s *state.State, now time.Time, group string) *Choice {
 	return &Choice{
-		State: s, now: now, group: group, purpose: ToBalance, fleet: s.Fleets.Get(group), mixed: s.Peers.Mixed(group),
+		State: s, now: now, group: group, purpose: ToBalance, fleet: s.Fleets.Get(group), rollout: rolloutOf(s, now, group),
 		lostSetbacks: s.Peers.LostSetbacks(group, now.Add(-setbacksFor+1)),
 	}
 }
 
 // maxObjections is the room for the table's rows in a judgement.
-const maxObjections = 24
+const maxObjections = 32
 
 // judgement says how well one worker suits the subscription.
 type judgement struct {
@@ -102,7 +104,8 @@ func (c *Choice) judge(p *state.Peer) judgement {
 		case c.x == nil && !o.ofWorker:
 		case o.ranks&c.purpose != 0:
 			j.costs[i] = o.cost(c, p)
-			j.flawed = j.flawed || j.costs[i] > 0 && !o.ofVersion
+			shared := o.shared == byLoad || o.shared == byVersion && !c.rollout.Unlabelled()
+			j.flawed = j.flawed || j.costs[i] > 0 && !shared
 		case o.forbids&c.purpose != 0 && o.cost(c, p) > 0:
 			j.veto = o
 			c.noteEnd(o.end(c, p))

@@ -19,9 +19,16 @@ type objection struct {
 	ends func(*Choice, *state.Peer) time.Time
 	// ofWorker is true if the objection is the same for every subscription.
 	ofWorker bool
-	// ofVersion is true if no worker of the same version with more load has a lower cost.
-	ofVersion bool
+	// shared is set if the next workers in a set of equivalent ones have this objection too.
+	shared sharing
 }
+
+type sharing int
+
+const (
+	byVersion sharing = iota + 1
+	byLoad
+)
 
 // objections is the whole policy. Of two rows that rank, the earlier one decides.
 var objections = []objection{
@@ -34,7 +41,7 @@ var objections = []objection{
 	{words: "is its owner", forbids: ToMove, cost: when(isOwner)},
 	{
 		words:   "still runs it after a forced handover",
-		forbids: ToMove | ToObey | ToEvacuate | elective, ranks: ToRun, cost: when(hangs),
+		forbids: ToMove | ToObey | ToEvacuate | ToTry | elective, ranks: ToRun, cost: when(hangs),
 	},
 	{words: "is full", forbids: always, cost: when(isFull)},
 
@@ -45,22 +52,33 @@ var objections = []objection{
 	},
 	{words: "runs enough suspects of a crash", forbids: placing, cost: when(hasEnoughSuspects), ends: trialEnds},
 
-	// The preferences, and what keeps an elective move from a worker.
+	// Versions.
+	{words: "runs an old version", shared: byVersion, forbids: ToTry, cost: when(runsOldVersion)},
 	{
-		words: "runs the version that is failing", ofVersion: true,
+		words: "runs the version that is failing", shared: byVersion, ofWorker: true,
 		forbids: elective, ranks: placing, cost: when(runsFailingVersion),
 	},
-	{words: "has twice its share during a rollout", ofVersion: true, ranks: placing, cost: when(hasTwiceItsShare)},
-	{words: "lacks the version that gets a second try", ofVersion: true, ranks: placing, cost: when(leavesVersion)},
 	{
-		words: "runs a version on which it has just failed", ofVersion: true,
+		words: "runs a new version on which runs have failed", ofWorker: true,
+		forbids: ToBalance, cost: when(runsMarkedVersion),
+	},
+	{
+		words: "runs the version that is being undone", ofWorker: true,
+		forbids: ToBalance, cost: when(runsUndoneVersion), ends: undoEnds,
+	},
+	{words: "has twice its share during a rollout", shared: byLoad, ranks: placing, cost: when(hasTwiceItsShare)},
+	{
+		words: "runs a version on which it has just failed", shared: byVersion,
 		forbids: ToRetry, ranks: placing, cost: when(hasTriedVersion),
 	},
+	{words: "runs the version on which it has marks", forbids: ToSwap, cost: when(keepsItFromOldVersion)},
+
+	// Bad runs on the worker.
 	{words: "has had a run of this streak", forbids: ToSwap, cost: when(wasTried)},
-	{words: "has just started, or has had recent bad runs", ranks: placing, cost: when(isPoorForRetry)},
+	{words: "has just started, or has had recent bad runs", ranks: placing | ToTry, cost: when(isPoorForRetry)},
 	{
 		words: "waits after a move to it ended badly", ofWorker: true,
-		forbids: elective, ranks: placing, cost: when(waitsOutSetback), ends: (*Choice).CalmAt,
+		forbids: elective, ranks: placing | ToTry, cost: when(waitsOutSetback), ends: (*Choice).CalmAt,
 	},
 	{
 		words: "has just started, or a run has just failed on it", ofWorker: true,
@@ -70,8 +88,10 @@ var objections = []objection{
 		words: "tries one subscription first, after a move to it ended badly", ofWorker: true,
 		forbids: elective, cost: when(triesItsFirst), ends: firstWorksAt,
 	},
-	{words: "runs the version that is being replaced", ofVersion: true, ranks: placing, cost: when(isBeingReplaced)},
-	{words: "has more load", ofVersion: true, ranks: always, cost: load},
+
+	// The usual day.
+	{words: "runs the version that is being replaced", shared: byVersion, ranks: placing, cost: when(isBeingReplaced)},
+	{words: "has more load", shared: byLoad, ranks: always, cost: load},
 	{words: "had its last bad run", ranks: placing, cost: when(wasTriedLast)},
 }
 
@@ -105,19 +125,3 @@ func isStuck(_ *Choice, p *state.Peer) bool    { return p.Stuck != nil }
 func isOwner(c *Choice, p *state.Peer) bool    { return p.ID == c.x.Owner.ID }
 func hangs(c *Choice, p *state.Peer) bool      { return c.x.HangsOn(p) }
 func load(c *Choice, p *state.Peer) int        { return c.Placements.Load(p.Group, p.ID) }
-
-func runsFailingVersion(c *Choice, p *state.Peer) bool {
-	return c.mixed && c.Placements.VersionFailing(p)
-}
-
-func hasTwiceItsShare(c *Choice, p *state.Peer) bool { return c.mixed && load(c, p) >= 2*c.fairShare() }
-
-func isBeingReplaced(c *Choice, p *state.Peer) bool {
-	return c.mixed && len(c.attempts) == 0 && p.Version() != c.fleet.NewestVersion
-}
-
-// fairShare returns the mean load of the workers if all subscriptions run, rounded up to whole subscriptions.
-func (c *Choice) fairShare() int {
-	subscriptions := (c.Placements.Weight(c.x.Group)-1)/state.AverageWeight/c.Peers.Sharing(c.x.Group) + 1
-	return subscriptions * state.AverageWeight
-}

@@ -71,7 +71,7 @@ func (c *Coordinator) addOrders(reply *HeartbeatReply, hb *model.Heartbeat) {
 	if v := c.View(); hb.CanServe != nil && v.Terms.LastSkipped() == reply.term {
 		reply.List = c.monitor.ServeList(v, c.opts.Now(), reply.name, hb.Incarnation)
 		p := c.monitor.Peer(reply.name)
-		reply.VersionFailing = p != nil && v.Placements.VersionFailing(p)
+		reply.VersionFailing = p != nil && v.VersionFailing(p)
 	}
 }
 

@@ -53,7 +53,7 @@ func (rd *Reader) Standing(group string) Standing {
 	unserved := v.Placements.Select(group, state.Unserved)
 	s := Standing{Still: orphans.Len, Stopped: orphans.Len, Moving: v.Peers.Orphaned(group) - orphans.Len}
 	s.Reported = v.Peers.Subscriptions(group).Len
-	s.Failing = failingVersions(v, group, rd.now())
+	s.Failing = failingVersions(v, group)
 	for _, o := range first(orphans, sampled/10) {
 		key := model.SubscriptionKey{Group: o.Group, Subscription: o.Subscription}
 		s.Oldest = append(s.Oldest, Standstill{key, stoppedAt(o)})
@@ -81,19 +81,13 @@ func (rd *Reader) Standing(group string) Standing {
 	return s
 }
 
-// failingVersions judges only the groups in which some version is failing, because that reads all their subscriptions.
-func failingVersions(v *state.State, group string, now time.Time) (failing []FailingVersion) {
-	for name, f := range v.Fleets.From(group) {
+func failingVersions(v *state.State, group string) (failing []FailingVersion) {
+	for name := range v.Fleets.From(group) {
 		if group != "" && name != group || len(failing) == oldestNamed {
 			break
 		}
-		if !v.Placements.AnyVersionFailing(f.Group) {
-			continue
-		}
-		if versions := versionReports(v, f.Group, "", now); len(versions) > 1 {
-			if judged := versions[len(versions)-1]; len(judged.Failing) > 0 {
-				failing = append(failing, FailingVersion{f.Group, judged.Name})
-			}
+		if r := v.Rollouts.Current(name); v.Placements.Doubts(r, state.Damning) && v.Peers.Mixed(name) {
+			failing = append(failing, FailingVersion{name, r.Version})
 		}
 	}
 	return failing

@@ -81,15 +81,10 @@ func (d *downtime) add(run *state.Run) {
 	if run.ReadyAt.IsZero() || !run.ReadyAt.Before(d.resumed) { // it never ran, or a correction repeats it
 		return
 	}
-	if leavesGap(run) {
+	if run.LeavesGap() {
 		d.total += max(d.resumed.Sub(run.EndedAt), 0)
 	}
 	d.resumed = run.ReadyAt
-}
-
-// leavesGap is false if the subscription was not meant to run after a run's end, or if its owner ran on.
-func leavesGap(run *state.Run) bool {
-	return run.End != model.RunPaused && run.End != model.RunCutOff
 }
 
 // longestDown chooses the subscriptions for a group's timeline. One pass over the newest history is much faster than a
@@ -285,7 +280,7 @@ func afterUnreadyRun(idle Span, run *state.Run, endIdle func(time.Time)) Span {
 
 func idleAfter(run *state.Run) SpanKind {
 	switch {
-	case leavesGap(run):
+	case run.LeavesGap():
 		return SpanGap
 	case run.End == model.RunPaused:
 		return SpanPause

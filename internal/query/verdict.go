@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -40,13 +41,11 @@ type VersionReport struct {
 	Failing []string
 	// Began is when the oldest of its workers started.
 	Began time.Time
+	// open is true if one of its workers can get work.
+	open bool
 }
 
 const maxFailing = 20
-
-// restartWithin is how long the version that joined last still counts after its workers have crashed. Kubernetes waits
-// up to five minutes before it restarts a container.
-const restartWithin = 10 * time.Minute
 
 // JudgeRollout returns the verdict on a version of a group, or on its newest if the version is "". The cost grows with
 // the group's workers and subscriptions.
@@ -63,106 +62,130 @@ func (rd *Reader) JudgeRollout(group, version string) (RolloutReport, error) {
 	}
 	for _, x := range v.Placements.All(group) {
 		report.LongestGap = max(report.LongestGap, longestGap(v, x, since, now))
+		report.countBadRuns(v, x, now.Add(-time.Hour))
 	}
 	return report, nil
 }
 
-// judge returns a report without the longest gap, which takes most of the time.
+func (r *RolloutReport) countBadRuns(v *state.State, x *state.Placement, since time.Time) {
+	for run := range v.Runs.Newest(x.Group, x.Subscription) {
+		if !run.EndedAt.After(since) {
+			return
+		}
+		i := slices.IndexFunc(r.Versions, func(version VersionReport) bool { return version.Name == run.Version })
+		if i >= 0 && run.End.Bad() {
+			r.Versions[i].BadRuns++
+		}
+	}
+}
+
+// judge returns a report without the figures from the history, which take most of the time.
 func judge(v *state.State, group, version string, now time.Time) RolloutReport {
-	report := RolloutReport{Versions: versionReports(v, group, version, now), Counts: countsOf(v, group)}
-	var judged VersionReport
-	if n := len(report.Versions); n > 0 {
-		judged = report.Versions[n-1]
+	report := RolloutReport{
+		Verdict: VerdictProgressing, Versions: versionReports(v, group, version), Counts: countsOf(v, group),
 	}
-	moving := len(report.Versions) > 1 || judged.Workers == 0 || v.Peers.CountIn(group, model.StatusDraining) > 0
-	moving = moving || report.Counts.Served == 0 && report.Counts.Missing > 0
-	for _, x := range v.Placements.All(group) {
-		moving = moving || unsettled(x, &judged, now)
-	}
+	n := len(report.Versions)
 	switch {
-	case len(judged.Failing) > 0:
+	case n == 0:
+	case len(report.Versions[n-1].Failing) > 0:
 		report.Verdict = VerdictFailing
-	case moving:
-		report.Verdict = VerdictProgressing
-	default:
+	case report.hasReplacedAll(v, group) && isSettled(v, group, &report.Versions[n-1], now):
 		report.Verdict = VerdictComplete
 	}
 	return report
 }
 
-// unsettled reports whether a subscription is moving, or may yet make a version failing.
-func unsettled(x *state.Placement, judged *VersionReport, now time.Time) bool {
+// hasReplacedAll reports whether only the judged version has work, or can get any. Cordoned workers may stand by.
+func (r *RolloutReport) hasReplacedAll(v *state.State, group string) bool {
+	others, judged := r.Versions[:len(r.Versions)-1], r.Versions[len(r.Versions)-1]
+	current := v.Rollouts.Current(group)
 	switch {
-	case x.Pause != nil, x.NewConfig: // members come and go during a rollout too
+	case judged.Workers == 0, v.Peers.CountIn(group, model.StatusDraining) > 0:
 		return false
-	case x.FailedBefore(judged.Name): // it must not block a fix for something else
+	case r.Counts.Served == 0 && r.Counts.Missing > 0:
 		return false
-	case x.Convicts(judged.Name), x.Streak > 0:
-		return true
-	case x.Owned():
-		return x.Phase != model.PhaseServing || x.Preparation != nil ||
-			now.Sub(x.CurrentRun().ReadyAt) < state.LeastProof
-	case x.Unserved: // likewise, unless it went down in this rollout
-		return !x.DownSince.Before(judged.Began)
+	case current != nil && current.Version == judged.Name && !current.Unlabelled():
+		return false
 	}
-	return x.Condition() == state.Missing
+	return !slices.ContainsFunc(others, func(other VersionReport) bool { return other.open || other.Subscriptions > 0 })
 }
 
-// versionReports returns the versions of a group's workers. The one to judge is the last.
-func versionReports(v *state.State, group, judged string, now time.Time) []VersionReport {
+// isSettled reports whether each subscription works, or is excused.
+func isSettled(v *state.State, group string, judged *VersionReport, now time.Time) bool {
+	newest := cmp.Or(v.Rollouts.Newest(group), &state.Rollout{})
+	for _, x := range v.Placements.All(group) {
+		marked := x.Marks != nil && x.Marks.Version == judged.Name
+		works := x.Phase == model.PhaseServing && x.Preparation == nil && !x.Failing() && !marked &&
+			now.Sub(x.CurrentRun().ReadyAt) >= state.LeastProof
+		downBefore := !x.Owned() && x.Unserved && x.Streak == 0 && x.DownSince.Before(judged.Began)
+		if !works && !downBefore && !rules.Excused(v, x, newest) {
+			return false
+		}
+	}
+	return true
+}
+
+// versionReports returns the versions of a group's workers, and that of its rollout. The one to judge is the last.
+func versionReports(v *state.State, group, judged string) []VersionReport {
 	byName := map[string]*VersionReport{}
-	if judged != "" {
+	named := judged != ""
+	current := v.Rollouts.Current(group)
+	if current != nil && (!named || judged == current.Version) {
+		judged = current.Version
+		named = true
+	}
+	if named {
 		byName[judged] = &VersionReport{Name: judged}
 	}
 	for _, p := range v.Peers.All(group) {
-		awaited := mayRestart(v, p, now) && (judged == "" || judged == p.Version())
-		if !p.Placed() && !awaited {
-			continue
-		}
-		r := cmp.Or(byName[p.Version()], &VersionReport{Name: p.Version()})
-		byName[r.Name] = r
-		r.addWorker(v, p)
-	}
-	for _, x := range v.Placements.All(group) {
-		for _, run := range x.BadRuns {
-			if r := byName[run.Version]; r != nil && now.Sub(run.At) < time.Hour {
-				r.BadRuns++
-			}
+		if p.Placed() {
+			r := cmp.Or(byName[p.Version()], &VersionReport{Name: p.Version()})
+			byName[r.Name] = r
+			r.addWorker(v, p)
 		}
 	}
 	var reports []VersionReport
 	for _, name := range slices.Sorted(maps.Keys(byName)) {
 		r := *byName[name]
-		r.Failing = take(v.Placements.FailingOn(group, name, time.Time{}), maxFailing)
+		if current != nil && current.Version == name {
+			r.Began = cmp.Or(r.Began, current.BeganAt)
+			r.Failing = failingNames(v, current)
+		}
 		reports = append(reports, r)
 	}
-	order := func(r VersionReport) time.Time {
-		if judged != "" && r.Name == judged {
-			return now.Add(time.Hour)
+	rank := func(r VersionReport) int {
+		switch {
+		case named && r.Name == judged:
+			return 2
+		case r.open:
+			return 1
 		}
-		return r.Began
+		return 0
 	}
-	slices.SortStableFunc(reports, func(a, b VersionReport) int { return order(a).Compare(order(b)) })
+	slices.SortStableFunc(reports, func(a, b VersionReport) int {
+		return cmp.Or(cmp.Compare(rank(a), rank(b)), a.Began.Compare(b.Began))
+	})
 	return reports
 }
 
-// mayRestart reports whether a worker has crashed recently, and has the version that joined last.
-func mayRestart(v *state.State, p *state.Peer, now time.Time) bool {
-	fleet := v.Fleets.Get(p.Group)
-	crashed := p.Worker != nil && p.Status == model.StatusStale && now.Sub(p.Since) < restartWithin
-	return crashed && (fleet == nil || fleet.NewestVersion == p.Version())
+func failingNames(v *state.State, r *state.Rollout) (names []string) {
+	for x := range v.Placements.Doubting(r, state.Damning, time.Time{}) {
+		names = append(names, x.Subscription)
+		if len(names) == maxFailing {
+			break
+		}
+	}
+	return names
 }
 
 func (r *VersionReport) addWorker(v *state.State, p *state.Peer) {
 	if r.Began.IsZero() || p.StartedAt.Before(r.Began) {
 		r.Began = p.StartedAt
 	}
-	if !p.Placed() {
-		return
-	}
 	owned, _ := v.Placements.ListSize(p.Group, p.ID)
 	r.Workers++
 	r.Subscriptions += owned
+	r.open = r.open || p.Open()
 	for range v.Stalls.All(p.Group, p.ID) {
 		r.Stalled++
 	}
@@ -181,10 +204,10 @@ func longestGap(v *state.State, x *state.Placement, since, now time.Time) (longe
 		return longest
 	}
 	for run := range v.Runs.Newest(x.Group, x.Subscription) {
-		if run.ReadyAt.IsZero() || run.End.Bad() && run.EndedAt.Sub(run.ReadyAt) < state.LeastProof {
+		if !run.Worked() {
 			continue
 		}
-		if leavesGap(&run) {
+		if run.LeavesGap() {
 			longest = max(longest, resumed.Sub(run.EndedAt))
 		}
 		if run.ReadyAt.Before(since) {

@@ -125,10 +125,9 @@ func bestInGroup(d *state.Draft, x *state.Placement, purpose choice.Purpose) *st
 	return to
 }
 
-// movable reports whether a served subscription may be moved. If a bad run counts against its owner's version, it must
-// stay: a move would interrupt the run that can clear the version.
+// movable reports whether a served subscription may be moved. One with marks has its own moves: see tryNewVersion.
 func movable(x *state.Placement) bool {
-	return x.Preparation == nil && x.PrepareAfter.IsZero() && !x.Convicts(x.Run.Version)
+	return x.Preparation == nil && x.PrepareAfter.IsZero() && x.Marks == nil
 }
 
 // surplus chooses which of the movable subscriptions to move. It prefers the weight that leaves both workers nearest to

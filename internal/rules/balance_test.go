@@ -5,17 +5,14 @@ import (
 	"maps"
 	"slices"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/coordsvc/coordsvc/internal/choice"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
-
-// calmAfter is how long a new worker waits for work from balancing.
-const calmAfter = 30 * time.Second
 
 // settle lets all workers follow their lists until nothing moves.
 func (c *crew) settle() {
@@ -34,11 +31,11 @@ func kindSpread(t *testing.T, ranges map[string]string, before, more int) (sprea
 	for i := range before + more {
 		c.join(fmt.Sprint("w", i), slices.Sorted(maps.Values(ranges))...)
 		if i+1 == before {
-			c.wait(calmAfter) // many names take several entries
+			c.wait(choice.CalmAfter) // many names take several entries
 			c.settle()
 		}
 	}
-	c.wait(calmAfter)
+	c.wait(choice.CalmAfter)
 	c.settle()
 	for kind := range ranges {
 		var loads []int
@@ -83,7 +80,7 @@ func TestPlace_MovesASubscriptionToMakeRoom(t *testing.T) {
 	c.wait(gatherFor)
 	c.settle()
 	assert.Equal(t, 6, c.draft.Placements.In(model.DefaultGroup, state.Served))
-	c.wait(calmAfter)
+	c.wait(choice.CalmAfter)
 	assert.Zero(t, c.draft.Placements.InTransition(model.DefaultGroup), "balancing does not undo it")
 }
 
@@ -146,7 +143,7 @@ func TestPlace_BalancingMovesTheWeightNearestToHalfOfTheGap(t *testing.T) {
 		crew := newCrew(t)
 		crew.join("a", "s{1..6}")
 		crew.join("b", "s{1..6}")
-		crew.wait(calmAfter)
+		crew.wait(choice.CalmAfter)
 		crew.settle()
 		crew.wait(state.LeastProof)
 		crew.weigh(map[string]int{"s1": c.s1, "s3": c.s3, "s5": c.s5})

@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/coordsvc/coordsvc/internal/choice"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -88,7 +89,7 @@ func TestBalance_ARunOfTenMinutesIsNoSetback(t *testing.T) {
 	for _, off := range []time.Duration{-1, 0} {
 		c := loaded(t)
 		c.joinAs("v1", "b", "s{1..40}")
-		c.wait(calmAfter)
+		c.wait(choice.CalmAfter)
 		c.settle()
 		c.wait(10*time.Minute + off)
 		c.fail("b", c.list("b")[0])

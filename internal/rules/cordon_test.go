@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/coordsvc/coordsvc/internal/choice"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -30,19 +31,19 @@ func TestCordon_TheWorkerHandsOverAndGetsNothingUntilItIsWithdrawn(t *testing.T)
 	c := newCrew(t)
 	c.join("a", "s{1..4}")
 	c.join("b", "s{1..4}")
-	c.wait(calmAfter)
+	c.wait(choice.CalmAfter)
 	c.settle()
 	c.cordon("a")
 	c.settle()
 	assert.Len(t, c.list("b"), 4)
 	c.join("a", "s{1..4}")
-	c.wait(2 * calmAfter)
+	c.wait(2 * choice.CalmAfter)
 	c.settle()
 	assert.Empty(t, c.list("a"), "it outlasts a restart")
 	assert.Equal(t, model.StatusHealthy, c.peer("a").Status)
 
 	c.uncordon("a")
-	c.wait(calmAfter - 1)
+	c.wait(choice.CalmAfter - 1)
 	assert.Zero(t, c.draft.Placements.InTransition(model.DefaultGroup), "others may be uncordoned next")
 	c.wait(1)
 	c.settle()

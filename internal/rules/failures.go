@@ -36,7 +36,7 @@ func (o *ownership) fail(reason string) {
 	o.Failure = reason
 	o.revoke("", model.RunFailed, reason)
 	run := o.recordRun(o.d.Now)
-	o.convict(o.addBadRun(&run))
+	o.addBadRun(&run)
 }
 
 // forgetFailures makes the subscription's backoff start from the beginning.
@@ -60,7 +60,6 @@ func (o *ownership) crash(p *state.Peer) {
 	switch most, accused := o.d.Placements.Suspects(o.Group, o.Owner); {
 	case o.Crashes() == most:
 		bad.Accused = accused
-		o.convict(bad)
 	case accused == 1 && most >= choice.RestAfter:
 		// The least blame keeps it apart from the suspect until it has proved healthy. Otherwise the two could crash
 		// together for ever, and no run would last to show the contrast.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/choice"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -22,6 +23,7 @@ func (r *Rules) reconcileFleets(d *state.Draft) (done bool) {
 		if !found {
 			break
 		}
+		followWorker(d, c)
 		r.changeFleet(d, c)
 	}
 	for f := range state.WhileRoom(d, d.Fleets.Due(d.Now)) {
@@ -60,6 +62,9 @@ func (r *Rules) changeFleet(d *state.Draft, c state.FleetChange) {
 	f.RestlessSince = now
 	f.Relaxed = false
 	if c.Arrived() {
+		if f.GatheringSince.IsZero() && (f.JoinsSince.IsZero() || now.Sub(f.JoinedAt) >= choice.CalmAfter) {
+			f.JoinsSince = now
+		}
 		f.JoinedAt = now
 	}
 	if c.Drained() {

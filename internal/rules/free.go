@@ -42,6 +42,7 @@ func (o *ownership) place() {
 		o.Waiting = o.d.AnyOffer(o.Group, o.Subscription)
 	}
 	if to != nil {
+		o.countMove()
 		o.grant(to)
 		o.Waiting = false
 	}

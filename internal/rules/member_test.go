@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/coordsvc/coordsvc/internal/choice"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -159,32 +160,12 @@ func TestEditMembers_ChangesNothingBeyondTheGroupsLimit(t *testing.T) {
 	assert.NoError(t, err)
 }
 
-func TestConvict_ANewConfigBlamesNoVersionUntilItHasRun(t *testing.T) {
-	t.Parallel()
-	c := servingMember(t)
-	failTwice := func() {
-		for range 2 {
-			c.fail("a", "t-1")
-			c.edit(model.RemedyRetry, "t-1")
-			c.obey("a")
-		}
-	}
-	failTwice()
-	assert.False(t, c.record("t-1").Fails(""))
-	c.put("t-1", "2")
-	assert.Zero(t, c.record("t-1").Streak)
-	c.obey("a", "a")
-	c.wait(state.LeastProof)
-	failTwice()
-	assert.True(t, c.record("t-1").Fails(""))
-}
-
 func TestRelax_ARemovalMovesNoOtherMemberUnlessTheLoadsAreFarApart(t *testing.T) {
 	t.Parallel()
 	c := newCrew(t)
 	c.join("a", "t-{..}")
 	c.join("b", "t-{..}")
-	c.wait(calmAfter)
+	c.wait(choice.CalmAfter)
 	for i := range 8 {
 		c.put("t-"+strconv.Itoa(i), "")
 	}

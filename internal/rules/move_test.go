@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/coordsvc/coordsvc/internal/choice"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -23,7 +24,7 @@ func TestMove_BalancingMovesOthersAndLeavesThePinnedAlone(t *testing.T) {
 	c := newCrew(t)
 	c.join("a", "s{1..4}")
 	c.join("b", "s{1..4}")
-	c.wait(calmAfter)
+	c.wait(choice.CalmAfter)
 	c.settle()
 	c.wait(state.LeastProof)
 	require.Equal(t, []string{"s1", "s3"}, c.list("a"))

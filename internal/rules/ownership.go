@@ -24,6 +24,7 @@ import (
 //	owned*     stopping   the owner refuses it or can no longer serve it, or it is paused or rebalanced
 //	owned*     stopping   its member is removed, or gets another config: see member.go
 //	owned*     stopping   an operator moves it, or cordons its owner: see move.go and cordon.go
+//	serving    stopping   it tries a new version again: see marks.go
 //	serving    stopping   its successor has prepared it: see prepare.go
 //	owned*     stopping   the owner drains, and a successor is available or none is needed
 //	owned*     stopping   the owner has drained for 3 s, and no healthy worker can serve the subscription
@@ -80,6 +81,7 @@ func (r *Rules) reconcilePlacement(d *state.Draft, name string, events *batch, f
 	o.Waiting = false
 	o.Retired = false
 	o.Due = time.Time{}
+	o.dropMarks()
 	o.pardonReturned()
 	o.endWaits(events)
 	o.followMember()
@@ -221,6 +223,8 @@ func (o *ownership) checkOwner() {
 			o.handOver(p)
 		case p.Cordon != nil:
 			o.leaveCordoned()
+		case o.Marks != nil:
+			o.tryNewVersion()
 		}
 		o.followReport(informed, reported)
 		o.checkProof(p)
@@ -235,7 +239,10 @@ func (o *ownership) followReport(informed, reported bool) {
 	switch {
 	case starting && informed && reported:
 		o.enter(model.PhaseServing)
-		o.Run.ReadyAt = cmp.Or(o.Run.ReadyAt, o.Since)
+		if o.Run.ReadyAt.IsZero() {
+			o.Run.ReadyAt = o.Since
+			o.countGap()
+		}
 	case starting && !o.waitsUntil(o.Since.Add(o.workload.StartWithin)):
 		o.fail("the start took longer than start_within")
 	case serving && !reported:
@@ -366,7 +373,7 @@ func (o *ownership) enter(phase model.Phase) {
 func (o *ownership) grant(to *state.Peer) {
 	o.enter(model.PhaseStarting)
 	o.Owner = to.Process()
-	o.Run = state.RunState{Version: to.Version(), GrantedAt: o.Since}
+	o.Run = state.RunState{Version: to.Version(), StartedAt: to.UnlabelledStart(), GrantedAt: o.Since}
 	o.Last = to.ID
 	o.Reason = ""
 	if to.ID == o.Next {

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/coordsvc/coordsvc/internal/choice"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -99,7 +100,7 @@ func TestPlace_SearchesImmovableSubscriptionsOnce(t *testing.T) {
 		c.beating[fmt.Sprint("w", i)] = nil
 	}
 	settle()
-	c.wait(calmAfter - 1)
+	c.wait(choice.CalmAfter - 1)
 	balancing := cost(func() { c.wait(1) })
 	require.Greater(t, c.draft.Placements.InTransition(model.DefaultGroup), 50)
 	assert.Less(t, joining, 80_000.0, "a search for each worker needs 225,000")

@@ -53,6 +53,7 @@ func (r *Rules) Place(d *state.Draft) {
 	// move.
 	crowded := map[string]bool{}
 	for group := range d.DirtyBalance() {
+		followRollout(d, group)
 		if !makeRoom(d, group, crowded) {
 			balance(d, group, immovable)
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
+	"github.com/coordsvc/coordsvc/internal/choice"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/ranges"
 	"github.com/coordsvc/coordsvc/internal/state"
@@ -332,7 +333,7 @@ func TestPlace_BalancesAsEvenlyAsCanServeAllows(t *testing.T) {
 			c.wait(gatherFor)
 			c.obey(id)
 		}
-		c.wait(calmAfter)
+		c.wait(choice.CalmAfter)
 		for range 20 {
 			c.obey(ids...)
 			c.wait(state.LeastProof / 2)

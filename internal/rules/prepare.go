@@ -32,7 +32,8 @@ func (o *ownership) moveTo(to *state.Peer, cause string) {
 	}
 	o.setNext(to.ID)
 	o.Preparation = &state.Preparation{
-		By: to.Process(), Version: to.Version(), Revision: o.d.Number, Since: o.d.Now.UTC(), Cause: cause,
+		By: to.Process(), Version: to.Version(), StartedAt: to.UnlabelledStart(), Revision: o.d.Number,
+		Since: o.d.Now.UTC(), Cause: cause,
 	}
 }
 
@@ -119,17 +120,10 @@ func (o *ownership) failPreparation(end model.RunEnd, reason string) {
 	if o.Streak > 0 { // a streak must stay the last of the bad runs
 		return
 	}
-	earlier := 0
-	for _, run := range o.BadRuns {
-		if run.Preparing {
-			earlier++
-		}
-	}
-	o.PrepareAfter = now.Add(choice.RetryWait(o.Placement, earlier, 0))
-	untestedConfig := o.NewConfig && now.Sub(o.Run.ReadyAt) < state.LeastProof
-	convicts := !untestedConfig && (end == model.RunFailed || earlier > 0) // one lost node blames no version
+	o.PrepareAfter = now.Add(choice.RetryWait(o.Placement, len(o.Attempts()), 0))
 	o.keepBadRun(state.BadRun{
-		Process: failed.By, At: now, Version: failed.Version, Token: failed.Revision, Failed: end == model.RunFailed,
-		Preparing: true, Convicts: convicts,
+		Process: failed.By, At: now, Version: failed.Version, StartedAt: failed.StartedAt, Token: failed.Revision,
+		Failed: end == model.RunFailed, Preparing: true,
 	})
+	o.judgeVersion(o.NewConfig && now.Sub(o.Run.ReadyAt) < state.LeastProof)
 }

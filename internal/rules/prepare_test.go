@@ -93,7 +93,6 @@ func TestCheckPreparer_TheOwnerNoticesNothingIfTheSuccessorIsLost(t *testing.T) 
 		assert.Equal(t, []string{"s"}, c.prepares("c"), name)
 		assert.Equal(t, model.PhaseServing, c.record("s").Phase, name)
 		assert.Equal(t, token, c.record("s").Token, name)
-		assert.False(t, c.record("s").Convicts(""), name)
 	}
 }
 
@@ -115,29 +114,6 @@ func TestFollowPreparation_Deadlines(t *testing.T) {
 	c.wait(1)
 	assert.Equal(t, model.PhaseStopping, c.record("s").Phase)
 	assert.NotEmpty(t, c.prepares("b"))
-}
-
-func TestFailPreparation_TwoFailuresMakeAVersionFailingWhileTheOwnerServes(t *testing.T) {
-	t.Parallel()
-	c := serving2(t, nil)
-	c.prepared("b")
-	c.beating["new"] = &model.Heartbeat{
-		Group: model.DefaultGroup, InstanceID: "new", Incarnation: "1", CanServe: []string{"s"}, Prepared: []string{},
-		Labels: map[string]string{model.VersionLabel: "v2"}, HasPending: true, HasSubscriptions: true,
-	}
-	c.prepared("new")
-	c.leave("a")
-	for range 2 {
-		require.Equal(t, []string{"s"}, c.prepares("new"))
-		c.send("new", func(hb *model.Heartbeat) { hb.Cannot = map[string]string{"s": "no such column"} })
-		require.Empty(t, c.prepares("new"))
-		c.send("new", func(hb *model.Heartbeat) { hb.Cannot = nil })
-		require.Empty(t, c.record("s").Next, "it waits")
-		c.wait(2 * time.Second)
-	}
-	assert.True(t, c.record("s").Fails("v2"))
-	assert.Equal(t, []string{"s"}, c.prepares("b"))
-	assert.Equal(t, state.Served, c.record("s").Condition())
 }
 
 func TestCancelPreparation_ByAPauseOrANewConfig(t *testing.T) {
@@ -167,25 +143,6 @@ func TestCheckOwner_APreparationOutlastsAnOwnerThatStopsByItself(t *testing.T) {
 	c.send("a", func(hb *model.Heartbeat) { hb.Subscriptions, hb.Pending = nil, []string{"s"} })
 	assert.Equal(t, model.PhaseStopping, c.record("s").Phase)
 	assert.Equal(t, []string{"s"}, c.prepares("b"))
-}
-
-func TestFailPreparation_AVersionThatCrashesInEachLoadIsFailing(t *testing.T) {
-	t.Parallel()
-	c := preparing(t, nil)
-	restart := func() {
-		c.send("b", func(hb *model.Heartbeat) {
-			hb.Incarnation += "+"
-			hb.Labels = map[string]string{model.VersionLabel: "v2"}
-		})
-		c.wait(10 * time.Second)
-		require.Equal(t, []string{"s"}, c.prepares("b"))
-	}
-	restart()
-	restart()
-	assert.False(t, c.record("s").Fails("v2"))
-	restart()
-	assert.True(t, c.record("s").Fails("v2"))
-	assert.Equal(t, state.Served, c.record("s").Condition())
 }
 
 func TestFollowPreparation_WaitsForAReportAfterAnOutageOfTheService(t *testing.T) {

@@ -121,7 +121,7 @@ func (o *ownership) forgive() {
 	o.endBackoff()
 	o.BadRuns = nil
 	o.Streak = 0
-	o.FirstFailing = nil
+	o.Marks = nil
 	o.AwaitsReturn = false
 }
 

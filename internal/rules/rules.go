@@ -61,7 +61,7 @@ func (r *Rules) Reconcile(d *state.Draft) {
 		r.reconcilePeers, reconcileOrphans, reconcileClaims, r.expireClaims, r.Place, forgetRuns, openDrops,
 		expireAssignments, expireDirectives,
 		announceConflicts, endMassStaleness, openDelayed, endFlapping, r.assignPlanned,
-		r.forget, forgetTransient, forgetPlans, endSilences, forgetWebhooks,
+		r.forget, forgetTransient, forgetPlans, forgetRollouts, endSilences, forgetWebhooks,
 	} {
 		if !d.Full() {
 			step(d)

@@ -27,7 +27,7 @@ const maxBadRuns = 16
 // addBadRun adds a run that has just ended to the streak.
 func (o *ownership) addBadRun(run *state.Run) *state.BadRun {
 	bad := state.BadRun{
-		Process: run.Process, At: o.d.Now.UTC(), Version: run.Version, Token: run.Token,
+		Process: run.Process, At: o.d.Now.UTC(), Version: run.Version, StartedAt: run.StartedAt, Token: run.Token,
 		Failed: run.End == model.RunFailed, First: o.Streak == 0, Position: o.highestPosition(),
 	}
 	if !run.ReadyAt.IsZero() {
@@ -36,6 +36,7 @@ func (o *ownership) addBadRun(run *state.Run) *state.BadRun {
 	o.noteSetback(run, o.Reason)
 	o.keepBadRun(bad)
 	o.Streak = min(o.Streak+1, len(o.BadRuns))
+	o.judgeVersion(o.NewConfig)
 	return o.LastOfStreak()
 }
 
@@ -71,49 +72,26 @@ func (o *ownership) lastWork() model.Work {
 	return o.d.LastWork(model.PeerKey{Group: o.Group, InstanceID: o.Owner.ID}, o.Subscription, o.Run.GrantedAt)
 }
 
-// convict makes a bad run count against its version, unless the streak has already marked another version as failing.
-// In that case the fault predates this version. Marking this version too could stop the rollout of a fix.
-func (o *ownership) convict(bad *state.BadRun) {
-	bad.Convicts = !o.FailedBefore(bad.Version) && !o.NewConfig
-	if bad.Convicts && o.Fails(bad.Version) {
-		o.FirstFailing = new(bad.Version)
-	}
-}
-
-// editBadRuns changes a copy of each bad run.
-func (o *ownership) editBadRuns(change func(*state.BadRun)) {
-	o.BadRuns = slices.Clone(o.BadRuns)
-	for i := range o.BadRuns {
-		change(&o.BadRuns[i])
-	}
-}
-
-// checkProof ends the streak if the owner's newest heartbeat proves the run healthy. The subscription's bad runs then
-// no longer count against the owner's version.
+// checkProof ends the streak, and clears the marks, if the owner's newest heartbeat proves the run healthy.
 func (o *ownership) checkProof(owner *state.Peer) {
-	if !o.Unproved() || !o.ProvedBy(owner.LastSeen, o.lastWork()) {
+	if o.ClearedBy(owner.LastSeen) {
+		o.Marks = nil
+	}
+	if o.Streak == 0 || !o.ProvedBy(owner.LastSeen, o.lastWork()) {
 		return
 	}
-	if o.Streak > 0 {
-		o.d.QueueRecovery(o.Group, o.StreakRuns()[0].At)
-	}
+	o.d.QueueRecovery(o.Group, o.StreakRuns()[0].At)
 	o.Streak = 0
-	o.FirstFailing = nil
 	o.Failures = 0
 	o.RetryingSince = time.Time{}
 	o.RestCount = 0
-	o.editBadRuns(func(run *state.BadRun) {
-		if run.Version == o.Run.Version {
-			run.Convicts = false
-		}
-	})
 }
 
-// provesRun reports whether a heartbeat ends the streak of one of its sender's subscriptions.
+// provesRun reports whether a heartbeat ends the streak or clears the marks of one of its sender's subscriptions.
 func provesRun(s *state.State, now time.Time, hb *model.Heartbeat) bool {
 	work := hb.Work // if the loop's body named hb, every heartbeat would move to the heap
 	for x := range s.Placements.Unproved(hb.Group, hb.InstanceID) {
-		if x.ProvedBy(now, work[x.Subscription]) {
+		if x.ProvedBy(now, work[x.Subscription]) || x.ClearedBy(now) {
 			return true
 		}
 	}
@@ -129,9 +107,7 @@ func (o *ownership) pardonReturned() {
 		if i >= len(o.BadRuns)-o.Streak {
 			o.Streak--
 		}
-		if o.Streak == 0 {
-			o.FirstFailing = nil
-		}
+		o.keepMarks(func(at time.Time) bool { return !at.Equal(run.At) })
 		o.BadRuns = slices.Concat(o.BadRuns[:i], o.BadRuns[i+1:])
 		o.correctCrash(run.Token)
 		if o.Resting {
@@ -143,12 +119,10 @@ func (o *ownership) pardonReturned() {
 
 // forgetOldRuns drops the bad runs that no longer lengthen a proof. It keeps them all during a streak.
 func (o *ownership) forgetOldRuns() {
-	if o.Streak > 0 || o.Resting {
-		if last := o.LastOfStreak(); last != nil && !o.waitsUntil(last.At.Add(state.LoopWindow)) {
-			o.editBadRuns(func(run *state.BadRun) { run.Convicts = false })
-		}
+	if o.Streak > 0 {
 		return
 	}
+	o.Exempt = false
 	for len(o.BadRuns) > 0 && !o.waitsUntil(o.BadRuns[0].At.Add(state.LoopWindow)) {
 		o.BadRuns = o.BadRuns[1:]
 	}

@@ -16,6 +16,8 @@ type Fleet struct {
 	// JoinedAt is when a worker last joined, and DrainedAt when one last began to drain or was cordoned.
 	JoinedAt  time.Time `json:"joined_at,omitzero"`
 	DrainedAt time.Time `json:"drained_at,omitzero"`
+	// JoinsSince is when the newest series of joins began. It is zero until a worker joins the running group.
+	JoinsSince time.Time `json:"joins_since,omitzero"`
 	// MixedSince is when the workers began to run different software versions, as in a rollout. It is zero while they
 	// all run the same version.
 	MixedSince time.Time `json:"mixed_since,omitzero"`
@@ -24,7 +26,7 @@ type Fleet struct {
 	// GatherUntil extends the wait for more workers after the store was emptied or restored, so that running workers
 	// have time to send a heartbeat. It is zero otherwise, and once the wait is over.
 	GatherUntil time.Time `json:"gather_until,omitzero"`
-	// NewestVersion is the version label of the worker that joined last.
+	// NewestVersion is the version label of the worker that joined last. Released versions prefer that version.
 	NewestVersion string `json:"newest,omitempty"`
 	// Due is when the wait for more workers ends, or zero.
 	Due time.Time `json:"due,omitzero"`

@@ -3,6 +3,8 @@ package state
 import (
 	"iter"
 	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // FleetChange records that a worker joined, left, began to drain, or was cordoned or uncordoned. Before and After are its
@@ -10,6 +12,8 @@ import (
 type FleetChange struct {
 	Group         string
 	Before, After *Peer
+	// FirstOfVersion is true if the worker has become the only Open one of its version.
+	FirstOfVersion bool
 }
 
 // Joined reports whether a process has begun to send heartbeats, or is back.
@@ -25,6 +29,11 @@ func (c FleetChange) Arrived() bool {
 		return false
 	}
 	return old == nil || old.Worker == nil || old.Drain != nil || old.Cordoned() || old.Version() != p.Version()
+}
+
+// Lost reports whether a worker has crashed or was cut off.
+func (c FleetChange) Lost() bool {
+	return c.Before.Open() && c.After != nil && c.After.Status == model.StatusStale
 }
 
 // Drained reports whether a worker has begun to give up its work in order.

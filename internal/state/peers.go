@@ -17,6 +17,8 @@ type Peers struct {
 	byServed, byOrphan, byLeaving, byRun, byDrop indexID
 	// These indexes list peers by a point in time, the earliest first.
 	byDeadline, byRemovable, byDelayEnd, byFlappingEnd, byDropDue, byTransientEnd, byLostSetback indexID
+	// byOpen sorts the workers that can get work by version, and then by their start.
+	byOpen indexID
 	// These indexes serve the lists that operators read.
 	byClass, byUrgency, byEpisode indexID
 
@@ -37,6 +39,7 @@ func newPeers() Peers {
 	t.byDropDue = t.addIndex((*Peer).dropDueKeys)
 	t.byTransientEnd = t.addIndex((*Peer).transientEndKeys)
 	t.byLostSetback = t.addIndex((*Peer).lostSetbackKeys)
+	t.byOpen = t.addIndex((*Peer).openKeys)
 	t.byClass = t.addIndex((*Peer).classKeys)
 	t.byUrgency = t.addIndex((*Peer).urgencyKeys)
 	t.byEpisode = t.addIndex((*Peer).episodeKeys)

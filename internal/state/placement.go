@@ -72,7 +72,7 @@ type Placement struct {
 	AwaitsReturn bool `json:"returns,omitempty"`
 	// Waiting is true if the subscription needs a new owner, but no worker can take it now. The rules try again when a
 	// worker joins or has free capacity. If it is true, either Phase is PhaseFree, or the owner is draining or
-	// cordoned.
+	// cordoned, or the subscription has Marks.
 	Waiting bool `json:"waiting,omitempty"`
 	// Pause is set while an operator has paused the subscription. The owner must stop it, and no worker gets it.
 	Pause *Pause `json:"pause,omitempty"`
@@ -88,9 +88,10 @@ type Placement struct {
 	// Streak counts the bad runs since the last run that proved healthy. They are the last elements of BadRuns. See
 	// rules/streak.go.
 	Streak int `json:"streak,omitempty"`
-	// FirstFailing is the version that the current streak has marked as failing, or nil. While it is set, the
-	// subscription's new bad runs count against no other version.
-	FirstFailing *string `json:"first_failing,omitempty"`
+	// Marks is set while the subscription's bad runs count against the new version of the group's rollout.
+	Marks *Marks `json:"marks,omitempty"`
+	// Exempt is true if the current streak is not the fault of a new version. Read it with ExemptIn.
+	Exempt bool `json:"exempt,omitempty"`
 	// Failures counts the handler's consecutive failures. Each one doubles the wait before the next grant. A run that
 	// proves healthy or lasts a minute resets the count. So does the recovery of a subscription with the same cause.
 	Failures int `json:"failures,omitempty"`
@@ -152,6 +153,8 @@ func (r Reason) Elective() bool { return r == ForBalance || r == ForRoom }
 type Preparation struct {
 	By      Process `json:"by"`
 	Version string  `json:"version,omitempty"`
+	// StartedAt is as in RunState.
+	StartedAt time.Time `json:"started_at,omitzero"`
 	// Revision is the number of the ledger entry that gave the order.
 	Revision uint64    `json:"revision"`
 	Since    time.Time `json:"since"`

@@ -27,6 +27,8 @@ type placementQueues struct {
 	// groupChecks has the times and groups of MarkGroupAt. nextCheck has the same keys by group.
 	groupChecks btree.Set[string]
 	nextCheck   btree.Map[string, string]
+	// Unshown has, by group, the first placement that may have yet to work on the new version of its rollout.
+	Unshown btree.Map[string, string]
 	// recoveries has the group and the start of each streak that has ended.
 	recoveries btree.Set[string]
 	// newWeights has the measured weights that are not stored yet, by the placement's name.
@@ -41,10 +43,12 @@ type placementQueues struct {
 // parameter changed lists the subscriptions that the peer has started or stopped serving.
 func (d *Draft) markPlacements(name string, old, p *Peer, changed []string) {
 	group := cmp.Or(p, old).Group
-	change := FleetChange{group, old, p}
+	change := FleetChange{Group: group, Before: old, After: p}
 	joined := change.Joined()
 	if joined || old.Placed() != p.Placed() ||
 		p.Placed() && (old.Gone() != p.Gone() || old.Version() != p.Version() || old.Cordoned() != p.Cordoned()) {
+		opened := p.Open() && (!old.Open() || old.Version() != p.Version())
+		change.FirstOfVersion = opened && d.Peers.OpenWith(group, p.Version()) == 1
 		d.fleetChanges = append(d.fleetChanges, change)
 	}
 	if old.Placed() && p.Placed() && old.Labels[model.AddressLabel] != p.Labels[model.AddressLabel] {
@@ -151,6 +155,9 @@ func (d *Draft) markAllPlacements() {
 	}
 	for group := range d.Fleets.All() {
 		groups[group] = true
+	}
+	for _, r := range d.Rollouts.All() {
+		groups[r.Group] = true
 	}
 	for _, group := range slices.Sorted(maps.Keys(groups)) {
 		d.fleetChanges = append(d.fleetChanges, FleetChange{Group: group})

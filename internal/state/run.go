@@ -32,7 +32,9 @@ func (r *Run) GivenToken() uint64 {
 // RunState is the part of a Run that its Placement keeps while the run lasts.
 type RunState struct {
 	// Version is the owner's label "version" at the time of the grant.
-	Version   string    `json:"version,omitempty"`
+	Version string `json:"version,omitempty"`
+	// StartedAt is when the owner's process started. It is set only if Version is "".
+	StartedAt time.Time `json:"started_at,omitzero"`
 	GrantedAt time.Time `json:"granted_at,omitzero"`
 	// ReadyAt is when the owner first reported the subscription as running, or zero.
 	ReadyAt time.Time `json:"ready_at,omitzero"`
@@ -41,6 +43,23 @@ type RunState struct {
 	// Detail is the handler's error, or the cause of a move.
 	Detail string `json:"detail,omitempty"`
 }
+
+// UnlabelledStart returns the StartedAt of a run on the worker.
+func (p *Peer) UnlabelledStart() time.Time {
+	if p.Version() != "" {
+		return time.Time{}
+	}
+	return p.StartedAt
+}
+
+// Worked reports whether the run ends a gap in the work. A bad run that was too short to prove anything does not.
+func (r *Run) Worked() bool {
+	return !r.ReadyAt.IsZero() && (!r.End.Bad() || r.EndedAt.Sub(r.ReadyAt) >= LeastProof)
+}
+
+// LeavesGap reports whether the time after the run counts as a gap. It does not after a pause, or if the worker was only
+// cut off and worked on.
+func (r *Run) LeavesGap() bool { return r.End != model.RunPaused && r.End != model.RunCutOff }
 
 // CurrentRun returns the run of the placement's owner.
 func (x *Placement) CurrentRun() Run {

@@ -54,6 +54,7 @@ type PlacementTables struct {
 	Offers     Offers
 	Placements Placements
 	Fleets     Fleets
+	Rollouts   Rollouts
 	Stalls     Stalls
 	Runs       Runs
 }
@@ -88,7 +89,7 @@ func New() State {
 		Credentials: newCredentials(), keysInUse: map[string]bool{},
 		PlacementTables: PlacementTables{
 			Workloads: newWorkloads(), Offers: newOffers(), Placements: newPlacements(), Fleets: newFleets(),
-			Stalls: newStalls(), Runs: newRuns(), Members: newMembers(),
+			Stalls: newStalls(), Runs: newRuns(), Members: newMembers(), Rollouts: newRollouts(),
 		},
 		ClaimTables: ClaimTables{
 			Claims: newClaims(), Assignments: newAssignments(), Plans: newPlans(), Conflicts: newConflicts(),
@@ -116,7 +117,7 @@ func (s *State) tables() []table {
 		&s.Peers, &s.Past, &s.StaleGroups, &s.Claims, &s.Assignments, &s.Plans, &s.Conflicts, &s.Elections,
 		&s.Directives, &s.Events, &s.Webhooks, &s.Unsent, &s.Deliveries, &s.Silences, &s.Withheld, &s.Secrets,
 		&s.Workloads, &s.Offers, &s.Placements, &s.Fleets, &s.Stalls, &s.Runs, &s.Terms, &s.Members, &s.Audit,
-		&s.Logouts, &s.Credentials,
+		&s.Logouts, &s.Credentials, &s.Rollouts,
 	}
 }
 

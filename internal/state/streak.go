@@ -16,6 +16,8 @@ type BadRun struct {
 	At      time.Time `json:"at"`
 	Version string    `json:"version,omitempty"`
 	Token   uint64    `json:"token,omitempty"`
+	// StartedAt is as in RunState.
+	StartedAt time.Time `json:"started_at,omitzero"`
 	// Failed is true if the handler failed, and false if the worker crashed.
 	Failed bool `json:"failed,omitempty"`
 	// First is true if the run began a streak.
@@ -27,8 +29,6 @@ type BadRun struct {
 	// Accused is how many of the crashed worker's subscriptions are suspected of causing the crash. It is 0 if this
 	// subscription is not a suspect.
 	Accused int `json:"accused,omitempty"`
-	// Convicts is true while the run counts against its version: see verdict.go.
-	Convicts bool `json:"convicts,omitempty"`
 	// Position is the highest stream position that this run or an earlier bad run reported, or nil if none did.
 	Position *int64 `json:"position,omitempty"`
 }
@@ -119,16 +119,16 @@ func (x *Placement) Proof() time.Duration {
 }
 
 // Unproved reports whether the subscription is serving, but its run has yet to prove healthy. That applies during a
-// streak, and while one of its bad runs counts against the owner's version.
+// streak, and while it has marks on the owner's version.
 func (x *Placement) Unproved() bool {
-	return x.Phase == model.PhaseServing && (x.Streak > 0 || x.Convicts(x.Run.Version))
+	return x.Phase == model.PhaseServing && x.Streak > 0 || x.TriesAgain()
 }
 
 // ProvedBy reports whether a heartbeat proves the current run healthy. The run must have lasted for Proof, or have
 // passed the bad runs' highest position soon after its start. The heartbeat must list the subscription, and work is its
-// progress report. If the subscription is not Unproved, the result is false.
+// progress report. Outside a streak, the result is false.
 func (x *Placement) ProvedBy(arrived time.Time, work model.Work) bool {
-	if !x.Unproved() {
+	if x.Phase != model.PhaseServing || x.Streak == 0 {
 		return false
 	}
 	last := &x.BadRuns[len(x.BadRuns)-1]
@@ -158,8 +158,8 @@ func (x *Placement) OnTrial() bool { return x.Blame() > 0 && x.Proof() <= longes
 // streakIndexes are the indexes and tallies of Placements that derive from bad runs. A subscription without any has no
 // key in them.
 type streakIndexes struct {
-	unproved, backingOff, awaitingTrial, byOnset, byCrashTime, byFirstBadRun, byFailingVersion indexID
-	trialCounts, suspectCounts, badRunCounts                                                   tallyID
+	unproved, backingOff, awaitingTrial, byOnset, byCrashTime, byFirstBadRun, byDoubt indexID
+	trialCounts, suspectCounts, badRunCounts                                          tallyID
 }
 
 func (t *Placements) addStreakIndexes() {
@@ -197,7 +197,7 @@ func (t *Placements) addStreakIndexes() {
 			}
 		}
 	})
-	t.byFailingVersion = t.addIndex((*Placement).failingVersionKeys)
+	t.byDoubt = t.addIndex((*Placement).doubtKeys)
 	t.trialCounts = t.addTally(func(x *Placement, keys *keyList) {
 		if id := x.ChargedTo(); id != "" && x.OnTrial() {
 			keys.count(x.Blame(), x.Group, id)

@@ -48,9 +48,9 @@ func (e expectation) play(t *testing.T, f *fleet) {
 		seconds = e.ends + tolerated(max(e.runs, e.even)) + 30
 	}
 	w := f.watch(e.trouble)
-	w.play(20 * time.Second)
+	w.play(15 * time.Second)
 	f.elect() // the rules must not depend on a leader's memory
-	w.play(time.Duration(seconds-20) * time.Second)
+	w.play(time.Duration(seconds-15) * time.Second)
 	t.Logf("down %.0f s, runs %.0f s, even %.0f s, failing %.0f s, %d old left, %d starts, %d grants",
 		w.worstDown(), max(0, w.lastDown-e.ends), max(0, w.lastUneven-e.ends), w.failingAt, len(w.on("old")),
 		len(f.processes)-e.workers, f.moves())
@@ -63,7 +63,7 @@ func (e expectation) play(t *testing.T, f *fleet) {
 		assert.Positive(t, w.failingAt, "failing")
 		assert.LessOrEqual(t, w.failingAt, tolerated(e.failing), "failing")
 		assert.GreaterOrEqual(t, len(w.on("old")), e.oldLeft, "old workers")
-	} else if len(w.on("new")) > 0 {
+	} else {
 		assert.Zero(t, w.failingAt, "failing")
 	}
 	if e.ends == 0 {

@@ -59,9 +59,9 @@ func (f *fleet) checkCordon(before, after *state.State, old, x *state.Placement)
 	}
 }
 
-// checkBalanced: no subscription could move to the least loaded worker. Without weights, the counts differ by one at
-// most.
-func (f *fleet) checkBalanced() {
+// imbalance names a subscription that could move to the least loaded worker, or is "". Without weights, the counts may
+// differ by one.
+func (f *fleet) imbalance() string {
 	s := f.stored()
 	loads := map[string]int{}
 	for _, p := range f.living() {
@@ -74,14 +74,15 @@ func (f *fleet) checkBalanced() {
 	if s.Placements.Weighed("g") {
 		slack = s.Placements.Weight("g") / len(loads) * 3 / 10
 	} else if s.Fleets.Get("g").Relaxed {
-		return
+		return ""
 	}
 	least := slices.Min(slices.Collect(maps.Values(loads)))
 	for _, x := range s.Placements.All() {
 		if least+x.Weight()+slack <= loads[x.Owner.ID] {
-			f.failf("%s with the weight %d should move; the loads are %v", x.Subscription, x.Weight(), loads)
+			return fmt.Sprintf("%s with the weight %d should move; the loads are %v", x.Subscription, x.Weight(), loads)
 		}
 	}
+	return ""
 }
 
 // checkOwners: what a router gets from a leader is the stored map, at most 100 ms late.

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
@@ -43,7 +44,7 @@ func (f *fleet) finishHandovers() {
 	}
 }
 
-// recover ends all faults, and all pauses and rests.
+// recover ends all faults, and all that an operator has ordered.
 func (f *fleet) recover() {
 	f.heal()
 	ids := map[string]bool{}
@@ -58,11 +59,16 @@ func (f *fleet) recover() {
 		ids[p.ID] = true
 	}
 	f.spawn("spare", "last")
+	for len(f.living()) < 3 { // with a capacity, two must suffice
+		f.spawn(fmt.Sprint("w", len(f.processes)), "last")
+	}
 	f.pass(time.Second)
 	f.uncordonAll()
 	f.pass(24 * time.Second)
 	for _, x := range f.stored().Placements.All() {
-		f.remedy(model.RemedyResume, x.Subscription)
+		if x.Pause != nil || x.PinnedTo != "" {
+			f.remedy(model.RemedyResume, x.Subscription)
+		}
 	}
 }
 

@@ -2,6 +2,8 @@ package sim
 
 const ownership, objections, fleetRules = "rules/ownership.go", "choice/objections.go", "rules/fleet.go"
 
+const marks = "rules/marks.go"
+
 const members, prepare, weights = "rules/member.go", "rules/prepare.go", "monitor/weights.go"
 
 // placementMistakes must be caught by the simulation of placement, its scenarios, or the tables of its rules.
@@ -70,7 +72,7 @@ var placementMistakes = []mistake{
 	{"a removed member waits for its crashed owner", members, "o.Crashed = false", ""},
 	{"a removed member stays paused", members, "o.Pause = nil", ""},
 	{"a new config does not end a wait", members, "o.forgive()", ""},
-	{"a bad config convicts a version", streak, " && !o.NewConfig", ""},
+	{"a bad config marks a version", marks, "r == nil || untestedConfig", "r == nil"},
 	{"a removal moves another member", members, "relaxed.Relaxed = true", ""},
 	{"the owner stops before its successor has prepared", prepare, "case prepared, ", "case prepared || true, "},
 	{
@@ -83,9 +85,12 @@ var placementMistakes = []mistake{
 	{"a preparation outlasts the drain", prepare, ", o.mustLeave(owner):", ":"},
 	{
 		"a failed preparation is repeated at once", prepare,
-		"now.Add(choice.RetryWait(o.Placement, earlier, 0))", "time.Time{}",
+		"now.Add(choice.RetryWait(o.Placement, len(o.Attempts()), 0))", "time.Time{}",
 	},
-	{"a failed preparation convicts no version", prepare, "Convicts: convicts", "Convicts: convicts && false"},
+	{
+		"a failed preparation is no mark", prepare,
+		"o.judgeVersion(o.NewConfig && now.Sub(o.Run.ReadyAt) < state.LeastProof)", "",
+	},
 	{"preparations do not count as moving", "state/placements.go", " || x.Preparation != nil) {", ") {"},
 	{"an old token starts with a new config", "rules/serve.go", "case !configOutdated(s, x):", "default:"},
 	{"an open range offers what is not declared", "state/offer.go", "begins) && s.Declared(group, sub)", "begins)"},
@@ -142,8 +147,14 @@ var runMistakes = []mistake{
 		"when(hasEnoughSuspects)", "func(*Choice, *state.Peer) int { return 0 }",
 	},
 	{"a trial never ends", "choice/trial.go", "trialProofs = 3", "trialProofs = 3000"},
-	{"an old poison message convicts a new version", streak, "= !o.FailedBefore(bad.Version)", "= true"},
-	{"a proof on one version clears all", streak, "if run.Version == o.Run.Version {", "{"},
+	{
+		"an old poison message marks a new version", "state/marks.go",
+		"x.Exempt || failedBefore", "x.Exempt || failedBefore && false",
+	},
+	{
+		"a run on an old version clears the marks", "state/marks.go",
+		"x.TriesAgain() && arrived", "x.Marks != nil && arrived",
+	},
 	{"balancing ignores kinds", balance, "&& lead > mostLead", "&& lead > mostLead+1000"},
 	{"no subscription moves to make room", "rules/room.go", "&& displace(", "&& false && displace("},
 	{"a stopping subscription takes no place", "choice/room.go", " || names >= p.Worker.Capacity", " || names < 0"},
@@ -173,4 +184,8 @@ var runMistakes = []mistake{
 		"a worker on which nothing works gets retries", "choice/attempts.go",
 		"return onlyFails ||", "return onlyFails && false ||",
 	},
+	{"an outage leaves its marks", marks, "\t\tnoteOutage(o.d, r)\n", ""},
+	{"a marked subscription never tries again", ownership, "\t\t\to.tryNewVersion()\n", ""},
+	{"a rollout ends before its work has run", "rules/rollout.go", "if allShown(d, r, passed) && ", "if "},
+	{"a crashed version starts clean", "rules/rollout.go", "r.LostAt = d.Now.UTC()", ""},
 }

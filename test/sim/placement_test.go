@@ -167,20 +167,22 @@ func TestWhateverHappensEachSubscriptionHasOneOwner(t *testing.T) {
 			w.StopWhenCutOff, w.ReturnWithin = seed%3 == 0, time.Duration(seed%5/4)*timeout
 		})
 		f.useFeatures()
+		if f.open == nil && seed%2 == 1 {
+			f.capacity = subscriptions / 2
+		}
 		f.faults.Store(true)
 		for range 3000 {
 			f.world.step()
 		}
 		f.recover()
-		f.pass(45 * time.Second)
-		f.checkServed()
-		f.checkBalanced()
-		f.checkOwners()
-		newest := f.store.newest
+		w := f.watch(f.drawTrouble())
+		w.play((troublesEnd + 1) * time.Second)
+		w.checkNoScar()
 		f.pass(2 * time.Second)
-		if f.store.newest != newest {
-			f.failf("a fleet at rest wrote %v", slices.Sorted(maps.Keys(f.store.last.Writes)))
-		}
+		f.checkServed()
+		f.checkOwners()
+		f.checkAtRest()
+		f.checkCordonEmpties()
 		return f.end()
 	})
 }
@@ -220,9 +222,9 @@ func TestScenarioARolloutTakesTheLeastPossibleMoves(t *testing.T) {
 		// The history of runs must add no entry.
 		entries uint64
 	}{
-		"new worker first":  {surge: true, moves: 100, entries: 50},
-		"old worker first":  {moves: 120, entries: 53},
-		"under the same id": {sameID: true, moves: 100, entries: 50}, // each gets its work back, with a new token
+		"new worker first":  {surge: true, moves: 100, entries: 51},
+		"old worker first":  {moves: 120, entries: 54},
+		"under the same id": {sameID: true, moves: 100, entries: 51}, // each gets its work back, with a new token
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

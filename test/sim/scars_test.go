@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 func (f *fleet) cordon(p *process) {
@@ -59,6 +60,25 @@ func TestTroubleALongCanaryAddsNoMoveToItsRollout(t *testing.T) {
 	})
 }
 
+func TestTroubleOnlyMarkedNamesTryAFailingVersion(t *testing.T) {
+	for _, bad := range []fate{fails(1), crashes(1)} {
+		scenario(t, 5, 50, defaults, func(t *testing.T, f *fleet) {
+			w := f.watch(trouble{fate: badVersion(bad), scripts: scripts{replace(1)}})
+			w.play(2 * time.Minute)
+			assert.Positive(t, w.failingAt)
+			taken := map[string]bool{}
+			f.onPlacement = func(_, x *state.Placement) {
+				if x.Run.Version == "new" {
+					taken[x.Subscription] = true
+				}
+			}
+			f.announce(w.on("old")[0], false)
+			w.play(20 * time.Minute)
+			assert.Len(t, taken, 10, "those that the first old worker had")
+		})
+	}
+}
+
 func TestTroubleAWorkerThatKeepsLosingContactGetsLessWork(t *testing.T) {
 	scenario(t, 3, 30, defaults, func(t *testing.T, f *fleet) {
 		p, lost := f.living()[0], 0
@@ -88,6 +108,20 @@ func TestTroubleARolloutWithSIGKILLRaisesNoAlarm(t *testing.T) {
 			assert.LessOrEqual(t, f.moves(), 84, gap)
 		})
 	}
+}
+
+func TestTroubleAnOldWorkerThatJoinsARolloutGetsNoDrainedWork(t *testing.T) {
+	scenario(t, 9, 90, defaults, func(t *testing.T, f *fleet) {
+		w := f.watch(trouble{scripts: scripts{joins("new", 0, 0, 0), joins("old", 1)}})
+		w.play(2 * time.Second)
+		for _, p := range w.on("old")[:3] {
+			f.announce(p, false)
+		}
+		w.play(3 * time.Second)
+		for _, p := range w.on("new") {
+			assert.Len(t, p.running, 10)
+		}
+	})
 }
 
 func TestTroubleACordonEmptiesItsWorkerSoonAfterFailures(t *testing.T) {

@@ -57,6 +57,11 @@ func TestTroubleThatAllWorkersShare(t *testing.T) {
 			figures{ends: 40, down: 40},
 		},
 		{
+			"a gateway limits logins",
+			trouble{workers: 3, names: 20, fate: gateway()},
+			figures{ends: 1, down: 20, runs: 20, even: 50},
+		},
+		{
 			"pollers fail every 200 s",
 			trouble{
 				workers: 3, names: 6,

@@ -47,13 +47,13 @@ func TestScenarioAGoodRolloutProgressesAndCompletes(t *testing.T) {
 func TestScenarioACanaryFailsItsRolloutUntilItIsUndone(t *testing.T) {
 	scenario(t, 3, 6, defaults, func(t *testing.T, f *fleet) {
 		w := f.watch(trouble{fate: badVersion(fails(1)), scripts: scripts{replace(1)}})
-		w.play(time.Minute)
+		w.play(50 * time.Second)
 		f.checkServed()
 		report := f.rollout("")
 		assert.Equal(t, query.VerdictFailing, report.Verdict)
 		assert.Equal(t, []string{"s1", "s4"}, report.Versions[1].Failing)
-		assert.Equal(t, 4, report.Versions[1].BadRuns)
-		assert.InDelta(t, w.down["s1"], report.LongestGap.Seconds(), 1)
+		assert.Equal(t, 6, report.Versions[1].BadRuns)
+		assert.InDelta(t, w.down["s1"]/3, report.LongestGap.Seconds(), 1)
 
 		canary := f.living()[2]
 		f.kill(canary)

@@ -74,6 +74,9 @@ func (f *fleet) watch(tr trouble) *watch {
 		fleet: f, trouble: tr, diedAt: map[int]time.Time{}, down: map[string]float64{}, alarms: map[string]int{},
 		workedAt: map[string]float64{}, before: -1,
 	}
+	for _, p := range f.processes {
+		p.machine = -1
+	}
 	for machine, p := range f.living() {
 		p.machine = machine
 		p.born = time.Now().Add(-time.Hour)

@@ -1,0 +1,80 @@
+package choice
+
+import (
+	"slices"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+const (
+	// undoneFor is how long the drain of a new worker suggests an undo. It may also have been a smaller canary.
+	undoneFor = 10 * time.Minute
+	// The wait until a subscription tries a failing version again doubles from firstTry up to longestTry.
+	firstTry   = 30 * time.Second
+	longestTry = 10 * time.Minute
+)
+
+// rollout is what the choice needs to know of the group's rollout. The pointer is nil if there is none.
+type rollout struct {
+	*state.Rollout
+
+	// marked and failing are false if no old worker could take the work instead.
+	marked, failing bool
+	undone          bool
+}
+
+func rolloutOf(s *state.State, now time.Time, group string) rollout {
+	r := rollout{Rollout: s.Rollouts.Current(group)}
+	if r.Rollout == nil {
+		return r
+	}
+	r.undone = now.Before(r.UndoneAt.Add(undoneFor)) && s.Peers.AnyOld(r.Rollout)
+	r.marked = s.Placements.Doubts(r.Rollout, state.Marked) && s.Peers.AnyOld(r.Rollout)
+	r.failing = r.marked && s.Placements.Doubts(r.Rollout, state.Damning)
+	return r
+}
+
+// TryAt returns when a marked subscription that serves on an old version tries the new one again.
+func TryAt(x *state.Placement) time.Time {
+	works := x.Since.Add(state.LeastProof)
+	if !x.Marks.Damning() {
+		return works
+	}
+	return later(works, x.Marks.Last().Add(doubled(firstTry, len(x.Marks.At)-state.DamningMarks, longestTry)))
+}
+
+func runsFailingVersion(c *Choice, p *state.Peer) bool { return c.rollout.failing && c.rollout.Has(p) }
+func runsMarkedVersion(c *Choice, p *state.Peer) bool  { return c.rollout.marked && c.rollout.Has(p) }
+func runsUndoneVersion(c *Choice, p *state.Peer) bool  { return c.rollout.undone && c.rollout.Has(p) }
+func runsOldVersion(c *Choice, p *state.Peer) bool     { return !c.rollout.Has(p) }
+
+func undoEnds(c *Choice, _ *state.Peer) time.Time { return c.rollout.UndoneAt.Add(undoneFor) }
+
+func isBeingReplaced(c *Choice, p *state.Peer) bool {
+	return c.rollout.Rollout != nil && len(c.attempts) == 0 && c.rollout.Has(p) == c.rollout.undone
+}
+
+func hasTwiceItsShare(c *Choice, p *state.Peer) bool {
+	if c.rollout.Rollout == nil {
+		return false
+	}
+	// The share is the mean load if all subscriptions run, rounded up to whole subscriptions.
+	share := (c.Placements.Weight(c.group)-1)/state.AverageWeight/c.Peers.Sharing(c.group) + 1
+	return load(c, p) >= 2*share*state.AverageWeight
+}
+
+func hasTriedVersion(c *Choice, p *state.Peer) bool {
+	return slices.ContainsFunc(c.attempts, func(run state.BadRun) bool {
+		if c.rollout.Unlabelled() && c.rollout.Has(p) != c.rollout.Includes(run.Version, run.StartedAt) {
+			return false
+		}
+		return run.Version == p.Version()
+	})
+}
+
+// keepsItFromOldVersion makes a full old worker give up a place. Only a run there can show that the new version is not
+// the cause.
+func keepsItFromOldVersion(c *Choice, p *state.Peer) bool {
+	return c.x.Marks != nil && runsMarkedVersion(c, p)
+}

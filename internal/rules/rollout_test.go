@@ -1,0 +1,114 @@
+package rules
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// rollouts lists the group's rollouts, the newest first.
+func (c *crew) rollouts() (lines []string) {
+	for r := range c.draft.Rollouts.Of(model.DefaultGroup) {
+		lines = append(lines, fmt.Sprintf("%v to %s: %s", r.From, r.Version, r.End))
+	}
+	return lines
+}
+
+func TestFollowRollout_BeginsAndEnds(t *testing.T) {
+	t.Parallel()
+	const running, complete, abandoned = "[v1] to v2: ", "[v1] to v2: complete", "[v1] to v2: abandoned"
+	surge := func(c *crew) { c.joinAs("v2", "b", "s") }
+	work := func(c *crew) { c.settle(); c.wait(gatherFor); c.settle(); c.wait(state.LeastProof) }
+	for name, tc := range map[string]struct {
+		play func(*crew)
+		want []string
+	}{
+		"the first version":       {func(c *crew) { c.joinAs("v1", "b", "s") }, nil},
+		"a restart":               {func(c *crew) { c.vanish("a"); c.joinAs("v1", "b", "s") }, nil},
+		"a canary":                {func(c *crew) { surge(c); c.wait(time.Hour) }, []string{running}},
+		"a surge":                 {func(c *crew) { surge(c); c.finish("a"); work(c) }, []string{complete}},
+		"its run is too young":    {func(c *crew) { surge(c); c.finish("a"); c.settle(); c.wait(state.LeastProof - 1) }, []string{running}},
+		"stop, then start":        {func(c *crew) { c.finish("a"); surge(c); work(c) }, []string{complete}},
+		"under the same id":       {func(c *crew) { c.joinAs("v2", "a", "s"); work(c) }, []string{complete}},
+		"blue stands by":          {func(c *crew) { surge(c); c.cordon("a"); work(c) }, []string{complete}},
+		"an old worker joins":     {func(c *crew) { surge(c); c.finish("a"); c.joinAs("v1", "c", "s") }, []string{running}},
+		"an undo":                 {func(c *crew) { surge(c); c.finish("b") }, []string{abandoned}},
+		"a crash":                 {func(c *crew) { surge(c); c.vanish("b"); c.wait(9 * time.Minute) }, []string{running}},
+		"a crash without restart": {func(c *crew) { surge(c); c.vanish("b"); c.wait(10 * time.Minute) }, []string{abandoned}},
+		"a crash, and an undo":    {func(c *crew) { surge(c); c.vanish("b"); c.joinAs("v1", "c", "s") }, []string{abandoned}},
+		"a fix, and a late restart": {
+			func(c *crew) { surge(c); c.vanish("b"); c.joinAs("v3", "c", "s"); surge(c) },
+			[]string{"[v1 v2] to v3: ", abandoned},
+		},
+		"90 days": {func(c *crew) { surge(c); c.finish("b"); c.at(c.now.Add(rolloutsKeptFor)); c.tick() }, nil},
+	} {
+		c := alone(t, "v1")
+		tc.play(c)
+		assert.Equal(t, tc.want, c.rollouts(), name)
+	}
+}
+
+func TestFollowRollout_WithoutLabelsAJoinAndADrainAreOne(t *testing.T) {
+	t.Parallel()
+	for name, tc := range map[string]struct {
+		play func(*crew)
+		want []string
+	}{
+		"a join":             {func(c *crew) { c.join("c", "s") }, nil},
+		"and a drain":        {func(c *crew) { c.join("c", "s"); c.wait(2 * time.Minute); c.finish("a") }, []string{"[] to : "}},
+		"and a late drain":   {func(c *crew) { c.join("c", "s"); c.wait(2*time.Minute + 1); c.finish("a") }, nil},
+		"and its own drain":  {func(c *crew) { c.join("c", "s"); c.finish("c") }, nil},
+		"a drain and a join": {func(c *crew) { c.finish("a"); c.join("c", "s") }, []string{"[] to : "}},
+		"and no more":        {func(c *crew) { c.finish("b"); c.join("c", "s"); c.wait(2 * time.Minute) }, []string{"[] to : complete"}},
+	} {
+		c := serving2(t, nil)
+		tc.play(c)
+		assert.Equal(t, tc.want, c.rollouts(), name)
+	}
+}
+
+func TestEndRollout_KeepsTheNewestWithTheirFigures(t *testing.T) {
+	t.Parallel()
+	c := alone(t, "v0")
+	last := "a"
+	for i := range 25 {
+		next := fmt.Sprint("v", i+1)
+		c.joinAs(next, next, "s")
+		c.finish(last)
+		c.wait(3 * time.Second)
+		c.settle()
+		c.wait(state.LeastProof)
+		last = next
+	}
+	all := slices.Collect(c.draft.Rollouts.Of(model.DefaultGroup))
+	require.Len(t, all, 20)
+	assert.Equal(t, "v25", all[0].Version)
+	assert.Equal(t, 1, all[0].Moves)
+	assert.Equal(t, 3*time.Second, all[0].LongestGap)
+	assert.Equal(t, 13*time.Second, all[0].EndedAt.Sub(all[0].BeganAt))
+}
+
+func TestEndRollout_RemembersThatItWasFailingAndDropsTheMarks(t *testing.T) {
+	t.Parallel()
+	c := badCanary(t)
+	c.finish("new")
+	assert.Equal(t, []string{"[v1] to v2: failing"}, c.rollouts())
+	assert.Zero(t, c.marks("s"))
+}
+
+func TestUnrecordedRollout_ContinuesThatOfAReleasedLeader(t *testing.T) {
+	t.Parallel()
+	c := canary(t)
+	require.NoError(t, c.entry(func(d *state.Draft) error { d.ForgetRollout(c.rollout()); return nil }))
+	for range 2 {
+		require.NoError(t, c.entry(func(d *state.Draft) error { d.MarkAllDirty(); return nil }))
+		assert.Equal(t, []string{"[v1] to v2: "}, c.rollouts())
+	}
+}

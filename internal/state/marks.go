@@ -1,0 +1,112 @@
+package state
+
+import (
+	"iter"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+)
+
+// Marks are a subscription's bad runs on the new version of a rollout. The table of their transitions is at the top of
+// rules/marks.go.
+type Marks struct {
+	// Rollout is the Number of that rollout, and NewVersion a copy of its field.
+	Rollout uint64 `json:"rollout"`
+	NewVersion
+	// At has their times, the oldest first. It is never empty.
+	At []time.Time `json:"at"`
+	// Proof is how long a run on the new version must last to clear them.
+	Proof time.Duration `json:"proof_ns"`
+}
+
+// Doubt says how much the marks of one subscription weigh against a version.
+type Doubt string
+
+// Each doubt includes the earlier ones.
+const (
+	// Marked keeps balancing from the version.
+	Marked Doubt = "marked"
+	// Pausing makes its workers unready.
+	Pausing Doubt = "pausing"
+	// Damning makes the verdict "failing".
+	Damning Doubt = "damning"
+)
+
+// DamningMarks over damningSpan or more make a version failing. A shorter outage can cause as many.
+const (
+	pausingMarks = 2
+	DamningMarks = 3
+	damningSpan  = 20 * time.Second
+)
+
+// Last returns the time of the newest mark.
+func (m *Marks) Last() time.Time { return m.At[len(m.At)-1] }
+
+// Damning reports whether the marks make the version failing.
+func (m *Marks) Damning() bool {
+	return len(m.At) >= DamningMarks && m.Last().Sub(m.At[0]) >= damningSpan
+}
+
+func (x *Placement) doubtKeys(keys *keyList) {
+	m := x.Marks
+	if m == nil || x.Pause != nil {
+		return
+	}
+	rollout := EventName(m.Rollout)
+	keys.add(x.Group, rollout, string(Marked), timeKey(m.Last()))
+	if len(m.At) >= pausingMarks {
+		keys.add(x.Group, rollout, string(Pausing), timeKey(m.At[pausingMarks-1]))
+	}
+	if m.Damning() {
+		keys.add(x.Group, rollout, string(Damning), timeKey(m.At[0]))
+	}
+}
+
+// Doubting yields the subscriptions that raise a doubt. For Marked, it skips those without a mark from the given time.
+func (t *Placements) Doubting(r *Rollout, doubt Doubt, from time.Time) iter.Seq[*Placement] {
+	return func(yield func(*Placement) bool) {
+		for key := range t.span(t.byDoubt, r.Group, EventName(r.Number), string(doubt)).from(timeKey(from)) {
+			if _, x := t.readSortKey(key); !yield(x) {
+				return
+			}
+		}
+	}
+}
+
+// Doubts reports whether any subscription raises a doubt. It is false if r is nil.
+func (t *Placements) Doubts(r *Rollout, doubt Doubt) bool { return t.firstDoubting(r, doubt) != nil }
+
+func (t *Placements) firstDoubting(r *Rollout, doubt Doubt) *Placement {
+	if r == nil || t.indexes[t.byDoubt].set.Len() == 0 {
+		return nil
+	}
+	return firstRecord(&t.Table, t.byDoubt, r.Group, EventName(r.Number), string(doubt))
+}
+
+// VersionFailing reports whether a worker must be unready, so that its rollout pauses.
+func (s *State) VersionFailing(p *Peer) bool {
+	r := s.Rollouts.Current(p.Group)
+	x := s.Placements.firstDoubting(r, Pausing)
+	if x == nil || !r.Has(p) || !s.Peers.AnyOld(r) {
+		return false
+	}
+	mayBeTheUndo := r.Unlabelled() && p.FirstSeen.After(x.Marks.At[pausingMarks-1])
+	return !mayBeTheUndo
+}
+
+// TriesAgain reports whether the subscription is serving on the version on which it has marks.
+func (x *Placement) TriesAgain() bool {
+	return x.Marks != nil && x.Phase == model.PhaseServing && x.Marks.Includes(x.Run.Version, x.Run.StartedAt)
+}
+
+// ClearedBy reports whether a heartbeat that lists the subscription clears its marks. A position does not: an old worker
+// may have handled the message on which the new version fails.
+func (x *Placement) ClearedBy(arrived time.Time) bool {
+	return x.TriesAgain() && arrived.Sub(x.Since) >= x.Marks.Proof
+}
+
+// ExemptIn reports whether the subscription's streak says nothing about the version of a rollout, which may be nil.
+func (x *Placement) ExemptIn(r *Rollout) bool {
+	failedBefore := r != nil && x.Failing() && x.StreakRuns()[1].At.Before(r.BeganAt)
+	return x.Exempt || failedBefore
+}

@@ -1,0 +1,150 @@
+package state
+
+import (
+	"iter"
+	"time"
+)
+
+// NewVersion says which processes a rollout brings.
+type NewVersion struct {
+	// Version is their label "version".
+	Version string `json:"version,omitempty"`
+	// Since is set in a group without that label. The processes that started from then on are the new version.
+	Since time.Time `json:"since,omitzero"`
+}
+
+// Includes reports whether a process with this label and start belongs to the new version.
+func (v NewVersion) Includes(version string, startedAt time.Time) bool {
+	return version == v.Version && !startedAt.Before(v.Since)
+}
+
+// Rollout is one attempt to bring a version into a group. The table of its transitions is at the top of
+// rules/rollout.go.
+type Rollout struct {
+	Group string `json:"group"`
+	// Number is that of the ledger entry in which it began.
+	Number uint64 `json:"number"`
+	NewVersion
+	// From has the versions that it replaces.
+	From    []string  `json:"from,omitempty"`
+	BeganAt time.Time `json:"began_at"`
+	// EndedAt and End are zero while it is the group's current rollout.
+	EndedAt time.Time  `json:"ended_at,omitzero"`
+	End     RolloutEnd `json:"end,omitempty"`
+	// UndoneAt is the time of the newest drain, if that was of a new worker and none has joined since.
+	UndoneAt time.Time `json:"undone_at,omitzero"`
+	// LostAt is when a new worker crashed, if none has joined or drained since.
+	LostAt time.Time `json:"lost_at,omitzero"`
+	// OutageAt is when a retry on an old version last showed an outage.
+	OutageAt time.Time `json:"outage_at,omitzero"`
+	// Moves counts the grants of subscriptions that had an owner before.
+	Moves int `json:"moves,omitempty"`
+	// LongestGap is the longest time for which a subscription did not run, until a start in this rollout.
+	LongestGap time.Duration `json:"longest_gap_ns,omitempty"`
+}
+
+// RolloutEnd says how a rollout has ended.
+type RolloutEnd string
+
+// The ends. A rollout is abandoned if it is undone or replaced while it is not failing.
+const (
+	RolloutComplete  RolloutEnd = "complete"
+	RolloutFailing   RolloutEnd = "failing"
+	RolloutAbandoned RolloutEnd = "abandoned"
+)
+
+// Has reports whether a worker runs the new version. It is false if r is nil.
+func (r *Rollout) Has(p *Peer) bool { return r != nil && r.Includes(p.Version(), p.StartedAt) }
+
+// Unlabelled is true if the group's workers have no label "version".
+func (r *Rollout) Unlabelled() bool { return r != nil && !r.Since.IsZero() }
+
+// name is the group for the current rollout. The ended ones sort below it, the newest first.
+func (r *Rollout) name() string {
+	if r.End == "" {
+		return r.Group
+	}
+	return Name(r.Group, descending(r.Number))
+}
+
+// Rollouts is the table of current and ended rollouts.
+type Rollouts struct {
+	Table[Rollout]
+
+	byEnd indexID
+}
+
+func newRollouts() Rollouts {
+	t := Rollouts{Table: newTable[Rollout](extension + "rollout")}
+	t.byEnd = t.addIndex(func(r *Rollout, keys *keyList) {
+		if r.End != "" {
+			keys.add(timeKey(r.EndedAt))
+		}
+	})
+	return t
+}
+
+// Current returns a group's rollout that has not ended, or nil.
+func (t *Rollouts) Current(group string) *Rollout { return t.Get(group) }
+
+// Of yields a group's rollouts, the newest first.
+func (t *Rollouts) Of(group string) iter.Seq[*Rollout] {
+	return func(yield func(*Rollout) bool) {
+		if r := t.Current(group); r != nil && !yield(r) {
+			return
+		}
+		t.All(group)(func(_ string, r *Rollout) bool { return yield(r) })
+	}
+}
+
+// Newest returns the first rollout that Of yields, or nil.
+func (t *Rollouts) Newest(group string) *Rollout {
+	for r := range t.Of(group) {
+		return r
+	}
+	return nil
+}
+
+// EndedBy yields the rollouts that had ended by a time.
+func (t *Rollouts) EndedBy(at time.Time) iter.Seq[*Rollout] { return due(&t.Table, t.byEnd, at) }
+
+// PutRollout writes a rollout's record. An ended rollout is no longer the current one.
+func (d *Draft) PutRollout(r *Rollout) {
+	if r.End != "" {
+		put(d, &d.Rollouts.Table, r.Group, nil)
+		d.Unshown.Delete(r.Group)
+	}
+	put(d, &d.Rollouts.Table, r.name(), r)
+	d.MarkGroup(r.Group)
+}
+
+// ForgetRollout deletes the record of an ended rollout.
+func (d *Draft) ForgetRollout(r *Rollout) { put(d, &d.Rollouts.Table, r.name(), nil) }
+
+func (p *Peer) openKeys(keys *keyList) {
+	if p.Open() {
+		keys.add(p.Group, p.Version(), timeKey(p.StartedAt))
+	}
+}
+
+// OpenWith counts a group's Open workers of a version.
+func (t *Peers) OpenWith(group, version string) int { return t.span(t.byOpen, group, version).count() }
+
+// Versions yields the versions of a group's workers.
+func (t *Peers) Versions(group string) iter.Seq[string] {
+	return t.countedKeys(t.workerCounts).under(group, versions).parts()
+}
+
+// AnyNew reports whether the new version has an Open worker.
+func (t *Peers) AnyNew(r *Rollout) bool {
+	_, found := t.span(t.byOpen, r.Group, r.Version).first(timeKey(r.Since))
+	return found
+}
+
+// AnyOld reports whether another version has an Open worker.
+func (t *Peers) AnyOld(r *Rollout) bool {
+	open := t.span(t.byOpen, r.Group)
+	first, found := open.first("")
+	_, later := open.first(keyAfter(r.Version))
+	return later || found && first < Name(r.Version, timeKey(r.Since))
+}
