@@ -500,7 +500,8 @@ paths:
         - name: version
           in: query
           description: >-
-            The version to judge. The default is the one whose workers started last. A pipeline should name its version,
+            The version to judge. The default is that of the group's rollout, or else the one whose workers started last.
+            A pipeline should name its version,
             or it can read `complete` before the first new worker has joined.
           schema: {type: string}
           example: v2
@@ -518,9 +519,84 @@ paths:
                     version: v2
                     versions:
                       - {version: v1, workers: 3, subscriptions: 17, bad_runs: 0, stalled: 0, failing: []}
-                      - {version: v2, workers: 1, subscriptions: 0, bad_runs: 2, stalled: 0, failing: [stock]}
+                      - {version: v2, workers: 1, subscriptions: 0, bad_runs: 3, stalled: 0, failing: [stock]}
                     longest_gap_seconds: 2.4
                     counts: {declared: 17, served: 17, missing: 0, unserved: 0, paused: 0}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/workloads/{group}/rollouts:
+    parameters:
+      - {$ref: '#/components/parameters/GroupPath'}
+    get:
+      tags: [workloads]
+      operationId: listRollouts
+      x-coordsvc-scopes: [viewer, worker]
+      x-coordsvc-binding: {covers: peers, group: path.group}
+      summary: List a group's rollouts
+      description: The service keeps the last 20 for 90 days. A group's first version has none.
+      responses:
+        '200':
+          description: The newest first.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/RolloutHistory'}
+              examples:
+                one:
+                  value:
+                    rollouts:
+                      - version: v2
+                        from: [v1]
+                        began_at: '2026-07-27T12:00:00Z'
+                        ended_at: '2026-07-27T12:02:14Z'
+                        verdict: complete
+                        moves: 17
+                        longest_gap_seconds: 0.2
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/workloads/{group}/explanation:
+    parameters:
+      - {$ref: '#/components/parameters/GroupPath'}
+    get:
+      tags: [workloads]
+      operationId: getExplanation
+      x-coordsvc-scopes: [viewer, worker]
+      x-coordsvc-binding: {covers: peers, group: path.group}
+      summary: Explain a placement, or balancing
+      description: The service runs its rules again, and changes nothing. The texts are for people, and may change.
+      parameters:
+        - name: subscription
+          in: query
+          description: The subscription to explain. Without it, the answer says why balancing waits.
+          schema: {type: string}
+          example: stock
+      responses:
+        '200':
+          description: The reason, each worker, and what happens next.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Explanation'}
+              examples:
+                retry:
+                  value:
+                    group: orders
+                    subscription: stock
+                    summary: Its last run has failed, and it waits for its next try.
+                    workers:
+                      - {instance_id: orders-2, version: v1, subscriptions: 5, objection: null, forbids: false, until: null}
+                      - {instance_id: orders-3, version: v1, subscriptions: 0, objection: is cordoned, forbids: true, until: null}
+                    worker_count: 2
+                    next:
+                      - {what: It is retried., at: '2026-07-27T12:00:04Z'}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -3967,8 +4043,8 @@ components:
         version_failing:
           type: boolean
           description: >-
-            True if the sender's version is failing, and otherwise absent. Fail a readiness probe then, so that the
-            rollout stops.
+            True if runs keep failing on the sender's version during its rollout, and otherwise absent. Fail a readiness
+            probe then, so that the rollout pauses.
         etag: {type: string, description: 'In the answer to a held heartbeat. Send it as `seen` with the next one.'}
         disconnect_timeout_seconds:
           type: number
@@ -4127,8 +4203,8 @@ components:
         verdict:
           type: string
           description: |
-            It is `failing` while the judged version is. Otherwise it is `progressing` while that version has no worker,
-            another version runs, or work moves. Otherwise it is `complete`. More may be added.
+            It is `failing` while the judged version fails in a rollout. Otherwise it is `progressing` while that version
+            has no worker, another version has work or can get some, or work moves. Otherwise it is `complete`. More may be added.
         version: {type: string, nullable: true, description: 'The judged version; null if its workers have no such label.'}
         versions:
           type: array
@@ -4152,6 +4228,71 @@ components:
           type: array
           description: Up to 20 subscriptions that make the version failing. It is not failing if the list is empty.
           items: {type: string}
+    RolloutHistory:
+      type: object
+      required: [rollouts]
+      properties:
+        rollouts:
+          type: array
+          items: {$ref: '#/components/schemas/RolloutRecord'}
+    RolloutRecord:
+      type: object
+      required: [version, from, began_at, ended_at, verdict, moves, longest_gap_seconds]
+      properties:
+        version: {type: string, nullable: true, description: 'The new version; null if its workers have no such label.'}
+        from:
+          type: array
+          description: The versions that it replaces. Workers without the label have an empty one.
+          items: {type: string}
+        began_at: {type: string, format: date-time}
+        ended_at: {type: string, format: date-time, nullable: true}
+        verdict:
+          type: string
+          description: |
+            `progressing`, `paused` or `failing` while it lasts. Then `complete`, `failing`, or `abandoned` if it was undone
+            or replaced without failing. More may be added.
+        moves: {type: integer, minimum: 0, description: 'How often a subscription was granted again, retries included.'}
+        longest_gap_seconds:
+          type: number
+          format: double
+          description: The longest time for which a subscription did not run, until it started again.
+    Explanation:
+      type: object
+      required: [group, subscription, summary, workers, worker_count, next]
+      properties:
+        group: {type: string}
+        subscription: {type: string, nullable: true}
+        summary: {type: string, description: 'Why the subscription is where it is, or why balancing moves nothing.'}
+        workers:
+          type: array
+          description: Up to 100 workers, in the order in which they would get the work.
+          items: {$ref: '#/components/schemas/ExplainedWorker'}
+        worker_count: {type: integer, minimum: 0}
+        next:
+          type: array
+          description: What happens next, the earliest first.
+          items: {$ref: '#/components/schemas/ExplainedStep'}
+    ExplainedWorker:
+      type: object
+      required: [instance_id, version, subscriptions, objection, forbids, until]
+      properties:
+        instance_id: {type: string}
+        version: {type: string, nullable: true}
+        subscriptions: {type: integer, minimum: 0, description: 'Those that it has, or is about to get.'}
+        objection:
+          type: string
+          nullable: true
+          description: |
+            Why not this worker, such as `is full`. It is null for the one that would get the subscription next.
+            For a group, it is null for each worker that can get work from balancing.
+        forbids: {type: boolean, description: 'False if the worker would get the work in the absence of a better one.'}
+        until: {type: string, format: date-time, nullable: true, description: 'When the objection lapses by time alone.'}
+    ExplainedStep:
+      type: object
+      required: [what, at]
+      properties:
+        what: {type: string}
+        at: {type: string, format: date-time, nullable: true, description: 'Null if the step waits for a change.'}
     WorkloadCounts:
       type: object
       required: [declared, served, missing, unserved, paused]

@@ -1024,6 +1024,47 @@ type EventList struct {
 // `webhook.test`. More may be added.
 type EventType = string
 
+// ExplainedStep defines model for ExplainedStep.
+type ExplainedStep struct {
+	// At Null if the step waits for a change.
+	At   *time.Time `json:"at"`
+	What string     `json:"what"`
+}
+
+// ExplainedWorker defines model for ExplainedWorker.
+type ExplainedWorker struct {
+	// Forbids False if the worker would get the work in the absence of a better one.
+	Forbids    bool   `json:"forbids"`
+	InstanceID string `json:"instance_id"`
+
+	// Objection Why not this worker, such as `is full`. It is null for the one that would get the subscription next.
+	// For a group, it is null for each worker that can get work from balancing.
+	Objection *string `json:"objection"`
+
+	// Subscriptions Those that it has, or is about to get.
+	Subscriptions int `json:"subscriptions"`
+
+	// Until When the objection lapses by time alone.
+	Until   *time.Time `json:"until"`
+	Version *string    `json:"version"`
+}
+
+// Explanation defines model for Explanation.
+type Explanation struct {
+	Group string `json:"group"`
+
+	// Next What happens next, the earliest first.
+	Next         []ExplainedStep `json:"next"`
+	Subscription *string         `json:"subscription"`
+
+	// Summary Why the subscription is where it is, or why balancing moves nothing.
+	Summary     string `json:"summary"`
+	WorkerCount int    `json:"worker_count"`
+
+	// Workers Up to 100 workers, in the order in which they would get the work.
+	Workers []ExplainedWorker `json:"workers"`
+}
+
 // FieldError defines model for FieldError.
 type FieldError struct {
 	// Detail The fault in this field.
@@ -1175,7 +1216,7 @@ type HeartbeatReply struct {
 	// `unknown` appears only in the answer to an outdated shutdown notification about an unknown peer.
 	Status PeerStatus `json:"status"`
 
-	// VersionFailing True if the sender's version is failing, and otherwise absent. Fail a readiness probe then, so that the rollout stops.
+	// VersionFailing True if runs keep failing on the sender's version during its rollout, and otherwise absent. Fail a readiness probe then, so that the rollout pauses.
 	VersionFailing *bool `json:"version_failing,omitempty"`
 
 	// WhenCutOff A worker's behaviour while its heartbeats get no answer. With `continue` (the default), it keeps working, and
@@ -1868,8 +1909,8 @@ type Rollout struct {
 	// LongestGapSeconds The longest time for which a subscription did not run since the judged version began. Open gaps count.
 	LongestGapSeconds float64 `json:"longest_gap_seconds"`
 
-	// Verdict It is `failing` while the judged version is. Otherwise it is `progressing` while that version has no worker,
-	// another version runs, or work moves. Otherwise it is `complete`. More may be added.
+	// Verdict It is `failing` while the judged version fails in a rollout. Otherwise it is `progressing` while that version
+	// has no worker, another version has work or can get some, or work moves. Otherwise it is `complete`. More may be added.
 	Verdict string `json:"verdict"`
 
 	// Version The judged version; null if its workers have no such label.
@@ -1877,6 +1918,33 @@ type Rollout struct {
 
 	// Versions The oldest first, and the judged one last.
 	Versions []RolloutVersion `json:"versions"`
+}
+
+// RolloutHistory defines model for RolloutHistory.
+type RolloutHistory struct {
+	Rollouts []RolloutRecord `json:"rollouts"`
+}
+
+// RolloutRecord defines model for RolloutRecord.
+type RolloutRecord struct {
+	BeganAt time.Time  `json:"began_at"`
+	EndedAt *time.Time `json:"ended_at"`
+
+	// From The versions that it replaces. Workers without the label have an empty one.
+	From []string `json:"from"`
+
+	// LongestGapSeconds The longest time for which a subscription did not run, until it started again.
+	LongestGapSeconds float64 `json:"longest_gap_seconds"`
+
+	// Moves How often a subscription was granted again, retries included.
+	Moves int `json:"moves"`
+
+	// Verdict `progressing`, `paused` or `failing` while it lasts. Then `complete`, `failing`, or `abandoned` if it was undone
+	// or replaced without failing. More may be added.
+	Verdict string `json:"verdict"`
+
+	// Version The new version; null if its workers have no such label.
+	Version *string `json:"version"`
 }
 
 // RolloutVersion defines model for RolloutVersion.
@@ -2844,6 +2912,12 @@ type PutWorkloadParams struct {
 	DryRun *bool `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 }
 
+// GetExplanationParams defines parameters for GetExplanation.
+type GetExplanationParams struct {
+	// Subscription The subscription to explain. Without it, the answer says why balancing waits.
+	Subscription *string `form:"subscription,omitempty" json:"subscription,omitempty"`
+}
+
 // ListMembersParams defines parameters for ListMembers.
 type ListMembersParams struct {
 	// Prefix Only the names that begin with this.
@@ -2867,7 +2941,7 @@ type GetOwnersParams struct {
 
 // GetRolloutParams defines parameters for GetRollout.
 type GetRolloutParams struct {
-	// Version The version to judge. The default is the one whose workers started last. A pipeline should name its version, or it can read `complete` before the first new worker has joined.
+	// Version The version to judge. The default is that of the group's rollout, or else the one whose workers started last. A pipeline should name its version, or it can read `complete` before the first new worker has joined.
 	Version *string `form:"version,omitempty" json:"version,omitempty"`
 }
 
@@ -3846,6 +3920,13 @@ type ClientInterface interface {
 	// Corresponds with PUT /v1/workloads/{group} (the `PutWorkload` operationId).
 	PutWorkload(ctx context.Context, group GroupPath, params *PutWorkloadParams, body PutWorkloadJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// GetExplanation Explain a placement, or balancing
+	//
+	// The service runs its rules again, and changes nothing. The texts are for people, and may change.
+	//
+	// Corresponds with GET /v1/workloads/{group}/explanation (the `GetExplanation` operationId).
+	GetExplanation(ctx context.Context, group GroupPath, params *GetExplanationParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// ListMembers List a group's members, with their configs
 	//
 	// Sorted by name.
@@ -3945,6 +4026,13 @@ type ClientInterface interface {
 	//
 	// Corresponds with GET /v1/workloads/{group}/rollout (the `GetRollout` operationId).
 	GetRollout(ctx context.Context, group GroupPath, params *GetRolloutParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// ListRollouts List a group's rollouts
+	//
+	// The service keeps the last 20 for 90 days. A group's first version has none.
+	//
+	// Corresponds with GET /v1/workloads/{group}/rollouts (the `ListRollouts` operationId).
+	ListRollouts(ctx context.Context, group GroupPath, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ListPlacements List a workload's subscriptions, with their owners
 	//
@@ -5667,6 +5755,23 @@ func (c *Client) PutWorkload(ctx context.Context, group GroupPath, params *PutWo
 	return c.Client.Do(req)
 }
 
+// GetExplanation Explain a placement, or balancing
+//
+// The service runs its rules again, and changes nothing. The texts are for people, and may change.
+//
+// Corresponds with GET /v1/workloads/{group}/explanation (the `GetExplanation` operationId).
+func (c *Client) GetExplanation(ctx context.Context, group GroupPath, params *GetExplanationParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewGetExplanationRequest(c.Server, group, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
 // ListMembers List a group's members, with their configs
 //
 // Sorted by name.
@@ -5867,6 +5972,23 @@ func (c *Client) RetrySubscriptions(ctx context.Context, group GroupPath, body R
 // Corresponds with GET /v1/workloads/{group}/rollout (the `GetRollout` operationId).
 func (c *Client) GetRollout(ctx context.Context, group GroupPath, params *GetRolloutParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewGetRolloutRequest(c.Server, group, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ListRollouts List a group's rollouts
+//
+// The service keeps the last 20 for 90 days. A group's first version has none.
+//
+// Corresponds with GET /v1/workloads/{group}/rollouts (the `ListRollouts` operationId).
+func (c *Client) ListRollouts(ctx context.Context, group GroupPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewListRolloutsRequest(c.Server, group)
 	if err != nil {
 		return nil, err
 	}
@@ -9698,6 +9820,67 @@ func NewPutWorkloadRequestWithBody(server string, group GroupPath, params *PutWo
 	return req, nil
 }
 
+// NewGetExplanationRequest constructs an http.Request for the GetExplanation method
+func NewGetExplanationRequest(server string, group GroupPath, params *GetExplanationParams) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "group", group, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/workloads/%s/explanation", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Subscription != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "subscription", *params.Subscription, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
 // NewListMembersRequest constructs an http.Request for the ListMembers method
 func NewListMembersRequest(server string, group GroupPath, params *ListMembersParams) (*http.Request, error) {
 	var err error
@@ -10095,6 +10278,40 @@ func NewGetRolloutRequest(server string, group GroupPath, params *GetRolloutPara
 			rawQueryFragments = append(rawQueryFragments, encoded)
 		}
 		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewListRolloutsRequest constructs an http.Request for the ListRollouts method
+func NewListRolloutsRequest(server string, group GroupPath) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "group", group, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/workloads/%s/rollouts", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
 	}
 
 	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
@@ -11485,6 +11702,15 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with PUT /v1/workloads/{group} (the `PutWorkload` operationId).
 	PutWorkloadWithResponse(ctx context.Context, group GroupPath, params *PutWorkloadParams, body PutWorkloadJSONRequestBody, reqEditors ...RequestEditorFn) (*PutWorkloadResponse, error)
 
+	// GetExplanationWithResponse Explain a placement, or balancing
+	//
+	// The service runs its rules again, and changes nothing. The texts are for people, and may change.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /v1/workloads/{group}/explanation (the `GetExplanation` operationId).
+	GetExplanationWithResponse(ctx context.Context, group GroupPath, params *GetExplanationParams, reqEditors ...RequestEditorFn) (*GetExplanationResponse, error)
+
 	// ListMembersWithResponse List a group's members, with their configs
 	//
 	// Sorted by name.
@@ -11590,6 +11816,15 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with GET /v1/workloads/{group}/rollout (the `GetRollout` operationId).
 	GetRolloutWithResponse(ctx context.Context, group GroupPath, params *GetRolloutParams, reqEditors ...RequestEditorFn) (*GetRolloutResponse, error)
+
+	// ListRolloutsWithResponse List a group's rollouts
+	//
+	// The service keeps the last 20 for 90 days. A group's first version has none.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /v1/workloads/{group}/rollouts (the `ListRollouts` operationId).
+	ListRolloutsWithResponse(ctx context.Context, group GroupPath, reqEditors ...RequestEditorFn) (*ListRolloutsResponse, error)
 
 	// ListPlacementsWithResponse List a workload's subscriptions, with their owners
 	//
@@ -19036,6 +19271,117 @@ func (r PutWorkloadResponse) ContentType() string {
 	return ""
 }
 
+// GetExplanationResponse401Headers the declared response headers of an HTTP 401 response for GetExplanation
+type GetExplanationResponse401Headers struct {
+	WWWAuthenticate *string
+}
+
+// GetExplanationResponse429Headers the declared response headers of an HTTP 429 response for GetExplanation
+type GetExplanationResponse429Headers struct {
+	RetryAfter *int
+}
+
+// GetExplanationResponse503Headers the declared response headers of an HTTP 503 response for GetExplanation
+type GetExplanationResponse503Headers struct {
+	RetryAfter *int
+}
+
+type GetExplanationResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Explanation
+	// ApplicationProblemJSON400 the response for an HTTP 400 `application/problem+json` response
+	ApplicationProblemJSON400 *BadRequest
+	// ApplicationProblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationProblemJSON401 *Unauthorized
+	// ApplicationProblemJSON403 the response for an HTTP 403 `application/problem+json` response
+	ApplicationProblemJSON403 *Forbidden
+	// ApplicationProblemJSON404 the response for an HTTP 404 `application/problem+json` response
+	ApplicationProblemJSON404 *NotFound
+	// ApplicationProblemJSON429 the response for an HTTP 429 `application/problem+json` response
+	ApplicationProblemJSON429 *Limited
+	// ApplicationProblemJSON500 the response for an HTTP 500 `application/problem+json` response
+	ApplicationProblemJSON500 *Internal
+	// ApplicationProblemJSON503 the response for an HTTP 503 `application/problem+json` response
+	ApplicationProblemJSON503 *Unavailable
+	// Headers401 the parsed response headers for an HTTP 401 response
+	Headers401 *GetExplanationResponse401Headers
+	// Headers429 the parsed response headers for an HTTP 429 response
+	Headers429 *GetExplanationResponse429Headers
+	// Headers503 the parsed response headers for an HTTP 503 response
+	Headers503 *GetExplanationResponse503Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r GetExplanationResponse) GetJSON200() *Explanation {
+	return r.JSON200
+}
+
+// GetApplicationProblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
+func (r GetExplanationResponse) GetApplicationProblemJSON400() *BadRequest {
+	return r.ApplicationProblemJSON400
+}
+
+// GetApplicationProblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r GetExplanationResponse) GetApplicationProblemJSON401() *Unauthorized {
+	return r.ApplicationProblemJSON401
+}
+
+// GetApplicationProblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
+func (r GetExplanationResponse) GetApplicationProblemJSON403() *Forbidden {
+	return r.ApplicationProblemJSON403
+}
+
+// GetApplicationProblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
+func (r GetExplanationResponse) GetApplicationProblemJSON404() *NotFound {
+	return r.ApplicationProblemJSON404
+}
+
+// GetApplicationProblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
+func (r GetExplanationResponse) GetApplicationProblemJSON429() *Limited {
+	return r.ApplicationProblemJSON429
+}
+
+// GetApplicationProblemJSON500 returns the response for an HTTP 500 `application/problem+json` response
+func (r GetExplanationResponse) GetApplicationProblemJSON500() *Internal {
+	return r.ApplicationProblemJSON500
+}
+
+// GetApplicationProblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
+func (r GetExplanationResponse) GetApplicationProblemJSON503() *Unavailable {
+	return r.ApplicationProblemJSON503
+}
+
+// GetBody returns the raw response body bytes
+func (r GetExplanationResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r GetExplanationResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r GetExplanationResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r GetExplanationResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 // ListMembersResponse401Headers the declared response headers of an HTTP 401 response for ListMembers
 type ListMembersResponse401Headers struct {
 	WWWAuthenticate *string
@@ -19891,6 +20237,117 @@ func (r GetRolloutResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r GetRolloutResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+// ListRolloutsResponse401Headers the declared response headers of an HTTP 401 response for ListRollouts
+type ListRolloutsResponse401Headers struct {
+	WWWAuthenticate *string
+}
+
+// ListRolloutsResponse429Headers the declared response headers of an HTTP 429 response for ListRollouts
+type ListRolloutsResponse429Headers struct {
+	RetryAfter *int
+}
+
+// ListRolloutsResponse503Headers the declared response headers of an HTTP 503 response for ListRollouts
+type ListRolloutsResponse503Headers struct {
+	RetryAfter *int
+}
+
+type ListRolloutsResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *RolloutHistory
+	// ApplicationProblemJSON400 the response for an HTTP 400 `application/problem+json` response
+	ApplicationProblemJSON400 *BadRequest
+	// ApplicationProblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationProblemJSON401 *Unauthorized
+	// ApplicationProblemJSON403 the response for an HTTP 403 `application/problem+json` response
+	ApplicationProblemJSON403 *Forbidden
+	// ApplicationProblemJSON404 the response for an HTTP 404 `application/problem+json` response
+	ApplicationProblemJSON404 *NotFound
+	// ApplicationProblemJSON429 the response for an HTTP 429 `application/problem+json` response
+	ApplicationProblemJSON429 *Limited
+	// ApplicationProblemJSON500 the response for an HTTP 500 `application/problem+json` response
+	ApplicationProblemJSON500 *Internal
+	// ApplicationProblemJSON503 the response for an HTTP 503 `application/problem+json` response
+	ApplicationProblemJSON503 *Unavailable
+	// Headers401 the parsed response headers for an HTTP 401 response
+	Headers401 *ListRolloutsResponse401Headers
+	// Headers429 the parsed response headers for an HTTP 429 response
+	Headers429 *ListRolloutsResponse429Headers
+	// Headers503 the parsed response headers for an HTTP 503 response
+	Headers503 *ListRolloutsResponse503Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r ListRolloutsResponse) GetJSON200() *RolloutHistory {
+	return r.JSON200
+}
+
+// GetApplicationProblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
+func (r ListRolloutsResponse) GetApplicationProblemJSON400() *BadRequest {
+	return r.ApplicationProblemJSON400
+}
+
+// GetApplicationProblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r ListRolloutsResponse) GetApplicationProblemJSON401() *Unauthorized {
+	return r.ApplicationProblemJSON401
+}
+
+// GetApplicationProblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
+func (r ListRolloutsResponse) GetApplicationProblemJSON403() *Forbidden {
+	return r.ApplicationProblemJSON403
+}
+
+// GetApplicationProblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
+func (r ListRolloutsResponse) GetApplicationProblemJSON404() *NotFound {
+	return r.ApplicationProblemJSON404
+}
+
+// GetApplicationProblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
+func (r ListRolloutsResponse) GetApplicationProblemJSON429() *Limited {
+	return r.ApplicationProblemJSON429
+}
+
+// GetApplicationProblemJSON500 returns the response for an HTTP 500 `application/problem+json` response
+func (r ListRolloutsResponse) GetApplicationProblemJSON500() *Internal {
+	return r.ApplicationProblemJSON500
+}
+
+// GetApplicationProblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
+func (r ListRolloutsResponse) GetApplicationProblemJSON503() *Unavailable {
+	return r.ApplicationProblemJSON503
+}
+
+// GetBody returns the raw response body bytes
+func (r ListRolloutsResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r ListRolloutsResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r ListRolloutsResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r ListRolloutsResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -22372,6 +22829,21 @@ func (c *ClientWithResponses) PutWorkloadWithResponse(ctx context.Context, group
 	return ParsePutWorkloadResponse(rsp)
 }
 
+// GetExplanationWithResponse Explain a placement, or balancing
+//
+// The service runs its rules again, and changes nothing. The texts are for people, and may change.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /v1/workloads/{group}/explanation (the `GetExplanation` operationId).
+func (c *ClientWithResponses) GetExplanationWithResponse(ctx context.Context, group GroupPath, params *GetExplanationParams, reqEditors ...RequestEditorFn) (*GetExplanationResponse, error) {
+	rsp, err := c.GetExplanation(ctx, group, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseGetExplanationResponse(rsp)
+}
+
 // ListMembersWithResponse List a group's members, with their configs
 //
 // Sorted by name.
@@ -22542,6 +23014,21 @@ func (c *ClientWithResponses) GetRolloutWithResponse(ctx context.Context, group 
 		return nil, err
 	}
 	return ParseGetRolloutResponse(rsp)
+}
+
+// ListRolloutsWithResponse List a group's rollouts
+//
+// The service keeps the last 20 for 90 days. A group's first version has none.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /v1/workloads/{group}/rollouts (the `ListRollouts` operationId).
+func (c *ClientWithResponses) ListRolloutsWithResponse(ctx context.Context, group GroupPath, reqEditors ...RequestEditorFn) (*ListRolloutsResponse, error) {
+	rsp, err := c.ListRollouts(ctx, group, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseListRolloutsResponse(rsp)
 }
 
 // ListPlacementsWithResponse List a workload's subscriptions, with their owners
@@ -29961,6 +30448,114 @@ func ParsePutWorkloadResponse(rsp *http.Response) (*PutWorkloadResponse, error) 
 	return response, nil
 }
 
+// ParseGetExplanationResponse parses an HTTP response from a GetExplanationWithResponse call
+func ParseGetExplanationResponse(rsp *http.Response) (*GetExplanationResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &GetExplanationResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Explanation
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
+		var dest BadRequest
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Unauthorized
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON401 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
+		var dest Forbidden
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON403 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
+		var dest NotFound
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON404 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
+		var dest Limited
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON429 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 500:
+		var dest Internal
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON500 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
+		var dest Unavailable
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON503 = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 401:
+		var headers GetExplanationResponse401Headers
+		if values := rsp.Header.Values("WWW-Authenticate"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "WWW-Authenticate", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.WWWAuthenticate = &value
+		}
+		response.Headers401 = &headers
+	case rsp.StatusCode == 429:
+		var headers GetExplanationResponse429Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers429 = &headers
+	case rsp.StatusCode == 503:
+		var headers GetExplanationResponse503Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers503 = &headers
+	}
+
+	return response, nil
+}
+
 // ParseListMembersResponse parses an HTTP response from a ListMembersWithResponse call
 func ParseListMembersResponse(rsp *http.Response) (*ListMembersResponse, error) {
 	bodyBytes, err := io.ReadAll(rsp.Body)
@@ -30788,6 +31383,114 @@ func ParseGetRolloutResponse(rsp *http.Response) (*GetRolloutResponse, error) {
 		response.Headers429 = &headers
 	case rsp.StatusCode == 503:
 		var headers GetRolloutResponse503Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers503 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseListRolloutsResponse parses an HTTP response from a ListRolloutsWithResponse call
+func ParseListRolloutsResponse(rsp *http.Response) (*ListRolloutsResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &ListRolloutsResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest RolloutHistory
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
+		var dest BadRequest
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Unauthorized
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON401 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
+		var dest Forbidden
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON403 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
+		var dest NotFound
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON404 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
+		var dest Limited
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON429 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 500:
+		var dest Internal
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON500 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
+		var dest Unavailable
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON503 = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 401:
+		var headers ListRolloutsResponse401Headers
+		if values := rsp.Header.Values("WWW-Authenticate"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "WWW-Authenticate", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.WWWAuthenticate = &value
+		}
+		response.Headers401 = &headers
+	case rsp.StatusCode == 429:
+		var headers ListRolloutsResponse429Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers429 = &headers
+	case rsp.StatusCode == 503:
+		var headers ListRolloutsResponse503Headers
 		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
 			var value int
 			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {

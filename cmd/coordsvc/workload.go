@@ -28,6 +28,7 @@ func workloadCommand(s *streams) *cobra.Command {
 	}
 	cmd.AddCommand(workloadApplyCommand(s), workloadShowCommand(s), workloadDeleteCommand(s),
 		workloadHistoryCommand(s), workloadWaitCommand(s), workloadAddCommand(s), workloadRemoveCommand(s))
+	cmd.AddCommand(workloadExplainCommand(s))
 	cmd.AddCommand(remedyCommands(s)...)
 	return cmd
 }

@@ -21,7 +21,7 @@ func workloadWaitCommand(s *streams) *cobra.Command {
 		Use:   "wait GROUP --version V",
 		Short: "Wait until a rollout is complete, or fails",
 		Args:  cobra.ExactArgs(1),
-		Long: `Wait until only workers with the label version=V run, and no work moves.
+		Long: `Wait until only workers with the label version=V have or can get work, and no work moves.
 The exit code is 0 then, 6 as soon as that version is failing, and 5 when --wait-timeout runs out.
 With -o json, the command prints the last verdict.`,
 		Example: `  coordsvc workload wait orders --version "$TAG" --wait-timeout 15m || kubectl rollout undo deploy/orders`,

@@ -3,7 +3,6 @@ package api
 import (
 	"cmp"
 	"context"
-	"strings"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
@@ -58,27 +57,6 @@ func (h *handlers) DeleteWorkload(
 	ctx context.Context, r apigen.DeleteWorkloadRequestObject,
 ) (apigen.DeleteWorkloadResponseObject, error) {
 	return apigen.DeleteWorkload204Response{}, h.service.Undeclare(ctx, r.Group)
-}
-
-func (h *handlers) GetRollout(
-	_ context.Context, r apigen.GetRolloutRequestObject,
-) (apigen.GetRolloutResponseObject, error) {
-	report, err := h.reader.JudgeRollout(r.Group, strings.TrimSpace(wire.Value(r.Params.Version)))
-	out := apigen.GetRollout200JSONResponse{
-		Group: r.Group, Verdict: string(report.Verdict), LongestGapSeconds: report.LongestGap.Seconds(),
-		Versions: each(report.Versions, rolloutVersion), Counts: workloadCounts(report.Counts),
-	}
-	if n := len(out.Versions); n > 0 {
-		out.Version = out.Versions[n-1].Version
-	}
-	return out, err
-}
-
-func rolloutVersion(v query.VersionReport) apigen.RolloutVersion {
-	return apigen.RolloutVersion{
-		Version: orNull(v.Name), Workers: v.Workers, Subscriptions: v.Subscriptions, BadRuns: v.BadRuns,
-		Stalled: v.Stalled, Failing: orEmpty(v.Failing),
-	}
 }
 
 func (h *handlers) ListPlacements(

@@ -42,6 +42,25 @@ func tourWorkloads(h *harness) {
 	assert.Equal(t, "progressing", rollout.Verdict, "two subscriptions are missing")
 	h.want(404, "GET", "/v1/workloads/typo/rollout", nil)
 
+	var explanation apigen.Explanation
+	h.want(200, "GET", path+"/explanation?subscription="+list.Items[0].Subscription, nil).decode(t, &explanation)
+	assert.Contains(t, explanation.Summary, "It is serving on ")
+	assert.Equal(t, "is its owner", *explanation.Workers[0].Objection)
+	h.want(200, "GET", path+"/explanation", nil).decode(t, &explanation)
+	assert.Equal(t, "The loads are even enough.", explanation.Summary)
+	h.want(404, "GET", path+"/explanation?subscription=typo", nil)
+
+	h.want(200, "POST", "/v1/heartbeats", map[string]any{
+		"group": beat["group"], "instance_id": "canary", "incarnation": "1", "can_serve": []string{"none-{..}"},
+		"labels": map[string]string{"version": "v2"},
+	})
+	var history apigen.RolloutHistory
+	h.want(200, "GET", path+"/rollouts", nil).decode(t, &history)
+	require.Len(t, history.Rollouts, 1)
+	assert.Equal(t, "v2", *history.Rollouts[0].Version)
+	assert.Equal(t, "progressing", history.Rollouts[0].Verdict)
+	h.want(404, "GET", "/v1/workloads/typo/rollouts", nil)
+
 	var p apigen.Placement
 	h.want(200, "GET", path+"/subscriptions/a%2Fb", nil).decode(t, &p)
 	require.Len(t, *p.Runs, 1)

@@ -48,6 +48,8 @@ type Choice struct {
 	purpose Purpose
 	// x is nil in a choice for the whole group.
 	x *state.Placement
+	// Reason says why Best has chosen its worker.
+	Reason state.Reason
 	// roomOn is a worker that counts as having room.
 	roomOn *state.Peer
 	// Again is the earliest time at which an objection lapses that has forbidden a worker, or zero.
@@ -121,9 +123,8 @@ func (c *Choice) noteEnd(end time.Time) {
 	}
 }
 
-func (j *judgement) beats(other *judgement) bool {
-	return other.worker == nil ||
-		cmp.Or(slices.Compare(j.costs[:], other.costs[:]), cmp.Compare(j.worker.ID, other.worker.ID)) < 0
+func (j *judgement) compare(other *judgement) int {
+	return cmp.Or(slices.Compare(j.costs[:], other.costs[:]), cmp.Compare(j.worker.ID, other.worker.ID))
 }
 
 // mostRanked limits the search in a set of equivalent workers if all have a flaw, as in an outage.
@@ -138,15 +139,18 @@ func (c *Choice) Best() *state.Peer {
 	if c.purpose&placing != 0 && (c.fleet == nil || c.Fleets.Gathering(c.x.Group)) {
 		return nil
 	}
-	var best judgement
+	var best, lightest judgement
 	for equivalent := range c.Candidates(c.x.Group, c.x.Subscription) {
 		left := mostRanked
 		for p := range equivalent {
 			j := c.judge(p)
+			if !isOwner(c, p) && (lightest.worker == nil || load(c, p) < load(c, lightest.worker)) {
+				lightest = j
+			}
 			if j.veto != nil {
 				continue
 			}
-			if j.beats(&best) {
+			if best.worker == nil || j.compare(&best) < 0 {
 				best = j
 			}
 			left--
@@ -154,6 +158,9 @@ func (c *Choice) Best() *state.Peer {
 				break
 			}
 		}
+	}
+	if best.worker != nil && lightest.worker != nil && load(c, lightest.worker) < load(c, best.worker) {
+		c.Reason = state.PassedOver(lightest.against(&best).words)
 	}
 	return best.worker
 }

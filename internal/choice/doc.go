@@ -1,7 +1,69 @@
-// Package choice says which worker should get a subscription, and why not the others. It is pure, and only reads.
+// Package choice says which worker should get a subscription, when, and why not the others. It is pure, and only reads.
 //
 // One table has all objections to a worker: see objections.go. For some purposes an objection forbids the worker. For
-// others it ranks the worker lower, and the earlier row decides. The instance id breaks a tie.
+// others it ranks the worker lower, and the earlier row decides. The instance id breaks a tie. Explain runs the same
+// table. The choice is greedy: it looks at one subscription, and balancing evens out the loads later.
 //
-// The choice is greedy: it looks at one subscription, and moves no other. Balancing evens out the loads later.
+// Two principles hold. A bad run counts against something only while its counterpart works. And soon after a cause has
+// ended, the group is as if nothing had happened.
+//
+// A streak is a subscription's bad runs since a run last proved healthy. The proof is twice the longest recent bad
+// run, and at least 10 s: see state.Placement.Proof. The choice forgets a streak when it ends.
+//
+// # Retries
+//
+// The wait doubles from 1 s up to 30 s. After ten minutes of failing, its limit is a twentieth of that time, at most
+// 5 min. A run of a minute resets both. A hash of the name and the token shortens each wait by up to a half.
+//
+// When a streak ends, those that began within 30 s of it start their doubling anew, and retry within 5 s. A worker of
+// a version that the streak has not tried ends a wait, a rest or a trial.
+//
+// # The choice
+//
+// Each line is a preference, and none keeps work from running. In this order, a subscription avoids a worker that:
+//
+//  1. still runs it after a forced handover
+//  2. runs the version that is failing
+//  3. has twice its share, in a rollout
+//  4. runs a version on which its streak has failed
+//  5. in a streak, on such a version: is not calm, had one of its last three runs, or only fails
+//  6. outside a streak: is waiting out a setback
+//  7. outside a streak: runs an old version; or the new one, for 10 min after a new worker drained last
+//  8. has more load
+//  9. had its last bad run
+//
+// A worker only fails if a placement remembers a bad run on it, and no run has lasted 10 s there. Failed preparations
+// count like a streak.
+//
+// # Killers
+//
+// After a crash, the worker's subscriptions with the most crashes in their streaks are suspects. From the second crash
+// on, a worker runs at most half of them, the less suspected first. That trial ends after three proofs without a crash.
+//
+// A lone suspect of three crashes rests if another subscription has lasted for its proof. Rests last 1, 2, 4 and 8 min,
+// and then always 16 min.
+//
+// # Balancing
+//
+// Balancing moves only runs that have lasted 10 s, and only to calm workers. A worker is calm 30 s after the latest of
+// its start, its uncordoning and its last setback. If nothing works on it, the start of a streak there counts too.
+//
+// A setback is a move for balance or for room whose run ends badly within ten minutes. One round counts once. Each
+// doubles the worker's 30 s, up to 10 min, and the worker then gets one subscription before the others. The count
+// lapses after an hour. A process inherits the highest count of the stale workers that were lost before it started.
+//
+// Balancing waits for 30 s after a drain, a cordon or a failover. While versions are mixed, it waits for 2 min after a
+// join or a drain. It gives nothing to a version with marks, or one that is being undone.
+//
+// # Rollouts
+//
+// A bad run of under 2 min on the new version is a mark. When the subscription works on an old version, it tries the
+// new one again. A run there that lasts for the proof clears its marks.
+//
+// Two marks on one subscription pause the rollout, if an old version has workers. Three over 20 s or more make it
+// failing. That subscription then tries again after 30 s, doubling up to 10 min.
+//
+// A streak is exempt if it had two runs before the rollout, or fails on an old version too. A retry that fails within a
+// minute on an old version shows an outage. Marks of the last 30 s are then dropped, and streaks that begin within the
+// next 30 s get none. The transitions are in rules/rollout.go and rules/marks.go.
 package choice

@@ -33,11 +33,11 @@ const (
 // objections is the whole policy. Of two rows that rank, the earlier one decides.
 var objections = []objection{
 	// What a worker cannot do.
-	{words: "is ", detail: status, forbids: always, cost: when(isGone)},
-	{words: "is cordoned", forbids: always, cost: when(isCordoned)},
-	{words: "is stuck", forbids: always, cost: when(isStuck)},
+	{words: "is ", detail: status, ofWorker: true, forbids: always, cost: when(isGone)},
+	{words: "is cordoned", ofWorker: true, forbids: always, cost: when(isCordoned)},
+	{words: "is stuck", ofWorker: true, forbids: always, cost: when(isStuck)},
 	{words: "does not offer it", forbids: always, cost: when(lacksOffer)},
-	{words: "refuses it: ", detail: refusal, forbids: always, cost: when(refuses)},
+	{words: "refuses it", detail: refusal, forbids: always, cost: when(refuses)},
 	{words: "is its owner", forbids: ToMove, cost: when(isOwner)},
 	{
 		words:   "still runs it after a forced handover",
@@ -91,7 +91,7 @@ var objections = []objection{
 
 	// The usual day.
 	{words: "runs the version that is being replaced", shared: byVersion, ranks: placing, cost: when(isBeingReplaced)},
-	{words: "has more load", shared: byLoad, ranks: always, cost: load},
+	{words: "has more load", shared: byLoad, ofWorker: true, ranks: always, cost: load},
 	{words: "had its last bad run", ranks: placing, cost: when(wasTriedLast)},
 }
 

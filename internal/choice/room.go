@@ -26,7 +26,7 @@ func refuses(c *Choice, p *state.Peer) bool {
 	return found
 }
 
-func refusal(c *Choice, p *state.Peer) string { return p.Worker.Refusals[c.x.Subscription] }
+func refusal(c *Choice, p *state.Peer) string { return ": " + p.Worker.Refusals[c.x.Subscription] }
 
 // isFull counts the subscriptions that the worker is still stopping too. The worker's list must also stay within the
 // size limits of a heartbeat.

@@ -20,6 +20,7 @@ type Board struct {
 	Versions    []VersionReport
 	Verdict     Verdict
 	Convictions []state.Run
+	Rollouts    []RolloutRecord
 	// Troubles are sorted by urgency.
 	Troubles []Trouble
 	// Seats are sorted by version and id. Unowned has the subscriptions that are on no worker.
@@ -89,7 +90,7 @@ func (rd *Reader) Board(group string) (Board, error) {
 	report := judge(v, group, "", now)
 	b := Board{
 		Counts: report.Counts, Capacity: capacityOf(v, group), Versions: report.Versions, Verdict: report.Verdict,
-		Troubles: rd.troubles(v, group, now), Timeline: timelineOf(v, group, now),
+		Troubles: rd.troubles(v, group, now), Timeline: timelineOf(v, group, now), Rollouts: rolloutRecords(v, group),
 	}
 	if b.Verdict == VerdictFailing {
 		b.Convictions = convictions(v, group, &b.Versions[len(b.Versions)-1])

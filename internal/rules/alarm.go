@@ -31,7 +31,8 @@ func (o *ownership) updateAlarm(events *batch) {
 		o.endAlarm(events, "served")
 	case !o.Unserved:
 		o.DownSince = cmp.Or(o.DownSince, o.d.Now.UTC())
-		if !o.waitsUntil(later(o.alarmAt(starting), o.d.QuietUntil)) {
+		due := later(o.alarmAt(starting), o.d.QuietUntil)
+		if !o.waitsUntil(due, "The alarm subscription.unserved is raised, unless it is served.") {
 			o.Unserved = true
 			events.add(o.Placement, model.EventSubscriptionUnserved, Obstacle(&o.d.State, o.Placement))
 		}

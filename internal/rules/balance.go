@@ -25,8 +25,7 @@ func balance(d *state.Draft, group string, immovable map[string]bool) {
 	}
 	if x != nil {
 		o := ownership{Placement: new(*x), d: d}
-		o.moveTo(to, "balancing")
-		o.NextReason = state.ForBalance
+		o.moveTo(o.because(to, state.ForBalance), "balancing")
 		d.PutPlacement(o.Name(), o.Placement)
 	}
 }
@@ -115,14 +114,6 @@ func findMoveFrom(d *state.Draft, from *state.Peer, least int) (*state.Placement
 		}
 	}
 	return nil, nil
-}
-
-// bestInGroup returns the best worker, and checks the group again when an objection lapses.
-func bestInGroup(d *state.Draft, x *state.Placement, purpose choice.Purpose) *state.Peer {
-	c := choose(d, x, purpose)
-	to := c.Best()
-	d.MarkGroupAt(x.Group, c.Again)
-	return to
 }
 
 // movable reports whether a served subscription may be moved. One with marks has its own moves: see tryNewVersion.

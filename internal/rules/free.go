@@ -18,23 +18,25 @@ func (o *ownership) place() {
 	case len(runners) > 0:
 		// A peer is running the subscription without owning it. That peer may become the owner. No other worker may
 		// start meanwhile.
-		to = adopter(s, o.d.Now, o.Placement, runners)
+		to = o.because(adopter(s, o.d.Now, o.Placement, runners), state.ForAdoption)
 		o.Waiting = runners[0].Worker != nil
 	case o.AwaitsReturn:
 		o.Waiting = true
 		if choice.Fits(s, o.peer(o.Last), o.Placement) {
-			to = o.peer(o.Last)
+			to = o.because(o.peer(o.Last), state.ForReturn)
 		}
 	case o.Resting, !o.NotBefore.IsZero(), s.Claims.Get(o.Name()).Active():
 	case o.r.AwaitedAssignment(s, o.d.Now, o.Group, o.Subscription) != nil:
 		// A peer has an open assignment for this subscription, so do not place it. Poll, because the end of an
 		// assignment triggers no evaluation.
-		o.waitsUntil(o.d.Now.Truncate(assignmentPoll).Add(assignmentPoll))
+		poll := o.d.Now.Truncate(assignmentPoll).Add(assignmentPoll)
+		o.waitsUntil(poll, "It is placed, unless a peer still has an assignment for it.")
 	case choice.Fits(s, o.peer(o.Next), o.Placement):
 		// Use the successor that was chosen when the subscription was revoked. Choosing again could undo a balancing
 		// move.
 		to = o.peer(o.Next)
 	case o.successorIsStopping():
+		o.expects(time.Time{}, "Its next owner gets it after stopping another subscription.")
 		o.Waiting = true
 		return
 	default:

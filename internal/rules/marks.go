@@ -128,7 +128,8 @@ func (o *ownership) keepMarks(keep func(at time.Time) bool) {
 // tryNewVersion moves a marked subscription that works on an old version. That run either clears its marks, or adds one.
 func (o *ownership) tryNewVersion() {
 	works := o.Phase == model.PhaseServing && o.Streak == 0 && !o.TriesAgain()
-	if !works || o.PinnedTo != "" || !o.PrepareAfter.IsZero() || o.waitsUntil(choice.TryAt(o.Placement)) {
+	if !works || o.PinnedTo != "" || !o.PrepareAfter.IsZero() ||
+		o.waitsUntil(choice.TryAt(o.Placement), "It tries the new version again.") {
 		return
 	}
 	to := o.best(choice.ToTry)
@@ -136,5 +137,5 @@ func (o *ownership) tryNewVersion() {
 		o.Waiting = true
 		return
 	}
-	o.moveTo(to, "it tries the new version again")
+	o.moveTo(o.because(to, state.ForTry), "it tries the new version again")
 }

@@ -118,6 +118,7 @@ func (o *ownership) followMember() {
 		o.forgive()
 	}
 	if o.Running() {
+		o.because(o.peer(o.Owner.ID), state.ForRestart)
 		o.revoke(o.Owner.ID, model.RunRestarted, "its config has changed")
 	}
 }

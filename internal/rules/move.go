@@ -23,6 +23,7 @@ func (r *Rules) Move(d *state.Draft, k model.SubscriptionKey, to string) (*state
 	if obstacle != "" {
 		return nil, model.UnmovableError(obstacle)
 	}
+	o.because(target, state.ForOperator)
 	o.PinnedTo = target.ID
 	o.PrepareAfter = time.Time{}
 	switch {

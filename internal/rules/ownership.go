@@ -56,6 +56,11 @@ type ownership struct {
 	workload model.Workload
 	// wanted is true if the subscription is declared, or offered by a healthy worker.
 	wanted bool
+	// chosen is the id of the worker that best has returned, and chosenFor its reason.
+	chosen    string
+	chosenFor state.Reason
+	// next collects what will happen. It is nil except in an explanation.
+	next *[]Step
 }
 
 // placementOf returns a subscription's stored placement. If there is none, but the subscription should run, it returns
@@ -67,15 +72,16 @@ func placementOf(d *state.Draft, group, sub string) *state.Placement {
 	return &state.Placement{Group: group, Subscription: sub, Phase: model.PhaseFree, Since: d.Now.UTC()}
 }
 
-// reconcilePlacement advances a subscription by at most one phase. If the record changes, it is queued to be evaluated
-// again.
-func (r *Rules) reconcilePlacement(d *state.Draft, name string, events *batch, failures *failureBatch) {
-	group, sub := state.SplitName(name)
-	old := placementOf(d, group, sub)
-	if old == nil {
-		return
+func (r *Rules) ownershipOf(d *state.Draft, x *state.Placement) *ownership {
+	return &ownership{
+		Placement: new(*x), r: r, d: d, workload: d.Workloads.Of(x.Group), wanted: d.Wanted(x.Group, x.Subscription),
 	}
-	o := ownership{Placement: new(*old), r: r, d: d, workload: d.Workloads.Of(group), wanted: d.Wanted(group, sub)}
+}
+
+// reconcile advances a subscription by at most one phase. If the record changes, it is queued to be evaluated again.
+func (o *ownership) reconcile(events *batch, failures *failureBatch) {
+	d := o.d
+	name := o.Name()
 	knownRuns := len(d.EndedRuns())
 	// Clear the fields that the steps below compute from scratch.
 	o.Waiting = false
@@ -91,7 +97,7 @@ func (r *Rules) reconcilePlacement(d *state.Draft, name string, events *batch, f
 		o.checkOwner()
 	case o.Pause != nil:
 		o.Next = ""
-		d.MarkOrphans(group, sub)
+		d.MarkOrphans(o.Group, o.Subscription)
 	case o.wanted, o.Crashed && unresolvedOwner(d, o.key()) != nil:
 		o.place()
 	default:
@@ -115,50 +121,6 @@ func (o *ownership) key() model.SubscriptionKey {
 }
 
 func (o *ownership) peer(id string) *state.Peer { return o.d.Peers.Get(state.Name(o.Group, id)) }
-
-func (o *ownership) choose(purpose choice.Purpose) *choice.Choice {
-	return choose(o.d, o.Placement, purpose)
-}
-
-// best returns the best worker. If there is none, the subscription is evaluated again when an objection lapses.
-func (o *ownership) best(purpose choice.Purpose) *state.Peer {
-	c := o.choose(purpose)
-	to := c.Best()
-	if to == nil {
-		o.waitsUntil(c.Again)
-	}
-	return to
-}
-
-func choose(d *state.Draft, x *state.Placement, purpose choice.Purpose) *choice.Choice {
-	return choice.For(&d.State, d.Now, x, purpose)
-}
-
-// waitsUntil reports whether a deadline is in the future. If so, it schedules the record's next evaluation for then.
-func (o *ownership) waitsUntil(deadline time.Time) bool {
-	future := o.d.Now.Before(deadline)
-	if future && (o.Due.IsZero() || deadline.Before(o.Due)) {
-		o.Due = deadline.UTC()
-	}
-	return future
-}
-
-// endWaits ends the subscription's expired waits: an operator's pause, the wait after crashes, and the wait after a
-// failed start.
-func (o *ownership) endWaits(events *batch) {
-	if o.Pause != nil && !o.Pause.Until.IsZero() && !o.waitsUntil(o.Pause.Until) {
-		o.endPause()
-		events.add(o.Placement, model.EventSubscriptionResumed, "expired")
-	}
-	if o.Resting && o.NotBefore.IsZero() { // a released version lets the sixth rest wait for an operator
-		o.NotBefore = o.Since.Add(choice.Rest(o.RestCount))
-	}
-	awaitsInVain := o.AwaitsReturn && o.peer(o.Last).Cordoned()
-	if awaitsInVain || !o.NotBefore.IsZero() && !o.waitsUntil(o.NotBefore) {
-		o.endBackoff()
-		o.AwaitsReturn = false
-	}
-}
 
 // retire prepares the deletion of a subscription that has no owner and should no longer run. If its orphans must be
 // resolved first, the record is kept for now, and marked as Retired.
@@ -199,6 +161,7 @@ func (o *ownership) checkOwner() {
 	case o.Phase == model.PhaseStopping:
 		// The owner counts as stopped only if it has seen the order to stop, and no longer reports the subscription. An
 		// owner that has not seen that order may be about to start.
+		o.expects(time.Time{}, "It is free when its owner reports that it has stopped.")
 		if informed && !p.Runs(o.Subscription) {
 			if p.Gone() {
 				o.awaitReturn()
@@ -243,11 +206,12 @@ func (o *ownership) followReport(informed, reported bool) {
 			o.Run.ReadyAt = o.Since
 			o.countGap()
 		}
-	case starting && !o.waitsUntil(o.Since.Add(o.workload.StartWithin)):
+	case starting && !o.waitsUntil(o.Since.Add(o.workload.StartWithin), "The start times out."):
 		o.fail("the start took longer than start_within")
 	case serving && !reported:
 		o.enter(model.PhaseStarting)
-	case serving && (o.RestCount > 0 || o.FailedOn != "") && !o.waitsUntil(o.Since.Add(failureWindow)):
+	case serving && (o.RestCount > 0 || o.FailedOn != "") &&
+		!o.waitsUntil(o.Since.Add(failureWindow), housekeeping):
 		forgetFailures(o.Placement)
 	}
 }
@@ -292,7 +256,7 @@ func (o *ownership) handOver(owner *state.Peer) {
 		o.moveTo(to, "")
 	case to != nil: // it waits after a failed preparation
 	case o.d.AnyOffer(o.Group, o.Subscription) && o.d.Peers.Places(o.Group) > 0,
-		o.waitsUntil(owner.Since.Add(lastWorkerWait)):
+		o.waitsUntil(owner.Since.Add(lastWorkerWait), "Its draining owner stops it, although no other worker offers it."):
 		o.Waiting = true
 	default:
 		o.revoke("", model.RunDrained, "")
@@ -334,7 +298,7 @@ func (o *ownership) loseOwner(p *state.Peer) {
 			o.StoppedBy = o.d.Now.Add(wait).UTC()
 		}
 	}
-	if o.waitsUntil(o.StoppedBy) {
+	if o.waitsUntil(o.StoppedBy, "Its cut-off owner counts as stopped.") {
 		return
 	}
 	if !optedOut {
@@ -375,10 +339,8 @@ func (o *ownership) grant(to *state.Peer) {
 	o.Owner = to.Process()
 	o.Run = state.RunState{Version: to.Version(), StartedAt: to.UnlabelledStart(), GrantedAt: o.Since}
 	o.Last = to.ID
-	o.Reason = ""
-	if to.ID == o.Next {
-		o.Reason = o.NextReason
-	}
+	o.setNext(to.ID)
+	o.Reason = o.NextReason
 	o.ListRevision = o.d.Number
 	o.Token = o.d.Number
 	if c := o.d.Claims.Get(o.Name()); c != nil {
@@ -399,13 +361,6 @@ func (o *ownership) revoke(next string, end model.RunEnd, detail string) {
 	o.enter(model.PhaseStopping)
 	o.ListRevision = o.d.Number
 	o.setNext(next)
-}
-
-func (o *ownership) setNext(id string) {
-	if id != o.Next {
-		o.NextReason = ""
-	}
-	o.Next = id
 }
 
 // makeFree removes the subscription's owner. The owner has stopped, or the rules no longer wait for it.

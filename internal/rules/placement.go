@@ -22,7 +22,10 @@ func (r *Rules) Place(d *state.Draft) {
 	evaluated := 0
 	reconcile := func() (done bool) {
 		for name := range d.DirtyPlacements() {
-			r.reconcilePlacement(d, name, &events, &failures)
+			group, sub := state.SplitName(name)
+			if x := placementOf(d, group, sub); x != nil {
+				r.ownershipOf(d, x).reconcile(&events, &failures)
+			}
 			events.emit(d, 1)
 			evaluated++
 			if evaluated >= maxEvaluations || d.Full() {

@@ -47,7 +47,7 @@ func (o *ownership) revokeFor(next, cause string) {
 
 // checkPreparer ends a preparation whose worker can no longer take the subscription.
 func (o *ownership) checkPreparer() {
-	if !o.waitsUntil(o.PrepareAfter) {
+	if !o.waitsUntil(o.PrepareAfter, "The wait after a failed preparation ends.") {
 		o.PrepareAfter = time.Time{}
 	}
 	if o.Preparation == nil {
@@ -82,23 +82,24 @@ func (o *ownership) followPreparation(owner *state.Peer) {
 		return
 	}
 	prepared := slices.Contains(o.peer(o.Next).Worker.Prepared, o.Subscription)
+	timeout := later(o.Preparation.Since.Add(o.workload.StartWithin), o.d.QuietUntil)
 	switch {
 	case o.Preparation.Cause == cordonCause && owner.Eligible():
 		o.cancelPreparation()
 	case prepared, o.Phase != model.PhaseServing, o.mustLeave(owner):
 		o.revokeFor(o.Next, o.Preparation.Cause)
-	case !o.waitsUntil(later(o.Preparation.Since.Add(o.workload.StartWithin), o.d.QuietUntil)):
+	case !o.waitsUntil(timeout, "The preparation times out."):
 		o.failPreparation(model.RunFailed, "it took longer than start_within")
 	}
 }
 
 // mustLeave reports whether an owner has used half of its drain window. The packages stop by themselves then.
 func (o *ownership) mustLeave(owner *state.Peer) bool {
-	if !owner.Gone() {
-		return false
+	if owner.Status != model.StatusDraining {
+		return owner.Gone()
 	}
-	return owner.Status != model.StatusDraining ||
-		!o.waitsUntil(owner.Since.Add(owner.Drain.Deadline.Sub(owner.Since)/2))
+	halfway := owner.Since.Add(owner.Drain.Deadline.Sub(owner.Since) / 2)
+	return !o.waitsUntil(halfway, "Its draining owner stops it, even if no successor has prepared.")
 }
 
 // failPreparation records a bad run against the successor and its version. It begins no streak, because the owner

@@ -128,7 +128,7 @@ func (o *ownership) forgive() {
 // restart chooses the successor before the stop. Afterwards the owner would have the lowest load, and win again.
 func (o *ownership) restart() {
 	next := ""
-	if to := o.choose(choice.ToMove).Best(); to != nil {
+	if to := o.best(choice.ToMove); to != nil {
 		next = to.ID
 	}
 	o.revoke(next, model.RunRestarted, "by "+cmp.Or(o.d.Actor, "an operator"))

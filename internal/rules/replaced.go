@@ -98,7 +98,7 @@ func (o *ownership) followReplaced(p *state.Peer, replaced *state.Replaced) {
 		o.noteEnd(model.RunRestarted, cause)
 		o.awaitReturn()
 		o.makeFree()
-	case !o.waitsUntil(deadlineOf(o.d, replaced)):
+	case !o.waitsUntil(deadlineOf(o.d, replaced), "Its replaced owner counts as crashed, unless it answers."):
 		o.loseOwner(p)
 	case replaced.Stopping && o.Phase != model.PhaseStopping:
 		o.revoke("", model.RunRestarted, cause)

@@ -42,7 +42,7 @@ func (o *ownership) replaceToken(owner *state.Peer) {
 	}
 	o.noteEnd(model.RunRestarted, cause)
 	o.closeRun()
-	o.grant(owner)
+	o.grant(o.because(owner, state.ForRestart))
 }
 
 // revealedRestore reports whether a heartbeat proves that the store was restored from a backup. It does if the worker

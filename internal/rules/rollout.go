@@ -26,8 +26,8 @@ const (
 	// restartWithin is how long a rollout waits for its crashed workers. Kubernetes waits up to five minutes before it
 	// restarts a container.
 	restartWithin = 10 * time.Minute
-	// RolloutsKept limits the ended rollouts of a group, and rolloutsKeptFor their age.
-	RolloutsKept    = 20
+	// rolloutsKept limits the rollouts of a group, and rolloutsKeptFor their age.
+	rolloutsKept    = 20
 	rolloutsKeptFor = 90 * 24 * time.Hour
 	// maxFrom limits the versions that a rollout remembers as old.
 	maxFrom = 8
@@ -153,6 +153,9 @@ func beginRollout(d *state.Draft, r *state.Rollout) {
 	r.Number = d.Number
 	r.BeganAt = d.Now.UTC()
 	d.PutRollout(r)
+	if all := slices.Collect(d.Rollouts.Of(r.Group)); len(all) > rolloutsKept {
+		d.ForgetRollout(all[rolloutsKept])
+	}
 }
 
 func endRollout(d *state.Draft, current *state.Rollout, end state.RolloutEnd) {
@@ -165,9 +168,6 @@ func endRollout(d *state.Draft, current *state.Rollout, end state.RolloutEnd) {
 	d.PutRollout(&r)
 	for x := range d.Placements.Doubting(&r, state.Marked, time.Time{}) {
 		d.MarkPlacement(x.Name())
-	}
-	if all := slices.Collect(d.Rollouts.Of(r.Group)); len(all) > RolloutsKept {
-		d.ForgetRollout(all[RolloutsKept])
 	}
 }
 

@@ -96,8 +96,8 @@ func displace(d *state.Draft, full *state.Peer) bool {
 		}
 		if to := bestInGroup(d, x, choice.ToMakeRoom); to != nil {
 			o := ownership{Placement: new(*x), d: d}
+			o.because(to, state.ForRoom)
 			o.revoke(to.ID, model.RunMoved, "it makes room for a subscription that can run nowhere else")
-			o.NextReason = state.ForRoom
 			d.PutPlacement(o.Name(), o.Placement)
 			return true
 		}
@@ -110,6 +110,7 @@ func displace(d *state.Draft, full *state.Peer) bool {
 func reserve(d *state.Draft, x *state.Placement, to *state.Peer) {
 	o := ownership{Placement: new(*x), d: d}
 	o.endBackoff()
+	o.because(to, state.ForSwap)
 	o.setNext(to.ID)
 	d.PutPlacement(o.Name(), o.Placement)
 }

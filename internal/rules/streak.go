@@ -74,6 +74,12 @@ func (o *ownership) lastWork() model.Work {
 
 // checkProof ends the streak, and clears the marks, if the owner's newest heartbeat proves the run healthy.
 func (o *ownership) checkProof(owner *state.Peer) {
+	if o.TriesAgain() {
+		o.expects(o.Since.Add(o.Marks.Proof), "Its run clears its marks on the new version, with the next heartbeat.")
+	}
+	if o.Phase == model.PhaseServing && o.Streak > 0 {
+		o.expects(o.Since.Add(o.Proof()), "Its run proves healthy and ends its streak, with the next heartbeat.")
+	}
 	if o.ClearedBy(owner.LastSeen) {
 		o.Marks = nil
 	}
@@ -123,7 +129,7 @@ func (o *ownership) forgetOldRuns() {
 		return
 	}
 	o.Exempt = false
-	for len(o.BadRuns) > 0 && !o.waitsUntil(o.BadRuns[0].At.Add(state.LoopWindow)) {
+	for len(o.BadRuns) > 0 && !o.waitsUntil(o.BadRuns[0].At.Add(state.LoopWindow), housekeeping) {
 		o.BadRuns = o.BadRuns[1:]
 	}
 	if len(o.BadRuns) == 0 {

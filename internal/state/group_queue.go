@@ -93,3 +93,11 @@ func (d *Draft) Recoveries() iter.Seq2[string, time.Time] {
 		}
 	}
 }
+
+// NextCheck returns the earliest time that MarkGroupAt has noted for a group, or zero.
+func (d *Draft) NextCheck(group string) time.Time {
+	if key, found := d.nextCheck.Get(group); found {
+		return timeOfKey(key)
+	}
+	return time.Time{}
+}

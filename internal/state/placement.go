@@ -136,19 +136,6 @@ type Placement struct {
 	Due time.Time `json:"due,omitzero"`
 }
 
-// Reason says why a worker got a subscription.
-type Reason string
-
-// The reasons of the moves that only improve the spread.
-const (
-	ForBalance Reason = "balancing"
-	ForRoom    Reason = "room"
-)
-
-// Elective reports whether the subscription could have stayed where it was. If such a move ends badly, its worker has a
-// Setback.
-func (r Reason) Elective() bool { return r == ForBalance || r == ForRoom }
-
 // Preparation is the order to a subscription's next owner to load it. It gives no right to serve or to write.
 type Preparation struct {
 	By      Process `json:"by"`

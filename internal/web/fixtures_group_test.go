@@ -62,6 +62,16 @@ func failingCanary() *stage {
 	b.Verdict = query.VerdictFailing
 	b.Versions = []query.VersionReport{{Name: "2.14.3"}, {Name: "2.15.0", Workers: 1, Failing: []string{"stock"}}}
 	failed := runOn("orders-3", "2.15.0", model.RunFailed, `column "tax_region" does not exist`)
+	b.Rollouts = []query.RolloutRecord{
+		{Verdict: query.VerdictFailing, Rollout: state.Rollout{
+			Number: 2, NewVersion: state.NewVersion{Version: "2.15.0"}, From: []string{"2.14.3"},
+			BeganAt: ago(10 * time.Minute), Moves: 19, LongestGap: 4200 * time.Millisecond,
+		}},
+		{Verdict: query.VerdictComplete, Rollout: state.Rollout{
+			Number: 1, NewVersion: state.NewVersion{Version: "2.14.3"}, From: []string{"2.14.2"}, BeganAt: ago(26 * time.Hour),
+			EndedAt: ago(26*time.Hour - 134*time.Second), End: state.RolloutComplete, Moves: 48, LongestGap: time.Second / 5,
+		}},
+	}
 	b.Convictions = []state.Run{failed}
 	s.trouble(query.Placement{State: query.StateResting, Obstacle: "resting", Placement: state.Placement{
 		Unserved: true, Resting: true, NotBefore: now.Add(4 * time.Minute),

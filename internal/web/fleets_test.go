@@ -224,7 +224,7 @@ func TestSubscription_ShowsItsOwnerAndSuccessorAndCanBePaused(t *testing.T) {
 			page,
 			"Served Restart elsewhere Pause Move Runs on a Since 00:00:10",
 			"Behind 1 min 30 s at position 7",
-			"b would get it.",
+			"b would get it next",
 		)
 		assert.Equal(
 			t,

@@ -28,6 +28,7 @@ func (p *screen) groupPage() []node {
 		p.verdict(&b),
 		p.seats(&b),
 		p.timeline("Who ran what", group, &b.Timeline, b.Counts.Declared),
+		p.rolloutHistory(b.Rollouts),
 		when(choosers || b.Counts.Declared == 0, p.orphans("")),
 	}
 }
@@ -117,7 +118,10 @@ func (p *screen) judgement(b *query.Board) (key string, sentence node) {
 		return red, mark(red, plural(p.standing.Still, "1 orphan needs a worker.", "{} orphans need a worker."))
 	case trouble != nil:
 		return key, mark(key, trouble)
-	case len(b.Versions) > 1:
+	case len(b.Rollouts) > 0 && b.Rollouts[0].Verdict == query.VerdictPaused:
+		return amber, all(mark(amber, say("The rollout of {} is paused.", versionName(b.Rollouts[0].Version))),
+			"Runs have failed there, and are tried again.")
+	case len(b.Versions) > 1 && b.Verdict != query.VerdictComplete:
 		judged := judgedVersion(b)
 		return blue, all(mark(blue, say("{} is rolling out.", versionName(judged.Name))),
 			say("It has {} of {} subscriptions, and nothing fails.", judged.Subscriptions, b.Capacity.Used))

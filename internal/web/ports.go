@@ -50,6 +50,7 @@ type Reader interface {
 	Standing(group string) query.Standing
 	Rollout(group string) query.Rollout
 	Successors(key model.PeerKey) []query.Move
+	Explain(k model.SubscriptionKey) (query.Explanation, error)
 	Pinned(key model.PeerKey) []string
 	MoveTargets(k model.SubscriptionKey, most int) []string
 	Orphans(q query.OrphanQuery) (model.List[query.Orphan], error)

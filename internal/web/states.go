@@ -64,8 +64,7 @@ func (p *screen) cause(x *query.Placement) node {
 		"failed":    say("It failed on {}: {}", failedOn, failure),
 		"failing": pick(x.FailedOn == "", say("Its owners keep crashing."),
 			say("It keeps failing, last on {}: {}", failedOn, failure)),
-		"resting": pick(x.NotBefore.IsZero(), say("Its owners crashed repeatedly. It rests until you try it."),
-			say("Its owners crashed repeatedly.")),
+		"resting":         say("Its owners crashed repeatedly."),
 		"awaiting_return": say("It waits for {} to come back.", x.Last),
 		"claimed":         say("A worker has claimed it, and has not started."),
 	}[x.Obstacle], when(x.Obstacle != "", below(say("next try at {}", p.clock(x.NotBefore)))), trial)

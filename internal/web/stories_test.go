@@ -82,6 +82,7 @@ var stories = []story{
 	{"subscriptions-declared", "/subscriptions", declaring, "<b>table</b> is locked"},
 	{"peer-successors", "/peers/orders-worker-85c6d-4mmzz?group=orders", declaring, "No worker can take"},
 	{"subscription", "/subscriptions/orders.search?group=orders", declaring, ""},
+	{"subscription-explained", "/subscriptions/orders.export?group=orders", declaring, "would get it next"},
 	{"subscription-orphaned", "/subscriptions/orders.invoices?group=orders", rollout, "Possible successors"},
 	{"subscription-paused", "/subscriptions/orders.tax?group=orders", declaring, "Paused for 1 h new tax table Resume"},
 	{

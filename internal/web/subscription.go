@@ -60,7 +60,7 @@ func (p *screen) subscription() []node {
 		),
 		configOf(&x),
 		section("Behind", p.lagOf(model.PeerKey{Group: s.Group, InstanceID: owner})),
-		section("Possible successors", p.standIns(&s, owner)),
+		p.outlook(&s),
 	)
 	owners := extract(p, "orphans", "Earlier owners", formerOwnerColumns(), former,
 		func(o *query.Orphan) views.Row {
@@ -131,19 +131,32 @@ func (p *screen) lagOf(owner model.PeerKey) node {
 	)
 }
 
-// standIns names the worker that the service would choose, or else the least loaded peers.
-func (p *screen) standIns(s *query.Subscription, owner string) node {
-	for _, m := range p.Reader.Successors(model.PeerKey{Group: s.Group, InstanceID: owner}) {
-		if m.Subscription == s.Name {
-			return cmp.Or(
-				say("{} would get it.", p.peerLink(s.Group, m.To)),
-				span("late", "No other worker offers it and has room."),
-			)
-		}
+// outlook explains a placed subscription. For any other, it names peers that could take it over.
+func (p *screen) outlook(s *query.Subscription) node {
+	if s.Placement == nil || !s.Placement.Placed {
+		return section("Possible successors", p.standIns(s))
 	}
-	if x := s.Placement; x != nil && x.Last+x.Owner.ID != "" {
-		return dim("The service chooses a worker that offers it and has room.")
+	e, err := p.Reader.Explain(model.SubscriptionKey{Group: s.Group, Subscription: s.Name})
+	if err != nil { // it has been retired meanwhile
+		return nil
 	}
+	shown := e.Workers[:min(len(e.Workers), workersExplained)]
+	return all(
+		section("Why", block("text", e.Summary)),
+		section("What happens next", items("named", each(e.Next, func(step query.Step) node {
+			return all(step.What, when(!step.At.IsZero(), dim(p.clock(step.At))))
+		}))),
+		section("Workers", items("named", each(shown, func(c query.Candidate) node {
+			return all(p.peerLink(s.Group, c.ID), pick(c.Objection == "", say("would get it next"),
+				dim(c.Objection, when(!c.Until.IsZero(), say("until {}", p.clock(c.Until))))))
+		})), when(e.WorkerCount > len(shown), block("text dim", say("and {} more", e.WorkerCount-len(shown))))),
+	)
+}
+
+const workersExplained = 10
+
+// standIns names the least loaded peers.
+func (p *screen) standIns(s *query.Subscription) node {
 	peers, err := p.candidates(s.Group, candidatesOffered)
 	p.failed(err)
 	peers = slices.DeleteFunc(peers, func(x query.Peer) bool { return slices.Contains(s.ServedBy, x.InstanceID) })

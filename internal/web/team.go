@@ -161,6 +161,10 @@ func (t team) Placement(k model.SubscriptionKey) (query.Placement, error) {
 	return t.all.Placement(t.subscription(k))
 }
 
+func (t team) Explain(k model.SubscriptionKey) (query.Explanation, error) {
+	return t.all.Explain(t.subscription(k))
+}
+
 func (t team) Runs(k model.SubscriptionKey) []state.Run { return t.all.Runs(t.subscription(k)) }
 
 func (t team) Timeline(k model.SubscriptionKey) query.Timeline {

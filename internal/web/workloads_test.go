@@ -73,6 +73,18 @@ func (s *stage) Lags(string, int) []query.Lag          { return s.lags }
 func (s *stage) Successors(model.PeerKey) []query.Move { return s.moves }
 func (s *stage) Pinned(model.PeerKey) []string         { return nil }
 
+func (s *stage) Explain(model.SubscriptionKey) (query.Explanation, error) {
+	return query.Explanation{
+		Summary: "It is serving on orders-worker-85c6d-4mmzz. Balancing moved it there.", WorkerCount: 12,
+		Next: []query.Step{{What: "It tries the new version again.", At: now.Add(time.Minute)}},
+		Workers: []query.Candidate{
+			{ID: "orders-worker-85c6d-x2k9p"},
+			{ID: "orders-worker-85c6d-7hq4c", Objection: "waits after a move to it ended badly", Until: now.Add(time.Minute)},
+			{ID: "orders-worker-85c6d-b8n5w", Objection: "refuses it: <b>table</b> is locked", Forbids: true},
+		},
+	}, nil
+}
+
 // declaring is a rollout in which declared work is missing for every reason, and some is behind.
 func declaring() *stage {
 	s, worker := rollout(), "orders-worker-85c6d-4mmzz"

@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"sync"
 	"syscall"
@@ -70,6 +71,9 @@ func TestWorkloadWaitEndsWithTheRolloutsVerdict(t *testing.T) {
 	failed := wait("v2", "1m")
 	assert.Equal(t, 6, failed.code)
 	assert.Regexp(t, `v2 is failing\n  s-\d failed on bad: .*3`, failed.err)
+	name := regexp.MustCompile(`s-\d`).FindString(failed.err)
+	assert.Regexp(t, `count against the rollout.* WORKER VERSION HAS NOTE FOR .* IN NEXT`,
+		s.prints("workload", "explain", "default", name))
 	bad.signal(syscall.SIGTERM)
 	bad.awaitExit()
 

@@ -119,7 +119,7 @@ var placementMistakes = []mistake{
 	{"a cordoned worker gets work", "state/worker.go", " && p.Cordon == nil }", " }"},
 	{"a cordoned worker keeps its work", ownership, "\t\t\to.leaveCordoned()\n", ""},
 	{"a cordon stops work that has no place", "rules/cordon.go", "o.Waiting = true", `o.revokeFor("", "")`},
-	{"work awaits a cordoned worker", ownership, "awaitsInVain ||", "awaitsInVain && false ||"},
+	{"work awaits a cordoned worker", "rules/wait.go", "awaitsInVain ||", "awaitsInVain && false ||"},
 	{"a router misses a change", "state/placement_changes.go", "old.ServingOn() != x.ServingOn()", `x.ServingOn() != ""`},
 	{"a report does not confirm a start or a stop", "state/placement_changes.go", "d.markUnsettled(p)", ""},
 }

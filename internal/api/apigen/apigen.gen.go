@@ -1024,6 +1024,47 @@ type EventList struct {
 // `webhook.test`. More may be added.
 type EventType = string
 
+// ExplainedStep defines model for ExplainedStep.
+type ExplainedStep struct {
+	// At Null if the step waits for a change.
+	At   *time.Time `json:"at"`
+	What string     `json:"what"`
+}
+
+// ExplainedWorker defines model for ExplainedWorker.
+type ExplainedWorker struct {
+	// Forbids False if the worker would get the work in the absence of a better one.
+	Forbids    bool   `json:"forbids"`
+	InstanceID string `json:"instance_id"`
+
+	// Objection Why not this worker, such as `is full`. It is null for the one that would get the subscription next.
+	// For a group, it is null for each worker that can get work from balancing.
+	Objection *string `json:"objection"`
+
+	// Subscriptions Those that it has, or is about to get.
+	Subscriptions int `json:"subscriptions"`
+
+	// Until When the objection lapses by time alone.
+	Until   *time.Time `json:"until"`
+	Version *string    `json:"version"`
+}
+
+// Explanation defines model for Explanation.
+type Explanation struct {
+	Group string `json:"group"`
+
+	// Next What happens next, the earliest first.
+	Next         []ExplainedStep `json:"next"`
+	Subscription *string         `json:"subscription"`
+
+	// Summary Why the subscription is where it is, or why balancing moves nothing.
+	Summary     string `json:"summary"`
+	WorkerCount int    `json:"worker_count"`
+
+	// Workers Up to 100 workers, in the order in which they would get the work.
+	Workers []ExplainedWorker `json:"workers"`
+}
+
 // FieldError defines model for FieldError.
 type FieldError struct {
 	// Detail The fault in this field.
@@ -1175,7 +1216,7 @@ type HeartbeatReply struct {
 	// `unknown` appears only in the answer to an outdated shutdown notification about an unknown peer.
 	Status PeerStatus `json:"status"`
 
-	// VersionFailing True if the sender's version is failing, and otherwise absent. Fail a readiness probe then, so that the rollout stops.
+	// VersionFailing True if runs keep failing on the sender's version during its rollout, and otherwise absent. Fail a readiness probe then, so that the rollout pauses.
 	VersionFailing *bool `json:"version_failing,omitempty"`
 
 	// WhenCutOff A worker's behaviour while its heartbeats get no answer. With `continue` (the default), it keeps working, and
@@ -1868,8 +1909,8 @@ type Rollout struct {
 	// LongestGapSeconds The longest time for which a subscription did not run since the judged version began. Open gaps count.
 	LongestGapSeconds float64 `json:"longest_gap_seconds"`
 
-	// Verdict It is `failing` while the judged version is. Otherwise it is `progressing` while that version has no worker,
-	// another version runs, or work moves. Otherwise it is `complete`. More may be added.
+	// Verdict It is `failing` while the judged version fails in a rollout. Otherwise it is `progressing` while that version
+	// has no worker, another version has work or can get some, or work moves. Otherwise it is `complete`. More may be added.
 	Verdict string `json:"verdict"`
 
 	// Version The judged version; null if its workers have no such label.
@@ -1877,6 +1918,33 @@ type Rollout struct {
 
 	// Versions The oldest first, and the judged one last.
 	Versions []RolloutVersion `json:"versions"`
+}
+
+// RolloutHistory defines model for RolloutHistory.
+type RolloutHistory struct {
+	Rollouts []RolloutRecord `json:"rollouts"`
+}
+
+// RolloutRecord defines model for RolloutRecord.
+type RolloutRecord struct {
+	BeganAt time.Time  `json:"began_at"`
+	EndedAt *time.Time `json:"ended_at"`
+
+	// From The versions that it replaces. Workers without the label have an empty one.
+	From []string `json:"from"`
+
+	// LongestGapSeconds The longest time for which a subscription did not run, until it started again.
+	LongestGapSeconds float64 `json:"longest_gap_seconds"`
+
+	// Moves How often a subscription was granted again, retries included.
+	Moves int `json:"moves"`
+
+	// Verdict `progressing`, `paused` or `failing` while it lasts. Then `complete`, `failing`, or `abandoned` if it was undone
+	// or replaced without failing. More may be added.
+	Verdict string `json:"verdict"`
+
+	// Version The new version; null if its workers have no such label.
+	Version *string `json:"version"`
 }
 
 // RolloutVersion defines model for RolloutVersion.
@@ -2844,6 +2912,12 @@ type PutWorkloadParams struct {
 	DryRun *bool `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 }
 
+// GetExplanationParams defines parameters for GetExplanation.
+type GetExplanationParams struct {
+	// Subscription The subscription to explain. Without it, the answer says why balancing waits.
+	Subscription *string `form:"subscription,omitempty" json:"subscription,omitempty"`
+}
+
 // ListMembersParams defines parameters for ListMembers.
 type ListMembersParams struct {
 	// Prefix Only the names that begin with this.
@@ -2867,7 +2941,7 @@ type GetOwnersParams struct {
 
 // GetRolloutParams defines parameters for GetRollout.
 type GetRolloutParams struct {
-	// Version The version to judge. The default is the one whose workers started last. A pipeline should name its version, or it can read `complete` before the first new worker has joined.
+	// Version The version to judge. The default is that of the group's rollout, or else the one whose workers started last. A pipeline should name its version, or it can read `complete` before the first new worker has joined.
 	Version *string `form:"version,omitempty" json:"version,omitempty"`
 }
 
@@ -3180,6 +3254,9 @@ type ServerInterface interface {
 	// PutWorkload Declare what should run
 	// (PUT /v1/workloads/{group})
 	PutWorkload(ctx echo.Context, group GroupPath, params PutWorkloadParams) error
+	// GetExplanation Explain a placement, or balancing
+	// (GET /v1/workloads/{group}/explanation)
+	GetExplanation(ctx echo.Context, group GroupPath, params GetExplanationParams) error
 	// ListMembers List a group's members, with their configs
 	// (GET /v1/workloads/{group}/members)
 	ListMembers(ctx echo.Context, group GroupPath, params ListMembersParams) error
@@ -3201,6 +3278,9 @@ type ServerInterface interface {
 	// GetRollout Judge a rollout
 	// (GET /v1/workloads/{group}/rollout)
 	GetRollout(ctx echo.Context, group GroupPath, params GetRolloutParams) error
+	// ListRollouts List a group's rollouts
+	// (GET /v1/workloads/{group}/rollouts)
+	ListRollouts(ctx echo.Context, group GroupPath) error
 	// ListPlacements List a workload's subscriptions, with their owners
 	// (GET /v1/workloads/{group}/subscriptions)
 	ListPlacements(ctx echo.Context, group GroupPath, params ListPlacementsParams) error
@@ -4731,6 +4811,31 @@ func (w *ServerInterfaceWrapper) PutWorkload(ctx echo.Context) error {
 	return err
 }
 
+// GetExplanation converts echo context to params.
+func (w *ServerInterfaceWrapper) GetExplanation(ctx echo.Context) error {
+	var err error
+	// ------------- Path parameter "group" -------------
+	var group GroupPath
+
+	err = runtime.BindStyledParameterWithOptions("simple", "group", ctx.Param("group"), &group, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: ctx.Request().URL.RawPath == ""})
+	if err != nil {
+		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter group: %s", err))
+	}
+
+	// Parameter object where we will unmarshal all parameters from the context
+	var params GetExplanationParams
+	// ------------- Optional query parameter "subscription" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "subscription", ctx.QueryParams(), &params.Subscription, runtime.BindQueryParameterOptions{Type: "string", Format: ""})
+	if err != nil {
+		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter subscription: %s", err))
+	}
+
+	// Invoke the callback with all the unmarshaled arguments
+	err = w.Handler.GetExplanation(ctx, group, params)
+	return err
+}
+
 // ListMembers converts echo context to params.
 func (w *ServerInterfaceWrapper) ListMembers(ctx echo.Context) error {
 	var err error
@@ -4888,6 +4993,22 @@ func (w *ServerInterfaceWrapper) GetRollout(ctx echo.Context) error {
 
 	// Invoke the callback with all the unmarshaled arguments
 	err = w.Handler.GetRollout(ctx, group, params)
+	return err
+}
+
+// ListRollouts converts echo context to params.
+func (w *ServerInterfaceWrapper) ListRollouts(ctx echo.Context) error {
+	var err error
+	// ------------- Path parameter "group" -------------
+	var group GroupPath
+
+	err = runtime.BindStyledParameterWithOptions("simple", "group", ctx.Param("group"), &group, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: ctx.Request().URL.RawPath == ""})
+	if err != nil {
+		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter group: %s", err))
+	}
+
+	// Invoke the callback with all the unmarshaled arguments
+	err = w.Handler.ListRollouts(ctx, group)
 	return err
 }
 
@@ -5170,6 +5291,8 @@ func RegisterHandlersWithOptions(router EchoRouter, si ServerInterface, options 
 	router.GET(options.BaseURL+"/v1/workloads/:group", wrapper.GetWorkload, options.OperationMiddlewares["getWorkload"]...)
 	router.PUT(options.BaseURL+"/v1/workloads/:group", wrapper.PutWorkload, options.OperationMiddlewares["putWorkload"]...)
 	router.GET(options.BaseURL+"/v1/workloads/:group/rollout", wrapper.GetRollout, options.OperationMiddlewares["getRollout"]...)
+	router.GET(options.BaseURL+"/v1/workloads/:group/rollouts", wrapper.ListRollouts, options.OperationMiddlewares["listRollouts"]...)
+	router.GET(options.BaseURL+"/v1/workloads/:group/explanation", wrapper.GetExplanation, options.OperationMiddlewares["getExplanation"]...)
 	router.POST(options.BaseURL+"/v1/workloads/:group/pause", wrapper.PauseSubscriptions, options.OperationMiddlewares["pauseSubscriptions"]...)
 	router.POST(options.BaseURL+"/v1/workloads/:group/resume", wrapper.ResumeSubscriptions, options.OperationMiddlewares["resumeSubscriptions"]...)
 	router.POST(options.BaseURL+"/v1/workloads/:group/retry", wrapper.RetrySubscriptions, options.OperationMiddlewares["retrySubscriptions"]...)
@@ -15507,6 +15630,150 @@ func (response PutWorkload503ApplicationProblemPlusJSONResponse) VisitPutWorkloa
 	return err
 }
 
+type GetExplanationRequestObject struct {
+	Group  GroupPath `json:"group"`
+	Params GetExplanationParams
+}
+
+type GetExplanationResponseObject interface {
+	VisitGetExplanationResponse(w http.ResponseWriter) error
+}
+
+type GetExplanation200JSONResponse Explanation
+
+func (response GetExplanation200JSONResponse) VisitGetExplanationResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/json")
+	w.WriteHeader(200)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type GetExplanation400ApplicationProblemPlusJSONResponse struct {
+	BadRequestApplicationProblemPlusJSONResponse
+}
+
+func (response GetExplanation400ApplicationProblemPlusJSONResponse) VisitGetExplanationResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(400)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type GetExplanation401ApplicationProblemPlusJSONResponse struct {
+	UnauthorizedApplicationProblemPlusJSONResponse
+}
+
+func (response GetExplanation401ApplicationProblemPlusJSONResponse) VisitGetExplanationResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response.Body); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	if response.Headers.WWWAuthenticate != nil {
+		w.Header().Set("WWW-Authenticate", fmt.Sprint(*response.Headers.WWWAuthenticate))
+	}
+	w.WriteHeader(401)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type GetExplanation403ApplicationProblemPlusJSONResponse struct {
+	ForbiddenApplicationProblemPlusJSONResponse
+}
+
+func (response GetExplanation403ApplicationProblemPlusJSONResponse) VisitGetExplanationResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(403)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type GetExplanation404ApplicationProblemPlusJSONResponse struct {
+	NotFoundApplicationProblemPlusJSONResponse
+}
+
+func (response GetExplanation404ApplicationProblemPlusJSONResponse) VisitGetExplanationResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(404)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type GetExplanation429ApplicationProblemPlusJSONResponse struct {
+	LimitedApplicationProblemPlusJSONResponse
+}
+
+func (response GetExplanation429ApplicationProblemPlusJSONResponse) VisitGetExplanationResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response.Body); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	if response.Headers.RetryAfter != nil {
+		w.Header().Set("Retry-After", fmt.Sprint(*response.Headers.RetryAfter))
+	}
+	w.WriteHeader(429)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type GetExplanation500ApplicationProblemPlusJSONResponse struct {
+	InternalApplicationProblemPlusJSONResponse
+}
+
+func (response GetExplanation500ApplicationProblemPlusJSONResponse) VisitGetExplanationResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(500)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type GetExplanation503ApplicationProblemPlusJSONResponse struct {
+	UnavailableApplicationProblemPlusJSONResponse
+}
+
+func (response GetExplanation503ApplicationProblemPlusJSONResponse) VisitGetExplanationResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response.Body); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	if response.Headers.RetryAfter != nil {
+		w.Header().Set("Retry-After", fmt.Sprint(*response.Headers.RetryAfter))
+	}
+	w.WriteHeader(503)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
 type ListMembersRequestObject struct {
 	Group  GroupPath `json:"group"`
 	Params ListMembersParams
@@ -16693,6 +16960,149 @@ type GetRollout503ApplicationProblemPlusJSONResponse struct {
 }
 
 func (response GetRollout503ApplicationProblemPlusJSONResponse) VisitGetRolloutResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response.Body); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	if response.Headers.RetryAfter != nil {
+		w.Header().Set("Retry-After", fmt.Sprint(*response.Headers.RetryAfter))
+	}
+	w.WriteHeader(503)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type ListRolloutsRequestObject struct {
+	Group GroupPath `json:"group"`
+}
+
+type ListRolloutsResponseObject interface {
+	VisitListRolloutsResponse(w http.ResponseWriter) error
+}
+
+type ListRollouts200JSONResponse RolloutHistory
+
+func (response ListRollouts200JSONResponse) VisitListRolloutsResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/json")
+	w.WriteHeader(200)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type ListRollouts400ApplicationProblemPlusJSONResponse struct {
+	BadRequestApplicationProblemPlusJSONResponse
+}
+
+func (response ListRollouts400ApplicationProblemPlusJSONResponse) VisitListRolloutsResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(400)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type ListRollouts401ApplicationProblemPlusJSONResponse struct {
+	UnauthorizedApplicationProblemPlusJSONResponse
+}
+
+func (response ListRollouts401ApplicationProblemPlusJSONResponse) VisitListRolloutsResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response.Body); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	if response.Headers.WWWAuthenticate != nil {
+		w.Header().Set("WWW-Authenticate", fmt.Sprint(*response.Headers.WWWAuthenticate))
+	}
+	w.WriteHeader(401)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type ListRollouts403ApplicationProblemPlusJSONResponse struct {
+	ForbiddenApplicationProblemPlusJSONResponse
+}
+
+func (response ListRollouts403ApplicationProblemPlusJSONResponse) VisitListRolloutsResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(403)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type ListRollouts404ApplicationProblemPlusJSONResponse struct {
+	NotFoundApplicationProblemPlusJSONResponse
+}
+
+func (response ListRollouts404ApplicationProblemPlusJSONResponse) VisitListRolloutsResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(404)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type ListRollouts429ApplicationProblemPlusJSONResponse struct {
+	LimitedApplicationProblemPlusJSONResponse
+}
+
+func (response ListRollouts429ApplicationProblemPlusJSONResponse) VisitListRolloutsResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response.Body); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	if response.Headers.RetryAfter != nil {
+		w.Header().Set("Retry-After", fmt.Sprint(*response.Headers.RetryAfter))
+	}
+	w.WriteHeader(429)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type ListRollouts500ApplicationProblemPlusJSONResponse struct {
+	InternalApplicationProblemPlusJSONResponse
+}
+
+func (response ListRollouts500ApplicationProblemPlusJSONResponse) VisitListRolloutsResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(500)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type ListRollouts503ApplicationProblemPlusJSONResponse struct {
+	UnavailableApplicationProblemPlusJSONResponse
+}
+
+func (response ListRollouts503ApplicationProblemPlusJSONResponse) VisitListRolloutsResponse(w http.ResponseWriter) error {
 
 	var buf bytes.Buffer
 	if err := json.NewEncoder(&buf).Encode(response.Body); err != nil {
@@ -18446,6 +18856,9 @@ type StrictServerInterface interface {
 	// PutWorkload Declare what should run
 	// (PUT /v1/workloads/{group})
 	PutWorkload(ctx context.Context, request PutWorkloadRequestObject) (PutWorkloadResponseObject, error)
+	// GetExplanation Explain a placement, or balancing
+	// (GET /v1/workloads/{group}/explanation)
+	GetExplanation(ctx context.Context, request GetExplanationRequestObject) (GetExplanationResponseObject, error)
 	// ListMembers List a group's members, with their configs
 	// (GET /v1/workloads/{group}/members)
 	ListMembers(ctx context.Context, request ListMembersRequestObject) (ListMembersResponseObject, error)
@@ -18467,6 +18880,9 @@ type StrictServerInterface interface {
 	// GetRollout Judge a rollout
 	// (GET /v1/workloads/{group}/rollout)
 	GetRollout(ctx context.Context, request GetRolloutRequestObject) (GetRolloutResponseObject, error)
+	// ListRollouts List a group's rollouts
+	// (GET /v1/workloads/{group}/rollouts)
+	ListRollouts(ctx context.Context, request ListRolloutsRequestObject) (ListRolloutsResponseObject, error)
 	// ListPlacements List a workload's subscriptions, with their owners
 	// (GET /v1/workloads/{group}/subscriptions)
 	ListPlacements(ctx context.Context, request ListPlacementsRequestObject) (ListPlacementsResponseObject, error)
@@ -20580,6 +20996,32 @@ func (sh *strictHandler) PutWorkload(ctx echo.Context, group GroupPath, params P
 	return nil
 }
 
+// GetExplanation operation middleware
+func (sh *strictHandler) GetExplanation(ctx echo.Context, group GroupPath, params GetExplanationParams) error {
+	var request GetExplanationRequestObject
+
+	request.Group = group
+	request.Params = params
+
+	handler := func(ctx echo.Context, request interface{}) (interface{}, error) {
+		return sh.ssi.GetExplanation(ctx.Request().Context(), request.(GetExplanationRequestObject))
+	}
+	for _, middleware := range sh.middlewares {
+		handler = middleware(handler, "GetExplanation")
+	}
+
+	response, err := handler(ctx, request)
+
+	if err != nil {
+		return err
+	} else if validResponse, ok := response.(GetExplanationResponseObject); ok {
+		return validResponse.VisitGetExplanationResponse(ctx.Response())
+	} else if response != nil {
+		return fmt.Errorf("unexpected response type: %T", response)
+	}
+	return nil
+}
+
 // ListMembers operation middleware
 func (sh *strictHandler) ListMembers(ctx echo.Context, group GroupPath, params ListMembersParams) error {
 	var request ListMembersRequestObject
@@ -20844,6 +21286,31 @@ func (sh *strictHandler) GetRollout(ctx echo.Context, group GroupPath, params Ge
 		return err
 	} else if validResponse, ok := response.(GetRolloutResponseObject); ok {
 		return validResponse.VisitGetRolloutResponse(ctx.Response())
+	} else if response != nil {
+		return fmt.Errorf("unexpected response type: %T", response)
+	}
+	return nil
+}
+
+// ListRollouts operation middleware
+func (sh *strictHandler) ListRollouts(ctx echo.Context, group GroupPath) error {
+	var request ListRolloutsRequestObject
+
+	request.Group = group
+
+	handler := func(ctx echo.Context, request interface{}) (interface{}, error) {
+		return sh.ssi.ListRollouts(ctx.Request().Context(), request.(ListRolloutsRequestObject))
+	}
+	for _, middleware := range sh.middlewares {
+		handler = middleware(handler, "ListRollouts")
+	}
+
+	response, err := handler(ctx, request)
+
+	if err != nil {
+		return err
+	} else if validResponse, ok := response.(ListRolloutsResponseObject); ok {
+		return validResponse.VisitListRolloutsResponse(ctx.Response())
 	} else if response != nil {
 		return fmt.Errorf("unexpected response type: %T", response)
 	}

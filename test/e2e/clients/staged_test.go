@@ -4,6 +4,7 @@ package clients_test
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"io"
 	"log"
@@ -15,6 +16,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -26,6 +28,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/coordsvc/coordsvc/client"
 	"github.com/coordsvc/coordsvc/client/rest"
 	"github.com/coordsvc/coordsvc/test/program"
 )
@@ -63,6 +66,7 @@ func startStaged(t *testing.T, args []string) *stagedWorker {
 	w := &stagedWorker{fleet: &fleet{t: t, server: serve(t, briefly)}, orders: filepath.Join(t.TempDir(), "orders")}
 	w.order("wait")
 	w.call("PUT", "/v1/workloads/default", `{"subscriptions":["s"],"report_within_seconds":3}`, new(any))
+	w.keepOldWorker()
 	cmd := exec.CommandContext(t.Context(), args[0], args[1:]...)
 	cmd.Env = append(os.Environ(), "COORDSVC_SERVER="+w.tap(), "ORDERS="+w.orders)
 	cmd.Stdout = w
@@ -75,6 +79,20 @@ func startStaged(t *testing.T, args []string) *stagedWorker {
 		t.Log(w.last(`(?s)(.+)`))
 	})
 	return w
+}
+
+// keepOldWorker sends the heartbeats of another version that does not offer "s". A worker is unready only in a rollout.
+func (w *stagedWorker) keepOldWorker() {
+	old, err := client.Start(context.WithoutCancel(w.t.Context()), client.Options{
+		Servers: []string{w.server}, InstanceID: "old", Labels: map[string]string{"version": "old"},
+		Handlers: map[string]client.Handler{"other": func(ctx context.Context, _ *client.Share) error {
+			<-ctx.Done()
+			return nil
+		}},
+	})
+	require.NoError(w.t, err)
+	w.t.Cleanup(func() { old.Abandon(); <-old.Done() })
+	w.until("the old worker has joined", old.Ready)
 }
 
 // tap returns the URL of a proxy that reads the worker's requests.
@@ -140,7 +158,7 @@ func TestEveryClientStagesItsStartCountsItsReportsAndTurnsUnready(t *testing.T) 
 			w.until("a heartbeat has followed", func() bool {
 				var peers rest.PeerList
 				w.call("GET", "/v1/peers", "", &peers)
-				return peers.Items[0].LastSeen.After(started)
+				return !slices.ContainsFunc(peers.Items, func(p rest.Peer) bool { return !p.LastSeen.After(started) })
 			})
 			p := w.placement()
 			assert.Equal(t, "starting", p.Phase)

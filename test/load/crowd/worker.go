@@ -23,6 +23,8 @@ type Worker struct {
 	Tally    *Tally
 	// Answered counts the answers to the requests of all workers that share it.
 	Answered *atomic.Int64
+	// Failing, if set and true, makes every subscription fail at once.
+	Failing *atomic.Bool
 }
 
 type identity struct {
@@ -34,7 +36,7 @@ type identity struct {
 type heartbeat struct {
 	identity
 	CanServe      []string          `json:"can_serve"`
-	Cannot        struct{}          `json:"cannot"`
+	Cannot        map[string]string `json:"cannot"`
 	Capacity      int               `json:"capacity"`
 	Follows       int64             `json:"follows"`
 	Labels        map[string]string `json:"labels"`
@@ -95,6 +97,14 @@ func (w *Worker) follow(hb *heartbeat, r *reply) {
 		listed[i] = grant.Subscription
 	}
 	slices.Sort(listed)
+	hb.Cannot = nil
+	if w.Failing != nil && w.Failing.Load() {
+		hb.Cannot = map[string]string{}
+		for _, name := range listed {
+			hb.Cannot[name] = "the database is away"
+		}
+		listed = nil
+	}
 	for _, name := range hb.Subscriptions {
 		if _, kept := slices.BinarySearch(listed, name); !kept {
 			w.Tally.Stop(name)

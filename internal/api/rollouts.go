@@ -1,0 +1,45 @@
+package api
+
+import (
+	"context"
+	"strings"
+
+	"github.com/coordsvc/coordsvc/internal/api/apigen"
+	"github.com/coordsvc/coordsvc/internal/query"
+	"github.com/coordsvc/coordsvc/internal/wire"
+)
+
+func (h *handlers) GetRollout(
+	_ context.Context, r apigen.GetRolloutRequestObject,
+) (apigen.GetRolloutResponseObject, error) {
+	report, err := h.reader.JudgeRollout(r.Group, strings.TrimSpace(wire.Value(r.Params.Version)))
+	out := apigen.GetRollout200JSONResponse{
+		Group: r.Group, Verdict: string(report.Verdict), LongestGapSeconds: report.LongestGap.Seconds(),
+		Versions: each(report.Versions, rolloutVersion), Counts: workloadCounts(report.Counts),
+	}
+	if n := len(out.Versions); n > 0 {
+		out.Version = out.Versions[n-1].Version
+	}
+	return out, err
+}
+
+func rolloutVersion(v query.VersionReport) apigen.RolloutVersion {
+	return apigen.RolloutVersion{
+		Version: orNull(v.Name), Workers: v.Workers, Subscriptions: v.Subscriptions, BadRuns: v.BadRuns,
+		Stalled: v.Stalled, Failing: orEmpty(v.Failing),
+	}
+}
+
+func (h *handlers) ListRollouts(
+	_ context.Context, r apigen.ListRolloutsRequestObject,
+) (apigen.ListRolloutsResponseObject, error) {
+	records, err := h.reader.Rollouts(r.Group)
+	return apigen.ListRollouts200JSONResponse{Rollouts: each(records, rolloutRecord)}, err
+}
+
+func rolloutRecord(r query.RolloutRecord) apigen.RolloutRecord {
+	return apigen.RolloutRecord{
+		Version: orNull(r.Version), From: orEmpty(r.From), BeganAt: shown(r.BeganAt), EndedAt: timeOrNull(r.EndedAt),
+		Verdict: string(r.Verdict), Moves: r.Moves, LongestGapSeconds: r.LongestGap.Seconds(),
+	}
+}

@@ -1,0 +1,71 @@
+package choice
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// Standing is the result of a choice for one worker.
+type Standing struct {
+	Worker *state.Peer
+	// Objection continues a sentence that begins with the worker. It is "" for the best worker. In a choice for the whole
+	// group, it is "" for each worker that can get work.
+	Objection string
+	// Forbids is false if the worker would get the work in the absence of a better one.
+	Forbids bool
+	// Until is when the objection lapses by time alone, or zero.
+	Until time.Time
+}
+
+// tie is no row of the table, because it has no cost of its own.
+var tie = objection{words: "is as good, but its id sorts later"}
+
+// against returns the objection that puts a worker behind the best one.
+func (j *judgement) against(best *judgement) *objection {
+	if j.veto != nil {
+		return j.veto
+	}
+	for i := range objections {
+		if j.costs[i] > best.costs[i] {
+			return &objections[i]
+		}
+	}
+	return &tie
+}
+
+// Explain judges every worker of the group that has not left, in the order of the choice.
+func (c *Choice) Explain() []Standing {
+	var all []judgement
+	for _, p := range c.Peers.All(c.group) {
+		if p.Placed() || p.Worker != nil && p.Status == model.StatusStale {
+			all = append(all, c.judge(p))
+		}
+	}
+	slices.SortFunc(all, func(a, b judgement) int { return cmp.Or(a.class()-b.class(), a.compare(&b)) })
+	standings := make([]Standing, len(all))
+	for i := range all {
+		j := &all[i]
+		standings[i] = Standing{Worker: j.worker, Forbids: j.veto != nil}
+		if j.veto != nil || i > 0 && c.x != nil {
+			o := j.against(&all[0])
+			standings[i].Objection = o.say(c, j.worker)
+			standings[i].Until = o.end(c, j.worker)
+		}
+	}
+	return standings
+}
+
+// class sorts the allowed workers first, and those that are gone last.
+func (j *judgement) class() int {
+	switch {
+	case j.veto == nil:
+		return 0
+	case !j.worker.Gone():
+		return 1
+	}
+	return 2
+}

@@ -1,0 +1,56 @@
+package query
+
+import (
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules"
+)
+
+// Explanation says why a subscription is where it is, or why balancing moves nothing in a group.
+type Explanation struct {
+	Summary string
+	// Workers has the first of all WorkerCount workers, in the order in which they would get the work.
+	Workers     []Candidate
+	WorkerCount int
+	Next        []Step
+}
+
+// Step is something that will happen.
+type Step = rules.Step
+
+// Candidate is one worker in an Explanation: see choice.Standing.
+type Candidate struct {
+	ID, Version   string
+	Subscriptions int
+	Objection     string
+	Forbids       bool
+	Until         time.Time
+}
+
+const maxCandidates = 100
+
+// Explain runs the rules again for a subscription, or for the balancing of its group if k.Subscription is "".
+func (rd *Reader) Explain(k model.SubscriptionKey) (Explanation, error) {
+	if _, err := rd.Workload(k.Group); err != nil {
+		return Explanation{}, err
+	}
+	v := rd.view()
+	d := rd.scratch(v)
+	d.QuietUntil = rd.monitor.GraceUntil(d.Now)
+	var e rules.Explanation
+	var err error
+	if k.Subscription == "" {
+		e = rules.ExplainBalance(d, k.Group)
+	} else {
+		e, err = rd.rules.Explain(d, k)
+	}
+	out := Explanation{Summary: e.Summary, WorkerCount: len(e.Workers), Next: e.Next}
+	for _, s := range e.Workers[:min(len(e.Workers), maxCandidates)] {
+		out.Workers = append(out.Workers, Candidate{
+			ID: s.Worker.ID, Version: s.Worker.Version(), Subscriptions: v.Placements.Count(k.Group, s.Worker.ID),
+			Objection: s.Objection, Forbids: s.Forbids, Until: s.Until,
+		})
+	}
+	return out, err
+}
