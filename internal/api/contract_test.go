@@ -115,6 +115,7 @@ func TestTourOfEveryOperation(t *testing.T) {
 	tourInterventions(h)
 	tourEnds(h)
 	tourAudit(h)
+	tourRollouts(h)
 	for _, item := range h.contract.doc.Paths.Map() {
 		for _, op := range item.Operations() {
 			assert.True(t, h.contract.answered[op.OperationID], "%s was not shown to work", op.OperationID)

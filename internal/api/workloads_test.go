@@ -50,17 +50,6 @@ func tourWorkloads(h *harness) {
 	assert.Equal(t, "The loads are even enough.", explanation.Summary)
 	h.want(404, "GET", path+"/explanation?subscription=typo", nil)
 
-	h.want(200, "POST", "/v1/heartbeats", map[string]any{
-		"group": beat["group"], "instance_id": "canary", "incarnation": "1", "can_serve": []string{"none-{..}"},
-		"labels": map[string]string{"version": "v2"},
-	})
-	var history apigen.RolloutHistory
-	h.want(200, "GET", path+"/rollouts", nil).decode(t, &history)
-	require.Len(t, history.Rollouts, 1)
-	assert.Equal(t, "v2", *history.Rollouts[0].Version)
-	assert.Equal(t, "progressing", history.Rollouts[0].Verdict)
-	h.want(404, "GET", "/v1/workloads/typo/rollouts", nil)
-
 	var p apigen.Placement
 	h.want(200, "GET", path+"/subscriptions/a%2Fb", nil).decode(t, &p)
 	require.Len(t, *p.Runs, 1)
@@ -150,6 +139,22 @@ func TestListEvents_FiltersBySubscriptionAndTime(t *testing.T) {
 		assert.Equal(t, want, list.Total, filter)
 	}
 	assert.Contains(t, h.want(422, "GET", "/v1/events?since=yesterday", nil).problem(t).Detail, "/since")
+}
+
+func tourRollouts(h *harness) {
+	for _, version := range []string{"v1", "v2"} {
+		h.want(200, "POST", "/v1/heartbeats", map[string]any{
+			"group": "rolling", "instance_id": version, "incarnation": "1", "can_serve": []string{"s"},
+			"labels": map[string]string{"version": version},
+		})
+	}
+	var history apigen.RolloutHistory
+	h.want(200, "GET", "/v1/workloads/rolling/rollouts", nil).decode(h.t, &history)
+	require.Len(h.t, history.Rollouts, 1)
+	assert.Equal(h.t, "v2", *history.Rollouts[0].Version)
+	assert.Equal(h.t, []string{"v1"}, history.Rollouts[0].From)
+	assert.Equal(h.t, "progressing", history.Rollouts[0].Verdict)
+	h.want(404, "GET", "/v1/workloads/typo/rollouts", nil)
 }
 
 func tourRemedies(h *harness, path string) {

@@ -13,9 +13,9 @@ const (
 	// An elective move is a setback if its run ends badly within experimentFor. The count lapses after setbacksFor.
 	experimentFor = 10 * time.Minute
 	setbacksFor   = time.Hour
-	// Balancing waits for afterDrain, because another drain often follows. While versions are mixed, it waits for
-	// BetweenSteps of the rollout after each join or drain.
-	afterDrain   = 30 * time.Second
+	// Balancing waits for afterDrain, because another drain often follows.
+	afterDrain = 30 * time.Second
+	// BetweenSteps is the longest time between the joins and drains of one rollout.
 	BetweenSteps = 2 * time.Minute
 )
 

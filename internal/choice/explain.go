@@ -21,9 +21,6 @@ type Standing struct {
 	Until time.Time
 }
 
-// tie is no row of the table, because it has no cost of its own.
-var tie = objection{words: "is as good, but its id sorts later"}
-
 // against returns the objection that puts a worker behind the best one.
 func (j *judgement) against(best *judgement) *objection {
 	if j.veto != nil {
@@ -34,7 +31,7 @@ func (j *judgement) against(best *judgement) *objection {
 			return &objections[i]
 		}
 	}
-	return &tie
+	return &objection{words: "is as good, but its id sorts later"}
 }
 
 // Explain judges every worker of the group that has not left, in the order of the choice.

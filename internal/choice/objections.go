@@ -31,6 +31,8 @@ const (
 )
 
 // objections is the whole policy. Of two rows that rank, the earlier one decides.
+//
+//nolint:gochecknoglobals // it never changes
 var objections = []objection{
 	// What a worker cannot do.
 	{words: "is ", detail: status, ofWorker: true, forbids: always, cost: when(isGone)},

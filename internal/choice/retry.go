@@ -17,7 +17,7 @@ const (
 	longestWait = 5 * time.Minute
 	// SteadyAfter is how long a run must last so that its failure has the first wait again.
 	SteadyAfter = time.Minute
-	// Streaks that began within SameCause of one another probably have one cause.
+	// SameCause is how close together streaks begin if they probably have one cause.
 	SameCause = 30 * time.Second
 	// wakeWithin is how soon a subscription retries after another one with the same cause has recovered.
 	wakeWithin = 5 * time.Second

@@ -62,21 +62,32 @@ func (rd *Reader) JudgeRollout(group, version string) (RolloutReport, error) {
 	}
 	for _, x := range v.Placements.All(group) {
 		report.LongestGap = max(report.LongestGap, longestGap(v, x, since, now))
-		report.countBadRuns(v, x, now.Add(-time.Hour))
+	}
+	counts := badRunsByVersion(v, group, now.Add(-time.Hour))
+	for i := range report.Versions {
+		report.Versions[i].BadRuns = counts[report.Versions[i].Name]
 	}
 	return report, nil
 }
 
-func (r *RolloutReport) countBadRuns(v *state.State, x *state.Placement, since time.Time) {
-	for run := range v.Runs.Newest(x.Group, x.Subscription) {
-		if !run.EndedAt.After(since) {
-			return
-		}
-		i := slices.IndexFunc(r.Versions, func(version VersionReport) bool { return version.Name == run.Version })
-		if i >= 0 && run.End.Bad() {
-			r.Versions[i].BadRuns++
+// badRunsByVersion reads the whole history once, which is much faster than a lookup for each subscription.
+func badRunsByVersion(v *state.State, group string, since time.Time) map[string]int {
+	counts := map[string]int{}
+	pardoned := map[model.Grant]bool{}
+	for _, record := range v.Runs.Backward() {
+		for i := range record.Runs {
+			run := &record.Runs[i]
+			grant := model.Grant{Subscription: run.Subscription, Token: run.Token}
+			switch {
+			case run.Group != group:
+			case run.End == model.RunCutOff:
+				pardoned[grant] = true
+			case run.End.Bad() && run.EndedAt.After(since) && !pardoned[grant]:
+				counts[run.Version]++
+			}
 		}
 	}
+	return counts
 }
 
 // judge returns a report without the figures from the history, which take most of the time.

@@ -103,7 +103,7 @@ func findMoveFrom(d *state.Draft, from *state.Peer, least int) (*state.Placement
 			d.MarkGroupAt(from.Group, works)
 			break
 		}
-		if movable(x) && x.PinnedTo == "" && x.Weight() <= heaviest {
+		if movable(d, x) && x.PinnedTo == "" && x.Weight() <= heaviest {
 			owned = append(owned, x)
 		}
 	}
@@ -116,9 +116,14 @@ func findMoveFrom(d *state.Draft, from *state.Peer, least int) (*state.Placement
 	return nil, nil
 }
 
-// movable reports whether a served subscription may be moved. One with marks has its own moves: see tryNewVersion.
-func movable(x *state.Placement) bool {
-	return x.Preparation == nil && x.PrepareAfter.IsZero() && x.Marks == nil
+
+// movable reports whether a served subscription may be moved. While old workers remain, one with marks has its own
+// moves: see tryNewVersion.
+func movable(d *state.Draft, x *state.Placement) bool {
+	if r := d.Rollouts.Current(x.Group); x.Marks != nil && r != nil && d.Peers.AnyOld(r) {
+		return false
+	}
+	return x.Preparation == nil && x.PrepareAfter.IsZero()
 }
 
 // surplus chooses which of the movable subscriptions to move. It prefers the weight that leaves both workers nearest to

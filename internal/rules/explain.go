@@ -52,33 +52,37 @@ func (r *Rules) Explain(d *state.Draft, k model.SubscriptionKey) (Explanation, e
 	return e, nil
 }
 
-var reasonWords = map[state.Reason]string{
-	"":                "That worker had the least load",
-	state.ForBalance:  "Balancing moved it there",
-	state.ForRoom:     "It moved there to make room for another subscription",
-	state.ForSwap:     "That worker made room for it",
-	state.ForOperator: "An operator moved it there",
-	state.ForTry:      "It moved there to try the new version again",
-	state.ForReturn:   "It waited for the return of that worker",
-	state.ForAdoption: "That worker was running it already",
-	state.ForRestart:  "It was restarted on the worker that had it",
+func reasonWords() map[state.Reason]string {
+	return map[state.Reason]string{
+		"":                "That worker had the least load",
+		state.ForBalance:  "Balancing moved it there",
+		state.ForRoom:     "It moved there to make room for another subscription",
+		state.ForSwap:     "That worker made room for it",
+		state.ForOperator: "An operator moved it there",
+		state.ForTry:      "It moved there to try the new version again",
+		state.ForReturn:   "It waited for the return of that worker",
+		state.ForAdoption: "That worker was running it already",
+		state.ForRestart:  "It was restarted on the worker that had it",
+	}
 }
 
-var obstacleWords = map[string]string{
-	"resting":         "It rests, because it seems to crash its workers.",
-	"awaiting_return": "It waits for the return of its last owner.",
-	"failing":         "It keeps failing, and waits for its next try.",
-	"failed":          "Its last run has failed, and it waits for its next try.",
-	"claimed":         "A peer has claimed it.",
-	"gathering":       "The group is new, and waits for more workers.",
-	"no_room":         "No worker can take it now.",
-	"no_worker":       "No healthy worker offers it.",
+func obstacleWords() map[string]string {
+	return map[string]string{
+		"resting":         "It rests, because it seems to crash its workers.",
+		"awaiting_return": "It waits for the return of its last owner.",
+		"failing":         "It keeps failing, and waits for its next try.",
+		"failed":          "Its last run has failed, and it waits for its next try.",
+		"claimed":         "A peer has claimed it.",
+		"gathering":       "The group is new, and waits for more workers.",
+		"no_room":         "No worker can take it now.",
+		"no_worker":       "No healthy worker offers it.",
+	}
 }
 
 func summaryOf(s *state.State, x *state.Placement) string {
 	switch {
 	case x.Owned():
-		why := reasonWords[x.Reason]
+		why := reasonWords()[x.Reason]
 		if objection, found := x.Reason.Objection(); found {
 			why = "The objection to a worker with less load was that it " + objection
 		}
@@ -90,7 +94,7 @@ func summaryOf(s *state.State, x *state.Placement) string {
 	case len(runnersOf(s, x)) > 0:
 		return "A peer runs it that did not get it from coordsvc."
 	}
-	if words, found := obstacleWords[Obstacle(s, x)]; found {
+	if words, found := obstacleWords()[Obstacle(s, x)]; found {
 		return words
 	}
 	return "It has no owner."

@@ -11,7 +11,8 @@ import (
 // A subscription backs off in two ways:
 //
 //   - If its handler fails or does not start in time, it waits: see choice.RetryWait.
-//   - If its streak has three crashes or more, and it is the only suspect in the last one, it rests: see choice.IsKiller.
+//   - If its streak has three crashes or more, and it is the only suspect in the last one, it may rest: see
+//     choice.IsKiller.
 //
 // The rules compute both delays from stored counters, so they survive a failover. A worker of a version that the streak
 // has not tried ends either delay.

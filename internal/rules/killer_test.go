@@ -33,10 +33,10 @@ func TestCrash_AKillerRestsForUpTo16MinutesAndNeedsNoOperator(t *testing.T) {
 	c := alone(t, "")
 	c.witness("")
 	c.crashes(2)
-	for _, minutes := range []time.Duration{1, 2, 4, 8, 16, 16, 16} {
+	for _, minutes := range []int{1, 2, 4, 8, 16, 16, 16} {
 		require.Equal(t, []string{"s"}, c.list("a"))
 		c.crashes(1)
-		c.wait(minutes*time.Minute - 2)
+		c.wait(time.Duration(minutes)*time.Minute - 2)
 		require.Empty(t, c.list("a"), minutes)
 		c.wait(1)
 	}

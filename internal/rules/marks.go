@@ -125,7 +125,8 @@ func (o *ownership) keepMarks(keep func(at time.Time) bool) {
 	}
 }
 
-// tryNewVersion moves a marked subscription that works on an old version. That run either clears its marks, or adds one.
+// tryNewVersion moves a marked subscription that works on an old version. That run either clears its marks, or adds
+// one.
 func (o *ownership) tryNewVersion() {
 	works := o.Phase == model.PhaseServing && o.Streak == 0 && !o.TriesAgain()
 	if !works || o.PinnedTo != "" || !o.PrepareAfter.IsZero() ||

@@ -161,8 +161,8 @@ func TestNoteOutage_DropsTheRecentMarksOfOtherSubscriptions(t *testing.T) {
 func TestTryNewVersion_WaitsLongerAfterEachMarkOfAFailingVersion(t *testing.T) {
 	t.Parallel()
 	c := badCanary(t)
-	for _, seconds := range []time.Duration{30, 60, 120, 240, 480, 600, 600} {
-		c.wait(seconds*time.Second - state.LeastProof - 1)
+	for _, seconds := range []int{30, 60, 120, 240, 480, 600, 600} {
+		c.wait(time.Duration(seconds)*time.Second - state.LeastProof - 1)
 		require.Equal(t, []string{"s"}, c.list("old"), seconds)
 		c.wait(1)
 		c.settle()

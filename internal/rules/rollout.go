@@ -82,7 +82,8 @@ func rolloutBegunBy(d *state.Draft, c state.FleetChange) *state.Rollout {
 	return nil
 }
 
-// otherVersions returns the versions that a group runs beside that of a joining worker, or else the one that it ran last.
+// otherVersions returns the versions that a group runs beside that of a joining worker, or else the one that it ran
+// last.
 func otherVersions(d *state.Draft, c state.FleetChange) []string {
 	from := slices.Collect(d.Peers.Versions(c.Group))
 	if len(from) == 1 {
@@ -141,7 +142,8 @@ func unrecordedRollout(d *state.Draft, group string) *state.Rollout {
 	if r := d.Rollouts.Newest(group); r != nil && !later(r.BeganAt, r.EndedAt).Before(f.MixedSince) {
 		return nil
 	}
-	from := slices.DeleteFunc(slices.Collect(d.Peers.Versions(group)), func(v string) bool { return v == f.NewestVersion })
+	from := slices.Collect(d.Peers.Versions(group))
+	from = slices.DeleteFunc(from, func(v string) bool { return v == f.NewestVersion })
 	from = from[:min(len(from), maxFrom)]
 	return &state.Rollout{Group: group, NewVersion: state.NewVersion{Version: f.NewestVersion}, From: from}
 }

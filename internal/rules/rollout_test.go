@@ -30,11 +30,13 @@ func TestFollowRollout_BeginsAndEnds(t *testing.T) {
 		play func(*crew)
 		want []string
 	}{
-		"the first version":       {func(c *crew) { c.joinAs("v1", "b", "s") }, nil},
-		"a restart":               {func(c *crew) { c.vanish("a"); c.joinAs("v1", "b", "s") }, nil},
-		"a canary":                {func(c *crew) { surge(c); c.wait(time.Hour) }, []string{running}},
-		"a surge":                 {func(c *crew) { surge(c); c.finish("a"); work(c) }, []string{complete}},
-		"its run is too young":    {func(c *crew) { surge(c); c.finish("a"); c.settle(); c.wait(state.LeastProof - 1) }, []string{running}},
+		"the first version": {func(c *crew) { c.joinAs("v1", "b", "s") }, nil},
+		"a restart":         {func(c *crew) { c.vanish("a"); c.joinAs("v1", "b", "s") }, nil},
+		"a canary":          {func(c *crew) { surge(c); c.wait(time.Hour) }, []string{running}},
+		"a surge":           {func(c *crew) { surge(c); c.finish("a"); work(c) }, []string{complete}},
+		"its run is too young": {
+			func(c *crew) { surge(c); c.finish("a"); c.settle(); c.wait(state.LeastProof - 1) }, []string{running},
+		},
 		"stop, then start":        {func(c *crew) { c.finish("a"); surge(c); work(c) }, []string{complete}},
 		"under the same id":       {func(c *crew) { c.joinAs("v2", "a", "s"); work(c) }, []string{complete}},
 		"blue stands by":          {func(c *crew) { surge(c); c.cordon("a"); work(c) }, []string{complete}},
@@ -61,12 +63,16 @@ func TestFollowRollout_WithoutLabelsAJoinAndADrainAreOne(t *testing.T) {
 		play func(*crew)
 		want []string
 	}{
-		"a join":             {func(c *crew) { c.join("c", "s") }, nil},
-		"and a drain":        {func(c *crew) { c.join("c", "s"); c.wait(2 * time.Minute); c.finish("a") }, []string{"[] to : "}},
+		"a join": {func(c *crew) { c.join("c", "s") }, nil},
+		"and a drain": {
+			func(c *crew) { c.join("c", "s"); c.wait(2 * time.Minute); c.finish("a") }, []string{"[] to : "},
+		},
 		"and a late drain":   {func(c *crew) { c.join("c", "s"); c.wait(2*time.Minute + 1); c.finish("a") }, nil},
 		"and its own drain":  {func(c *crew) { c.join("c", "s"); c.finish("c") }, nil},
 		"a drain and a join": {func(c *crew) { c.finish("a"); c.join("c", "s") }, []string{"[] to : "}},
-		"and no more":        {func(c *crew) { c.finish("b"); c.join("c", "s"); c.wait(2 * time.Minute) }, []string{"[] to : complete"}},
+		"and no more": {
+			func(c *crew) { c.finish("b"); c.join("c", "s"); c.wait(2 * time.Minute) }, []string{"[] to : complete"},
+		},
 	} {
 		c := serving2(t, nil)
 		tc.play(c)

@@ -91,7 +91,7 @@ func displace(d *state.Draft, full *state.Peer) bool {
 	pinnedLast := func(a, b *state.Placement) int { return cmp.Compare(a.PinnedTo, b.PinnedTo) }
 	slices.SortStableFunc(owned, pinnedLast)
 	for _, x := range owned {
-		if !movable(x) {
+		if !movable(d, x) {
 			continue
 		}
 		if to := bestInGroup(d, x, choice.ToMakeRoom); to != nil {

@@ -81,8 +81,8 @@ func forgetRuns(d *state.Draft) {
 	}
 }
 
-// After reportedRuns bad runs in a row, a subscription is in at most one run.failed in each reportEvery. The history and
-// the metric have every run.
+// After reportedRuns bad runs in a row, a subscription is in at most one run.failed in each reportEvery. The history
+// and the metric have every run.
 const (
 	reportedRuns = 3
 	reportEvery  = time.Minute

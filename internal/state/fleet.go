@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// Fleet tracks how recently a group's workers joined or left. The record exists while the group has workers that let the
-// service place their subscriptions.
+// Fleet tracks how recently a group's workers joined or left. The record exists while the group has workers that let
+// the service place their subscriptions.
 type Fleet struct {
 	Group string `json:"group"`
 	// ChangedAt is when a worker last joined, left or began to drain.

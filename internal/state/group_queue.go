@@ -7,8 +7,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// FleetChange records that a worker joined, left, began to drain, or was cordoned or uncordoned. Before and After are its
-// records, and either may be nil. If both are, a new leader only checks the group.
+// FleetChange records that a worker joined, left, began to drain, or was cordoned or uncordoned. Before and After are
+// its records, and either may be nil. If both are, a new leader only checks the group.
 type FleetChange struct {
 	Group         string
 	Before, After *Peer
@@ -65,8 +65,8 @@ func (d *Draft) DirtyBalance() iter.Seq[string] {
 // MarkGroup queues a group for DirtyBalance.
 func (d *Draft) MarkGroup(group string) { d.dirtyBalance.Insert(group) }
 
-// MarkGroupAt queues a group at a later time, unless that is zero. Only the earliest time is kept, so the rules must ask
-// again at each check. A new leader checks every group.
+// MarkGroupAt queues a group at a later time, unless that is zero. Only the earliest time is kept, so the rules must
+// ask again at each check. A new leader checks every group.
 func (d *Draft) MarkGroupAt(group string, at time.Time) {
 	key := Name(timeKey(at), group)
 	known, found := d.nextCheck.Get(group)

@@ -99,8 +99,8 @@ func (x *Placement) TriesAgain() bool {
 	return x.Marks != nil && x.Phase == model.PhaseServing && x.Marks.Includes(x.Run.Version, x.Run.StartedAt)
 }
 
-// ClearedBy reports whether a heartbeat that lists the subscription clears its marks. A position does not: an old worker
-// may have handled the message on which the new version fails.
+// ClearedBy reports whether a heartbeat that lists the subscription clears its marks. A position does not: an old
+// worker may have handled the message on which the new version fails.
 func (x *Placement) ClearedBy(arrived time.Time) bool {
 	return x.TriesAgain() && arrived.Sub(x.Since) >= x.Marks.Proof
 }

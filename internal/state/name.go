@@ -100,7 +100,8 @@ type lookupKey [256]byte
 // name is Name without an allocation. The result must not be stored, and is valid until the next call.
 func (k *lookupKey) name(parts ...string) string {
 	text := appendParts(k[:0], parts)
-	return unsafe.String(unsafe.SliceData(text), max(0, len(text)-len(sep))) //nolint:gosec // the buffer is not written meanwhile
+	//nolint:gosec // the buffer is not written meanwhile
+	return unsafe.String(unsafe.SliceData(text), max(0, len(text)-len(sep)))
 }
 
 // timeOfKey reads the timeKey with which a key begins.

@@ -57,8 +57,8 @@ func (r *Run) Worked() bool {
 	return !r.ReadyAt.IsZero() && (!r.End.Bad() || r.EndedAt.Sub(r.ReadyAt) >= LeastProof)
 }
 
-// LeavesGap reports whether the time after the run counts as a gap. It does not after a pause, or if the worker was only
-// cut off and worked on.
+// LeavesGap reports whether the time after the run counts as a gap. It does not after a pause, or if the worker was
+// only cut off and worked on.
 func (r *Run) LeavesGap() bool { return r.End != model.RunPaused && r.End != model.RunCutOff }
 
 // CurrentRun returns the run of the placement's owner.

@@ -59,8 +59,8 @@ func (x *Placement) loaded() {
 // StreakRuns returns the bad runs since the subscription last proved itself, the newest last.
 func (x *Placement) StreakRuns() []BadRun { return x.BadRuns[len(x.BadRuns)-x.Streak:] }
 
-// Attempts returns the bad runs that the next choice must avoid: those of the streak, or else the preparations that have
-// failed since the newest grant.
+// Attempts returns the bad runs that the next choice must avoid: those of the streak, or else the preparations that
+// have failed since the newest grant.
 func (x *Placement) Attempts() []BadRun {
 	first := len(x.BadRuns) - x.Streak
 	for x.Streak == 0 && first > 0 && x.BadRuns[first-1].Preparing && x.BadRuns[first-1].Token >= x.Token {

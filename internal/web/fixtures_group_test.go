@@ -68,8 +68,9 @@ func failingCanary() *stage {
 			BeganAt: ago(10 * time.Minute), Moves: 19, LongestGap: 4200 * time.Millisecond,
 		}},
 		{Verdict: query.VerdictComplete, Rollout: state.Rollout{
-			Number: 1, NewVersion: state.NewVersion{Version: "2.14.3"}, From: []string{"2.14.2"}, BeganAt: ago(26 * time.Hour),
-			EndedAt: ago(26*time.Hour - 134*time.Second), End: state.RolloutComplete, Moves: 48, LongestGap: time.Second / 5,
+			Number: 1, NewVersion: state.NewVersion{Version: "2.14.3"}, From: []string{"2.14.2"},
+			BeganAt: ago(26 * time.Hour), EndedAt: ago(26*time.Hour - 134*time.Second), End: state.RolloutComplete,
+			Moves: 48, LongestGap: time.Second / 5,
 		}},
 	}
 	b.Convictions = []state.Run{failed}

@@ -1,20 +1,18 @@
 package web
 
 import (
-	"cmp"
 	"fmt"
 
 	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
-var verdictKeys = map[query.Verdict]string{
-	query.VerdictProgressing: blue, query.VerdictPaused: amber, query.VerdictFailing: amber,
-	query.VerdictComplete: green, query.VerdictAbandoned: grey,
-}
-
 // rolloutHistory lists a group's current and ended rollouts.
 func (p *screen) rolloutHistory(records []query.RolloutRecord) node {
+	keys := map[query.Verdict]string{
+		query.VerdictProgressing: blue, query.VerdictPaused: amber, query.VerdictFailing: amber,
+		query.VerdictComplete: green, query.VerdictAbandoned: grey,
+	}
 	columns := []views.Column{
 		{Name: "Version"},
 		{Name: "Verdict", Width: views.WidthState},
@@ -28,7 +26,7 @@ func (p *screen) rolloutHistory(records []query.RolloutRecord) node {
 			took := pick(r.End == "", p.age(r.BeganAt), nodeOf(length(r.EndedAt.Sub(r.BeganAt))))
 			from := when(len(r.From) > 0, below("after", join(", ", each(r.From, versionName))))
 			return row("rollout-"+decimal(r.Number), all(versionName(r.Version), from),
-				views.Badge(status(cmp.Or(verdictKeys[r.Verdict], grey), capital(string(r.Verdict)))),
+				views.Badge(status(keys[r.Verdict], capital(string(r.Verdict)))),
 				p.clock(r.BeganAt), took, r.Moves, fmt.Sprintf("%.1f s", r.LongestGap.Seconds()))
 		}))
 }

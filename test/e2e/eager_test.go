@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"io"
+	"log"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
@@ -16,8 +17,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// serveEagerly is serve for a test whose workers must both stay healthy and send further heartbeats. The service advises
-// a third of its timeout, so a proxy changes that advice.
+// serveEagerly is serve for a test whose workers must both stay healthy and send further heartbeats. The service
+// advises a third of its timeout, so a proxy changes that advice.
 func serveEagerly(t *testing.T) *service {
 	t.Helper()
 	s := serve(t, t.TempDir())
@@ -26,6 +27,7 @@ func serveEagerly(t *testing.T) *service {
 	proxy := httptest.NewServer(&httputil.ReverseProxy{
 		Rewrite:        func(r *httputil.ProxyRequest) { r.SetURL(target) },
 		ModifyResponse: adviseShortInterval,
+		ErrorLog:       log.New(io.Discard, "", 0), // workers cancel requests when they leave
 	})
 	t.Cleanup(proxy.Close)
 	s.url = proxy.URL
@@ -33,7 +35,7 @@ func serveEagerly(t *testing.T) *service {
 }
 
 func adviseShortInterval(answer *http.Response) error {
-	if !strings.HasSuffix(answer.Request.URL.Path, "/heartbeats") || answer.StatusCode >= http.StatusBadRequest {
+	if !strings.HasPrefix(answer.Request.URL.Path, "/v1/heartbeats") || answer.StatusCode >= http.StatusBadRequest {
 		return nil
 	}
 	defer answer.Body.Close()

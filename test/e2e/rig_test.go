@@ -82,7 +82,6 @@ type service struct {
 // stays healthy.
 const hasty = "--heartbeat-timeout=2s"
 
-
 // serve starts the service on a free port, and waits until it answers. Its peers time out only after an hour.
 func serve(t *testing.T, dir string, args ...string) *service {
 	t.Helper()

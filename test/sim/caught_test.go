@@ -48,7 +48,6 @@ func suitesFor(m mistake) []suite {
 
 var failedTest = regexp.MustCompile(`^ *--- FAIL: (Test\w+)`)
 
-
 // run returns the name of the first test that fails, or "". It does not wait for the other tests, because a mistake can
 // make them loop. A timeout or a failed build shows nothing about a mistake, so it ends the calling test.
 func (s suite) run(t *testing.T, flags ...string) (failed string) {

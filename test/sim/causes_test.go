@@ -19,8 +19,8 @@ type (
 
 var forEver = math.Inf(1)
 
-func fails(after time.Duration) fate   { return fate{model.RunFailed, after * time.Second} }
-func crashes(after time.Duration) fate { return fate{model.RunCrashed, after * time.Second} }
+func fails(after int) fate   { return fate{model.RunFailed, time.Duration(after) * time.Second} }
+func crashes(after int) fate { return fate{model.RunCrashed, time.Duration(after) * time.Second} }
 
 // where gives a fate to the runs that match.
 func where(f fate, matches func(attempt) bool) cause {
@@ -58,7 +58,7 @@ func badMachines(n int, until float64) cause {
 	return where(fails(1), func(a attempt) bool { return a.machine < n && a.now < until })
 }
 
-func poison(after time.Duration) cause {
+func poison(after int) cause {
 	return where(crashes(after), func(a attempt) bool { return a.n == 1 })
 }
 

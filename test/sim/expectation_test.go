@@ -11,6 +11,7 @@ import (
 )
 
 // figures are seconds. They come from a model of the rules in which no request takes time, so each has a tolerance.
+// Where many handovers add up, or a step of a rollout is just missed, the figure allows for that too.
 type figures struct {
 	// ends is when the cause ends. If it is 0, the cause is watched for lasts, or for SIM_MINUTES.
 	ends, lasts float64
@@ -61,6 +62,7 @@ func (e expectation) play(t *testing.T, f *fleet) {
 	}
 	if e.failing > 0 {
 		assert.Positive(t, w.failingAt, "failing")
+		assert.Equal(t, e.ends == 0, f.rollout("").Verdict == query.VerdictFailing, "the verdict at the end")
 		assert.LessOrEqual(t, w.failingAt, tolerated(e.failing), "failing")
 		assert.GreaterOrEqual(t, len(w.on("old")), e.oldLeft, "old workers")
 	} else {

@@ -20,12 +20,16 @@ func (f *fleet) exchange() {
 	for _, p := range f.living() {
 		f.send(p)
 	}
+	idle := false
 	for range 2 {
 		for len(f.letters) > 0 {
 			f.deliver(0)
 		}
-		f.turn()
-		f.turn()
+		for i := 0; i < 2 && !idle; i++ { // further turns without a write would take half of all the time
+			newest := f.store.newest
+			f.turn()
+			idle = f.store.newest == newest && f.realShare == 0
+		}
 		f.collect()
 	}
 	for _, p := range f.living() {

@@ -94,14 +94,14 @@ func TestTroubleAWorkerThatKeepsLosingContactGetsLessWork(t *testing.T) {
 }
 
 func TestTroubleARolloutWithSIGKILLRaisesNoAlarm(t *testing.T) {
-	for _, gap := range []time.Duration{10, 30, 90} {
+	for _, gap := range []time.Duration{10 * time.Second, 30 * time.Second, 90 * time.Second} {
 		scenario(t, 6, 60, defaults, func(t *testing.T, f *fleet) {
 			w := f.watch(trouble{})
 			for _, old := range f.living() {
 				w.join("new")
 				w.play(time.Second)
 				f.kill(old)
-				w.play(gap * time.Second)
+				w.play(gap)
 			}
 			w.play(3 * time.Minute)
 			assert.Empty(t, w.alarms, gap)

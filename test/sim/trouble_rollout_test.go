@@ -102,7 +102,7 @@ func TestTroubleWithABadVersion(t *testing.T) {
 		{
 			"all names fail",
 			trouble{workers: 5, names: 20, scripts: scripts{deployment{}.script}, fate: badVersion(fails(1))},
-			figures{down: 12, failing: 54, oldLeft: 4},
+			figures{down: 24, failing: 54, oldLeft: 4},
 		},
 		{
 			"half of the names fail",
@@ -110,7 +110,7 @@ func TestTroubleWithABadVersion(t *testing.T) {
 				workers: 5, names: 20, scripts: scripts{deployment{}.script},
 				fate: where(fails(1), func(a attempt) bool { return a.version == "new" && a.n%2 == 0 }),
 			},
-			figures{down: 12, failing: 54, oldLeft: 4},
+			figures{down: 24, failing: 54, oldLeft: 4},
 		},
 		{
 			"it crashes with work",
@@ -130,7 +130,7 @@ func TestTroubleWithABadVersion(t *testing.T) {
 			trouble{
 				workers: 5, names: 20, scripts: scripts{deployment{kills: true}.script}, fate: badVersion(fails(1)),
 			},
-			figures{down: 13, failing: 55, oldLeft: 4},
+			figures{down: 26, failing: 55, oldLeft: 4},
 		},
 		{
 			"it fails after 15 s",
@@ -174,7 +174,7 @@ func TestTroubleWithABadVersion(t *testing.T) {
 				workers: 5, names: 20, scripts: scripts{deployment{}.script, joins("old", 100)},
 				fate: badVersion(fails(1)),
 			},
-			figures{lasts: 900, down: 7, failing: 54, oldLeft: 5},
+			figures{lasts: 900, down: 14, failing: 54, oldLeft: 5},
 		},
 		{
 			"pods are ready after 10 s",
@@ -182,7 +182,7 @@ func TestTroubleWithABadVersion(t *testing.T) {
 				workers: 10, names: 40, scripts: scripts{deployment{minReady: 10}.script},
 				fate: badVersion(fails(1)),
 			},
-			figures{lasts: 900, down: 7, failing: 34, oldLeft: 8},
+			figures{lasts: 900, down: 14, failing: 34, oldLeft: 8},
 		},
 		{
 			"all pods are replaced at once",
@@ -197,7 +197,7 @@ func TestTroubleWithABadVersion(t *testing.T) {
 		{
 			"a canary",
 			trouble{workers: 5, names: 24, scripts: scripts{joins("new", 0)}, fate: badVersion(fails(1))},
-			figures{lasts: 900, down: 7, failing: 143, oldLeft: 5},
+			figures{lasts: 900, down: 14, failing: 143, oldLeft: 5},
 		},
 		{
 			"it is repaired",

@@ -153,7 +153,7 @@ func TestTroubleWithMachines(t *testing.T) {
 
 func TestTroubleWithPoison(t *testing.T) {
 	playEach(t, []expectation{
-		{"on a lone worker", trouble{workers: 1, names: 4, sick: 1, fate: poison(1)}, figures{down: 31}},
+		{"on a lone worker", trouble{workers: 1, names: 4, sick: 1, fate: poison(1)}, figures{down: 40}},
 		{"on a lone worker, many names", trouble{workers: 1, names: 64, sick: 1, fate: poison(1)}, figures{down: 79}},
 		{"on three workers", trouble{workers: 3, names: 24, sick: 1, fate: poison(1)}, figures{down: 14}},
 		{"on ten workers", trouble{workers: 10, names: 100, sick: 1, fate: poison(1), newIDs: true}, figures{down: 6}},

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/ranges"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -160,8 +159,7 @@ func (w *watch) measure() {
 	if loads := w.loads(); len(loads) == 0 || loads[len(loads)-1]-loads[0] > 1+w.sick {
 		w.lastUneven = w.now()
 	}
-	newSecond := int(w.before) != int(w.now())
-	if newSecond && w.failingAt == 0 && w.rollout("").Verdict == query.VerdictFailing {
+	if s := w.leaderView(); w.failingAt == 0 && s.Placements.Doubts(s.Rollouts.Current("g"), state.Damning) {
 		w.failingAt = w.now()
 	}
 }

@@ -50,10 +50,16 @@ func isScale(t test) bool {
 	}, t.name)
 }
 
-func isRule(t test) bool { return t.pkg == "./internal/model" || t.pkg == "./internal/rules" }
+const rulePackages = "./internal/rules ./internal/choice ./internal/model"
 
-// canRace is false for the packages whose own code starts no goroutine.
-func canRace(t test) bool { return !isRule(t) && t.pkg != "." && t.pkg != "./test/suite" }
+func isRule(t test) bool { return slices.Contains(strings.Fields(rulePackages), t.pkg) }
+
+// canRace is false for the packages whose own code starts no goroutine. It is also false for the simulation's
+// troubles, which spend hours of virtual time in the rules.
+func canRace(t test) bool {
+	isTrouble := isSimulation(t) && strings.HasPrefix(t.name, "TestTrouble")
+	return !isRule(t) && !isTrouble && t.pkg != "." && t.pkg != "./test/suite"
+}
 
 func isSimulation(t test) bool { return t.pkg == "./test/sim" }
 
@@ -72,7 +78,7 @@ func tiers() []tier {
 	)
 	return []tier{
 		{name: "quick", stages: []stage{
-			{name: "rules", packages: "./internal/rules ./internal/model", takes: isRule, cached: true},
+			{name: "rules", packages: rulePackages, takes: isRule, cached: true},
 			{
 				name: "unit", packages: all, cached: true, env: "SIM_SEEDS=32 SIM_MINUTES=6", flags: "-p 3 -parallel 8",
 				takes: func(t test) bool { return !isRule(t) && !isScale(t) && !t.startsProcesses },
