@@ -80,7 +80,8 @@ func For(s *state.State, now time.Time, x *state.Placement, purpose Purpose) *Ch
 // InGroup begins a choice that asks only which workers can get anything from balancing.
 func InGroup(s *state.State, now time.Time, group string) *Choice {
 	return &Choice{
-		State: s, now: now, group: group, purpose: ToBalance, fleet: s.Fleets.Get(group), rollout: rolloutOf(s, now, group),
+		State: s, now: now, group: group, purpose: ToBalance, fleet: s.Fleets.Get(group),
+		rollout:      rolloutOf(s, now, group),
 		lostSetbacks: s.Peers.LostSetbacks(group, now.Add(-setbacksFor+1)),
 	}
 }

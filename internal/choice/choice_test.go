@@ -112,12 +112,16 @@ func TestBest_FollowsThePreferencesInOrder(t *testing.T) {
 		arrange func(group) *state.Placement
 		want    string
 	}{
-		"the least load":            {func(group) *state.Placement { return free("s1") }, "a"},
-		"a new worker":              {func(g group) *state.Placement { g.edit("a", young); return free("s1") }, "a"},
-		"but not for a retry":       {func(g group) *state.Placement { g.edit("a", young); return g.failed("s1", "b") }, "c"},
+		"the least load": {func(group) *state.Placement { return free("s1") }, "a"},
+		"a new worker":   {func(g group) *state.Placement { g.edit("a", young); return free("s1") }, "a"},
+		"but not for a retry": {
+			func(g group) *state.Placement { g.edit("a", young); return g.failed("s1", "b") }, "c",
+		},
 		"not after a setback":       {func(g group) *state.Placement { g.edit("a", setBack); return free("s1") }, "b"},
 		"not one of the last three": {func(g group) *state.Placement { return g.failed("s1", "a", "b", "c") }, "d"},
-		"but the one before them":   {func(g group) *state.Placement { return g.failed("s1", "a", "b", "b", "b") }, "a"},
+		"but the one before them": {
+			func(g group) *state.Placement { return g.failed("s1", "a", "b", "b", "b") }, "a",
+		},
 		"not the last, at equal load": {func(g group) *state.Placement {
 			g.serve("a", "s9")
 			g.edit("b", young)

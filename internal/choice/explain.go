@@ -12,8 +12,8 @@ import (
 // Standing is the result of a choice for one worker.
 type Standing struct {
 	Worker *state.Peer
-	// Objection continues a sentence that begins with the worker. It is "" for the best worker. In a choice for the whole
-	// group, it is "" for each worker that can get work.
+	// Objection continues a sentence that begins with the worker. It is "" for the best worker. In a choice for the
+	// whole group, it is "" for each worker that can get work.
 	Objection string
 	// Forbids is false if the worker would get the work in the absence of a better one.
 	Forbids bool

@@ -116,7 +116,6 @@ func findMoveFrom(d *state.Draft, from *state.Peer, least int) (*state.Placement
 	return nil, nil
 }
 
-
 // movable reports whether a served subscription may be moved. While old workers remain, one with marks has its own
 // moves: see tryNewVersion.
 func movable(d *state.Draft, x *state.Placement) bool {

@@ -54,7 +54,9 @@ func TestBalance_WaitsUntilTheReceiverIsCalm(t *testing.T) {
 		"of another version": {func(c *crew) { c.joinAs("v2", "b", "s{1..40}") }, 2 * time.Minute},
 		"after a failover":   {func(c *crew) { join(c, "b"); c.wait(time.Second); c.beginTerm() }, 30 * time.Second},
 		"a setback":          {func(c *crew) { join(c, "b"); c.setBack("b") }, time.Minute - time.Second},
-		"two setbacks":       {func(c *crew) { join(c, "b"); c.setBack("b"); c.setBack("b") }, 2*time.Minute - time.Second},
+		"two setbacks": {
+			func(c *crew) { join(c, "b"); c.setBack("b"); c.setBack("b") }, 2*time.Minute - time.Second,
+		},
 		"a lost worker's setback": {func(c *crew) {
 			join(c, "lost")
 			c.setBack("lost")

@@ -35,7 +35,8 @@ func (r *Rules) Explain(d *state.Draft, k model.SubscriptionKey) (Explanation, e
 	}
 	e := Explanation{Summary: summaryOf(&d.State, x), Workers: choose(d, x, purpose).Explain()}
 	if x.Marks != nil {
-		e.Summary += fmt.Sprintf(" Its bad runs on the new version count against the rollout: %d so far.", len(x.Marks.At))
+		e.Summary += fmt.Sprintf(" Its bad runs on the new version count against the rollout: %d so far.",
+			len(x.Marks.At))
 	}
 	o := r.ownershipOf(d, x)
 	o.next = &e.Next

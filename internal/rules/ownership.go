@@ -256,7 +256,7 @@ func (o *ownership) handOver(owner *state.Peer) {
 		o.moveTo(to, "")
 	case to != nil: // it waits after a failed preparation
 	case o.d.AnyOffer(o.Group, o.Subscription) && o.d.Peers.Places(o.Group) > 0,
-		o.waitsUntil(owner.Since.Add(lastWorkerWait), "Its draining owner stops it, although no other worker offers it."):
+		o.waitsUntil(owner.Since.Add(lastWorkerWait), "Its draining owner stops it without a successor."):
 		o.Waiting = true
 	default:
 		o.revoke("", model.RunDrained, "")

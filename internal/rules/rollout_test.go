@@ -37,14 +37,22 @@ func TestFollowRollout_BeginsAndEnds(t *testing.T) {
 		"its run is too young": {
 			func(c *crew) { surge(c); c.finish("a"); c.settle(); c.wait(state.LeastProof - 1) }, []string{running},
 		},
-		"stop, then start":        {func(c *crew) { c.finish("a"); surge(c); work(c) }, []string{complete}},
-		"under the same id":       {func(c *crew) { c.joinAs("v2", "a", "s"); work(c) }, []string{complete}},
-		"blue stands by":          {func(c *crew) { surge(c); c.cordon("a"); work(c) }, []string{complete}},
-		"an old worker joins":     {func(c *crew) { surge(c); c.finish("a"); c.joinAs("v1", "c", "s") }, []string{running}},
-		"an undo":                 {func(c *crew) { surge(c); c.finish("b") }, []string{abandoned}},
-		"a crash":                 {func(c *crew) { surge(c); c.vanish("b"); c.wait(9 * time.Minute) }, []string{running}},
-		"a crash without restart": {func(c *crew) { surge(c); c.vanish("b"); c.wait(10 * time.Minute) }, []string{abandoned}},
-		"a crash, and an undo":    {func(c *crew) { surge(c); c.vanish("b"); c.joinAs("v1", "c", "s") }, []string{abandoned}},
+		"stop, then start":  {func(c *crew) { c.finish("a"); surge(c); work(c) }, []string{complete}},
+		"under the same id": {func(c *crew) { c.joinAs("v2", "a", "s"); work(c) }, []string{complete}},
+		"blue stands by":    {func(c *crew) { surge(c); c.cordon("a"); work(c) }, []string{complete}},
+		"an old worker joins": {
+			func(c *crew) { surge(c); c.finish("a"); c.joinAs("v1", "c", "s") }, []string{running},
+		},
+		"an undo": {func(c *crew) { surge(c); c.finish("b") }, []string{abandoned}},
+		"a crash": {
+			func(c *crew) { surge(c); c.vanish("b"); c.wait(9 * time.Minute) }, []string{running},
+		},
+		"a crash without restart": {
+			func(c *crew) { surge(c); c.vanish("b"); c.wait(10 * time.Minute) }, []string{abandoned},
+		},
+		"a crash, and an undo": {
+			func(c *crew) { surge(c); c.vanish("b"); c.joinAs("v1", "c", "s") }, []string{abandoned},
+		},
 		"a fix, and a late restart": {
 			func(c *crew) { surge(c); c.vanish("b"); c.joinAs("v3", "c", "s"); surge(c) },
 			[]string{"[v1 v2] to v3: ", abandoned},

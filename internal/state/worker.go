@@ -214,7 +214,8 @@ func (s *State) FullWorkers(group string) iter.Seq[*Peer] {
 // LeastLoaded yields a group's eligible workers. The least loaded one is first.
 func (s *State) LeastLoaded(group string) iter.Seq[*Peer] {
 	return func(yield func(*Peer) bool) {
-		spanOf(s.workersByLoad).under(group, "").from("")(func(key string) bool { return yield(s.workerAt(group, key)) })
+		keys := spanOf(s.workersByLoad).under(group, "").from("")
+		keys(func(key string) bool { return yield(s.workerAt(group, key)) })
 	}
 }
 
