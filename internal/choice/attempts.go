@@ -20,11 +20,7 @@ func anyOn(runs []state.BadRun, p *state.Peer) bool {
 
 func newest(runs []state.BadRun, n int) []state.BadRun { return runs[max(0, len(runs)-n):] }
 
-// isPoorForRetry has three cases of equal rank. In an outage one of them holds for every worker, so the load decides.
+// isPoorForRetry has two cases of equal rank. In an outage one of them holds for every worker, so the load decides.
 func isPoorForRetry(c *Choice, p *state.Peer) bool {
-	if !hasTriedVersion(c, p) { // nothing speaks against the young workers of a rollout
-		return false
-	}
-	onlyFails := c.Placements.BadRunsOn(p.Group, p.ID) > 0 && !c.works(p)
-	return onlyFails || anyOn(newest(c.attempts, recentAttempts), p) || isNotCalm(c, p)
+	return anyOn(newest(c.attempts, recentAttempts), p) || isNotCalm(c, p)
 }

@@ -29,7 +29,7 @@ func BalanceWait(s *state.State, now time.Time, group string) (words string, unt
 	drainEnds := f.DrainedAt.Add(afterDrain)
 	graceEnds := s.Terms.BeganAt().Add(afterDrain) // after a failover, dead workers look healthy for a while
 	switch {
-	case s.Peers.Mixed(group) && now.Before(stepEnds):
+	case s.Peers.MixedOpen(group) && now.Before(stepEnds):
 		return "versions are mixed, and a worker has just joined or left", stepEnds
 	case now.Before(drainEnds):
 		return "a worker has just begun to drain", drainEnds
@@ -100,7 +100,7 @@ func waitsOutSetback(c *Choice, p *state.Peer) bool {
 }
 
 func triesItsFirst(c *Choice, p *state.Peer) bool {
-	return c.setbacks(p) > 0 && c.Placements.SteadyLoad(p.Group, p.ID) > 0 && !c.works(p)
+	return c.setbacks(p) > 0 && c.Placements.Count(p.Group, p.ID) > 0 && !c.works(p)
 }
 
 func firstWorksAt(c *Choice, p *state.Peer) time.Time {

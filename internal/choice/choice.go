@@ -102,13 +102,13 @@ type judgement struct {
 
 func (c *Choice) judge(p *state.Peer) judgement {
 	j := judgement{worker: p}
+	tried := hasTriedVersion(c, p)
 	for i := range objections {
 		switch o := &objections[i]; {
-		case c.x == nil && !o.ofWorker:
+		case c.x == nil && !o.ofWorker, o.ofStreak && !tried:
 		case o.ranks&c.purpose != 0:
 			j.costs[i] = o.cost(c, p)
-			shared := o.shared == byLoad || o.shared == byVersion && !c.rollout.Unlabelled()
-			j.flawed = j.flawed || j.costs[i] > 0 && !shared
+			j.flawed = j.flawed || j.costs[i] > 0 && !c.isShared(o)
 		case o.forbids&c.purpose != 0 && o.cost(c, p) > 0:
 			j.veto = o
 			c.noteEnd(o.end(c, p))
@@ -116,6 +116,12 @@ func (c *Choice) judge(p *state.Peer) judgement {
 		}
 	}
 	return j
+}
+
+// isShared reports whether the next workers in a set of equivalent ones have an objection too. Without labels, such a
+// set has both versions of a rollout.
+func (c *Choice) isShared(o *objection) bool {
+	return o.shared == byLoad || o.shared == byVersion && !c.rollout.Unlabelled()
 }
 
 func (c *Choice) noteEnd(end time.Time) {
@@ -147,6 +153,9 @@ func (c *Choice) Best() *state.Peer {
 			j := c.judge(p)
 			if !isOwner(c, p) && (lightest.worker == nil || load(c, p) < load(c, lightest.worker)) {
 				lightest = j
+			}
+			if j.veto != nil && c.isShared(j.veto) {
+				break
 			}
 			if j.veto != nil {
 				continue

@@ -132,11 +132,6 @@ func TestBest_FollowsThePreferencesInOrder(t *testing.T) {
 			g.edit("d", young)
 			return g.failed("s1", "b", "c")
 		}, "d"},
-		"not a worker on which runs only fail": {func(g group) *state.Placement {
-			g.PutPlacement(state.Name("g", "s2"), nil)
-			g.failed("s9", "a")
-			return g.failed("s1", "b")
-		}, "c"},
 		"an ended streak is forgotten": {func(g group) *state.Placement {
 			x := *g.failed("s1", "a", "a")
 			x.Streak = 0

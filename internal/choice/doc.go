@@ -26,14 +26,13 @@
 //  2. runs the version that is failing
 //  3. has twice its share, in a rollout
 //  4. runs a version on which its streak has failed
-//  5. in a streak, on such a version: is not calm, had one of its last three runs, or only fails
+//  5. in a streak, on such a version: is not calm, or had one of its last three runs
 //  6. outside a streak: is waiting out a setback
 //  7. outside a streak: runs an old version; or the new one, for 10 min after a new worker drained last
 //  8. has more load
 //  9. had its last bad run
 //
-// A worker only fails if a placement remembers a bad run on it, and no run has lasted 10 s there. Failed preparations
-// count like a streak.
+// Failed preparations count like a streak.
 //
 // # Killers
 //
@@ -45,15 +44,17 @@
 //
 // # Balancing
 //
-// Balancing moves only runs that have lasted 10 s, and only to calm workers. A worker is calm 30 s after the latest of
-// its start, its uncordoning and its last setback. If nothing works on it, the start of a streak there counts too.
+// Balancing sees only the runs that work: they have lasted 10 s, and are not failing. It moves them only to calm
+// workers. A worker is calm 30 s after the latest of its start, its uncordoning and its last setback. If nothing works
+// on it, the start of a streak there counts too.
 //
 // A setback is a move for balance or for room whose run ends badly within ten minutes. One round counts once. Each
 // doubles the worker's 30 s, up to 10 min, and the worker then gets one subscription before the others. The count
-// lapses after an hour. A process inherits the highest count of the stale workers that were lost before it started.
+// lapses after an hour. A process inherits the highest count that a stale worker had when the process started.
 //
 // Balancing waits for 30 s after a drain, a cordon or a failover. While versions are mixed, it waits for 2 min after a
-// join or a drain. It gives nothing to a version with marks, or one that is being undone.
+// join or a drain. It gives nothing to a version with marks. Nothing moves there to make room either, if more than one
+// subscription has marks.
 //
 // # Rollouts
 //
@@ -61,7 +62,8 @@
 // new one again. A run there that lasts for the proof clears its marks.
 //
 // Two marks on one subscription pause the rollout, if an old version has workers. Three over 20 s or more make it
-// failing. That subscription then tries again after 30 s, doubling up to 10 min.
+// failing. That subscription then waits as long as it has failed there, from 30 s to 10 min, or until a new worker
+// joins.
 //
 // A streak is exempt if it had two runs before the rollout, or fails on an old version too. A retry that fails within a
 // minute on an old version shows an outage. Marks of the last 30 s are then dropped, and streaks that begin within the

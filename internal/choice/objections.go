@@ -19,6 +19,8 @@ type objection struct {
 	ends func(*Choice, *state.Peer) time.Time
 	// ofWorker is true if the objection is the same for every subscription.
 	ofWorker bool
+	// ofStreak is true if the objection holds only on a version that the streak has tried. Another one starts afresh.
+	ofStreak bool
 	// shared is set if the next workers in a set of equivalent ones have this objection too.
 	shared sharing
 }
@@ -43,32 +45,38 @@ var objections = []objection{
 	{words: "is its owner", forbids: ToMove, cost: when(isOwner)},
 	{
 		words:   "still runs it after a forced handover",
-		forbids: ToMove | ToObey | ToEvacuate | ToTry | elective, ranks: ToRun, cost: when(hangs),
+		forbids: ToMove | ToObey | ToEvacuate | ToTry | ToRetry | elective, ranks: ToRun, cost: when(hangs),
 	},
 	{words: "is full", forbids: always, cost: when(isFull)},
 
 	// The trial of a crash's suspects.
 	{
-		words:   "first tries the subscriptions that are less suspected of a crash",
+		words: "first tries the subscriptions that are less suspected of a crash", ofStreak: true,
 		forbids: ToRun, cost: when(waitsForLessSuspected), ends: trialEnds,
 	},
-	{words: "runs enough suspects of a crash", forbids: placing, cost: when(hasEnoughSuspects), ends: trialEnds},
+	{
+		words: "runs enough suspects of a crash", ofStreak: true,
+		forbids: placing, cost: when(hasEnoughSuspects), ends: trialEnds,
+	},
 
-	// Versions.
+	// Versions. Each row that outranks an untried version forbids ToRetry, or a wait would end for a run elsewhere.
 	{words: "runs an old version", shared: byVersion, forbids: ToTry, cost: when(runsOldVersion)},
 	{
-		words: "runs the version that is failing", shared: byVersion, ofWorker: true,
-		forbids: elective, ranks: placing, cost: when(runsFailingVersion),
+		words: "runs the version that is failing", shared: byVersion,
+		forbids: ToRetry, ranks: placing, cost: when(runsFailingVersion),
 	},
 	{
-		words: "runs a new version on which runs have failed", ofWorker: true,
+		words: "runs a new version on which runs have failed", shared: byVersion, ofWorker: true,
 		forbids: ToBalance, cost: when(runsMarkedVersion),
 	},
 	{
-		words: "runs the version that is being undone", ofWorker: true,
-		forbids: ToBalance, cost: when(runsUndoneVersion), ends: undoEnds,
+		words: "runs a version on which several have failed", shared: byVersion,
+		forbids: ToMakeRoom, cost: when(failsOthersToo),
 	},
-	{words: "has twice its share during a rollout", shared: byLoad, ranks: placing, cost: when(hasTwiceItsShare)},
+	{
+		words: "has twice its share during a rollout", shared: byLoad,
+		forbids: ToRetry, ranks: placing, cost: when(hasTwiceItsShare),
+	},
 	{
 		words: "runs a version on which it has just failed", shared: byVersion,
 		forbids: ToRetry, ranks: placing, cost: when(hasTriedVersion),
@@ -77,7 +85,10 @@ var objections = []objection{
 
 	// Bad runs on the worker.
 	{words: "has had a run of this streak", forbids: ToSwap, cost: when(wasTried)},
-	{words: "has just started, or has had recent bad runs", ranks: placing | ToTry, cost: when(isPoorForRetry)},
+	{
+		words: "has just started, or has had recent bad runs", ofStreak: true,
+		ranks: placing | ToTry, cost: when(isPoorForRetry),
+	},
 	{
 		words: "waits after a move to it ended badly", ofWorker: true,
 		forbids: elective, ranks: placing | ToTry, cost: when(waitsOutSetback), ends: (*Choice).CalmAt,

@@ -32,7 +32,7 @@ func trialUntil(s *state.State, now time.Time, x *state.Placement) time.Time {
 func trialEnds(c *Choice, _ *state.Peer) time.Time { return c.trialEnds }
 
 func hasEnoughSuspects(c *Choice, p *state.Peer) bool {
-	if c.trialEnds.IsZero() || !hasTriedVersion(c, p) {
+	if c.trialEnds.IsZero() {
 		return false
 	}
 	others := c.Placements.TrialOn(p.Group, p.ID)
@@ -42,9 +42,7 @@ func hasEnoughSuspects(c *Choice, p *state.Peer) bool {
 	return others > 0 && others+c.x.Blame() > state.WholeBlame/2
 }
 
-func waitsForLessSuspected(c *Choice, p *state.Peer) bool {
-	return c.trialWaits && hasTriedVersion(c, p)
-}
+func waitsForLessSuspected(c *Choice, _ *state.Peer) bool { return c.trialWaits }
 
 const (
 	// RestAfter is how many crashes a subscription has in its streak before it can rest.
@@ -60,7 +58,7 @@ func Rest(earlierRests int) time.Duration { return doubled(firstRest, earlierRes
 // only suspect, and another subscription must have lasted for its Proof. If everything crashes, nothing rests.
 func IsKiller(s *state.State, x *state.Placement, crashedAt time.Time) bool {
 	crash := x.LastOfStreak()
-	if crash.Accused != 1 || x.Crashes() < RestAfter {
+	if crash.Suspects != 1 || x.Crashes() < RestAfter {
 		return false
 	}
 	proof := x.Proof()

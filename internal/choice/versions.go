@@ -10,7 +10,7 @@ import (
 const (
 	// undoneFor is how long the drain of a new worker suggests an undo. It may also have been a smaller canary.
 	undoneFor = 10 * time.Minute
-	// The wait until a subscription tries a failing version again doubles from firstTry up to longestTry.
+	// A subscription tries a failing version again after as long as it has failed there, from firstTry to longestTry.
 	firstTry   = 30 * time.Second
 	longestTry = 10 * time.Minute
 )
@@ -35,21 +35,20 @@ func rolloutOf(s *state.State, now time.Time, group string) rollout {
 	return r
 }
 
-// TryAt returns when a marked subscription that serves on an old version tries the new one again.
-func TryAt(x *state.Placement) time.Time {
+// TryAt returns when a marked subscription that serves on an old version tries the new one again. A worker that has
+// joined since its last mark may bring a repair.
+func TryAt(x *state.Placement, r *state.Rollout) time.Time {
 	works := x.Since.Add(state.LeastProof)
-	if !x.Marks.Damning() {
+	last := x.Marks.Last()
+	if !x.Marks.Damning() || r.JoinedAt.After(last) {
 		return works
 	}
-	return later(works, x.Marks.Last().Add(doubled(firstTry, len(x.Marks.At)-state.DamningMarks, longestTry)))
+	return later(works, last.Add(min(max(firstTry, last.Sub(x.Marks.At[0])), longestTry)))
 }
 
 func runsFailingVersion(c *Choice, p *state.Peer) bool { return c.rollout.failing && c.rollout.Has(p) }
 func runsMarkedVersion(c *Choice, p *state.Peer) bool  { return c.rollout.marked && c.rollout.Has(p) }
-func runsUndoneVersion(c *Choice, p *state.Peer) bool  { return c.rollout.undone && c.rollout.Has(p) }
 func runsOldVersion(c *Choice, p *state.Peer) bool     { return !c.rollout.Has(p) }
-
-func undoEnds(c *Choice, _ *state.Peer) time.Time { return c.rollout.UndoneAt.Add(undoneFor) }
 
 func isBeingReplaced(c *Choice, p *state.Peer) bool {
 	return c.rollout.Rollout != nil && len(c.attempts) == 0 && c.rollout.Has(p) == c.rollout.undone
@@ -71,6 +70,11 @@ func hasTriedVersion(c *Choice, p *state.Peer) bool {
 		}
 		return run.Version == p.Version()
 	})
+}
+
+// failsOthersToo is false for a single marked subscription, which may be a broken tenant.
+func failsOthersToo(c *Choice, p *state.Peer) bool {
+	return runsMarkedVersion(c, p) && c.Placements.MarkedIn(c.rollout.Rollout) > 1
 }
 
 // keepsItFromOldVersion makes a full old worker give up a place. Only a run there can show that the new version is not

@@ -15,12 +15,12 @@ import (
 type Board struct {
 	Counts   Counts
 	Capacity Capacity
-	// Versions and Verdict are those of JudgeRollout. Convictions has the newest bad run of some of the subscriptions
+	// Versions and Verdict are those of JudgeRollout. FailedRuns has the newest bad run of some of the subscriptions
 	// that make the judged version failing.
-	Versions    []VersionReport
-	Verdict     Verdict
-	Convictions []state.Run
-	Rollouts    []RolloutRecord
+	Versions   []VersionReport
+	Verdict    Verdict
+	FailedRuns []state.Run
+	Rollouts   []RolloutRecord
 	// Troubles are sorted by urgency.
 	Troubles []Trouble
 	// Seats are sorted by version and id. Unowned has the subscriptions that are on no worker.
@@ -74,7 +74,7 @@ type Trouble struct {
 	First []Placement
 }
 
-// Described is how many subscriptions of one Trouble are in its First, and how many convictions a Board has.
+// Described is how many subscriptions of one Trouble are in its First, and how many failedRuns a Board has.
 const Described = 3
 
 // staleShownFor is how long a stale worker without subscriptions keeps its seat.
@@ -93,7 +93,7 @@ func (rd *Reader) Board(group string) (Board, error) {
 		Troubles: rd.troubles(v, group, now), Timeline: timelineOf(v, group, now), Rollouts: rolloutRecords(v, group),
 	}
 	if b.Verdict == VerdictFailing {
-		b.Convictions = convictions(v, group, &b.Versions[len(b.Versions)-1])
+		b.FailedRuns = failedRuns(v, group, &b.Versions[len(b.Versions)-1])
 	}
 	b.Seats, b.Unowned = rd.seats(v, group, now)
 	return b, nil
@@ -146,7 +146,7 @@ func needsAttention(x *state.Placement, is WorkState, now time.Time) bool {
 	return is != StateServed
 }
 
-func convictions(v *state.State, group string, judged *VersionReport) (runs []state.Run) {
+func failedRuns(v *state.State, group string, judged *VersionReport) (runs []state.Run) {
 	for _, name := range judged.Failing[:min(len(judged.Failing), Described)] {
 		for run := range v.Runs.Newest(group, name) {
 			if run.End.Bad() && run.Version == judged.Name {

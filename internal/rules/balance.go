@@ -1,6 +1,8 @@
 package rules
 
 import (
+	"slices"
+
 	"github.com/coordsvc/coordsvc/internal/choice"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -92,28 +94,34 @@ func findMove(d *state.Draft, group string, immovable map[string]bool) (*state.P
 }
 
 func findMoveFrom(d *state.Draft, from *state.Peer, least int) (*state.Placement, *state.Peer) {
-	load := d.Placements.SteadyLoad(from.Group, from.ID)
+	working, load := workingOn(d, from)
 	heaviest := mostWeight(d, from.Group, load, least)
-	if heaviest <= 0 {
-		return nil, nil
-	}
-	var owned []*state.Placement
-	for x := range d.Placements.ServedBy(from.Group, from.ID) {
-		if works := x.Since.Add(state.LeastProof); d.Now.Before(works) {
-			d.MarkGroupAt(from.Group, works)
-			break
-		}
-		if movable(d, x) && x.PinnedTo == "" && x.Weight() <= heaviest {
-			owned = append(owned, x)
-		}
-	}
-	for i, x := range owned {
+	working = slices.DeleteFunc(working, func(x *state.Placement) bool {
+		return !movable(d, x) || x.PinnedTo != "" || x.Weight() > heaviest
+	})
+	for i, x := range working {
 		to := bestInGroup(d, x, choice.ToBalance)
 		if to != nil && x.Weight() <= mostWeight(d, from.Group, load, d.Placements.Load(from.Group, to.ID)) {
-			return surplus(d, owned[i:], from, to), to
+			return surplus(d, working[i:], load, to), to
 		}
 	}
 	return nil, nil
+}
+
+// workingOn returns the subscriptions that work on a worker and stay there, and their load. Balancing sees no others:
+// a failing one comes and goes with each retry, and would move a healthy one each time.
+func workingOn(d *state.Draft, p *state.Peer) (working []*state.Placement, load int) {
+	for x := range d.Placements.ServedBy(p.Group, p.ID) {
+		if works := x.Since.Add(state.LeastProof); d.Now.Before(works) {
+			d.MarkGroupAt(p.Group, works)
+			break
+		}
+		if x.Preparation == nil {
+			working = append(working, x)
+			load += x.Weight()
+		}
+	}
+	return working, load
 }
 
 // movable reports whether a served subscription may be moved. While old workers remain, one with marks has its own
@@ -129,17 +137,17 @@ func movable(d *state.Draft, x *state.Placement) bool {
 // equal. Among equal weights, it prefers the Kind in which the source worker's count most exceeds the target's. Kinds
 // differ in cost, so each kind should be spread evenly. In a tie, the first subscription wins. The caller must ensure
 // that owned[0] can move to the target.
-func surplus(d *state.Draft, owned []*state.Placement, from, to *state.Peer) *state.Placement {
-	fromLoad := d.Placements.SteadyLoad(from.Group, from.ID)
+func surplus(d *state.Draft, owned []*state.Placement, fromLoad int, to *state.Peer) *state.Placement {
+	from := owned[0].Owner
 	toLoad := d.Placements.Load(to.Group, to.ID)
-	heaviest := mostWeight(d, from.Group, fromLoad, toLoad)
+	heaviest := mostWeight(d, to.Group, fromLoad, toLoad)
 	gap := fromLoad - toLoad
 	gapAfter := func(x *state.Placement) int { return max(gap-2*x.Weight(), 2*x.Weight()-gap) }
 	leads := map[string]int{}
 	leadOf := func(x *state.Placement) int {
 		kind := x.Kind()
 		if _, known := leads[kind]; !known {
-			given := d.Placements.CountOfKind(from.Group, from.ID, kind)
+			given := d.Placements.CountOfKind(to.Group, from.ID, kind)
 			leads[kind] = given - d.Placements.CountOfKind(to.Group, to.ID, kind)
 		}
 		return leads[kind]

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -166,4 +167,28 @@ func TestPick_ChoosesByWeightButCapacityCountsNames(t *testing.T) {
 	c.settle()
 	assert.Equal(t, []string{"s1", "s3", "s6"}, c.list("c"))
 	assert.Equal(t, []string{"s2", "s4", "s5"}, c.list("b"))
+}
+
+func TestMakeRoom_GivesOnlyALoneMarkedSubscriptionAPlaceOnTheOldVersion(t *testing.T) {
+	t.Parallel()
+	for broken, swaps := range map[int]bool{1: true, 2: false} {
+		c := newCrew(t)
+		join := func(version, id string) {
+			c.joinAs(version, id, "s{1..4}")
+			c.send(id, func(hb *model.Heartbeat) { hb.Capacity = 2 })
+		}
+		join("v1", "a")
+		join("v1", "old")
+		c.wait(gatherFor)
+		c.settle()
+		join("v2", "new")
+		c.finish("a")
+		c.settle()
+		failing, healthy := c.list("new")[:broken], c.list("old")
+		c.fail("new", failing...)
+		c.wait(time.Second)
+		c.fail("new", failing...)
+		c.settle()
+		assert.Equal(t, swaps, !slices.Equal(healthy, c.list("old")), broken)
+	}
 }

@@ -114,6 +114,9 @@ func ExplainBalance(d *state.Draft, group string) Explanation {
 }
 
 func balanceSummary(d *state.Draft, group string) (words string, until time.Time) {
+	if d.Fleets.Get(group) == nil {
+		return "The group has no worker.", until
+	}
 	uneven := false
 	for busiest := range d.WorkersByLoad(group) {
 		uneven = mostWeight(d, group, d.Placements.Load(group, busiest.ID), d.LeastLoad(group)) > 0
@@ -121,7 +124,7 @@ func balanceSummary(d *state.Draft, group string) (words string, until time.Time
 	}
 	words, until = choice.BalanceWait(&d.State, d.Now, group)
 	switch {
-	case !uneven && d.Fleets.Get(group) != nil:
+	case !uneven:
 		return "The loads are even enough.", time.Time{}
 	case words != "":
 		return "Balancing waits, because " + words + ".", until

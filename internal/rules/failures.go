@@ -58,13 +58,13 @@ func (o *ownership) crash(p *state.Peer) {
 		return // the worker had died before the grant
 	}
 	bad := o.addBadRun(&run)
-	switch most, accused := o.d.Placements.Suspects(o.Group, o.Owner); {
+	switch most, suspects := o.d.Placements.Suspects(o.Group, o.Owner); {
 	case o.Crashes() == most:
-		bad.Accused = accused
-	case accused == 1 && most >= choice.RestAfter:
+		bad.Suspects = suspects
+	case suspects == 1 && most >= choice.RestAfter:
 		// The least blame keeps it apart from the suspect until it has proved healthy. Otherwise the two could crash
 		// together for ever, and no run would last to show the contrast.
-		bad.Accused = state.WholeBlame
+		bad.Suspects = state.WholeBlame
 	}
 	if choice.IsKiller(&o.d.State, o.Placement, run.EndedAt) {
 		o.Resting = true

@@ -25,7 +25,7 @@ import (
 const (
 	// A run of markedBelow or longer has worked on its version.
 	markedBelow = 2 * time.Minute
-	// maxMarks is the number at which the wait for the next try is longest.
+	// maxMarks limits a subscription's marks. The first ones and the newest are kept.
 	maxMarks = 8
 )
 
@@ -95,7 +95,12 @@ func noteOutage(d *state.Draft, old *state.Rollout) {
 	r := *old
 	r.OutageAt = d.Now.UTC()
 	d.PutRollout(&r)
-	for x := range d.Placements.Doubting(&r, state.Marked, d.Now.Add(-choice.SameCause)) {
+	queueMarked(d, &r, d.Now.Add(-choice.SameCause))
+}
+
+// queueMarked queues the subscriptions whose newest mark is from the given time or later.
+func queueMarked(d *state.Draft, r *state.Rollout, from time.Time) {
+	for x := range d.Placements.Doubting(r, state.Marked, from) {
 		d.MarkPlacement(x.Name())
 	}
 }
@@ -130,7 +135,7 @@ func (o *ownership) keepMarks(keep func(at time.Time) bool) {
 func (o *ownership) tryNewVersion() {
 	works := o.Phase == model.PhaseServing && o.Streak == 0 && !o.TriesAgain()
 	if !works || o.PinnedTo != "" || !o.PrepareAfter.IsZero() ||
-		o.waitsUntil(choice.TryAt(o.Placement), "It tries the new version again.") {
+		o.waitsUntil(choice.TryAt(o.Placement, o.d.Rollouts.Current(o.Group)), "It tries the new version again.") {
 		return
 	}
 	to := o.best(choice.ToTry)

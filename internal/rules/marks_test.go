@@ -161,7 +161,7 @@ func TestNoteOutage_DropsTheRecentMarksOfOtherSubscriptions(t *testing.T) {
 func TestTryNewVersion_WaitsLongerAfterEachMarkOfAFailingVersion(t *testing.T) {
 	t.Parallel()
 	c := badCanary(t)
-	for _, seconds := range []int{30, 60, 120, 240, 480, 600, 600} {
+	for _, seconds := range []int{30, 50, 100, 200, 400, 600, 600} {
 		c.wait(time.Duration(seconds)*time.Second - state.LeastProof - 1)
 		require.Equal(t, []string{"s"}, c.list("old"), seconds)
 		c.wait(1)
@@ -183,6 +183,12 @@ func TestPlace_AVersionFailsUntilItIsCleared(t *testing.T) {
 			require.True(t, c.failing())
 			c.wait(1)
 			c.obey("new")
+		},
+		"a new worker with a repair": func(c *crew) {
+			c.joinAs("v2", "fixed", "s")
+			c.settle()
+			c.wait(state.LeastProof)
+			c.settle()
 		},
 		"an undo, and the same tag again": func(c *crew) {
 			c.finish("new")
@@ -230,12 +236,18 @@ func TestVersionFailing_WithoutLabelsItIsForTheProcessesOfTheRollout(t *testing.
 	c.join("undo", "s")
 	assert.True(t, c.unready("new"))
 	assert.False(t, c.unready("old") || c.unready("undo"))
+
+	c.finish("undo")
+	c.join("replacement", "s")
+	c.failOnNew()
+	assert.True(t, c.failing() && c.unready("replacement"), "the eviction of a new worker excuses nothing")
 }
 
 func TestJudgeVersion_ANewConfigIsNoMarkUntilItHasRun(t *testing.T) {
 	t.Parallel()
 	c := canary(t)
 	c.send("old", func(hb *model.Heartbeat) { hb.CanServe = []string{"u"} })
+	c.wait(state.LeastProof) // the run with the old config shows nothing about the new one
 	c.put("s", "2")
 	c.settle()
 	c.failAndRetry()
@@ -276,4 +288,29 @@ func TestFailPreparation_MarksTheVersionWhileTheOwnerServes(t *testing.T) {
 		}
 		assert.True(t, c.failing(), name)
 	}
+}
+
+func TestEndBackoffEarly_AFailingVersionEndsNoWait(t *testing.T) {
+	t.Parallel()
+	c := badCanary(t)
+	for _, id := range []string{"old", "new"} {
+		c.send(id, func(hb *model.Heartbeat) { hb.CanServe = []string{"s", "u"} })
+	}
+	c.settle()
+	c.fail("old", "u")
+	assert.True(t, c.record("u").BacksOff())
+}
+
+func TestFillWorker_AnOldWorkerDoesNotWakeWhatWaitsForTheNewVersion(t *testing.T) {
+	t.Parallel()
+	c := canary(t)
+	c.vanish("new")
+	c.settle()
+	c.prove()
+	require.True(t, c.record("s").Waiting)
+	c.send("old", func(hb *model.Heartbeat) { hb.Capacity = 5 })
+	assert.True(t, fillWorker(&c.draft, c.peer("old"), map[string]bool{}, func() bool { return false }))
+	c.wait(time.Second)
+	c.joinAs("v2", "new", "s")
+	assert.Equal(t, "new", c.record("s").Next)
 }

@@ -115,7 +115,7 @@ func (o *ownership) followMember() {
 	}
 	o.NewConfig = true
 	if o.Streak > 0 { // the new config may be the fix
-		o.forgive()
+		o.forgetBadRuns()
 	}
 	if o.Running() {
 		o.because(o.peer(o.Owner.ID), state.ForRestart)

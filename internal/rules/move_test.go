@@ -31,6 +31,8 @@ func TestMove_BalancingMovesOthersAndLeavesThePinnedAlone(t *testing.T) {
 	require.NoError(t, c.move("s2", "b"), "it stays where it is")
 	require.NoError(t, c.move("s1", ""))
 	c.settle()
+	c.wait(state.LeastProof)
+	c.settle()
 	assert.Equal(t, []string{"s1", "s2"}, c.list("b"))
 	require.NoError(t, c.move("s3", "b"))
 	require.NoError(t, c.move("s4", "b"))
@@ -125,9 +127,11 @@ func TestMove_NamesTheObstacle(t *testing.T) {
 		to      string
 		prepare func(*crew)
 	}{
-		`no worker "typo"`:      {"typo", func(*crew) {}},
-		"it is paused":          {"b", func(c *crew) { c.pause("s", time.Time{}) }},
-		"placement turned off":  {"b", func(c *crew) { c.declare(func(w *model.Workload) { w.WatchOnly = true }, "s") }},
+		`no worker "typo"`: {"typo", func(*crew) {}},
+		"it is paused":     {"b", func(c *crew) { c.pause("s", time.Time{}) }},
+		"placement turned off": {
+			"b", func(c *crew) { c.declare(func(w *model.Workload) { w.WatchOnly = true }, "s") },
+		},
 		`"b" is draining`:       {"b", func(c *crew) { c.leave("b") }},
 		`"b" is cordoned`:       {"b", func(c *crew) { c.cordon("b") }},
 		"no other healthy":      {"", func(c *crew) { c.cordon("b") }},

@@ -35,7 +35,7 @@ func (r *Rules) Place(d *state.Draft) {
 		return true
 	}
 	d.QueueDrains()
-	if !r.reconcileFleets(d) || !wakeAfterRecoveries(d) || !reconcile() {
+	if !r.reconcileFleets(d) || !reconcile() || !wakeAfterRecoveries(d) || !reconcile() {
 		return
 	}
 	// Workers often share a can_serve list. If no waiting subscription matches a list, remember that here, and skip the
@@ -104,7 +104,7 @@ func fillWorker(d *state.Draft, p *state.Peer, unneeded map[string]bool, reconci
 		// Skip the subscriptions that p cannot get. Evaluating them again and again would starve the other placement
 		// work.
 		reserved := x.AwaitsReturn && x.Last != p.ID
-		admitted := !reserved && choose(d, x, choice.ToRun).Allows(p)
+		admitted := !reserved && choose(d, x, purposeOfWaiting(d, x)).Allows(p)
 		if !admitted || (!x.Owned() && runsElsewhere(&d.State, x, p)) {
 			continue
 		}
@@ -115,6 +115,17 @@ func fillWorker(d *state.Draft, p *state.Peer, unneeded map[string]bool, reconci
 	}
 	unneeded[state.Name(p.Group, p.Worker.OfferID)] = !needed
 	return true
+}
+
+// purposeOfWaiting returns why a waiting subscription needs a worker.
+func purposeOfWaiting(d *state.Draft, x *state.Placement) choice.Purpose {
+	switch owner := d.Peers.Get(state.Name(x.Group, x.Owner.ID)); {
+	case owner.Open():
+		return choice.ToTry
+	case owner.Cordoned() && !owner.Gone():
+		return choice.ToEvacuate
+	}
+	return choice.ToRun
 }
 
 // waitingIn yields a group's waiting subscriptions. Those that still run, on a draining or cordoned owner, come last.

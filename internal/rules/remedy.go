@@ -83,7 +83,7 @@ func (o *ownership) remedy(m model.Remedy, until time.Time) {
 	case model.RemedyResume:
 		o.endPause()
 		if !m.InBulk {
-			o.forgive()
+			o.forgetBadRuns()
 			o.PinnedTo = ""
 		}
 	case model.RemedyRetry:
@@ -115,8 +115,8 @@ func (o *ownership) endPause() {
 	o.Pause = nil
 }
 
-// forgive forgets a subscription's bad runs, and ends its waits.
-func (o *ownership) forgive() {
+// forgetBadRuns forgets a subscription's bad runs, and ends its waits.
+func (o *ownership) forgetBadRuns() {
 	forgetFailures(o.Placement)
 	o.endBackoff()
 	o.BadRuns = nil

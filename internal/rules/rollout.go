@@ -15,7 +15,7 @@ import (
 //	when                                                                  the rollout
 //	--------------------------------------------------------------------  ---------------------------------
 //	a version without workers joins a group that runs or ran another      begins, and ends the current one*
-//	without labels: a join and the drain of an older worker, within 2 min  begins, unless it is a step of one
+//	without labels: a join and an older worker's drain, within 2 min      begins, unless there is one
 //	the new version has no worker, and none may restart                   is abandoned, or ends as failing
 //	no old version has a worker, and each name has worked or is exempt    is complete
 //	without labels: no name has marks, and the steps have ended           is complete
@@ -53,12 +53,14 @@ func followWorker(d *state.Draft, c state.FleetChange) {
 	case c.Lost() && r.Has(c.Before):
 		r.LostAt = d.Now.UTC()
 	case c.Arrived() && r.Has(c.After):
+		queueMarked(d, old, old.JoinedAt)
+		r.JoinedAt = d.Now.UTC()
 		r.UndoneAt = time.Time{}
 		r.LostAt = time.Time{}
 	case c.Arrived(), c.Joined() && r.Has(c.After): // an undo has begun, or the restart has come
 		r.LostAt = time.Time{}
 	}
-	if r.UndoneAt != old.UndoneAt || r.LostAt != old.LostAt {
+	if r.JoinedAt != old.JoinedAt || r.UndoneAt != old.UndoneAt || r.LostAt != old.LostAt {
 		d.PutRollout(&r)
 	}
 }
@@ -76,7 +78,7 @@ func rolloutBegunBy(d *state.Draft, c state.FleetChange) *state.Rollout {
 			return &state.Rollout{Group: c.Group, NewVersion: state.NewVersion{Version: version}, From: from}
 		}
 	}
-	if since := unlabelledSince(d, c, current); !since.IsZero() {
+	if since := unlabelledSince(d, c); !since.IsZero() {
 		return &state.Rollout{Group: c.Group, NewVersion: state.NewVersion{Since: since}}
 	}
 	return nil
@@ -112,8 +114,8 @@ func lastWorker(d *state.Draft, c state.FleetChange) (last *state.Peer) {
 }
 
 // unlabelledSince returns the start of the new processes, if a change begins a rollout in a group without labels.
-func unlabelledSince(d *state.Draft, c state.FleetChange, current *state.Rollout) (since time.Time) {
-	if !c.Arrived() && !c.Drained() || c.After.Version() != "" || current != nil && !current.Unlabelled() {
+func unlabelledSince(d *state.Draft, c state.FleetChange) (since time.Time) {
+	if !c.Arrived() && !c.Drained() || c.After.Version() != "" || d.Rollouts.Current(c.Group) != nil {
 		return since
 	}
 	var f state.Fleet
@@ -124,10 +126,9 @@ func unlabelledSince(d *state.Draft, c state.FleetChange, current *state.Rollout
 	}
 	recent := func(at time.Time) bool { return d.Now.Sub(at) <= choice.BetweenSteps }
 	switch {
-	case c.Arrived() && recent(f.DrainedAt) && (current == nil || !current.UndoneAt.IsZero()):
+	case c.Arrived() && recent(f.DrainedAt):
 		return c.After.StartedAt
-	case c.Drained() && recent(f.JoinedAt) && c.Before.StartedAt.Before(f.JoinsSince) &&
-		(current == nil || current.Has(c.Before)):
+	case c.Drained() && recent(f.JoinedAt) && c.Before.StartedAt.Before(f.JoinsSince):
 		return f.JoinsSince
 	}
 	return since
@@ -136,10 +137,10 @@ func unlabelledSince(d *state.Draft, c state.FleetChange, current *state.Rollout
 // unrecordedRollout finds a rollout that has begun under a released leader, which keeps no record of it.
 func unrecordedRollout(d *state.Draft, group string) *state.Rollout {
 	f := d.Fleets.Get(group)
-	if f == nil || f.MixedSince.IsZero() {
+	if f == nil || f.MixedSince.IsZero() || d.Rollouts.Current(group) != nil {
 		return nil
 	}
-	if r := d.Rollouts.Newest(group); r != nil && !later(r.BeganAt, r.EndedAt).Before(f.MixedSince) {
+	if r := d.Rollouts.Newest(group); r != nil && !r.EndedAt.Before(f.MixedSince) {
 		return nil
 	}
 	from := slices.Collect(d.Peers.Versions(group))
@@ -168,9 +169,7 @@ func endRollout(d *state.Draft, current *state.Rollout, end state.RolloutEnd) {
 	}
 	r.EndedAt = d.Now.UTC()
 	d.PutRollout(&r)
-	for x := range d.Placements.Doubting(&r, state.Marked, time.Time{}) {
-		d.MarkPlacement(x.Name())
-	}
+	queueMarked(d, &r, time.Time{})
 }
 
 // followRollout ends a group's rollout when it is over.
@@ -207,7 +206,8 @@ func allShown(d *state.Draft, r *state.Rollout, passed func(time.Time) bool) boo
 	from, _ := d.Unshown.Get(r.Group)
 	for name, x := range d.Placements.From(from, r.Group) {
 		onNew := x.Phase == model.PhaseServing && r.Includes(x.Run.Version, x.Run.StartedAt) && x.Marks == nil
-		if !Excused(&d.State, x, r) && (!onNew || !passed(x.Since.Add(state.LeastProof))) {
+		needed := d.AnyOffer(x.Group, x.Subscription) && !Excused(&d.State, x, r)
+		if needed && (!onNew || !passed(x.Since.Add(state.LeastProof))) {
 			d.Unshown.Set(r.Group, name)
 			return false
 		}

@@ -43,6 +43,10 @@ func TestFollowRollout_BeginsAndEnds(t *testing.T) {
 		"an old worker joins": {
 			func(c *crew) { surge(c); c.finish("a"); c.joinAs("v1", "c", "s") }, []string{running},
 		},
+		"it drops a name": {
+			func(c *crew) { c.joinAs("v2", "b", "u"); c.finish("a"); work(c) },
+			[]string{complete},
+		},
 		"an undo": {func(c *crew) { surge(c); c.finish("b") }, []string{abandoned}},
 		"a crash": {
 			func(c *crew) { surge(c); c.vanish("b"); c.wait(9 * time.Minute) }, []string{running},
@@ -125,4 +129,13 @@ func TestUnrecordedRollout_ContinuesThatOfAReleasedLeader(t *testing.T) {
 		require.NoError(t, c.entry(func(d *state.Draft) error { d.MarkAllDirty(); return nil }))
 		assert.Equal(t, []string{"[v1] to v2: "}, c.rollouts())
 	}
+}
+
+func TestUnrecordedRollout_LeavesTheCurrentOneAlone(t *testing.T) {
+	t.Parallel()
+	c := badCanary(t)
+	c.vanish("new")
+	c.joinAs("v2", "new", "s")
+	require.NoError(t, c.entry(func(d *state.Draft) error { d.MarkAllDirty(); return nil }))
+	assert.True(t, c.failing())
 }

@@ -34,7 +34,7 @@ func (o *ownership) recordRun(endedAt time.Time) state.Run {
 	if run.End == "" { // version e4b7771 told the owner to stop, and kept no cause
 		run.End = model.RunMoved
 	}
-	if !run.ReadyAt.IsZero() && run.EndedAt.Sub(run.ReadyAt) >= state.LeastProof {
+	if run.Token >= o.ConfigRevision && !run.ReadyAt.IsZero() && run.EndedAt.Sub(run.ReadyAt) >= state.LeastProof {
 		o.NewConfig = false
 	}
 	o.d.EndRun(&run)

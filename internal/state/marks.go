@@ -32,10 +32,10 @@ const (
 	Damning Doubt = "damning"
 )
 
-// DamningMarks over damningSpan or more make a version failing. A shorter outage can cause as many.
+// damningMarks over damningSpan or more make a version failing. A shorter outage can cause as many.
 const (
 	pausingMarks = 2
-	DamningMarks = 3
+	damningMarks = 3
 	damningSpan  = 20 * time.Second
 )
 
@@ -44,7 +44,7 @@ func (m *Marks) Last() time.Time { return m.At[len(m.At)-1] }
 
 // Damning reports whether the marks make the version failing.
 func (m *Marks) Damning() bool {
-	return len(m.At) >= DamningMarks && m.Last().Sub(m.At[0]) >= damningSpan
+	return len(m.At) >= damningMarks && m.Last().Sub(m.At[0]) >= damningSpan
 }
 
 func (x *Placement) doubtKeys(keys *keyList) {
@@ -73,6 +73,11 @@ func (t *Placements) Doubting(r *Rollout, doubt Doubt, from time.Time) iter.Seq[
 	}
 }
 
+// MarkedIn counts the subscriptions with marks.
+func (t *Placements) MarkedIn(r *Rollout) int {
+	return t.span(t.byDoubt, r.Group, EventName(r.Number), string(Marked)).count()
+}
+
 // Doubts reports whether any subscription raises a doubt. It is false if r is nil.
 func (t *Placements) Doubts(r *Rollout, doubt Doubt) bool { return t.firstDoubting(r, doubt) != nil }
 
@@ -90,7 +95,7 @@ func (s *State) VersionFailing(p *Peer) bool {
 	if x == nil || !r.Has(p) || !s.Peers.AnyOld(r) {
 		return false
 	}
-	mayBeTheUndo := r.Unlabelled() && p.FirstSeen.After(x.Marks.At[pausingMarks-1])
+	mayBeTheUndo := r.Unlabelled() && p.FirstSeen.After(x.Marks.Last())
 	return !mayBeTheUndo
 }
 

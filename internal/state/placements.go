@@ -18,15 +18,14 @@ type Placements struct {
 
 // These are the names of the counters that the table keeps.
 const (
-	inTransition  = "in transition"
-	owned         = "owned"
-	ofKind        = "kind"
-	listedNames   = "names"
-	listedBytes   = "bytes"
-	weighed       = "weighed"
-	weight        = "weight"
-	ownedWeight   = "owned weight"
-	failingWeight = "failing weight"
+	inTransition = "in transition"
+	owned        = "owned"
+	ofKind       = "kind"
+	listedNames  = "names"
+	listedBytes  = "bytes"
+	weighed      = "weighed"
+	weight       = "weight"
+	ownedWeight  = "owned weight"
 )
 
 func newPlacements() Placements {
@@ -89,9 +88,6 @@ func newPlacements() Placements {
 			keys.count(1, x.Group, id)
 			keys.count(x.Weight(), x.Group, id, weight)
 			keys.count(1, x.Group, id, ofKind, x.Kind())
-			if x.Failing() {
-				keys.count(x.Weight(), x.Group, id, failingWeight)
-			}
 		}
 		for _, id := range []string{x.Owner.ID, x.Preparer()} {
 			if id != "" {
@@ -142,11 +138,6 @@ func (t *Placements) CountOfKind(group, id, kind string) int {
 
 // Load adds up the weights of the subscriptions in a worker's Count.
 func (t *Placements) Load(group, id string) int { return t.counted(t.loadCounts, group, id, weight) }
-
-// SteadyLoad is Load without the subscriptions that are failing. Those come and go with each retry.
-func (t *Placements) SteadyLoad(group, id string) int {
-	return t.Load(group, id) - t.counted(t.loadCounts, group, id, failingWeight)
-}
 
 // ServedBy yields the subscriptions that a worker serves, except the failing ones. The longest run is first.
 func (t *Placements) ServedBy(group, id string) iter.Seq[*Placement] {

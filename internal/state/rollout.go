@@ -31,6 +31,8 @@ type Rollout struct {
 	// EndedAt and End are zero while it is the group's current rollout.
 	EndedAt time.Time  `json:"ended_at,omitzero"`
 	End     RolloutEnd `json:"end,omitempty"`
+	// JoinedAt is when a further worker of the new version last joined.
+	JoinedAt time.Time `json:"joined_at,omitzero"`
 	// UndoneAt is the time of the newest drain, if that was of a new worker and none has joined since.
 	UndoneAt time.Time `json:"undone_at,omitzero"`
 	// LostAt is when a new worker crashed, if none has joined or drained since.
@@ -129,6 +131,15 @@ func (p *Peer) openKeys(keys *keyList) {
 
 // OpenWith counts a group's Open workers of a version.
 func (t *Peers) OpenWith(group, version string) int { return t.span(t.byOpen, group, version).count() }
+
+// MixedOpen reports whether a group's Open workers run several versions.
+func (t *Peers) MixedOpen(group string) bool {
+	open := t.span(t.byOpen, group)
+	first, _ := open.first("")
+	version, _ := SplitName(first)
+	_, more := open.first(keyAfter(version))
+	return more
+}
 
 // Versions yields the versions of a group's workers.
 func (t *Peers) Versions(group string) iter.Seq[string] {

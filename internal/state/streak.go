@@ -26,9 +26,9 @@ type BadRun struct {
 	Preparing bool `json:"preparing,omitempty"`
 	// Lasted is how long the subscription ran after its start.
 	Lasted time.Duration `json:"lasted_ns,omitempty"`
-	// Accused is how many of the crashed worker's subscriptions are suspected of causing the crash. It is 0 if this
+	// Suspects is how many of the crashed worker's subscriptions are suspected of causing the crash. It is 0 if this
 	// subscription is not a suspect.
-	Accused int `json:"accused,omitempty"`
+	Suspects int `json:"accused,omitempty"`
 	// Position is the highest stream position that this run or an earlier bad run reported, or nil if none did.
 	Position *int64 `json:"position,omitempty"`
 }
@@ -145,8 +145,8 @@ const WholeBlame = 1_000_000
 
 // Blame returns the subscription's share of the blame for its last crash, until it proves itself.
 func (x *Placement) Blame() int {
-	if last := x.LastOfStreak(); last != nil && last.Accused > 0 {
-		return WholeBlame / last.Accused
+	if last := x.LastOfStreak(); last != nil && last.Suspects > 0 {
+		return WholeBlame / last.Suspects
 	}
 	return 0
 }
@@ -159,7 +159,7 @@ func (x *Placement) OnTrial() bool { return x.Blame() > 0 && x.Proof() <= longes
 // key in them.
 type streakIndexes struct {
 	unproved, backingOff, awaitingTrial, byOnset, byCrashTime, byFirstBadRun, byDoubt indexID
-	trialCounts, suspectCounts, badRunCounts                                          tallyID
+	trialCounts, suspectCounts                                                        tallyID
 }
 
 func (t *Placements) addStreakIndexes() {
@@ -201,11 +201,6 @@ func (t *Placements) addStreakIndexes() {
 	t.trialCounts = t.addTally(func(x *Placement, keys *keyList) {
 		if id := x.ChargedTo(); id != "" && x.OnTrial() {
 			keys.count(x.Blame(), x.Group, id)
-		}
-	})
-	t.badRunCounts = t.addTally(func(x *Placement, keys *keyList) {
-		for _, run := range x.BadRuns {
-			keys.count(1, x.Group, run.ID)
 		}
 	})
 	t.suspectCounts = t.addTally((*Placement).countSuspect)
@@ -320,6 +315,3 @@ func (t *Placements) LastOnsetOn(group, id string) time.Time {
 	at, _ := SplitName(key)
 	return time.Unix(0, 0).Add(time.Duration(fromDescending(at))).UTC()
 }
-
-// BadRunsOn counts the bad runs on a worker that the placements still keep.
-func (t *Placements) BadRunsOn(group, id string) int { return t.counted(t.badRunCounts, group, id) }

@@ -73,7 +73,7 @@ func failingCanary() *stage {
 			Moves: 48, LongestGap: time.Second / 5,
 		}},
 	}
-	b.Convictions = []state.Run{failed}
+	b.FailedRuns = []state.Run{failed}
 	s.trouble(query.Placement{State: query.StateResting, Obstacle: "resting", Placement: state.Placement{
 		Unserved: true, Resting: true, NotBefore: now.Add(4 * time.Minute),
 	}}, "poison")
@@ -132,7 +132,7 @@ func hostileGroup() *stage {
 	s := failingCanary()
 	b := s.board
 	b.Seats[0].ID, b.Seats[0].Squares[0].Name, b.Seats[3].Version, b.Versions[1].Name = markup, markup, markup, markup
-	b.Convictions[0].Detail, b.Troubles[1].First[0].Failure = markup, markup
+	b.FailedRuns[0].Detail, b.Troubles[1].First[0].Failure = markup, markup
 	b.Timeline.Tracks[0].Subscription, b.Timeline.Tracks[0].Spans[0].Run.ID = markup, markup
 	return s
 }

@@ -150,11 +150,11 @@ func worse(a, b string) string {
 func (p *screen) versionRow(b *query.Board) views.Row {
 	judged := judgedVersion(b)
 	var causes []any
-	for i := range b.Convictions {
-		run := &b.Convictions[i]
+	for i := range b.FailedRuns {
+		run := &b.FailedRuns[i]
 		causes = append(causes, block("", all(p.subscriptionLink(run.Group, run.Subscription), p.runEnd(run))))
 	}
-	more := len(judged.Failing) - len(b.Convictions)
+	more := len(judged.Failing) - len(b.FailedRuns)
 	causes = append(causes, below(plural(more, "1 more fails there.", "At least {} more fail there."),
 		"Roll it back. A drain moves its work to the other version now."))
 	drain := p.action("Drain its workers", "drain", paramGroup, p.group(), paramAll, "1",

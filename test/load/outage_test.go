@@ -16,8 +16,8 @@ import (
 	"github.com/coordsvc/coordsvc/test/load/crowd"
 )
 
-// BenchmarkOutage lets 20,000 subscriptions on 80 workers fail for ten minutes. Meanwhile it restarts a subscription of
-// another group twice a second, and reports the time until the next owner's handler runs.
+// BenchmarkOutage lets 20,000 subscriptions on 80 workers fail for ten minutes. Until all run again, it restarts a
+// subscription of another group twice a second, and reports the time until the next owner's handler runs.
 func BenchmarkOutage(b *testing.B) {
 	const names, workers, outage = 20_000, 80, 10 * time.Minute
 	f := newFleet(b, spawnWithDefaults(b))
@@ -39,15 +39,19 @@ func BenchmarkOutage(b *testing.B) {
 	cpu := f.cpuSeconds(b)
 	failing.Store(true)
 	var handovers []time.Duration
-	for end := time.Now().Add(outage); time.Now().Before(end); time.Sleep(time.Second / 2) {
-		asked := time.Now()
-		restartOther(b, f.address)
-		handovers = append(handovers, (<-started).Sub(asked))
+	handOverUntil := func(done func() bool) {
+		for ; !done(); time.Sleep(time.Second / 2) {
+			asked := time.Now()
+			restartOther(b, f.address)
+			handovers = append(handovers, (<-started).Sub(asked))
+		}
 	}
+	back := time.Now().Add(outage)
+	handOverUntil(func() bool { return time.Now().After(back) })
 	cores := (f.cpuSeconds(b) - cpu) / outage.Seconds()
 	failing.Store(false)
-	back := time.Now()
-	require.Eventually(b, allRun, 5*time.Minute, 10*time.Millisecond)
+	handOverUntil(func() bool { return allRun() || time.Since(back) > 5*time.Minute })
+	require.True(b, allRun())
 
 	slices.Sort(handovers)
 	b.ReportMetric(0, "ns/op")

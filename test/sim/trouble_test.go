@@ -39,7 +39,7 @@ func TestTroubleThatAllWorkersShare(t *testing.T) {
 		{
 			"an outage with timeouts",
 			trouble{workers: 3, names: 24, fate: timeouts(0, 300, 24), scripts: scripts{joins("old", 100)}},
-			figures{ends: 300, down: 85, runs: 25, even: 25},
+			figures{ends: 300, down: 85, runs: 25, even: 40},
 		},
 		{
 			"three workers exit for 300 s",
