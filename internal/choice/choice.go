@@ -81,8 +81,7 @@ func For(s *state.State, now time.Time, x *state.Placement, purpose Purpose) *Ch
 func InGroup(s *state.State, now time.Time, group string) *Choice {
 	return &Choice{
 		State: s, now: now, group: group, purpose: ToBalance, fleet: s.Fleets.Get(group),
-		rollout:      rolloutOf(s, now, group),
-		lostSetbacks: s.Peers.LostSetbacks(group, now.Add(-setbacksFor+1)),
+		rollout: rolloutOf(s, now, group), lostSetbacks: s.Peers.LostSetbacks(group, now.Add(-setbacksFor+1)),
 	}
 }
 

@@ -50,7 +50,7 @@ func followWorker(d *state.Draft, c state.FleetChange) {
 		r.LostAt = time.Time{}
 	case c.Drained():
 		r.UndoneAt = time.Time{}
-	case c.Lost() && r.Has(c.Before):
+	case c.Lost() && r.Has(c.Before) && r.UndoneAt.IsZero(): // in an undo, no restart will come
 		r.LostAt = d.Now.UTC()
 	case c.Arrived() && r.Has(c.After):
 		queueMarked(d, old, old.JoinedAt)

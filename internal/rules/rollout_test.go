@@ -57,6 +57,10 @@ func TestFollowRollout_BeginsAndEnds(t *testing.T) {
 		"a crash, and an undo": {
 			func(c *crew) { surge(c); c.vanish("b"); c.joinAs("v1", "c", "s") }, []string{abandoned},
 		},
+		"an undo, and a crash": {
+			func(c *crew) { surge(c); c.joinAs("v2", "c", "s"); c.finish("c"); c.vanish("b") },
+			[]string{abandoned},
+		},
 		"a fix, and a late restart": {
 			func(c *crew) { surge(c); c.vanish("b"); c.joinAs("v3", "c", "s"); surge(c) },
 			[]string{"[v1 v2] to v3: ", abandoned},

@@ -79,7 +79,10 @@ func (s *stage) Explain(model.SubscriptionKey) (query.Explanation, error) {
 		Next: []query.Step{{What: "It tries the new version again.", At: now.Add(time.Minute)}},
 		Workers: []query.Candidate{
 			{ID: "orders-worker-85c6d-x2k9p"},
-			{ID: "orders-worker-85c6d-7hq4c", Objection: "waits after a move to it ended badly", Until: now.Add(time.Minute)},
+			{
+				ID: "orders-worker-85c6d-7hq4c", Objection: "waits after a move to it ended badly",
+				Until: now.Add(time.Minute),
+			},
 			{ID: "orders-worker-85c6d-b8n5w", Objection: "refuses it: <b>table</b> is locked", Forbids: true},
 		},
 	}, nil
