@@ -12,6 +12,10 @@ import (
 // The entry's size limit is not enough for that, because most evaluations write nothing.
 const maxEvaluations = 2000
 
+// retryCost is how many evaluations a step of a retry counts as. It takes longer, and one group's outage must not make
+// the entries slow for the others.
+const retryCost = 16
+
 // Place gives subscriptions to workers, until the ledger entry is full. It first handles the subscriptions that
 // changed, then the workers that have free capacity, and last it rebalances.
 func (r *Rules) Place(d *state.Draft) {
@@ -24,7 +28,11 @@ func (r *Rules) Place(d *state.Draft) {
 		for name := range d.DirtyPlacements() {
 			group, sub := state.SplitName(name)
 			if x := placementOf(d, group, sub); x != nil {
-				r.ownershipOf(d, x).reconcile(&events, &failures)
+				o := r.ownershipOf(d, x)
+				o.reconcile(&events, &failures)
+				if o.Failures > 0 && o.Phase != x.Phase {
+					evaluated += retryCost - 1
+				}
 			}
 			events.emit(d, 1)
 			evaluated++

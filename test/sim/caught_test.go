@@ -33,7 +33,7 @@ func suitesFor(m mistake) []suite {
 	case slices.Contains(gateMistakes, m):
 		return []suite{{path.Join("../../internal", path.Dir(m.file)), ".", gateSeeds}, {".", ".", gateSeeds}}
 	case slices.Contains(runMistakes, m):
-		return []suite{{rules, "Place", seeds}, {".", "Trouble", seeds}}
+		return []suite{{"../../internal/choice", ".", seeds}, {rules, ".", seeds}, {".", "Trouble", gateSeeds}}
 	case slices.Contains(placementMistakes, m):
 		return []suite{
 			{rules, ".", seeds},
