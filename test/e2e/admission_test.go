@@ -70,26 +70,33 @@ func keepOut(t *testing.T, s *service) {
 	stream := "GET /v1/events HTTP/1.1\r\nHost: 127.0.0.1\r\nAccept: text/event-stream\r\n\r\n"
 	var releases []func()
 	refusedSince := time.Now()
+	asked := refusedSince
 	eventually(t, "streams keep the worker out for longer than its timeout", func() bool {
-		if heartbeatStatus(s) == http.StatusOK {
+		previous := asked
+		asked = time.Now()
+		admitted := heartbeatStatus(s) == http.StatusOK
+		if admitted {
 			releases = append(releases, occupy(t, s, 20, stream))
+		}
+		if admitted || time.Since(previous) > 2*time.Second { // after a stall, the worker may rightly be stale
 			refusedSince = time.Now()
 		}
 		return time.Since(refusedSince) > 6*time.Second
 	})
+	refusedUntil := time.Now()
 	assert.Equal(t, http.StatusServiceUnavailable, heartbeatStatus(s))
 	assert.Contains(t, s.text("/readyz"), "ready")
 	assert.Regexp(t, `coordsvc_dropped_total\{reason="connection_limit"\} [1-9]`, s.text("/metrics"))
 	assert.Contains(t, s.logged(), "limit reached; refusing callers")
 
-	released := time.Now()
 	for _, release := range releases {
 		release()
 	}
 	eventually(t, "it gets in again", func() bool { return heartbeatStatus(s) == http.StatusOK })
 	for _, e := range s.events("peer.stale") { // before and after the refusals, only the test can have been late
 		at := moment(t, e["timestamp"])
-		assert.False(t, at.After(refusedSince) && at.Before(released), "it turned stale while it was refused")
+		assert.False(t, at.After(refusedSince.Add(2*time.Second)) && at.Before(refusedUntil),
+			"it turned stale while it was refused")
 	}
 	eventually(t, "a crash is noticed again", func() bool { return s.status("a") == "stale" })
 }

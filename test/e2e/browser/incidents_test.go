@@ -162,8 +162,12 @@ func handlerFails(i *incident) {
 }
 
 func poisonSubscription(i *incident) {
+	i.agent("witness", "", "--each", "mail")
+	i.awaitState("mail", "served")
+	time.Sleep(10 * time.Second) // a killer rests only if another subscription has lasted
 	var last shownPlacement
-	for last.State != "resting" {
+	for crashes := 0; last.State != "resting"; crashes++ {
+		require.Less(i.t, crashes, 100)
 		kill := i.agent("a", "", "--each", "stock")
 		before := last.Token
 		last = i.awaitPlacement("stock", func(p shownPlacement) bool {
