@@ -4234,6 +4234,7 @@ components:
       properties:
         rollouts:
           type: array
+          description: The newest first.
           items: {$ref: '#/components/schemas/RolloutRecord'}
     RolloutRecord:
       type: object
@@ -4244,8 +4245,8 @@ components:
           type: array
           description: The versions that it replaces. Workers without the label have an empty one.
           items: {type: string}
-        began_at: {type: string, format: date-time}
-        ended_at: {type: string, format: date-time, nullable: true}
+        began_at: {type: string, format: date-time, description: 'When the first worker of the version joined.'}
+        ended_at: {type: string, format: date-time, nullable: true, description: 'Null while it lasts.'}
         verdict:
           type: string
           description: |
@@ -4267,7 +4268,7 @@ components:
           type: array
           description: Up to 100 workers, in the order in which they would get the work.
           items: {$ref: '#/components/schemas/ExplainedWorker'}
-        worker_count: {type: integer, minimum: 0}
+        worker_count: {type: integer, minimum: 0, description: 'All workers, also those that are not listed.'}
         next:
           type: array
           description: What happens next, the earliest first.
@@ -4291,7 +4292,7 @@ components:
       type: object
       required: [what, at]
       properties:
-        what: {type: string}
+        what: {type: string, description: 'The step, as a sentence.'}
         at: {type: string, format: date-time, nullable: true, description: 'Null if the step waits for a change.'}
     WorkloadCounts:
       type: object

@@ -127,7 +127,10 @@ func tiers() []tier {
 					name: "race", packages: all, race: true, flags: "-p 3",
 					takes: func(t test) bool { return canRace(t) && !isScale(t) },
 				},
-				{name: "scale", packages: all, takes: func(t test) bool { return isScale(t) || isSimulation(t) }},
+				{
+					name: "scale", packages: all, env: "SIM_MINUTES=15",
+					takes: func(t test) bool { return isScale(t) || isSimulation(t) },
+				},
 			},
 		},
 		{

@@ -1027,8 +1027,10 @@ type EventType = string
 // ExplainedStep defines model for ExplainedStep.
 type ExplainedStep struct {
 	// At Null if the step waits for a change.
-	At   *time.Time `json:"at"`
-	What string     `json:"what"`
+	At *time.Time `json:"at"`
+
+	// What The step, as a sentence.
+	What string `json:"what"`
 }
 
 // ExplainedWorker defines model for ExplainedWorker.
@@ -1058,8 +1060,10 @@ type Explanation struct {
 	Subscription *string         `json:"subscription"`
 
 	// Summary Why the subscription is where it is, or why balancing moves nothing.
-	Summary     string `json:"summary"`
-	WorkerCount int    `json:"worker_count"`
+	Summary string `json:"summary"`
+
+	// WorkerCount All workers, also those that are not listed.
+	WorkerCount int `json:"worker_count"`
 
 	// Workers Up to 100 workers, in the order in which they would get the work.
 	Workers []ExplainedWorker `json:"workers"`
@@ -1922,12 +1926,16 @@ type Rollout struct {
 
 // RolloutHistory defines model for RolloutHistory.
 type RolloutHistory struct {
+	// Rollouts The newest first.
 	Rollouts []RolloutRecord `json:"rollouts"`
 }
 
 // RolloutRecord defines model for RolloutRecord.
 type RolloutRecord struct {
-	BeganAt time.Time  `json:"began_at"`
+	// BeganAt When the first worker of the version joined.
+	BeganAt time.Time `json:"began_at"`
+
+	// EndedAt Null while it lasts.
 	EndedAt *time.Time `json:"ended_at"`
 
 	// From The versions that it replaces. Workers without the label have an empty one.
