@@ -314,3 +314,16 @@ func TestFillWorker_AnOldWorkerDoesNotWakeWhatWaitsForTheNewVersion(t *testing.T
 	c.joinAs("v2", "new", "s")
 	assert.Equal(t, "new", c.record("s").Next)
 }
+
+func TestPutPlacement_StoresMarksWhereAReleasedLeaderReadsThem(t *testing.T) {
+	t.Parallel()
+	c := badCanary(t)
+	require.Len(t, c.record("s").BadRuns, 3)
+	for _, run := range c.record("s").BadRuns {
+		assert.True(t, run.Convicts && !run.Redeemed)
+	}
+	c.finish("new")
+	for _, run := range c.record("s").BadRuns {
+		assert.True(t, !run.Convicts && run.Redeemed)
+	}
+}

@@ -88,6 +88,8 @@ type Placement struct {
 	// Streak counts the bad runs since the last run that proved healthy. They are the last elements of BadRuns. See
 	// rules/streak.go.
 	Streak int `json:"streak,omitempty"`
+	// FirstFailing is only for a released leader: see released.go.
+	FirstFailing *string `json:"first_failing,omitempty"`
 	// Marks is set while the subscription's bad runs count against the new version of the group's rollout.
 	Marks *Marks `json:"marks,omitempty"`
 	// Exempt is true if the current streak is not the fault of a new version. Read it with ExemptIn.

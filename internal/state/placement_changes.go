@@ -195,7 +195,7 @@ func (d *Draft) MarkWorker(name string) { d.dirtyWorkers.Insert(name) }
 func (d *Draft) PutPlacement(name string, x *Placement) {
 	old := d.Placements.Get(name)
 	if x != nil {
-		x.Losses = x.newestCrashes()
+		x.fillReleasedFields()
 		if x.Next == "" {
 			x.NextReason = ""
 		}

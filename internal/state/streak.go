@@ -29,31 +29,11 @@ type BadRun struct {
 	// Suspects is how many of the crashed worker's subscriptions are suspected of causing the crash. It is 0 if this
 	// subscription is not a suspect.
 	Suspects int `json:"accused,omitempty"`
+	// Convicts and Redeemed are only for a released leader: see released.go.
+	Convicts bool `json:"convicts,omitempty"`
+	Redeemed bool `json:"redeemed,omitempty"`
 	// Position is the highest stream position that this run or an earlier bad run reported, or nil if none did.
 	Position *int64 `json:"position,omitempty"`
-}
-
-// newestCrashes returns the last three crashes in BadRuns, in the form in which Placement.Losses stores them.
-func (x *Placement) newestCrashes() (crashes []BadRun) {
-	const kept = 3
-	for _, run := range x.BadRuns {
-		if !run.Failed {
-			crashes = append(crashes, BadRun{Process: run.Process, At: run.At, Version: run.Version})
-		}
-	}
-	return crashes[max(0, len(crashes)-kept):]
-}
-
-// loaded fills in BadRuns from Losses, for a record that version e4b7771 of coordsvc wrote. If the subscription is
-// resting, all those crashes count as its streak.
-func (x *Placement) loaded() {
-	if len(x.BadRuns) > 0 {
-		return
-	}
-	x.BadRuns = x.Losses
-	if x.Resting {
-		x.Streak = len(x.BadRuns)
-	}
 }
 
 // StreakRuns returns the bad runs since the subscription last proved itself, the newest last.
