@@ -100,3 +100,21 @@ func TestBalance_ARunOfTenMinutesIsNoSetback(t *testing.T) {
 		assert.Equal(t, off < 0, c.peer("b").Setback != nil)
 	}
 }
+
+func TestBalance_LeavesFailingSubscriptionsWhereTheyCanProveHealthy(t *testing.T) {
+	t.Parallel()
+	c := newCrew(t)
+	c.join("a", "s", "u")
+	c.wait(gatherFor)
+	for range 2 {
+		c.obey("a")
+		c.wait(time.Minute)
+		c.fail("a", "s", "u")
+		c.wait(time.Second)
+	}
+	c.obey("a")
+	c.join("b", "s", "u")
+	c.wait(time.Minute)
+	require.True(t, c.record("s").Failing())
+	assert.Zero(t, c.load("b"))
+}
