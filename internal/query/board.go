@@ -74,7 +74,7 @@ type Trouble struct {
 	First []Placement
 }
 
-// Described is how many subscriptions of one Trouble are in its First, and how many failedRuns a Board has.
+// Described is how many subscriptions of one Trouble are in its First, and how many FailedRuns a Board has.
 const Described = 3
 
 // staleShownFor is how long a stale worker without subscriptions keeps its seat.
