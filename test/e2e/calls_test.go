@@ -106,5 +106,11 @@ func (s *service) holds(heartbeats int) bool {
 // epochOf is that of who leads, and waits for somebody to: /v1/leader does not.
 func epochOf(s *service) float64 {
 	s.t.Helper()
-	return s.get("/v1/summary")["leader"].(object)["epoch"].(float64)
+	var summary object
+	eventually(s.t, "a leader answers", func() bool {
+		status, answer, err := s.try(http.MethodGet, "/v1/summary", nil)
+		summary = answer
+		return err == nil && status == http.StatusOK
+	})
+	return summary["leader"].(object)["epoch"].(float64)
 }

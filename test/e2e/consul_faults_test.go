@@ -54,8 +54,10 @@ func (c *cluster) session(consul *engine.Consul) string {
 
 func (c *cluster) destroySession(consul *engine.Consul) (destroyed string) {
 	c.t.Helper()
-	destroyed = c.session(consul)
-	require.NotEmpty(c.t, destroyed)
+	eventually(c.t, "a session holds the lock", func() bool {
+		destroyed = c.session(consul)
+		return destroyed != ""
+	})
 	consulCall(c.t, consul, http.MethodPut, "/v1/session/destroy/"+destroyed, nil, nil)
 	return destroyed
 }
@@ -102,6 +104,13 @@ func TestALeaderCutOffFromConsulStopsBeforeAnotherLeads(t *testing.T) {
 	c.store = consul.Addr(1)
 	c.replicas = append(c.replicas, c.start(1))
 	cutOff, other := c.replicas[0], c.replicas[1]
+	// On a busy machine, the first term may end by itself.
+	eventually(t, "the one behind the proxy leads", func() bool {
+		if leads(other) {
+			_, _, _ = other.try(http.MethodPost, "/v1/leader/handoff", nil)
+		}
+		return leads(cutOff)
+	})
 	epoch := c.acts(other, epochOf(cutOff)-1)
 	defer watchForTwo(t, cutOff, other)()
 
