@@ -3,6 +3,7 @@ package choice
 import (
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -25,7 +26,7 @@ func BalanceWait(s *state.State, now time.Time, group string) (words string, unt
 	if f == nil {
 		return "the group has no worker", time.Time{}
 	}
-	stepEnds := later(f.JoinedAt, f.DrainedAt).Add(BetweenSteps)
+	stepEnds := model.Later(f.JoinedAt, f.DrainedAt).Add(BetweenSteps)
 	drainEnds := f.DrainedAt.Add(afterDrain)
 	graceEnds := s.Terms.BeganAt().Add(afterDrain) // after a failover, dead workers look healthy for a while
 	switch {
@@ -68,16 +69,16 @@ func (c *Choice) setbacks(p *state.Peer) (count int) {
 // CalmAt returns the time from which balancing may give work to a worker, if nothing happens until then.
 func (c *Choice) CalmAt(p *state.Peer) time.Time {
 	wait := doubled(CalmAfter, c.setbacks(p), longestCalm)
-	since := later(later(p.StartedAt, p.Since), p.UncordonedAt)
+	since := model.Later(model.Later(p.StartedAt, p.Since), p.UncordonedAt)
 	if p.Setback != nil {
-		since = later(since, p.Setback.At)
+		since = model.Later(since, p.Setback.At)
 	}
 	// Only the start of a streak counts. The retries of a few broken subscriptions would keep an empty worker empty.
 	afterBadRun := c.Placements.LastOnsetOn(p.Group, p.ID).Add(wait)
 	if works, found := c.worksAt(p); found && works.Before(afterBadRun) {
 		afterBadRun = works
 	}
-	return later(since.Add(wait), afterBadRun)
+	return model.Later(since.Add(wait), afterBadRun)
 }
 
 // worksAt returns when a worker's oldest run has lasted long enough to show that the worker can work.
@@ -108,11 +109,4 @@ func firstWorksAt(c *Choice, p *state.Peer) time.Time {
 		return at
 	}
 	return time.Time{}
-}
-
-func later(a, b time.Time) time.Time {
-	if b.After(a) {
-		return b
-	}
-	return a
 }

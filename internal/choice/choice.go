@@ -15,12 +15,10 @@ type Purpose uint16
 const (
 	// ToRun is for a subscription without an owner, or whose owner drains.
 	ToRun Purpose = 1 << iota
-	// ToMove is for an operator's move or restart without a named worker.
+	// ToMove is for an operator's cordon, or a move or restart without a named worker.
 	ToMove
 	// ToObey is for an operator's move to a named worker.
 	ToObey
-	// ToEvacuate is for a subscription whose owner is cordoned.
-	ToEvacuate
 	// ToBalance is for a move that evens out the loads.
 	ToBalance
 	// ToMakeRoom is for a move that frees a place for another subscription.
@@ -34,7 +32,7 @@ const (
 
 	always = ^Purpose(0)
 	// placing has the purposes for which a subscription must leave its place, or has none.
-	placing = ToRun | ToMove | ToEvacuate
+	placing = ToRun | ToMove
 	// elective has the purposes for which a subscription runs, and may stay.
 	elective = ToBalance | ToMakeRoom
 )

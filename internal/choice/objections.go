@@ -45,7 +45,7 @@ var objections = []objection{
 	{words: "is its owner", forbids: ToMove, cost: when(isOwner)},
 	{
 		words:   "still runs it after a forced handover",
-		forbids: ToMove | ToObey | ToEvacuate | ToTry | ToRetry | elective, ranks: ToRun, cost: when(hangs),
+		forbids: ToMove | ToObey | ToTry | ToRetry | elective, ranks: ToRun, cost: when(hangs),
 	},
 	{words: "is full", forbids: always, cost: when(isFull)},
 

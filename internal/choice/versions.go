@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -43,7 +44,7 @@ func TryAt(x *state.Placement, r *state.Rollout) time.Time {
 	if !x.Marks.Damning() || r.JoinedAt.After(last) {
 		return works
 	}
-	return later(works, last.Add(min(max(firstTry, last.Sub(x.Marks.At[0])), longestTry)))
+	return model.Later(works, last.Add(min(max(firstTry, last.Sub(x.Marks.At[0])), longestTry)))
 }
 
 func runsFailingVersion(c *Choice, p *state.Peer) bool { return c.rollout.failing && c.rollout.Has(p) }

@@ -43,7 +43,7 @@ func (rd *Reader) claimWithTimes(v *state.State, r *state.Claim) Claim {
 	claim := rd.DescribeClaim(v, r)
 	holder := v.Peers.Get(state.Name(r.Group, r.Holder))
 	if r.Ready && (holder == nil || !slices.Contains(holder.Pending, r.Subscription)) {
-		claim.ReadyAt = latest(r.ClaimedAt, r.ReadyAt)
+		claim.ReadyAt = model.Later(r.ClaimedAt, r.ReadyAt)
 		claim.IdleAt = claim.ReadyAt.Add(2 * rd.rules.Timeout(r.Group))
 	}
 	return claim

@@ -35,12 +35,12 @@ type ElectionQuery struct {
 // DescribeElection adds the current lease to a stored election.
 func (rd *Reader) DescribeElection(r *state.Election) Election {
 	e := Election{Election: *r, Version: strconv.FormatUint(r.Epoch, 10) + "-" + string(r.State)}
-	e.RenewedAt = latest(r.AcquiredAt, r.RenewedAt)
+	e.RenewedAt = model.Later(r.AcquiredAt, r.RenewedAt)
 	if r.Active() {
 		name := state.Name(r.Group, r.Name)
 		e.Leader = r.Identity
 		e.Remaining = rd.monitor.Leases.Remaining(name)
-		e.RenewedAt = latest(e.RenewedAt, rd.monitor.Leases.RenewedAt(name).UTC())
+		e.RenewedAt = model.Later(e.RenewedAt, rd.monitor.Leases.RenewedAt(name).UTC())
 	}
 	return e
 }

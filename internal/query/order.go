@@ -3,6 +3,7 @@ package query
 import (
 	"math"
 
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -45,7 +46,7 @@ func (rd *Reader) sortKey(q *PeerQuery, name string, r *state.Peer) string {
 	case OrderUrgency:
 		return urgency(r)
 	case OrderLastSeen:
-		lastSeen := latest(r.LastSeen, rd.monitor.Presence.LastSeen(name))
+		lastSeen := model.Later(r.LastSeen, rd.monitor.Presence.LastSeen(name))
 		if lastSeen.IsZero() {
 			return state.EventName(math.MaxInt64) // peers without any heartbeat come last
 		}

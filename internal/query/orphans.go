@@ -103,7 +103,7 @@ func (rd *Reader) DescribeOrphan(v *state.State, o state.OrphanRef) Orphan {
 	}
 	view.CoveredBy, _ = named(v.Peers.Serving(o.Group, o.Subscription))
 	if p := o.Peer; p != nil { // the peer may still send heartbeats
-		view.LastSeen = latest(a.LastSeen, rd.monitor.Presence.LastSeen(p.Name()).UTC())
+		view.LastSeen = model.Later(a.LastSeen, rd.monitor.Presence.LastSeen(p.Name()).UTC())
 	}
 	if o.State == model.OrphanDelayed {
 		view.DelayedUntil = a.DelayedUntil

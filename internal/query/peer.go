@@ -110,7 +110,7 @@ func (rd *Reader) describePeer(v *state.State, r *state.Peer) Peer {
 	seen := rd.monitor.Presence.Sighting(r.Name())
 	p := Peer{
 		Group: r.Group, InstanceID: r.ID, Status: r.Status, Overdue: r.Overdue,
-		LastSeen:      latest(r.LastSeen, seen.LastSeen),
+		LastSeen:      model.Later(r.LastSeen, seen.LastSeen),
 		Subscriptions: r.Serves, Labels: r.Labels, Incarnation: r.Incarnation, FirstSeen: r.FirstSeen,
 		Intervals: seen.Intervals, Stuck: r.Stuck != nil, Flapping: r.Flapping,
 		Placed: r.Worker != nil && !v.Workloads.Of(r.Group).WatchOnly, Cordon: DescribeCordon(v, r),

@@ -49,10 +49,3 @@ type Reader struct {
 func New(o Options) *Reader {
 	return &Reader{view: o.View, now: o.Now, rules: o.Rules, monitor: o.Monitor, replica: o.Replica}
 }
-
-func latest(a, b time.Time) time.Time {
-	if b.After(a) {
-		return b
-	}
-	return a
-}

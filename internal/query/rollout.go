@@ -71,7 +71,7 @@ func (rd *Reader) Rollout(group string) (r Rollout) {
 // that replacing the oldest peer does not make the version look new.
 func (version *Version) read(v *state.State, group string) {
 	var ended []*state.Peer
-	started := func(p *state.Peer) time.Time { return latest(p.FirstSeen, p.StartedAt) }
+	started := func(p *state.Peer) time.Time { return model.Later(p.FirstSeen, p.StartedAt) }
 	for like, class := range v.Peers.Classes(group, model.VersionLabel, version.Name) {
 		sample := first(class, sampled)
 		works := like.Status == model.StatusHealthy || like.Leaving()
@@ -82,7 +82,7 @@ func (version *Version) read(v *state.State, group string) {
 		}
 		for _, p := range sample {
 			version.beganBy(started(p))
-			version.LastStart = latest(version.LastStart, started(p))
+			version.LastStart = model.Later(version.LastStart, started(p))
 			subscriptions += len(p.Reported)
 		}
 		if works && len(sample) > 0 {

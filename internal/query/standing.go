@@ -74,7 +74,7 @@ func (rd *Reader) Standing(group string) Standing {
 	for like, class := range v.Peers.Classes(group, "", "") {
 		if like.Status == model.StatusDraining {
 			for _, p := range first(class, sampled) {
-				s.LastDeadline = latest(s.LastDeadline, p.Drain.Deadline)
+				s.LastDeadline = model.Later(s.LastDeadline, p.Drain.Deadline)
 			}
 		}
 	}
@@ -99,9 +99,9 @@ func stoppedAt(o state.OrphanRef) time.Time {
 	if o.Dropped {
 		return o.OpenedAt
 	}
-	stopped := latest(o.OpenedAt, o.Episode.LastSeen)
+	stopped := model.Later(o.OpenedAt, o.Episode.LastSeen)
 	if p := o.Peer; p != nil && p.Drain != nil {
-		return cmp.Or(p.Drain.FinishedAt, latest(stopped, latest(p.Since, p.LastSeen)))
+		return cmp.Or(p.Drain.FinishedAt, model.Later(stopped, model.Later(p.Since, p.LastSeen)))
 	}
 	return stopped
 }

@@ -163,7 +163,7 @@ func drawTimeline(v *state.State, placements []*state.Placement, now time.Time) 
 	for _, x := range placements {
 		if spans := spansOf(v, x, now); len(spans) > 0 {
 			t.Tracks = append(t.Tracks, Track{Subscription: x.Subscription, Spans: spans})
-			first = earliest(first, spans[0].From)
+			first = model.Earlier(first, spans[0].From)
 		}
 	}
 	length := windowFor(now.Sub(first))
@@ -191,7 +191,7 @@ func (t *Track) clip(from, now, to time.Time) {
 	t.Spans = slices.DeleteFunc(t.Spans, func(s Span) bool { return !s.To.After(from) })
 	for i := range t.Spans {
 		s := &t.Spans[i]
-		s.From = latest(s.From, from)
+		s.From = model.Later(s.From, from)
 		if s.Kind == SpanGap {
 			t.Down += s.To.Sub(s.From)
 		}
@@ -254,8 +254,8 @@ func splitAtPauses(idle Span, pauses []state.Period) (parts []Span) {
 		if p.From.After(rest.From) {
 			parts = append(parts, Span{Kind: SpanGap, From: rest.From, To: p.From, Run: idle.Run})
 		}
-		end := earliest(p.To, rest.To)
-		parts = append(parts, Span{Kind: SpanPause, From: latest(p.From, rest.From), To: end, Run: idle.Run})
+		end := model.Earlier(p.To, rest.To)
+		parts = append(parts, Span{Kind: SpanPause, From: model.Later(p.From, rest.From), To: end, Run: idle.Run})
 		rest = Span{Kind: SpanGap, From: end, To: idle.To, Run: idle.Run}
 	}
 	if rest.From.Before(rest.To) {
@@ -263,8 +263,6 @@ func splitAtPauses(idle Span, pauses []state.Period) (parts []Span) {
 	}
 	return parts
 }
-
-func earliest(a, b time.Time) time.Time { return slices.MinFunc([]time.Time{a, b}, time.Time.Compare) }
 
 // afterUnreadyRun continues or begins a gap with a run that has not started.
 func afterUnreadyRun(idle Span, run *state.Run, endIdle func(time.Time)) Span {

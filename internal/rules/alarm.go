@@ -31,7 +31,7 @@ func (o *ownership) updateAlarm(events *batch) {
 		o.endAlarm(events, "served")
 	case !o.Unserved:
 		o.DownSince = cmp.Or(o.DownSince, o.d.Now.UTC())
-		due := later(o.alarmAt(starting), o.d.QuietUntil)
+		due := model.Later(o.alarmAt(starting), o.d.QuietUntil)
 		if !o.waitsUntil(due, "The alarm subscription.unserved is raised, unless it is served.") {
 			o.Unserved = true
 			events.add(o.Placement, model.EventSubscriptionUnserved, Obstacle(&o.d.State, o.Placement))
@@ -44,7 +44,7 @@ func (o *ownership) alarmAt(starting bool) time.Time {
 	soonest := o.DownSince.Add(o.workload.AlertAfter)
 	// A slow start may delay the alarm until start_within after the subscription went down. If each new start reset
 	// that limit, a series of unfinished starts would never raise the alarm.
-	latest := later(soonest, o.DownSince.Add(o.workload.StartWithin))
+	latest := model.Later(soonest, o.DownSince.Add(o.workload.StartWithin))
 	switch {
 	case o.Failing():
 		return soonest
@@ -53,7 +53,7 @@ func (o *ownership) alarmAt(starting bool) time.Time {
 	}
 	// A drain or a lost node may have interrupted a slow start. Allow alert_after from then for the next start to
 	// begin.
-	return earlier(later(soonest, o.StartEndedAt.Add(o.workload.AlertAfter)), latest)
+	return model.Earlier(model.Later(soonest, o.StartEndedAt.Add(o.workload.AlertAfter)), latest)
 }
 
 func (o *ownership) endAlarm(events *batch, reason string) {

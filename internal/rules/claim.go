@@ -80,13 +80,6 @@ func (r *Rules) Claim(
 	return c, true, nil
 }
 
-func later(a, b time.Time) time.Time {
-	if b.After(a) {
-		return b
-	}
-	return a
-}
-
 // ready reports whether every former owner of the subscription has stopped.
 func ready(d *state.Draft, k model.SubscriptionKey) bool {
 	return !d.Placements.Get(state.Name(k.Group, k.Subscription)).Owned() &&
@@ -107,7 +100,7 @@ func (r *Rules) NotBefore(s *state.State, c *state.Claim) (at time.Time) {
 		at = p.Since.Add(r.Timeout(p.Group))
 	}
 	if p := s.Peers.LastToLeave(c.Group, c.Subscription, model.StatusDraining); p != nil {
-		at = later(at, p.Drain.Deadline)
+		at = model.Later(at, p.Drain.Deadline)
 	}
 	return at
 }

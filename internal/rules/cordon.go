@@ -51,7 +51,7 @@ const cordonCause = "its worker is cordoned"
 // leaveCordoned moves a subscription off its cordoned owner. Unlike a drain, a cordon has no deadline. So the owner
 // serves on for as long as no other worker can take over.
 func (o *ownership) leaveCordoned() {
-	to := o.best(choice.ToEvacuate)
+	to := o.best(choice.ToMove)
 	switch {
 	case to == nil:
 		o.Waiting = true

@@ -127,7 +127,7 @@ func endElection(
 ) *state.Election {
 	ended := *e
 	ended.State = how
-	ended.RenewedAt = later(e.AcquiredAt, renewed.UTC())
+	ended.RenewedAt = model.Later(e.AcquiredAt, renewed.UTC())
 	ended.EndedAt = d.Now.UTC()
 	d.PutElection(&ended)
 	return &ended

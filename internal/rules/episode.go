@@ -68,7 +68,7 @@ func (r *Rules) markDeparted(d *state.Draft, p *state.Peer, as model.Status, eve
 	p.EpisodeCount = a.Number
 	p.Episode = a
 	found := addOrphans(d, p, p.Serves)
-	dropClaimed(d, p, later(d.Now, a.DelayedUntil))
+	dropClaimed(d, p, model.Later(d.Now, a.DelayedUntil))
 	// Once the peer's orphans are no longer delayed, open them. That happens when a stale peer announces its shutdown.
 	if !isDelayed(d, p) {
 		for o := range a.Open() {

@@ -28,7 +28,7 @@ func (r *Rules) Explain(d *state.Draft, k model.SubscriptionKey) (Explanation, e
 	}
 	purpose := choice.ToRun
 	switch {
-	case x.Running() && x.Marks != nil && x.Streak == 0 && !x.Marks.Includes(x.Run.Version, x.Run.StartedAt):
+	case awaitsTry(x):
 		purpose = choice.ToTry
 	case x.Running():
 		purpose = choice.ToMove

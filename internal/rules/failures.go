@@ -53,7 +53,7 @@ func forgetFailures(x *state.Placement) {
 // suspects. The first crash in a streak does not make a subscription a suspect.
 func (o *ownership) crash(p *state.Peer) {
 	o.noteEnd(model.RunCrashed, "")
-	run := o.recordRun(later(p.LastSeen, p.DisconnectedAt))
+	run := o.recordRun(model.Later(p.LastSeen, p.DisconnectedAt))
 	if o.Phase == model.PhaseStarting && p.LastSeen.Before(o.Since.Add(-o.r.Timeout(o.Group)/2)) {
 		return // the worker had died before the grant
 	}
@@ -99,7 +99,7 @@ func wakeAfterRecoveries(d *state.Draft) (done bool) {
 			}
 			x := *old
 			x.Failures = 0
-			x.NotBefore = earlier(x.NotBefore, d.Now.Add(choice.WakeWait(old)).UTC())
+			x.NotBefore = model.Earlier(x.NotBefore, d.Now.Add(choice.WakeWait(old)).UTC())
 			d.PutPlacement(x.Name(), &x)
 		}
 	}

@@ -69,7 +69,7 @@ func (r *Rules) wasOvertaken(d *state.Draft, p *state.Peer, hb *model.Heartbeat,
 	if p.Status != model.StatusTerminated || p.Drain.Unconfirmed || isAnother(p.Drain, hb) || hb.Timestamp.IsZero() {
 		return false
 	}
-	if d.Now.Sub(later(p.Drain.ReceivedAt, p.Drain.FinishedAt)) >= r.Timeout(p.Group) {
+	if d.Now.Sub(model.Later(p.Drain.ReceivedAt, p.Drain.FinishedAt)) >= r.Timeout(p.Group) {
 		return false
 	}
 	sentInDrain := p.Drain.Final && !sentAt.IsZero() && sentAt.Before(p.Drain.FinishedAt)

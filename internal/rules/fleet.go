@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/choice"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -94,8 +95,8 @@ func isForgotten(joined *state.Peer) bool {
 func putFleet(d *state.Draft, f state.Fleet) {
 	f.Due = time.Time{}
 	if !f.GatheringSince.IsZero() {
-		end := earlier(f.ChangedAt.Add(gatherFor), f.GatheringSince.Add(gatherAtMost))
-		end = later(end, f.GatherUntil)
+		end := model.Earlier(f.ChangedAt.Add(gatherFor), f.GatheringSince.Add(gatherAtMost))
+		end = model.Later(end, f.GatherUntil)
 		if d.Now.Before(end) {
 			f.Due = end
 		} else {
@@ -107,11 +108,4 @@ func putFleet(d *state.Draft, f state.Fleet) {
 		}
 	}
 	d.PutFleet(f.Group, &f)
-}
-
-func earlier(a, b time.Time) time.Time {
-	if b.Before(a) {
-		return b
-	}
-	return a
 }

@@ -204,11 +204,11 @@ func (r *Rules) ExpirePeer(d *state.Draft, name string, since time.Time) {
 	case old == nil:
 	case old.Status == model.StatusHealthy:
 		p := *old
-		p.LastSeen = later(p.LastSeen, since.UTC())
+		p.LastSeen = model.Later(p.LastSeen, since.UTC())
 		r.markDeparted(d, &p, model.StatusStale, model.EventPeerStale)
 	case old.Status == model.StatusDraining && old.Placed():
 		p := *old
-		p.LastSeen = later(p.LastSeen, since.UTC())
+		p.LastSeen = model.Later(p.LastSeen, since.UTC())
 		p.WorkFinished = true
 		r.markDeparted(d, &p, model.StatusTerminated, model.EventPeerTerminated)
 	case old.Status == model.StatusTerminated && !old.WorkFinished:

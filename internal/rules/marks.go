@@ -130,11 +130,14 @@ func (o *ownership) keepMarks(keep func(at time.Time) bool) {
 	}
 }
 
-// tryNewVersion moves a marked subscription that works on an old version. That run either clears its marks, or adds
-// one.
+// awaitsTry reports whether a marked subscription works on an old version, and may leave it.
+func awaitsTry(x *state.Placement) bool {
+	return x.Marks != nil && x.Phase == model.PhaseServing && x.Streak == 0 && !x.TriesAgain() && x.PinnedTo == ""
+}
+
+// tryNewVersion moves such a subscription to the new version. That run either clears its marks, or adds one.
 func (o *ownership) tryNewVersion() {
-	works := o.Phase == model.PhaseServing && o.Streak == 0 && !o.TriesAgain()
-	if !works || o.PinnedTo != "" || !o.PrepareAfter.IsZero() ||
+	if !awaitsTry(o.Placement) || !o.PrepareAfter.IsZero() ||
 		o.waitsUntil(choice.TryAt(o.Placement, o.d.Rollouts.Current(o.Group)), "It tries the new version again.") {
 		return
 	}

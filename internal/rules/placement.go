@@ -131,7 +131,7 @@ func purposeOfWaiting(d *state.Draft, x *state.Placement) choice.Purpose {
 	case owner.Open():
 		return choice.ToTry
 	case owner.Cordoned() && !owner.Gone():
-		return choice.ToEvacuate
+		return choice.ToMove
 	}
 	return choice.ToRun
 }

@@ -82,7 +82,7 @@ func (o *ownership) followPreparation(owner *state.Peer) {
 		return
 	}
 	prepared := slices.Contains(o.peer(o.Next).Worker.Prepared, o.Subscription)
-	timeout := later(o.Preparation.Since.Add(o.workload.StartWithin), o.d.QuietUntil)
+	timeout := model.Later(o.Preparation.Since.Add(o.workload.StartWithin), o.d.QuietUntil)
 	switch {
 	case o.Preparation.Cause == cordonCause && owner.Eligible():
 		o.cancelPreparation()

@@ -44,14 +44,16 @@ func awaitReplaced(d *state.Draft, p *state.Peer, incarnation string) {
 
 // deadlineOf returns when a replaced process counts as crashed. After an outage of the service, that is no earlier than
 // QuietUntil, because the process could not deliver heartbeats.
-func deadlineOf(d *state.Draft, r *state.Replaced) time.Time { return later(r.Deadline, d.QuietUntil) }
+func deadlineOf(d *state.Draft, r *state.Replaced) time.Time {
+	return model.Later(r.Deadline, d.QuietUntil)
+}
 
 // NoteReplacedBreak records that the connection of a replaced process broke. It has the disconnect timeout to return.
 func (r *Rules) NoteReplacedBreak(d *state.Draft, who model.PeerKey, incarnation string) {
 	within := r.DisconnectTimeout(who.Group)
 	if within > 0 && !d.Workloads.Of(who.Group).StopWhenCutOff {
 		editReplaced(d, d.Peers.Get(state.PeerName(who)), incarnation, func(replaced *state.Replaced) {
-			replaced.Deadline = earlier(replaced.Deadline, d.Now.Add(within)).UTC()
+			replaced.Deadline = model.Earlier(replaced.Deadline, d.Now.Add(within)).UTC()
 		})
 	}
 }

@@ -71,10 +71,11 @@ func rolloutBegunBy(d *state.Draft, c state.FleetChange) *state.Rollout {
 	if c.Before == nil && c.After == nil {
 		return unrecordedRollout(d, c.Group)
 	}
-	if c.FirstOfVersion {
-		version := c.After.Version()
-		known := current != nil && (current.Version == version || slices.Contains(current.From, version))
-		if from := otherVersions(d, c); len(from) > 0 && !known {
+	knows := func(version string) bool {
+		return current != nil && (current.Version == version || slices.Contains(current.From, version))
+	}
+	if c.FirstOfVersion && !knows(c.After.Version()) {
+		if version, from := c.After.Version(), otherVersions(d, c); len(from) > 0 {
 			return &state.Rollout{Group: c.Group, NewVersion: state.NewVersion{Version: version}, From: from}
 		}
 	}
@@ -194,7 +195,7 @@ func followRollout(d *state.Draft, group string) {
 			endRollout(d, r, state.RolloutComplete)
 		}
 	case r.Unlabelled() && f != nil && !d.Placements.Doubts(r, state.Marked): // as when one node was drained
-		if passed(later(f.JoinedAt, f.DrainedAt).Add(choice.BetweenSteps)) {
+		if passed(model.Later(f.JoinedAt, f.DrainedAt).Add(choice.BetweenSteps)) {
 			endRollout(d, r, state.RolloutComplete)
 		}
 	}

@@ -30,7 +30,7 @@ func clipDetail(detail string) string {
 // recordRun adds the current run to the history.
 func (o *ownership) recordRun(endedAt time.Time) state.Run {
 	run := o.CurrentRun()
-	run.EndedAt = later(endedAt.UTC(), later(run.GrantedAt, run.ReadyAt))
+	run.EndedAt = model.Later(endedAt.UTC(), model.Later(run.GrantedAt, run.ReadyAt))
 	if run.End == "" { // version e4b7771 told the owner to stop, and kept no cause
 		run.End = model.RunMoved
 	}
@@ -47,7 +47,7 @@ func (o *ownership) closeRun() {
 	case o.Run.End.Bad(): // it is recorded already
 	case p != nil && p.Status == model.StatusStale:
 		o.Run.Detail = clipDetail(strings.TrimPrefix(o.Run.Detail+"; its worker did not confirm the stop", "; "))
-		o.recordRun(later(p.LastSeen, p.DisconnectedAt))
+		o.recordRun(model.Later(p.LastSeen, p.DisconnectedAt))
 	default:
 		o.recordRun(o.d.Now)
 	}

@@ -47,7 +47,7 @@ func (r *Rules) Shutdown(
 	}
 	// Cap the deadline at --max-drain from now. The request's validation checks only the drain's length, not when it
 	// starts.
-	drain.Deadline = model.Representable(earlier(deadline(d, n, drain, clock), r.latestDeadline(d))).UTC()
+	drain.Deadline = model.Representable(model.Earlier(deadline(d, n, drain, clock), r.latestDeadline(d))).UTC()
 	// If the peer has just restarted, a notification without an incarnation may come from its previous process.
 	drain.Unconfirmed = n.OnBehalf || n.Incarnation == "" && d.Now.Sub(p.StartedAt) < r.Timeout(p.Group)
 	finished := provesFinished(&p, n, drain)
@@ -61,7 +61,7 @@ func (r *Rules) Shutdown(
 		outcome = model.OutcomeAccepted
 		p.Drains++
 	}
-	p.LastSeen = later(p.LastSeen, clock.LastSeen.UTC())
+	p.LastSeen = model.Later(p.LastSeen, clock.LastSeen.UTC())
 	if n.HasSubscriptions && (len(n.Subscriptions) > 0 || !n.Finished) {
 		// The peer has dropped each subscription that it served, but that this notification omits. Those become orphans
 		// after one heartbeat timeout. If the notification lists nothing at all, they become orphans when the peer has

@@ -128,7 +128,10 @@ const failures, streak, balance, free = "rules/failures.go", "rules/streak.go", 
 
 // runMistakes must be caught by the simulation of troubles, or the tables of the rules for bad runs.
 var runMistakes = []mistake{
-	{"time alone ends a streak", streak, "o.ProvedBy(owner.LastSeen,", "o.ProvedBy(later(owner.LastSeen, o.d.Now),"},
+	{
+		"time alone ends a streak", streak,
+		"o.ProvedBy(owner.LastSeen,", "o.ProvedBy(model.Later(owner.LastSeen, o.d.Now),",
+	},
 	{"ten seconds always end a streak", "state/streak.go", "max(proof, 2*run.Lasted)", "LeastProof"},
 	{"an unchanged heartbeat ends no streak", "rules/serve.go", " || provesRun(s, now, hb)", ""},
 	{"the same position ends a streak", "state/streak.go", "work.Position > *last", "work.Position >= *last"},
