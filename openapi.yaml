@@ -1313,6 +1313,7 @@ paths:
       summary: Forget a peer
       description: >-
         The service deletes the peer, and resolves its open orphans as `removed`. A later heartbeat registers it again.
+        Its placed subscriptions move once it has stopped them, or has sent no heartbeat for the group's timeout.
       responses:
         '204':
           description: The peer is forgotten.

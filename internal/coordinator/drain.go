@@ -126,7 +126,8 @@ func (c *Coordinator) CancelDrain(ctx context.Context, k model.PeerKey) (query.P
 	return c.reader.Peer(k)
 }
 
-// RemovePeer deletes a peer's record at once, and resolves its orphans.
+// RemovePeer deletes a peer's record at once, and resolves its orphans. Its placed subscriptions wait until it has
+// stopped them, or has timed out.
 func (c *Coordinator) RemovePeer(ctx context.Context, k model.PeerKey) error {
 	return c.changeIn(ctx, k.Group, func(d *state.Draft) error {
 		if !rules.Remove(d, state.Name(k.Group, k.InstanceID), "removed") {

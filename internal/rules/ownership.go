@@ -1,7 +1,6 @@
 package rules
 
 import (
-	"cmp"
 	"reflect"
 	"slices"
 	"time"
@@ -29,11 +28,12 @@ import (
 //	owned*     stopping   the owner drains, and a successor is available or none is needed
 //	owned*     stopping   the owner has drained for 3 s, and no healthy worker can serve the subscription
 //	owned*     stopping   the owner was replaced under its id, and can still be reached: see replaced.go
-//	any        stopping   the owner is lost**, and may need time to stop by itself (when_cut_off: stop)
+//	any        stopping   the owner is lost**, but may still run: it was removed, or when_cut_off is stop
 //	owned*     free       the owner is lost**
 //	stopping   free       the owner has seen the revocation, and no longer reports the subscription
 //	stopping   free       a replaced owner reports that it has stopped
-//	stopping   free       the owner is lost** and StoppedBy has passed, or an operator forces the handover
+//	stopping   free       the owner is lost**, and has finished or StoppedBy has passed
+//	stopping   free       an operator forces the handover
 //	any        free       the workload turns placement off
 //	free       (deleted)  no workload declares it, no worker offers it, and it is not paused
 //
@@ -41,10 +41,6 @@ import (
 //	** lost: it finished, turned stale, restarted, was removed, or no longer sends can_serve
 //
 // A subscription passes through free between two owners. So two workers never have it in their lists at once.
-
-// cutOffMargin is extra time for a worker that has lost its connection to stop its subscriptions. It is added to the
-// heartbeat timeout.
-const cutOffMargin = 2 * time.Second
 
 // The type ownership applies the phase transitions to one subscription. Its methods change a copy of the record, which
 // the caller then stores.
@@ -260,65 +256,6 @@ func (o *ownership) handOver(owner *state.Peer) {
 		o.Waiting = true
 	default:
 		o.revoke("", model.RunDrained, "")
-	}
-}
-
-// loseOwner handles an owner that finished, turned stale, restarted, was removed or no longer sends can_serve.
-// p is the current record under the owner's instance id, or nil.
-func (o *ownership) loseOwner(p *state.Peer) {
-	same := p != nil && p.Process() == o.Owner
-	var drain *state.Drain
-	if p != nil {
-		drain = cmp.Or(p.Drain, p.UndoneDrain)
-	}
-	drained := drain != nil && drain.Incarnation == o.Owner.Incarnation && (!same || p.Drain != nil)
-	finished := drained && !drain.FinishedAt.IsZero()
-	optedOut := same && !p.Gone()
-	if o.StoppedBy.IsZero() { // this is the first evaluation since the loss
-		o.Crashed = !drained && !optedOut
-		switch {
-		case o.Phase == model.PhaseStopping: // the run was ending anyway
-		case drained:
-			o.noteEnd(model.RunDrained, "")
-		case optedOut:
-			o.noteEnd(model.RunRemoved, "the worker no longer sends can_serve")
-		case p == nil:
-			o.noteEnd(model.RunRemoved, "the peer was removed")
-		default:
-			o.crash(p)
-		}
-		if o.workload.StopWhenCutOff && !optedOut && !finished {
-			wait := cutOffMargin
-			// A new process has taken the owner's instance id, but the old process may still be running. Give the old
-			// process one more heartbeat timeout to stop.
-			if !same {
-				wait += o.r.Timeout(o.Group)
-			}
-			o.revoke(o.Next, o.Run.End, o.Run.Detail)
-			o.StoppedBy = o.d.Now.Add(wait).UTC()
-		}
-	}
-	if o.waitsUntil(o.StoppedBy, "Its cut-off owner counts as stopped.") {
-		return
-	}
-	if !optedOut {
-		o.awaitReturn()
-	}
-	o.makeFree()
-}
-
-// mayAwaitReturn is false for a failing subscription, because its last worker may be the cause. It is also false if an
-// operator wants the subscription elsewhere.
-func (o *ownership) mayAwaitReturn() bool {
-	sentAway := o.peer(o.Last).Cordoned() || o.PinnedTo != "" && o.PinnedTo != o.Last
-	return o.workload.ReturnWithin > 0 && !o.Failing() && !sentAway
-}
-
-// awaitReturn keeps the subscription free for return_within, so that its departed owner can restart and get it back.
-func (o *ownership) awaitReturn() {
-	if o.mayAwaitReturn() && !o.Resting && o.NotBefore.IsZero() {
-		o.NotBefore = o.d.Now.Add(o.workload.ReturnWithin).UTC()
-		o.AwaitsReturn = true
 	}
 }
 

@@ -106,3 +106,45 @@ func TestPlace_SearchesImmovableSubscriptionsOnce(t *testing.T) {
 	assert.Less(t, joining, 80_000.0, "a search for each worker needs 225,000")
 	assert.Less(t, balancing, 400_000.0, "a search for each move needs 2,100,000")
 }
+
+func TestRemove_FreesNothingUntilTheProcessHasStoppedOrTimedOut(t *testing.T) {
+	t.Parallel()
+	removed := func(t *testing.T, change func(*model.Workload)) *crew {
+		t.Helper()
+		c := serving2(t, change)
+		require.NoError(t, c.entry(func(d *state.Draft) error { Remove(d, c.peer("a").Name(), "removed"); return nil }))
+		return c
+	}
+	t.Run("it stops slowly", func(t *testing.T) {
+		t.Parallel()
+		c := removed(t, nil)
+		c.send("a", func(*model.Heartbeat) {})
+		assert.Empty(t, c.list("a"))
+		c.send("a", func(hb *model.Heartbeat) {
+			hb.Subscriptions, hb.Pending, hb.Follows = nil, []string{"s"}, int64(c.draft.Number)
+		})
+		c.wait(4 * timeout)
+		require.Equal(t, model.PhaseStopping, c.record("s").Phase)
+		c.send("a", func(hb *model.Heartbeat) { hb.Pending = nil })
+		assert.Equal(t, model.PhaseStarting, c.record("s").Phase)
+	})
+	t.Run("it finishes", func(t *testing.T) {
+		t.Parallel()
+		c := removed(t, nil)
+		c.finish("a")
+		assert.Equal(t, []string{"s"}, c.list("b"))
+	})
+	for stops, wait := range map[bool]time.Duration{false: timeout, true: timeout + 2*time.Second} {
+		t.Run(fmt.Sprint("it is silent, and stops when cut off: ", stops), func(t *testing.T) {
+			t.Parallel()
+			c := removed(t, func(w *model.Workload) { w.StopWhenCutOff = stops })
+			c.presence.Remove(state.Name(model.DefaultGroup, "a"))
+			delete(c.beating, "a")
+			c.wait(wait - 1)
+			require.Empty(t, c.list("b"))
+			c.wait(1)
+			assert.Equal(t, []string{"s"}, c.list("b"))
+			assert.Empty(t, c.record("s").BadRuns)
+		})
+	}
+}

@@ -50,8 +50,8 @@ type Placement struct {
 	Preparation *Preparation `json:"preparation,omitempty"`
 	// PrepareAfter is the end of the wait after a failed preparation, or zero. No planned move begins before it.
 	PrepareAfter time.Time `json:"prepare_after,omitzero"`
-	// StoppedBy is when an unreachable owner can be assumed to have stopped by itself. It is set only in PhaseStopping,
-	// and only for workers that are configured to stop when they lose contact.
+	// StoppedBy is when an owner that may still run counts as stopped, unless it sends a heartbeat first. It is set
+	// only in PhaseStopping.
 	StoppedBy time.Time `json:"stopped_by,omitzero"`
 	// Abandoned lists the former owners that did not stop before an operator forced the handover, the newest last.
 	// The rules do not wait for these processes, even if they still report the subscription.

@@ -49,15 +49,15 @@ func TestDecide_AFormThatIsSentTwiceDoesItOnce(t *testing.T) {
 func TestDecide_ALargeNumberMustBeTyped(t *testing.T) {
 	s := crowded()
 	h := site1(t, s)
-	for _, typed := range []string{"", "24", "25x", "all"} {
+	for _, typed := range []string{"", "25", "24x", "all"} {
 		w := do(t, h, "/actions/forget?all=1", "typed", typed)
 		assert.Equal(t, http.StatusUnprocessableEntity, w.Code, typed)
 		assert.Contains(t, w.Body.String(), "The count does not match")
 	}
 	assert.Empty(t, s.deeds.all())
-	w := do(t, h, "/actions/forget?all=1", "typed", " 25 ")
-	assert.Equal(t, "25 peers forgotten", resultOf(t, h, w))
-	assert.Len(t, s.deeds.all(), 25)
+	w := do(t, h, "/actions/forget?all=1", "typed", " 24 ")
+	assert.Equal(t, "24 peers forgotten", resultOf(t, h, w))
+	assert.Len(t, s.deeds.all(), 24, "the one that runs is left")
 	assert.NotContains(t, get(t, h, "/actions/forget?all=1&q=alive").Body.String(), `name="typed"`)
 }
 

@@ -3,6 +3,7 @@ package web
 import (
 	"cmp"
 	"context"
+	"slices"
 	"strconv"
 
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -53,21 +54,26 @@ func (f *form) aboutPeer(q *question, x *query.Peer, state ...string) *question 
 	return q
 }
 
+func hasEnded(x *query.Peer) bool {
+	return x.Status == model.StatusStale || x.Status == model.StatusTerminated && !x.Overdue
+}
+
 func (f *form) askForget() (*question, error) {
 	c, err := f.choosePeers()
 	if err != nil || len(c.list) == 0 {
 		return &question{already: "Forgotten already"}, cmp.Or(err, pick(f.posted, nil, noSuch("peer")))
 	}
+	chosen := len(c.list)
+	ended := slices.DeleteFunc(slices.Clone(c.list), func(x query.Peer) bool { return !hasEnded(&x) })
+	if len(ended) == 0 {
+		q := c.question("Forget", "Forget {}?")
+		q.Blocked = "Only a peer that has ended can be forgotten. To make a running one leave, ask it to drain."
+		return q, nil
+	}
+	c.list = ended
 	orphans := 0
-	alive := 0
-	for i := range c.list {
-		x := &c.list[i]
-		orphans += x.OpenOrphans
-		alive += pick(
-			x.Status == model.StatusHealthy || x.Status == model.StatusDraining,
-			1,
-			0,
-		)
+	for i := range ended {
+		orphans += ended[i].OpenOrphans
 	}
 	q := c.question("Forget", "Forget {}?")
 	q.Danger = true
@@ -77,9 +83,8 @@ func (f *form) askForget() (*question, error) {
 			"{} open orphans resolve as removed, and no peer is asked to take them over."),
 		"A peer that sends another heartbeat is registered again.",
 	)
-	q.Warnings = append(q.Warnings, nodes(plural(alive,
-		"1 peer is alive, and will be back with its next heartbeat. To make it leave, ask it to drain.",
-		"{} peers are alive, and will be back with their next heartbeat. To make them leave, ask them to drain."))...)
+	q.Warnings = append(q.Warnings, nodes(plural(chosen-len(ended),
+		"1 more peer is running, and is left as it is.", "{} more peers are running, and are left as they are."))...)
 	if x := c.single(); x != nil {
 		f.aboutPeer(q, x, string(x.Status), strconv.Itoa(x.OpenOrphans))
 	}

@@ -97,6 +97,9 @@ func (p *screen) peerActions(x *query.Peer) (list []views.Link) {
 		list = p.action("Ask to drain", "drain", paramPeer, who)
 	}
 	list = append(list, p.cordonAction(x)...)
+	if !hasEnded(x) {
+		return list
+	}
 	return append(list, p.action("Forget", "forget", paramPeer, who, paramBack, p.at("/peers").String())...)
 }
 

@@ -261,7 +261,7 @@ var stories = []story{
 	},
 	{
 		"act-forget-alive", "/actions/forget?peer=orders%2Forders-worker-85c6d-kf8ww", rollout,
-		"1 peer is alive, and will be back with its next heartbeat",
+		"Only a peer that has ended can be forgotten",
 	},
 	{"act-forget-all", "/actions/forget?all=1", crowded, "24 open orphans resolve as removed"},
 	{

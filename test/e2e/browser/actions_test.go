@@ -327,8 +327,8 @@ func TestHostileNamesStayTextInConfirmations(t *testing.T) {
 	}
 	b.open(s.url("/peers"))
 	b.click("#bulk-peers-all")
-	b.click(`.bulk button[formaction="/actions/forget"]`)
-	b.says("#h-confirm", "Forget 9 peers?")
+	b.click(`.bulk button[formaction="/actions/drain"]`)
+	b.says("#h-confirm", "Ask 9 peers to drain?")
 	b.narrow()
 	assert.True(t, eval[bool](b,
 		`window.hit === undefined && document.querySelectorAll("#page img, #page script").length === 0`))
