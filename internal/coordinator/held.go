@@ -60,7 +60,8 @@ func (c *Coordinator) HeldHeartbeat(
 		if seen == "" {
 			c.expectConfirmation(hb, reply)
 		}
-		if reply.ETag != seen || !waiting {
+		forgotten := c.monitor.Peer(name) == nil // only its next heartbeat registers it again
+		if reply.ETag != seen || !waiting || forgotten {
 			return nil
 		}
 		select {

@@ -52,8 +52,10 @@ func Copy(ctx context.Context, from, to Term, replace bool) (int, error) {
 		return 0, fmt.Errorf("this machine's clock is %v behind the source's last leader, so tokens would repeat",
 			time.Duration(last-number)*numberEvery)
 	}
-	if source, skips := from.Store.(Resumer); skips { // the source may be a backup
-		if err := state.AddGap(records, state.Gap{LastStored: source.Resumed(), LastSkipped: number}); err != nil {
+	if source, skips := from.Store.(Resumer); skips {
+		_, restored := source.(*Backup)
+		gap := state.Gap{LastStored: source.Resumed(), LastSkipped: number}
+		if err := state.AddGap(records, gap, restored); err != nil {
 			return 0, fmt.Errorf("read the source: %w", err)
 		}
 	}

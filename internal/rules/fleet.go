@@ -55,6 +55,9 @@ func (r *Rules) changeFleet(d *state.Draft, c state.FleetChange) {
 	} else {
 		f.MixedSince = time.Time{}
 	}
+	if d.Terms.FollowsRestore() {
+		r.awaitUnknownWorkers(d, &f, d.Terms.BeganAt())
+	}
 	if c.Before == nil && c.After == nil && old != nil && f == *old {
 		d.MarkGroup(c.Group)
 		return
@@ -78,9 +81,18 @@ func (r *Rules) changeFleet(d *state.Draft, c state.FleetChange) {
 		}
 	}
 	if !f.GatheringSince.IsZero() && c.Joined() && isForgotten(c.After) {
-		f.GatherUntil = f.GatheringSince.Add(r.Timeout(c.Group))
+		r.awaitUnknownWorkers(d, &f, f.GatheringSince)
 	}
 	putFleet(d, f)
+}
+
+// awaitUnknownWorkers keeps a group gathering until each worker that was running at the given time has sent a
+// heartbeat, or counts as stopped.
+func (r *Rules) awaitUnknownWorkers(d *state.Draft, f *state.Fleet, since time.Time) {
+	if until := since.Add(r.silenceBeforeStop(d, f.Group)).UTC(); d.Now.Before(until) {
+		f.GatheringSince = cmp.Or(f.GatheringSince, d.Now.UTC())
+		f.GatherUntil = model.Later(f.GatherUntil, until)
+	}
 }
 
 // isForgotten reports whether a worker is new to this store, but has already acknowledged a subscription list. That

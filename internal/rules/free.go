@@ -31,7 +31,7 @@ func (o *ownership) place() {
 		// assignment triggers no evaluation.
 		poll := o.d.Now.Truncate(assignmentPoll).Add(assignmentPoll)
 		o.waitsUntil(poll, "It is placed, unless a peer still has an assignment for it.")
-	case choice.Fits(s, o.peer(o.Next), o.Placement):
+	case choice.Fits(s, o.peer(o.Next), o.Placement) && !s.Fleets.Gathering(o.Group):
 		// Use the successor that was chosen when the subscription was revoked. Choosing again could undo a balancing
 		// move.
 		to = o.peer(o.Next)

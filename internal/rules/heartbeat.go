@@ -47,7 +47,7 @@ func (r *Rules) Heartbeat(
 		return "", err
 	}
 	if gap, revealed := revealedRestore(&d.State, hb); revealed {
-		d.VoidTokens(hb.Group, gap.LastSkipped)
+		r.noteRestore(d, hb.Group, gap)
 	}
 	outcome, err := r.heartbeat(d, hb, alive, seen)
 	if p := d.Peers.Get(state.Name(hb.Group, hb.InstanceID)); offer != nil && p.Placed() && !p.Gone() &&
@@ -232,12 +232,17 @@ func Remove(d *state.Draft, name, reason string) bool {
 	if old == nil {
 		return false
 	}
-	p := *old
-	endStuck(d, &p, nil)
-	closeEpisode(d, &p, model.ResolvedRemoved)
+	endAlarmsOf(d, old)
 	d.Emit(model.EventPeerRemoved, model.EventData{
-		Group: p.Group, InstanceID: p.ID, PreviousStatus: p.Status, Reason: reason,
+		Group: old.Group, InstanceID: old.ID, PreviousStatus: old.Status, Reason: reason,
 	})
 	d.ForgetPeer(name)
 	return true
+}
+
+// endAlarmsOf ends the open alarms of a peer whose record is about to go.
+func endAlarmsOf(d *state.Draft, old *state.Peer) {
+	p := *old
+	endStuck(d, &p, nil)
+	closeEpisode(d, &p, model.ResolvedRemoved)
 }

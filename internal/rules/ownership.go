@@ -18,7 +18,7 @@ import (
 //	starting   serving    the owner has seen the grant, and reports the subscription as running
 //	serving    starting   the owner no longer reports it
 //	starting   stopping   the start takes longer than start_within
-//	owned*     starting   the owner gets a new fencing token after a failover or a restore: see restore.go
+//	owned*     starting   the owner gets a new fencing token after a failover: see restore.go
 //	owned*     stopping   it needs such a token, but its owner is leaving or another peer runs it too
 //	owned*     stopping   the owner refuses it or can no longer serve it, or it is paused or rebalanced
 //	owned*     stopping   its member is removed, or gets another config: see member.go
@@ -34,6 +34,7 @@ import (
 //	stopping   free       a replaced owner reports that it has stopped
 //	stopping   free       the owner is lost**, and has finished or StoppedBy has passed
 //	stopping   free       an operator forces the handover
+//	any        stopping   the store was restored, and then free as soon as a heartbeat says more: see restore.go
 //	any        free       the workload turns placement off
 //	free       (deleted)  no workload declares it, no worker offers it, and it is not paused
 //
@@ -140,6 +141,9 @@ func (o *ownership) checkOwner() {
 	case o.workload.WatchOnly:
 		o.noteEnd(model.RunRemoved, "the workload has turned placement off")
 		o.makeFree()
+		return
+	case o.d.Void(o.Placement):
+		o.endVoidRun(p)
 		return
 	case replaced != nil:
 		o.followReplaced(p, replaced)

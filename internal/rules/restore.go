@@ -11,16 +11,21 @@ import (
 // A new leader cannot tell whether its store was restored from a backup. If it was, the stored fencing tokens may be
 // lower than tokens that workers have already used. So after a failover, no subscription may start with an old token. A
 // subscription that is already running keeps its token.
+//
+// A restore is known if `coordsvc store restore` made it, or once a heartbeat proves it. The decisions in the backup
+// then still hold, but not its observations:
+//
+//	in the backup               after the restore
+//	--------------------------  ------------------------------------------------------------------------------
+//	a running peer              is forgotten without an event, but for its cordon; a heartbeat registers it again
+//	an owner and its token      are void; a worker that reports the subscription gets it, with a new token
+//	any other subscription      waits for workers that may be running it, as on an empty store
 
 // needsNewToken reports whether a subscription's fencing token must be replaced. Only tokens from before the last
-// failover are affected. They are replaced if the subscription has not started yet, or if the store is known to be
-// restored from a backup.
+// failover are affected. They are replaced if the subscription has not started yet.
 func needsNewToken(s *state.State, x *state.Placement, p *state.Peer, reported bool) bool {
 	if x.Phase == model.PhaseStopping || !s.Terms.Inherited(x.Token) {
 		return false
-	}
-	if f := s.Fleets.Get(x.Group); f != nil && x.Token <= f.VoidTokens {
-		return true
 	}
 	// The worker has not learned of its ownership yet, so its start is still to come. A SeenRevision of 0 means that
 	// the worker does not report revisions.
@@ -52,8 +57,61 @@ func revealedRestore(s *state.State, hb *model.Heartbeat) (gap state.Gap, reveal
 	if !lost || hb.CanServe == nil {
 		return gap, false
 	}
-	f := s.Fleets.Get(hb.Group)
-	return gap, f != nil && f.VoidTokens < gap.LastSkipped
+	return gap, s.Fleets.Get(hb.Group) != nil && s.VoidUpTo(hb.Group) < gap.LastSkipped
+}
+
+// noteRestore voids what a group had before the gap that a heartbeat has revealed.
+func (r *Rules) noteRestore(d *state.Draft, group string, gap state.Gap) {
+	f := *d.Fleets.Get(group)
+	f.VoidTokens = gap.LastSkipped
+	r.awaitUnknownWorkers(d, &f, d.Now)
+	putFleet(d, f)
+	d.MarkRestored(group)
+}
+
+// forgetRestoredPeers deletes the records of running peers that no heartbeat of this term has confirmed.
+func forgetRestoredPeers(d *state.Draft) {
+	for name := range d.RestoredPeers() {
+		old := d.Peers.Get(name)
+		if old == nil || old.Gone() && !old.Leaving() || !old.LastSeen.Before(d.Terms.BeganAt()) {
+			continue
+		}
+		endAlarmsOf(d, old)
+		if old.Cordon == nil {
+			d.ForgetPeer(name)
+		} else {
+			d.PutPeer(onlyCordon(old, d.Now.UTC()))
+		}
+		if d.Full() {
+			return
+		}
+	}
+}
+
+// onlyCordon returns the record of a worker that has ended without work. Any process under its id joins again.
+func onlyCordon(p *state.Peer, now time.Time) *state.Peer {
+	return &state.Peer{
+		Group: p.Group, ID: p.ID, FirstSeen: p.FirstSeen, LastSeen: p.LastSeen, Labels: p.Labels, Worker: p.Worker,
+		Cordon: p.Cordon, Drains: p.Drains, EpisodeCount: p.EpisodeCount,
+		Status: model.StatusTerminated, Since: now, WorkFinished: true,
+		Drain: &state.Drain{
+			Intent: model.IntentGraceful, InitiatedAt: now, ExpectedCompletionAt: now, Deadline: now, ReceivedAt: now,
+			FinishedAt: now,
+		},
+	}
+}
+
+// endVoidRun frees a subscription whose owner is from a backup, as soon as a heartbeat says more. Until then it keeps
+// its pin, even if no worker offers it. p is the current record under the owner's id, or nil.
+func (o *ownership) endVoidRun(p *state.Peer) {
+	if o.StoppedBy.IsZero() {
+		o.revoke(o.PinnedTo, model.RunRestarted, "the store was restored")
+		o.StoppedBy = o.d.Now.Add(o.r.silenceBeforeStop(o.d, o.Group)).UTC()
+	}
+	heard := p.Placed() || len(runnersOf(&o.d.State, o.Placement)) > 0
+	if heard || !o.waitsUntil(o.StoppedBy, "It is placed, unless a worker reports that it runs it.") {
+		o.makeFree()
+	}
 }
 
 // EndInheritedTerm expires a worker's lease on an election, if an earlier coordsvc leader granted that lease. The

@@ -55,6 +55,7 @@ func (r *Rules) DisconnectTimeout(group string) time.Duration {
 // Reconcile updates the records that earlier changes marked as dirty, and those whose deadlines have passed. It stops
 // when the ledger entry is full, and continues in the next entry.
 func (r *Rules) Reconcile(d *state.Draft) {
+	forgetRestoredPeers(d)
 	r.shortenEndlessDrains(d)
 	r.expireDrains(d)
 	for _, step := range []func(*state.Draft){

@@ -85,8 +85,9 @@ func (r *Rules) ServeList(s *state.State, now time.Time, who model.PeerKey, inca
 		return list
 	}
 	unowned := state.Set(p.Reported)
+	void := s.VoidUpTo(p.Group)
 	for _, x := range s.Placements.OwnedBy(p.Group, p.ID) {
-		if x.Owner != p.Process() {
+		if x.Owner != p.Process() || x.Token <= void {
 			continue
 		}
 		reported := unowned[x.Subscription]
@@ -129,5 +130,5 @@ func willAdopt(s *state.State, now time.Time, p *state.Peer, sub string) bool {
 	if x == nil {
 		return s.Offered(p.Group, p.Worker.OfferID, sub)
 	}
-	return !x.Owned() && adopter(s, now, x, runnersOf(s, x)) == p
+	return s.Void(x) || !x.Owned() && adopter(s, now, x, runnersOf(s, x)) == p
 }

@@ -102,6 +102,8 @@ type dirty struct {
 	dirtyPeers []DirtyPeer
 	// dirtyClaims names the claims that the rules must check again, because a related record has changed.
 	dirtyClaims btree.Set[string]
+	// restoredPeers names the peers whose records may be from a backup.
+	restoredPeers btree.Set[string]
 }
 
 // DirtyPeer is a queue element for a changed peer. It lists the subscriptions that the peer has started or stopped
@@ -218,7 +220,11 @@ func (d *Draft) MarkAllDirty() {
 			d.dirtyClaims.Insert(name)
 		}
 	}
+	restored := d.Terms.FollowsRestore()
 	for name, p := range d.Peers.All() {
+		if restored {
+			d.restoredPeers.Insert(name)
+		}
 		if p.Episode != nil || len(p.Drops) > 0 {
 			d.dirtyOrphans.Insert(name)
 		}

@@ -30,8 +30,8 @@ type Fleet struct {
 	NewestVersion string `json:"newest,omitempty"`
 	// Due is when the wait for more workers ends, or zero.
 	Due time.Time `json:"due,omitzero"`
-	// VoidTokens is set after the store was restored from a backup. The group's fencing tokens up to this value must be
-	// replaced, because workers may have used higher tokens that the backup lacks.
+	// VoidTokens is set after a worker has proved that the store was restored. A fencing token up to this value makes
+	// no worker an owner, because the backup lacks the grants since.
 	VoidTokens uint64 `json:"void_tokens,omitempty"`
 	// Relaxed is true if a member was removed since ChangedAt. Balancing then tolerates a larger difference.
 	Relaxed bool `json:"relaxed,omitempty"`
@@ -61,18 +61,6 @@ func (t *Fleets) Due(now time.Time) iter.Seq[*Fleet] { return due(&t.Table, t.by
 func (d *Draft) PutFleet(group string, f *Fleet) {
 	put(d, &d.Fleets.Table, group, f)
 	d.dirtyBalance.Insert(group)
-}
-
-// VoidTokens invalidates a group's fencing tokens up to the given value, so that the rules replace them. The group must
-// have a Fleet.
-func (d *Draft) VoidTokens(group string, upTo uint64) {
-	f := *d.Fleets.Get(group)
-	f.VoidTokens = upTo
-	d.PutFleet(group, &f)
-	for name := range d.Placements.All(group) {
-		d.dirtyPlacements.Insert(name)
-	}
-	d.Restored = append(d.Restored, group)
 }
 
 // Gathering reports whether a new group still waits for more workers to join.

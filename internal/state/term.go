@@ -21,6 +21,8 @@ type Terms struct {
 	Gaps []Gap `json:"gaps"`
 	// BeganAt is when the newest leader wrote its first entry, or zero.
 	BeganAt time.Time `json:"began_at,omitzero"`
+	// VoidTokens is as in Fleet, for all groups. `coordsvc store restore` sets it to the LastSkipped of its gap.
+	VoidTokens uint64 `json:"void_tokens,omitempty"`
 }
 
 // TermLog is the table that stores the single Terms record.
@@ -33,12 +35,14 @@ const (
 
 func newTermLog() TermLog { return TermLog{newTable[Terms](extension + "terms")} }
 
-func (t *TermLog) gaps() []Gap {
+func (t *TermLog) record() Terms {
 	if r := t.Get(termsName); r != nil {
-		return r.Gaps
+		return *r
 	}
-	return nil
+	return Terms{}
 }
+
+func (t *TermLog) gaps() []Gap { return t.record().Gaps }
 
 // LastSkipped returns the highest entry number that the current leader skipped when it took over. All its own entries
 // have higher numbers.
@@ -51,11 +55,13 @@ func (t *TermLog) LastSkipped() uint64 {
 }
 
 // BeganAt returns when the current leader took over, or zero.
-func (t *TermLog) BeganAt() time.Time {
-	if r := t.Get(termsName); r != nil {
-		return r.BeganAt
-	}
-	return time.Time{}
+func (t *TermLog) BeganAt() time.Time { return t.record().BeganAt }
+
+// FollowsRestore reports whether the current leader is the first since `coordsvc store restore`.
+func (t *TermLog) FollowsRestore() bool {
+	r := t.record()
+	n := len(r.Gaps)
+	return r.VoidTokens != 0 && n > 1 && r.Gaps[n-2].LastSkipped == r.VoidTokens
 }
 
 // Inherited reports whether the given fencing token was issued before the last failover. Such a token is unsafe for new
@@ -85,14 +91,14 @@ func (s *State) NewestEntry() uint64 {
 // BeginTerm records which entry numbers a new leader skips. It changes only the state in memory, and RecordTerm stores
 // it.
 func (d *Draft) BeginTerm(g Gap) {
-	earlier := d.Terms.gaps()
-	kept := earlier[max(0, len(earlier)-keptTerms+1):]
-	d.Terms.set(&d.State, termsName, &Terms{Gaps: append(slices.Clone(kept), g)})
+	old := d.Terms.record()
+	kept := old.Gaps[max(0, len(old.Gaps)-keptTerms+1):]
+	d.Terms.set(&d.State, termsName, &Terms{Gaps: append(slices.Clone(kept), g), VoidTokens: old.VoidTokens})
 }
 
 // AddGap records a range of skipped entry numbers in the encoded records of a store. Copying a store uses it, because
-// the destination continues with higher numbers than the source.
-func AddGap(records map[string][]byte, g Gap) error {
+// the destination continues with higher numbers than the source. restored is true if the source is a backup.
+func AddGap(records map[string][]byte, g Gap, restored bool) error {
 	d := Draft{State: New()}
 	stored := key(d.Terms.family, termsName)
 	if value, exists := records[stored]; exists {
@@ -101,11 +107,17 @@ func AddGap(records map[string][]byte, g Gap) error {
 		}
 	}
 	d.BeginTerm(g)
-	records[stored] = d.codec.pack(d.Terms.Get(termsName))
+	terms := d.Terms.record()
+	if restored {
+		terms.VoidTokens = g.LastSkipped
+	}
+	records[stored] = d.codec.pack(&terms)
 	return nil
 }
 
 // RecordTerm stores which entry numbers the new leader has skipped.
 func (d *Draft) RecordTerm() {
-	put(d, &d.Terms.Table, termsName, &Terms{Gaps: d.Terms.gaps(), BeganAt: d.Now.UTC()})
+	terms := d.Terms.record()
+	terms.BeganAt = d.Now.UTC()
+	put(d, &d.Terms.Table, termsName, &terms)
 }

@@ -13,15 +13,20 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 // backup is a copy of the store.
 type backup struct {
 	records map[string][]byte
 	entry   uint64
+	// byCommand is true for `coordsvc store restore`. The service is not told of a restore by the engine's tools.
+	byCommand bool
 }
 
-func (w *world) backUp() backup { return backup{maps.Clone(w.store.records), w.store.entry} }
+func (w *world) backUp() backup {
+	return backup{records: maps.Clone(w.store.records), entry: w.store.entry}
+}
 
 // restore stops all replicas, puts a backup in place, and starts them again. That breaks every connection.
 func (f *fleet) restore(b backup) {
@@ -32,6 +37,13 @@ func (f *fleet) restore(b backup) {
 	}
 	f.store.leader.set("")
 	f.store.records, f.store.entry, f.store.newest = maps.Clone(b.records), b.entry, b.entry
+	if b.byCommand {
+		gap := state.Gap{LastStored: b.entry, LastSkipped: f.store.highest + 100}
+		if err := state.AddGap(f.store.records, gap, true); err != nil {
+			f.failf("%v", err)
+		}
+		f.store.entry, f.store.highest = gap.LastSkipped+1, gap.LastSkipped+1
+	}
 	f.store.ever = *f.stored()
 	f.sleep(time.Second) // until the callers have given up
 	f.collect()
@@ -181,7 +193,9 @@ func TestWhateverIsRestoredNoStartUsesALowerToken(t *testing.T) {
 				}
 			}
 			if f.chance(60) { // one of the newest, which may itself be from a history that was lost
-				f.restore(backups[len(backups)-1-f.rnd.IntN(min(len(backups), 3))])
+				b := backups[len(backups)-1-f.rnd.IntN(min(len(backups), 3))]
+				b.byCommand = f.chance(30)
+				f.restore(b)
 			}
 		}
 		f.recover()
