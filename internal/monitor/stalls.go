@@ -13,7 +13,7 @@ import (
 func (m *Monitor) recordWork(v *state.State, now time.Time, hb *model.Heartbeat) {
 	within := v.Workloads.Of(hb.Group).ReportWithin
 	work := workOf(hb, within > 0)
-	m.timeStalls(now, hb.Key(), work)
+	m.timeStalls(v, now, hb.Key(), work)
 	if within > 0 {
 		m.findSilent(v, hb.Key(), within)
 	}
@@ -69,8 +69,12 @@ func (m *Monitor) markSilent(d *state.Draft) {
 }
 
 // timeStalls records a peer's lags, and restarts the stall timeout of each subscription that has advanced.
-func (m *Monitor) timeStalls(now time.Time, peer model.PeerKey, work map[string]model.Work) {
-	for _, sub := range m.Lags.Record(now, peer, work) {
+func (m *Monitor) timeStalls(v *state.State, now time.Time, peer model.PeerKey, work map[string]model.Work) {
+	owns := func(sub string) bool {
+		x := v.Placements.Get(state.Name(peer.Group, sub))
+		return x.Owned() && x.Owner.ID == peer.InstanceID
+	}
+	for _, sub := range m.Lags.Record(now, peer, work, owns) {
 		name := state.Name(peer.Group, peer.InstanceID, sub)
 		m.stalls.Remove(name)
 		if after := m.rules.StuckAfter(peer.Group); after > 0 && rules.StandsStill(work[sub], work[sub].Position) {

@@ -2,7 +2,6 @@ package monitor
 
 import (
 	"slices"
-	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
@@ -14,7 +13,7 @@ func (m *Monitor) Stored(d *state.Draft) {
 	changed := slices.Concat(d.WrittenPeers(), d.ChangedReplies())
 	m.peers.advance(&d.State, changed, slices.Concat(d.Redeclared(), d.Restored))
 	for _, name := range d.WrittenPeers() {
-		m.updatePeer(d.Now, name, d.Peers.Get(name))
+		m.updatePeer(d, name)
 	}
 	m.badRuns.add(d)
 	for _, name := range d.WrittenElections() {
@@ -30,10 +29,11 @@ func (m *Monitor) Stored(d *state.Draft) {
 	m.logEntry(d)
 }
 
-// updatePeer adjusts a peer's timeouts to its new record. p is nil if the peer was removed.
-func (m *Monitor) updatePeer(now time.Time, name string, p *state.Peer) {
+// updatePeer adjusts a peer's timeouts to its new record, or deletes them with it.
+func (m *Monitor) updatePeer(d *state.Draft, name string) {
+	p := d.Peers.Get(name)
 	if p == nil || (p.Gone() && !p.Leaving()) {
-		m.timeStalls(now, state.PeerKeyOf(name), nil)
+		m.timeStalls(&d.State, d.Now, state.PeerKeyOf(name), nil)
 	}
 	if p == nil {
 		m.peers.delete(name)
@@ -42,7 +42,7 @@ func (m *Monitor) updatePeer(now time.Time, name string, p *state.Peer) {
 		m.Progress.Remove(name)
 		return
 	}
-	if p.Status == model.StatusTerminated && p.Since.Equal(now) {
+	if p.Status == model.StatusTerminated && p.Since.Equal(d.Now) {
 		m.Presence.ForgetWork(name)
 	}
 	m.track(name, p)

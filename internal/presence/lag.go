@@ -2,6 +2,7 @@ package presence
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -48,8 +49,7 @@ func (l *Lag) Silent(within time.Duration) bool {
 type Lags struct {
 	mu     sync.Mutex
 	byPeer map[model.PeerKey]map[string]*Lag
-	// ended keeps the last lag of each subscription that a peer no longer reports, for LastWork. Forget deletes a
-	// peer's entries.
+	// ended keeps the last lag of each subscription that a peer no longer reports but still owns, for LastWork.
 	ended map[model.PeerKey]map[string]*Lag
 	// Both trees sort the lags with the furthest behind first. byGroup sorts by group before that.
 	byLag, byGroup *btree.BTreeG[*Lag]
@@ -83,10 +83,18 @@ func (l *Lags) Reset() {
 }
 
 // Record replaces a peer's lags with those of a heartbeat. It returns the subscriptions that are new, have advanced, or
-// are no longer reported.
-func (l *Lags) Record(now time.Time, peer model.PeerKey, work map[string]model.Work) (changed []string) {
+// are no longer reported. owns says whether the peer is a subscription's owner.
+func (l *Lags) Record(
+	now time.Time, peer model.PeerKey, work map[string]model.Work, owns func(sub string) bool,
+) (changed []string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	if ended := l.ended[peer]; ended != nil {
+		maps.DeleteFunc(ended, func(sub string, _ *Lag) bool { return !owns(sub) })
+		if len(ended) == 0 {
+			delete(l.ended, peer)
+		}
+	}
 	known := l.byPeer[peer]
 	if known == nil && len(work) == 0 { // the usual heartbeat
 		return nil
@@ -94,7 +102,9 @@ func (l *Lags) Record(now time.Time, peer model.PeerKey, work map[string]model.W
 	for sub, lag := range known {
 		if _, still := work[sub]; !still {
 			l.unlist(lag)
-			l.keepEnded(lag)
+			if owns(sub) {
+				l.keepEnded(lag)
+			}
 			delete(known, sub)
 			changed = append(changed, sub)
 		}
@@ -165,8 +175,8 @@ func (l *Lags) Forget(peer model.PeerKey) {
 	delete(l.ended, peer)
 }
 
-// LastWork returns the newest progress that a peer has reported for a subscription since the given time, also if it no
-// longer runs the subscription.
+// LastWork returns the newest progress that a peer has reported for a subscription since the given time, also if it
+// owns the subscription but no longer runs it.
 func (l *Lags) LastWork(peer model.PeerKey, sub string, since time.Time) model.Work {
 	l.mu.Lock()
 	defer l.mu.Unlock()
