@@ -70,6 +70,12 @@ func New(o Options) *Replica {
 	return r
 }
 
+const (
+	shutdownPath = "/v1/shutdowns"
+	// shutdownWithin is longer than a leader waits for its store.
+	shutdownWithin = 10 * time.Second
+)
+
 // ServeHTTP is the one place that decides which replica answers a request.
 func (r *Replica) ServeHTTP(w http.ResponseWriter, in *http.Request) {
 	path := strings.TrimPrefix(in.URL.Path, r.opts.BasePath)
@@ -86,6 +92,10 @@ func (r *Replica) ServeHTTP(w http.ResponseWriter, in *http.Request) {
 		Refuse(w, in, "Nothing was done: "+errPaused.Error()+".")
 	case r.Leads(), readsPage && r.Active() && r.opts.Elector.Address() == ports.Address{}: // see AsOf
 		r.Handler.ServeHTTP(w, in)
+	case path == shutdownPath: // its sender may exit while it waits for a leader
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(in.Context()), r.opts.Wait+shutdownWithin)
+		defer cancel()
+		r.forward(w, in.WithContext(ctx))
 	default:
 		r.forward(w, in)
 	}

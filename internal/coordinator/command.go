@@ -27,6 +27,27 @@ var errSlow = errors.New("the store does not answer")
 // do queues change for the ledger's writer, and returns its result once it is stored. Each group has its own queue,
 // called a lane. The writer serves the lanes round-robin, so one group's backlog does not delay another group.
 func do[T any](ctx context.Context, c *Coordinator, lane string, change func(*state.Draft) (T, error)) (T, error) {
+	return submit(ctx, c, c.ledger.Do, lane, change)
+}
+
+// record is do for a fact, such as a worker's message. It is stored even if the caller no longer waits.
+func record[T any](
+	ctx context.Context, c *Coordinator, lane string, change func(*state.Draft) (T, error),
+) (T, error) {
+	return submit(ctx, c, c.ledger.Record, lane, change)
+}
+
+// withoutWaiting returns the context for a record whose result the caller does not need.
+func withoutWaiting(ctx context.Context) context.Context {
+	ctx, cancel := context.WithCancel(ctx)
+	cancel()
+	return ctx
+}
+
+func submit[T any](
+	ctx context.Context, c *Coordinator, queue func(context.Context, string, func(*state.Draft) error) error,
+	lane string, change func(*state.Draft) (T, error),
+) (T, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, c.opts.Patience, errSlow)
 	defer cancel()
 	// After a timeout, the writer may still be setting the variable answer. So read it only on success.
@@ -39,7 +60,7 @@ func do[T any](ctx context.Context, c *Coordinator, lane string, change func(*st
 	cause := traceparent(ctx)
 	actor := c.opts.Actor(ctx)
 	by := author.Of(ctx)
-	err := c.ledger.Do(ctx, lane, func(d *state.Draft) error {
+	err := queue(ctx, lane, func(d *state.Draft) error {
 		d.Cause = cause
 		d.Actor = actor
 		defer func() {

@@ -39,6 +39,7 @@ func (c *Coordinator) Shutdown(ctx context.Context, n model.Shutdown) (ShutdownR
 	if err := c.opts.Limits.CheckShutdown(&n); err != nil {
 		return ShutdownReply{}, err
 	}
+	ctx = context.WithoutCancel(ctx) // a worker that is exiting may not wait for the answer
 	reply, err := c.announce(ctx, &n)
 	if err != nil || reply.Outcome == model.OutcomeIgnoredStale {
 		return reply, err
@@ -72,7 +73,7 @@ func (c *Coordinator) announce(ctx context.Context, n *model.Shutdown) (reply Sh
 		peer    *state.Peer
 	}
 	name := state.Name(n.Group, n.InstanceID)
-	done, err := do(ctx, c, n.Group, func(d *state.Draft) (result, error) {
+	done, err := record(ctx, c, n.Group, func(d *state.Draft) (result, error) {
 		notice := *n
 		if !notice.HasInFlight {
 			notice.InFlightCount = c.monitor.Presence.Newest(name).InFlightCount

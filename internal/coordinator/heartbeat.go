@@ -162,7 +162,7 @@ func (c *Coordinator) storeHeartbeat(
 	hb := *received
 	name := reply.name
 	timeout := reply.HeartbeatTimeout
-	done, err := do(ctx, c, hb.Group, func(d *state.Draft) (result, error) {
+	done, err := record(ctx, c, hb.Group, func(d *state.Draft) (result, error) {
 		// Check the peer's timeout here, and not before the command is queued. After a failover, the timeouts may not
 		// have been started at that earlier point.
 		alive, _ := c.monitor.Presence.SenderClock(name, timeout)

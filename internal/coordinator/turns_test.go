@@ -70,3 +70,22 @@ func TestAcquireElection_AWinSurvivesTheExpiryOfTheOldLeaseInTheSameEntry(t *tes
 		})
 	}
 }
+
+func TestCoordinator_StoresAWorkersMessagesAfterTheWorkerHasLeft(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := byHand(t, alone{})
+		gone := withoutWaiting(t.Context())
+		_, err := c.Heartbeat(gone, model.Heartbeat{InstanceID: "a", Incarnation: "1", CanServe: []string{"s"}})
+		require.ErrorIs(t, err, model.ErrUnavailable)
+		_, err = c.Shutdown(gone, model.Shutdown{
+			InstanceID: "a", Incarnation: "1", Intent: model.IntentGraceful, Finished: true,
+		})
+		require.ErrorIs(t, err, model.ErrUnavailable)
+		require.NoError(t, c.Turn(t.Context()))
+		p := c.View().Peers.Get(state.Name(model.DefaultGroup, "a"))
+		require.NotNil(t, p)
+		assert.NotNil(t, p.Worker)
+		assert.True(t, p.WorkFinished)
+	})
+}

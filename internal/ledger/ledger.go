@@ -162,15 +162,19 @@ func (l *Ledger) publish() {
 }
 
 // Do changes the state, and returns when what change saw and did is stored. Its error is change's, or says that the
-// entry was not stored. Commands of different lanes take turns.
+// entry was not stored. Commands of different lanes take turns. If ctx ends before its turn, the change is withdrawn.
 func (l *Ledger) Do(ctx context.Context, lane string, change func(*state.Draft) error) error {
-	wanted := func(d *state.Draft) error {
+	return l.Record(ctx, lane, func(d *state.Draft) error {
 		if ctx.Err() != nil {
-			return context.Cause(ctx) // nobody waits for it any more: it is not done behind the caller's back
+			return context.Cause(ctx)
 		}
 		return change(d)
-	}
-	c := command{wanted, make(chan error, 1)}
+	})
+}
+
+// Record is Do for something that has happened, and cannot be withdrawn. ctx ends only the wait for the answer.
+func (l *Ledger) Record(ctx context.Context, lane string, change func(*state.Draft) error) error {
+	c := command{change, make(chan error, 1)}
 	if err := l.queue.push(lane, c); err != nil {
 		return err
 	}
