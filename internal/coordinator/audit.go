@@ -13,8 +13,8 @@ import (
 // auditWithin is short, because a handoff and a backup are remedies for a store that does not answer.
 const auditWithin = time.Second
 
-// auditUnstored adds an action to the audit that changes no record. If the store refuses, the action goes ahead, and
-// only the log has it.
+// auditUnstored adds an action to the audit that changes no record. If the store does not answer, the action goes
+// ahead, and the record follows if this term lasts.
 func (c *Coordinator) auditUnstored(ctx context.Context, what model.Change) {
 	by := author.Of(ctx)
 	if by == nil {
@@ -22,9 +22,12 @@ func (c *Coordinator) auditUnstored(ctx context.Context, what model.Change) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, auditWithin)
 	defer cancel()
-	err := c.Change(ctx, func(d *state.Draft) error {
+	if c.ledger.Trouble() != nil {
+		ctx = withoutWaiting(ctx)
+	}
+	_, err := record(ctx, c, operatorLane, func(d *state.Draft) (struct{}, error) {
 		d.PutAudit(by, "", []model.Change{what})
-		return nil
+		return struct{}{}, nil
 	})
 	if err != nil {
 		c.opts.Logger.Warn("audit record may not be stored", "action", by.Action, "by", by.By, "address", by.Address,

@@ -7,14 +7,12 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/ledger"
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// Backup writes all stored data as of now.
+// Backup writes all stored data as of now. It works while the store refuses writes.
 func (c *Coordinator) Backup(ctx context.Context, w io.Writer) error {
-	// An empty command proves that this replica leads, so that its view is the newest.
-	if err := c.Change(ctx, func(*state.Draft) error { return nil }); err != nil {
-		return err
+	if !c.Serves() { // only the leader's view is the newest
+		return model.ErrNotLeading
 	}
 	c.auditUnstored(ctx, model.Change{Kind: "store", Name: c.opts.StoreKind})
 	if err := ledger.WriteBackup(w, c.View(), c.opts.Now()); err != nil {

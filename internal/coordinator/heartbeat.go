@@ -10,6 +10,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/ports"
+	"github.com/coordsvc/coordsvc/internal/presence"
 	"github.com/coordsvc/coordsvc/internal/rules"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -122,7 +123,7 @@ func (c *Coordinator) receive(
 		case arrival.TooOld:
 			reply.Outcome = model.OutcomeIgnoredStale
 		case c.needsWriter(now, p, hb, arrival.TimeoutRunning):
-			err = c.storeHeartbeat(ctx, hb, arrival.Seen, reply)
+			err = c.storeChange(ctx, p, hb, arrival, reply)
 		case !arrival.Newest:
 			reply.Outcome = model.OutcomeIgnoredOlder
 		default:
@@ -148,6 +149,20 @@ func (c *Coordinator) needsWriter(now time.Time, p *state.Peer, hb *model.Heartb
 	// A replica that has lost its leadership must not answer from memory. Queue the heartbeat instead, so that the
 	// ledger returns an error.
 	return changes || timedOut || !c.opts.Elector.IsLeader()
+}
+
+// storeChange stores a known peer's heartbeat. While the store refuses writes, a live placed worker gets its last stored
+// list instead of an error, which could make it stop healthy work. Each of its heartbeats repeats its whole state.
+func (c *Coordinator) storeChange(
+	ctx context.Context, p *state.Peer, hb *model.Heartbeat, arrival presence.Arrival, reply *HeartbeatReply,
+) error {
+	live := p.Placed() && hb.CanServe != nil && hb.Incarnation == p.Incarnation && arrival.TimeoutRunning
+	if !live || c.ledger.Trouble() == nil || !c.opts.Elector.IsLeader() {
+		return c.storeHeartbeat(ctx, hb, arrival.Seen, reply)
+	}
+	reply.Outcome = model.OutcomeAccepted
+	_ = c.storeHeartbeat(withoutWaiting(ctx), hb, arrival.Seen, reply)
+	return nil
 }
 
 // storeHeartbeat applies a heartbeat in the ledger's writer, and sets the reply's status and outcome.

@@ -2,6 +2,7 @@ package coordinator
 
 import (
 	"context"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -12,7 +13,10 @@ import (
 )
 
 // memory is a store for tests in virtual time, where no file can be waited for.
-type memory struct{ newest uint64 }
+type memory struct {
+	newest uint64
+	full   atomic.Bool
+}
 
 func (m *memory) Load(context.Context, string) (map[string][]byte, uint64, error) {
 	m.newest++
@@ -20,6 +24,9 @@ func (m *memory) Load(context.Context, string) (map[string][]byte, uint64, error
 }
 
 func (m *memory) Append(_ context.Context, _ string, e ledger.Entry) error {
+	if m.full.Load() {
+		return ledger.ErrUnavailable
+	}
 	m.newest = e.Number
 	return nil
 }
