@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"net/http"
 	"os"
@@ -12,7 +11,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/coordsvc/coordsvc/internal/app"
 	"github.com/coordsvc/coordsvc/internal/ledger"
 )
 
@@ -74,45 +72,4 @@ func saveBackup(ctx context.Context, client *clientFlags, path string) (b *ledge
 		return nil, err
 	}
 	return b, os.Rename(file.Name(), path)
-}
-
-func storeRestoreCommand(s *streams) *cobra.Command {
-	replace := false
-	flags := newSettingFlags(s)
-	cmd := &cobra.Command{
-		Use: "restore FILE", Short: "Write a backup into the store of a stopped service", Args: cobra.ExactArgs(1),
-		Example: `  coordsvc store restore coordsvc.backup --data-dir ./coordsvc-data
-  coordsvc store restore coordsvc.backup --config coordsvc.yml --replace`,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			config, err := flags.load()
-			if err != nil {
-				return err
-			}
-			b, err := openBackup(args[0])
-			if err != nil {
-				return fmt.Errorf("%s: %w", args[0], err)
-			}
-			if err := app.RestoreStore(cmd.Context(), config.options, b, replace); err != nil {
-				return explainCopy(cmd.Context(), err, config.origins)
-			}
-			s.printf("Restored %d records as of %s. Start the replicas.\n", b.Len(), timestamp(&b.TakenAt))
-			return nil
-		},
-	}
-	registerStoreFlags(cmd, flags, `Write a file of coordsvc store backup into any store. Stop all replicas first; workers may keep running.
-Changes since the backup are lost. Fencing tokens, epochs and event ids keep growing.
-After an interruption, run the command again.
-
-Set the store's address and --secret-key-file as for serve: see coordsvc serve --help.`)
-	cmd.Flags().BoolVar(&replace, "replace", false, "delete what the store holds for this cluster")
-	return cmd
-}
-
-func openBackup(path string) (*ledger.Backup, error) {
-	file, err := os.Open(path)
-	if err != nil {
-		return nil, errors.Unwrap(err) // the caller names the file
-	}
-	defer file.Close() //nolint:errcheck // it was only read
-	return ledger.ReadBackup(file)
 }

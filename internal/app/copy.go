@@ -60,23 +60,39 @@ func CopyStore(ctx context.Context, o Options, c Copying) (int, error) {
 	return n, err
 }
 
-// RestoreStore writes a backup into the store of a stopped service.
-func RestoreStore(ctx context.Context, o Options, b *ledger.Backup, replace bool) error {
+// Origin names the service with these options.
+func (o *Options) Origin() ledger.Origin { return ledger.Origin{Cluster: o.Cluster, Store: o.store()} }
+
+// Restoring says how RestoreStore goes about it.
+type Restoring struct {
+	// Replace allows a target that holds data.
+	Replace bool
+	// SkipEncrypted leaves out the records whose key is missing.
+	SkipEncrypted bool
+}
+
+// RestoreStore writes a backup into the store of a stopped service. It counts the skipped records by their family.
+func RestoreStore(ctx context.Context, o Options, b *ledger.Backup, r Restoring) (skipped map[string]int, _ error) {
 	to := o.only(o.store())
 	if err := to.Validate(); err != nil {
-		return err
+		return nil, err
 	}
 	keys, err := o.keys()
 	if err != nil {
-		return err
+		return nil, err
 	}
-	if err := b.Check(keys); err != nil {
-		return fmt.Errorf("the backup: %w", err)
+	if r.SkipEncrypted {
+		skipped = b.DropUnreadable(keys)
+	}
+	if err := b.Check(keys); errors.Is(err, seal.ErrKey) {
+		return nil, fmt.Errorf("the backup: %w. If that key is lost, --skip-encrypted restores the rest", err)
+	} else if err != nil {
+		return nil, fmt.Errorf("the backup: %w", err)
 	}
 	audit := auditOfStore("store.restore", to.store(),
 		map[string]any{"backup_taken_at": nil}, map[string]any{"backup_taken_at": b.TakenAt})
-	_, err = copyInto(ctx, &to, ledger.Term{Store: b}, replace, keys, audit)
-	return err
+	_, err = copyInto(ctx, &to, ledger.Term{Store: b}, r.Replace, keys, audit)
+	return skipped, err
 }
 
 // auditOfStore names the account and the machine of this process, because a command on the store has no token.

@@ -196,7 +196,7 @@ func (p *parts) buildAccess(context.Context) error {
 func (p *parts) buildCoordinator() {
 	c := coordinator.Options{
 		Store: p.ledger, StoreKind: p.storeKind, Keys: p.keys, Elector: p.elector, Bus: p.bus,
-		PublishHeartbeats: p.options.bus().PublishHeartbeats,
+		Origin: p.options.Origin(), PublishHeartbeats: p.options.bus().PublishHeartbeats,
 		Rules: rules.Rules{
 			Config: coreConfig(&p.options), DirectiveTTL: p.options.DirectiveTTL, Sending: p.webhookOptions().Sending(),
 			Memory: p.memory.CheckGrowth,

@@ -20,7 +20,16 @@ import (
 
 const backupFormat = "coordsvc-backup-1"
 
+// Origin names the service whose data a backup has. It is empty in a backup that version 3a8643e took.
+type Origin struct {
+	Cluster string `json:"cluster,omitempty"`
+	// Store is the kind of store, as `coordsvc store copy` names it.
+	Store string `json:"store,omitempty"`
+}
+
 type backupHeader struct {
+	Origin
+
 	Format  string    `json:"format"`
 	TakenAt time.Time `json:"taken_at"`
 	// Entry is the newest ledger entry whose writes the backup has.
@@ -33,13 +42,13 @@ type backupRecord struct {
 }
 
 // WriteBackup writes all records of a view. A view never changes, so the writer of the ledger goes on meanwhile.
-func WriteBackup(w io.Writer, v *state.State, now time.Time) error {
+func WriteBackup(w io.Writer, v *state.State, origin Origin, now time.Time) error {
 	packed, err := gzip.NewWriterLevel(w, gzip.BestSpeed)
 	if err != nil {
 		return err
 	}
 	lines := json.NewEncoder(packed)
-	if err := lines.Encode(backupHeader{backupFormat, now.UTC(), v.NewestEntry()}); err != nil {
+	if err := lines.Encode(backupHeader{origin, backupFormat, now.UTC(), v.NewestEntry()}); err != nil {
 		return err
 	}
 	for key, value := range v.Records() {
@@ -52,6 +61,8 @@ func WriteBackup(w io.Writer, v *state.State, now time.Time) error {
 
 // Backup is a Store that can only be read, as the source of Copy.
 type Backup struct {
+	Origin
+
 	TakenAt time.Time
 	entry   uint64
 	records map[string][]byte
@@ -72,7 +83,7 @@ func ReadBackup(r io.Reader) (*Backup, error) {
 	} else if header.Format != backupFormat {
 		return nil, fmt.Errorf("its format is %q, and this version reads %s", header.Format, backupFormat)
 	}
-	b := &Backup{TakenAt: header.TakenAt, entry: header.Entry, records: map[string][]byte{}}
+	b := &Backup{Origin: header.Origin, TakenAt: header.TakenAt, entry: header.Entry, records: map[string][]byte{}}
 	for {
 		var record backupRecord
 		if err := lines.Decode(&record); errors.Is(err, io.EOF) {
@@ -92,6 +103,11 @@ func (b *Backup) Check(keys seal.Keys) error {
 	s := state.New()
 	s.Keys = keys
 	return s.Load(maps.Clone(b.records))
+}
+
+// DropUnreadable removes the records that need another key, and counts them by their family.
+func (b *Backup) DropUnreadable(keys seal.Keys) map[string]int {
+	return state.DropUnreadable(b.records, keys)
 }
 
 // Load implements Store. It ends all sessions, because the backup lacks the logouts since.

@@ -15,7 +15,7 @@ func TestReadBackup_RefusesAFileThatIsCutAnywhere(t *testing.T) {
 	t.Parallel()
 	var file bytes.Buffer
 	empty := state.New()
-	require.NoError(t, WriteBackup(&file, empty.View(), time.Now()))
+	require.NoError(t, WriteBackup(&file, empty.View(), Origin{}, time.Now()))
 	whole := file.Bytes()
 	_, err := ReadBackup(bytes.NewReader(whole))
 	require.NoError(t, err)

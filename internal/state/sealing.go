@@ -1,7 +1,10 @@
 package state
 
 import (
+	"errors"
 	"fmt"
+	"maps"
+	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/seal"
@@ -104,6 +107,23 @@ func SealRecords(records map[string][]byte, keys seal.Keys) error {
 		}
 	}
 	return nil
+}
+
+// DropUnreadable deletes the records that need a key which is missing, and counts them by their family.
+func DropUnreadable(records map[string][]byte, keys seal.Keys) map[string]int {
+	dropped := map[string]int{}
+	for stored, value := range records {
+		if _, err := keys.Open(stored, value); errors.Is(err, seal.ErrKey) {
+			delete(records, stored)
+			family, _, _ := strings.Cut(strings.TrimPrefix(stored, extension), "/")
+			dropped[family]++
+		}
+	}
+	if dropped[newWebhooks().family] > 0 { // no rule would empty their queues
+		queues := newUnsentEvents().family + "/"
+		maps.DeleteFunc(records, func(stored string, _ []byte) bool { return strings.HasPrefix(stored, queues) })
+	}
+	return dropped
 }
 
 // ForgetSessions ends all dashboard sessions in a store's records.

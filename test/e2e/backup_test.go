@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"encoding/base64"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -32,4 +33,31 @@ func TestARestoreChangesNothingIfTheFileIsCutOrTheStoreIsInUse(t *testing.T) {
 	require.NoError(t, os.Truncate(file, info.Size()-1))
 	refused("cut short", "--replace")
 	serve(t, dir).get(defaultWorkload)
+}
+
+func TestARestoreNamesSourceAndTargetAndWorksWithoutALostKey(t *testing.T) {
+	t.Parallel()
+	dir, file, key := t.TempDir(), filepath.Join(t.TempDir(), "backup"), filepath.Join(t.TempDir(), "key")
+	require.NoError(t, os.WriteFile(key, []byte(base64.StdEncoding.EncodeToString(make([]byte, 32))), 0o600))
+	s := serve(t, t.TempDir(), "--secret-key-file", key, "--cluster", "production")
+	newReceiver(t).register(s, "peer.joined")
+	s.beat("a", nil)
+	s.call(http.StatusOK, http.MethodPut, defaultWorkload, object{"subscriptions": []string{"kept"}})
+	s.prints("store", "backup", file)
+
+	got := operate(t, "", "store", "restore", file, "--data-dir", dir, "--cluster", "staging")
+	assert.Equal(t, 1, got.code)
+	assert.Contains(t, got.out, `Source: cluster "production", embedded store, as of 2`)
+	assert.Contains(t, got.out, `Target: cluster "staging", embedded store in `+dir)
+	assert.Contains(t, got.err, "differs from the backup's")
+	assert.Contains(t, got.err, "--skip-encrypted")
+
+	got = operate(t, "", "store", "restore", file, "--data-dir", dir, "--cluster", "production", "--skip-encrypted")
+	require.Zero(t, got.code, got.err)
+	assert.NotContains(t, got.err, "differs")
+	assert.Contains(t, got.err, "left out as encrypted: 1 webhooks")
+	restored := serve(t, dir, "--cluster", "production")
+	assert.Equal(t, []any{"kept"}, restored.get(defaultWorkload)["subscriptions"])
+	assert.Empty(t, restored.get("/v1/webhooks")["items"])
+	restored.get("/v1/audit")
 }
