@@ -291,8 +291,9 @@ func write[R any](d *Draft, t *Table[R], name string, r *R) {
 	written, was := d.writes[stored]
 	var value []byte
 	if r != nil {
-		value = t.pack(d.codec, d.Keys, stored, r)
+		value = t.pack(d.codec, d.Keys, name, stored, r)
 	}
+	t.pruneUnknown(d, name, r)
 	t.changed = d.Number
 	d.writes[stored] = value
 	d.bytes += len(stored) + len(value) - len(written)

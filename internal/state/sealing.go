@@ -145,11 +145,12 @@ func (t *Table[R]) rewrites(d *Draft) (all []func()) {
 func (t *Table[R]) isSecret(r *R) bool { return t.holdsSecret != nil && t.holdsSecret(r) }
 
 // pack encodes a record as a store has it.
-func (t *Table[R]) pack(c *codec, keys seal.Keys, stored string, r *R) []byte {
+func (t *Table[R]) pack(c *codec, keys seal.Keys, name, stored string, r *R) []byte {
+	value := c.pack(t.withUnknown(name, r))
 	if t.isSecret(r) {
-		return keys.Seal(stored, c.pack(r))
+		return keys.Seal(stored, value)
 	}
-	return c.pack(r)
+	return value
 }
 
 func always[R any](*R) bool { return true }

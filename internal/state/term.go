@@ -111,7 +111,7 @@ func AddGap(records map[string][]byte, g Gap, restored bool) error {
 	if restored {
 		terms.VoidTokens = g.LastSkipped
 	}
-	records[stored] = d.codec.pack(&terms)
+	records[stored] = d.codec.pack(d.Terms.withUnknown(termsName, &terms))
 	return nil
 }
 

@@ -1,0 +1,136 @@
+package state
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"reflect"
+
+	jsonv2 "github.com/go-json-experiment/json"
+	jsonv1 "github.com/go-json-experiment/json/v1"
+)
+
+// A newer version may have stored fields that this one does not know. They must survive a rollback. So a table keeps
+// them beside the record, and adds them to each write for as long as the object exists in which they were.
+
+// unknown has the fields of one JSON value that its Go type lacks.
+type unknown struct {
+	// fields are an object's own, and within are those further down.
+	fields map[string]any
+	within map[string]*unknown
+	// elements are those in an array.
+	elements []unknownElement
+}
+
+// unknownElement identifies an element by its known fields, because the rules insert and delete elements.
+type unknownElement struct {
+	known any
+	rest  *unknown
+}
+
+// unmarshal decodes a record, and returns its unknown fields or nil.
+func unmarshal[R any](value []byte, r *R) (*unknown, error) {
+	err := jsonv2.Unmarshal(value, r, jsonv1.DefaultOptionsV1(), jsonv2.RejectUnknownMembers(true),
+		jsonv1.ReportErrorsWithLegacySemantics(false))
+	if !errors.Is(err, jsonv2.ErrUnknownName) {
+		return nil, err
+	}
+	*r = *new(R)
+	if err := jsonv1.Unmarshal(value, r); err != nil {
+		return nil, err
+	}
+	return unknownIn(parse(value), parse(marshal(r))), nil
+}
+
+// parse decodes JSON that is known to be valid, and keeps its numbers exact.
+func parse(text []byte) (value any) {
+	decoder := json.NewDecoder(bytes.NewReader(text))
+	decoder.UseNumber()
+	_ = decoder.Decode(&value)
+	return value
+}
+
+// unknownIn returns what stored has and known lacks, or nil.
+func unknownIn(stored, known any) *unknown {
+	u := &unknown{fields: map[string]any{}, within: map[string]*unknown{}}
+	switch stored := stored.(type) {
+	case map[string]any:
+		object, _ := known.(map[string]any)
+		for name, value := range stored {
+			if _, has := object[name]; !has {
+				u.fields[name] = value
+			} else if rest := unknownIn(value, object[name]); rest != nil {
+				u.within[name] = rest
+			}
+		}
+	case []any:
+		array, _ := known.([]any)
+		for i := range min(len(stored), len(array)) {
+			if rest := unknownIn(stored[i], array[i]); rest != nil {
+				u.elements = append(u.elements, unknownElement{array[i], rest})
+			}
+		}
+	}
+	if len(u.fields)+len(u.within)+len(u.elements) == 0 {
+		return nil
+	}
+	return u
+}
+
+// addTo adds the fields to a parsed value in place.
+func (u *unknown) addTo(value any) {
+	switch value := value.(type) {
+	case map[string]any:
+		for name, rest := range u.within {
+			rest.addTo(value[name])
+		}
+		for name, field := range u.fields {
+			if _, has := value[name]; !has {
+				value[name] = field
+			}
+		}
+	case []any:
+		for _, element := range u.elements {
+			for _, candidate := range value {
+				if reflect.DeepEqual(candidate, element.known) {
+					element.rest.addTo(candidate)
+					break
+				}
+			}
+		}
+	}
+}
+
+// withUnknown returns what to encode for a record: the record itself, unless it has unknown fields.
+func (t *Table[R]) withUnknown(name string, r *R) any {
+	u, _ := t.unknown.Get(name)
+	if u == nil {
+		return r
+	}
+	whole := parse(marshal(r))
+	u.addTo(whole)
+	return whole
+}
+
+// pruneUnknown forgets the unknown fields of the objects that a new version of a record no longer has. r is nil for a
+// deletion.
+func (t *Table[R]) pruneUnknown(d *Draft, name string, r *R) {
+	old, _ := t.unknown.Get(name)
+	if old == nil {
+		return
+	}
+	var rest *unknown
+	if r != nil {
+		rest = unknownIn(t.withUnknown(name, r), parse(marshal(r)))
+	}
+	t.setUnknown(name, rest)
+	d.undo = append(d.undo, func() { t.setUnknown(name, old) })
+}
+
+func (t *Table[R]) setUnknown(name string, u *unknown) {
+	if u == nil {
+		t.unknown.Delete(name)
+	} else {
+		t.unknown.Set(name, u)
+	}
+}
