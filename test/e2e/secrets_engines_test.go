@@ -15,16 +15,22 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/klauspost/compress/zstd"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
 
 // decodeValues replaces each base64 value in an engine's answer by its content.
 func decodeValues(answer string) string {
+	unpacker, _ := zstd.NewReader(nil) // only options can be wrong
+	defer unpacker.Close()
 	return regexp.MustCompile(`[\w+/]{16,}=*`).ReplaceAllStringFunc(answer, func(value string) string {
 		plain, _ := base64.StdEncoding.DecodeString(value)
 		if packed, err := gzip.NewReader(bytes.NewReader(plain)); err == nil {
 			plain, _ = io.ReadAll(packed)
+		}
+		if unpacked, err := unpacker.DecodeAll(plain, nil); err == nil {
+			plain = unpacked
 		}
 		return string(plain)
 	})
