@@ -196,9 +196,8 @@ func TestDecide_WhatChangedMeanwhileIsToldAndNothingIsDone(t *testing.T) {
 			rollout, "/actions/drain?all=1&group=orders",
 			func(s *stage) { s.peers = append(s.peers, peer("orders", "newcomer", model.StatusHealthy, 0)) },
 		},
-		"it came back": {
-			rollout, "/actions/forget?peer=shipping%2Fshipping-poller-d",
-			func(s *stage) { s.peers[12].Status = model.StatusHealthy },
+		"it has another orphan": {
+			rollout, "/actions/forget?peer=shipping%2Fshipping-poller-d", func(s *stage) { s.peers[12].OpenOrphans++ },
 		},
 		"another drain": {
 			rollout, "/actions/cancel-drain?peer=orders%2Forders-worker-7d9f4-9bbrt",

@@ -36,9 +36,15 @@ var placementMistakes = []mistake{
 		"for name := range d.Placements.All() {\n", "for name, x := range d.Placements.All() {\n" +
 			"x.Phase = model.PhaseFree\n",
 	},
-	{"no one waits for a worker that is cut off", ownership, "o.workload.StopWhenCutOff &&", "false &&"},
+	{
+		"no one waits for a worker that is cut off", "rules/lost_owner.go",
+		"p == nil || o.workload.StopWhenCutOff;", "p == nil;",
+	},
 	{"what runs without an owner is placed", free, "case len(runners) > 0:", "case false:"},
-	{"balance and preference undo one another", free, "choice.Fits(s, o.peer(o.Next), o.Placement):", "false:"},
+	{
+		"balance and preference undo one another", free,
+		"case choice.Fits(s, o.peer(o.Next), o.Placement) &&", "case false &&",
+	},
 	{"balance while versions are mixed", "choice/calm.go", "case s.Peers.MixedOpen(group) &&", "case false &&"},
 	{
 		"the new version is not preferred", objections,
@@ -144,7 +150,10 @@ var runMistakes = []mistake{
 	},
 	{"a bad worker gets it again", "choice/attempts.go", "recentAttempts = 3", "recentAttempts = 0"},
 	{"a young process gets it during a streak", "choice/attempts.go", " || isNotCalm(c, p)", ""},
-	{"a failing subscription waits for its worker", ownership, "ReturnWithin > 0 && !o.Failing()", "ReturnWithin > 0"},
+	{
+		"a failing subscription waits for its worker", "rules/lost_owner.go",
+		"ReturnWithin > 0 && !o.Failing()", "ReturnWithin > 0",
+	},
 	{"no worker ends a backoff", free, "	o.endBackoffEarly()\n", ""},
 	{
 		"any worker ends a backoff", objections,
