@@ -36,25 +36,29 @@ An existing file is replaced only by a complete one.`,
 	return cmd
 }
 
+// downloadBackup calls read again for each retry.
+func downloadBackup(ctx context.Context, client *clientFlags, read func(io.Reader) error) error {
+	c, err := client.connect()
+	if err != nil {
+		return err
+	}
+	defer c.close()
+	ctx, cancel := context.WithTimeout(ctx, backupWithin)
+	defer cancel()
+	return c.retry(ctx, request{method: http.MethodGet, path: "/v1/backup", accept: "application/gzip"}, read)
+}
+
 func saveBackup(ctx context.Context, client *clientFlags, path string) (b *ledger.Backup, _ error) {
 	if info, err := os.Stat(path); path == "-" || err == nil && !info.Mode().IsRegular() {
 		return nil, usageError("%s is not a file; give a name such as coordsvc.backup", path)
 	}
-	c, err := client.connect()
-	if err != nil {
-		return nil, err
-	}
-	defer c.close()
 	file, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".*.partial")
 	if err != nil {
 		return nil, err
 	}
 	defer os.Remove(file.Name()) //nolint:errcheck // after the rename, it is gone
 	defer file.Close()           //nolint:errcheck // Sync has reported any error
-	ctx, cancel := context.WithTimeout(ctx, backupWithin)
-	defer cancel()
-	r := request{method: http.MethodGet, path: "/v1/backup", accept: "application/gzip"}
-	err = c.retry(ctx, r, func(body io.Reader) (err error) {
+	err = downloadBackup(ctx, client, func(body io.Reader) (err error) {
 		if _, err = file.Seek(0, io.SeekStart); err == nil { // a retry starts again
 			err = file.Truncate(0)
 		}

@@ -13,10 +13,11 @@ import (
 
 func storeCommand(s *streams) *cobra.Command {
 	parent := &cobra.Command{
-		Use: "store", Short: "Back up or restore the data, prepare a store, or move to another one",
+		Use: "store", Short: "Back up, restore or check the data, prepare a store, or move to another one",
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
-	parent.AddCommand(storeSchemaCommand(s), storeCopyCommand(s), storeBackupCommand(s), storeRestoreCommand(s))
+	parent.AddCommand(storeSchemaCommand(s), storeCopyCommand(s), storeBackupCommand(s), storeRestoreCommand(s),
+		storeCheckCommand(s))
 	return parent
 }
 

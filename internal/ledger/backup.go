@@ -2,6 +2,7 @@ package ledger
 
 import (
 	"bufio"
+	"cmp"
 	"compress/gzip"
 	"context"
 	"encoding/json"
@@ -102,7 +103,7 @@ func (b *Backup) Len() int { return len(b.records) }
 func (b *Backup) Check(keys seal.Keys) error {
 	s := state.New()
 	s.Keys = keys
-	return s.Load(maps.Clone(b.records))
+	return cmp.Or(s.Load(maps.Clone(b.records)), s.CheckFeatures())
 }
 
 // DropUnreadable removes the records that need another key, and counts them by their family.

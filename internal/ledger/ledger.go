@@ -195,7 +195,7 @@ func (l *Ledger) Begin(ctx context.Context, session string) (epoch uint64, err e
 	l.session = session
 	l.draft = state.Draft{State: state.New(), Recipients: l.opts.Recipients}
 	l.draft.Keys = l.opts.Keys()
-	if err := l.draft.Load(records); err != nil {
+	if err := cmp.Or(l.draft.Load(records), l.draft.CheckFeatures()); err != nil {
 		return 0, fmt.Errorf("%w: %w", ErrCorrupt, err)
 	}
 	l.draft.Number = newest
@@ -265,6 +265,7 @@ func (l *Ledger) Turn(ctx context.Context, now time.Time) error {
 		l.opts.Logger.Error("background state update failed", "error", err)
 	}
 	l.draft.Reseal()
+	l.draft.RecordFeatures()
 	changed, err := l.append(ctx)
 	if err == nil && changed {
 		l.publish()

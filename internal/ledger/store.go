@@ -23,7 +23,7 @@ var (
 	ErrUnavailable = errors.New("the store is unavailable")
 	// ErrTooLarge: the store takes no entry of that size. Later terms of this replica make smaller ones.
 	ErrTooLarge = errors.New("the entry is too large")
-	// ErrCorrupt: what is stored is damaged, or of an earlier format.
+	// ErrCorrupt: what is stored is damaged, or needs a newer version.
 	ErrCorrupt = errors.New("the store cannot be used")
 	// ErrBroken: a rule panicked. The change is refused, and the leader goes on.
 	ErrBroken = errors.New("internal error")

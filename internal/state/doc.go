@@ -35,6 +35,8 @@
 //	secret/audit/       an operator's command, and what it changed
 //	secret/logouts/     a principal's ended sessions
 //	secret/credential/  an entry of the token file, as the audit has last seen it
+//	secret/rollout/     a rollout of a group
+//	secret/features/    the features in use: see feature_list.go
 //
 // The families below secret/ are not secret. docs/compatibility.md explains their prefix, and CONTRIBUTING.md
 // how to add a family.

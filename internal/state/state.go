@@ -28,6 +28,7 @@ type State struct {
 	Audit       Audit
 	Logouts     LogoutLog
 	Credentials Credentials
+	Features    FeatureLog
 	PlacementTables
 	// Keys encrypt the records that hold secrets. Set them before Load.
 	Keys seal.Keys
@@ -43,6 +44,8 @@ type State struct {
 	codec  *codec
 	// keysInUse has the ids of the keys that the stored secrets are encrypted with.
 	keysInUse map[string]bool
+	// featuresChanged is true if the stored record of the features may be outdated.
+	featuresChanged bool
 	// keyBuffer is used again for each write.
 	keyBuffer *keyChange
 }
@@ -81,12 +84,12 @@ type WebhookTables struct {
 
 // New returns an empty state.
 func New() State {
-	return State{
+	s := State{
 		Peers: newPeers(), Past: newPastEpisodes(), StaleGroups: newStaleGroups(), Events: newEvents(),
 		Secrets: newSecrets(), orphans: new(btree.Set[string]), codec: newCodec(),
 		unattended: new(btree.Set[string]), workersByLoad: new(btree.Set[string]), groups: new(btree.Set[string]),
 		Terms: newTermLog(), Audit: newAudit(), Logouts: newLogoutLog(), keyBuffer: new(keyChange),
-		Credentials: newCredentials(), keysInUse: map[string]bool{},
+		Credentials: newCredentials(), keysInUse: map[string]bool{}, Features: newFeatureLog(), featuresChanged: true,
 		PlacementTables: PlacementTables{
 			Workloads: newWorkloads(), Offers: newOffers(), Placements: newPlacements(), Fleets: newFleets(),
 			Stalls: newStalls(), Runs: newRuns(), Members: newMembers(), Rollouts: newRollouts(),
@@ -100,6 +103,8 @@ func New() State {
 			Withheld: newWithheld(),
 		},
 	}
+	s.listFeatures()
+	return s
 }
 
 // table is the part of Table that does not depend on the record's type.
@@ -109,6 +114,7 @@ type table interface {
 	fork()
 	encode(c *codec, keys seal.Keys, yield func(key string, value []byte) bool) bool
 	rewrites(d *Draft) []func()
+	uses() []Use
 }
 
 // tables returns all tables of the state.
@@ -117,7 +123,7 @@ func (s *State) tables() []table {
 		&s.Peers, &s.Past, &s.StaleGroups, &s.Claims, &s.Assignments, &s.Plans, &s.Conflicts, &s.Elections,
 		&s.Directives, &s.Events, &s.Webhooks, &s.Unsent, &s.Deliveries, &s.Silences, &s.Withheld, &s.Secrets,
 		&s.Workloads, &s.Offers, &s.Placements, &s.Fleets, &s.Stalls, &s.Runs, &s.Terms, &s.Members, &s.Audit,
-		&s.Logouts, &s.Credentials, &s.Rollouts,
+		&s.Logouts, &s.Credentials, &s.Rollouts, &s.Features,
 	}
 }
 

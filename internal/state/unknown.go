@@ -2,7 +2,6 @@ package state
 
 import (
 	"bytes"
-	"encoding/json"
 	"errors"
 	"reflect"
 
@@ -44,7 +43,7 @@ func unmarshal[R any](value []byte, r *R) (*unknown, error) {
 
 // parse decodes JSON that is known to be valid, and keeps its numbers exact.
 func parse(text []byte) (value any) {
-	decoder := json.NewDecoder(bytes.NewReader(text))
+	decoder := jsonv1.NewDecoder(bytes.NewReader(text))
 	decoder.UseNumber()
 	_ = decoder.Decode(&value)
 	return value

@@ -1,0 +1,91 @@
+package app
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/coordsvc/coordsvc/internal/ledger"
+	"github.com/coordsvc/coordsvc/internal/ledger/file"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// Lack is a feature in use that a release does not have.
+type Lack struct {
+	state.Feature
+
+	// Records counts the records that use it, and Examples names the first few. Encrypted records are in neither.
+	Records  int      `json:"records,omitempty"`
+	Examples []string `json:"examples,omitempty"`
+}
+
+// CheckBackup lists what a release would refuse or lose of a backup's data.
+func CheckBackup(ctx context.Context, b *ledger.Backup, release state.Release) ([]Lack, error) {
+	return lacksIn(ctx, ledger.Term{Store: b}, b.Store, release)
+}
+
+// CheckStore is CheckBackup for the store of a stopped service.
+func CheckStore(ctx context.Context, o Options, release state.Release) ([]Lack, error) {
+	from := o.only(o.store())
+	if _, err := os.Stat(filepath.Join(o.DataDir, file.Database)); err != nil && from.store() == StoreEmbedded {
+		return nil, fmt.Errorf("--data-dir has no store: %w", err)
+	}
+	source, leave, err := occupy(ctx, &from)
+	defer leave()
+	if err != nil {
+		return nil, fmt.Errorf("%w. To check a running service, give --server instead of its settings", err)
+	}
+	if source.Keys, err = o.keys(); err != nil {
+		return nil, err
+	}
+	return lacksIn(ctx, source, from.store(), release)
+}
+
+func lacksIn(ctx context.Context, source ledger.Term, store string, release state.Release) ([]Lack, error) {
+	records, _, err := source.Store.Load(ctx, source.Session)
+	if err != nil {
+		return nil, fmt.Errorf("read the store: %w", err)
+	} else if len(records) == 0 {
+		return nil, errors.New("the store holds nothing; check --cluster")
+	}
+	encrypted := len(state.DropUnreadable(records, source.Keys)) > 0
+	s := state.New()
+	s.Keys = source.Keys
+	if err := s.Load(records); err != nil {
+		return nil, fmt.Errorf("read the store: %w", err)
+	}
+	const examples = 5
+	all := storeFeatures(store)
+	known := s.Uses()
+	for _, u := range known {
+		switch {
+		case u.Name == state.Encryption && (encrypted || u.Records > 0):
+			all = append(all, Lack{Feature: u.Feature})
+		case u.Records > 0:
+			all = append(all, Lack{u.Feature, u.Records, u.Examples(examples)})
+		case encrypted && slices.Contains(s.Features.Stored(), u.Feature):
+			all = append(all, Lack{Feature: u.Feature})
+		}
+	}
+	for _, f := range s.Features.Stored() { // a newer version may have written them
+		if !slices.ContainsFunc(known, func(u state.Use) bool { return u.Name == f.Name }) {
+			all = append(all, Lack{Feature: f})
+		}
+	}
+	return slices.DeleteFunc(all, func(l Lack) bool { return release.Has(l.Feature) }), nil
+}
+
+// storeFeatures returns the kind of store as a feature, unless every release has it.
+func storeFeatures(store string) []Lack {
+	since, newer := map[string]state.Release{StorePostgres: state.Format2, StoreKubernetes: state.Format3}[store]
+	if !newer {
+		return []Lack{}
+	}
+	return []Lack{{Feature: state.Feature{
+		Name: "the " + store + " store", Since: since, Effect: "It does not start.",
+		Remedy: "Move to another store with `coordsvc store copy`.",
+	}}}
+}

@@ -1,0 +1,143 @@
+package state
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// Feature is something in use that an older release would refuse or lose.
+type Feature struct {
+	Name string `json:"name"`
+	// Since is the first release that has it.
+	Since Release `json:"since"`
+	// Effect says what an older release does. Remedy says how to stop using it, and is "" if that is not needed.
+	Effect string `json:"effect"`
+	Remedy string `json:"remedy,omitempty"`
+}
+
+// FeaturesInUse is the stored record of the features. It has their words, so that an older version can print them.
+type FeaturesInUse struct {
+	InUse []Feature `json:"in_use"`
+}
+
+// FeatureLog is the table of the single FeaturesInUse record.
+type FeatureLog struct{ Table[FeaturesInUse] }
+
+const featuresName = "in-use"
+
+func newFeatureLog() FeatureLog { return FeatureLog{newTable[FeaturesInUse](extension + "features")} }
+
+// Stored returns the features that the newest leader found in use. A released leader does not update them.
+func (t *FeatureLog) Stored() []Feature {
+	if r := t.Get(featuresName); r != nil {
+		return r.InUse
+	}
+	return nil
+}
+
+// usage counts the records of a table that use a feature.
+type usage[R any] struct {
+	feature *Feature
+	uses    func(name string, r *R) bool
+	records int
+}
+
+func (t *Table[R]) addFeature(f Feature, uses func(*R) bool) {
+	t.usages = append(t.usages, usage[R]{feature: &f, uses: func(_ string, r *R) bool { return uses(r) }})
+}
+
+// addFeatureOf adds a feature that is in use while one record exists.
+func (t *Table[R]) addFeatureOf(record string, f Feature) {
+	t.usages = append(t.usages, usage[R]{feature: &f, uses: func(name string, _ *R) bool { return name == record }})
+}
+
+func (t *Table[R]) countUsages(s *State, name string, old, r *R) {
+	for i := range t.usages {
+		u := &t.usages[i]
+		was := u.records > 0
+		if old != nil && u.uses(name, old) {
+			u.records--
+		}
+		if r != nil && u.uses(name, r) {
+			u.records++
+		}
+		s.featuresChanged = s.featuresChanged || was != (u.records > 0)
+	}
+}
+
+// Use is a feature, with the number of records that use it.
+type Use struct {
+	Feature
+
+	Records int
+	// Examples names up to so many of those records. It reads the whole table.
+	Examples func(most int) []string
+}
+
+func (t *Table[R]) uses() (all []Use) {
+	for _, u := range t.usages {
+		all = append(all, Use{*u.feature, u.records, func(most int) (names []string) {
+			for name, r := range t.All() {
+				if u.uses(name, r) && len(names) < most {
+					names = append(names, labelOf(name, r))
+				}
+			}
+			return names
+		}})
+	}
+	return all
+}
+
+// labelOf returns the name by which an operator knows a record.
+func labelOf(name string, record any) string {
+	switch r := record.(type) {
+	case *Credential:
+		return r.Name
+	case *Offer:
+		return r.Group
+	}
+	return strings.Join(Parts(name), "/")
+}
+
+// Uses returns each feature that this version knows, also those without records.
+func (s *State) Uses() (all []Use) {
+	for _, t := range s.tables() {
+		all = append(all, t.uses()...)
+	}
+	return all
+}
+
+// CheckFeatures fails if the store uses a feature that this version lacks, and must not do without.
+func (s *State) CheckFeatures() error {
+	known := s.Uses()
+	for _, f := range s.Features.Stored() {
+		if f.Remedy != "" && !slices.ContainsFunc(known, func(u Use) bool { return u.Name == f.Name }) {
+			return fmt.Errorf("it uses %s, which needs version %s or later. With that version: %s", f.Name, f.Since,
+				f.Remedy)
+		}
+	}
+	return nil
+}
+
+// RecordFeatures stores which features are in use. Call it last in each ledger entry, so that no entry has a feature
+// that the record lacks.
+func (d *Draft) RecordFeatures() {
+	if !d.featuresChanged {
+		return
+	}
+	d.featuresChanged = false
+	var inUse []Feature
+	for _, u := range d.Uses() {
+		if u.Records > 0 {
+			inUse = append(inUse, u.Feature)
+		}
+	}
+	switch {
+	case slices.Equal(inUse, d.Features.Stored()):
+	case inUse == nil:
+		put(d, &d.Features.Table, featuresName, nil)
+	default:
+		put(d, &d.Features.Table, featuresName, &FeaturesInUse{inUse})
+	}
+}

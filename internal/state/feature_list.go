@@ -1,0 +1,102 @@
+package state
+
+import (
+	"slices"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+)
+
+// Release is the commit of a released version.
+type Release string
+
+// Each release is named after its store format.
+const (
+	Format1 Release = "4dae72d"
+	Format2 Release = "e4b7771"
+	Format3 Release = "3a8643e"
+)
+
+// Releases returns the releases, the oldest first.
+func Releases() []Release { return []Release{Format1, Format2, Format3} }
+
+// Has reports whether a release has a feature. A feature of an unknown release is newer than all.
+func (r Release) Has(f Feature) bool {
+	since := slices.Index(Releases(), f.Since)
+	return since >= 0 && since <= slices.Index(Releases(), r)
+}
+
+// Encryption names the feature that hides others from a reader without the key.
+const Encryption = "encryption"
+
+// listFeatures is the list of all features that show in records. A name is stored, and must never change.
+func (s *State) listFeatures() {
+	s.listPlacementFeatures()
+	s.Peers.addFeature(Feature{
+		"orphans of dropped subscriptions", Format2, "It does not resolve them when their peer serves them again.",
+		"Have them taken over, or dismiss them.",
+	}, hasDroppedOrphan)
+	s.Webhooks.addFeature(Feature{
+		"webhooks for Slack, Teams or PagerDuty", Format3,
+		"It sends them raw events, which they refuse. It then erases their format and routing key for good.",
+		"Delete them, and create them again after the next upgrade.",
+	}, func(w *Webhook) bool { return w.Format != "" && !w.Deleted })
+	s.Secrets.addFeatureOf(keyCheck, Feature{
+		Encryption, Format3, "It does not start.",
+		`Put the line "none" first in --secret-key-file. Wait until the leader logs key=none, and remove the setting.`,
+	})
+	s.Credentials.addFeature(Feature{
+		"ServiceAccounts", Format3, "It does not start.",
+		"Give those callers tokens, and remove service_accounts from the token file.",
+	}, func(c *Credential) bool { return c.Kind == "service_account" })
+	s.Credentials.addFeature(Feature{
+		"tokens with an expiry or a rate limit", Format3, "It does not start.",
+		"Remove expires_at and rate_limit from the token file.",
+	}, func(c *Credential) bool { return c.Kind == "token" && (c.ExpiresAt != "" || c.RateLimit != "") })
+}
+
+func (s *State) listPlacementFeatures() {
+	s.Peers.addFeature(Feature{
+		"placed workers", Format2, "It ignores can_serve, so they get no work.",
+		"Move them back to claims: see docs/guides/placement.md.",
+	}, (*Peer).Placed)
+	s.Workloads.addFeature(Feature{
+		"workloads", Format2, "It keeps their records, but raises no alarm for their subscriptions.", "",
+	}, always)
+	s.Members.addFeature(Feature{
+		"members", Format3, "It does not run them.",
+		"Put their names into the workload, give the workers their configs, and run `coordsvc workload remove`.",
+	}, always)
+	s.Offers.addFeature(Feature{
+		"workers with an open range", Format3,
+		"It refuses their heartbeats with 422, so they turn stale, and new ones exit.",
+		"Deploy them with names or closed ranges instead of {..}.",
+	}, func(o *Offer) bool { return len(o.Prefixes) > 0 })
+	s.Peers.addFeature(Feature{
+		"cordons", Format3, "It forgets them, and gives those workers subscriptions.",
+		"Stop those workers, or uncordon them.",
+	}, func(p *Peer) bool { return p.Cordoned() && p.Placed() })
+	s.Workloads.addFeature(Feature{
+		"report_within", Format3, "It finds no handler that hangs.", "",
+	}, func(w *Workload) bool { return w.ReportWithin > 0 })
+	s.Placements.addFeature(Feature{
+		"pins", Format3, "It forgets them, so balancing may move those subscriptions.", "",
+	}, func(x *Placement) bool { return x.PinnedTo != "" })
+	s.Placements.addFeature(Feature{
+		"weights", Format3, "It balances by the number of subscriptions.", "",
+	}, func(x *Placement) bool { return x.StoredWeight != 0 })
+	s.Peers.addFeature(Feature{
+		"staged starts", Format3, "Handlers load only after the old owner has stopped.", "",
+	}, func(p *Peer) bool { return p.Placed() && p.Worker.Prepares })
+}
+
+func hasDroppedOrphan(p *Peer) bool {
+	if p.Episode == nil {
+		return false
+	}
+	for o := range p.Episode.Open() {
+		if p.Episode.CauseOf(o) == model.CauseDropped {
+			return true
+		}
+	}
+	return false
+}
