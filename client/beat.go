@@ -248,6 +248,9 @@ func (b *beater) failed(x exchange, isNewest bool) {
 	}
 	b.retry.MaxInterval = b.interval
 	wait := min(max(b.retry.NextBackOff(), retryAfter(x.err)), b.interval)
+	if b.held {
+		wait = duringBriefOutage(wait, b.failingSince)
+	}
 	b.timer.Reset(b.beforeDeadlines(wait))
 }
 

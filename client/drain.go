@@ -45,12 +45,26 @@ func (w *Worker) drain(life context.Context, ended <-chan struct{}) {
 	if err != nil {
 		w.opts.Logger.Warn("the work ended with an error", "instance_id", w.InstanceID(), "error", err)
 	}
-	// What is still to be said is tried for so long and no longer.
-	w.farewellBy = time.Now().Add(w.opts.FarewellTimeout)
-	defer time.AfterFunc(w.opts.FarewellTimeout, stop).Stop()
+	w.farewellBy = time.Now().Add(w.farewellTime(began, departure))
+	defer time.AfterFunc(time.Until(w.farewellBy), stop).Stop()
 	<-announcer
 	w.stopBeating()
 	close(w.ended)
+}
+
+// farewellTime is for how long the last message is tried from now on.
+func (w *Worker) farewellTime(began time.Time, d Departure) time.Duration {
+	switch {
+	case w.opts.FarewellTimeout > 0 || d.Within == 0:
+		return w.opts.farewellTimeout()
+	case w.Snapshot().Status == "": // the service has never answered, so no work waits
+		return time.Second
+	}
+	return max(time.Until(began.Add(briefOutage)), time.Second)
+}
+
+func (o *Options) farewellTimeout() time.Duration {
+	return orElse(o.FarewellTimeout, DefaultFarewellTimeout)
 }
 
 // drained calls OnDrain; without one the worker has finished when nothing is in flight any more.
@@ -98,7 +112,7 @@ func (w *Worker) announce(ctx context.Context, began time.Time) {
 	if w.departure().Within == 0 { // the work has usually ended already: one notification then says both
 		wait(ctx, 10*time.Millisecond)
 	}
-	retry := retries(time.Second)
+	retry := retries(briefRetry)
 	for {
 		err := w.notify(ctx, began)
 		if err == nil {
@@ -110,7 +124,7 @@ func (w *Worker) announce(ctx context.Context, began time.Time) {
 				"error", err)
 			w.stopShares() // no successor can be arranged
 		}
-		if !wait(ctx, max(retry.NextBackOff(), retryAfter(err))) {
+		if !wait(ctx, max(retry.NextBackOff(), duringBriefOutage(retryAfter(err), began))) {
 			return
 		}
 	}
@@ -176,9 +190,9 @@ func (w *Worker) notify(ctx context.Context, began time.Time) error {
 // farewellLimit is how long one server has for a last message. If one hangs, time is left for the next.
 func (w *Worker) farewellLimit() time.Duration {
 	if len(w.opts.Servers) == 1 {
-		return min(w.opts.RequestTimeout, w.opts.FarewellTimeout)
+		return min(w.opts.RequestTimeout, w.opts.farewellTimeout())
 	}
-	return min(w.opts.RequestTimeout, w.opts.FarewellTimeout/2, time.Second/2)
+	return min(w.opts.RequestTimeout, w.opts.farewellTimeout()/2, time.Second/2)
 }
 
 // acknowledgedDeparture is what was acknowledged of a departure.
@@ -200,7 +214,7 @@ func (w *Worker) farewell(life context.Context) {
 	case acknowledged.ended:
 		return
 	}
-	retry := retries(time.Second)
+	retry := retries(briefRetry)
 	for {
 		err := w.notify(ctx, time.Now())
 		if err == nil {

@@ -318,7 +318,7 @@ func (e *Election) withdraw(failure error) {
 
 // release ends this candidate's term. The epoch 0 means any.
 func (e *Election) release(epoch int64) {
-	ctx, cancel := context.WithTimeout(context.Background(), e.w.opts.FarewellTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), e.w.opts.farewellTimeout())
 	defer cancel()
 	_, err := askWithin[rest.Election](ctx, e.w.replicas, e.w.farewellLimit(),
 		func(ctx context.Context, at *rest.Client) (*http.Response, error) {

@@ -79,7 +79,8 @@ type Options struct {
 	RequestTimeout time.Duration
 	// DrainTimeout is the drain window that is announced when ctx ends or an operator asks for a drain.
 	DrainTimeout time.Duration
-	// FarewellTimeout is for how long the last message is tried once the work has ended.
+	// FarewellTimeout is for how long the last message is tried once the work has ended. By default that is until 8 s
+	// after the drain began, and at least 1 s; or DefaultFarewellTimeout, if the work has ended without a drain.
 	FarewellTimeout time.Duration
 	// Logger receives failures; nil discards them.
 	Logger *slog.Logger
@@ -164,7 +165,6 @@ func (o Options) withDefaults() (Options, error) {
 	o.Group = orElse(o.Group, "default")
 	o.RequestTimeout = orElse(o.RequestTimeout, DefaultRequestTimeout)
 	o.DrainTimeout = orElse(o.DrainTimeout, DefaultDrainTimeout)
-	o.FarewellTimeout = orElse(o.FarewellTimeout, DefaultFarewellTimeout)
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}

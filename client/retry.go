@@ -27,3 +27,18 @@ func beforeDeadline(wait time.Duration, deadline time.Time) time.Duration {
 	share := left/4 + rand.N(left/12+1) //nolint:gosec // jitter
 	return min(wait, max(share, spacing))
 }
+
+const (
+	// briefOutage is an outage that an orderly stop outlasts. `docker stop` waits 10 s.
+	briefOutage = 8 * time.Second
+	// briefRetry is the longest wait during such an outage, because work may be waiting for this worker.
+	briefRetry = 600 * time.Millisecond
+)
+
+// duringBriefOutage shortens a wait while an outage is still brief.
+func duringBriefOutage(wait time.Duration, began time.Time) time.Duration {
+	if time.Since(began) >= briefOutage {
+		return wait
+	}
+	return min(wait, briefRetry+rand.N(briefRetry/2)) //nolint:gosec // jitter
+}

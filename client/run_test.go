@@ -188,7 +188,7 @@ func TestRun_KeepsItsWorkInADrainUntilThereIsASuccessorOrHalfTheWindowIsOver(t *
 	}{
 		"a successor":  {func(p *placer) { p.give(3, "continue", nil) }, 0},
 		"no successor": {func(*placer) {}, 15 * time.Second},
-		"no service":   {func(p *placer) { p.set("a", nil) }, 0},
+		"no service":   {func(p *placer) { p.set("a", nil) }, 5 * time.Second}, // 8 s for its last message, truncated
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			p := newPlacer()

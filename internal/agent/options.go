@@ -71,7 +71,7 @@ type Options struct {
 func DefaultOptions() Options {
 	return Options{
 		Endpoint: "127.0.0.1:0", StateInterval: time.Second, SignalDelay: 250 * time.Millisecond,
-		Worker: client.Options{DrainTimeout: client.DefaultDrainTimeout, FarewellTimeout: time.Second},
+		Worker: client.Options{DrainTimeout: client.DefaultDrainTimeout},
 		Lease:  15 * time.Second, Logger: slog.New(slog.DiscardHandler),
 	}
 }

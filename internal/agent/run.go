@@ -227,12 +227,18 @@ func (a *agent) drained(context.Context, client.Departure) error {
 	return a.child.failure(a.end)
 }
 
-// goodbye is how long the last message may take where the service answered before; where it did not, hardly at all.
+// After a child has ended by itself, its restart waits for the last message: for goodbye, or in an outage for
+// shortGoodbye.
 const goodbye, shortGoodbye = time.Second, 100 * time.Millisecond
 
 // announceExit reports the end of the child. A child that ended by itself is gone at once, and failed unless its
 // exit code is 0.
 func (a *agent) announceExit() {
+	seen := a.worker.Snapshot()
+	if a.leaving != nil && seen.Status != "" { // the worker repeats its last message through a brief outage
+		<-a.worker.Done()
+		return
+	}
 	if a.leaving == nil {
 		d := client.Departure{Metadata: a.end.Metadata()}
 		if a.end.passed() != 0 {
@@ -241,7 +247,7 @@ func (a *agent) announceExit() {
 		a.worker.Drain(d)
 	}
 	patience := goodbye
-	if seen := a.worker.Snapshot(); seen.Err != nil {
+	if seen.Err != nil {
 		patience = shortGoodbye
 	}
 	timer := time.NewTimer(patience)

@@ -31,9 +31,11 @@ export interface Reply {
   version_failing?: boolean;
 }
 
-/** The least between two heartbeats, and how long the last notification is tried. */
+/** The least between two heartbeats. */
 const SPACING = 0.02;
+/** The last notification is tried for FAREWELL, and until BRIEF_OUTAGE after a drain began: `docker stop` waits 10 s. */
 const FAREWELL = 1;
+const BRIEF_OUTAGE = 8;
 /** The least time that an answer may take beyond its hold. */
 const LEEWAY = 0.3;
 /** The default, for services that do not send theirs. */
@@ -69,6 +71,8 @@ export abstract class Member {
   /** Whether the caller still waits for the first heartbeat, and so can receive its refusal. */
   awaited = true;
   intent = "graceful";
+  /** Whether the program has ended without a drain. Its restart must not wait. */
+  abrupt = false;
   protected readonly service: Service;
   protected readonly drain: number;
   protected timeout = 15;
@@ -251,7 +255,8 @@ export abstract class Member {
       this.onFirst();
     }
     if (sent !== beat.sent) return;
-    const wait = (Math.min(this.#interval, 0.05 * 2 ** this.failures) * (1 + Math.random())) / 2;
+    const longest = now - beat.failingSince < BRIEF_OUTAGE ? 1 : Infinity; // work may be waiting for this worker
+    const wait = (Math.min(this.#interval, longest, 0.05 * 2 ** this.failures) * (1 + Math.random())) / 2;
     beat.open = false;
     beat.due = now + (this.failures > 1 ? this.#beforeDeadlines(wait, now) : SPACING);
   }
@@ -260,7 +265,11 @@ export abstract class Member {
     const notice = this.#notice;
     if (this.leavingSince === undefined) return Infinity;
     const finished = this.idle();
-    if (finished && notice.giveUp === Infinity) Object.assign(notice, { giveUp: now + FAREWELL, due: 0 });
+    if (finished && notice.giveUp === Infinity) {
+      const expected = Number.isFinite(this.answeredAt) && !this.abrupt;
+      notice.giveUp = Math.max(now + FAREWELL, expected ? this.leavingSince + BRIEF_OUTAGE : now);
+      notice.due = 0;
+    }
     if (!finished && !notice.overdue && now >= this.leavingSince + Math.max(this.drain, FAREWELL)) {
       const { subscriptions, pending } = this.describe();
       const names = listOf([...subscriptions, ...pending]).join(", ");

@@ -78,8 +78,9 @@ export class Worker {
     this.#member.leave();
   }
 
-  /** Reports that the work has stopped, or has failed. It waits for a second at most. */
+  /** Reports that the work has stopped, or has failed. In an outage it waits for a second, or until 8 s after `drain`. */
   async close({ failed = false } = {}): Promise<void> {
+    this.#member.abrupt ||= !this.draining.aborted;
     this.#member.leave();
     this.#member.finished = true;
     if (failed) this.#member.intent = "health_failure";

@@ -24,8 +24,8 @@ log = logging.getLogger("coordsvc")
 
 # The least between two heartbeats. It gathers the changes of handlers that end together.
 SPACING = 0.02
-# How long the last notification is tried.
-FAREWELL = 1.0
+# The last notification is tried for FAREWELL, and until BRIEF_OUTAGE after a drain began: `docker stop` waits 10 s.
+FAREWELL, BRIEF_OUTAGE = 1.0, 8.0
 # The least time that an answer may take beyond its hold.
 LEEWAY = 0.3
 # The default, for services that do not send theirs.
@@ -72,6 +72,7 @@ class Member(ABC):
         self.timeout, self.answered_at, self.failures = 15.0, -math.inf, 0
         self.leaving_since: float | None = None
         self.intent = "graceful"
+        self.abrupt = False  # the program has ended without a drain, and its restart must not wait
         self._inbox: queue.SimpleQueue[Callable[[], object]] = queue.SimpleQueue()
         self.announcement_failed = False
         self._default_id = None if instance_id else self.who["instance_id"]
@@ -254,7 +255,9 @@ class Member(ABC):
             if not self.first_answer.done():
                 self.first_answer.set_result(None)
         if newest:
-            wait = min(self._interval, 0.05 * 2 ** min(self.failures, 10)) * random.uniform(0.5, 1)
+            brief = now - self._failing_since < BRIEF_OUTAGE  # work may be waiting for this worker
+            longest = min(self._interval, 1.0 if brief else math.inf)
+            wait = min(longest, 0.05 * 2 ** min(self.failures, 10)) * random.uniform(0.5, 1)
             self._beat_due = now + (self._before_deadlines(wait, now) if self.failures > 1 else SPACING)
 
     def _depart(self, now: float) -> float:
@@ -262,7 +265,9 @@ class Member(ABC):
             return math.inf
         finished = self.idle()
         if finished and self._give_up == math.inf:
-            self._give_up, self._notify_due = now + FAREWELL, 0.0
+            awaited = math.isfinite(self.answered_at) and not self.abrupt
+            self._give_up = max(now + FAREWELL, self.leaving_since + BRIEF_OUTAGE if awaited else now)
+            self._notify_due = 0.0
         if not (finished or self._overdue) and now >= self.leaving_since + max(self.drain_seconds, FAREWELL):
             work, self._overdue = self.describe(), True
             names = ", ".join(sorted({*work["subscriptions"], *work["pending"]}))

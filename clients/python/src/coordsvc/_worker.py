@@ -39,6 +39,7 @@ class _Reporting(Member):
         self.draining.set()
 
     def finish(self, failed: bool) -> None:
+        self.abrupt = self.leaving_since is None
         self.leave()
         self._finished = True
         if failed:
@@ -109,7 +110,10 @@ class Worker:
         self._member.post(self._member.leave)
 
     def close(self, *, failed: bool = False) -> None:
-        """Report that the work has stopped. It waits for a second at most. The interpreter's exit calls it too."""
+        """Report that the work has stopped. The interpreter's exit calls it too.
+
+        In an outage it waits for a second, or until 8 s after `drain`.
+        """
         if self._left and not self._member.service.forked:
             atexit.unregister(self._at_exit)
             self._member.post(lambda: self._member.finish(failed))

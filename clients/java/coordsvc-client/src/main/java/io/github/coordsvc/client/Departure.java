@@ -5,8 +5,11 @@ import java.util.Map;
 
 /** Announces a drain, and sends the last notification once the work has stopped. */
 final class Departure {
-  /** How long the last notification is tried. */
+  /** How long the last notification is tried at least. */
   static final double FAREWELL = 1;
+
+  /** It is also tried until so long after a drain began. {@code docker stop} waits 10 s. */
+  static final double BRIEF_OUTAGE = 8;
 
   /** The seconds of the drain. */
   final double length;
@@ -21,7 +24,8 @@ final class Departure {
   private boolean open;
 
   private boolean failed;
-  private double giveUpAt = Time.NEVER;
+  private boolean abrupt;
+  private volatile double giveUpAt = Time.NEVER;
 
   Departure(Member member, double length) {
     this.member = member;
@@ -35,6 +39,12 @@ final class Departure {
       subscriptions = member.work.serving();
       due = 0;
     }
+  }
+
+  /** Is begin for a program that has ended. Without an earlier drain, its restart must not wait. */
+  void beginAtEnd() {
+    abrupt |= !hasBegun();
+    begin("graceful");
   }
 
   void blameFailure() {
@@ -61,7 +71,8 @@ final class Departure {
 
   double advance(double now) {
     if (hasBegun() && !isFinished() && member.work.isIdle()) {
-      giveUpAt = now + FAREWELL;
+      boolean awaited = member.heartbeats.wereAnswered() && !abrupt;
+      giveUpAt = Math.max(now + FAREWELL, awaited ? since + BRIEF_OUTAGE : now);
       due = 0;
     }
     if (now >= giveUpAt) {

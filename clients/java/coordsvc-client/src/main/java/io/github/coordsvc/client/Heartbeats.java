@@ -49,6 +49,10 @@ final class Heartbeats {
     return answeredAt + timeout;
   }
 
+  boolean wereAnswered() {
+    return answeredAt != Time.LONG_AGO;
+  }
+
   boolean areFailing() {
     return failures > 1;
   }
@@ -92,7 +96,7 @@ final class Heartbeats {
     if (!seen.isEmpty()) {
       return member.service.submit(call.holding(overdue, "?seen=" + Call.escape(seen)));
     }
-    if (answeredAt != Time.LONG_AGO) {
+    if (wereAnswered()) {
       body.put("unanswered_seconds", now - answeredAt);
     }
     // The many retries before the heartbeat timeout must not each try the other replicas after it.
@@ -184,7 +188,9 @@ final class Heartbeats {
     }
     refused = refusal;
     if (sent == sentAt) {
-      double wait = Math.min(interval, 0.05 * Math.pow(2, failures)) * Time.between(0.5, 1);
+      boolean brief = now - failingSince < Departure.BRIEF_OUTAGE; // work may wait for this worker
+      double longest = brief ? Math.min(interval, 1) : interval;
+      double wait = Math.min(longest, 0.05 * Math.pow(2, failures)) * Time.between(0.5, 1);
       open = false;
       due = now + (areFailing() ? beforeDeadlines(wait, now) : SPACING);
     }

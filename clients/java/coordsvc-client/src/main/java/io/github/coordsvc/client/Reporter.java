@@ -59,15 +59,18 @@ public final class Reporter implements AutoCloseable {
 
   /** Reports that the work has failed, and is like {@link #close} otherwise. */
   public void fail() {
-    drain();
+    member.loop.post(member.departure::beginAtEnd);
     member.loop.post(member.departure::blameFailure);
     close();
   }
 
-  /** Reports that the work has stopped. It waits for about a second at most. */
+  /**
+   * Reports that the work has stopped. In an outage it waits for a second, or until 8 s after
+   * {@link #drain}.
+   */
   @Override
   public void close() {
-    drain();
+    member.loop.post(member.departure::beginAtEnd);
     member.loop.post(() -> work.finished = true);
     member.left.join();
   }
