@@ -28,6 +28,21 @@ type Changes struct{ Added, Changed, Removed int }
 // ErrRemovesMost is returned by Sync, which has changed nothing then.
 var ErrRemovesMost = errors.New("client: the sync would remove more than half of the members")
 
+// InvalidRowsError is returned by Sync after it has applied all other rows.
+type InvalidRowsError struct {
+	// Rows has the cause for each name. It is never empty.
+	Rows map[string]error
+}
+
+func (e *InvalidRowsError) Error() string {
+	return fmt.Sprintf("client: the sync has applied all rows but %q: %v", slices.Sorted(maps.Keys(e.Rows)), e.Unwrap())
+}
+
+// Unwrap returns the cause of the first row, such as a *RefusedError.
+func (e *InvalidRowsError) Unwrap() error {
+	return e.Rows[slices.Min(slices.Collect(maps.Keys(e.Rows)))]
+}
+
 const (
 	// editTimeout is how long one replica has for one request.
 	editTimeout = 10 * time.Second
@@ -50,21 +65,23 @@ func (m *Members) Close() { m.replicas.http.CloseIdleConnections() }
 
 // Add adds a member, or replaces its config. config is nil, or anything that encodes to at most 1 KiB of JSON.
 func (m *Members) Add(ctx context.Context, name string, config any) error {
-	put, err := encodeMembers(map[string]any{name: config})
-	if err == nil {
-		_, err = m.edit(ctx, put, nil)
+	member, err := encodeMember(name, config)
+	if err != nil {
+		return err
 	}
-	return err
+	return m.edit(ctx, rest.MemberEdit{Put: &[]rest.Member{member}}, new(Changes))
 }
 
 // Remove removes members. It ignores a name that is none.
 func (m *Members) Remove(ctx context.Context, names ...string) error {
-	_, err := m.edit(ctx, nil, slices.Compact(slices.Sorted(slices.Values(names))))
-	return err
+	return m.remove(ctx, slices.Compact(slices.Sorted(slices.Values(names))), new(Changes))
 }
 
 // Sync makes the members of an open range equal to a table of names and configs. A failed query often gives an empty
 // table. So unless force is true, it refuses to remove more than half of the members.
+//
+// An invalid row, such as one with a config of over 1 KiB, stays as it was. The other rows take effect, and then Sync
+// returns their changes and an *InvalidRowsError.
 func (m *Members) Sync(ctx context.Context, pattern string, table map[string]any, force bool) (Changes, error) {
 	prefix, isOpen := ranges.Open(pattern)
 	if !isOpen {
@@ -74,10 +91,6 @@ func (m *Members) Sync(ctx context.Context, pattern string, table map[string]any
 		if !strings.HasPrefix(name, prefix) {
 			return Changes{}, fmt.Errorf("client: the name %q is outside %s", name, pattern)
 		}
-	}
-	put, err := encodeMembers(table)
-	if err != nil {
-		return Changes{}, err
 	}
 	names, err := m.names(ctx, prefix)
 	if err != nil {
@@ -91,18 +104,63 @@ func (m *Members) Sync(ctx context.Context, pattern string, table map[string]any
 	if 2*len(remove) > had && !force {
 		return Changes{}, fmt.Errorf("%w: %d of %d; use force if that is meant", ErrRemovesMost, len(remove), had)
 	}
-	return m.edit(ctx, put, remove)
+	return m.apply(ctx, table, remove)
 }
 
-func encodeMembers(table map[string]any) (members []rest.Member, _ error) {
+// apply removes last. So if the service has no room for a new name, the one that it replaces keeps running.
+func (m *Members) apply(ctx context.Context, table map[string]any, remove []string) (total Changes, _ error) {
+	invalid := &InvalidRowsError{Rows: map[string]error{}}
+	var put []rest.Member
 	for _, name := range slices.Sorted(maps.Keys(table)) {
-		config, err := json.Marshal(table[name])
-		if err != nil {
-			return nil, fmt.Errorf("client: the config of %q: %w", name, err)
+		if member, err := encodeMember(name, table[name]); err != nil {
+			invalid.Rows[name] = err
+		} else {
+			put = append(put, member)
 		}
-		members = append(members, rest.Member{Subscription: name, Config: new(json.RawMessage(config))})
 	}
-	return members, nil
+	for rows := range slices.Chunk(put, editedAtOnce) {
+		if err := m.putValid(ctx, rows, &total, invalid); err != nil {
+			return total, err
+		}
+	}
+	if err := m.remove(ctx, remove, &total); err != nil || len(invalid.Rows) == 0 {
+		return total, err
+	}
+	return total, invalid
+}
+
+// putValid halves a refused request until it has found the invalid rows.
+func (m *Members) putValid(ctx context.Context, rows []rest.Member, total *Changes, invalid *InvalidRowsError) error {
+	err := m.edit(ctx, rest.MemberEdit{Put: &rows}, total)
+	ofARow := []int{http.StatusBadRequest, http.StatusRequestEntityTooLarge, http.StatusUnprocessableEntity}
+	switch refused := refusalOf(err); {
+	case refused == nil || !slices.Contains(ofARow, refused.Status):
+		return err
+	case len(rows) == 1:
+		invalid.Rows[rows[0].Subscription] = err
+		return nil
+	}
+	if err := m.putValid(ctx, rows[:len(rows)/2], total, invalid); err != nil {
+		return err
+	}
+	return m.putValid(ctx, rows[len(rows)/2:], total, invalid)
+}
+
+func (m *Members) remove(ctx context.Context, names []string, total *Changes) error {
+	for part := range slices.Chunk(names, editedAtOnce) {
+		if err := m.edit(ctx, rest.MemberEdit{Remove: &part}, total); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func encodeMember(name string, config any) (rest.Member, error) {
+	text, err := json.Marshal(config)
+	if err != nil {
+		return rest.Member{}, fmt.Errorf("client: the config of %q: %w", name, err)
+	}
+	return rest.Member{Subscription: name, Config: new(json.RawMessage(text))}, nil
 }
 
 func (m *Members) names(ctx context.Context, prefix string) (names []string, _ error) {
@@ -152,29 +210,17 @@ type editAnswer struct {
 	Removed int  `json:"removed"`
 }
 
-// edit removes last. So if the service refuses a new name, the one that it replaces keeps running.
-func (m *Members) edit(ctx context.Context, put []rest.Member, remove []string) (total Changes, _ error) {
-	var edits []rest.MemberEdit
-	for part := range slices.Chunk(put, editedAtOnce) {
-		edits = append(edits, rest.MemberEdit{Put: &part})
+// edit sends one request, and adds its changes to total.
+func (m *Members) edit(ctx context.Context, e rest.MemberEdit, total *Changes) error {
+	send := func(ctx context.Context, at *rest.Client) (*http.Response, error) {
+		return at.EditMembers(ctx, m.group, e)
 	}
-	for part := range slices.Chunk(remove, editedAtOnce) {
-		edits = append(edits, rest.MemberEdit{Remove: &part})
+	got, err := askPatiently[editAnswer](ctx, m.replicas, send)
+	if err != nil {
+		return err
 	}
-	for _, e := range edits {
-		got, err := askPatiently[editAnswer](
-			ctx,
-			m.replicas,
-			func(ctx context.Context, at *rest.Client) (*http.Response, error) {
-				return at.EditMembers(ctx, m.group, e)
-			},
-		)
-		if err != nil {
-			return total, err
-		}
-		total.Added += *got.Added
-		total.Changed += got.Changed
-		total.Removed += got.Removed
-	}
-	return total, nil
+	total.Added += *got.Added
+	total.Changed += got.Changed
+	total.Removed += got.Removed
+	return nil
 }

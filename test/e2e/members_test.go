@@ -4,7 +4,9 @@ package e2e
 
 import (
 	"fmt"
+	"math"
 	"net/http"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -43,6 +45,11 @@ func TestMembersSyncMakesARangeEqualToATable(t *testing.T) {
 	delete(table, "t-999")
 	table["t-1"] = nil
 	assert.Equal(t, client.Changes{Changed: 1, Removed: 1}, sync(false))
+	table["t-2"], table["t-3"], table["t-4"] = strings.Repeat("x", 2000), math.NaN(), nil
+	changes, err := members.Sync(t.Context(), "t-{..}", table, false)
+	assert.Equal(t, client.Changes{Changed: 1}, changes)
+	require.ErrorContains(t, err, `all rows but ["t-2" "t-3"]`)
+	require.ErrorAs(t, err, new(*client.RefusedError))
 	_, err = members.Sync(t.Context(), "t-{..}", object{"u": nil}, true)
 	require.ErrorContains(t, err, "outside")
 	clear(table)

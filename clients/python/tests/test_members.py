@@ -22,6 +22,16 @@ def test_sync_makes_a_range_equal_to_a_table(service):
     assert coordsvc.remove("other", "other", "none", **where).removed == 1
 
 
+def test_sync_applies_the_valid_rows_and_then_names_the_others(service):
+    coordsvc.sync("t-{..}", {"t-1": 1, "t-2": 2, "t-gone": 3}, url=service.url)
+    with pytest.raises(coordsvc.Refused, match=r"but 't-1', 't-\{1..2\}'.*1024"):
+        coordsvc.sync("t-{..}", {"t-1": "x" * 2000, "t-2": 4, "t-{1..2}": 5, "t-new": 6}, url=service.url)
+    with pytest.raises(TypeError, match="but 't-2'"):
+        coordsvc.sync("t-{..}", {"t-1": 1, "t-2": float("nan"), "t-new": 7}, url=service.url)
+    members = service.call("/v1/workloads/default/members")["items"]
+    assert {m["subscription"]: m["config"] for m in members} == {"t-1": 1, "t-2": 4, "t-new": 7}
+
+
 def test_sync_waits_out_the_rate_limit(closing, tmp_path):
     limited = closing(Service(tmp_path / "data", "--rate-limit", "1"))
     assert coordsvc.sync("t-{..}", dict.fromkeys(f"t-{i}" for i in range(201)), url=limited.url).added == 201
@@ -32,7 +42,7 @@ def test_mistakes_are_named_before_anything_changes(service):
         ("t-*", {}, "not an open range"),
         ("t-{..}", ["t-1"], "dict.fromkeys"),
         ("t-{..}", {"u-1": None}, "outside"),
-        ("t-{..}", {"t-1": None, "t-2": {1, 2}}, "'t-2' is not JSON"),
+        ("t-{..}", {"t-2": {1, 2}}, "'t-2' is not JSON"),
     ]:
         with pytest.raises((TypeError, ValueError), match=cause):
             coordsvc.sync(pattern, table, url=service.url)

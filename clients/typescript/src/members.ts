@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
+import { Refused } from "./errors.js";
 import { type Options, RateLimited, Service } from "./service.js";
 
 /** How many members a call has added, given another config, and removed. */
@@ -27,7 +28,12 @@ const EDITED_AT_ONCE = 200;
 /** How often one request waits for the rate limit. */
 const MOST_WAITS = 10;
 
+/** The statuses with which the service refuses a request for one of its rows. */
+const INVALID = [400, 413, 422];
+
 const OPEN = "{..}";
+
+type Row = [name: string, config: unknown];
 
 /**
  * Adds a member, or replaces its config: any JSON value of up to 1 KiB. Workers offer it with "tenant-{..}".
@@ -45,6 +51,9 @@ export async function remove(names: string | Iterable<string>, options: Options 
 /**
  * Makes the members of an open range such as "tenant-{..}" equal to a table of names and configs. A failed query often
  * gives an empty table. So without `force`, it rejects with a RangeError instead of removing more than half of them.
+ *
+ * An invalid row, such as one with a config of over 1 KiB, stays as it was. The other rows take effect, and then it
+ * rejects with Refused and the names; with a TypeError if a config is not JSON.
  */
 export async function sync(
   pattern: string,
@@ -57,9 +66,14 @@ export async function sync(
   }
   const prefix = pattern.slice(0, -OPEN.length);
   const wanted = new Map<string, unknown>(table instanceof Map ? table : Object.entries(table));
+  const invalid = new Map<string, Error>();
   for (const [name, config] of wanted) {
     if (!name.startsWith(prefix)) throw new TypeError(`the name "${name}" is outside ${pattern}`);
-    JSON.stringify(config); // it throws before anything is sent
+    try {
+      JSON.stringify(config);
+    } catch (error) {
+      invalid.set(name, error as Error);
+    }
   }
   const service = new Service(options);
   const had = await namesOf(service, prefix);
@@ -67,7 +81,13 @@ export async function sync(
   if (2 * gone.length > had.length && !options.force) {
     throw new RangeError(`this would remove ${gone.length} of ${had.length} members; set force if that is meant`);
   }
-  return edit(service, [...wanted], gone);
+  const put = [...wanted].filter(([name]) => !invalid.has(name));
+  const changes = await edit(service, put, gone, invalid);
+  const [first] = invalid.values();
+  if (!first) return changes;
+  const summary = `sync has applied all rows but ${[...invalid.keys()].map((name) => `"${name}"`).join(", ")}`;
+  if (first instanceof Refused) throw new Refused(first.status, first.type, `${summary}: ${first.detail}`);
+  throw new TypeError(`${summary}: ${first.message}`);
 }
 
 const pathOf = (service: Service): string => `/v1/workloads/${encodeURIComponent(service.group)}`;
@@ -96,18 +116,30 @@ async function namesOf(service: Service, prefix: string): Promise<string[]> {
   }
 }
 
-/** Removes last. So if the service refuses a new name, the one that it replaces keeps running. */
-async function edit(service: Service, put: [string, unknown][], gone: string[]): Promise<Changes> {
+/**
+ * Removes last. So if the service has no room for a new name, the one that it replaces keeps running. If `invalid` is
+ * given, it collects the rows that the service refuses, and the others are applied.
+ */
+async function edit(service: Service, put: Row[], gone: string[], invalid?: Map<string, Error>): Promise<Changes> {
   const total = { added: 0, changed: 0, removed: 0 };
-  const lists = { put: put.map(([subscription, config]) => ({ subscription, config })), remove: gone };
-  for (const [key, items] of Object.entries(lists)) {
-    for (let at = 0; at < items.length; at += EDITED_AT_ONCE) {
-      const body = { [key]: items.slice(at, at + EDITED_AT_ONCE) };
-      const answer = await patiently<Changes>(service, `${pathOf(service)}/subscriptions`, body);
-      total.added += answer.added;
-      total.changed += answer.changed;
-      total.removed += answer.removed;
+  const patch = async (body: object): Promise<void> => {
+    const answer = await patiently<Changes>(service, `${pathOf(service)}/subscriptions`, body);
+    total.added += answer.added;
+    total.changed += answer.changed;
+    total.removed += answer.removed;
+  };
+  const putValid = async (rows: Row[]): Promise<void> => {
+    try {
+      await patch({ put: rows.map(([subscription, config]) => ({ subscription, config })) });
+    } catch (error) {
+      if (!invalid || !(error instanceof Refused && INVALID.includes(error.status))) throw error;
+      if (rows.length === 1) return rows.forEach(([name]) => invalid.set(name, error));
+      const half = Math.floor(rows.length / 2);
+      await putValid(rows.slice(0, half));
+      await putValid(rows.slice(half));
     }
-  }
+  };
+  for (let at = 0; at < put.length; at += EDITED_AT_ONCE) await putValid(put.slice(at, at + EDITED_AT_ONCE));
+  for (let at = 0; at < gone.length; at += EDITED_AT_ONCE) await patch({ remove: gone.slice(at, at + EDITED_AT_ONCE) });
   return total;
 }

@@ -8,6 +8,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple, TypedDict, Unpack
 from urllib.parse import quote, urlencode
 
+from ._errors import Refused
 from ._service import Json, RateLimited, Service
 
 # One replica has this long for one request. This many names keep a request below the service's limit of 1 MiB.
@@ -15,6 +16,9 @@ EDIT_TIMEOUT, EDITED_AT_ONCE = 10.0, 200
 
 # How often one request waits for the rate limit.
 MOST_WAITS = 10
+
+# The statuses with which the service refuses a request for one of its rows.
+INVALID = (400, 413, 422)
 
 OPEN = "{..}"
 
@@ -43,7 +47,7 @@ def add(name: str, config: object = None, **where: Unpack[Where]) -> Changes:
     It blocks until the change is stored. It raises Refused or Unreachable, and may be repeated.
     """
     with _connect(where) as (service, path):
-        return _edit(service, path, _members({name: config}), [])
+        return _edit(service, path, [_member(name, config)], [])
 
 
 def remove(*names: str, **where: Unpack[Where]) -> Changes:
@@ -57,6 +61,9 @@ def sync(pattern: str, table: Mapping[str, object], *, force: bool = False, **wh
 
     A failed query often gives an empty table. So without `force`, it raises ValueError instead of removing more than
     half of the members.
+
+    An invalid row, such as one with a config of over 1 KiB, stays as it was. The other rows take effect, and then
+    `sync` raises Refused with the names; TypeError if a config is not JSON.
     """
     if not pattern.endswith(OPEN):
         raise ValueError(f"{pattern!r} is not an open range such as 'tenant-{OPEN}'")
@@ -66,13 +73,26 @@ def sync(pattern: str, table: Mapping[str, object], *, force: bool = False, **wh
     for name in table:
         if not str(name).startswith(prefix):
             raise ValueError(f"the name {name!r} is outside {pattern}")
-    put = _members(table)
+    put = []
+    invalid: dict[str, Exception] = {}
+    for name, config in table.items():
+        try:
+            put.append(_member(name, config))
+        except TypeError as error:
+            invalid[name] = error
     with _connect(where) as (service, path):
         had = list(_names(service, path, prefix))
         gone = [name for name in had if name not in table]
         if 2 * len(gone) > len(had) and not force:
             raise ValueError(f"this would remove {len(gone)} of {len(had)} members; pass force=True if that is meant")
-        return _edit(service, path, put, gone)
+        changes = _edit(service, path, put, gone, invalid)
+    if not invalid:
+        return changes
+    first = next(iter(invalid.values()))
+    summary = f"sync has applied all rows but {', '.join(map(repr, invalid))}"
+    if isinstance(first, Refused):
+        raise Refused(first.status, first.type, f"{summary}: {first.detail}")
+    raise TypeError(f"{summary}: {first}")
 
 
 def connect(where: Where) -> tuple[Service, str]:
@@ -92,13 +112,12 @@ def _connect(where: Where) -> Iterator[tuple[Service, str]]:
         service.close()
 
 
-def _members(table: Mapping[str, object]) -> list[Json]:
-    for name, config in table.items():  # before anything is sent
-        try:
-            json.dumps(config, allow_nan=False)
-        except (TypeError, ValueError) as error:
-            raise TypeError(f"the config of {name!r} is not JSON: {error}") from None
-    return [{"subscription": name, "config": config} for name, config in table.items()]
+def _member(name: str, config: object) -> Json:
+    try:
+        json.dumps(config, allow_nan=False)
+    except (TypeError, ValueError) as error:
+        raise TypeError(f"the config of {name!r} is not JSON: {error}") from None
+    return {"subscription": name, "config": config}
 
 
 def _patiently(service: Service, path: str, edit: Json | None = None) -> Json:
@@ -120,12 +139,33 @@ def _names(service: Service, path: str, prefix: str) -> Iterator[str]:
         query["cursor"] = page["next_cursor"]
 
 
-def _edit(service: Service, path: str, put: Sequence[Json], gone: Sequence[str]) -> Changes:
-    """Remove last. So if the service refuses a new name, the one that it replaces keeps running."""
+def _edit(
+    service: Service, path: str, put: Sequence[Json], gone: Sequence[str], invalid: dict[str, Exception] | None = None
+) -> Changes:
+    """Remove last. So if the service has no room for a new name, the one that it replaces keeps running.
+
+    If `invalid` is given, it collects the rows that the service refuses, and the others are applied.
+    """
     total: Counter[str] = Counter()
-    for key, items in (("put", put), ("remove", gone)):
-        for at in range(0, len(items), EDITED_AT_ONCE):
-            body = {key: items[at : at + EDITED_AT_ONCE]}
-            answer = _patiently(service, f"{path}/subscriptions", body)
-            total.update({count: answer[count] for count in Changes._fields})
+
+    def patch(body: Json) -> None:
+        answer = _patiently(service, f"{path}/subscriptions", body)
+        total.update({count: answer[count] for count in Changes._fields})
+
+    def put_valid(rows: Sequence[Json]) -> None:
+        try:
+            patch({"put": rows})
+        except Refused as refused:
+            if invalid is None or refused.status not in INVALID:
+                raise
+            if len(rows) == 1:
+                invalid[rows[0]["subscription"]] = refused
+            else:
+                put_valid(rows[: len(rows) // 2])
+                put_valid(rows[len(rows) // 2 :])
+
+    for at in range(0, len(put), EDITED_AT_ONCE):
+        put_valid(put[at : at + EDITED_AT_ONCE])
+    for at in range(0, len(gone), EDITED_AT_ONCE):
+        patch({"remove": gone[at : at + EDITED_AT_ONCE]})
     return Changes(total["added"], total["changed"], total["removed"])

@@ -2,6 +2,7 @@ package io.github.coordsvc.client;
 
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -24,6 +25,9 @@ public final class Members {
   /** How often one request waits for the rate limit. */
   private static final int MOST_WAITS = 10;
 
+  /** The statuses with which the service refuses a request for one of its rows. */
+  private static final List<Integer> INVALID = List.of(400, 413, 422);
+
   /** How many members a call has added, given another config, and removed. */
   public record Changes(long added, long changed, long removed) {}
 
@@ -35,16 +39,20 @@ public final class Members {
 
   /** Adds a member, or replaces its config: JSON of up to 1 KiB, or null for none. */
   public Changes add(String name, String config) throws InterruptedException {
-    return edit(List.of(member(name, config)), List.of());
+    return total(List.of(patch("put", List.of(member(name, config)))));
   }
 
   /** Removes members, which stops their handlers. A name that is no member is ignored. */
   public Changes remove(String... names) throws InterruptedException {
-    return edit(List.of(), Stream.of(names).distinct().toList());
+    return total(removeAll(Stream.of(names).distinct().toList()));
   }
 
   /**
    * Makes the members of an open range equal to a table of names and configs.
+   *
+   * <p>An invalid row, such as one with a config of over 1 KiB, stays as it was. The other rows
+   * take effect, and then it throws {@link RefusedException} with the names; {@link
+   * IllegalArgumentException} if a config is not JSON.
    *
    * @throws IllegalStateException instead of removing more than half of them, because a failed
    *     query often gives an empty table
@@ -63,11 +71,16 @@ public final class Members {
                     new IllegalArgumentException(
                         pattern + " is not an open range such as tenant-{..}"));
     List<Map<String, Object>> wanted = new ArrayList<>();
+    Map<String, RuntimeException> invalid = new LinkedHashMap<>();
     for (Map.Entry<String, String> row : table.entrySet()) {
       if (!row.getKey().startsWith(prefix)) {
         throw new IllegalArgumentException("the name " + row.getKey() + " is outside " + pattern);
       }
-      wanted.add(member(row.getKey(), row.getValue()));
+      try {
+        wanted.add(member(row.getKey(), row.getValue()));
+      } catch (IllegalArgumentException e) {
+        invalid.put(row.getKey(), e);
+      }
     }
     List<String> had = names(prefix);
     List<String> gone = had.stream().filter(name -> !table.containsKey(name)).toList();
@@ -79,7 +92,24 @@ public final class Members {
               + had.size()
               + " members; pass force if that is meant");
     }
-    return edit(wanted, gone);
+    List<Fields> answers = new ArrayList<>();
+    for (List<Map<String, Object>> rows : parts(wanted)) {
+      putValid(rows, answers, invalid);
+    }
+    // Remove last. So if the service has no room for a new name, the old one keeps running.
+    answers.addAll(removeAll(gone));
+    if (!invalid.isEmpty()) {
+      throw summary(invalid);
+    }
+    return total(answers);
+  }
+
+  private static RuntimeException summary(Map<String, RuntimeException> invalid) {
+    String names = "sync has applied all rows but " + String.join(", ", invalid.keySet()) + ": ";
+    RuntimeException first = invalid.values().iterator().next();
+    return first instanceof RefusedException refused
+        ? new RefusedException(refused.status(), refused.type(), names + refused.detail)
+        : new IllegalArgumentException(names + first.getMessage());
   }
 
   private static Map<String, Object> member(String name, String config) {
@@ -107,10 +137,33 @@ public final class Members {
     return names;
   }
 
-  /** Removes last. So if the service refuses a new name, the one that it replaces keeps running. */
-  private Changes edit(List<?> put, List<?> gone) throws InterruptedException {
-    List<Fields> answers = patch("put", put);
-    answers.addAll(patch("remove", gone));
+  /** Halves a refused request until it has found the invalid rows. */
+  private void putValid(
+      List<Map<String, Object>> rows, List<Fields> answers, Map<String, RuntimeException> invalid)
+      throws InterruptedException {
+    try {
+      answers.add(patch("put", rows));
+    } catch (RefusedException refused) {
+      if (!INVALID.contains(refused.status())) {
+        throw refused;
+      } else if (rows.size() == 1) {
+        invalid.put((String) rows.get(0).get("subscription"), refused);
+      } else {
+        putValid(rows.subList(0, rows.size() / 2), answers, invalid);
+        putValid(rows.subList(rows.size() / 2, rows.size()), answers, invalid);
+      }
+    }
+  }
+
+  private List<Fields> removeAll(List<String> names) throws InterruptedException {
+    List<Fields> answers = new ArrayList<>();
+    for (List<String> part : parts(names)) {
+      answers.add(patch("remove", part));
+    }
+    return answers;
+  }
+
+  private static Changes total(List<Fields> answers) {
     return new Changes(sum(answers, "added"), sum(answers, "changed"), sum(answers, "removed"));
   }
 
@@ -118,16 +171,17 @@ public final class Members {
     return answers.stream().mapToLong(answer -> answer.integer(key)).sum();
   }
 
-  private List<Fields> patch(String key, List<?> items) throws InterruptedException {
-    List<Fields> answers = new ArrayList<>();
+  private static <T> List<List<T>> parts(List<T> items) {
+    List<List<T>> parts = new ArrayList<>();
     for (int at = 0; at < items.size(); at += EDITED_AT_ONCE) {
-      Map<String, ?> body =
-          Map.of(key, items.subList(at, Math.min(at + EDITED_AT_ONCE, items.size())));
-      answers.add(
-          patiently(
-              Call.of("PATCH", service.workloadPath() + "/subscriptions", body).within(TIMEOUT)));
+      parts.add(items.subList(at, Math.min(at + EDITED_AT_ONCE, items.size())));
     }
-    return answers;
+    return parts;
+  }
+
+  private Fields patch(String key, List<?> items) throws InterruptedException {
+    String path = service.workloadPath() + "/subscriptions";
+    return patiently(Call.of("PATCH", path, Map.of(key, items)).within(TIMEOUT));
   }
 
   /**

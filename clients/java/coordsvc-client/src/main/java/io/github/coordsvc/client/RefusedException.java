@@ -6,11 +6,13 @@ public final class RefusedException extends CoordsvcException {
 
   private final int status;
   private final String type;
+  final String detail;
 
   RefusedException(int status, String type, String detail) {
     super(status + " " + type + ": " + detail);
     this.status = status;
     this.type = type;
+    this.detail = detail;
   }
 
   /** Returns the HTTP status. */

@@ -174,6 +174,11 @@ class WorkerTest {
           new Members.Changes(0, 1, 0), members.sync("t-{..}", Map.of("t-é", "{\"a\":\"b\"}")));
       assertEquals("t-é {\"a\":\"b\"}", steps.take());
       assertThrows(IllegalStateException.class, () -> members.sync("t-{..}", Map.of()));
+      Map<String, String> rows = Map.of("u-long", "\"" + "x".repeat(2000) + "\"", "u-valid", "1");
+      RefusedException refused =
+          assertThrows(RefusedException.class, () -> members.sync("u-{..}", rows));
+      assertTrue(refused.getMessage().contains("all rows but u-long: "), refused.getMessage());
+      assertEquals(new Members.Changes(0, 0, 1), members.remove("u-long", "u-valid"));
       assertEquals(new Members.Changes(0, 0, 1), members.remove("t-é"));
       until("it stops", () -> worker.serving().isEmpty());
     }
