@@ -149,3 +149,35 @@ func TestTakeOver_ReadsEveryPageOfOrphans(t *testing.T) {
 		assert.Equal(t, "page 2", n.last(t, "/v1/claims").body["subscription"])
 	})
 }
+
+func TestDrain_RepeatsItsLastMessageUntilEightSecondsAfterItBegan(t *testing.T) {
+	for _, c := range []struct {
+		stop, outage, done time.Duration
+		accepted           bool
+	}{
+		{0, 5 * time.Second, 6 * time.Second, true},
+		{0, time.Minute, 8 * time.Second, false},
+		{20 * time.Second, time.Minute, 21 * time.Second, false},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			n := newNetwork("a")
+			w, end := n.worker(t, client.Options{OnDrain: func(context.Context, client.Departure) error {
+				time.Sleep(c.stop)
+				return nil
+			}}, "a")
+			pass(time.Second)
+			began, accepted := time.Now(), false
+			n.set("a", func(r request) (int, any) {
+				if time.Since(began) < c.outage {
+					return http.StatusServiceUnavailable, object{}
+				}
+				accepted = accepted || r.body["finished"] == true
+				return serving(nil)(r)
+			})
+			end()
+			<-w.Done()
+			assert.Equal(t, c.accepted, accepted)
+			assert.InDelta(t, c.done.Seconds()-0.5, time.Since(began).Seconds(), 0.5)
+		})
+	}
+}
