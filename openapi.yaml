@@ -11,6 +11,9 @@ info:
     wrong value 422. Both name the field by JSON pointer. By default, a body has at most 1 MiB and 32 levels. A batch of
     heartbeats may have 8 MiB.
 
+    **Warnings.** An answer has a `Warning` header, such as `299 - "grop is not known; did you mean group? It was
+    ignored."`, if the request may not do what was meant. A call with `x-coordsvc-strict` refuses such a name instead.
+
     **Errors** are `application/problem+json` (RFC 9457). Match on `type`. The Problem schema lists its values.
 
     **Names** of groups, peers, subscriptions and incarnations are 1 to 255 bytes of UTF-8 without control characters.
@@ -492,6 +495,7 @@ paths:
     get:
       tags: [workloads]
       operationId: getRollout
+      x-coordsvc-strict: true
       x-coordsvc-scopes: [viewer, worker]
       x-coordsvc-binding: {covers: peers, group: path.group}
       summary: Judge a rollout
@@ -535,6 +539,7 @@ paths:
     get:
       tags: [workloads]
       operationId: listRollouts
+      x-coordsvc-strict: true
       x-coordsvc-scopes: [viewer, worker]
       x-coordsvc-binding: {covers: peers, group: path.group}
       summary: List a group's rollouts
@@ -569,6 +574,7 @@ paths:
     get:
       tags: [workloads]
       operationId: getExplanation
+      x-coordsvc-strict: true
       x-coordsvc-scopes: [viewer, worker]
       x-coordsvc-binding: {covers: peers, group: path.group}
       summary: Explain a placement, or balancing
@@ -610,6 +616,7 @@ paths:
     post:
       tags: [workloads]
       operationId: pauseSubscriptions
+      x-coordsvc-strict: true
       x-coordsvc-scopes: [operator]
       x-coordsvc-binding: {covers: group, group: path.group}
       x-coordsvc-repeatable: true
@@ -651,6 +658,7 @@ paths:
     post:
       tags: [workloads]
       operationId: resumeSubscriptions
+      x-coordsvc-strict: true
       x-coordsvc-scopes: [operator]
       x-coordsvc-binding: {covers: group, group: path.group}
       x-coordsvc-repeatable: true
@@ -691,6 +699,7 @@ paths:
     post:
       tags: [workloads]
       operationId: retrySubscriptions
+      x-coordsvc-strict: true
       x-coordsvc-scopes: [operator]
       x-coordsvc-binding: {covers: group, group: path.group}
       x-coordsvc-repeatable: true
@@ -732,6 +741,7 @@ paths:
     post:
       tags: [workloads]
       operationId: restartSubscriptions
+      x-coordsvc-strict: true
       x-coordsvc-scopes: [operator]
       x-coordsvc-binding: {covers: group, group: path.group}
       x-coordsvc-audit: subscription.restart
@@ -805,6 +815,7 @@ paths:
     patch:
       tags: [workloads]
       operationId: editMembers
+      x-coordsvc-strict: true
       x-coordsvc-scopes: [operator]
       x-coordsvc-binding: {covers: group, group: path.group}
       x-coordsvc-repeatable: true
@@ -845,6 +856,7 @@ paths:
     get:
       tags: [workloads]
       operationId: getOwners
+      x-coordsvc-strict: true
       x-coordsvc-scopes: [viewer, worker]
       x-coordsvc-binding: {covers: peers, group: path.group}
       summary: Read who serves each subscription, and at what address
@@ -884,6 +896,7 @@ paths:
     get:
       tags: [workloads]
       operationId: listMembers
+      x-coordsvc-strict: true
       x-coordsvc-scopes: [viewer, worker]
       x-coordsvc-binding: {covers: peers, group: path.group}
       summary: List a group's members, with their configs
@@ -919,6 +932,7 @@ paths:
     get:
       tags: [workloads]
       operationId: getPlacement
+      x-coordsvc-strict: true
       x-coordsvc-scopes: [viewer, worker]
       x-coordsvc-binding: {covers: peers, group: path.group}
       summary: Read a subscription, with its runs
@@ -941,6 +955,7 @@ paths:
     put:
       tags: [workloads]
       operationId: putMember
+      x-coordsvc-strict: true
       x-coordsvc-scopes: [operator]
       x-coordsvc-binding: {covers: group, group: path.group}
       x-coordsvc-repeatable: true
@@ -977,6 +992,7 @@ paths:
     delete:
       tags: [workloads]
       operationId: deleteMember
+      x-coordsvc-strict: true
       x-coordsvc-scopes: [operator]
       x-coordsvc-binding: {covers: group, group: path.group}
       x-coordsvc-audit: member.delete
@@ -1070,6 +1086,7 @@ paths:
     post:
       tags: [workloads]
       operationId: moveSubscription
+      x-coordsvc-strict: true
       x-coordsvc-scopes: [operator]
       x-coordsvc-binding: {covers: group, group: path.group}
       x-coordsvc-audit: subscription.move
@@ -1382,6 +1399,7 @@ paths:
     put:
       tags: [peers]
       operationId: cordonPeer
+      x-coordsvc-strict: true
       x-coordsvc-scopes: [operator]
       x-coordsvc-binding: {covers: group, group: query.group, default: default}
       x-coordsvc-audit: peer.cordon
@@ -1421,6 +1439,7 @@ paths:
     delete:
       tags: [peers]
       operationId: uncordonPeer
+      x-coordsvc-strict: true
       x-coordsvc-scopes: [operator]
       x-coordsvc-binding: {covers: group, group: query.group, default: default}
       x-coordsvc-audit: peer.uncordon
@@ -2656,6 +2675,7 @@ paths:
     get:
       tags: [leader]
       operationId: getBackup
+      x-coordsvc-strict: true
       x-coordsvc-scopes: [admin]
       x-coordsvc-binding: {covers: all}
       x-coordsvc-audit: store.backup
@@ -2871,6 +2891,7 @@ paths:
     get:
       tags: [audit]
       operationId: listAudit
+      x-coordsvc-strict: true
       x-coordsvc-scopes: [viewer]
       x-coordsvc-binding: {covers: group, group: query.group}
       summary: List the changes that operators made

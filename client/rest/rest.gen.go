@@ -3576,7 +3576,7 @@ type ClientInterface interface {
 
 	// DeletePeer Forget a peer
 	//
-	// The service deletes the peer, and resolves its open orphans as `removed`. A later heartbeat registers it again.
+	// The service deletes the peer, and resolves its open orphans as `removed`. A later heartbeat registers it again. Its placed subscriptions move once it has stopped them, or has sent no heartbeat for the group's timeout.
 	//
 	// Corresponds with DELETE /v1/peers/{instance_id} (the `DeletePeer` operationId).
 	DeletePeer(ctx context.Context, instanceID InstanceIDPath, params *DeletePeerParams, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -5031,7 +5031,7 @@ func (c *Client) ListPeers(ctx context.Context, params *ListPeersParams, reqEdit
 
 // DeletePeer Forget a peer
 //
-// The service deletes the peer, and resolves its open orphans as `removed`. A later heartbeat registers it again.
+// The service deletes the peer, and resolves its open orphans as `removed`. A later heartbeat registers it again. Its placed subscriptions move once it has stopped them, or has sent no heartbeat for the group's timeout.
 //
 // Corresponds with DELETE /v1/peers/{instance_id} (the `DeletePeer` operationId).
 func (c *Client) DeletePeer(ctx context.Context, instanceID InstanceIDPath, params *DeletePeerParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -11318,7 +11318,7 @@ type ClientWithResponsesInterface interface {
 
 	// DeletePeerWithResponse Forget a peer
 	//
-	// The service deletes the peer, and resolves its open orphans as `removed`. A later heartbeat registers it again.
+	// The service deletes the peer, and resolves its open orphans as `removed`. A later heartbeat registers it again. Its placed subscriptions move once it has stopped them, or has sent no heartbeat for the group's timeout.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -22217,7 +22217,7 @@ func (c *ClientWithResponses) ListPeersWithResponse(ctx context.Context, params 
 
 // DeletePeerWithResponse Forget a peer
 //
-// The service deletes the peer, and resolves its open orphans as `removed`. A later heartbeat registers it again.
+// The service deletes the peer, and resolves its open orphans as `removed`. A later heartbeat registers it again. Its placed subscriptions move once it has stopped them, or has sent no heartbeat for the group's timeout.
 //
 // Returns a wrapper object for the known response body format(s).
 //

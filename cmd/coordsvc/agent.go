@@ -192,11 +192,12 @@ func (f *agentFlags) fill(s *streams, args []string) error {
 	}
 	o.Worker.Subscriptions = slices.DeleteFunc(o.Worker.Subscriptions, func(name string) bool { return name == "" })
 	if err := cmp.Or(checkWhole("each", o.Each), checkWhole("subscriptions", o.Worker.Subscriptions),
-		checkProgram(o.Each, args), checkIndex(o.Each, args)); err != nil {
+		checkProgram(o.Each, args)); err != nil {
 		return err
 	}
 	s.warnOfJoinedLabels(f.labels)
 	s.warnOfLiterals(o.Each...)
+	s.warnOfEmptyIndex(o.Each, args)
 	s.warnOfRanges("subscriptions", o.Worker.Subscriptions)
 	o.Worker.CAFile = orDefault(o.Worker.CAFile, s.getenv(envCAFile))
 	if o.Worker.TokenFile == "" {

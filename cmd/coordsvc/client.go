@@ -40,6 +40,7 @@ type clientFlags struct {
 	output        outputFormat
 	// current counts up to the server that answered last.
 	current int
+	warned  []string
 }
 
 func (f *clientFlags) register(cmd *cobra.Command) {

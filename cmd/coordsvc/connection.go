@@ -10,7 +10,9 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/cenkalti/backoff/v5"
@@ -152,6 +154,7 @@ func (c *connection) attempt(ctx context.Context, server string, r request, read
 	defer resp.Body.Close()
 	body := watchedBody{resp.Body, patience, cmp.Or(r.silence, share)}
 	if resp.StatusCode < http.StatusMultipleChoices {
+		c.flags.printWarnings(resp.Header)
 		return read(body)
 	}
 	text, _ := io.ReadAll(io.LimitReader(body, maxAnswer)) // the status says enough
@@ -163,6 +166,17 @@ func (c *connection) attempt(ctx context.Context, server string, r request, read
 		return errors.Join(refused, backoff.RetryAfter(seconds))
 	}
 	return refused
+}
+
+// printWarnings prints each of the service's warnings once, although a command may repeat its request.
+func (f *clientFlags) printWarnings(answer http.Header) {
+	for _, warning := range answer.Values("Warning") {
+		text, err := strconv.Unquote(strings.TrimPrefix(warning, "299 - "))
+		if err == nil && !slices.Contains(f.warned, text) {
+			f.warned = append(f.warned, text)
+			f.streams.warnf("%s", printable(text))
+		}
+	}
 }
 
 var errSilent = errors.New("no answer in time; see --timeout")

@@ -47,23 +47,21 @@ func checkWhole(flag string, names []string) error {
 	return nil
 }
 
-// checkIndex refuses a command that would get an empty {index}.
-func checkIndex(patterns, command []string) error {
+// warnOfEmptyIndex warns of a command that will get an empty {index}.
+func (s *streams) warnOfEmptyIndex(patterns, command []string) {
 	if !slices.ContainsFunc(command, func(arg string) bool { return strings.Contains(arg, "{index}") }) {
-		return nil
+		return
 	}
 	for _, pattern := range patterns {
-		if _, isOpen := ranges.Open(pattern); isOpen {
-			return usageError("--each: the names of %q have no number, so {index} would be empty; use {subscription}",
-				pattern)
-		}
 		r, err := ranges.Parse(pattern)
-		if _, number := r.Member(0); err == nil && number == "" {
-			return usageError("--each: %q is not a range, so {index} would be empty. Put a range in quotes, or your shell "+
+		_, number := r.Member(0)
+		if _, isOpen := ranges.Open(pattern); isOpen {
+			s.warnf("--each: the names of %q have no number, so {index} is empty; use {subscription}", pattern)
+		} else if err == nil && number == "" {
+			s.warnf("--each: %q is not a range, so {index} is empty. Put a range in quotes, or your shell "+
 				"expands it: 'bot-{0..3}'. For plain names, use {subscription}", pattern)
 		}
 	}
-	return nil
 }
 
 // checkProgram refuses a program that is the rest of a range, which the shell has expanded behind --each.

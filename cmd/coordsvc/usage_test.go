@@ -25,7 +25,6 @@ func TestExitCode_WrongUsageHasItsExitCode(t *testing.T) {
 		{"agent", "--each", "s", "--probe-listen", "8081", "--", "true"},
 		{"agent", "--each", "sync-{eu,us}", "--", "true"},
 		{"agent", "--instance-id", "a", "--subscriptions", "sync-{eu,ap,us}", "--", "true"},
-		{"agent", "--each=bot-0", "--each=bot-1", "--", "true", "--shard={index}"},
 		{"agent", "--each", "s"},
 		{"agent", "--each", "bot-0", "bot-1", "--", "true"},
 		{"workload", "show", "g", "--condition", "down"},

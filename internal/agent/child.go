@@ -72,6 +72,7 @@ func startChild(o *Options, environ []string) (*child, error) {
 		Path: path, Args: o.Command, Environ: (&exec.Cmd{Env: environ}).Environ(), Recycle: o.Recycle,
 		StopSignal: cmp.Or(o.StopSignal, syscall.SIGTERM), DrainTimeout: o.Worker.DrainTimeout, AfterAgent: afterAgent,
 	}
+	spec.MayDetach = o.Once
 	spec.AfterKeeper = syscall.SIGKILL
 	if !o.Managed() {
 		spec.AfterKeeper = spec.StopSignal

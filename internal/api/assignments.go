@@ -30,6 +30,9 @@ func (h *handlers) CreateAssignment(
 		return nil, err
 	}
 	made, err := h.service.Assign(ctx, message)
+	if err == nil && h.reader.IgnoresAssignments(model.PeerKey{Group: made.Group, InstanceID: made.Target}) {
+		warn(ctx, "The target sends can_serve, so it ignores assignments. Move the subscription instead.")
+	}
 	return apigen.CreateAssignment201JSONResponse{
 		Body:    assignment(made),
 		Headers: apigen.CreateAssignment201ResponseHeaders{Location: h.location("/v1/assignments", made.ID)},

@@ -63,7 +63,8 @@ func (b *bodies) Bind(into any, c echo.Context) error {
 	if len(buf.data) == 0 {
 		return fmt.Errorf("%w: %w", wire.Malformed("", "the body is empty; send a JSON object"), io.EOF)
 	}
-	if err := b.vocabularies[c.Request().Method+c.Path()].checkBody(buf.data); err != nil {
+	names := b.vocabularies[c.Request().Method+c.Path()]
+	if err := names.checkObject(c.Response().Header(), "", buf.data); err != nil {
 		c.Set(nearMissKey, err)
 	}
 	if lease, is := into.(*apigen.TermRequest); is {

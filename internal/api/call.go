@@ -1,6 +1,7 @@
 package api
 
 import (
+	"context"
 	"fmt"
 	"reflect"
 	"slices"
@@ -23,7 +24,8 @@ func (a *API) call(next apigen.StrictHandlerFunc, operation string) apigen.Stric
 		if err, is := c.Get(nearMissKey).(error); is {
 			return nil, err
 		}
-		c.SetRequest(a.audited(c.Request(), operation))
+		r := a.audited(c.Request(), operation)
+		c.SetRequest(r.WithContext(context.WithValue(r.Context(), answerHeaderKey{}, c.Response().Header())))
 		if params := reflect.ValueOf(request).FieldByName("Params"); params.IsValid() {
 			if err := a.checkParameters(operation, params); err != nil {
 				return nil, err

@@ -32,8 +32,8 @@ func (a *API) events(w http.ResponseWriter, r *http.Request, params apigen.ListE
 	}
 	var wrong wire.Fields
 	filter.Since = wrong.Time("/since", withOffset(params.Since))
-	if err := wrong.Err(); err != nil {
-		return err
+	if wrong.Err() != nil { // version e4b7771 has no such parameter, and accepts any value
+		addWarning(w.Header(), "since is not a time such as 2026-01-02T15:04:05Z. It was ignored.")
 	}
 	filter.Page = page(params.Limit, params.Cursor)
 	filter.OldestFirst = wire.Value(params.Order) == apigen.Oldest

@@ -202,7 +202,8 @@ func (a *API) route(w *recorder, r *http.Request) {
 		w.WriteHeader(http.StatusNoContent)
 		return
 	}
-	if name, detail := a.bodies.vocabularies[r.Method+c.Path()].checkQuery(r.URL.RawQuery); name != "" {
+	names := a.bodies.vocabularies[r.Method+c.Path()]
+	if name, detail := names.checkQuery(w.Header(), r.URL.RawQuery); name != "" {
 		a.send(w, r, newAnswer("bad-parameter", fmt.Sprintf("The parameter %s %s", name, detail)), model.ErrInvalid)
 		return
 	}

@@ -2,6 +2,7 @@ package api
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"net/http"
 	"net/url"
@@ -20,7 +21,8 @@ import (
 )
 
 // Unknown keys are ignored, so that a newer client works with an older service. But an operator who mistypes a key
-// would get something else than they asked for, such as a pause without an end. So their calls refuse a near miss.
+// would get something else than they asked for. So their calls warn of a near miss. They refuse one that was meant to
+// limit a change, such as the end of a pause, and each one in a call that the contract marks as strict.
 
 // nearMissKey keeps the refusal of a body in echo's context, until the caller's access has been checked.
 const nearMissKey = "near_miss"
@@ -36,6 +38,8 @@ type vocabulary struct {
 	closed bool
 	// changes is false for a read.
 	changes bool
+	// strict refuses every near miss. pauses is true for a call that pauses subscriptions.
+	strict, pauses bool
 }
 
 // vocabulariesOf returns them by method and the router's path.
@@ -44,7 +48,9 @@ func vocabulariesOf(doc *openapi3.T, calls map[string]*contract.Call) map[string
 	for path, item := range doc.Paths.Map() {
 		for method, op := range item.Operations() {
 			if call := calls[contract.HandlerName(op.OperationID)]; call != nil && forOperators(method, call) {
-				all[method+echoRoute(path)] = vocabularyOf(method, item, op)
+				v := vocabularyOf(method, item, op, call.Strict)
+				v.pauses = strings.HasSuffix(path, "/pause")
+				all[method+echoRoute(path)] = v
 			}
 		}
 	}
@@ -56,8 +62,8 @@ func forOperators(method string, call *contract.Call) bool {
 	return !slices.Contains(call.Scopes, auth.Worker) || method == http.MethodGet && len(call.Scopes) > 1
 }
 
-func vocabularyOf(method string, item *openapi3.PathItem, op *openapi3.Operation) *vocabulary {
-	v := &vocabulary{changes: method != http.MethodGet}
+func vocabularyOf(method string, item *openapi3.PathItem, op *openapi3.Operation, strict bool) *vocabulary {
+	v := &vocabulary{changes: method != http.MethodGet, strict: strict}
 	for _, p := range slices.Concat(item.Parameters, op.Parameters) {
 		if p.Value.In == openapi3.ParameterInQuery {
 			v.parameters = append(v.parameters, p.Value.Name)
@@ -65,7 +71,7 @@ func vocabularyOf(method string, item *openapi3.PathItem, op *openapi3.Operation
 	}
 	if op.RequestBody != nil {
 		v.keys = keysOf(op.RequestBody.Value.Content)
-		v.items = itemsOf(op.RequestBody.Value.Content)
+		v.items = itemsOf(op.RequestBody.Value.Content, strict)
 		v.closed = len(v.keys) > 0 && op.RequestBody.Value.Content["application/json"].Schema.Value.MaxProps != nil
 	}
 	for status, answer := range op.Responses.Map() {
@@ -83,30 +89,29 @@ func keysOf(content openapi3.Content) []string {
 	return nil
 }
 
-func itemsOf(content openapi3.Content) map[string]*vocabulary {
+func itemsOf(content openapi3.Content, strict bool) map[string]*vocabulary {
 	items := map[string]*vocabulary{}
 	for _, key := range keysOf(content) {
 		item := content["application/json"].Schema.Value.Properties[key].Value.Items
 		if item != nil && len(item.Value.Properties) > 0 {
-			items[key] = &vocabulary{keys: slices.Sorted(maps.Keys(item.Value.Properties))}
+			items[key] = &vocabulary{keys: slices.Sorted(maps.Keys(item.Value.Properties)), strict: strict}
 		}
 	}
 	return items
 }
 
-// checkQuery returns what is wrong with a near miss among the parameters, or "". v is nil for a worker's call.
-func (v *vocabulary) checkQuery(raw string) (name, detail string) {
+// checkQuery returns what is wrong with a parameter that must be refused, or "". It adds warnings of the others to an
+// answer's header. v is nil for a worker's call.
+func (v *vocabulary) checkQuery(answer http.Header, raw string) (name, detail string) {
 	if v == nil || raw == "" {
 		return "", ""
 	}
 	query, _ := url.ParseQuery(raw) // serve has checked it
-	return v.nearMiss(slices.Sorted(maps.Keys(query)), v.parameters)
+	return v.nearMiss(answer, slices.Sorted(maps.Keys(query)), v.parameters)
 }
 
-// checkBody refuses a near miss among a body's keys. It leaves other mistakes to the decoder.
-func (v *vocabulary) checkBody(body []byte) error { return v.checkObject("", body) }
-
-func (v *vocabulary) checkObject(pointer string, body []byte) error {
+// checkObject is checkQuery for the keys of a body. It leaves other mistakes to the decoder.
+func (v *vocabulary) checkObject(answer http.Header, pointer string, body []byte) error {
 	var object map[string]jsontext.Value
 	if v == nil || json.Unmarshal(body, &object, jsontext.AllowDuplicateNames(true)) != nil {
 		return nil //nolint:nilerr // the decoder words it better
@@ -114,14 +119,14 @@ func (v *vocabulary) checkObject(pointer string, body []byte) error {
 	maps.DeleteFunc(object, func(key string, _ jsontext.Value) bool {
 		return slices.Contains(v.answered, key) && !slices.Contains(v.keys, key)
 	})
-	if key, detail := v.nearMiss(slices.Sorted(maps.Keys(object)), v.keys); key != "" {
+	if key, detail := v.nearMiss(answer, slices.Sorted(maps.Keys(object)), v.keys); key != "" {
 		return model.Invalid(pointer+"/"+strings.NewReplacer("~", "~0", "/", "~1").Replace(key), detail)
 	}
 	for key, item := range v.items {
 		var list []jsontext.Value
 		_ = json.Unmarshal(object[key], &list, jsontext.AllowDuplicateNames(true)) // it may be absent
 		for i, text := range list[:min(len(list), mostCompared)] {
-			if err := item.checkObject(pointer+"/"+key+"/"+strconv.Itoa(i), text); err != nil {
+			if err := item.checkObject(answer, pointer+"/"+key+"/"+strconv.Itoa(i), text); err != nil {
 				return err
 			}
 		}
@@ -132,32 +137,42 @@ func (v *vocabulary) checkObject(pointer string, body []byte) error {
 // mostCompared bounds the work for a request with very many unknown names.
 const mostCompared = 100
 
+// The names that limit a change.
+const dryRun, pauseDuration = "dry_run", "duration_seconds"
+
 // nearMiss finds a given name that means a known one. A synonym may mean something else if the known name is given too.
-func (v *vocabulary) nearMiss(given, known []string) (name, detail string) {
+func (v *vocabulary) nearMiss(answer http.Header, given, known []string) (name, detail string) {
 	absent := slices.DeleteFunc(slices.Clone(known), func(k string) bool { return slices.Contains(given, k) })
 	for _, name := range given[:min(len(given), mostCompared)] {
 		if slices.Contains(known, name) {
 			continue
 		}
-		if meant := cmp.Or(spelling.Respelt(name, known), spelling.NearMiss(name, absent)); meant != "" {
-			return name, "is not known; did you mean " + meant + unitOf(meant) + "?"
-		}
-		if detail := v.misplaced(name); detail != "" {
-			return name, detail
-		}
-		if v.closed && slices.Equal(known, v.keys) {
+		meant := cmp.Or(spelling.Respelt(name, known), spelling.NearMiss(name, absent))
+		hint := "is not known; did you mean " + meant + unitOf(meant) + "?"
+		switch misplaced := v.misplaced(name); {
+		case meant != "" && (v.strict || v.limits(meant)):
+			return name, hint
+		case meant != "":
+			addWarning(answer, fmt.Sprintf("%.80s %s It was ignored.", name, hint))
+		case misplaced != "":
+			return name, misplaced
+		case v.closed && slices.Equal(known, v.keys):
 			return name, "is not known; the body has only " + strings.Join(known, ", ")
 		}
 	}
 	return "", ""
 }
 
+// limits reports whether a change would go further than was meant without a key or parameter.
+func (v *vocabulary) limits(name string) bool {
+	return name == dryRun || name == pauseDuration && v.pauses
+}
+
 // misplaced describes a name that limits a change, but has no effect where it stands. Otherwise it returns "".
 func (v *vocabulary) misplaced(name string) string {
-	const dryRun, duration = "dry_run", "duration_seconds"
-	switch meant := spelling.NearMiss(name, []string{dryRun, duration}); {
-	case meant == duration && slices.Contains(v.keys, duration):
-		return "is not known here; did you mean " + duration + " in the body?"
+	switch meant := spelling.NearMiss(name, []string{dryRun, pauseDuration}); {
+	case meant == pauseDuration && v.pauses:
+		return "is not known here; did you mean " + pauseDuration + " in the body?"
 	case meant == dryRun && slices.Contains(v.parameters, dryRun):
 		return "is not known here; did you mean " + dryRun + " in the URL's query?"
 	case v.changes && spelling.Respelt(name, []string{dryRun}) != "":

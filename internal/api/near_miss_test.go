@@ -25,14 +25,8 @@ func TestNearMiss_OperatorsCallsNameTheRightSpellingAndChangeNothing(t *testing.
 		{400, "PUT", "/v1/workloads/g?dry-run=true", `{"subscriptions":[]}`, "dry_run"},
 		{400, "PUT", "/v1/workloads/g?dryRun", `{"subscriptions":[]}`, "dry_run"},
 		{422, "PUT", "/v1/workloads/g", `{"subscriptions":[],"dry_run":true}`, "dry_run in the URL's query"},
-		{422, "PUT", "/v1/workloads/g", `{"subscriptions":[],"alert_after":"5m"}`, "alert_after_seconds"},
-		{422, "PUT", "/v1/workloads/g", `{"subscriptions":[],"when_cutoff":"stop"}`, "when_cut_off"},
-		{422, "PUT", "/v1/workloads/g", `{"alert_after":"5m","alert_after_seconds":30}`, "alert_after_seconds"},
 		{422, "POST", pause, `{"reason":"x","hours":1}`, "duration_seconds"},
-		{422, "POST", "/v1/webhooks", `{"url":"http://127.0.0.1:1","events":["orphan.*"]}`, "event_types"},
-		{422, "POST", "/v1/silences", `{"reason":"x","duration_seconds":1,"instance":"a"}`, "instance_id"},
-		{400, "GET", "/v1/peers?grop=g", "", "group"},
-		{400, "GET", "/v1/events?types=peer.joined", "", "type"},
+		{400, "GET", "/v1/audit?grop=g", "", "group"},
 	} {
 		got := h.want(c.status, c.method, c.path, c.body)
 		assert.Contains(t, string(got.body), "did you mean "+c.meant, c)
@@ -40,6 +34,27 @@ func TestNearMiss_OperatorsCallsNameTheRightSpellingAndChangeNothing(t *testing.
 	h.want(http.StatusBadRequest, http.MethodDelete, "/v1/workloads/g?dry_run=true", nil)
 	h.want(http.StatusUnprocessableEntity, http.MethodPost, pause, `{"reason":"x","dryRun":true}`)
 	assert.JSONEq(t, string(before), string(h.want(http.StatusOK, http.MethodGet, "/v1/workloads/g", nil).body))
+}
+
+func TestNearMiss_WhatAReleaseAcceptedGetsAWarning(t *testing.T) {
+	t.Parallel()
+	h := start(t)
+	h.want(http.StatusOK, http.MethodPost, "/v1/heartbeats", `{"instance_id":"a","incarnation":"1","can_serve":["s"]}`)
+	for _, c := range []struct {
+		status                      int
+		method, path, body, warning string
+	}{
+		{200, "PUT", "/v1/workloads/g", `{"subscriptions":[],"alert_after":"5m"}`, "mean alert_after_seconds"},
+		{200, "PUT", "/v1/workloads/g", `{"subscriptions":[],"when_cutoff":"stop"}`, "mean when_cut_off"},
+		{201, "POST", "/v1/webhooks", `{"url":"http://127.0.0.1:1","active":true}`, "mean enabled"},
+		{201, "POST", "/v1/silences", `{"group":"g","reason":"x","duration_seconds":1,"instance":"a"}`, "mean instance_id"},
+		{200, "GET", "/v1/orphans?status=open", "", `299 - "status is not known; did you mean state? It was ignored."`},
+		{200, "GET", "/v1/peers?gr%0Aoup=g", "", "gr?oup is not known"},
+		{200, "GET", "/v1/events?since=yesterday", "", "since is not a time"},
+		{201, "POST", "/v1/assignments", `{"target_instance_id":"a","subscriptions":["s"]}`, "ignores assignments"},
+	} {
+		assert.Contains(t, h.want(c.status, c.method, c.path, c.body).header.Get("Warning"), c.warning, c)
+	}
 }
 
 func TestNearMiss_OtherUnknownNamesStayIgnored(t *testing.T) {

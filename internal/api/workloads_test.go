@@ -138,7 +138,6 @@ func TestListEvents_FiltersBySubscriptionAndTime(t *testing.T) {
 		assert.Len(t, list.Items, want, filter)
 		assert.Equal(t, want, list.Total, filter)
 	}
-	assert.Contains(t, h.want(422, "GET", "/v1/events?since=yesterday", nil).problem(t).Detail, "/since")
 }
 
 func tourRollouts(h *harness) {
@@ -181,10 +180,6 @@ func tourRemedies(h *harness, path string) {
 	assert.Equal(t, 2, w.Counts.Paused, "a refused call changes nothing")
 	assert.Equal(t, 1, w.Capacity.Workers)
 	assert.Equal(t, []string{"p-0", "p-1"}, changes("resume", `{"all":true}`).Changed)
-
-	refused := h.want(422, "POST", "/v1/assignments",
-		`{"group":"eu/orders","target_instance_id":"w","subscriptions":["p-0"]}`).problem(t)
-	assert.Contains(t, refused.Detail, "sends can_serve")
 }
 
 func tourMoves(h *harness, path string) {

@@ -55,6 +55,8 @@ type Call struct {
 	Binding Binding      `yaml:"x-coordsvc-binding"`
 	// Repeatable: a second request has no further effect. Reads always are.
 	Repeatable bool `yaml:"x-coordsvc-repeatable"`
+	// Strict: a mistyped key or parameter is refused. Other calls only warn, because a release accepted it.
+	Strict bool `yaml:"x-coordsvc-strict"`
 	// Local: each replica answers the path itself. The path must have no parameters.
 	Local bool `yaml:"x-coordsvc-local"`
 	// Audit is the call's action in the audit, or "none". Every call but a read has one.

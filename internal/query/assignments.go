@@ -2,6 +2,7 @@ package query
 
 import (
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -50,4 +51,9 @@ func (rd *Reader) Plans(group string) []state.Plan {
 		}
 	}
 	return plans
+}
+
+// IgnoresAssignments reports whether a peer runs only what the service places on it.
+func (rd *Reader) IgnoresAssignments(k model.PeerKey) bool {
+	return rules.IgnoresAssignments(rd.view(), k)
 }

@@ -8,12 +8,13 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
+// IgnoresAssignments reports whether a peer runs only what the service places on it.
+func IgnoresAssignments(s *state.State, k model.PeerKey) bool {
+	return s.Peers.Get(state.PeerName(k)).Placed() && !s.Workloads.Of(k.Group).WatchOnly
+}
+
 // Assign creates an assignment, which asks one peer to serve some subscriptions.
 func (r *Rules) Assign(d *state.Draft, a *model.Assignment) (*state.Assignment, error) {
-	if d.Peers.Get(state.Name(a.Group, a.TargetInstanceID)).Placed() && !d.Workloads.Of(a.Group).WatchOnly {
-		return nil, model.Invalid("/target_instance_id", "sends can_serve, so it runs only what the service places on "+
-			"it, and ignores assignments. To move a subscription, restart it")
-	}
 	if d.Assignments.CountFor(a.Group, a.TargetInstanceID) >= r.maxOpen() {
 		return nil, fmt.Errorf("%w: %s has %d open assignments", model.ErrLimit, a.TargetInstanceID,
 			r.maxOpen())

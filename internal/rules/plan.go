@@ -30,7 +30,7 @@ func (r *Rules) AwaitedAssignment(s *state.State, now time.Time, group, subscrip
 			continue
 		}
 		if target := s.Peers.Get(state.Name(group, a.Target)); target == nil && a.Open() ||
-			target != nil && !target.Gone() {
+			target != nil && !target.Gone() && !IgnoresAssignments(s, target.Key()) {
 			return a
 		}
 	}

@@ -3,14 +3,17 @@
 package e2e
 
 import (
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/test/engine"
 	"github.com/coordsvc/coordsvc/test/program"
@@ -63,4 +66,19 @@ func TestTheAgentNamesTheProxyOfItsEnvironmentInAnError(t *testing.T) {
 	printed, _ := agent.CombinedOutput() // the exit code tells
 	assert.Equal(t, 4, agent.ProcessState.ExitCode())
 	assert.Contains(t, string(printed), "http://coordsvc.invalid through the proxy "+proxy.Listener.Addr().String())
+}
+
+func TestAJobMayLeaveAProcessBehind(t *testing.T) {
+	t.Parallel()
+	s, dir := serve(t, t.TempDir()), t.TempDir()
+	const upload = `cd %s; (until [ -e go ]; do [ -d "$PWD" ] || exit; sleep 0.05; done; touch done) >/dev/null 2>&1 &`
+	w := wrap(t, s.url, "a", fmt.Sprintf(upload, dir), "--elect", "nightly", "--once")
+	code, _ := w.awaitExit()
+	assert.Zero(t, code)
+	assert.Contains(t, w.stderr(), "outside the election's lease")
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "go"), nil, 0o600))
+	eventually(t, "the upload completes", func() bool {
+		_, err := os.Stat(filepath.Join(dir, "done"))
+		return err == nil
+	})
 }

@@ -112,3 +112,11 @@ func TestAnAgentOverTLSReplacesConnectionsThatHaveGoneSilent(t *testing.T) {
 		assert.Empty(t, s.events("peer.stale"))
 	}
 }
+
+func TestAnEmptyIndexRunsWithAWarning(t *testing.T) {
+	t.Parallel()
+	s := serve(t, t.TempDir())
+	w := wrap(t, s.url, "a", `echo "[{index}]"; exec sleep 600`, "--each", "archive")
+	assert.Equal(t, "[]", <-w.lines)
+	assert.Contains(t, w.stderr(), "{index} is empty")
+}

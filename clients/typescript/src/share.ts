@@ -33,6 +33,12 @@ export class Share {
     readonly config?: unknown,
   ) {
     this.granted = token;
+    this.#showToken();
+  }
+
+  /** Makes the token an own property, so that a copy such as `{ ...share }` has it. */
+  #showToken(): void {
+    Object.defineProperty(this, "token", { value: this.granted, enumerable: true, configurable: true });
   }
 
   /** The fencing token. A staged share throws before `own`. */
@@ -52,6 +58,7 @@ export class Share {
     await this.#decided;
     this.check();
     this.#owned = true;
+    this.#showToken();
     return this.granted;
   }
 
@@ -66,6 +73,7 @@ export class Share {
   /** @internal */
   stage(onChange: () => void): void {
     this.#owned = false;
+    Reflect.deleteProperty(this, "token");
     this.starting = true;
     this.#onChange = onChange;
     if (this.granted === 0) this.#decided = new Promise((resolve) => (this.#decide = resolve));

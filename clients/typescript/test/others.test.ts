@@ -7,7 +7,7 @@ import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { describe, test } from "node:test";
-import { Elector, verify, Worker } from "../src/index.js";
+import { Elector, Share, verify, Worker } from "../src/index.js";
 import { aborted, binary, directory, eventually, recorder, root, serve, within } from "./rig.js";
 
 describe("Worker", { concurrency: true }, () => {
@@ -233,4 +233,13 @@ test("an Elector stands again after a leader that follows isLeader", async (t) =
     while (epochs.length === 1 && elector.isLeader); // it blocks the renewals
   });
   assert.ok(epochs[1]! > epochs[0]!);
+});
+
+test("a copy of a share has its token", async () => {
+  const share = new Share("s", 7);
+  assert.equal({ ...share }.token, 7);
+  share.stage(() => {});
+  assert.equal({ ...share }.token, undefined);
+  await share.own();
+  assert.equal({ ...share }.token, 7);
 });

@@ -136,10 +136,16 @@ func (k *keeper) start(t terminal) (err error) {
 	return err
 }
 
-// awaitEnd returns when the program's last process has ended.
+// awaitEnd returns when the program's last process has ended, or has detached.
 func (k *keeper) awaitEnd() {
 	for k.reap() {
-		k.sendDueSignals()
+		now := time.Now()
+		if k.spec.MayDetach && isDue(k.stopAt, now) && k.exit.Signal == 0 {
+			k.fuse.disarm()
+			k.report(report{Detached: true})
+			return
+		}
+		k.sendDueSignals(now)
 		select {
 		case <-k.exits:
 		case <-k.nextLook():

@@ -37,15 +37,16 @@ func (k *keeper) killWithin(d time.Duration) {
 	}
 }
 
-func (k *keeper) sendDueSignals() {
-	due := func(at time.Time) bool { return !at.IsZero() && !time.Now().Before(at) }
-	if due(k.stopAt) {
+func isDue(at, now time.Time) bool { return !at.IsZero() && !now.Before(at) }
+
+func (k *keeper) sendDueSignals(now time.Time) {
+	if isDue(k.stopAt, now) {
 		k.stopAt = time.Time{}
 		k.report(report{Leftovers: true})
 		k.askToStop(k.spec.StopSignal)
 		k.killWithin(k.graceOfLeftovers())
 	}
-	if due(k.killAt) { // again and again, because a process may have forked meanwhile
+	if isDue(k.killAt, time.Now()) { // again and again, because a process may have forked meanwhile
 		_ = syscall.Kill(-k.pid, syscall.SIGKILL) // the group may be empty
 		for _, p := range descendants() {
 			_ = syscall.Kill(p.pid, syscall.SIGKILL) // it may have ended

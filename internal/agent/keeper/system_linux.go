@@ -33,6 +33,14 @@ func (f *fuse) arm(group int, s syscall.Signal) {
 	}
 }
 
+func (f *fuse) disarm() {
+	if f.ready {
+		for _, end := range f.ends {
+			_, _ = unix.FcntlInt(uintptr(end), unix.F_SETFL, 0) // it cannot fail on an open pipe
+		}
+	}
+}
+
 // outlivesChildren is false, because a subreaper without children has no descendants.
 func outlivesChildren(int) bool { return false }
 

@@ -10,6 +10,8 @@ type fuse struct{}
 
 func (fuse) arm(int, syscall.Signal) {}
 
+func (fuse) disarm() {}
+
 // outlivesChildren reports whether the program's process group still has a member.
 func outlivesChildren(group int) bool { return syscall.Kill(-group, 0) == nil }
 
