@@ -4479,6 +4479,16 @@ components:
         workers: {type: integer, minimum: 0, description: 'The healthy workers that send `can_serve`, and are not cordoned.'}
         places: {type: integer, minimum: 0, description: 'The sum of their capacities. One without a limit has `--max-subscriptions`.'}
         used: {type: integer, minimum: 0, description: 'The subscriptions that have an owner, even a draining one.'}
+        service_limit:
+          type: integer
+          minimum: 1
+          description: The service's `--max-subscriptions`, if that limits a worker. A higher `capacity` does not raise it.
+        can_lose:
+          type: integer
+          minimum: 0
+          description: >-
+            How many workers can go, the largest first, before a subscription lacks a place. Absent without workers,
+            if they offer different names, or beside peers that choose their own.
     PauseRequest:
       type: object
       required: [reason]
@@ -5269,6 +5279,7 @@ components:
             stale together. Otherwise null.
         shared_subscriptions: {type: boolean, description: 'Whether several peers may report one subscription without a conflict.'}
         subscriptions: {$ref: '#/components/schemas/WorkloadCounts'}
+        can_lose: {type: integer, minimum: 0, description: 'How many workers the group can lose, as in a workload''s `capacity`.'}
     Part:
       type: object
       required: [name, kind, ready, reason, since]

@@ -95,7 +95,8 @@ It exits with 2 for wrong flags, 126 if it cannot run the program, and 127 if it
 		"the worker's id, unique in its group (required; with --each or --elect, default host name and process id)")
 	flags.StringSliceVar(&o.Each, "each", nil,
 		"comma-separated names or ranges such as 'bot-{0..7}' and 'tenant-{..}'; run the program once for each that this agent gets")
-	flags.IntVar(&o.Worker.Capacity, "capacity", 0, "with --each, the most programs that run here; 0: no limit")
+	flags.IntVar(&o.Worker.Capacity, "capacity", 0,
+		"with --each, the most programs that run here; 0: the service's --max-subscriptions")
 	flags.BoolVar(&o.Prepare, "prepare", false,
 		"like --staged, but start a program while the old owner still serves; it gets its token from /own")
 	flags.BoolVar(&o.Worker.Staged, "staged", false,

@@ -40,15 +40,21 @@ func printStatus(client *clientFlags, sum *rest.Summary) {
 		}
 		client.printf("%s (%s): %s\n", part.Name, part.Kind, health)
 	}
-	groups := table{{"GROUP", "HEALTHY", "DRAINING", "STALE", "SERVED", "MISSING", "UNSERVED", "PAUSED", "ORPHANS"}}
+	groups := table{
+		{"GROUP", "HEALTHY", "DRAINING", "STALE", "SERVED", "MISSING", "UNSERVED", "PAUSED", "ORPHANS", "CAN LOSE"},
+	}
 	for i := range sum.Groups {
 		g := &sum.Groups[i]
 		work := []any{"", "", "", ""}
 		if c := g.Subscriptions; c != nil && c.Declared > 0 {
 			work = []any{c.Served, c.Missing, c.Unserved, c.Paused}
 		}
-		groups = append(groups,
-			slices.Concat([]any{g.Group, g.Peers.Healthy, g.Peers.Draining, g.Peers.Stale}, work, []any{g.OpenOrphans}))
+		last := []any{g.OpenOrphans, ""}
+		if g.CanLose != nil {
+			last = []any{g.OpenOrphans, *g.CanLose}
+		}
+		peers := []any{g.Group, g.Peers.Healthy, g.Peers.Draining, g.Peers.Stale}
+		groups = append(groups, slices.Concat(peers, work, last))
 	}
 	client.printf("\n%s", groups)
 }

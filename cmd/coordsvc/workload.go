@@ -87,10 +87,15 @@ func inAnyOf(words []string) (func(*rest.Placement) bool, error) {
 
 // shortage returns a line about a group whose workers are full, or "".
 func shortage(w *rest.Workload) string {
-	if c := w.Capacity; c != nil && c.Workers > 0 && c.Used >= c.Places && w.Counts.Missing > 0 {
-		return fmt.Sprintf("%d workers, %d of %d places used\n", c.Workers, c.Used, c.Places)
+	c := w.Capacity
+	if c == nil || c.Workers == 0 || c.Used < c.Places || w.Counts.Missing == 0 {
+		return ""
 	}
-	return ""
+	limit := "their capacity"
+	if c.ServiceLimit != nil {
+		limit = fmt.Sprintf("the service's --max-subscriptions of %d", *c.ServiceLimit)
+	}
+	return fmt.Sprintf("%d workers, %d of %d places used; the limit is %s\n", c.Workers, c.Used, c.Places, limit)
 }
 
 func placementTable(all ...decoded[rest.Placement]) table {

@@ -96,6 +96,9 @@ func (a *API) sendHeartbeatReply(w http.ResponseWriter, r *http.Request, reply *
 	}
 	buf.data = text
 	w.Header()["Content-Type"] = a.jsonType
+	if reply.CappedAt > 0 {
+		addWarning(w.Header(), "capacity is limited to the service's --max-subscriptions of "+strconv.Itoa(reply.CappedAt))
+	}
 	if _, err := w.Write(buf.data); err != nil {
 		a.log.DebugContext(r.Context(), "heartbeat not answered", "error", err)
 	}

@@ -54,6 +54,7 @@ func groupSummary(g query.GroupSummary) apigen.GroupSummary {
 		MassStalenessUntil:      timeOrNull(g.MassStaleUntil),
 		SharedSubscriptions:     g.Shared,
 		Subscriptions:           new(workloadCounts(g.Subscriptions)),
+		CanLose:                 g.CanLose,
 	}
 }
 

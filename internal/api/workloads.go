@@ -89,7 +89,7 @@ func workload(w *query.Workload) apigen.Workload {
 		ReturnWithinSeconds: w.ReturnWithin.Seconds(), ReportWithinSeconds: new(w.ReportWithin.Seconds()),
 		WhenCutOff: apigen.WhenCutOff(model.WhenCutOff(w.StopWhenCutOff)),
 		UpdatedAt:  timeOrNull(w.UpdatedAt), Counts: workloadCounts(w.Counts),
-		Capacity: &apigen.Capacity{Workers: w.Capacity.Workers, Places: w.Capacity.Places, Used: w.Capacity.Used},
+		Capacity: capacity(w.Capacity),
 	}
 }
 
@@ -136,4 +136,12 @@ func runBody(r state.Run) apigen.Run {
 		GrantedAt: shown(r.GrantedAt), ReadyAt: timeOrNull(r.ReadyAt), EndedAt: timeOrNull(r.EndedAt),
 		End: orNull(string(r.End)), Detail: orNull(r.Detail),
 	}
+}
+
+func capacity(c query.Capacity) *apigen.Capacity {
+	out := &apigen.Capacity{Workers: c.Workers, Places: c.Places, Used: c.Used, CanLose: c.CanLose}
+	if c.ServiceLimit > 0 {
+		out.ServiceLimit = &c.ServiceLimit
+	}
+	return out
 }

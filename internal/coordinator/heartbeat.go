@@ -104,6 +104,9 @@ func (c *Coordinator) receive(
 	*reply = c.newReply(hb, now)
 	name := reply.name
 	p := c.monitor.Peer(name)
+	if hb.Capacity > int64(c.rules.MaxServed()) {
+		c.warnOfCapacity(p, hb, reply)
+	}
 	if p == nil || rules.IsEarlierIncarnation(p, hb.Incarnation) {
 		// The rules may reject this heartbeat, so ask them before updating the in-memory state. Otherwise rejected
 		// peers would use memory, and a replaced process would keep its successor looking alive.
@@ -139,6 +142,15 @@ func (c *Coordinator) receive(
 	c.monitor.CountHeartbeat()
 	c.opts.Metrics.Heartbeat(reply.Outcome, from)
 	return err
+}
+
+// warnOfCapacity says that a worker gets less than it asks for: in each reply, and in the log once for each process.
+func (c *Coordinator) warnOfCapacity(p *state.Peer, hb *model.Heartbeat, reply *HeartbeatReply) {
+	reply.CappedAt = c.rules.MaxServed()
+	if p == nil || p.Incarnation != hb.Incarnation && !rules.IsEarlierIncarnation(p, hb.Incarnation) {
+		c.opts.Logger.Warn("worker's capacity is above --max-subscriptions, which limits it", "group", hb.Group,
+			"instance_id", hb.InstanceID, "capacity", hb.Capacity, "max_subscriptions", reply.CappedAt)
+	}
 }
 
 // needsWriter reports whether a known peer's heartbeat must be queued for the ledger's writer. All other heartbeats are

@@ -36,6 +36,8 @@ type HeartbeatReply struct {
 	// VersionFailing is true if the worker's version is failing. The worker should then fail its readiness probe, so
 	// that the rollout stops. It is set only for workers that send can_serve.
 	VersionFailing bool
+	// CappedAt is the service's --max-subscriptions if the worker's capacity is higher, and otherwise 0.
+	CappedAt int
 	// ETag is a hash of the parts of this reply that the worker must act on. It is set only if the heartbeat is a long
 	// poll.
 	ETag string

@@ -39,7 +39,7 @@ func (c *Coordinator) Declare(ctx context.Context, w model.Workload, dryRun bool
 		return change, err
 	}
 	err := c.changeIn(ctx, w.Group, func(d *state.Draft) error { return c.rules.Declare(d, &w) })
-	change.Workload = query.DescribeWorkload(c.View(), w.Group)
+	change.Workload = c.reader.DescribeWorkload(c.View(), w.Group)
 	return change, err
 }
 

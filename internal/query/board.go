@@ -89,7 +89,7 @@ func (rd *Reader) Board(group string) (Board, error) {
 	}
 	report := judge(v, group, "", now)
 	b := Board{
-		Counts: report.Counts, Capacity: capacityOf(v, group), Versions: report.Versions, Verdict: report.Verdict,
+		Counts: report.Counts, Capacity: rd.capacityOf(v, group), Versions: report.Versions, Verdict: report.Verdict,
 		Troubles: rd.troubles(v, group, now), Timeline: timelineOf(v, group, now), Rollouts: rolloutRecords(v, group),
 	}
 	if b.Verdict == VerdictFailing {

@@ -34,7 +34,7 @@ func (rd *Reader) Preview(v *state.State, w *model.Workload) (Workload, []Move, 
 			moves = append(moves, Move{Subscription: x.Subscription, From: from, To: to})
 		}
 	}
-	return DescribeWorkload(&d.State, w.Group), moves, nil
+	return rd.DescribeWorkload(&d.State, w.Group), moves, nil
 }
 
 // destination returns the id of the worker that has a subscription once its current handover is done, or "".

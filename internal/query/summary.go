@@ -43,6 +43,8 @@ type GroupSummary struct {
 	Stalled        int
 	// PlacesUsed counts the subscriptions that have an owner. PlacesOffered is the capacity of the healthy workers.
 	PlacesUsed, PlacesOffered int
+	// CanLose is as in Capacity.
+	CanLose *int
 	// BadRuns are those that this replica has recorded.
 	BadRuns monitor.BadRuns
 }
@@ -132,7 +134,7 @@ func (rd *Reader) groupSummary(v *state.State, group string) GroupSummary {
 		OpenClaims: v.Claims.ActiveIn(group), Conflicts: v.Conflicts.In(group),
 		EndUncertain:     v.Peers.EndUncertain(group),
 		HeartbeatTimeout: rd.rules.Timeout(group), Shared: rd.rules.Shared(group),
-		Subscriptions: countsOf(v, group), Stalled: v.Stalls.In(group),
+		Subscriptions: countsOf(v, group), Stalled: v.Stalls.In(group), CanLose: canLose(v, group),
 		PlacesUsed: v.Placements.Owned(group), PlacesOffered: v.Peers.Places(group), BadRuns: rd.monitor.BadRuns(group),
 	}
 	if w := v.StaleGroups.Get(group); w != nil {

@@ -19,19 +19,6 @@ type Workload struct {
 	Capacity Capacity
 }
 
-// Capacity is the room on a group's workers. A worker without a limit of its own has that of the service.
-type Capacity struct {
-	// Workers counts the healthy workers that send can_serve and are not cordoned. Places adds up their capacities.
-	Workers, Places int
-	// Used counts the subscriptions that have an owner, even a draining one.
-	Used int
-}
-
-func capacityOf(v *state.State, group string) Capacity {
-	workers := v.Peers.CountIn(group, model.StatusHealthy) - v.Peers.Choosers(group) - v.Peers.Cordoned(group)
-	return Capacity{Workers: workers, Places: v.Peers.Places(group), Used: v.Placements.Owned(group)}
-}
-
 // Counts counts a group's declared and offered subscriptions by condition. Missing includes Unserved, whose alarm has
 // been raised.
 type Counts struct{ Declared, Served, Missing, Unserved, Paused int }
@@ -72,14 +59,14 @@ func (rd *Reader) Workload(group string) (Workload, error) {
 	if group == "" || v.Workloads.Get(group) == nil && v.Placements.In(group, "") == 0 && v.Fleets.Get(group) == nil {
 		return Workload{}, model.NotFound("workload", group)
 	}
-	return DescribeWorkload(v, group), nil
+	return rd.DescribeWorkload(v, group), nil
 }
 
 // DescribeWorkload returns a group's declaration, or the defaults, with its current counts.
-func DescribeWorkload(v *state.State, group string) Workload {
+func (rd *Reader) DescribeWorkload(v *state.State, group string) Workload {
 	return Workload{
 		*cmp.Or(v.Workloads.Get(group), &state.Workload{Workload: model.DefaultWorkload(group)}), countsOf(v, group),
-		capacityOf(v, group),
+		rd.capacityOf(v, group),
 	}
 }
 

@@ -34,6 +34,10 @@ func (r *Rules) Explain(d *state.Draft, k model.SubscriptionKey) (Explanation, e
 		purpose = choice.ToMove
 	}
 	e := Explanation{Summary: summaryOf(&d.State, x), Workers: choose(d, x, purpose).Explain()}
+	if limit := r.ServiceLimit(&d.State, x.Group); limit > 0 && Obstacle(&d.State, x) == "no_room" &&
+		d.Placements.Owned(x.Group) >= d.Peers.Places(x.Group) {
+		e.Summary += fmt.Sprintf(" The service's --max-subscriptions limits each worker to %d.", limit)
+	}
 	if x.Marks != nil {
 		e.Summary += fmt.Sprintf(" Its bad runs on the new version count against the rollout: %d so far.",
 			len(x.Marks.At))

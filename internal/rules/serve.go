@@ -33,6 +33,16 @@ func (r *Rules) MaxServed() int {
 	return model.DefaultLimits().Subscriptions
 }
 
+// ServiceLimit returns MaxServed if that limits one of a group's workers, and 0 if each has a lower capacity of its own.
+func (r *Rules) ServiceLimit(s *state.State, group string) int {
+	for capacity := range s.Peers.Capacities(group) {
+		if capacity >= r.MaxServed() {
+			return r.MaxServed()
+		}
+	}
+	return 0
+}
+
 // OfferUnchanged reports whether a heartbeat needs no write to the peer's Worker record. A write is needed if the
 // worker's offer has changed, if the heartbeat acknowledges an order to start or stop a subscription, or if it ends a
 // streak.

@@ -188,6 +188,7 @@ const (
 	living   = "living"
 	healthy  = "healthy"
 	places   = "places"
+	sized    = "capacity"
 	offering = "offer"
 	cordoned = "cordoned"
 	versions = "version"
@@ -208,6 +209,7 @@ func (p *Peer) countWorkers(keys *keyList) {
 		keys.count(1, p.Group, cordoned)
 	} else {
 		keys.count(p.Worker.Capacity, p.Group, places)
+		keys.count(1, p.Group, sized, descending(uint64(max(p.Worker.Capacity, 0))))
 	}
 }
 

@@ -72,6 +72,18 @@ func (t *Peers) Sharing(group string) int { return max(1, t.Workers(group)-t.Cor
 // Places adds up the capacities of a group's healthy workers that are not cordoned.
 func (t *Peers) Places(group string) int { return t.counted(t.workerCounts, group, places) }
 
+// Capacities yields each capacity among those workers, the largest first, with the number of workers that have it.
+func (t *Peers) Capacities(group string) iter.Seq2[int, int] {
+	return func(yield func(capacity, workers int) bool) {
+		for key := range t.countedKeys(t.workerCounts).under(group, sized).from("") {
+			capacity := int(fromDescending(key)) //nolint:gosec // it was an int
+			if !yield(capacity, t.counted(t.workerCounts, group, sized, key)) {
+				return
+			}
+		}
+	}
+}
+
 // Choosers counts a group's healthy peers that pick their subscriptions themselves, instead of letting the service
 // choose.
 func (t *Peers) Choosers(group string) int {

@@ -42,7 +42,18 @@ func (p *screen) groupTotals(b *query.Board) node {
 	return join(" · ", nodes(
 		say("{} of {} served on {}", served, total, counted(working(b.Seats), "worker", "workers")),
 		when(hasLimits(b), pick(room > 0, say("room for {} more", room), say("no room for more"))),
+		spareWorkers(b.Capacity.CanLose),
 	))
+}
+
+func spareWorkers(canLose *int) node {
+	switch {
+	case canLose == nil:
+		return nil
+	case *canLose == 0:
+		return say("cannot lose a worker")
+	}
+	return say("can lose {}", counted(*canLose, "worker", "workers"))
 }
 
 func roomOf(s *query.Seat) int { return max(s.Capacity-len(s.Squares)-len(s.Preparing), 0) }
@@ -214,9 +225,12 @@ func (p *screen) shortage(b *query.Board, t *query.Trouble) node {
 	case t.Obstacle != "no_room" || c.Used < c.Places || c.Places == 0:
 		return nil
 	}
+	limit := say("their capacity")
+	if c.ServiceLimit > 0 {
+		limit = say("the service's {} of {}", name("--max-subscriptions"), c.ServiceLimit)
+	}
 	lacking := ((c.Used+len(t.Names)-c.Places)*c.Workers + c.Places - 1) / c.Places
 	return block("", all(counted(c.Workers, "worker,", "workers,"), say("{} of {} places used,", c.Used, c.Places),
 		counted(len(t.Names), "waits.", "wait."),
-		span("name", plural(lacking, "Start 1 more worker, or raise their capacity.",
-			"Start {} more workers, or raise their capacity."))))
+		span("name", say("Start {}, or raise {}.", counted(lacking, "more worker", "more workers"), limit))))
 }

@@ -104,8 +104,9 @@ func clip(text string, most int) string {
 
 func obstacle(v *state.State, d *model.EventData) string {
 	cause := cmp.Or(map[string]string{
-		"no_worker":       "No healthy worker serves or offers it.",
-		"no_room":         "Every worker that offers it is full, stuck or cordoned, or refuses it.",
+		"no_worker": "No healthy worker serves or offers it.",
+		"no_room": "Every worker that offers it is full, stuck or cordoned, or refuses it. " +
+			"A worker is full at its capacity, or at the service's --max-subscriptions.",
 		"gathering":       "Placement waits for more workers to join.",
 		"starting":        "Its start has not finished.",
 		"stopping":        "Its owner has not stopped it.",

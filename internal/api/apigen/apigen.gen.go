@@ -8,10 +8,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"github.com/go-json-experiment/json/v1"
 	"io"
 	"net/http"
 	"time"
+
+	"github.com/go-json-experiment/json/v1"
 
 	"github.com/labstack/echo/v4"
 	"github.com/oapi-codegen/runtime"
@@ -577,8 +578,14 @@ type AuditRecord struct {
 
 // Capacity defines model for Capacity.
 type Capacity struct {
+	// CanLose How many workers can go, the largest first, before a subscription lacks a place. Absent without workers, if they offer different names, or beside peers that choose their own.
+	CanLose *int `json:"can_lose,omitempty"`
+
 	// Places The sum of their capacities. One without a limit has `--max-subscriptions`.
 	Places int `json:"places"`
+
+	// ServiceLimit The service's `--max-subscriptions`, if that limits a worker. A higher `capacity` does not raise it.
+	ServiceLimit *int `json:"service_limit,omitempty"`
 
 	// Used The subscriptions that have an owner, even a draining one.
 	Used int `json:"used"`
@@ -1102,6 +1109,9 @@ type GroupList struct {
 
 // GroupSummary defines model for GroupSummary.
 type GroupSummary struct {
+	// CanLose How many workers the group can lose, as in a workload's `capacity`.
+	CanLose *int `json:"can_lose,omitempty"`
+
 	// Conflicts Subscriptions that more than one healthy peer reports.
 	Conflicts int `json:"conflicts"`
 

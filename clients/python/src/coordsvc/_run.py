@@ -43,7 +43,7 @@ def run(
     url: one or several replicas. Default: COORDSVC_SERVER, else http://127.0.0.1:8080.
     instance_id: unique in the group. Default: the host's name and the process id, with a suffix if that is taken.
     labels: shown on the dashboard. Set "version" to something that changes with each rollout.
-    capacity: the most subscriptions that this process takes.
+    capacity: the most subscriptions that this process takes. The service's --max-subscriptions limits it.
     drain: seconds from the signal until the work should have stopped. While the other processes have no room, the
         work goes on for half of them, or until a second signal.
     token: the bearer token. Default: COORDSVC_TOKEN.

@@ -1,0 +1,47 @@
+package query
+
+import (
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// Capacity is the room on a group's workers. A worker without a limit of its own has that of the service.
+type Capacity struct {
+	// Workers counts the healthy workers that send can_serve and are not cordoned. Places adds up their capacities.
+	Workers, Places int
+	// Used counts the subscriptions that have an owner, even a draining one.
+	Used int
+	// ServiceLimit is --max-subscriptions if that limits a worker, and 0 if each has a lower capacity of its own.
+	ServiceLimit int
+	// CanLose is how many of the largest workers can go before a subscription lacks a place. It is nil if places do not
+	// tell: without workers, or if they offer different names, or beside peers that choose their own.
+	CanLose *int
+}
+
+func (rd *Reader) capacityOf(v *state.State, group string) Capacity {
+	workers := v.Peers.CountIn(group, model.StatusHealthy) - v.Peers.Choosers(group) - v.Peers.Cordoned(group)
+	return Capacity{
+		Workers: workers, Places: v.Peers.Places(group), Used: v.Placements.Owned(group),
+		ServiceLimit: rd.rules.ServiceLimit(v, group), CanLose: canLose(v, group),
+	}
+}
+
+func canLose(v *state.State, group string) *int {
+	needed := v.Placements.In(group, "") - v.Placements.In(group, state.Paused)
+	places := v.Peers.Places(group)
+	if needed == 0 || places == 0 || v.Peers.DifferentOffers(group) > 1 || v.Peers.Choosers(group) > 0 ||
+		v.Workloads.Of(group).WatchOnly {
+		return nil
+	}
+	lost := 0
+	spare := max(places-needed, 0)
+	for capacity, workers := range v.Peers.Capacities(group) {
+		n := min(workers, spare/max(capacity, 1))
+		lost += n
+		spare -= n * capacity
+		if n < workers {
+			break
+		}
+	}
+	return &lost
+}
