@@ -5,7 +5,8 @@
 // only implement Conn, and Checked finds their troubles by asking.
 //
 // Invariants:
-//   - Heartbeats are never replayed. One peer's heartbeats are delivered in order, and a backlog counts as an outage.
+//   - Heartbeats are never replayed. One process's are delivered in order, and a newer one replaces one that waits.
+//     A backlog counts as an outage.
 //   - A shutdown notification is offered until the receiver has committed or refused it. One peer's keep their order.
 //   - No message stops the consuming, whether it is too large, unreadable, or makes the receiver panic.
 //   - A replica ignores its own messages.

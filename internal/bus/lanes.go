@@ -18,6 +18,8 @@ const (
 	overhead  = 1 << 10
 	// checksPerLimit is how often the backlog is measured within BacklogAfter.
 	checksPerLimit = 5
+	// floodAt is far more heartbeats than a worker sends while one of them waits.
+	floodAt = 20
 )
 
 // LaneOptions configures NewLanes. All are required.
@@ -29,6 +31,8 @@ type LaneOptions struct {
 	// they hardly wait any more.
 	BacklogAfter time.Duration
 	OnBacklog    func(behind bool)
+	// OnFlood is called when a sender's waiting message has been replaced floodAt times.
+	OnFlood func(sender string)
 }
 
 // Lanes handles perishable messages side by side, and those with one key in order. The messages wait here instead of
@@ -44,42 +48,72 @@ type Lanes struct {
 }
 
 type job struct {
-	handle   func()
-	bytes    int64
-	pushedAt time.Time
+	handle func()
+	bytes  int64
+	// sender is set if that sender's next message replaces this one. replaced counts how often that has happened.
+	sender   string
+	replaced int
+	// queuedAt is when it got its place in the lane. pushedAt is when its newest message arrived.
+	queuedAt, pushedAt time.Time
 }
 
 // lane is a queue. Its first job stays in it while that is handled.
 type lane struct {
-	mu     sync.Mutex
-	jobs   []job
-	pushed chan struct{}
+	mu   sync.Mutex
+	jobs []*job
+	// waiting has the jobs that can still be replaced, by sender.
+	waiting map[string]*job
+	pushed  chan struct{}
 }
 
-func (l *lane) first() (j job, found bool) {
+// waitingSince returns when the first job was queued.
+func (l *lane) waitingSince() (at time.Time, found bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if len(l.jobs) == 0 {
-		return j, false
+		return at, false
 	}
-	return l.jobs[0], true
+	return l.jobs[0].queuedAt, true
+}
+
+// begin returns the first job or nil. That job changes no more.
+func (l *lane) begin() *job {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if len(l.jobs) == 0 {
+		return nil
+	}
+	delete(l.waiting, l.jobs[0].sender)
+	return l.jobs[0]
 }
 
 func (l *lane) dropFirst() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.jobs[0] = job{}
+	l.jobs[0] = nil
 	l.jobs = l.jobs[1:]
 }
 
-func (l *lane) add(j job) {
+// add queues a job, or puts it in the place of its sender's waiting one. It returns what it has replaced, if anything.
+func (l *lane) add(j *job) (old job) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	if place := l.waiting[j.sender]; place != nil {
+		old = *place
+		*place = *j
+		place.queuedAt = old.queuedAt
+		place.replaced = old.replaced + 1
+		return old
+	}
 	l.jobs = append(l.jobs, j)
+	if j.sender != "" {
+		l.waiting[j.sender] = j
+	}
 	select {
 	case l.pushed <- struct{}{}:
 	default:
 	}
+	return old
 }
 
 // NewLanes returns lanes that handle nothing until Run.
@@ -87,13 +121,21 @@ func NewLanes(o LaneOptions) *Lanes {
 	l := &Lanes{options: o, seed: maphash.MakeSeed(), room: semaphore.NewWeighted(roomBytes)}
 	for i := range l.lanes {
 		l.lanes[i].pushed = make(chan struct{}, 1)
+		l.lanes[i].waiting = map[string]*job{}
 	}
 	return l
 }
 
 // Push queues the handling of a message of the given size. It waits while the lanes are full, until ctx ends.
 func (l *Lanes) Push(ctx context.Context, key string, size int, handle func()) {
-	j := job{handle: handle, bytes: min(int64(size)+overhead, roomBytes), pushedAt: time.Now()}
+	l.PushNewest(ctx, key, "", size, handle)
+}
+
+// PushNewest is Push for a message that makes its sender's earlier ones obsolete. It replaces one that still waits. So
+// a sender has at most one message waiting, however many it sends.
+func (l *Lanes) PushNewest(ctx context.Context, key, sender string, size int, handle func()) {
+	now := time.Now()
+	j := &job{handle: handle, bytes: min(int64(size)+overhead, roomBytes), sender: sender, queuedAt: now, pushedAt: now}
 	if !l.room.TryAcquire(j.bytes) {
 		l.wasBlocked.Store(true)
 		l.blocked.Add(1)
@@ -102,7 +144,11 @@ func (l *Lanes) Push(ctx context.Context, key string, size int, handle func()) {
 			return
 		}
 	}
-	l.lanes[maphash.String(l.seed, key)%laneCount].add(j)
+	old := l.lanes[maphash.String(l.seed, key)%laneCount].add(j)
+	l.room.Release(old.bytes)
+	if old.replaced == floodAt {
+		l.options.OnFlood(sender)
+	}
 }
 
 // Run handles the messages until ctx ends. It drops those that still wait then.
@@ -117,8 +163,8 @@ func (l *Lanes) Run(ctx context.Context) {
 
 func (l *Lanes) work(ctx context.Context, own *lane) {
 	for ctx.Err() == nil {
-		j, found := own.first()
-		if !found {
+		j := own.begin()
+		if j == nil {
 			select {
 			case <-own.pushed:
 			case <-ctx.Done():
@@ -162,8 +208,8 @@ func (l *Lanes) watch(ctx context.Context) {
 
 func (l *Lanes) longestWait() (longest time.Duration) {
 	for i := range l.lanes {
-		if j, found := l.lanes[i].first(); found {
-			longest = max(longest, time.Since(j.pushedAt))
+		if at, found := l.lanes[i].waitingSince(); found {
+			longest = max(longest, time.Since(at))
 		}
 	}
 	return longest

@@ -82,3 +82,26 @@ func TestLanes_ThatStayFullAreABacklogThoughEachMessageIsQuick(t *testing.T) {
 		assert.LessOrEqual(t, most.Load(), int64(32))
 	})
 }
+
+func TestLanes_AFloodCostsOnlyItsSender(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l, reports := startLanes(t)
+		var named atomic.Value
+		l.options.OnFlood = func(sender string) { named.Store(sender) }
+		var newest, waited atomic.Int64
+		for i := range 40_000 {
+			l.PushNewest(t.Context(), "one lane", "noisy", 1000, func() {
+				time.Sleep(50 * time.Millisecond)
+				newest.Store(int64(i))
+			})
+			time.Sleep(500 * time.Microsecond)
+		}
+		sent := time.Now()
+		l.PushNewest(t.Context(), "one lane", "quiet", 1000, func() { waited.Store(int64(time.Since(sent))) })
+		time.Sleep(time.Second)
+		assert.Empty(t, reports())
+		assert.EqualValues(t, 39_999, newest.Load())
+		assert.InDelta(t, 75*time.Millisecond, waited.Load(), float64(25*time.Millisecond))
+		assert.Equal(t, "noisy", named.Load())
+	})
+}

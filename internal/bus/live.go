@@ -2,6 +2,10 @@ package bus
 
 import (
 	"context"
+	"strconv"
+	"time"
+
+	"golang.org/x/time/rate"
 
 	"github.com/coordsvc/coordsvc/internal/model"
 )
@@ -16,9 +20,16 @@ type Live struct {
 
 // NewLive returns a Live that delivers no heartbeat until Run. It reports backlogs to outages.
 func (c *Core) NewLive(r Receiver, outages *Outages) *Live {
+	warnings := &rate.Sometimes{Interval: time.Minute}
 	return &Live{core: c, receiver: r, commits: c.NewCommits(r), lanes: NewLanes(LaneOptions{
 		MaxAge: c.options.HeartbeatTimeout, BacklogAfter: c.options.BacklogAfter, OnBacklog: outages.lags,
 		OnDrop: func() { c.Counts.Dropped.Add(1) },
+		OnFlood: func(sender string) {
+			warnings.Do(func() {
+				c.options.Logger.Warn("worker sends heartbeats faster than they are stored; keeping its newest",
+					"sender", sender)
+			})
+		},
 	})}
 }
 
@@ -47,5 +58,11 @@ func (l *Live) Take(ctx context.Context, m *Message, refuse func(reason error)) 
 		refuse(err)
 		return
 	}
-	l.lanes.Push(ctx, in.instanceID(), len(m.Body), func() { done(l.core.hand(ctx, l.receiver, m, in)) })
+	handle := func() { done(l.core.hand(ctx, l.receiver, m, in)) }
+	if hb := in.heartbeat; hb != nil {
+		process := strconv.Quote(hb.Group) + " " + strconv.Quote(hb.InstanceID) + " " + hb.Incarnation
+		l.lanes.PushNewest(ctx, hb.InstanceID, process, len(m.Body), handle)
+	} else {
+		l.lanes.Push(ctx, in.instanceID(), len(m.Body), handle)
+	}
 }
