@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net"
 	"net/url"
+	"strconv"
 	"strings"
 	"time"
 
@@ -35,10 +36,11 @@ func (b *Bus) open(
 		Properties: amqp.NewConnectionProperties(),
 		Dial: func(network, address string) (net.Conn, error) {
 			conn, err := (&net.Dialer{}).DialContext(ctx, network, address)
-			if err == nil {
-				keep = context.AfterFunc(ctx, func() { _ = conn.Close() })
+			if err != nil {
+				return nil, err
 			}
-			return conn, err
+			keep = context.AfterFunc(ctx, func() { _ = conn.Close() })
+			return b.options.wrap(ctx, conn)
 		},
 	}
 	config.Properties.SetClientConnectionName("coordsvc " + b.options.Identity + " " + purpose)
@@ -59,10 +61,6 @@ func (b *Bus) open(
 }
 
 func (b *Bus) dial(config amqp.Config) (*amqp.Connection, error) {
-	var err error
-	if config.TLSClientConfig, err = b.options.tlsConfig(); err != nil {
-		return nil, err
-	}
 	conn, err := amqp.DialConfig(b.options.dialled(), config)
 	if err != nil {
 		return nil, fmt.Errorf("connect to %s: %w", b.address, err)
@@ -70,13 +68,33 @@ func (b *Bus) dial(config amqp.Config) (*amqp.Connection, error) {
 	return conn, nil
 }
 
-// dialled is the URL without its parameter heartbeat: Silence says how soon a dead path is given up, and a heartbeat of
-// 0 would never do so.
+// wrap adds TLS if the URL asks for it, and above that the check of headers.
+func (o *Options) wrap(ctx context.Context, conn net.Conn) (net.Conn, error) {
+	if uri, _ := amqp.ParseURI(o.URL); uri.Scheme != "amqps" { // checked by withDefaults
+		return newCheckedConn(conn), nil
+	}
+	config, err := o.tlsConfig()
+	encrypted := tls.Client(conn, config)
+	if err == nil {
+		err = encrypted.HandshakeContext(ctx)
+	}
+	if err != nil {
+		_ = conn.Close()
+		return nil, err
+	}
+	return newCheckedConn(encrypted), nil
+}
+
+// dialled is the URL for the library. It has no TLS, which wrap adds. It lacks the parameter heartbeat: Silence says
+// how soon a dead path is given up, and a heartbeat of 0 would never do so.
 func (o *Options) dialled() string {
 	u, err := url.Parse(o.URL)
 	if err != nil {
 		return o.URL
 	}
+	uri, _ := amqp.ParseURI(o.URL) // checked by withDefaults
+	u.Scheme = "amqp"
+	u.Host = net.JoinHostPort(uri.Host, strconv.Itoa(uri.Port))
 	query := u.Query()
 	query.Del("heartbeat")
 	u.RawQuery = query.Encode()
@@ -94,7 +112,7 @@ func (o *Options) tlsConfig() (*tls.Config, error) {
 	if err != nil {
 		return nil, err
 	}
-	config.ServerName = uri.ServerName
+	config.ServerName = cmp.Or(uri.ServerName, uri.Host)
 	return config, nil
 }
 

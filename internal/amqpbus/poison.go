@@ -30,7 +30,10 @@ const (
 	headerRefusedAt  = "coordsvc-refused-at"
 )
 
-var errTooMany = errors.New("too many messages are waiting for the dead-letter queue")
+var (
+	errTooMany = errors.New("too many messages are waiting for the dead-letter queue")
+	errHeaders = errors.New("its headers cannot be read: they are too large, too deep, or of an unknown type")
+)
 
 // deadLetter is a message for the dead-letter queue, with the reason.
 type deadLetter struct {

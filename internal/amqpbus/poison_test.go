@@ -9,6 +9,8 @@ import (
 	"time"
 
 	amqp "github.com/rabbitmq/amqp091-go"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/bus"
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -123,4 +125,39 @@ func TestPoison_AFloodOfPoisonIsBounded(t *testing.T) {
 	if err != nil || q.Messages > most {
 		t.Errorf("the dead-letter queue has %d messages, %v", q.Messages, err)
 	}
+}
+
+func TestHeadersThatTheLibraryCannotParseGoToTheDeadLetterQueue(t *testing.T) {
+	broker := engine.SharedRabbitMQ(t).URL(1)
+	exchange := unique(t)
+	r := up(t, broker, exchange, "replica-a")
+	w := newWorker(t, broker)
+	nested := func(depth int) amqp.Table {
+		headers := amqp.Table{"leaf": int32(1)}
+		for range depth {
+			headers = amqp.Table{"cause": headers}
+		}
+		return headers
+	}
+	for topic, body := range map[string][]byte{model.TopicShutdown: leaving("w"), model.TopicHeartbeat: beat("w")} {
+		for _, headers := range []amqp.Table{nested(maxDepth + 1), {"list": make([]any, maxElements+1)}} {
+			m := amqp.Publishing{ContentType: contentType, MessageId: "kept", Headers: headers, Body: body}
+			require.NoError(t, w.ch.PublishWithContext(t.Context(), exchange, topic, false, false, m))
+			d := w.dead(r)
+			assert.Equal(t, errHeaders.Error(), d.Headers[headerReason])
+			assert.Equal(t, "kept", d.MessageId)
+			assert.Equal(t, body, d.Body)
+		}
+	}
+	// The limits are the library's: it must read all that passes.
+	atTheLimits := nested(maxDepth)
+	atTheLimits["list"] = make([]any, maxElements)
+	atTheLimits["types"] = []any{
+		true, byte(1), int8(1), int16(1), uint16(1), int32(1), uint32(1), int64(1), float32(1), 1.0, amqp.Decimal{},
+		time.Now(), []byte{1}, "text",
+	}
+	m := amqp.Publishing{Headers: atTheLimits, Body: beat("read")}
+	require.NoError(t, w.ch.PublishWithContext(t.Context(), exchange, model.TopicHeartbeat, false, false, m))
+	eventually(t, "it is delivered", func() bool { return len(r.heartbeats) == 1 })
+	assert.Zero(t, r.Stats().ConnectionsLost)
 }

@@ -54,15 +54,18 @@ func (c *consumer) readOwn(ctx context.Context, deliveries <-chan amqp.Delivery,
 // take delivers a perishable message, once. Poison goes to the dead-letter queue beside the reading, which must not
 // wait for the broker.
 func (c *consumer) take(ctx context.Context, d *amqp.Delivery, live *bus.Live, deadLetters chan<- deadLetter) {
-	m := open(d)
-	if c.stray(m, false) {
-		return
-	}
-	live.Take(ctx, m, func(reason error) {
+	refuse := func(reason error) {
 		select {
 		case deadLetters <- deadLetter{*d, reason}:
 		default:
 			c.bus.losePoison(d, reason, errTooMany)
 		}
-	})
+	}
+	switch m := open(d); {
+	case c.stray(m, false):
+	case d.Headers[headerUnreadable] != nil:
+		refuse(errHeaders)
+	default:
+		live.Take(ctx, m, refuse)
+	}
 }

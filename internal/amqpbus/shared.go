@@ -44,9 +44,12 @@ func (c *consumer) offer(ctx context.Context, commits *bus.Commits, d *amqp.Deli
 		}
 		_ = d.Ack(false) // fails with the connection: then it comes again, and is known already
 	}
-	if m := open(d); c.stray(m, true) {
+	switch m := open(d); {
+	case c.stray(m, true):
 		done(nil)
-	} else {
+	case d.Headers[headerUnreadable] != nil:
+		done(errHeaders)
+	default:
 		commits.Take(ctx, m, done)
 	}
 }
