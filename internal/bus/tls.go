@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"slices"
 )
 
 // TLSFiles are PEM files: the CAs that verify the broker, and the client's own certificate. All are optional.
@@ -40,7 +41,8 @@ func (f TLSFiles) Config() (*tls.Config, error) {
 type Dialer = func(ctx context.Context, network, address string) (net.Conn, error)
 
 // Dialer returns a dialer with or without TLS. Without TLS it refuses any file, because the user expects encryption.
-func (f TLSFiles) Dialer(encrypt bool) (Dialer, error) {
+// A node that is dialled by its IP address may have a certificate for one of the given host names instead.
+func (f TLSFiles) Dialer(encrypt bool, hosts ...string) (Dialer, error) {
 	if !encrypt && f != (TLSFiles{}) {
 		return nil, errors.New("has a scheme without TLS, although a CA or a certificate is set")
 	}
@@ -52,6 +54,9 @@ func (f TLSFiles) Dialer(encrypt bool) (Dialer, error) {
 		if err != nil {
 			return nil, err
 		}
+		if host, _, _ := net.SplitHostPort(address); net.ParseIP(host) != nil && len(hosts) > 0 {
+			acceptAnyOf(config, slices.Concat(hosts, []string{host}))
+		}
 		// A port without TLS may never answer. This limit ends before the caller's, so the error names TLS.
 		dialer := tls.Dialer{Config: config, NetDialer: &net.Dialer{Timeout: dialLimit * 3 / 4}}
 		conn, err := dialer.DialContext(ctx, network, address)
@@ -60,4 +65,26 @@ func (f TLSFiles) Dialer(encrypt bool) (Dialer, error) {
 		}
 		return conn, nil
 	}, nil
+}
+
+// acceptAnyOf replaces the usual verification, which takes one name, by the same with several.
+func acceptAnyOf(config *tls.Config, names []string) {
+	config.ServerName = names[0]
+	config.InsecureSkipVerify = true
+	config.VerifyConnection = func(s tls.ConnectionState) error {
+		options := x509.VerifyOptions{Roots: config.RootCAs, Intermediates: x509.NewCertPool()}
+		for _, intermediate := range s.PeerCertificates[1:] {
+			options.Intermediates.AddCert(intermediate)
+		}
+		var errs []error
+		for _, name := range names {
+			options.DNSName = name
+			_, err := s.PeerCertificates[0].Verify(options)
+			if err == nil {
+				return nil
+			}
+			errs = append(errs, err)
+		}
+		return errs[0]
+	}
 }

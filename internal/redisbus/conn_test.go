@@ -17,6 +17,7 @@ import (
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+	"golang.org/x/sync/errgroup"
 
 	"github.com/coordsvc/coordsvc/internal/bus"
 	"github.com/coordsvc/coordsvc/internal/conformance"
@@ -275,4 +276,28 @@ func TestCheck_AnyFrozenMasterOfAClusterIsAnOutage(t *testing.T) {
 		l.AwaitReady()
 	}
 	checkAllWays(t, client, "cluster", l)
+}
+
+func TestPublish_LosesNothingAfterRedisHasClosedIdleTLSConnections(t *testing.T) {
+	t.Parallel()
+	server, name := engine.StartRedis(t, 1), rand.Text()
+	admin := newClient(t, server.URL())
+	address, cert, key := server.TLS()
+	login, _, _ := strings.Cut(strings.TrimPrefix(server.URL(), "redis://"), "@")
+	o := conformance.BusOptions(t, "rediss://"+login+"@"+address, name, "a")
+	o.TLS = bus.TLSFiles{CAFile: cert, CertFile: cert, KeyFile: key}
+	b, l := listen(t, o)
+	l.AwaitReady()
+	rollout := func() error {
+		var all errgroup.Group
+		for range 15 {
+			all.Go(func() error { return b.PublishShutdown(t.Context(), model.Shutdown{Group: "g", InstanceID: "w"}) })
+		}
+		return all.Wait()
+	}
+	require.NoError(t, rollout())
+	// Redis closes them after more than this many seconds. Waiting longer does no harm.
+	require.NoError(t, admin.ConfigSet(t.Context(), "timeout", "4").Err())
+	time.Sleep(6 * time.Second)
+	require.NoError(t, rollout())
 }

@@ -6,9 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"strconv"
 	"strings"
 	"syscall"
+	"time"
 
 	"github.com/redis/go-redis/v9"
 	"github.com/redis/go-redis/v9/logging"
@@ -53,7 +55,13 @@ func (s *server) parseURL() (err error) {
 	}
 	scheme, mode, _ := strings.Cut(s.url.Scheme, "+")
 	s.mode = mode
-	if s.dialer, err = s.options.TLS.Dialer(scheme == "rediss" || scheme == "valkeys"); err != nil {
+	var hosts []string // a Cluster and a Sentinel name their nodes by address
+	for _, address := range s.url.Addresses("6379") {
+		if host, _, _ := net.SplitHostPort(address); net.ParseIP(host) == nil {
+			hosts = append(hosts, host)
+		}
+	}
+	if s.dialer, err = s.options.TLS.Dialer(scheme == "rediss" || scheme == "valkeys", hosts...); err != nil {
 		return err
 	}
 	if s.db, err = strconv.Atoi(cmp.Or(s.url.Path, "0")); err != nil || s.db < 0 {
@@ -74,12 +82,17 @@ func (s *server) parseURL() (err error) {
 	return s.url.CheckParameters()
 }
 
+// maxIdle is below any usual timeout of Redis or a load balancer. Under TLS the pool cannot see that they have closed an
+// idle connection, and the next message on it would be lost.
+const maxIdle = 3 * time.Second
+
 // client retries nothing, because every failure must show as an outage.
 func (s *server) client() redis.UniversalClient {
 	o := &redis.UniversalOptions{
 		Addrs: s.url.Addresses("6379"), Dialer: s.dialer, DB: s.db, Username: s.url.User.Username(),
-		PoolSize: 20 + 2*len(s.options.Bindings), // each bound stream has two reads that block
-		Protocol: 2, MaxRetries: -1, DialerRetries: 1, ContextTimeoutEnabled: true, DisableIdentity: true,
+		PoolSize:        20 + 2*len(s.options.Bindings), // each bound stream has two reads that block
+		ConnMaxIdleTime: maxIdle,
+		Protocol:        2, MaxRetries: -1, DialerRetries: 1, ContextTimeoutEnabled: true, DisableIdentity: true,
 		MaintNotificationsConfig: &maintnotifications.Config{Mode: maintnotifications.ModeDisabled},
 	}
 	password, has := s.url.User.Password()
