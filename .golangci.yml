@@ -4,7 +4,7 @@ version: "2"
 
 run:
   allow-serial-runners: true
-  build-tags: [browser, chaos, clients, compat, e2e, engines, faults, kubernetes, load, mistakes, reference, spring, timed]
+  build-tags: [browser, chaos, clients, compat, e2e, engines, faults, kubernetes, load, mistakes, reference, replay, spring, timed]
 
 linters:
   default: none

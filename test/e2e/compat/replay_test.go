@@ -1,0 +1,136 @@
+//go:build compat && replay
+
+package compat
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/test/program"
+)
+
+// Names and signatures do not show a change of behaviour. So each release's own tests run against the current program
+// and the current packages.
+
+// replay is a copy of a release with its tests.
+type replay struct {
+	t   *testing.T
+	dir string
+	// exceptions are the names of the tests that do not run.
+	exceptions []string
+}
+
+func eachReplay(t *testing.T, kind string, test func(replay)) {
+	t.Helper()
+	program.EachBaseline(t, func(t *testing.T, release program.Release) {
+		r := replay{t: t, dir: t.TempDir()}
+		for _, archive := range []string{"source.tar.gz", "tests.tar.gz"} {
+			run(t, r.dir, "tar", "-xzf", release.Recorded(t, archive))
+		}
+		for line := range strings.Lines(read(t, "testdata/replay_exceptions.txt")) {
+			fields := strings.SplitN(strings.TrimSpace(line), " ", 3)
+			if len(fields) == 3 && fields[1] == kind && (fields[0] == "all" || fields[0] == string(release)) {
+				r.exceptions = append(r.exceptions, fields[2])
+			}
+		}
+		test(r)
+	})
+}
+
+// useCurrent replaces a directory of the release by that of the checkout.
+func (r replay) useCurrent(name string) {
+	require.NoError(r.t, os.RemoveAll(filepath.Join(r.dir, name)))
+	require.NoError(r.t, os.CopyFS(filepath.Join(r.dir, name), os.DirFS(program.Path(r.t, name))))
+}
+
+func (r replay) write(name, text string) {
+	require.NoError(r.t, os.WriteFile(filepath.Join(r.dir, name), []byte(text), 0o600))
+}
+
+// passes runs tests in a directory of the release. Their output must match ran.
+func (r replay) passes(dir, ran string, command ...string) {
+	cmd := exec.CommandContext(r.t.Context(), command[0], command[1:]...)
+	cmd.Dir = filepath.Join(r.dir, dir)
+	cmd.Env = append(os.Environ(), "COORDSVC_BINARY="+program.Current(r.t))
+	out, err := cmd.CombinedOutput()
+	require.NoError(r.t, err, "%s", out)
+	require.Regexp(r.t, ran, string(out))
+}
+
+func (r replay) glob(pattern string) []string {
+	files, err := filepath.Glob(filepath.Join(r.dir, pattern))
+	require.NoError(r.t, err)
+	return files
+}
+
+func TestCompatReleasedTestsOfTheAPIPass(t *testing.T) {
+	t.Parallel()
+	eachReplay(t, "api", func(r replay) {
+		const harness = "internal/api/harness_test.go"
+		text := changed(r.t, read(r.t, filepath.Join(r.dir, harness)), "h.serve(with.server)", "h.serveCurrent(with)")
+		r.write(harness, changed(r.t, text, ") awaitEvent(want", ") awaitEventInProcess(want"))
+		r.write("internal/api/current_test.go", read(r.t, "testdata/replay_harness.go"))
+		var names []string
+		function := regexp.MustCompile(`(?s)\nfunc (Test\w+)\(.*?\n}`)
+		for _, file := range r.glob("internal/api/*_test.go") {
+			for _, found := range function.FindAllStringSubmatch(read(r.t, file), -1) {
+				if strings.Contains(found[0], "start(t)") && !slices.Contains(r.exceptions, found[1]) {
+					names = append(names, found[1])
+				}
+			}
+		}
+		require.Greater(r.t, len(names), 30)
+		r.passes("internal/api", "^ok", "go", "test", "-vet=off", "-count=1", "-parallel=4", "-timeout=3m",
+			"-run", "^("+strings.Join(names, "|")+")$")
+	})
+}
+
+func TestCompatReleasedTestsOfThePythonPackagePass(t *testing.T) {
+	t.Parallel()
+	eachReplay(t, "python", func(r replay) {
+		r.useCurrent("clients/python/src")
+		require.NoError(r.t, os.MkdirAll(filepath.Join(r.dir, "testdata", "released"), 0o700))
+		r.passes("clients/python", `\d\d passed`, program.ToolsPython(r.t), "-m", "pytest", "-q", "-n", "4",
+			"--dist", "worksteal", "--ignore=tests/test_examples.py",
+			"-k", "not "+strings.Join(r.exceptions, " and not "))
+	})
+}
+
+func TestCompatReleasedTestsOfTheTypeScriptPackagePass(t *testing.T) {
+	t.Parallel()
+	eachReplay(t, "typescript", func(r replay) {
+		r.useCurrent("clients/typescript/src")
+		for _, file := range r.glob("clients/typescript/test/*.test.ts") {
+			text := read(r.t, file)
+			for _, name := range r.exceptions {
+				text = strings.ReplaceAll(text, `test("`+name, `test.skip("`+name)
+			}
+			require.NoError(r.t, os.WriteFile(file, []byte(text), 0o600))
+		}
+		node, tools := program.Need(r.t, "node"), program.Built(r.t, "node/node_modules")
+		r.passes("clients/typescript", "", node, tools+"/typescript/bin/tsc", "--noCheck",
+			"--typeRoots", tools+"/@types")
+		r.passes("clients/typescript", `pass \d\d`,
+			slices.Concat([]string{node, "--test"}, r.glob("clients/typescript/built/test/*.test.js"))...)
+	})
+}
+
+func TestCompatReleasedTestsOfTheJavaPackagePass(t *testing.T) {
+	t.Parallel()
+	eachReplay(t, "java", func(r replay) {
+		if len(r.glob("clients/java")) == 0 { // it came with a later release
+			return
+		}
+		r.useCurrent("clients/java/coordsvc-client/src")
+		r.useCurrent("clients/java/coordsvc-spring-boot-starter/src")
+		r.passes("clients/java", `Tests run: \d\d`, program.Need(r.t, "mvn"), "-B", "test",
+			"-Dsurefire.failIfNoSpecifiedTests=false", "-Dtest=*Test,!"+strings.Join(r.exceptions, ",!"))
+	})
+}
