@@ -171,7 +171,8 @@ func TestDrain_RepeatsItsLastMessageUntilEightSecondsAfterItBegan(t *testing.T) 
 				if time.Since(began) < c.outage {
 					return http.StatusServiceUnavailable, object{}
 				}
-				accepted = accepted || r.body["finished"] == true
+				finished, _ := r.body["finished"].(bool)
+				accepted = accepted || finished
 				return serving(nil)(r)
 			})
 			end()

@@ -12,7 +12,6 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/app"
 	"github.com/coordsvc/coordsvc/internal/ledger"
-	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 func storeCheckCommand(s *streams) *cobra.Command {
@@ -48,17 +47,17 @@ For a stopped service, give the flags of its store, or --config, as for serve.`,
 	return cmd
 }
 
-func releaseOf(commit string) (state.Release, error) {
-	for _, release := range state.Releases() {
+func releaseOf(commit string) (app.Release, error) {
+	for _, release := range app.Releases() {
 		if strings.HasPrefix(strings.ToLower(strings.TrimSpace(commit)), string(release)) {
 			return release, nil
 		}
 	}
-	return "", usageError("--for: %q is no release; give one of %v", commit, state.Releases())
+	return "", usageError("--for: %q is no release; give one of %v", commit, app.Releases())
 }
 
 func findLacks(
-	ctx context.Context, client *clientFlags, stopped *settingFlags, release state.Release,
+	ctx context.Context, client *clientFlags, stopped *settingFlags, release app.Release,
 ) ([]app.Lack, error) {
 	if len(stopped.given) > 0 && client.server == "" {
 		config, err := stopped.load()
@@ -78,7 +77,7 @@ func findLacks(
 	return app.CheckBackup(ctx, b, release)
 }
 
-func printLacks(client *clientFlags, release state.Release, lacks []app.Lack) error {
+func printLacks(client *clientFlags, release app.Release, lacks []app.Lack) error {
 	mustGo := slices.DeleteFunc(slices.Clone(lacks), func(l app.Lack) bool { return l.Remedy == "" })
 	mayStay := slices.DeleteFunc(slices.Clone(lacks), func(l app.Lack) bool { return l.Remedy != "" })
 	for _, l := range slices.Concat(mustGo, mayStay) {

@@ -98,8 +98,8 @@ func withReadableHeaders(frame []byte) []byte {
 		return frame
 	}
 	marker := slices.Concat([]byte{byte(len(headerUnreadable))}, []byte(headerUnreadable), []byte{'t', 1})
-	frame = slices.Concat(frame[:at], []byte{0, 0, 0, byte(len(marker))}, marker, rest) //nolint:gosec // it is short
-	binary.BigEndian.PutUint32(frame[3:], uint32(len(frame)-framePrefix-1))             //nolint:gosec // see maxChecked
+	frame = slices.Concat(frame[:at], []byte{0, 0, 0, byte(len(marker))}, marker, rest)
+	binary.BigEndian.PutUint32(frame[3:], uint32(len(frame)-framePrefix-1))
 	return frame
 }
 

@@ -130,7 +130,7 @@ func TestPoison_AFloodOfPoisonIsBounded(t *testing.T) {
 func TestHeadersThatTheLibraryCannotParseGoToTheDeadLetterQueue(t *testing.T) {
 	broker := engine.SharedRabbitMQ(t).URL(1)
 	exchange := unique(t)
-	r := up(t, broker, exchange, "replica-a")
+	r := up(t, broker, exchange, "replica-a", func(*Options, *recorder) {})
 	w := newWorker(t, broker)
 	nested := func(depth int) amqp.Table {
 		headers := amqp.Table{"leaf": int32(1)}
@@ -153,8 +153,11 @@ func TestHeadersThatTheLibraryCannotParseGoToTheDeadLetterQueue(t *testing.T) {
 	atTheLimits := nested(maxDepth)
 	atTheLimits["list"] = make([]any, maxElements)
 	atTheLimits["types"] = []any{
-		true, byte(1), int8(1), int16(1), uint16(1), int32(1), uint32(1), int64(1), float32(1), 1.0, amqp.Decimal{},
-		time.Now(), []byte{1}, "text",
+		true, byte(1), int8(1), int16(1), uint16(1), int32(1), uint32(1), int64(1), float32(1), 1.0,
+		amqp.Decimal{},
+		time.Now(),
+		[]byte{1},
+		"text",
 	}
 	m := amqp.Publishing{Headers: atTheLimits, Body: beat("read")}
 	require.NoError(t, w.ch.PublishWithContext(t.Context(), exchange, model.TopicHeartbeat, false, false, m))

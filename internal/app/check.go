@@ -13,6 +13,12 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
+// Release is the commit of a released version.
+type Release = state.Release
+
+// Releases returns the releases, the oldest first.
+func Releases() []Release { return state.Releases() }
+
 // Lack is a feature in use that a release does not have.
 type Lack struct {
 	state.Feature

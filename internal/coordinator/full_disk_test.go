@@ -25,7 +25,7 @@ func TestCoordinator_AnswersReadsAtOnceWhileTheStoreRefusesWrites(t *testing.T) 
 		hb.Subscriptions = hb.CanServe
 		_, err := c.Heartbeat(t.Context(), hb)
 		require.NoError(t, err)
-		full := &c.opts.Store.(*memory).full
+		full := c.opts.Store.(*memory).full
 		full.Store(true)
 		go func() { _, _ = c.Heartbeat(t.Context(), model.Heartbeat{InstanceID: "b"}) }()
 		synctest.Wait()

@@ -10,7 +10,6 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/ports"
-	"github.com/coordsvc/coordsvc/internal/presence"
 	"github.com/coordsvc/coordsvc/internal/rules"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -126,7 +125,7 @@ func (c *Coordinator) receive(
 		case arrival.TooOld:
 			reply.Outcome = model.OutcomeIgnoredStale
 		case c.needsWriter(now, p, hb, arrival.TimeoutRunning):
-			err = c.storeChange(ctx, p, hb, arrival, reply)
+			err = c.storeChange(ctx, hb, arrival.Seen, arrival.TimeoutRunning && isSameWorker(p, hb), reply)
 		case !arrival.Newest:
 			reply.Outcome = model.OutcomeIgnoredOlder
 		default:
@@ -163,17 +162,20 @@ func (c *Coordinator) needsWriter(now time.Time, p *state.Peer, hb *model.Heartb
 	return changes || timedOut || !c.opts.Elector.IsLeader()
 }
 
-// storeChange stores a known peer's heartbeat. While the store refuses writes, a live placed worker gets its last stored
-// list instead of an error, which could make it stop healthy work. Each of its heartbeats repeats its whole state.
+func isSameWorker(p *state.Peer, hb *model.Heartbeat) bool {
+	return p.Placed() && hb.CanServe != nil && hb.Incarnation == p.Incarnation
+}
+
+// storeChange stores a known peer's heartbeat. While the store refuses writes, a live placed worker gets its last
+// stored list. An error could make it stop healthy work, and each of its heartbeats repeats its whole state.
 func (c *Coordinator) storeChange(
-	ctx context.Context, p *state.Peer, hb *model.Heartbeat, arrival presence.Arrival, reply *HeartbeatReply,
+	ctx context.Context, hb *model.Heartbeat, seen model.Seen, live bool, reply *HeartbeatReply,
 ) error {
-	live := p.Placed() && hb.CanServe != nil && hb.Incarnation == p.Incarnation && arrival.TimeoutRunning
 	if !live || c.ledger.Trouble() == nil || !c.opts.Elector.IsLeader() {
-		return c.storeHeartbeat(ctx, hb, arrival.Seen, reply)
+		return c.storeHeartbeat(ctx, hb, seen, reply)
 	}
 	reply.Outcome = model.OutcomeAccepted
-	_ = c.storeHeartbeat(withoutWaiting(ctx), hb, arrival.Seen, reply)
+	_ = c.storeHeartbeat(withoutWaiting(ctx), hb, seen, reply)
 	return nil
 }
 

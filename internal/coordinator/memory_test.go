@@ -15,7 +15,8 @@ import (
 // memory is a store for tests in virtual time, where no file can be waited for.
 type memory struct {
 	newest uint64
-	full   atomic.Bool
+	// full, if set, makes it refuse writes while it is true.
+	full *atomic.Bool
 }
 
 func (m *memory) Load(context.Context, string) (map[string][]byte, uint64, error) {
@@ -24,7 +25,7 @@ func (m *memory) Load(context.Context, string) (map[string][]byte, uint64, error
 }
 
 func (m *memory) Append(_ context.Context, _ string, e ledger.Entry) error {
-	if m.full.Load() {
+	if m.full != nil && m.full.Load() {
 		return ledger.ErrUnavailable
 	}
 	m.newest = e.Number
@@ -34,7 +35,8 @@ func (m *memory) Append(_ context.Context, _ string, e ledger.Entry) error {
 // inMemory returns a coordinator on a memory store, whose writer runs until the test ends.
 func inMemory(t *testing.T, o Options) *Coordinator {
 	t.Helper()
-	o.Store, o.Elector, o.Limits, o.Patience = &memory{}, alone{}, model.DefaultLimits(), time.Minute
+	o.Store = &memory{full: new(atomic.Bool)}
+	o.Elector, o.Limits, o.Patience = alone{}, model.DefaultLimits(), time.Minute
 	o.Rules.Config = model.DefaultConfig()
 	c := New(o)
 	_, err := c.Begin(t.Context(), "term")

@@ -82,8 +82,8 @@ func (s *server) parseURL() (err error) {
 	return s.url.CheckParameters()
 }
 
-// maxIdle is below any usual timeout of Redis or a load balancer. Under TLS the pool cannot see that they have closed an
-// idle connection, and the next message on it would be lost.
+// maxIdle is below any usual timeout of Redis or a load balancer. Under TLS the pool cannot see that they have closed
+// an idle connection, and the next message on it would be lost.
 const maxIdle = 3 * time.Second
 
 // client retries nothing, because every failure must show as an outage.

@@ -33,7 +33,7 @@ func (r *Rules) MaxServed() int {
 	return model.DefaultLimits().Subscriptions
 }
 
-// ServiceLimit returns MaxServed if that limits one of a group's workers, and 0 if each has a lower capacity of its own.
+// ServiceLimit returns MaxServed if that limits one of a group's workers, and 0 if each has a lower capacity.
 func (r *Rules) ServiceLimit(s *state.State, group string) int {
 	for capacity := range s.Peers.Capacities(group) {
 		if capacity >= r.MaxServed() {

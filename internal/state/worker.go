@@ -76,7 +76,7 @@ func (t *Peers) Places(group string) int { return t.counted(t.workerCounts, grou
 func (t *Peers) Capacities(group string) iter.Seq2[int, int] {
 	return func(yield func(capacity, workers int) bool) {
 		for key := range t.countedKeys(t.workerCounts).under(group, sized).from("") {
-			capacity := int(fromDescending(key)) //nolint:gosec // it was an int
+			capacity := int(fromDescending(key))
 			if !yield(capacity, t.counted(t.workerCounts, group, sized, key)) {
 				return
 			}

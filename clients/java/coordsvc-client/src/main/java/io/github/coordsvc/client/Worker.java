@@ -79,7 +79,8 @@ public final class Worker implements AutoCloseable {
     double patience =
         Math.max(member.departure.length, Departure.FAREWELL) + 2 * Departure.FAREWELL;
     Share.awaitStop(patience, member.left, placed.shares());
-    if (member.departure.isFinished()) { // only the last notification is left, and it has a deadline
+    if (member.departure
+        .isFinished()) { // only the last notification is left, and it has a deadline
       member.left.join();
     }
     if (!member.left.isDone()) {
