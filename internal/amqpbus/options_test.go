@@ -110,8 +110,9 @@ func TestDial_SilenceRulesWhateverTheURLSays(t *testing.T) {
 	const login = "user:" + password + "%40@"
 	for url, want := range map[string]string{
 		"amqp://" + login + "h:1/v":                            "amqp://" + login + "h:1/v",
+		"amqps://" + login + "h/v":                             "amqp://" + login + "h:5671/v",
 		"amqp://" + login + "h:1/v?heartbeat=0":                "amqp://" + login + "h:1/v",
-		"amqp://" + login + "h/%2F?heartbeat=60&channel_max=9": "amqp://" + login + "h/%2F?channel_max=9",
+		"amqp://" + login + "h/%2F?heartbeat=60&channel_max=9": "amqp://" + login + "h:5672/%2F?channel_max=9",
 	} {
 		if got := (&Options{Options: bus.Options{URL: url}}).dialled(); got != want {
 			t.Errorf("%s is dialled as %s, want %s", url, got, want)

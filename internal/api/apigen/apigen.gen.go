@@ -8,11 +8,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"github.com/go-json-experiment/json/v1"
 	"io"
 	"net/http"
 	"time"
-
-	"github.com/go-json-experiment/json/v1"
 
 	"github.com/labstack/echo/v4"
 	"github.com/oapi-codegen/runtime"

@@ -87,7 +87,7 @@ func TestCompatReleasedTestsOfTheAPIPass(t *testing.T) {
 			}
 		}
 		require.Greater(r.t, len(names), 30)
-		r.passes("internal/api", "^ok", "go", "test", "-vet=off", "-count=1", "-parallel=4", "-timeout=3m",
+		r.passes("internal/api", "PASS", "go", "test", "-vet=off", "-count=1", "-parallel=4", "-timeout=3m",
 			"-run", "^("+strings.Join(names, "|")+")$")
 	})
 }
