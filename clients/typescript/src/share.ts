@@ -2,6 +2,8 @@ import { Lost } from "./errors.js";
 
 /** A subscription that this process owns, or a term of leadership. Tests of a handler can create one. */
 export class Share {
+  /** The fencing token. A staged share throws before `own`. */
+  declare readonly token: number;
   /** @internal */
   work: { position?: number; reports?: number; behind_seconds?: number; load?: number } | undefined;
   /** @internal It is 0 while the share is being prepared. */
@@ -41,12 +43,6 @@ export class Share {
     Object.defineProperty(this, "token", { value: this.granted, enumerable: true, configurable: true });
   }
 
-  /** The fencing token. A staged share throws before `own`. */
-  get token(): number {
-    if (!this.#owned) throw new TypeError("a staged share has no token yet; call `await share.own()` first");
-    return this.granted;
-  }
-
   /**
    * Says that the handler has loaded what it can, and resolves to the token once the previous owner has stopped. That
    * owner may have written meanwhile, so read the subscription's position only afterwards. Before `own`, a staged
@@ -73,7 +69,10 @@ export class Share {
   /** @internal */
   stage(onChange: () => void): void {
     this.#owned = false;
-    Reflect.deleteProperty(this, "token");
+    const get = (): never => {
+      throw new TypeError("a staged share has no token yet; call `await share.own()` first");
+    };
+    Object.defineProperty(this, "token", { get, enumerable: false });
     this.starting = true;
     this.#onChange = onChange;
     if (this.granted === 0) this.#decided = new Promise((resolve) => (this.#decide = resolve));
