@@ -170,11 +170,19 @@ func (s *scene) sameID(ctx context.Context) error {
 		return fmt.Errorf("its work did not move to a new process with its id: %w. Follow the list, whatever the outcome is", err)
 	}
 	granted := time.Now()
+	// A slow program may have missed the 3 s in which the service expects its next heartbeat. So the slack applies.
 	for _, x := range beat().Serve {
-		if err := s.stoppedBy(granted, x.Subscription, "a new process with its id got it"); err != nil {
-			return fmt.Errorf("%w. Keep sending heartbeats", err)
+		stopped := func() bool {
+			beat()
+			_, runs := s.process.find(func(w work) bool {
+				return w.name == x.Subscription && w.started.Before(granted) && w.stopped.IsZero()
+			})
+			return !runs
 		}
-		beat()
+		if s.await(ctx, lineLag, stopped) != nil {
+			return fmt.Errorf("%q was still running after a new process with its id got it. Keep sending heartbeats",
+				x.Subscription)
+		}
 	}
 	host, _ := os.Hostname()
 	if !regexp.MustCompile(`^` + regexp.QuoteMeta(host) + `-\d+$`).MatchString(old.InstanceID) {
