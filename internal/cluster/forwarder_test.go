@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"io"
 	"log/slog"
@@ -322,5 +323,22 @@ func TestReadyFailsWhileTheLeaderIsUnreachable(t *testing.T) {
 		r.leads("")
 		r.pass(time.Minute)
 		assert.Empty(t, reasons(), "a lost leader leaves the replica ready")
+	})
+}
+
+func TestServeHTTP_AStandbyForwardsAShutdownWhoseSenderHasLeft(t *testing.T) {
+	bubble(t, func(t *testing.T, r *rig) {
+		var arrived []string
+		r.set("a", func(_ http.ResponseWriter, in *http.Request) {
+			body, _ := io.ReadAll(in.Body)
+			arrived = append(arrived, string(body))
+		})
+		time.AfterFunc(3*time.Second, func() { r.leads("a") })
+		sender, leave := context.WithTimeout(t.Context(), time.Second)
+		defer leave()
+		const body = `{"instance_id": "w", "finished": true}`
+		r.ServeHTTP(httptest.NewRecorder(),
+			httptest.NewRequestWithContext(sender, http.MethodPost, "/v1/shutdowns", strings.NewReader(body)))
+		assert.Equal(t, []string{body}, arrived)
 	})
 }

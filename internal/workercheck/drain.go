@@ -40,6 +40,32 @@ func (s *scene) terminate(ctx context.Context) error {
 	return s.stoppedBy(finished.at, "", `"finished": true. Send that when the work has stopped`)
 }
 
+// A program must repeat its last message through an outage of briefOutage. Ours do so for repeatsFor.
+const briefOutage, repeatsFor = 5 * time.Second, 8 * time.Second
+
+func (s *scene) stopInOutage(ctx context.Context) error {
+	if err := s.begin(ctx); err != nil {
+		return err
+	}
+	s.proxy.set(unavailable)
+	began := time.Now()
+	if err := s.process.cmd.Process.Signal(syscall.SIGTERM); err != nil {
+		return skipError(errEnded.Error())
+	}
+	_ = s.until(ctx, began.Add(briefOutage)) // an early end is judged below
+	s.proxy.set(noFault)
+	if err := s.awaitExit(ctx, drainWithin); err != nil {
+		return fmt.Errorf("it did not end after SIGTERM: %w", err)
+	}
+	lived := time.Since(began)
+	_, delivered := s.find(began, func(m *message) bool { return isFinal(m) && m.fault == noFault })
+	if excused := s.Slack > 0 && lived >= repeatsFor; delivered || excused {
+		return nil
+	}
+	return fmt.Errorf(`its "finished": true was lost in an outage of %s, so its stop counts as a crash. `+
+		"Repeat it until %s after SIGTERM", briefOutage, repeatsFor)
+}
+
 func isFinal(m *message) bool { return m.kind == shutdown && m.Finished }
 
 func (s *scene) directive(ctx context.Context) error {

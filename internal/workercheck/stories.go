@@ -65,6 +65,7 @@ func stories() []story {
 		{"cut off and stop", false, Timeout, []need{placed}, (*scene).cutOffAndStop},
 		{"slow stop", false, Timeout, []need{placed, prints}, (*scene).slowStop},
 		{"last worker", false, defaultTimeout, []need{placed}, (*scene).lastWorker},
+		{"stop in outage", false, defaultTimeout, []need{placed}, (*scene).stopInOutage},
 		{"same id", false, Timeout, []need{placed, holds}, (*scene).sameID},
 		{"members", false, Timeout, []need{open}, (*scene).members},
 		{"cordon", false, Timeout, []need{placed}, (*scene).cordon},

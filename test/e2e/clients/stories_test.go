@@ -111,7 +111,7 @@ func TestWorkerCheckOnlyWarnsOfTheReleasedClients(t *testing.T) {
 				t.Helper()
 				return pythonWorker(t, program.Second.Source(t, "clients/python"), "placed")
 			},
-			[]string{"foreign answers", "cut off and continue", "same id"},
+			[]string{"foreign answers", "cut off and continue", "stop in outage", "same id"},
 		},
 		"agent": {
 			func(t *testing.T) []string {
