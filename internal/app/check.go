@@ -4,12 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
 
 	"github.com/coordsvc/coordsvc/internal/ledger"
-	"github.com/coordsvc/coordsvc/internal/ledger/file"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -36,8 +33,8 @@ func CheckBackup(ctx context.Context, b *ledger.Backup, release state.Release) (
 // CheckStore is CheckBackup for the store of a stopped service.
 func CheckStore(ctx context.Context, o Options, release state.Release) ([]Lack, error) {
 	from := o.only(o.store())
-	if _, err := os.Stat(filepath.Join(o.DataDir, file.Database)); err != nil && from.store() == StoreEmbedded {
-		return nil, fmt.Errorf("--data-dir has no store: %w", err)
+	if err := from.checkDataDir(); err != nil {
+		return nil, err
 	}
 	source, leave, err := occupy(ctx, &from)
 	defer leave()
@@ -65,21 +62,18 @@ func lacksIn(ctx context.Context, source ledger.Term, store string, release stat
 	}
 	const examples = 5
 	all := storeFeatures(store)
-	known := s.Uses()
-	for _, u := range known {
+	for _, u := range s.Uses() {
 		switch {
 		case u.Name == state.Encryption && (encrypted || u.Records > 0):
 			all = append(all, Lack{Feature: u.Feature})
 		case u.Records > 0:
 			all = append(all, Lack{u.Feature, u.Records, u.Examples(examples)})
-		case encrypted && slices.Contains(s.Features.Stored(), u.Feature):
+		case encrypted && s.Features.Lists(u.Name):
 			all = append(all, Lack{Feature: u.Feature})
 		}
 	}
-	for _, f := range s.Features.Stored() { // a newer version may have written them
-		if !slices.ContainsFunc(known, func(u state.Use) bool { return u.Name == f.Name }) {
-			all = append(all, Lack{Feature: f})
-		}
+	for _, f := range s.NewerFeatures() {
+		all = append(all, Lack{Feature: f})
 	}
 	return slices.DeleteFunc(all, func(l Lack) bool { return release.Has(l.Feature) }), nil
 }

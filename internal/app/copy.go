@@ -36,11 +36,8 @@ func CopyStore(ctx context.Context, o Options, c Copying) (int, error) {
 	from := o.only(c.From)
 	to := o.only(c.To)
 	to.Cluster = cmp.Or(c.ToCluster, o.Cluster)
-	if err := cmp.Or(c.check(&from, &to), from.Validate(), to.Validate()); err != nil {
+	if err := cmp.Or(c.check(&from, &to), from.Validate(), to.Validate(), from.checkDataDir()); err != nil {
 		return 0, err
-	}
-	if _, err := os.Stat(filepath.Join(o.DataDir, file.Database)); err != nil && c.From == StoreEmbedded {
-		return 0, fmt.Errorf("--data-dir has no store: %w", err)
 	}
 	source, release, err := occupy(ctx, &from)
 	defer release()
@@ -212,4 +209,12 @@ func occupy(ctx context.Context, o *Options) (_ ledger.Term, release func(), err
 		return ledger.Term{}, release, fmt.Errorf("the replica %q leads; stop all replicas first", leader)
 	}
 	return ledger.Term{}, release, errors.New(cmp.Or(e.elector.Health().Reason, "its election was not won in time"))
+}
+
+// checkDataDir fails if an embedded store that is to be read does not exist. Opening it would create an empty one.
+func (o *Options) checkDataDir() error {
+	if _, err := os.Stat(filepath.Join(o.DataDir, file.Database)); err != nil && o.store() == StoreEmbedded {
+		return fmt.Errorf("--data-dir has no store: %w", err)
+	}
+	return nil
 }

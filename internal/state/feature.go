@@ -36,6 +36,11 @@ func (t *FeatureLog) Stored() []Feature {
 	return nil
 }
 
+// Lists reports whether the newest leader found a feature in use.
+func (t *FeatureLog) Lists(name string) bool {
+	return slices.ContainsFunc(t.Stored(), func(f Feature) bool { return f.Name == name })
+}
+
 // usage counts the records of a table that use a feature.
 type usage[R any] struct {
 	feature *Feature
@@ -108,11 +113,18 @@ func (s *State) Uses() (all []Use) {
 	return all
 }
 
+// NewerFeatures returns the stored features that this version does not know. A newer version has written them.
+func (s *State) NewerFeatures() []Feature {
+	known := s.Uses()
+	return slices.DeleteFunc(slices.Clone(s.Features.Stored()), func(f Feature) bool {
+		return slices.ContainsFunc(known, func(u Use) bool { return u.Name == f.Name })
+	})
+}
+
 // CheckFeatures fails if the store uses a feature that this version lacks, and must not do without.
 func (s *State) CheckFeatures() error {
-	known := s.Uses()
-	for _, f := range s.Features.Stored() {
-		if f.Remedy != "" && !slices.ContainsFunc(known, func(u Use) bool { return u.Name == f.Name }) {
+	for _, f := range s.NewerFeatures() {
+		if f.Remedy != "" {
 			return fmt.Errorf("it uses %s, which needs version %s or later. With that version: %s", f.Name, f.Since,
 				f.Remedy)
 		}
@@ -133,6 +145,7 @@ func (d *Draft) RecordFeatures() {
 			inUse = append(inUse, u.Feature)
 		}
 	}
+	inUse = append(inUse, d.NewerFeatures()...) // their records are kept too
 	switch {
 	case slices.Equal(inUse, d.Features.Stored()):
 	case inUse == nil:

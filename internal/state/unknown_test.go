@@ -45,3 +45,14 @@ func TestDraft_KeepsUnknownFieldsWhileTheirObjectExists(t *testing.T) {
 	d.PutPeer(&Peer{Group: "g", ID: "a"})
 	assert.NotContains(t, string(d.Close()["peer/g/a"]), "zone", "this is another peer")
 }
+
+func TestRecordFeatures_KeepsThoseOfANewerVersion(t *testing.T) {
+	t.Parallel()
+	const key = "secret/features/in-use"
+	d := Draft{State: New()}
+	require.NoError(t, d.Load(map[string][]byte{key: []byte(`{"in_use": [{"name": "colours", "since": "abc1234"}]}`)}))
+	d.Open(time.Now())
+	d.PutMember(Name("g", "s"), &Member{Group: "g"})
+	d.RecordFeatures()
+	assert.Regexp(t, `"name":"members".*"name":"colours"`, string(d.Close()[key]))
+}
