@@ -72,19 +72,15 @@ func acceptAnyOf(config *tls.Config, names []string) {
 	config.ServerName = names[0]
 	config.InsecureSkipVerify = true
 	config.VerifyConnection = func(s tls.ConnectionState) error {
-		options := x509.VerifyOptions{Roots: config.RootCAs, Intermediates: x509.NewCertPool()}
+		shown := s.PeerCertificates[0]
+		named := slices.IndexFunc(names, func(name string) bool { return shown.VerifyHostname(name) == nil })
+		options := x509.VerifyOptions{
+			DNSName: names[max(named, 0)], Roots: config.RootCAs, Intermediates: x509.NewCertPool(),
+		}
 		for _, intermediate := range s.PeerCertificates[1:] {
 			options.Intermediates.AddCert(intermediate)
 		}
-		var errs []error
-		for _, name := range names {
-			options.DNSName = name
-			_, err := s.PeerCertificates[0].Verify(options)
-			if err == nil {
-				return nil
-			}
-			errs = append(errs, err)
-		}
-		return errs[0]
+		_, err := shown.Verify(options)
+		return err
 	}
 }

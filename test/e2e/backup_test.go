@@ -3,7 +3,6 @@
 package e2e
 
 import (
-	"encoding/base64"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -37,8 +36,8 @@ func TestARestoreChangesNothingIfTheFileIsCutOrTheStoreIsInUse(t *testing.T) {
 
 func TestARestoreNamesSourceAndTargetAndWorksWithoutALostKey(t *testing.T) {
 	t.Parallel()
-	dir, file, key := t.TempDir(), filepath.Join(t.TempDir(), "backup"), filepath.Join(t.TempDir(), "key")
-	require.NoError(t, os.WriteFile(key, []byte(base64.StdEncoding.EncodeToString(make([]byte, 32))), 0o600))
+	dir, file := t.TempDir(), filepath.Join(t.TempDir(), "backup")
+	key := writeKeys(t, filepath.Join(t.TempDir(), "key"), newKey())
 	s := serve(t, t.TempDir(), "--secret-key-file", key, "--cluster", "production")
 	newReceiver(t).register(s, "peer.joined")
 	s.beat("a", nil)
@@ -64,8 +63,7 @@ func TestARestoreNamesSourceAndTargetAndWorksWithoutALostKey(t *testing.T) {
 
 func TestStoreCheckListsWhatAnOlderReleaseLacks(t *testing.T) {
 	t.Parallel()
-	dir, key := t.TempDir(), filepath.Join(t.TempDir(), "key")
-	require.NoError(t, os.WriteFile(key, []byte(base64.StdEncoding.EncodeToString(make([]byte, 32))), 0o600))
+	dir, key := t.TempDir(), writeKeys(t, filepath.Join(t.TempDir(), "key"), newKey())
 	s := serve(t, dir, "--secret-key-file", key)
 	assert.Contains(t, s.prints("store", "check", "--for", "3A8643E3"), "3a8643e can run this store")
 	s.prints("workload", "add", "g", "t-{1..7}")
