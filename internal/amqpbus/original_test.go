@@ -6,6 +6,7 @@ import (
 	"bufio"
 	"bytes"
 	"encoding/json"
+	"errors"
 	"io"
 	"os"
 	"os/exec"
@@ -13,6 +14,8 @@ import (
 	"strconv"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/bus"
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -41,9 +44,12 @@ func original(t *testing.T, args ...string) *exec.Cmd {
 func TestDecode_TheOriginalsMessagesAreUnderstood(t *testing.T) {
 	broker, name := engine.SharedRabbitMQ(t).URL(1), unique(t)
 	r := up(t, broker, name, "replica-a", nil)
-	if out, err := original(t, "publish", broker, name, recorded).CombinedOutput(); err != nil {
-		t.Fatalf("publish: %v\n%s", err, out)
-	}
+	publisher := original(t, "publish", broker, name, "/dev/stdin")
+	publisher.Stderr = t.Output()
+	lines, err := publisher.StdinPipe()
+	require.NoError(t, err)
+	require.NoError(t, publisher.Start())
+	defer func() { require.NoError(t, errors.Join(lines.Close(), publisher.Wait())) }()
 	file, err := os.ReadFile(recorded)
 	if err != nil {
 		t.Fatal(err)
@@ -54,6 +60,9 @@ func TestDecode_TheOriginalsMessagesAreUnderstood(t *testing.T) {
 		if err := json.Unmarshal(line, &sent); err != nil {
 			t.Fatal(err)
 		}
+		// One at a time, because a heartbeat replaces its sender's waiting one.
+		_, err := lines.Write(line)
+		require.NoError(t, err)
 		var body []byte
 		switch sent.Type {
 		case "heartbeat":

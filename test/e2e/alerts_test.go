@@ -36,7 +36,7 @@ var ofTheMachine = []string{"CoordsvcPauses", "CoordsvcSlowCommits", "CoordsvcSl
 // The rules are those that operators get, with a second in place of the minutes that they wait.
 func TestAlertsFireAboutARealServiceInARealPrometheus(t *testing.T) {
 	t.Parallel()
-	s := serve(t, t.TempDir(), "--heartbeat-timeout", "4s") // a busy machine must make nobody stale
+	s := serve(t, t.TempDir())
 	for i := range 4 {
 		s.keepBeating(fmt.Sprintf("worker-%d", i),
 			always(object{"group": "orders", "subscriptions": []string{fmt.Sprintf("orders-%d", i)}}))
@@ -49,8 +49,11 @@ func TestAlertsFireAboutARealServiceInARealPrometheus(t *testing.T) {
 	require.NoError(t, err)
 	require.Empty(t, healthy, "nothing is wrong")
 
-	// A peer is silent after its one heartbeat.
+	// A peer leaves, and no other takes its subscription over.
 	s.beat("worker-lost", object{"group": "orders", "subscriptions": []string{"invoices"}})
+	s.call(http.StatusAccepted, http.MethodPost, "/v1/shutdowns", object{
+		"group": "orders", "instance_id": "worker-lost", "intent": "graceful", "finished": true,
+	})
 	p.awaitOnly("CoordsvcOrphansOpen")
 	orphans := p.alert("CoordsvcOrphansOpen")
 	assert.Equal(t, "orders", orphans.Labels["group"])

@@ -101,6 +101,19 @@ func leads(s *service) bool {
 	return err == nil && status == http.StatusOK && leading
 }
 
+// leadsBeside makes sure that the first of two replicas leads, and returns its epoch. On a busy machine, its first term
+// may have ended by itself.
+func (c *cluster) leadsBeside(leader, standby *service) float64 {
+	c.t.Helper()
+	eventually(c.t, "the first replica leads", func() bool {
+		if leads(standby) {
+			_, _, _ = standby.try(http.MethodPost, "/v1/leader/handoff", nil)
+		}
+		return leads(leader)
+	})
+	return c.acts(standby, epochOf(leader)-1)
+}
+
 // acts waits until a replica has raised its leader.changed, which is the first thing a leader does.
 func (c *cluster) acts(s *service, after float64) float64 {
 	c.t.Helper()

@@ -104,14 +104,7 @@ func TestALeaderCutOffFromConsulStopsBeforeAnotherLeads(t *testing.T) {
 	c.store = consul.Addr(1)
 	c.replicas = append(c.replicas, c.start(1))
 	cutOff, other := c.replicas[0], c.replicas[1]
-	// On a busy machine, the first term may end by itself.
-	eventually(t, "the one behind the proxy leads", func() bool {
-		if leads(other) {
-			_, _, _ = other.try(http.MethodPost, "/v1/leader/handoff", nil)
-		}
-		return leads(cutOff)
-	})
-	epoch := c.acts(other, epochOf(cutOff)-1)
+	epoch := c.leadsBeside(cutOff, other)
 	defer watchForTwo(t, cutOff, other)()
 
 	proxy.Cut()
@@ -320,7 +313,7 @@ func TestALeaderThatCannotReachConsulIsReplacedBeforeItsSessionEnds(t *testing.T
 			c := startCluster(t, path.Addr(), 1, "--consul-session-ttl", "1h")
 			c.store = consulOf(t).Addr(1)
 			standby := c.start(1)
-			epoch := c.acts(standby, 0)
+			epoch := c.leadsBeside(c.replicas[0], standby)
 			began := time.Now()
 			fault(path)
 			c.acts(standby, epoch)

@@ -369,12 +369,14 @@ func TestAConnectionToRabbitMQThatKeepsBreakingHidesNoCrash(t *testing.T) {
 	w := newWorker(t, rabbit, name)
 	w.publish(topicHeartbeat, beatOf("dead", time.Now()))
 	eventually(t, "it has joined", func() bool { return s.get("/v1/peers")["total"] == 1.0 })
-	breaks := time.Tick(3 * time.Second)
+	downAt := time.Now()
 	require.Eventually(t, func() bool {
-		select {
-		case <-breaks:
+		switch { // each connection lasts for half of the timeout, however long it takes to connect
+		case s.reasons() != "[]":
+			downAt = time.Now()
+		case time.Since(downAt) > 3*time.Second:
 			proxy.Reset()
-		default:
+			downAt = time.Now()
 		}
 		w.publish(topicHeartbeat, beatOf("live", time.Now()))
 		return s.status("dead") == "stale"

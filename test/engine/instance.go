@@ -110,7 +110,7 @@ func call(script, dir string, args ...string) (string, error) {
 	cmd.Stdout = &stdout
 	cmd.Stderr = &stderr
 	// A server that kept an output open would hold the wait for ever.
-	cmd.WaitDelay = time.Second
+	cmd.WaitDelay = time.Minute
 	if err := cmd.Run(); err != nil {
 		return "", fmt.Errorf("scripts/services %s: %w\n%s%s", strings.Join(args, " "), err, stdout.String(),
 			stderr.String())
