@@ -4,7 +4,7 @@ version: "2"
 
 run:
   allow-serial-runners: true
-  build-tags: [browser, chaos, clients, compat, e2e, engines, faults, kubernetes, load, mistakes, reference, replay, spring, timed]
+  build-tags: [browser, chaos, clients, compat, e2e, engines, faults, kubernetes, load, mistakes, reference, spring, timed]
 
 linters:
   default: none
@@ -64,7 +64,7 @@ linters:
       rules:
         core-is-pure:
           list-mode: lax
-          files: ["**/internal/{model,state,choice,rules}/*.go", "!$test"]
+          files: ["**/internal/{model,state,choice,rules,rules/*}/*.go", "!$test"]
           allow: [net/url$]
           deny:
             - {pkg: context}
@@ -87,6 +87,7 @@ linters:
             - "!$test"
             - "!**/internal/{model,state,ports,memory,presence,wire,auth,auth/pods,author,ratelimit,contract,kube}/*.go"
             - "!**/internal/{choice,rules,ledger,ledger/file,ledger/consul,monitor,query,outbox,coordinator,elector}/*.go"
+            - "!**/internal/rules/{peers,takeover,placement,elections,notify,audit}/*.go"
             - "!**/internal/{consulelector,ledger/postgres,ledger/kubernetes,bus,amqpbus,redisbus,kafkabus}/*.go"
             - "!**/internal/{conformance,webhook,cluster,telemetry,api,web/views,web,workercheck,demo,agent,app}/*.go"
             - "!**/{client,test/engine,deploy/examples/projection,cmd/coordsvc}/*.go"
@@ -143,10 +144,31 @@ linters:
           <<: *only
           files: ["**/internal/choice/*.go", "!$test"]
           allow: [*model, &state github.com/coordsvc/coordsvc/internal/state$]
+        rules-peers:
+          <<: *only
+          files: ["**/internal/rules/peers/*.go", "!$test"]
+          allow: [*model, *state]
+        rules-takeover:
+          <<: *only
+          files: ["**/internal/rules/takeover/*.go", "!$test"]
+          allow: [*model, *state, &peers github.com/coordsvc/coordsvc/internal/rules/peers$]
+        rules-placement:
+          <<: *only
+          files: ["**/internal/rules/placement/*.go", "!$test"]
+          allow: [*model, *state, *ranges, *peers, &takeover github.com/coordsvc/coordsvc/internal/rules/takeover$,
+            github.com/coordsvc/coordsvc/internal/choice$]
+        rules-elections-and-audit:
+          <<: *only
+          files: ["**/internal/rules/{elections,audit}/*.go", "!$test"]
+          allow: [*model, *state]
+        rules-notify:
+          <<: *only
+          files: ["**/internal/rules/notify/*.go", "!$test"]
+          allow: [*model, *state, *glob]
         rules:
           <<: *only
           files: ["**/internal/rules/*.go", "!$test"]
-          allow: [*model, *state, &choice github.com/coordsvc/coordsvc/internal/choice$, *glob, *ranges]
+          allow: [*model, *state, &rules github.com/coordsvc/coordsvc/internal/rules] # with all subjects
         ledger:
           <<: *only
           files: ["**/internal/ledger/*.go", "!$test"]
@@ -162,7 +184,7 @@ linters:
         monitor:
           <<: *only
           files: ["**/internal/monitor/*.go", "!$test"]
-          allow: [*model, *state, &rules github.com/coordsvc/coordsvc/internal/rules$, *ledger,
+          allow: [*model, *state, *rules, *ledger,
             &ports github.com/coordsvc/coordsvc/internal/ports$,
             &presence github.com/coordsvc/coordsvc/internal/presence$, *timers]
         query:

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/ports"
-	"github.com/coordsvc/coordsvc/internal/rules"
+	"github.com/coordsvc/coordsvc/internal/rules/notify"
 	"github.com/coordsvc/coordsvc/internal/telemetry"
 )
 
@@ -79,6 +79,6 @@ type counted struct {
 func dropReasons() []string {
 	return []string{
 		dropBody, dropStream, dropPoll, dropSlowStream, dropBus, dropConnection, ports.DroppedPeerLimit,
-		"webhook_" + rules.DeadQueueFull, "webhook_" + rules.DeadExhausted, "webhook_" + rules.DeadGone,
+		"webhook_" + notify.DeadQueueFull, "webhook_" + notify.DeadExhausted, "webhook_" + notify.DeadGone,
 	}
 }

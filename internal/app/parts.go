@@ -194,13 +194,13 @@ func (p *parts) buildAccess(context.Context) error {
 }
 
 func (p *parts) buildCoordinator() {
+	config := coreConfig(&p.options)
+	config.DirectiveTTL = p.options.DirectiveTTL
+	config.Memory = p.memory.CheckGrowth
 	c := coordinator.Options{
 		Store: p.ledger, StoreKind: p.storeKind, Keys: p.keys, Elector: p.elector, Bus: p.bus,
 		Origin: p.options.Origin(), PublishHeartbeats: p.options.bus().PublishHeartbeats,
-		Rules: rules.Rules{
-			Config: coreConfig(&p.options), DirectiveTTL: p.options.DirectiveTTL, Sending: p.webhookOptions().Sending(),
-			Memory: p.memory.CheckGrowth,
-		},
+		Rules:  rules.Rules{Config: config, Sending: p.webhookOptions().Sending()},
 		Limits: messageLimits(&p.options), JournalSize: p.options.JournalSize, AuditSize: p.options.AuditSize,
 		AutoAssign: autoAssign(&p.options),
 		Parts:      p.health, Logger: p.log.With("component", "service"), Metrics: p.metrics,

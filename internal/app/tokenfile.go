@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/auth"
-	"github.com/coordsvc/coordsvc/internal/rules"
+	"github.com/coordsvc/coordsvc/internal/rules/audit"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -12,20 +12,20 @@ import (
 type auditedFile struct{ *auth.File }
 
 // Entries implements coordinator.TokenFile.
-func (f auditedFile) Entries() map[string]rules.TokenFileEntry {
+func (f auditedFile) Entries() map[string]audit.TokenFileEntry {
 	tokens := f.Tokens()
-	entries := map[string]rules.TokenFileEntry{}
+	entries := map[string]audit.TokenFileEntry{}
 	for prints, e := range tokens.Fingerprinted() {
 		c := credential("token", e.Principal)
 		c.CreatedAt = timeText(e.CreatedAt)
 		c.ExpiresAt = timeText(e.ExpiresAt)
 		c.Fingerprint = prints.Secret
-		entries[prints.ID] = rules.TokenFileEntry{Credential: c, AddedBy: e.Origin.Account, AddedOn: e.Origin.Host}
+		entries[prints.ID] = audit.TokenFileEntry{Credential: c, AddedBy: e.Origin.Account, AddedOn: e.Origin.Host}
 	}
 	for _, a := range tokens.Accounts() {
 		c := credential("service_account", a.Principal)
 		c.BindToPod = a.BindToPod
-		entries[auth.Fingerprint([]byte(a.Name))] = rules.TokenFileEntry{Credential: c}
+		entries[auth.Fingerprint([]byte(a.Name))] = audit.TokenFileEntry{Credential: c}
 	}
 	return entries
 }

@@ -67,5 +67,5 @@
 //
 // A streak is exempt if it had two runs before the rollout, or fails on an old version too. A retry that fails within a
 // minute on an old version shows an outage. Marks of the last 30 s are then dropped, and streaks that begin within the
-// next 30 s get none. The transitions are in rules/rollout.go and rules/marks.go.
+// next 30 s get none. The transitions are in placement/rollout.go and marks.go.
 package choice

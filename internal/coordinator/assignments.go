@@ -5,7 +5,7 @@ import (
 	"context"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/rules"
+	"github.com/coordsvc/coordsvc/internal/rules/takeover"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -23,7 +23,7 @@ func (c *Coordinator) Assign(ctx context.Context, a model.Assignment) (state.Ass
 		if a.AssignedAt.IsZero() {
 			a.AssignedAt = d.Now.UTC()
 		}
-		r, refused := c.rules.Assign(d, &a)
+		r, refused := c.rules.Takeover().Assign(d, &a)
 		if refused != nil {
 			return state.Assignment{}, refused
 		}
@@ -39,7 +39,7 @@ func (c *Coordinator) AcknowledgeAssignment(ctx context.Context, id string) (sta
 		lane = r.Group
 	}
 	return do(ctx, c, lane, func(d *state.Draft) (state.Assignment, error) {
-		taken, refused := rules.Acknowledge(d, id)
+		taken, refused := takeover.Acknowledge(d, id)
 		if refused != nil {
 			return state.Assignment{}, refused
 		}

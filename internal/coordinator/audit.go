@@ -6,7 +6,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/author"
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/rules"
+	"github.com/coordsvc/coordsvc/internal/rules/audit"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -40,7 +40,7 @@ type TokenFile interface {
 	// Since changes with each version.
 	Since() time.Time
 	// Entries have keys that stay the same from version to version.
-	Entries() map[string]rules.TokenFileEntry
+	Entries() map[string]audit.TokenFileEntry
 }
 
 // tokenFileEvery is well below the second for which each version of the file is in force.
@@ -64,10 +64,10 @@ func (c *Coordinator) auditTokenFile(ctx context.Context) {
 }
 
 func (c *Coordinator) auditCredentials(ctx context.Context) error {
-	changes := rules.CredentialChanges(c.View(), c.opts.TokenFile.Entries(), c.opts.Elector.Identity())
+	changes := audit.CredentialChanges(c.View(), c.opts.TokenFile.Entries(), c.opts.Elector.Identity())
 	for len(changes) > 0 {
 		stored, err := do(ctx, c, operatorLane, func(d *state.Draft) (int, error) {
-			return rules.AuditCredentials(d, changes), nil
+			return audit.RecordCredentials(d, changes), nil
 		})
 		if err != nil {
 			return err

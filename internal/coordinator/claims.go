@@ -6,7 +6,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/query"
-	"github.com/coordsvc/coordsvc/internal/rules"
+	"github.com/coordsvc/coordsvc/internal/rules/takeover"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -30,13 +30,13 @@ func (c *Coordinator) Claim(
 		return claim, false, err
 	}
 	done, err := do(ctx, c, r.Group, func(d *state.Draft) (createResult[query.Claim], error) {
-		given, is, refused := c.rules.Claim(d,
+		given, is, refused := c.rules.Takeover().Claim(d,
 			model.SubscriptionKey{Group: r.Group, Subscription: r.Subscription}, r.InstanceID)
 		if refused != nil {
 			return createResult[query.Claim]{}, refused
 		}
 		if r.Starting {
-			given = rules.ReplaceInheritedToken(d, given)
+			given = takeover.ReplaceInheritedToken(d, given)
 		}
 		return createResult[query.Claim]{c.reader.DescribeClaim(&d.State, given), is}, nil
 	})
@@ -61,7 +61,7 @@ func (c *Coordinator) ReleaseClaim(ctx context.Context, id string) (query.Claim,
 		if r == nil {
 			return claim, model.NotFound("claim", id)
 		}
-		r, refused = c.rules.Release(d, r.Name(), id)
+		r, refused = c.rules.Takeover().ReleaseClaim(d, r.Name(), id)
 		if refused != nil {
 			return claim, refused
 		}

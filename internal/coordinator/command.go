@@ -11,7 +11,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/author"
 	"github.com/coordsvc/coordsvc/internal/ledger"
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/rules"
+	"github.com/coordsvc/coordsvc/internal/rules/audit"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -67,7 +67,7 @@ func submit[T any](
 			d.Cause = ""
 			d.Actor = ""
 		}()
-		return rules.Audited(d, by, func() (refused error) {
+		return audit.Record(d, by, func() (refused error) {
 			*answer, refused = change(d)
 			return refused
 		})

@@ -8,7 +8,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/query"
-	"github.com/coordsvc/coordsvc/internal/rules"
+	"github.com/coordsvc/coordsvc/internal/rules/peers"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -79,7 +79,7 @@ func (c *Coordinator) announce(ctx context.Context, n *model.Shutdown) (reply Sh
 			notice.InFlightCount = c.monitor.Presence.Newest(name).InFlightCount
 		}
 		alive, clock := c.monitor.Presence.SenderClock(name, c.rules.Timeout(n.Group))
-		outcome, refused := c.rules.Shutdown(d, &notice, alive, clock)
+		outcome, refused := c.rules.Peers().ApplyShutdown(d, &notice, alive, clock)
 		return result{outcome, d.Peers.Get(name)}, refused
 	})
 	if err != nil {
@@ -119,7 +119,7 @@ func (c *Coordinator) announce(ctx context.Context, n *model.Shutdown) (reply Sh
 // CancelDrain makes a draining peer healthy again. It fails once the drain has ended.
 func (c *Coordinator) CancelDrain(ctx context.Context, k model.PeerKey) (query.Peer, error) {
 	if err := c.changeIn(ctx, k.Group, func(d *state.Draft) error {
-		return c.rules.Cancel(d, state.Name(k.Group, k.InstanceID))
+		return c.rules.Peers().CancelDrain(d, state.Name(k.Group, k.InstanceID))
 	}); err != nil {
 		return query.Peer{}, err
 	}
@@ -131,7 +131,7 @@ func (c *Coordinator) CancelDrain(ctx context.Context, k model.PeerKey) (query.P
 // stopped them, or has timed out.
 func (c *Coordinator) RemovePeer(ctx context.Context, k model.PeerKey) error {
 	return c.changeIn(ctx, k.Group, func(d *state.Draft) error {
-		if !rules.Remove(d, state.Name(k.Group, k.InstanceID), "removed") {
+		if !peers.Remove(d, state.Name(k.Group, k.InstanceID), "removed") {
 			return model.NotFound("peer", k.Group+"/"+k.InstanceID)
 		}
 		return nil
@@ -156,7 +156,8 @@ func (c *Coordinator) RequestDrain(
 		return asked, false, err
 	}
 	done, err := do(ctx, c, k.Group, func(d *state.Draft) (createResult[*state.Directive], error) {
-		ask, is, refused := c.rules.RequestDirective(d, model.DirectiveKey{PeerKey: k, Type: model.DirectiveDrain},
+		ask, is, refused := c.rules.Peers().RequestDirective(d,
+			model.DirectiveKey{PeerKey: k, Type: model.DirectiveDrain},
 			reason)
 		return createResult[*state.Directive]{ask, is}, refused
 	})
@@ -169,6 +170,6 @@ func (c *Coordinator) RequestDrain(
 // WithdrawDrain cancels an operator's open request for a peer to drain.
 func (c *Coordinator) WithdrawDrain(ctx context.Context, k model.PeerKey) error {
 	return c.changeIn(ctx, k.Group, func(d *state.Draft) error {
-		return rules.WithdrawDirective(d, model.DirectiveKey{PeerKey: k, Type: model.DirectiveDrain})
+		return peers.WithdrawDirective(d, model.DirectiveKey{PeerKey: k, Type: model.DirectiveDrain})
 	})
 }

@@ -9,7 +9,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/query"
-	"github.com/coordsvc/coordsvc/internal/rules"
+	"github.com/coordsvc/coordsvc/internal/rules/elections"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -49,7 +49,7 @@ func (c *Coordinator) ElectionOf(t Lease) model.ElectionKey {
 func electionOf(v *state.State, t *Lease) model.ElectionKey {
 	k := inGroup(model.ElectionKey{Group: t.Group, Name: t.Name})
 	if t.GroupInBody {
-		return rules.ElectionOf(v, k, t.Identity, t.Epoch)
+		return elections.StoredKey(v, k, t.Identity, t.Epoch)
 	}
 	return k
 }
@@ -91,13 +91,13 @@ func (c *Coordinator) AcquireElection(ctx context.Context, t Lease) (e query.Ele
 	done, err := do(ctx, c, k.Group, func(d *state.Draft) (createResult[*state.Election], error) {
 		if t.Starting {
 			stored := electionOf(&d.State, &t)
-			rules.EndInheritedTerm(d, stored, t.Identity)
-			if !rules.MayStart(d, stored, t.Identity) {
+			elections.EndInheritedTerm(d, stored, t.Identity)
+			if !elections.MayStart(d, stored, t.Identity) {
 				return createResult[*state.Election]{d.Elections.Get(state.Name(stored.Group, stored.Name)), false}, nil
 			}
 		}
 		// EndInheritedTerm may have ended a term in the default group, so look the election up again.
-		is, leads, refused := c.rules.Acquire(d, electionOf(&d.State, &t), t.Identity, t.TTL)
+		is, leads, refused := c.rules.Elections().Acquire(d, electionOf(&d.State, &t), t.Identity, t.TTL)
 		if leads {
 			// Expiries come last in a ledger entry. The old lease must not end the term that this answer grants.
 			c.monitor.Leases.Replace(state.Name(is.Group, is.Name), t.TTL)
@@ -134,12 +134,12 @@ func (c *Coordinator) RenewElection(ctx context.Context, t Lease) (query.Electio
 		return query.Election{}, err
 	}
 	k := c.ElectionOf(t)
-	current, err := rules.CheckHolder(c.View(), k, t.Identity, t.Epoch)
+	current, err := elections.CheckHolder(c.View(), k, t.Identity, t.Epoch)
 	// The lease may have just expired. Check again as a command, which runs in order with expiries and so gives a
 	// definite answer.
 	if err != nil || !c.renew(current) {
 		current, err = do(ctx, c, k.Group, func(d *state.Draft) (*state.Election, error) {
-			return rules.CheckHolder(&d.State, k, t.Identity, t.Epoch)
+			return elections.CheckHolder(&d.State, k, t.Identity, t.Epoch)
 		})
 	}
 	if err != nil {
@@ -168,7 +168,7 @@ func (c *Coordinator) ReleaseElection(ctx context.Context, t Lease) (query.Elect
 	}
 	ended, err := do(ctx, c, c.ElectionOf(t).Group, func(d *state.Draft) (*state.Election, error) {
 		k := electionOf(&d.State, &t)
-		return rules.Resign(d, k, t.Identity, t.Epoch, c.monitor.Leases.RenewedAt(state.Name(k.Group, k.Name)))
+		return elections.Resign(d, k, t.Identity, t.Epoch, c.monitor.Leases.RenewedAt(state.Name(k.Group, k.Name)))
 	})
 	if err != nil {
 		return query.Election{}, err

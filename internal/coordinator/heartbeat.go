@@ -10,7 +10,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/ports"
-	"github.com/coordsvc/coordsvc/internal/rules"
+	"github.com/coordsvc/coordsvc/internal/rules/peers"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -18,7 +18,7 @@ import (
 func (c *Coordinator) Heartbeat(ctx context.Context, hb model.Heartbeat) (reply HeartbeatReply, err error) {
 	if err = c.receiveOverHTTP(ctx, &hb, &reply); err == nil {
 		p := c.monitor.Peer(reply.name)
-		reply.Lost = c.rules.LostSubscriptions(c.View(), p, &hb)
+		reply.Lost = c.rules.Peers().LostSubscriptions(c.View(), p, &hb)
 		c.addOrders(&reply, &hb)
 	}
 	return reply, err
@@ -106,7 +106,7 @@ func (c *Coordinator) receive(
 	if hb.Capacity > int64(c.rules.MaxServed()) {
 		c.warnOfCapacity(p, hb, reply)
 	}
-	if p == nil || rules.IsEarlierIncarnation(p, hb.Incarnation) {
+	if p == nil || peers.IsEarlierIncarnation(p, hb.Incarnation) {
 		// The rules may reject this heartbeat, so ask them before updating the in-memory state. Otherwise rejected
 		// peers would use memory, and a replaced process would keep its successor looking alive.
 		if c.View().Peers.Get(name) == nil { // the rules would check it too, but waiting for them takes memory
@@ -146,7 +146,7 @@ func (c *Coordinator) receive(
 // warnOfCapacity says that a worker gets less than it asks for: in each reply, and in the log once for each process.
 func (c *Coordinator) warnOfCapacity(p *state.Peer, hb *model.Heartbeat, reply *HeartbeatReply) {
 	reply.CappedAt = c.rules.MaxServed()
-	if p == nil || p.Incarnation != hb.Incarnation && !rules.IsEarlierIncarnation(p, hb.Incarnation) {
+	if p == nil || p.Incarnation != hb.Incarnation && !peers.IsEarlierIncarnation(p, hb.Incarnation) {
 		c.opts.Logger.Warn("worker's capacity is above --max-subscriptions, which limits it", "group", hb.Group,
 			"instance_id", hb.InstanceID, "capacity", hb.Capacity, "max_subscriptions", reply.CappedAt)
 	}
@@ -155,7 +155,7 @@ func (c *Coordinator) warnOfCapacity(p *state.Peer, hb *model.Heartbeat, reply *
 // needsWriter reports whether a known peer's heartbeat must be queued for the ledger's writer. All other heartbeats are
 // answered from memory.
 func (c *Coordinator) needsWriter(now time.Time, p *state.Peer, hb *model.Heartbeat, expected bool) bool {
-	changes := !rules.Unchanged(p, hb) || !c.rules.OfferUnchanged(c.View(), now, p, hb)
+	changes := !c.rules.ChangesNothing(c.View(), now, p, hb)
 	timedOut := !expected && p.Status != model.StatusDraining // a draining peer may have no timeout
 	// A replica that has lost its leadership must not answer from memory. Queue the heartbeat instead, so that the
 	// ledger returns an error.

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/rules"
+	"github.com/coordsvc/coordsvc/internal/rules/peers"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -121,9 +121,9 @@ func (c *Coordinator) updateHeld(hb *model.Heartbeat, reply *HeartbeatReply) {
 	p := c.monitor.Peer(reply.name)
 	if p != nil {
 		reply.Status = p.Status
-		reply.Lost = c.rules.LostSubscriptions(c.View(), p, hb)
+		reply.Lost = c.rules.Peers().LostSubscriptions(c.View(), p, hb)
 	}
-	if rules.IsEarlierIncarnation(p, hb.Incarnation) {
+	if peers.IsEarlierIncarnation(p, hb.Incarnation) {
 		reply.Outcome = model.OutcomeIgnoredStale
 	}
 	c.addOrders(reply, hb)
@@ -138,7 +138,7 @@ func (c *Coordinator) noteBreak(ctx context.Context, who model.PeerKey, incarnat
 		return
 	}
 	_ = c.changeIn(ctx, who.Group, func(d *state.Draft) error { // if it fails, the heartbeat timeout applies
-		c.rules.NoteReplacedBreak(d, who, incarnation)
+		c.rules.Peers().NoteReplacedBreak(d, who, incarnation)
 		return nil
 	})
 }

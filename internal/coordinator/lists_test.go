@@ -13,7 +13,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/query"
-	"github.com/coordsvc/coordsvc/internal/rules"
+	"github.com/coordsvc/coordsvc/internal/rules/peers"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -114,9 +114,9 @@ func TestPage_PagesAddUpToTheWholeList(t *testing.T) {
 			"nobody": {Group: "none"},
 		} {
 			q.Order, q.OrderLabel = order, "zone"
-			ids := func(peers []query.Peer) (ids []string) {
-				for i := range peers {
-					ids = append(ids, peers[i].Group+"/"+peers[i].InstanceID)
+			ids := func(all []query.Peer) (ids []string) {
+				for i := range all {
+					ids = append(ids, all[i].Group+"/"+all[i].InstanceID)
 				}
 				return ids
 			}
@@ -208,19 +208,19 @@ func TestPeers_SearchStopsAtItsLimitAndResumes(t *testing.T) {
 	assert.Positive(t, requests)
 
 	last := beat(query.MaxExamined + 999)
-	peers, err := c.reader.Peers(query.PeerQuery{Q: last.InstanceID, Order: query.OrderUrgency})
+	found, err := c.reader.Peers(query.PeerQuery{Q: last.InstanceID, Order: query.OrderUrgency})
 	require.NoError(t, err)
-	assert.Len(t, peers.Items, 1, "an exact id is on the first page")
-	assert.True(t, peers.Partial)
+	assert.Len(t, found.Items, 1, "an exact id is on the first page")
+	assert.True(t, found.Partial)
 	subs, err := c.reader.Subscriptions(query.SubscriptionQuery{Q: last.Subscriptions[0]})
 	require.NoError(t, err)
 	assert.Len(t, subs.Items, 1)
 	lead(t, c)
 	require.NoError(t, c.Change(t.Context(), func(d *state.Draft) error {
-		rules.MarkStuck(d, state.Name(last.Group, last.InstanceID), 1, 1, d.Now)
+		peers.MarkStuck(d, state.Name(last.Group, last.InstanceID), 1, 1, d.Now)
 		return nil
 	}))
-	peers, err = c.reader.Peers(query.PeerQuery{Stuck: true})
+	found, err = c.reader.Peers(query.PeerQuery{Stuck: true})
 	require.NoError(t, err)
-	assert.Equal(t, 1, peers.Total)
+	assert.Equal(t, 1, found.Total)
 }

@@ -25,7 +25,7 @@ func (c *Coordinator) EditMembers(ctx context.Context, group string, e model.Mem
 		var err error
 		done, err = do(ctx, c, lane, func(d *state.Draft) (p progress, err error) {
 			p.counts = before.counts
-			p.rest, err = c.rules.EditMembers(d, group, before.rest, &p.counts)
+			p.rest, err = c.rules.Placement().EditMembers(d, group, before.rest, &p.counts)
 			return p, err
 		})
 		if err != nil {

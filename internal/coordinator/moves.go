@@ -6,7 +6,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/query"
-	"github.com/coordsvc/coordsvc/internal/rules"
+	"github.com/coordsvc/coordsvc/internal/rules/placement"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -19,7 +19,9 @@ func (c *Coordinator) Move(ctx context.Context, k model.SubscriptionKey, to stri
 	if err := c.checkIDs(ids...); err != nil {
 		return query.Placement{}, err
 	}
-	moving, err := do(ctx, c, k.Group, func(d *state.Draft) (*state.Placement, error) { return c.rules.Move(d, k, to) })
+	moving, err := do(ctx, c, k.Group, func(d *state.Draft) (*state.Placement, error) {
+		return c.rules.Placement().Move(d, k, to)
+	})
 	if err != nil {
 		return query.Placement{}, err
 	}
@@ -32,7 +34,7 @@ func (c *Coordinator) Cordon(ctx context.Context, k model.PeerKey, reason string
 	if err := checkReason(reason); err != nil {
 		return query.Cordon{}, err
 	}
-	p, err := do(ctx, c, k.Group, func(d *state.Draft) (*state.Peer, error) { return rules.Cordon(d, k, reason) })
+	p, err := do(ctx, c, k.Group, func(d *state.Draft) (*state.Peer, error) { return placement.Cordon(d, k, reason) })
 	if err != nil {
 		return query.Cordon{}, err
 	}
@@ -41,5 +43,5 @@ func (c *Coordinator) Cordon(ctx context.Context, k model.PeerKey, reason string
 
 // Uncordon lets a worker get subscriptions again.
 func (c *Coordinator) Uncordon(ctx context.Context, k model.PeerKey) error {
-	return c.changeIn(ctx, k.Group, func(d *state.Draft) error { return rules.Uncordon(d, k) })
+	return c.changeIn(ctx, k.Group, func(d *state.Draft) error { return placement.Uncordon(d, k) })
 }

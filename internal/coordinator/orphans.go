@@ -6,7 +6,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/query"
-	"github.com/coordsvc/coordsvc/internal/rules"
+	"github.com/coordsvc/coordsvc/internal/rules/peers"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -26,7 +26,7 @@ func (c *Coordinator) DismissOrphan(ctx context.Context, id, reason string) (que
 		case o.State == model.OrphanResolved:
 			return query.Orphan{}, model.ErrEnded
 		default:
-			if refused := rules.Dismiss(d, state.Name(o.Group, o.InstanceID), id, reason); refused != nil {
+			if refused := peers.DismissOrphan(d, state.Name(o.Group, o.InstanceID), id, reason); refused != nil {
 				return query.Orphan{}, refused
 			}
 			o, _ = d.Orphan(id)

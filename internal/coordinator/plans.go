@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/rules"
+	"github.com/coordsvc/coordsvc/internal/rules/takeover"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -37,9 +37,9 @@ func (c *Coordinator) MakePlan(ctx context.Context, r PlanRequest) (state.Plan, 
 		return state.Plan{}, model.Invalid("/strategy",
 			fmt.Sprintf("is %q; it must be one of least_loaded, rendezvous and sticky", r.Strategy))
 	}
-	proposal := c.rules.Propose(c.View(), c.opts.Now(), r.Group, r.Strategy)
+	proposal := c.rules.Takeover().ProposePlan(c.View(), c.opts.Now(), r.Group, r.Strategy)
 	return do(ctx, c, r.Group, func(d *state.Draft) (state.Plan, error) {
-		return *rules.Plan(d, proposal), nil
+		return *takeover.StorePlan(d, proposal), nil
 	})
 }
 
@@ -47,16 +47,16 @@ func (c *Coordinator) MakePlan(ctx context.Context, r PlanRequest) (state.Plan, 
 // same result.
 func (c *Coordinator) ApplyPlan(ctx context.Context, id string) (state.Plan, error) {
 	v := c.View()
-	basis := rules.CurrentBasis(v, id)
+	basis := takeover.CurrentBasis(v, id)
 	lane := operatorLane
 	if r := v.Plans.Get(id); r != nil {
 		lane = r.Group
 	}
 	return do(ctx, c, lane, func(d *state.Draft) (state.Plan, error) {
 		if max(d.Peers.Changed(), d.Assignments.Changed(), d.Directives.Changed()) > v.Number {
-			basis = rules.CurrentBasis(&d.State, id) // a peer may have joined while this command waited
+			basis = takeover.CurrentBasis(&d.State, id) // a peer may have joined while this command waited
 		}
-		r, refused := c.rules.Apply(d, id, basis)
+		r, refused := c.rules.Takeover().ApplyPlan(d, id, basis)
 		if refused != nil {
 			return state.Plan{}, refused
 		}
@@ -70,12 +70,12 @@ func (c *Coordinator) autoAssign(ctx context.Context) {
 	for len(c.opts.AutoAssign) > 0 && ctx.Err() == nil {
 		awaitExpiry := c.reader.NextExpiry()
 		for group, auto := range c.opts.AutoAssign {
-			choices := c.rules.ChooseVacant(c.View(), c.opts.Now(), group, auto.Strategy, auto.Delay)
+			choices := c.rules.Takeover().ChooseVacant(c.View(), c.opts.Now(), group, auto.Strategy, auto.Delay)
 			if len(choices) == 0 {
 				continue
 			}
 			err := c.changeIn(ctx, group, func(d *state.Draft) error {
-				c.rules.AssignVacant(d, group, choices)
+				c.rules.Takeover().AssignVacant(d, group, choices)
 				return nil
 			})
 			if err != nil && ctx.Err() == nil {

@@ -38,7 +38,7 @@ func (c *Coordinator) Remedy(ctx context.Context, group string, names []string, 
 	for len(names) > 0 {
 		left := names
 		done, err := do(ctx, c, group, func(d *state.Draft) (s step, _ error) {
-			s.changed, s.rest = c.rules.Remedy(d, group, left, m)
+			s.changed, s.rest = c.rules.Placement().ApplyRemedy(d, group, left, m)
 			return s, nil
 		})
 		if err != nil {
@@ -57,7 +57,7 @@ func (c *Coordinator) RemedyOne(ctx context.Context, k model.SubscriptionKey, m 
 	}
 	name := state.Name(k.Group, k.Subscription)
 	edited, err := do(ctx, c, k.Group, func(d *state.Draft) (*state.Placement, error) {
-		changed, _ := c.rules.Remedy(d, k.Group, []string{k.Subscription}, m)
+		changed, _ := c.rules.Placement().ApplyRemedy(d, k.Group, []string{k.Subscription}, m)
 		x := d.Placements.Get(name)
 		switch {
 		case x == nil:

@@ -5,7 +5,7 @@ import (
 	"crypto/rand"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/rules"
+	"github.com/coordsvc/coordsvc/internal/rules/audit"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -32,7 +32,7 @@ func (c *Coordinator) SharedSecret(ctx context.Context, name string) ([]byte, er
 // LogOut ends a principal's session for all later leaders too.
 func (c *Coordinator) LogOut(ctx context.Context, principal, session string, expires time.Time) error {
 	return c.Change(ctx, func(d *state.Draft) error {
-		rules.LogOut(d, principal, state.Logout{Session: session, Expires: expires.UTC()})
+		audit.LogOut(d, principal, state.Logout{Session: session, Expires: expires.UTC()})
 		return nil
 	})
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/ranges"
-	"github.com/coordsvc/coordsvc/internal/rules"
+	"github.com/coordsvc/coordsvc/internal/rules/placement"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -38,12 +38,12 @@ func (c *Coordinator) Declare(ctx context.Context, w model.Workload, dryRun bool
 		change.Workload, change.Moves, err = c.reader.Preview(v, &w)
 		return change, err
 	}
-	err := c.changeIn(ctx, w.Group, func(d *state.Draft) error { return c.rules.Declare(d, &w) })
+	err := c.changeIn(ctx, w.Group, func(d *state.Draft) error { return c.rules.Placement().Declare(d, &w) })
 	change.Workload = c.reader.DescribeWorkload(c.View(), w.Group)
 	return change, err
 }
 
 // Undeclare removes a group's workload.
 func (c *Coordinator) Undeclare(ctx context.Context, group string) error {
-	return c.changeIn(ctx, group, func(d *state.Draft) error { return rules.Undeclare(d, group) })
+	return c.changeIn(ctx, group, func(d *state.Draft) error { return placement.Undeclare(d, group) })
 }

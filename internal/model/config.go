@@ -2,20 +2,20 @@ package model
 
 import "time"
 
-// GroupSettings rule one group.
+// GroupSettings are the settings of one group.
 type GroupSettings struct {
 	// HeartbeatTimeout is the one setting behind both the stale status and the timeout event. > 0.
 	HeartbeatTimeout time.Duration
 	// Shared groups run their subscriptions on several peers on purpose: no subscription.conflict.
 	Shared bool
-	// StuckAfter is how long work may be in flight without progress, by the peer's own count; 0: nobody
-	// is called stuck.
+	// StuckAfter is how long work may be in flight without progress, by the peer's own count; 0 turns
+	// the check off.
 	StuckAfter time.Duration
 	// DisconnectTimeout is how long a peer has to come back after its held heartbeat broke; 0 turns that off.
 	DisconnectTimeout time.Duration
 }
 
-// Config is how peers are judged. All durations are > 0.
+// Config has the settings that the rules read.
 type Config struct {
 	// Default applies to every group that Groups does not name.
 	Default GroupSettings
@@ -27,6 +27,14 @@ type Config struct {
 	MaxPeersPerGroup int
 	// MaxElections bounds the names of elections, which are never forgotten.
 	MaxElections int
+	// MaxSubscriptions is the most subscriptions that one peer may serve. Read it with MaxServed.
+	MaxSubscriptions int
+	// MaxDrain is the longest drain that a peer may ask for. 0 selects the default.
+	MaxDrain time.Duration
+	// AssignmentTTL and DirectiveTTL are how long an assignment and a directive stay open if their peer does not react.
+	AssignmentTTL, DirectiveTTL time.Duration
+	// Memory returns an ErrLimit if there is no memory for a new peer or name. It may be nil.
+	Memory func() error
 }
 
 // DefaultConfig is the configuration of a service without settings.
@@ -69,4 +77,42 @@ func (c *Config) LongestTimeout() time.Duration {
 		longest = max(longest, g.HeartbeatTimeout)
 	}
 	return longest
+}
+
+// CheckMemory returns an ErrLimit if there is no memory for a new peer or name.
+func (c *Config) CheckMemory() error {
+	if c.Memory == nil {
+		return nil
+	}
+	return c.Memory()
+}
+
+func (c *Config) settings(group string) *GroupSettings {
+	if s, ok := c.Groups[group]; ok {
+		return &s
+	}
+	return &c.Default
+}
+
+// Timeout returns the time without a heartbeat after which a peer of the group is stale.
+func (c *Config) Timeout(group string) time.Duration { return c.settings(group).HeartbeatTimeout }
+
+// Shared reports whether several peers of the group serve a subscription on purpose.
+func (c *Config) Shared(group string) bool { return c.settings(group).Shared }
+
+// StuckAfter returns the time without progress after which a peer of the group is stuck. 0 turns the check off.
+func (c *Config) StuckAfter(group string) time.Duration { return c.settings(group).StuckAfter }
+
+// DisconnectTimeout returns how long a peer of the group has to reconnect after its long-polling heartbeat was cut off.
+// 0 turns the check off.
+func (c *Config) DisconnectTimeout(group string) time.Duration {
+	return c.settings(group).DisconnectTimeout
+}
+
+// MaxServed returns the most subscriptions that one heartbeat may report.
+func (c *Config) MaxServed() int {
+	if c.MaxSubscriptions > 0 {
+		return c.MaxSubscriptions
+	}
+	return DefaultLimits().Subscriptions
 }

@@ -33,3 +33,12 @@ func Earlier(a, b time.Time) time.Time {
 	}
 	return a
 }
+
+// OptionalTime returns nil for the zero time, so that JSON omits it.
+func OptionalTime(t time.Time) *time.Time {
+	if t.IsZero() {
+		return nil
+	}
+	t = t.UTC()
+	return &t
+}

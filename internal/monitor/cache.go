@@ -97,7 +97,7 @@ func (m *Monitor) ServeList(v *state.State, now time.Time, name, incarnation str
 	if list != nil {
 		return list
 	}
-	list = m.rules.ServeList(v, now, state.PeerKeyOf(name), incarnation)
+	list = m.rules.Placement().ServeList(v, now, state.PeerKeyOf(name), incarnation)
 	if list != nil && len(list.Grants) > 0 { // an empty one is not worth its memory
 		m.peers.keep(v, name, incarnation, list)
 	}

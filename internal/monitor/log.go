@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/rules"
+	"github.com/coordsvc/coordsvc/internal/rules/notify"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -81,5 +81,5 @@ func (m *Monitor) logEntry(d *state.Draft) {
 		m.opts.Logger.Info("silence ended", "silence_id", s.ID, "silenced_deliveries", s.Silenced)
 	}
 	m.opts.Metrics.Silenced(d.Silenced)
-	m.opts.Metrics.Dropped("webhook_"+rules.DeadQueueFull, d.Refused)
+	m.opts.Metrics.Dropped("webhook_"+notify.DeadQueueFull, d.Refused)
 }

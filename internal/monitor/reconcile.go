@@ -7,7 +7,11 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/ledger"
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/rules"
+	"github.com/coordsvc/coordsvc/internal/rules/audit"
+	"github.com/coordsvc/coordsvc/internal/rules/elections"
+	"github.com/coordsvc/coordsvc/internal/rules/notify"
+	"github.com/coordsvc/coordsvc/internal/rules/peers"
+	"github.com/coordsvc/coordsvc/internal/rules/takeover"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -33,7 +37,7 @@ func (m *Monitor) Reconcile(d *state.Draft) {
 	d.QuietUntil = m.GraceUntil(d.Now)
 	d.LastWork = m.Lags.LastWork
 	m.scales.weigh(d)
-	unrecorded := rules.Deliver(d, m.delivered.take())
+	unrecorded := takeover.MarkDelivered(d, m.delivered.take())
 	m.delivered.add(unrecorded...)
 	if d.PlacementsPending() { // placements can fill many entries, and crash detection must not wait for them
 		m.expireDisconnected(d)
@@ -48,20 +52,20 @@ func (m *Monitor) Reconcile(d *state.Draft) {
 	m.reconcileStalls(d)
 	for name := range m.Progress.PopExpired() {
 		beat := m.Presence.Newest(name)
-		rules.MarkStuck(d, name, beat.Progress, beat.InFlightCount, beat.ProgressAt)
+		peers.MarkStuck(d, name, beat.Progress, beat.InFlightCount, beat.ProgressAt)
 		if d.Full() {
 			return
 		}
 	}
 	for name := range m.Leases.PopExpired() {
-		rules.ExpireElection(d, name, m.Leases.RenewedAt(name))
+		elections.Expire(d, name, m.Leases.RenewedAt(name))
 		if d.Full() {
 			return
 		}
 	}
 	m.rules.Reconcile(d) // the timeouts have marked more records as dirty
-	rules.ForgetEvents(d, m.opts.JournalSize)
-	rules.ForgetAudit(d, m.opts.AuditSize)
+	notify.ForgetEvents(d, m.opts.JournalSize)
+	audit.ForgetOldest(d, m.opts.AuditSize)
 }
 
 // announceTerm emits leader.changed in the first ledger entry of a term.
@@ -124,7 +128,7 @@ func (m *Monitor) expirePeers(d *state.Draft) {
 	for len(m.timedOut) > 0 && !d.Full() {
 		batch := &m.timedOut[0]
 		if !batch.massChecked {
-			m.rules.DetectMassStaleness(d, batch.group, batch.names)
+			m.rules.Peers().DetectMassStaleness(d, batch.group, batch.names)
 			batch.massChecked = true
 		}
 		for len(batch.names) > 0 && !d.Full() {
@@ -147,7 +151,7 @@ func (m *Monitor) expirePeer(d *state.Draft, name string) {
 		return
 	}
 	if at, broken := m.breaks.open(name); broken && p.Worker != nil && !p.Gone() {
-		rules.NoteDisconnect(d, p, at)
+		peers.NoteDisconnect(d, p, at)
 	}
-	m.rules.ExpirePeer(d, name, m.Presence.LastSeen(name))
+	m.rules.Peers().ExpirePeer(d, name, m.Presence.LastSeen(name))
 }

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/rules"
+	"github.com/coordsvc/coordsvc/internal/rules/peers"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -19,7 +19,7 @@ func (m *Monitor) recordWork(v *state.State, now time.Time, hb *model.Heartbeat)
 	}
 	if stalls := &v.Stalls; stalls.Len() > 0 {
 		for name, s := range stalls.All(hb.Group, hb.InstanceID) {
-			if !rules.StallLasts(s, work[s.Subscription]) {
+			if !peers.StallLasts(s, work[s.Subscription]) {
 				m.endedStalls.add(name)
 			}
 		}
@@ -60,7 +60,7 @@ func (m *Monitor) markSilent(d *state.Draft) {
 	for _, name := range m.silent.take() {
 		lag, known := m.Lags.Of(state.PeerKeyOf(name), state.LastPart(name))
 		if known && !d.Full() && lag.Silent(d.Workloads.Of(lag.Group).ReportWithin) {
-			rules.MarkStalled(d, &state.Stall{
+			peers.MarkStalled(d, &state.Stall{
 				Group: lag.Group, InstanceID: lag.InstanceID, Subscription: lag.Subscription, Position: lag.Position,
 				Since: lag.SilentSince.UTC(), Reports: lag.Reports,
 			}, lag.BehindSeconds)
@@ -77,14 +77,14 @@ func (m *Monitor) timeStalls(v *state.State, now time.Time, peer model.PeerKey, 
 	for _, sub := range m.Lags.Record(now, peer, work, owns) {
 		name := state.Name(peer.Group, peer.InstanceID, sub)
 		m.stalls.Remove(name)
-		if after := m.rules.StuckAfter(peer.Group); after > 0 && rules.StandsStill(work[sub], work[sub].Position) {
+		if after := m.rules.StuckAfter(peer.Group); after > 0 && peers.StandsStill(work[sub], work[sub].Position) {
 			m.stalls.Start(name, after)
 		}
 	}
 }
 
 func (m *Monitor) reconcileStalls(d *state.Draft) {
-	m.endedStalls.add(rules.EndStalls(d, m.endedStalls.take())...)
+	m.endedStalls.add(peers.EndStalls(d, m.endedStalls.take())...)
 	m.markSilent(d)
 	if d.Full() {
 		return
@@ -93,7 +93,7 @@ func (m *Monitor) reconcileStalls(d *state.Draft) {
 		lag, known := m.Lags.Of(state.PeerKeyOf(name), state.LastPart(name))
 		// Skip a position that advanced just after the timeout expired.
 		if known && d.Now.Sub(lag.AdvancedAt) >= m.rules.StuckAfter(lag.Group)/2 {
-			rules.MarkStalled(d, &state.Stall{
+			peers.MarkStalled(d, &state.Stall{
 				Group: lag.Group, InstanceID: lag.InstanceID, Subscription: lag.Subscription, Position: lag.Position,
 				Since: lag.AdvancedAt.UTC(),
 			}, lag.BehindSeconds)

@@ -85,7 +85,7 @@ func (o *Outbox) Stored(d *state.Draft) {
 // Answer queues the serve list of a heartbeat's sender, unless the heartbeat shows that it already follows that list.
 // A worker with when_cut_off: stop always gets its list, because it stops without one.
 func (o *Outbox) Answer(hb *model.Heartbeat) {
-	list := o.opts.Rules.ServeList(o.opts.View(), o.opts.Now(), hb.Key(), hb.Incarnation)
+	list := o.opts.Rules.Placement().ServeList(o.opts.View(), o.opts.Now(), hb.Key(), hb.Incarnation)
 	if list != nil && (list.StopWhenCutOff || !follows(hb, list)) {
 		o.owe(process{hb.Key(), hb.Incarnation})
 	}
@@ -167,7 +167,7 @@ func (o *Outbox) publishLists(ctx context.Context) {
 // publishList computes the list just before sending it, so that several changes need only one message.
 func (o *Outbox) publishList(ctx context.Context, to process) error {
 	now := o.opts.Now()
-	list := o.opts.Rules.ServeList(o.opts.View(), now, to.peer, to.incarnation)
+	list := o.opts.Rules.Placement().ServeList(o.opts.View(), now, to.peer, to.incarnation)
 	if list == nil {
 		return nil
 	}

@@ -2,7 +2,7 @@ package query
 
 import (
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/rules"
+	"github.com/coordsvc/coordsvc/internal/rules/takeover"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -55,5 +55,5 @@ func (rd *Reader) Plans(group string) []state.Plan {
 
 // IgnoresAssignments reports whether a peer runs only what the service places on it.
 func (rd *Reader) IgnoresAssignments(k model.PeerKey) bool {
-	return rules.IgnoresAssignments(rd.view(), k)
+	return takeover.IgnoresAssignments(rd.view(), k)
 }

@@ -7,7 +7,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/ranges"
-	"github.com/coordsvc/coordsvc/internal/rules"
+	"github.com/coordsvc/coordsvc/internal/rules/placement"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -119,7 +119,7 @@ func (rd *Reader) troubles(v *state.State, group string, now time.Time) (all []T
 			continue
 		}
 		if key.State == StateWaiting {
-			key.Obstacle = rules.Obstacle(v, x)
+			key.Obstacle = placement.Obstacle(v, x)
 		}
 		names[key] = append(names[key], x.Subscription)
 	}

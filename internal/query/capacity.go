@@ -22,7 +22,7 @@ func (rd *Reader) capacityOf(v *state.State, group string) Capacity {
 	workers := v.Peers.CountIn(group, model.StatusHealthy) - v.Peers.Choosers(group) - v.Peers.Cordoned(group)
 	return Capacity{
 		Workers: workers, Places: v.Peers.Places(group), Used: v.Placements.Owned(group),
-		ServiceLimit: rd.rules.ServiceLimit(v, group), CanLose: canLose(v, group),
+		ServiceLimit: rd.rules.Placement().ServiceLimit(v, group), CanLose: canLose(v, group),
 	}
 }
 

@@ -34,7 +34,9 @@ type ClaimQuery struct {
 
 // DescribeClaim converts a stored claim into the form that readers see.
 func (rd *Reader) DescribeClaim(v *state.State, r *state.Claim) Claim {
-	return Claim{Claim: *r, NotBefore: rd.rules.NotBefore(v, r), Inherited: r.Active() && v.Terms.Inherited(r.Token)}
+	return Claim{
+		Claim: *r, NotBefore: rd.rules.Takeover().ReadyAt(v, r), Inherited: r.Active() && v.Terms.Inherited(r.Token),
+	}
 }
 
 // claimWithTimes is like DescribeClaim, and also sets ReadyAt and IdleAt for the dashboard. A holder has two timeouts

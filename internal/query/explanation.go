@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/rules"
+	"github.com/coordsvc/coordsvc/internal/rules/placement"
 )
 
 // Explanation says why a subscription is where it is, or why balancing moves nothing in a group.
@@ -17,7 +17,7 @@ type Explanation struct {
 }
 
 // Step is something that will happen.
-type Step = rules.Step
+type Step = placement.Step
 
 // Candidate is one worker in an Explanation: see choice.Standing.
 type Candidate struct {
@@ -38,12 +38,12 @@ func (rd *Reader) Explain(k model.SubscriptionKey) (Explanation, error) {
 	v := rd.view()
 	d := rd.scratch(v)
 	d.QuietUntil = rd.monitor.GraceUntil(d.Now)
-	var e rules.Explanation
+	var e placement.Explanation
 	var err error
 	if k.Subscription == "" {
-		e = rules.ExplainBalance(d, k.Group)
+		e = placement.ExplainBalance(d, k.Group)
 	} else {
-		e, err = rd.rules.Explain(d, k)
+		e, err = rd.rules.Placement().Explain(d, k)
 	}
 	out := Explanation{Summary: e.Summary, WorkerCount: len(e.Workers), Next: e.Next}
 	for _, s := range e.Workers[:min(len(e.Workers), maxCandidates)] {

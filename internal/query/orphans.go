@@ -118,7 +118,7 @@ func (rd *Reader) DescribeOrphan(v *state.State, o state.OrphanRef) Orphan {
 	} else {
 		view.StoppedAt = stoppedAt(o)
 	}
-	if asked := rd.rules.AwaitedAssignment(v, rd.now(), o.Group, o.Subscription); asked != nil {
+	if asked := rd.rules.Takeover().AwaitedAssignment(v, rd.now(), o.Group, o.Subscription); asked != nil {
 		view.Assignment = asked
 	}
 	return view

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/rules"
+	"github.com/coordsvc/coordsvc/internal/rules/peers"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -117,7 +117,7 @@ func (rd *Reader) describePeer(v *state.State, r *state.Peer) Peer {
 		Capacity: rd.limitOf(r), EndUncertain: r.EndUncertain(),
 		Assigned:         v.Assignments.CountFor(r.Group, r.ID),
 		HeartbeatTimeout: rd.rules.Timeout(r.Group), Directives: rd.Directives(v, r.Group, r.ID),
-		IDConflict: rules.HasIDConflict(r, now, rd.rules.Timeout(r.Group)) && r.IDConflict.Confirmed,
+		IDConflict: peers.HasIDConflict(r, now, rd.rules.Timeout(r.Group)) && r.IDConflict.Confirmed,
 	}
 	if !seen.ReceivedAt.IsZero() {
 		p.LastHeartbeat = &HeartbeatView{

@@ -18,13 +18,13 @@ func (rd *Reader) scratch(v *state.State) *state.Draft {
 // It runs the rules on a copy of v until they have to wait for workers.
 func (rd *Reader) Preview(v *state.State, w *model.Workload) (Workload, []Move, error) {
 	d := rd.scratch(v)
-	if err := rd.rules.Declare(d, w); err != nil {
+	if err := rd.rules.Placement().Declare(d, w); err != nil {
 		return Workload{}, nil, err
 	}
-	rd.rules.Place(d)
+	rd.rules.Placement().Place(d)
 	for d.Full() || d.PlacementsPending() {
 		d.Open(d.Now)
-		rd.rules.Place(d)
+		rd.rules.Placement().Place(d)
 	}
 	var moves []Move
 	for name, x := range d.Placements.All(w.Group) {
@@ -52,7 +52,7 @@ func destination(x *state.Placement) string {
 func (rd *Reader) Successors(k model.PeerKey) []Move {
 	v := rd.view()
 	if p := v.Peers.Get(state.PeerName(k)); p.Placed() {
-		return rd.rules.Successors(rd.scratch(v), p)
+		return rd.rules.Placement().Successors(rd.scratch(v), p)
 	}
 	return nil
 }
@@ -60,5 +60,5 @@ func (rd *Reader) Successors(k model.PeerKey) []Move {
 // MoveTargets returns the workers to which an operator can move a subscription, the least loaded first. It stops at
 // the given number.
 func (rd *Reader) MoveTargets(k model.SubscriptionKey, most int) []string {
-	return rd.rules.MoveTargets(rd.scratch(rd.view()), k, most)
+	return rd.rules.Placement().MoveTargets(rd.scratch(rd.view()), k, most)
 }

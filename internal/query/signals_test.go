@@ -25,7 +25,7 @@ func TestWake_WakesOnlyTheChangedGroup(t *testing.T) {
 	}
 	d.Open(time.Time{})
 	r := rules.Rules{Config: model.DefaultConfig()}
-	_, err := r.Shutdown(d, &model.Shutdown{
+	_, err := r.Peers().ApplyShutdown(d, &model.Shutdown{
 		Group: "troubled", InstanceID: "a", Intent: model.IntentGraceful, Subscriptions: []string{"s"},
 		HasSubscriptions: true,
 	}, false, model.Clock{})

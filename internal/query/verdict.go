@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/rules"
+	"github.com/coordsvc/coordsvc/internal/rules/placement"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -129,7 +129,7 @@ func isSettled(v *state.State, group string, judged *VersionReport, now time.Tim
 		works := x.Phase == model.PhaseServing && x.Preparation == nil && !x.Failing() && !marked &&
 			now.Sub(x.CurrentRun().ReadyAt) >= state.LeastProof
 		downBefore := !x.Owned() && x.Unserved && x.Streak == 0 && x.DownSince.Before(judged.Began)
-		if !works && !downBefore && !rules.Excused(v, x, newest) {
+		if !works && !downBefore && !placement.IsExcused(v, x, newest) {
 			return false
 		}
 	}

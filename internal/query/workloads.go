@@ -6,7 +6,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/ranges"
-	"github.com/coordsvc/coordsvc/internal/rules"
+	"github.com/coordsvc/coordsvc/internal/rules/placement"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -32,7 +32,7 @@ func countsOf(v *state.State, group string) Counts {
 }
 
 // Move is a handover of one subscription from one worker to another.
-type Move = rules.Move
+type Move = placement.Handover
 
 // Placement is a subscription that should run, with its owner and its current state.
 type Placement struct {
@@ -72,7 +72,7 @@ func (rd *Reader) DescribeWorkload(v *state.State, group string) Workload {
 
 // DescribePlacement adds the obstacle, the serving peers and the lag to a stored placement.
 func (rd *Reader) DescribePlacement(v *state.State, x *state.Placement) Placement {
-	p := Placement{Placement: *x, Obstacle: rules.Obstacle(v, x), Member: v.Members.Get(x.Name())}
+	p := Placement{Placement: *x, Obstacle: placement.Obstacle(v, x), Member: v.Members.Get(x.Name())}
 	p.ServedBy, _ = named(v.Peers.Serving(x.Group, x.Subscription))
 	offered := x.Last != "" || v.AnyOffer(x.Group, x.Subscription)
 	p.Placed = offered && !v.Workloads.Of(x.Group).WatchOnly

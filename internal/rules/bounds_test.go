@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/notify"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -38,7 +39,9 @@ func TestWithhold_StoresRepeatedOrphanEventOnce(t *testing.T) {
 		require.Contains(t, w.says(), "orphan.detected a [s]")
 	}
 	assert.Equal(t, 1, w.draft.Withheld.Len())
-	require.NoError(t, w.entry(func(d *state.Draft) error { return w.rules.Cancel(d, w.peer("a").Name()) }))
+	require.NoError(t, w.entry(func(d *state.Draft) error {
+		return w.rules.Peers().CancelDrain(d, w.peer("a").Name())
+	}))
 	assert.Zero(t, w.draft.Withheld.Len())
 }
 
@@ -50,7 +53,7 @@ func TestByteBudget_LimitsJournalAndWebhookMemory(t *testing.T) {
 	large := model.EventData{Reason: strings.Repeat("x", size)}
 	for range 400 {
 		w.draft.Open(w.now)
-		ForgetEvents(&w.draft, 1000)
+		notify.ForgetEvents(&w.draft, 1000)
 		w.draft.Emit(model.EventPeerJoined, large)
 		w.draft.Close()
 	}
@@ -90,10 +93,10 @@ func TestLimits_ErrorsNameTheExceededLimit(t *testing.T) {
 	}
 	for _, sub := range numbered("s", 1001) {
 		refused(w.claims("a", sub))
-		refused(w.rules.Assign(&w.draft, &model.Assignment{Group: "g", TargetInstanceID: "b"}))
+		refused(w.rules.Takeover().Assign(&w.draft, &model.Assignment{Group: "g", TargetInstanceID: "b"}))
 	}
 	w.rules.MaxPeers = 1
-	refused(nil, w.rules.admit(&w.draft, "g"))
+	refused(w.rules.Heartbeat(&w.draft, &model.Heartbeat{Group: "g", InstanceID: "c"}, false, model.Seen{}))
 	assert.Equal(t, []string{
 		"limit reached: a has 1000 active claims; it must serve or release some first",
 		"limit reached: b has 1000 open assignments",
@@ -124,6 +127,9 @@ func TestAssignVacant_SkipsOrphansClaimedMeanwhile(t *testing.T) {
 	choices := w.choose(0)
 	_, err := w.claims("c", "s")
 	require.NoError(t, err)
-	_ = w.entry(func(d *state.Draft) error { w.rules.AssignVacant(d, model.DefaultGroup, choices); return nil })
+	_ = w.entry(func(d *state.Draft) error {
+		w.rules.Takeover().AssignVacant(d, model.DefaultGroup, choices)
+		return nil
+	})
 	assert.Equal(t, []string{"u"}, w.emitted[0].Data.Subscriptions)
 }

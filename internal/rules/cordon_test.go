@@ -9,12 +9,13 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/choice"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/placement"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 func (c *crew) tryCordon(id string) error {
 	return c.entry(func(d *state.Draft) error {
-		_, err := Cordon(d, model.PeerKey{Group: model.DefaultGroup, InstanceID: id}, "")
+		_, err := placement.Cordon(d, model.PeerKey{Group: model.DefaultGroup, InstanceID: id}, "")
 		return err
 	})
 }
@@ -23,7 +24,7 @@ func (c *crew) cordon(id string) { require.NoError(c.t, c.tryCordon(id)) }
 
 func (c *crew) uncordon(id string) {
 	key := model.PeerKey{Group: model.DefaultGroup, InstanceID: id}
-	require.NoError(c.t, c.entry(func(d *state.Draft) error { return Uncordon(d, key) }))
+	require.NoError(c.t, c.entry(func(d *state.Draft) error { return placement.Uncordon(d, key) }))
 }
 
 func TestCordon_TheWorkerHandsOverAndGetsNothingUntilItIsWithdrawn(t *testing.T) {

@@ -12,15 +12,16 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/coordsvc/coordsvc/internal/rules/audit"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 // auditFile stores a version of the token file, and returns the records that it adds to the audit.
-func auditFile(t *testing.T, d *state.Draft, file map[string]TokenFileEntry) (records []string) {
+func auditFile(t *testing.T, d *state.Draft, file map[string]audit.TokenFileEntry) (records []string) {
 	t.Helper()
-	for changes := CredentialChanges(&d.State, file, "replica"); len(changes) > 0; {
+	for changes := audit.CredentialChanges(&d.State, file, "replica"); len(changes) > 0; {
 		d.Open(time.Date(2026, 7, 27, 12, 0, 0, 0, time.UTC))
-		changes = changes[AuditCredentials(d, changes):]
+		changes = changes[audit.RecordCredentials(d, changes):]
 		require.False(t, d.Full())
 		for _, r := range d.Audited {
 			c := r.Changes[0]
@@ -30,14 +31,14 @@ func auditFile(t *testing.T, d *state.Draft, file map[string]TokenFileEntry) (re
 	}
 	loaded := state.New()
 	require.NoError(t, loaded.Load(maps.Collect(d.Records())))
-	require.Empty(t, CredentialChanges(&loaded, file, "next"), "the next leader finds nothing new")
+	require.Empty(t, audit.CredentialChanges(&loaded, file, "next"), "the next leader finds nothing new")
 	return records
 }
 
 func TestCredentialChanges_NameWhatDiffersInTheTokenFile(t *testing.T) {
 	t.Parallel()
 	d := &state.Draft{State: state.New()}
-	ann := TokenFileEntry{
+	ann := audit.TokenFileEntry{
 		Credential: state.Credential{Kind: "token", Name: "ann", Scope: "viewer", Fingerprint: "1", Groups: []string{}},
 		AddedBy:    "root", AddedOn: "laptop",
 	}
@@ -58,15 +59,15 @@ func TestCredentialChanges_NameWhatDiffersInTheTokenFile(t *testing.T) {
 		},
 	} {
 		step.edit()
-		assert.Equal(t, step.want, strings.Join(auditFile(t, d, map[string]TokenFileEntry{"key": ann}), "\n"))
+		assert.Equal(t, step.want, strings.Join(auditFile(t, d, map[string]audit.TokenFileEntry{"key": ann}), "\n"))
 	}
 	for i := range 60 {
 		ann.Groups = append(ann.Groups, fmt.Sprint("g", i))
 	}
-	auditFile(t, d, map[string]TokenFileEntry{"key": ann})
+	auditFile(t, d, map[string]audit.TokenFileEntry{"key": ann})
 	ann.Groups = append(ann.Groups, "payroll")
 	assert.Equal(t, []string{`token.update @replica bob {"groups":[]} {"groups":["payroll"]}`},
-		auditFile(t, d, map[string]TokenFileEntry{"key": ann}))
+		auditFile(t, d, map[string]audit.TokenFileEntry{"key": ann}))
 	deleted := auditFile(t, d, nil)
 	require.Len(t, deleted, 1)
 	assert.Contains(t, deleted[0], "token.delete @replica bob {")
@@ -76,10 +77,11 @@ func TestAuditCredentials_TakesAFileOfAnySize(t *testing.T) {
 	t.Parallel()
 	d := &state.Draft{State: state.New()}
 	var groups []string
-	file := map[string]TokenFileEntry{}
+	file := map[string]audit.TokenFileEntry{}
 	for i := range 300 {
 		groups = append(groups, fmt.Sprintf("%0255d", i))
-		file[strconv.Itoa(i)] = TokenFileEntry{Credential: state.Credential{Kind: "token", Name: "a", Groups: groups}}
+		file[strconv.Itoa(i)] = audit.TokenFileEntry{Credential: state.Credential{Kind: "token", Name: "a",
+			Groups: groups}}
 	}
 	assert.Len(t, auditFile(t, d, file), len(file))
 	groups[len(groups)-1] = "another"

@@ -1,16 +1,18 @@
-// Package rules applies heartbeats, shutdown notifications and the passing of time to a draft. It is pure: the draft
-// has the time, and there is no clock, lock or I/O.
+// Package rules applies heartbeats, commands and the passing of time to a draft. It is pure: the draft has the time,
+// and there is no clock, lock or I/O. Each subject has a package below this one:
+//
+//	peers       heartbeats, drains, staleness, flapping, stalls and orphans
+//	takeover    claims, assignments and plans, for workers that choose their own subscriptions
+//	placement   the owners of subscriptions: moves, members, remedies, rollouts and balancing
+//	elections   workers' elections
+//	notify      webhook deliveries, silences and open alarms
+//	audit       the audit, the token file's entries and logouts
+//
+// Placement imports takeover, and both import peers. The other three import no subject.
 //
 // A rule validates first, and then changes its own record and emits its events. The write marks the affected records
-// as dirty. Reconcile then updates those, and handles the deadlines that have passed.
+// as dirty. Reconcile then updates those, and handles the deadlines that have passed. order.go has the order in which
+// the subjects run.
 //
-// These files begin with the table of a state machine:
-//
-//   - drain.go: the status of a peer
-//   - episode.go: the state of an orphan
-//   - ownership.go: the phase of a placed subscription
-//   - rollout.go and marks.go: a rollout, and the bad runs that count against its version
-//   - replaced.go: a process whose instance id a new one has taken
-//
-// The package choice says which worker gets a subscription.
+// The tests in this directory run all subjects together, as the service does.
 package rules

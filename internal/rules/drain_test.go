@@ -18,7 +18,9 @@ func TestShutdown_UnknownPeerOrphansItsListedSubscriptions(t *testing.T) {
 		Group: model.DefaultGroup, InstanceID: "a", Intent: model.IntentGraceful, HasDrainTimeout: true,
 		DrainTimeout: time.Minute, Subscriptions: []string{"s"}, HasSubscriptions: true,
 	})
-	require.NoError(t, w.entry(func(d *state.Draft) error { return w.rules.Cancel(d, w.peer("a").Name()) }))
+	require.NoError(t, w.entry(func(d *state.Draft) error {
+		return w.rules.Peers().CancelDrain(d, w.peer("a").Name())
+	}))
 	w.says()
 	w.status(timeout+1, "a")
 	assert.Equal(t, []string{"peer.stale a", "orphan.detected a [s]"}, w.says())
@@ -71,7 +73,7 @@ func TestHeartbeat_OverduePeerHasNoEstimatedEnd(t *testing.T) {
 	w.leaves(time.Second, "a", time.Second)
 	c, err := w.claims("b", "s")
 	require.NoError(t, err)
-	assert.Equal(t, start.Add(2*time.Second), w.rules.NotBefore(&w.draft.State, c))
+	assert.Equal(t, start.Add(2*time.Second), w.rules.Takeover().ReadyAt(&w.draft.State, c))
 	for i := range 5 {
 		w.at(start.Add(time.Duration(3+i*3) * time.Second))
 		w.beat(&hb)
@@ -79,7 +81,7 @@ func TestHeartbeat_OverduePeerHasNoEstimatedEnd(t *testing.T) {
 	}
 	assert.True(t, w.peer("a").Overdue)
 	assert.False(t, w.claimOn("s").Ready)
-	assert.Zero(t, w.rules.NotBefore(&w.draft.State, w.claimOn("s")))
+	assert.Zero(t, w.rules.Takeover().ReadyAt(&w.draft.State, w.claimOn("s")))
 }
 
 func TestCancel_FailsOnceTheDrainHasEnded(t *testing.T) {
@@ -87,7 +89,7 @@ func TestCancel_FailsOnceTheDrainHasEnded(t *testing.T) {
 	w := newWorld(t, start, timeout)
 	cancel := func(id string) error {
 		return w.entry(func(d *state.Draft) error {
-			return w.rules.Cancel(d, state.Name(model.DefaultGroup, id))
+			return w.rules.Peers().CancelDrain(d, state.Name(model.DefaultGroup, id))
 		})
 	}
 	require.ErrorIs(t, cancel("a"), model.ErrNotFound)

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/peers"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -74,7 +75,7 @@ func TestOpenDrops_OrphanIsResolvedLikeAnyOther(t *testing.T) {
 	w.beats(timeout, "b", 1, "taken")
 	assert.Equal(t, []string{"peer.joined b", "orphan.resolved a taken_over [taken]"}, w.says())
 	require.NoError(t, w.entry(func(d *state.Draft) error {
-		return Dismiss(d, w.peer("a").Name(), w.peer("a").Episode.Find("dismissed").ID, "")
+		return peers.DismissOrphan(d, w.peer("a").Name(), w.peer("a").Episode.Find("dismissed").ID, "")
 	}))
 	assert.Len(t, w.peer("a").Episode.Orphans, 1)
 
@@ -107,7 +108,7 @@ func TestDropClaimed_OrphansAnUnstartedClaim(t *testing.T) {
 		"releases": func(w *world) {
 			w.beats(0, "b", 0)
 			require.NoError(t, w.entry(func(d *state.Draft) error {
-				_, err := w.rules.Release(d, w.claimOn("s").Name(), w.claimOn("s").ID)
+				_, err := w.rules.Takeover().ReleaseClaim(d, w.claimOn("s").Name(), w.claimOn("s").ID)
 				return err
 			}))
 			w.beats(timeout, "b", 0)

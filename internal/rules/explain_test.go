@@ -10,6 +10,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/choice"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/placement"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -17,10 +18,10 @@ import (
 func (c *crew) explained(sub string) (lines []string) {
 	d := &state.Draft{State: *c.draft.View()}
 	d.Open(c.now)
-	e := ExplainBalance(d, model.DefaultGroup)
+	e := placement.ExplainBalance(d, model.DefaultGroup)
 	if sub != "" {
 		var err error
-		e, err = c.rules.Explain(d, model.SubscriptionKey{Group: model.DefaultGroup, Subscription: sub})
+		e, err = c.rules.Placement().Explain(d, model.SubscriptionKey{Group: model.DefaultGroup, Subscription: sub})
 		require.NoError(c.t, err)
 	}
 	in := func(at time.Time) string {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
+	"github.com/coordsvc/coordsvc/internal/rules/audit"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -19,7 +20,7 @@ func TestLogOut_StaysBoundedAndRevivesNoSession(t *testing.T) {
 	d := &state.Draft{State: state.New()}
 	d.Open(began)
 	for i := range keptLogouts + 10 {
-		LogOut(d, "ann", session(i))
+		audit.LogOut(d, "ann", session(i))
 	}
 	assert.Len(t, d.Logouts.Get("ann").Sessions, keptLogouts)
 	for i := range keptLogouts + 10 {
@@ -29,6 +30,6 @@ func TestLogOut_StaysBoundedAndRevivesNoSession(t *testing.T) {
 	assert.False(t, d.Logouts.Has("bob", session(0)))
 
 	d.Open(began.Add(2 * time.Hour))
-	LogOut(d, "bob", session(10_000))
+	audit.LogOut(d, "bob", session(10_000))
 	assert.Nil(t, d.Logouts.Get("ann"), "her sessions have expired")
 }

@@ -14,7 +14,7 @@ func (w *world) lost(id string, subs ...string) []model.Loss {
 	hb := heartbeatOf(1, subs...)
 	hb.InstanceID = id
 	w.beat(hb)
-	return w.rules.LostSubscriptions(&w.draft.State, w.peer(id), hb)
+	return w.rules.Peers().LostSubscriptions(&w.draft.State, w.peer(id), hb)
 }
 
 // paused returns a world in which the peer "a" is stale, and has left s and u behind.

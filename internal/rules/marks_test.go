@@ -309,7 +309,18 @@ func TestFillWorker_AnOldWorkerDoesNotWakeWhatWaitsForTheNewVersion(t *testing.T
 	c.prove()
 	require.True(t, c.record("s").Waiting)
 	c.send("old", func(hb *model.Heartbeat) { hb.Capacity = 5 })
-	assert.True(t, fillWorker(&c.draft, c.peer("old"), map[string]bool{}, func() bool { return false }))
+	require.NoError(t, c.entry(func(d *state.Draft) error {
+		x := *c.record("s")
+		x.Retired = true // an evaluation would clear it
+		d.PutPlacement(x.Name(), &x)
+		for range d.DirtyPlacements() { //nolint:revive // only the worker is to be queued
+		}
+		d.MarkWorker(c.peer("old").Name())
+		c.rules.Placement().Place(d)
+		assert.True(t, c.record("s").Retired)
+		d.MarkPlacement(x.Name())
+		return nil
+	}))
 	c.wait(time.Second)
 	c.joinAs("v2", "new", "s")
 	assert.Equal(t, "new", c.record("s").Next)

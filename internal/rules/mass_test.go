@@ -9,15 +9,16 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/peers"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 // group returns a world of peers that each serve one subscription. All send a heartbeat at the start, and the first few
 // continue for a while.
-func group(t *testing.T, peers, living int) *world {
+func group(t *testing.T, size, living int) *world {
 	t.Helper()
 	w := newWorld(t, start, timeout)
-	for i := range peers {
+	for i := range size {
 		w.beats(0, fmt.Sprint("w", i), 1, fmt.Sprint("s", i))
 	}
 	for i := range living {
@@ -115,7 +116,7 @@ func TestMarkStuck_LastsUntilProgressOrDeparture(t *testing.T) {
 	}
 	stick := func(w *world) {
 		require.NoError(t, w.entry(func(d *state.Draft) error {
-			MarkStuck(d, w.peer("a").Name(), 7, 2, start)
+			peers.MarkStuck(d, w.peer("a").Name(), 7, 2, start)
 			return nil
 		}))
 	}
@@ -173,7 +174,7 @@ func TestForget_KeepsOnlyTheNewestEndedRecords(t *testing.T) {
 		c, err := w.claims("a", fmt.Sprint("s", i))
 		require.NoError(t, err)
 		require.NoError(t, w.entry(func(d *state.Draft) error {
-			_, err := w.rules.Release(d, c.Name(), c.ID)
+			_, err := w.rules.Takeover().ReleaseClaim(d, c.Name(), c.ID)
 			return err
 		}))
 	}

@@ -11,13 +11,14 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/choice"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/placement"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 func (c *crew) editMembers(e model.MemberEdit) (counts model.MemberCounts) {
 	for e.Len() > 0 {
 		require.NoError(c.t, c.entry(func(d *state.Draft) (err error) {
-			e, err = c.rules.EditMembers(d, model.DefaultGroup, e, &counts)
+			e, err = c.rules.Placement().EditMembers(d, model.DefaultGroup, e, &counts)
 			return err
 		}))
 	}
@@ -31,7 +32,7 @@ func (c *crew) put(sub, config string) model.MemberCounts {
 func (c *crew) drop(sub string) { c.editMembers(model.MemberEdit{Remove: []string{sub}}) }
 
 func (c *crew) grants(id string) []model.Grant {
-	return c.rules.ServeList(&c.draft.State, c.now, c.beating[id].Key(), c.beating[id].Incarnation).Grants
+	return c.rules.Placement().ServeList(&c.draft.State, c.now, c.beating[id].Key(), c.beating[id].Incarnation).Grants
 }
 
 // servingMember returns a crew in which "a" serves the member t-1 with the config 1.
@@ -62,13 +63,13 @@ func TestOffered_AnOpenRangeCoversOnlyDeclaredNamesWithItsPrefix(t *testing.T) {
 	c.declare(nil, "t-2", "u-1")
 	c.put("t", "")
 	assert.Equal(t, []string{"t-1", "t-2"}, c.list("a"))
-	assert.Equal(t, "no_worker", Obstacle(&c.draft.State, c.record("t")))
+	assert.Equal(t, "no_worker", placement.Obstacle(&c.draft.State, c.record("t")))
 	c.join("b", "{..}")
 	assert.Equal(t, []string{"t", "u-1"}, c.list("b"))
 
 	c.declare(nil, "u-1")
 	assert.Equal(t, []string{"t-1"}, c.list("a"), "a shorter list keeps the members")
-	require.NoError(t, c.entry(func(d *state.Draft) error { return Undeclare(d, model.DefaultGroup) }))
+	require.NoError(t, c.entry(func(d *state.Draft) error { return placement.Undeclare(d, model.DefaultGroup) }))
 	assert.Equal(t, []string{"t-1"}, c.list("a"), "deleting the workload keeps the members")
 }
 
@@ -118,12 +119,19 @@ func TestFollowMember_AMemberGivesItsConfigToANameThatAWorkerLists(t *testing.T)
 	}
 }
 
+func (w *world) storeMember(d *state.Draft, m model.Member) {
+	w.t.Helper()
+	edit := model.MemberEdit{Put: []model.Member{m}}
+	_, err := w.rules.Placement().EditMembers(d, model.DefaultGroup, edit, new(model.MemberCounts))
+	require.NoError(w.t, err)
+}
+
 func TestConfigOutdated_ATokenIsNotListedWithALaterConfig(t *testing.T) {
 	t.Parallel()
 	c := servingMember(t)
 	c.send("a", func(hb *model.Heartbeat) { hb.Subscriptions = nil })
 	require.NoError(t, c.entry(func(d *state.Draft) error {
-		putMember(d, model.DefaultGroup, model.Member{Subscription: "t-1", Config: "2"}, new(model.MemberCounts))
+		c.storeMember(d, model.Member{Subscription: "t-1", Config: "2"})
 		assert.Empty(t, c.list("a"), "the entry may be full before the rules restart it")
 		return nil
 	}))
@@ -133,7 +141,7 @@ func TestMarkAllDirty_PlacesAMemberThatTheLastLeaderOnlyStored(t *testing.T) {
 	t.Parallel()
 	c := servingMember(t)
 	require.NoError(t, c.entry(func(d *state.Draft) error {
-		putMember(d, model.DefaultGroup, model.Member{Subscription: "t-2"}, new(model.MemberCounts))
+		c.storeMember(d, model.Member{Subscription: "t-2"})
 		for range d.DirtyPlacements() { //nolint:revive // the queue is lost with its leader
 		}
 		d.MarkAllDirty()
@@ -152,11 +160,11 @@ func TestEditMembers_ChangesNothingBeyondTheGroupsLimit(t *testing.T) {
 	}
 	two := model.MemberEdit{Put: []model.Member{{Subscription: "a"}, {Subscription: "b"}}}
 	var counts model.MemberCounts
-	_, err := new(Rules).EditMembers(d, "g", two, &counts)
+	_, err := new(Rules).Placement().EditMembers(d, "g", two, &counts)
 	require.ErrorIs(t, err, model.ErrLimit)
 	assert.Zero(t, counts)
 	two.Remove = []string{"0"}
-	_, err = new(Rules).EditMembers(d, "g", two, &counts)
+	_, err = new(Rules).Placement().EditMembers(d, "g", two, &counts)
 	assert.NoError(t, err)
 }
 
@@ -234,7 +242,7 @@ func TestEditMembers_QueuesOnlyTheEditedName(t *testing.T) {
 		{Remove: []string{"t-3"}},
 	} {
 		require.NoError(t, c.entry(func(d *state.Draft) error {
-			_, err := c.rules.EditMembers(d, model.DefaultGroup, e, &model.MemberCounts{})
+			_, err := c.rules.Placement().EditMembers(d, model.DefaultGroup, e, &model.MemberCounts{})
 			assert.Equal(t, []string{state.Name(model.DefaultGroup, "t-3")}, slices.Collect(d.DirtyPlacements()))
 			return err
 		}))

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/peers"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -160,7 +161,7 @@ func (m *naive) step(w *world, rnd *rand.Rand) {
 			p.comeBack()
 		}
 	case n < 70:
-		err := w.entry(func(d *state.Draft) error { return w.rules.Cancel(d, name) })
+		err := w.entry(func(d *state.Draft) error { return w.rules.Peers().CancelDrain(d, name) })
 		require.Equal(w.t, p != nil && p.status == model.StatusDraining, err == nil)
 		if err == nil {
 			p.heard = w.now // it has a full timeout for its first heartbeat
@@ -170,19 +171,19 @@ func (m *naive) step(w *world, rnd *rand.Rand) {
 			beat()
 		}
 	case n < 73:
-		_ = w.entry(func(d *state.Draft) error { Remove(d, name, "removed"); return nil })
+		_ = w.entry(func(d *state.Draft) error { peers.Remove(d, name, "removed"); return nil })
 		w.presence.Remove(name)
 		delete(m.peers, id)
 		clear(m.owed) // its orphans are removed with it
 		for sub, c := range m.claims {
-			if p != nil && c.Holder == id || c.OrphanID != "" && unresolvedOwner(&w.draft, on(sub)) == nil {
+			if p != nil && c.Holder == id || c.OrphanID != "" && peers.PeerWithOrphan(&w.draft, on(sub)) == nil {
 				delete(m.claims, sub)
 			}
 		}
 	case n < 76:
 		if c := m.claims[sub]; c != nil {
 			require.NoError(w.t, w.entry(func(d *state.Draft) error {
-				_, err := w.rules.Release(d, c.Name(), c.ID)
+				_, err := w.rules.Takeover().ReleaseClaim(d, c.Name(), c.ID)
 				return err
 			}))
 			delete(m.claims, sub)
@@ -196,7 +197,7 @@ func (m *naive) tryClaim(w *world, sub, id string) {
 	var c *state.Claim
 	var created bool
 	err := w.entry(func(d *state.Draft) (err error) {
-		c, created, err = w.rules.Claim(d,
+		c, created, err = w.rules.Takeover().Claim(d,
 			model.SubscriptionKey{Group: model.DefaultGroup, Subscription: sub}, id)
 		return err
 	})

@@ -14,7 +14,7 @@ import (
 
 func (c *crew) move(sub, to string) error {
 	return c.entry(func(d *state.Draft) error {
-		_, err := c.rules.Move(d, model.SubscriptionKey{Group: model.DefaultGroup, Subscription: sub}, to)
+		_, err := c.rules.Placement().Move(d, model.SubscriptionKey{Group: model.DefaultGroup, Subscription: sub}, to)
 		return err
 	})
 }
@@ -190,7 +190,7 @@ func TestMove_TheRunOfAnOwnerThatNeverStoppedEndsAtItsLastHeartbeat(t *testing.T
 	delete(c.beating, "a")
 	c.wait(time.Second)
 	require.NoError(t, c.entry(func(d *state.Draft) error {
-		_, err := c.rules.Move(d, model.SubscriptionKey{Group: model.DefaultGroup, Subscription: "s"}, "b")
+		_, err := c.rules.Placement().Move(d, model.SubscriptionKey{Group: model.DefaultGroup, Subscription: "s"}, "b")
 		return err
 	}))
 	c.wait(timeout)

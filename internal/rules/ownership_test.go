@@ -10,6 +10,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/choice"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/peers"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -112,7 +113,10 @@ func TestRemove_FreesNothingUntilTheProcessHasStoppedOrTimedOut(t *testing.T) {
 	removed := func(t *testing.T, change func(*model.Workload)) *crew {
 		t.Helper()
 		c := serving2(t, change)
-		require.NoError(t, c.entry(func(d *state.Draft) error { Remove(d, c.peer("a").Name(), "removed"); return nil }))
+		require.NoError(t, c.entry(func(d *state.Draft) error {
+			peers.Remove(d, c.peer("a").Name(), "removed")
+			return nil
+		}))
 		return c
 	}
 	t.Run("it stops slowly", func(t *testing.T) {

@@ -38,7 +38,7 @@ func TestPlace_ALargeDrainRestartsWhatHasStoppedBeforeItStopsMore(t *testing.T) 
 	c.join("new", "s-{001..400}")
 	require.NoError(t, c.entry(func(d *state.Draft) error {
 		for _, id := range leavers {
-			_, err := c.rules.Shutdown(d, &model.Shutdown{
+			_, err := c.rules.Peers().ApplyShutdown(d, &model.Shutdown{
 				Group: model.DefaultGroup, InstanceID: id, Incarnation: c.beating[id].Incarnation,
 				Intent: model.IntentGraceful, DrainTimeout: time.Minute, HasDrainTimeout: true,
 			}, true, model.Clock{})

@@ -35,7 +35,7 @@ func (c *crew) declare(change func(*model.Workload), subs ...string) {
 	if change != nil {
 		change(&w)
 	}
-	require.NoError(c.t, c.entry(func(d *state.Draft) error { return c.rules.Declare(d, &w) }))
+	require.NoError(c.t, c.entry(func(d *state.Draft) error { return c.rules.Placement().Declare(d, &w) }))
 }
 
 // join begins a new process under an id.
@@ -56,7 +56,8 @@ func (c *crew) send(id string, change func(*model.Heartbeat)) {
 }
 
 func (c *crew) list(id string) (subs []string) {
-	for _, g := range c.rules.ServeList(&c.draft.State, c.now, c.beating[id].Key(), c.beating[id].Incarnation).Grants {
+	list := c.rules.Placement().ServeList(&c.draft.State, c.now, c.beating[id].Key(), c.beating[id].Incarnation)
+	for _, g := range list.Grants {
 		subs = append(subs, g.Subscription)
 	}
 	return subs
@@ -86,7 +87,7 @@ func (c *crew) record(sub string) *state.Placement {
 // remedy reports whether a remedy has changed a subscription.
 func (c *crew) remedy(m model.Remedy, sub string) (applied bool) {
 	require.NoError(c.t, c.entry(func(d *state.Draft) error {
-		changed, _ := c.rules.Remedy(d, model.DefaultGroup, []string{sub}, m)
+		changed, _ := c.rules.Placement().ApplyRemedy(d, model.DefaultGroup, []string{sub}, m)
 		applied = len(changed) == 1
 		return nil
 	}))
@@ -246,12 +247,14 @@ func TestPlace_NewWorkerKeepsWhatItAlreadyRuns(t *testing.T) {
 	}
 	c.beating["a"] = hb
 	c.beat(hb)
-	assert.Nil(t, c.rules.ServeList(&c.draft.State, c.now, hb.Key(), "1"), "one entry does not hold them all")
+	assert.Nil(t, c.rules.Placement().ServeList(&c.draft.State, c.now, hb.Key(), "1"),
+		"one entry does not hold them all")
 	for range 3 {
 		c.tick()
 	}
 	assert.Equal(t, subs, c.list("a"))
-	assert.Empty(t, c.rules.ServeList(&c.draft.State, c.now, hb.Key(), "0").Grants, "another process under the id")
+	assert.Empty(t, c.rules.Placement().ServeList(&c.draft.State, c.now, hb.Key(), "0").Grants,
+		"another process under the id")
 }
 
 func TestPlace_StaysUnservedIfAllWorkersAreFull(t *testing.T) {

@@ -9,13 +9,15 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/peers"
+	"github.com/coordsvc/coordsvc/internal/rules/takeover"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 func (w *world) plan() (p *state.Plan) {
 	w.t.Helper()
 	require.NoError(w.t, w.entry(func(d *state.Draft) error {
-		p = Plan(d, w.rules.Propose(&d.State, d.Now, model.DefaultGroup,
+		p = takeover.StorePlan(d, w.rules.Takeover().ProposePlan(&d.State, d.Now, model.DefaultGroup,
 			model.StrategyLeastLoaded))
 		return nil
 	}))
@@ -23,14 +25,14 @@ func (w *world) plan() (p *state.Plan) {
 }
 
 func (w *world) choose(after time.Duration) []model.Choice {
-	return w.rules.ChooseVacant(&w.draft.State, w.now, model.DefaultGroup, model.StrategyLeastLoaded,
+	return w.rules.Takeover().ChooseVacant(&w.draft.State, w.now, model.DefaultGroup, model.StrategyLeastLoaded,
 		after)
 }
 
 func (w *world) apply(id string) (p *state.Plan, err error) {
 	w.t.Helper()
 	err = w.entry(func(d *state.Draft) (refused error) {
-		p, refused = w.rules.Apply(d, id, CurrentBasis(&d.State, id))
+		p, refused = w.rules.Takeover().ApplyPlan(d, id, takeover.CurrentBasis(&d.State, id))
 		return refused
 	})
 	return p, err
@@ -103,7 +105,7 @@ func TestAssignVacant_AssignsUnclaimedOrphansAfterTheDelay(t *testing.T) {
 	look := func(after time.Duration) int {
 		w.at(start.Add(after))
 		require.NoError(t, w.entry(func(d *state.Draft) error {
-			w.rules.AssignVacant(d, model.DefaultGroup, w.choose(10*time.Second))
+			w.rules.Takeover().AssignVacant(d, model.DefaultGroup, w.choose(10*time.Second))
 			return nil
 		}))
 		return w.draft.Assignments.Len()
@@ -120,13 +122,13 @@ func TestCandidates_ExcludesPeersStuckOrAskedToDrain(t *testing.T) {
 		w.beats(0, id, 0)
 	}
 	require.NoError(t, w.entry(func(d *state.Draft) error {
-		MarkStuck(d, w.peer("stuck").Name(), 1, 1, start)
-		_, _, err := w.rules.RequestDirective(d,
+		peers.MarkStuck(d, w.peer("stuck").Name(), 1, 1, start)
+		_, _, err := w.rules.Peers().RequestDirective(d,
 			model.DirectiveKey{PeerKey: w.peer("asked").Key(), Type: model.DirectiveDrain}, "")
 		return err
 	}))
 	assert.Equal(t, []model.Candidate{{InstanceID: "able"}},
-		Candidates(&w.draft.State, model.DefaultGroup))
+		takeover.Candidates(&w.draft.State, model.DefaultGroup))
 }
 
 func TestAssignVacant_RetriesIfTheTargetLeavesOrNeverStarts(t *testing.T) {
@@ -134,7 +136,7 @@ func TestAssignVacant_RetriesIfTheTargetLeavesOrNeverStarts(t *testing.T) {
 	w := newWorld(t, start, timeout)
 	assign := func() []string {
 		_ = w.entry(func(d *state.Draft) error {
-			w.rules.AssignVacant(d, model.DefaultGroup, w.choose(0))
+			w.rules.Takeover().AssignVacant(d, model.DefaultGroup, w.choose(0))
 			return nil
 		})
 		return w.says()
@@ -148,7 +150,7 @@ func TestAssignVacant_RetriesIfTheTargetLeavesOrNeverStarts(t *testing.T) {
 	assert.Equal(t, []string{"peer.draining b", "assignment.expired b"}, w.says())
 	require.Equal(t, []string{"assignment.created c"}, assign())
 	require.NoError(t, w.entry(func(d *state.Draft) error {
-		_, err := Acknowledge(d, w.emitted[0].Data.AssignmentID)
+		_, err := takeover.Acknowledge(d, w.emitted[0].Data.AssignmentID)
 		return err
 	}))
 	w.beats(timeout-1, "c", 0)
@@ -166,7 +168,7 @@ func TestPlan_AvoidsThePeerThatDroppedTheSubscription(t *testing.T) {
 		for _, id := range []string{"a", "b"} {
 			w.beats(timeout, id, 1, "of "+id)
 			_ = w.entry(func(d *state.Draft) error {
-				p := w.rules.Propose(&d.State, d.Now, model.DefaultGroup, strategy)
+				p := w.rules.Takeover().ProposePlan(&d.State, d.Now, model.DefaultGroup, strategy)
 				assert.Equal(t, id, p.Choices[0].TargetInstanceID)
 				return nil
 			})

@@ -12,7 +12,8 @@ import (
 )
 
 func (c *crew) prepares(id string) (subs []string) {
-	for _, g := range c.rules.ServeList(&c.draft.State, c.now, c.beating[id].Key(), c.beating[id].Incarnation).Prepare {
+	list := c.rules.Placement().ServeList(&c.draft.State, c.now, c.beating[id].Key(), c.beating[id].Incarnation)
+	for _, g := range list.Prepare {
 		subs = append(subs, g.Subscription)
 	}
 	return subs

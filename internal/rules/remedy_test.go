@@ -60,7 +60,7 @@ func TestRemedy_PausesManyOverSeveralEntriesWithOneEventEach(t *testing.T) {
 	entries := 0
 	for rest := ranges.Expand([]string{"p-{1..120}"}); len(rest) > 0; entries++ {
 		require.NoError(t, c.entry(func(d *state.Draft) error {
-			_, rest = c.rules.Remedy(d, model.DefaultGroup, rest, pause)
+			_, rest = c.rules.Placement().ApplyRemedy(d, model.DefaultGroup, rest, pause)
 			assert.Len(t, d.Emitted(), 1)
 			return nil
 		}))

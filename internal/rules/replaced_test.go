@@ -186,7 +186,7 @@ func TestFollowReplaced_AllowsForAnOutageAndABrokenConnection(t *testing.T) {
 		"a broken connection": {func(c *crew, old *model.Heartbeat) {
 			c.rules.Default.DisconnectTimeout = time.Second
 			require.NoError(c.t, c.entry(func(d *state.Draft) error {
-				c.rules.NoteReplacedBreak(d, old.Key(), old.Incarnation)
+				c.rules.Peers().NoteReplacedBreak(d, old.Key(), old.Incarnation)
 				return nil
 			}))
 		}, time.Second},
@@ -212,7 +212,7 @@ func TestServeList_IsEmptyForADrainingWorkerIfPlacementIsOff(t *testing.T) {
 	c.announce(&model.Shutdown{
 		Group: a.Group, InstanceID: "a", Incarnation: a.Incarnation, DrainTimeout: time.Minute, HasDrainTimeout: true,
 	})
-	list := c.rules.ServeList(&c.draft.State, c.now, a.Key(), a.Incarnation)
+	list := c.rules.Placement().ServeList(&c.draft.State, c.now, a.Key(), a.Incarnation)
 	require.NotNil(t, list)
 	assert.Empty(t, list.Grants)
 }

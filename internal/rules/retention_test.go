@@ -30,12 +30,12 @@ func TestRoomToDeclare_RefusesOnlyMoreNamesWhileMemoryIsShort(t *testing.T) {
 	workload := func(names string) func(*Rules, *state.Draft) error {
 		w := model.DefaultWorkload(model.DefaultGroup)
 		w.Subscriptions = []string{names}
-		return func(r *Rules, d *state.Draft) error { return r.Declare(d, &w) }
+		return func(r *Rules, d *state.Draft) error { return r.Placement().Declare(d, &w) }
 	}
 	member := func(name, config string) func(*Rules, *state.Draft) error {
 		e := model.MemberEdit{Put: []model.Member{{Subscription: name, Config: config}}}
 		return func(r *Rules, d *state.Draft) error {
-			_, err := r.EditMembers(d, model.DefaultGroup, e, new(model.MemberCounts))
+			_, err := r.Placement().EditMembers(d, model.DefaultGroup, e, new(model.MemberCounts))
 			return err
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/peers"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -125,7 +126,7 @@ func TestDismiss_ResolvesAnOrphanOnlyOnce(t *testing.T) {
 	w.leaves(0, "a", time.Minute)
 	dismiss := func() error {
 		return w.entry(func(d *state.Draft) error {
-			return Dismiss(d, w.peer("a").Name(), w.peer("a").Episode.Find("s").ID, "by hand")
+			return peers.DismissOrphan(d, w.peer("a").Name(), w.peer("a").Episode.Find("s").ID, "by hand")
 		})
 	}
 	require.NoError(t, dismiss())
@@ -242,7 +243,7 @@ func TestRemove_LaterShutdownCreatesNewPeer(t *testing.T) {
 	w.beats(0, "a", 1, "s")
 	w.leaves(0, "a", time.Hour)
 	require.NoError(t, w.entry(func(d *state.Draft) error {
-		assert.True(t, Remove(d, w.peer("a").Name(), "removed"))
+		assert.True(t, peers.Remove(d, w.peer("a").Name(), "removed"))
 		return nil
 	}))
 	assert.Nil(t, w.peer("a"))

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/placement"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -36,7 +37,7 @@ func (c *crew) refuse(id, reason string, subs ...string) {
 		for _, sub := range subs {
 			hb.Cannot[sub] = reason
 		}
-		hb.Subscriptions = without(hb.Subscriptions, subs)
+		hb.Subscriptions = state.Without(hb.Subscriptions, subs)
 		hb.Follows = int64(c.draft.Number)
 	})
 }
@@ -161,7 +162,7 @@ func TestForgetRuns_DropsTheOldestBeyondTheLimit(t *testing.T) {
 	for entry := range 5 {
 		d.Open(start)
 		d.EndRun(&state.Run{Group: "g", Subscription: fmt.Sprint("first of ", entry), Token: 1})
-		forgetRuns(d)
+		placement.ForgetRuns(d)
 		for range each - 1 {
 			d.EndRun(&state.Run{Group: "g", Subscription: "s", Token: 1})
 		}

@@ -29,7 +29,7 @@ func TestPutPeer_TheLargestPeersFitIntoTheirEntries(t *testing.T) {
 	for w.draft.Peers.Count(model.StatusStale) < 5 {
 		w.draft.Open(w.now)
 		for name := range w.presence.PopExpired() {
-			w.rules.ExpirePeer(&w.draft, name, w.now)
+			w.rules.Peers().ExpirePeer(&w.draft, name, w.now)
 			if w.draft.Full() {
 				break
 			}

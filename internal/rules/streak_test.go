@@ -52,7 +52,8 @@ func TestPlace_AStreakEndsWithAHeartbeatAfterTwiceTheLastRun(t *testing.T) {
 			c.failAndRetry()
 			c.wait(proof + off)
 			require.Equal(t, 1, c.record("s").Streak, "time alone proves nothing")
-			assert.Equal(t, off < 0, c.rules.OfferUnchanged(&c.draft.State, c.now, c.peer("a"), c.beating["a"]))
+			assert.Equal(t, off < 0,
+				c.rules.Placement().OfferUnchanged(&c.draft.State, c.now, c.peer("a"), c.beating["a"]))
 			c.obey("a")
 			assert.Equal(t, off >= 0, c.record("s").Streak == 0, "after %v, %d ns", lasted, off)
 		}

@@ -9,6 +9,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/elections"
+	"github.com/coordsvc/coordsvc/internal/rules/peers"
+	"github.com/coordsvc/coordsvc/internal/rules/takeover"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -19,7 +22,7 @@ func on(sub string) model.SubscriptionKey {
 func (w *world) claims(id, sub string) (c *state.Claim, err error) {
 	w.t.Helper()
 	err = w.entry(func(d *state.Draft) (refused error) {
-		c, _, refused = w.rules.Claim(d, on(sub), id)
+		c, _, refused = w.rules.Takeover().Claim(d, on(sub), id)
 		return refused
 	})
 	return c, err
@@ -46,7 +49,7 @@ func TestClaim_OnlyOneClaimantWins(t *testing.T) {
 	require.NoError(t, err)
 	assert.Equal(t, []string{"orphan.claimed old [s]"}, w.says())
 	assert.False(t, first.Ready)
-	assert.Equal(t, start.Add(10*time.Second), w.rules.NotBefore(&w.draft.State, first))
+	assert.Equal(t, start.Add(10*time.Second), w.rules.Takeover().ReadyAt(&w.draft.State, first))
 	again, err := w.claims("new", "s")
 	require.NoError(t, err)
 	assert.Equal(t, first.Token, again.Token)
@@ -107,7 +110,7 @@ func TestReconcileClaims_EndsIfHolderLeavesOrOrphanIsResolved(t *testing.T) {
 			c := w.claimOn("s")
 			for range 2 {
 				require.NoError(w.t, w.entry(func(d *state.Draft) error {
-					_, err := w.rules.Release(d, c.Name(), c.ID)
+					_, err := w.rules.Takeover().ReleaseClaim(d, c.Name(), c.ID)
 					return err
 				}))
 			}
@@ -135,7 +138,9 @@ func TestReconcileClaims_EndsIfHolderLeavesOrOrphanIsResolved(t *testing.T) {
 	w.leaves(0, "old", time.Minute)
 	_, err := w.claims("new", "s")
 	require.NoError(t, err)
-	require.NoError(t, w.entry(func(d *state.Draft) error { return w.rules.Cancel(d, w.peer("old").Name()) }))
+	require.NoError(t, w.entry(func(d *state.Draft) error {
+		return w.rules.Peers().CancelDrain(d, w.peer("old").Name())
+	}))
 	assert.Equal(t, model.ClaimRevoked, w.claimOn("s").State, "the old owner is back")
 }
 
@@ -146,7 +151,7 @@ func TestReconcileClaims_EndsClaimOfARemovedPeer(t *testing.T) {
 	_, err := w.claims("holder", "s")
 	require.NoError(t, err)
 	require.NoError(t, w.entry(func(d *state.Draft) error {
-		Remove(d, state.Name(model.DefaultGroup, "holder"), "removed")
+		peers.Remove(d, state.Name(model.DefaultGroup, "holder"), "removed")
 		return nil
 	}))
 	assert.Equal(t, model.ClaimExpired, w.claimOn("s").State)
@@ -171,16 +176,18 @@ func TestAssign_EndsWhenAcceptedOrExpired(t *testing.T) {
 	w.beats(0, "a", 0)
 	assign := func() (id string) {
 		require.NoError(t, w.entry(func(d *state.Draft) error {
-			id = w.rules.assign(d, d.ID("asg"), &model.Assignment{
+			a, err := w.rules.Takeover().Assign(d, &model.Assignment{
 				Group: model.DefaultGroup, TargetInstanceID: "a", Subscriptions: []string{"s"},
-			}).ID
+			})
+			require.NoError(t, err)
+			id = a.ID
 			return nil
 		}))
 		return id
 	}
 	first := assign()
 	require.NoError(t, w.entry(func(d *state.Draft) error {
-		Deliver(d, []string{first, first, "unknown"})
+		takeover.MarkDelivered(d, []string{first, first, "unknown"})
 		return nil
 	}))
 	assert.Equal(t, []string{"assignment.delivered a"}, w.says())
@@ -190,7 +197,7 @@ func TestAssign_EndsWhenAcceptedOrExpired(t *testing.T) {
 	w.beats(time.Second, "a", 0)
 	second, third := assign(), assign()
 	acknowledge := func(id string) error {
-		return w.entry(func(d *state.Draft) error { _, err := Acknowledge(d, id); return err })
+		return w.entry(func(d *state.Draft) error { _, err := takeover.Acknowledge(d, id); return err })
 	}
 	require.NoError(t, acknowledge(second))
 	require.NoError(t, acknowledge(second))
@@ -208,7 +215,7 @@ func TestRequestDirective_EndsWhenFollowedWithdrawnOrExpired(t *testing.T) {
 	}
 	ask := func(w *world) (created bool, err error) {
 		err = w.entry(func(d *state.Draft) (refused error) {
-			_, created, refused = w.rules.RequestDirective(d, k, "a rollout")
+			_, created, refused = w.rules.Peers().RequestDirective(d, k, "a rollout")
 			return refused
 		})
 		return created, err
@@ -216,7 +223,7 @@ func TestRequestDirective_EndsWhenFollowedWithdrawnOrExpired(t *testing.T) {
 	for want, end := range map[string]func(w *world){
 		"peer.draining a": func(w *world) { w.leaves(0, "a", time.Hour) },
 		"peer.drain_request_ended a": func(w *world) {
-			require.NoError(t, w.entry(func(d *state.Draft) error { return WithdrawDirective(d, k) }))
+			require.NoError(t, w.entry(func(d *state.Draft) error { return peers.WithdrawDirective(d, k) }))
 		},
 		"peer.drain_request_ended a ": func(w *world) { w.status(time.Minute, "b") },
 	} {
@@ -279,14 +286,14 @@ func TestAcquire_GrantsOneLeaderWithGrowingEpochs(t *testing.T) {
 	k := model.ElectionKey{Group: "g", Name: "report"}
 	acquire := func(identity string) (e *state.Election, won bool) {
 		require.NoError(t, w.entry(func(d *state.Draft) (err error) {
-			e, won, err = w.rules.Acquire(d, k, identity, time.Minute)
+			e, won, err = w.rules.Elections().Acquire(d, k, identity, time.Minute)
 			return err
 		}))
 		return e, won
 	}
 	resign := func(identity string, epoch uint64) error {
 		return w.entry(func(d *state.Draft) error {
-			_, err := Resign(d, k, identity, epoch, w.now)
+			_, err := elections.Resign(d, k, identity, epoch, w.now)
 			return err
 		})
 	}
@@ -308,12 +315,12 @@ func TestAcquire_GrantsOneLeaderWithGrowingEpochs(t *testing.T) {
 	second, _ = acquire("b")
 	require.ErrorIs(t, resign("b", earlier), model.ErrNotHolder, "a late release must not end the holder's next term")
 	require.NoError(t, w.entry(func(d *state.Draft) error {
-		ExpireElection(d, state.Name("g", "report"), start)
+		elections.Expire(d, state.Name("g", "report"), start)
 		return nil
 	}))
 	require.ErrorIs(t, resign("b", second.Epoch), model.ErrNotHolder)
 	require.ErrorIs(t, w.entry(func(d *state.Draft) error {
-		_, _, err := w.rules.Acquire(d, model.ElectionKey{Group: "g", Name: "more"}, "a", time.Minute)
+		_, _, err := w.rules.Elections().Acquire(d, model.ElectionKey{Group: "g", Name: "more"}, "a", time.Minute)
 		return err
 	}), model.ErrLimit)
 }
@@ -324,7 +331,8 @@ func TestAcquire_OneGroupCannotExhaustTheElectionLimit(t *testing.T) {
 	w.rules.MaxElections = 200
 	fill := func(group string) (made int) {
 		for w.entry(func(d *state.Draft) error {
-			_, _, err := w.rules.Acquire(d, model.ElectionKey{Group: group, Name: strconv.Itoa(made)}, "a", time.Minute)
+			_, _, err := w.rules.Elections().Acquire(d, model.ElectionKey{Group: group, Name: strconv.Itoa(made)}, "a",
+				time.Minute)
 			return err
 		}) == nil {
 			made++

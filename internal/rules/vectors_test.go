@@ -14,6 +14,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/bus"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/presence"
+	"github.com/coordsvc/coordsvc/internal/rules/peers"
 	"github.com/coordsvc/coordsvc/internal/state"
 	"github.com/coordsvc/coordsvc/internal/wire"
 )
@@ -33,12 +34,8 @@ type world struct {
 
 func newWorld(t testing.TB, start time.Time, timeout time.Duration) *world {
 	t.Helper()
-	w := &world{
-		t: t, rules: &Rules{
-			Config: model.DefaultConfig(), AssignmentTTL: time.Minute, DirectiveTTL: time.Minute,
-		},
-		now: start,
-	}
+	w := &world{t: t, rules: &Rules{Config: model.DefaultConfig()}, now: start}
+	w.rules.AssignmentTTL, w.rules.DirectiveTTL = time.Minute, time.Minute
 	w.presence = presence.New(func() time.Time { return w.now })
 	w.rules.Default.HeartbeatTimeout = timeout
 	w.draft = state.Draft{State: state.New(), Epoch: 1}
@@ -68,9 +65,9 @@ func (w *world) entry(change func(d *state.Draft) error) error {
 	err := w.draft.Try(change)
 	w.rules.Reconcile(&w.draft)
 	silent := slices.Collect(w.presence.PopExpired())
-	w.rules.DetectMassStaleness(&w.draft, model.DefaultGroup, silent)
+	w.rules.Peers().DetectMassStaleness(&w.draft, model.DefaultGroup, silent)
 	for _, name := range silent {
-		w.rules.ExpirePeer(&w.draft, name, w.presence.LastSeen(name))
+		w.rules.Peers().ExpirePeer(&w.draft, name, w.presence.LastSeen(name))
 	}
 	w.rules.Reconcile(&w.draft)
 	checkInvariants(w.t, &w.draft.State)
@@ -117,7 +114,7 @@ func (w *world) announce(n *model.Shutdown) model.Outcome {
 	var outcome model.Outcome
 	lives, clock := w.presence.SenderClock(state.Name(n.Group, n.InstanceID), w.rules.Timeout(n.Group))
 	require.NoError(w.t, w.entry(func(d *state.Draft) (err error) {
-		outcome, err = w.rules.Shutdown(d, n, lives, clock)
+		outcome, err = w.rules.Peers().ApplyShutdown(d, n, lives, clock)
 		return err
 	}))
 	return outcome
@@ -178,7 +175,7 @@ func (w *world) step(self, op, id string, message json.RawMessage) (removed bool
 		}
 	case "remove":
 		_ = w.entry(func(d *state.Draft) error {
-			removed = Remove(d, state.Name(model.DefaultGroup, id), "removed")
+			removed = peers.Remove(d, state.Name(model.DefaultGroup, id), "removed")
 			return nil
 		})
 		w.presence.Remove(state.Name(model.DefaultGroup, id))

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/notify"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -16,10 +17,10 @@ import (
 func sending(t *testing.T, types map[string][]string) *world {
 	t.Helper()
 	w := newWorld(t, start, timeout)
-	w.rules.Sending = DeliverySettings{
+	w.rules.Sending = notify.Settings{
 		Schedule: []time.Duration{time.Second, time.Minute}, DisableAfter: time.Hour, Queue: 3, Log: 2,
 	}
-	w.draft.Recipients = w.rules.Recipients
+	w.draft.Recipients = w.rules.Notify().Recipients
 	w.draft.Open(w.now)
 	for id, patterns := range types {
 		w.draft.PutWebhook(&state.Webhook{
@@ -41,9 +42,9 @@ func (w *world) due(webhook string) (types []model.EventType) {
 // tries makes the first attempt that is due, or else the next one of a delivery.
 func (w *world) tries(webhook string, success, gone bool) *state.Delivery {
 	w.t.Helper()
-	s := &AttemptResult{Webhook: webhook, Success: success, Gone: gone, Attempt: state.Attempt{At: w.now}}
+	s := &notify.AttemptResult{Webhook: webhook, Success: success, Gone: gone, Attempt: state.Attempt{At: w.now}}
 	for place := range w.draft.Unsent.ForWebhook(webhook) {
-		s.EventKey, s.ID = place, FirstDelivery(&w.draft.State, webhook, place).ID
+		s.EventKey, s.ID = place, notify.FirstDelivery(&w.draft.State, webhook, place).ID
 		break
 	}
 	if s.ID == "" {
@@ -53,7 +54,7 @@ func (w *world) tries(webhook string, success, gone bool) *state.Delivery {
 		}
 	}
 	var one *state.Delivery
-	require.NoError(w.t, w.entry(func(d *state.Draft) error { one = w.rules.RecordAttempt(d, s); return nil }))
+	require.NoError(w.t, w.entry(func(d *state.Draft) error { one = w.rules.Notify().RecordAttempt(d, s); return nil }))
 	return one
 }
 
@@ -82,7 +83,7 @@ func TestRecordAttempt_RetriesOnScheduleThenGivesUp(t *testing.T) {
 		assert.Equal(t, w.now.Add(wait), w.tries("e", false, false).NextAttemptAt)
 	}
 	one := w.tries("e", false, false)
-	assert.Equal(t, DeadExhausted, one.Dead)
+	assert.Equal(t, notify.DeadExhausted, one.Dead)
 	assert.Equal(t, 3, one.AttemptCount)
 	assert.Equal(t, w.now, w.draft.Webhooks.Get("e").FailingSince)
 
@@ -106,7 +107,7 @@ func TestRecordAttempt_410DisablesAndSuccessClearsFailures(t *testing.T) {
 	assert.Empty(t, w.tries("e", true, false).Dead)
 	assert.Zero(t, w.draft.Webhooks.Get("e").FailingSince)
 	w.beats(0, "b", 0)
-	assert.Equal(t, DeadGone, w.tries("e", false, true).Dead)
+	assert.Equal(t, notify.DeadGone, w.tries("e", false, true).Dead)
 	assert.False(t, w.draft.Webhooks.Get("e").Enabled)
 }
 
@@ -129,10 +130,10 @@ func TestForgetEvents_KeepsUnsentEventsUntilTheWebhookIsDeleted(t *testing.T) {
 	w := sending(t, map[string][]string{"e": {"peer.joined"}})
 	w.beats(0, "a", 0)
 	w.beats(0, "b", 0)
-	require.NoError(t, w.entry(func(d *state.Draft) error { ForgetEvents(d, 1); return nil }))
+	require.NoError(t, w.entry(func(d *state.Draft) error { notify.ForgetEvents(d, 1); return nil }))
 	assert.Len(t, w.due("e"), 1)
 	assert.Equal(t, 1, w.draft.Deliveries.Count("e", "pending"))
-	assert.Equal(t, 2, Waiting(&w.draft.State, "e"))
+	assert.Equal(t, 2, notify.CountPending(&w.draft.State, "e"))
 
 	require.NoError(t, w.entry(func(d *state.Draft) error {
 		gone := *d.Webhooks.Get("e")
@@ -167,95 +168,6 @@ func TestWithhold_SendsOpenOrphansAfterTheSilence(t *testing.T) {
 	assert.Zero(t, w.draft.Silences.Len())
 }
 
-func TestSilences_AllFiltersMustMatch(t *testing.T) {
-	t.Parallel()
-	event := func(group, id string, subs ...string) *model.Event {
-		return &model.Event{Data: model.EventData{Group: group, InstanceID: id, Subscriptions: subs}}
-	}
-	for _, c := range []struct {
-		what    string
-		unheard state.Silence
-		event   *model.Event
-		matches bool
-	}{
-		{"the group", state.Silence{Group: "orders"}, event("orders", "w"), true},
-		{"another group", state.Silence{Group: "orders"}, event("bills", "w"), false},
-		{"the peer of any group", state.Silence{InstanceID: "w*"}, event("bills", "w1"), true},
-		{"all subscriptions", state.Silence{Subscription: "eu-*"}, event("orders", "w", "eu-1", "eu-2"), true},
-		{"one of two subscriptions", state.Silence{Subscription: "eu-*"}, event("orders", "w", "eu-1", "us-1"), false},
-		{"a subscription where none is named", state.Silence{Subscription: "eu-*"}, event("orders", "w"), false},
-		{"the group, not the peer", state.Silence{Group: "orders", InstanceID: "x"}, event("orders", "w"), false},
-		{"what is about no group", state.Silence{InstanceID: "*"}, event("", ""), false},
-		{"what is about a group as a whole", state.Silence{Group: "orders"}, event("orders", ""), true},
-		{"a group as a whole, by a pattern of peers", state.Silence{InstanceID: "w*"}, event("orders", ""), false},
-	} {
-		assert.Equal(t, c.matches, silenceMatches(&c.unheard, c.event), c.what)
-	}
-}
-
-func TestWants_FiltersByTypeAndGroup(t *testing.T) {
-	t.Parallel()
-	event := func(typ model.EventType, group string) *model.Event {
-		return &model.Event{Type: typ, Data: model.EventData{Group: group}}
-	}
-	for _, c := range []struct {
-		patterns, groups []string
-		event            *model.Event
-		want             bool
-	}{
-		{[]string{"orphan.*"}, nil, event(model.EventOrphanDetected, "a"), true},
-		{[]string{"orphan.*"}, nil, event(model.EventPeerStale, "a"), false},
-		{[]string{"orphan.detected"}, nil, event(model.EventOrphanResolved, "a"), false},
-		{[]string{"peer.*", "orphan.resolved"}, nil, event(model.EventOrphanResolved, "a"), true},
-		{[]string{"*"}, nil, event(model.EventLeaderChanged, ""), true},
-		{[]string{"*"}, []string{"a"}, event(model.EventPeerStale, "b"), false},
-		{[]string{"*"}, []string{"a", "b"}, event(model.EventPeerStale, "b"), true},
-		{[]string{"*"}, []string{"a"}, event(model.EventLeaderChanged, ""), true},
-	} {
-		w := &state.Webhook{Enabled: true, EventTypes: c.patterns, Groups: c.groups}
-		assert.Equal(t, c.want, wants(w, c.event), "%v %v %s/%s", c.patterns, c.groups, c.event.Type,
-			c.event.Data.Group)
-	}
-}
-
-func TestUpdateEndpoint_DisablesAfterFiveDaysOfFailures(t *testing.T) {
-	t.Parallel()
-	const fiveDays = 5 * 24 * time.Hour
-	type step struct {
-		at      time.Duration
-		success bool
-		enabled bool
-	}
-	for name, steps := range map[string][]step{
-		"failing all the time": {
-			{0, false, true},
-			{40 * time.Hour, false, true},
-			{80 * time.Hour, false, true},
-			{fiveDays - 1, false, true},
-			{fiveDays, false, false},
-		},
-		"one success in between": {
-			{0, false, true},
-			{40 * time.Hour, false, true},
-			{80 * time.Hour, true, true},
-			{fiveDays, false, true},
-			{fiveDays + 40*time.Hour, false, true},
-		},
-		"two failures long apart": {{0, false, true}, {10 * fiveDays, false, true}},
-	} {
-		w := newWorld(t, start, timeout)
-		w.rules.Sending = DeliverySettings{DisableAfter: fiveDays}
-		w.draft.Open(w.now)
-		w.draft.PutWebhook(&state.Webhook{ID: "e", Enabled: true})
-		for i, s := range steps {
-			w.draft.Now = start.Add(s.at)
-			w.rules.updateEndpoint(&w.draft, w.draft.Webhooks.Get("e"), &state.Delivery{},
-				&AttemptResult{Success: s.success})
-			assert.Equal(t, s.enabled, w.draft.Webhooks.Get("e").Enabled, "%s: step %d", name, i)
-		}
-	}
-}
-
 func TestRecipients_RefusedDeliveriesRespectTheLogLimit(t *testing.T) {
 	t.Parallel()
 	w := sending(t, map[string][]string{"hangs": {"*"}})
@@ -271,5 +183,5 @@ func TestFirstDelivery_DoesNotDecodeItsEvent(t *testing.T) {
 	w.beats(0, "a", 1)
 	place := state.EventKey(w.draft.Number, 0)
 	w.draft.Event(place).JSON = nil
-	assert.Equal(t, DeliveryID(w.emitted[0].ID, "all"), FirstDelivery(&w.draft.State, "all", place).ID)
+	assert.Equal(t, notify.DeliveryID(w.emitted[0].ID, "all"), notify.FirstDelivery(&w.draft.State, "all", place).ID)
 }

@@ -53,7 +53,8 @@ func TestLostSubscriptions_RecoveredPeerLosesToNewOwner(t *testing.T) {
 	require.Equal(t, []string{"s"}, c.list("new"))
 	c.beats(c.now.Sub(start), "old", 1, "s")
 	assert.Equal(t, []model.Loss{{Subscription: "s", Holder: "new", FencingToken: c.record("s").Token}},
-		c.rules.LostSubscriptions(&c.draft.State, c.peer("old"), &model.Heartbeat{Subscriptions: []string{"s"}}))
+		c.rules.Peers().LostSubscriptions(&c.draft.State, c.peer("old"),
+			&model.Heartbeat{Subscriptions: []string{"s"}}))
 	assert.Equal(t, []string{"s"}, c.list("new"))
 }
 
@@ -61,7 +62,8 @@ func TestServeList_IsNilIfPlacementIsOff(t *testing.T) {
 	t.Parallel()
 	c := serving2(t, nil)
 	c.declare(func(w *model.Workload) { w.WatchOnly = true }, "s")
-	assert.Nil(t, c.rules.ServeList(&c.draft.State, c.now, c.beating["a"].Key(), c.beating["a"].Incarnation))
+	assert.Nil(t,
+		c.rules.Placement().ServeList(&c.draft.State, c.now, c.beating["a"].Key(), c.beating["a"].Incarnation))
 	assert.Equal(t, state.Served, c.record("s").Condition())
 	c.declare(nil, "s")
 	assert.Equal(t, []string{"s"}, c.list("a"))
@@ -73,7 +75,7 @@ func TestOfferUnchanged_NewRevisionAloneNeedsNoWrite(t *testing.T) {
 	known := func(id string) bool {
 		hb := *c.beating[id]
 		hb.Follows = int64(c.draft.Number)
-		return c.rules.OfferUnchanged(&c.draft.State, c.now, c.peer(id), &hb)
+		return c.rules.Placement().OfferUnchanged(&c.draft.State, c.now, c.peer(id), &hb)
 	}
 	c.pause("s", time.Time{})
 	assert.False(t, known("a"))

@@ -19,7 +19,7 @@ type Election struct {
 	RenewedAt time.Time `json:"renewed_at,omitzero"`
 	EndedAt   time.Time `json:"ended_at,omitzero"`
 	// Restarted is true once the leader has sent an acquire with starting=true, a third of the TTL or more after it
-	// won. The rules accept only one such request in a term: see rules.MayStart.
+	// won. The rules accept only one such request in a term: see elections.MayStart.
 	Restarted bool `json:"restarted,omitempty"`
 	// Grouped is false only in records from the first version of coordsvc. That version sometimes ignored the requested
 	// group, and stored the election in the default group.

@@ -31,7 +31,7 @@ type Episode struct {
 }
 
 // Orphan is a subscription whose peer has left or stopped serving it. The table of its states and transitions is at the
-// top of rules/episode.go.
+// top of rules/peers/doc.go.
 type Orphan struct {
 	ID           string `json:"id"`
 	Subscription string `json:"subscription"`

@@ -8,7 +8,7 @@ import (
 )
 
 // Marks are a subscription's bad runs on the new version of a rollout. The table of their transitions is at the top of
-// rules/marks.go.
+// rules/placement/marks.go.
 type Marks struct {
 	// Rollout is the Number of that rollout, and NewVersion a copy of its field.
 	Rollout uint64 `json:"rollout"`

@@ -9,7 +9,7 @@ import (
 )
 
 // Peer is the stored record of one process in a group, including its drain and its orphans. The table of its statuses
-// and transitions is at the top of rules/drain.go.
+// and transitions is in rules/peers/doc.go.
 type Peer struct {
 	Group string `json:"group"`
 	ID    string `json:"id"`

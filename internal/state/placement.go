@@ -16,7 +16,7 @@ type Process struct {
 }
 
 // Placement records which worker owns a subscription that should run, and why it has no owner if it has none. The table
-// of its phases and transitions is at the top of rules/ownership.go.
+// of its phases and transitions is in rules/placement/doc.go.
 type Placement struct {
 	Group        string `json:"group"`
 	Subscription string `json:"subscription"`
@@ -86,7 +86,7 @@ type Placement struct {
 	// BadRuns. PutPlacement sets it.
 	Losses []BadRun `json:"losses,omitempty"`
 	// Streak counts the bad runs since the last run that proved healthy. They are the last elements of BadRuns. See
-	// rules/streak.go.
+	// rules/placement/streak.go.
 	Streak int `json:"streak,omitempty"`
 	// FirstFailing is only for a released leader: see released.go.
 	FirstFailing *string `json:"first_failing,omitempty"`

@@ -19,7 +19,7 @@ func (v NewVersion) Includes(version string, startedAt time.Time) bool {
 }
 
 // Rollout is one attempt to bring a version into a group. The table of its transitions is at the top of
-// rules/rollout.go.
+// rules/placement/rollout.go.
 type Rollout struct {
 	Group string `json:"group"`
 	// Number is that of the ledger entry in which it began.

@@ -43,3 +43,12 @@ func difference(a, b []string) (only []string) {
 	}
 	return only
 }
+
+// Without returns the names that are in none of the other lists.
+func Without(names []string, others ...[]string) []string {
+	if len(names) == 0 {
+		return nil
+	}
+	in := Set(others...)
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return in[name] })
+}

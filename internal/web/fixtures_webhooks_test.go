@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/rules"
+	"github.com/coordsvc/coordsvc/internal/rules/notify"
 	"github.com/coordsvc/coordsvc/internal/state"
 	"github.com/coordsvc/coordsvc/internal/webhook"
 )
@@ -157,7 +157,7 @@ func hooked() *stage {
 		},
 		{
 			ID: "msg_4", WebhookID: "wh_1", EventID: "evt_04", EventType: "orphan.escalated",
-			Dead: rules.DeadExhausted, CreatedAt: ago(80 * time.Hour),
+			Dead: notify.DeadExhausted, CreatedAt: ago(80 * time.Hour),
 			FinishedAt: ago(4 * time.Hour), AttemptCount: 214,
 			Attempts: []state.Attempt{
 				{At: ago(4 * time.Hour), Status: 500, Duration: 2 * time.Second, Response: "oops"},

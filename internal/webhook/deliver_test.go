@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/rules"
+	"github.com/coordsvc/coordsvc/internal/rules/notify"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -91,7 +91,7 @@ func TestRun_ExhaustedDeliveryIsDeadUntilRetriedByHand(t *testing.T) {
 	hook := r.create(Registration{URL: rc.URL})
 	id := deliveryID(r.raise(1), hook.ID)
 	d := r.awaitDelivery(id, state.DeliveryDead)
-	assert.Equal(t, rules.DeadExhausted, d.Dead)
+	assert.Equal(t, notify.DeadExhausted, d.Dead)
 	assert.Equal(t, 4, d.AttemptCount, "one attempt and three retries")
 	assert.False(t, r.webhook(hook.ID).Counts.FailingSince.IsZero())
 	assert.Equal(t, 1, r.webhook(hook.ID).Counts.Dead)
@@ -115,7 +115,7 @@ func TestRun_GoneDisablesTheEndpoint(t *testing.T) {
 	})
 	id := deliveryID(r.raise(1), hook.ID)
 	d := r.awaitDelivery(id, state.DeliveryDead)
-	assert.Equal(t, rules.DeadGone, d.Dead)
+	assert.Equal(t, notify.DeadGone, d.Dead)
 	r.await("webhook.disabled", func() bool { return len(r.events(model.EventWebhookDisabled)) == 1 })
 	event := r.events(model.EventWebhookDisabled)[0]
 	assert.Equal(t, hook.ID, event.Data.WebhookID)
@@ -216,7 +216,7 @@ func TestRun_FullQueueStoresDeadDeliveries(t *testing.T) {
 	}
 	for _, id := range ids[3:] {
 		d := r.awaitDelivery(id, state.DeliveryDead)
-		assert.Equal(t, rules.DeadQueueFull, d.Dead)
+		assert.Equal(t, notify.DeadQueueFull, d.Dead)
 		assert.Zero(t, d.AttemptCount)
 		assert.NotEmpty(t, d.Event)
 	}

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/rules"
+	"github.com/coordsvc/coordsvc/internal/rules/notify"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -35,7 +35,7 @@ type Ledger interface {
 	// Change makes a change, and returns once that is stored.
 	Change(ctx context.Context, change func(*state.Draft) error) error
 	// RecordAttempt takes an attempt down; nil: its delivery is gone.
-	RecordAttempt(ctx context.Context, s *rules.AttemptResult) (*state.Delivery, error)
+	RecordAttempt(ctx context.Context, s *notify.AttemptResult) (*state.Delivery, error)
 }
 
 // Webhooks registers endpoints on the ledger, and sends them what they asked for while this replica leads.
@@ -60,9 +60,9 @@ func New(l Ledger, opts Options) *Webhooks {
 }
 
 // Sending are the rules that follow from the options.
-func (o Options) Sending() rules.DeliverySettings {
+func (o Options) Sending() notify.Settings {
 	o = o.withDefaults()
-	return rules.DeliverySettings{
+	return notify.Settings{
 		Schedule: o.RetrySchedule, DisableAfter: o.DisableAfter, Queue: o.QueueLimit, Log: o.LogLimit,
 	}
 }
@@ -305,7 +305,7 @@ func (e *Webhooks) view(w *state.Webhook) Webhook {
 		Description: w.Description, Enabled: w.Enabled, DisabledReason: w.DisabledReason, DisabledAt: w.DisabledAt,
 		CreatedAt: w.CreatedAt, UpdatedAt: w.UpdatedAt, Format: string(w.Format),
 		Counts: Counts{
-			Pending: rules.Waiting(s, w.ID), Delivered: s.Deliveries.Count(w.ID, "delivered"),
+			Pending: notify.CountPending(s, w.ID), Delivered: s.Deliveries.Count(w.ID, "delivered"),
 			Dead: s.Deliveries.Count(w.ID, "dead"), FailingSince: w.FailingSince,
 		},
 	}
@@ -331,18 +331,18 @@ func (e *Webhooks) Test(ctx context.Context, id string) (state.Delivery, error) 
 		if err != nil {
 			return err
 		}
-		if n := rules.Waiting(&d.State, id); n >= e.opts.QueueLimit+maxQueuedTests {
+		if n := notify.CountPending(&d.State, id); n >= e.opts.QueueLimit+maxQueuedTests {
 			return fmt.Errorf("%d deliveries are pending: %w", n, model.ErrLimit)
 		}
 		event := model.Event{
 			ID: newTestEventID(), Type: model.EventWebhookTest, Timestamp: d.Now.UTC(),
-			Data: model.EventData{Epoch: d.Epoch, WebhookID: id, URL: rules.PublicURL(w)},
+			Data: model.EventData{Epoch: d.Epoch, WebhookID: id, URL: notify.PublicURL(w)},
 		}
 		body, err := json.Marshal(&event)
 		if err != nil {
 			return fmt.Errorf("encode test event: %w", err)
 		}
-		one := rules.NewDelivery(d.Now, id, &event, body, "")
+		one := notify.NewDelivery(d.Now, id, &event, body, "")
 		one.Test = true
 		one.Manual = true
 		d.PutDelivery(one)

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/rules"
+	"github.com/coordsvc/coordsvc/internal/rules/notify"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -30,7 +30,7 @@ func bodies(
 		return nil, fmt.Errorf("read the event: %w", err)
 	}
 	// A retry can follow a later message. In a channel, the last message must be true.
-	if w.Format != state.FormatPagerDuty && d.AttemptCount > 0 && rules.Outdated(v, &e, now) {
+	if w.Format != state.FormatPagerDuty && d.AttemptCount > 0 && notify.IsOutdated(v, &e, now) {
 		return nil, nil
 	}
 	var payloads []object
@@ -113,14 +113,14 @@ func teams(m message) object {
 // pagerDuty returns events for the Events API v2. A group has one alert for each kind of alarm, so that an outage pages
 // once. The present state decides what is sent. So a late retry neither reopens an alert nor resolves a later one.
 func pagerDuty(v *state.State, w *state.Webhook, e *model.Event, m message) []object {
-	alarm := rules.AlarmOf(e.Type)
+	alarm := notify.AlarmOf(e.Type)
 	if alarm == nil { // a test
 		key := "coordsvc/" + e.ID
 		return []object{trigger(w, key, e, m, "info"), resolve(w, key)}
 	}
 	key := fmt.Sprintf("coordsvc/%s/%s/%x", w.ID, alarm.Raised, sha256.Sum256([]byte(e.Data.Group)))
 	switch {
-	case len(rules.StillAlarmed(v, e)) > 0:
+	case len(notify.StillAlarmed(v, e)) > 0:
 		return []object{trigger(w, key, e, m, "critical")}
 	case alarm.Open(v, e.Data.Group) == 0:
 		return []object{resolve(w, key)}
@@ -153,7 +153,7 @@ const routingKeyLength = 32
 func checkFormat(w *state.Webhook, f *fields) {
 	pages := w.Format == state.FormatPagerDuty
 	raisesAlarm := func(pattern string) bool {
-		return slices.ContainsFunc(rules.Alarms(), func(a rules.Alarm) bool {
+		return slices.ContainsFunc(notify.Alarms(), func(a notify.Alarm) bool {
 			return model.MatchEventType(pattern, a.Raised)
 		})
 	}

@@ -22,6 +22,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/ports"
 	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/rules"
+	"github.com/coordsvc/coordsvc/internal/rules/notify"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -165,7 +166,7 @@ func (r *rig) raise(n int) string {
 	return r.emit(orphanEvent(n))
 }
 
-func deliveryID(event, webhook string) string { return rules.DeliveryID(event, webhook) }
+func deliveryID(event, webhook string) string { return notify.DeliveryID(event, webhook) }
 
 // heard waits for what another goroutine tells.
 func heard[T any](t *testing.T, from <-chan T) (events T) {

@@ -8,7 +8,7 @@ import (
 	"sync"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/rules"
+	"github.com/coordsvc/coordsvc/internal/rules/notify"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -37,7 +37,7 @@ func (e *Webhooks) indexDues(id string) (s *state.State, place string) {
 		for at := range s.Unsent.OfEntry(number) {
 			event := s.Event(at).ID
 			for webhook := range s.Unsent.WebhooksOf(at) {
-				x.places[rules.DeliveryID(event, webhook)] = at
+				x.places[notify.DeliveryID(event, webhook)] = at
 			}
 		}
 	}
@@ -51,7 +51,7 @@ func (e *Webhooks) findDelivery(id string) (*state.Delivery, error) {
 		return d, nil
 	}
 	for webhook := range s.Unsent.WebhooksOf(place) {
-		if d := rules.FirstDelivery(s, webhook, place); d.ID == id {
+		if d := notify.FirstDelivery(s, webhook, place); d.ID == id {
 			return d, nil
 		}
 	}
@@ -110,7 +110,7 @@ func logged(
 	return func(yield func(string, *state.Delivery) bool) {
 		if after < rest && (status == "" || status == state.DeliveryPending) {
 			for place := range s.Unsent.Before(webhook, cmp.Or(strings.TrimPrefix(after, first), "\xff")) {
-				if !yield(first+place, rules.FirstDelivery(s, webhook, place)) {
+				if !yield(first+place, notify.FirstDelivery(s, webhook, place)) {
 					return
 				}
 			}

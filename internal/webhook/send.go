@@ -10,7 +10,7 @@ import (
 	"github.com/cenkalti/backoff/v5"
 	"golang.org/x/time/rate"
 
-	"github.com/coordsvc/coordsvc/internal/rules"
+	"github.com/coordsvc/coordsvc/internal/rules/notify"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -121,7 +121,7 @@ func (s *sender) next(v *state.State, w *state.Webhook) (d *state.Delivery, wait
 		return nil, paused
 	}
 	for place := range v.Unsent.ForWebhook(w.ID) {
-		first := rules.FirstDelivery(v, w.ID, place)
+		first := notify.FirstDelivery(v, w.ID, place)
 		if s.busy[w.ID][first.ID] {
 			continue
 		}
@@ -184,7 +184,7 @@ func (e *Webhooks) attempt(ctx context.Context, w *state.Webhook, d *state.Deliv
 	if err != nil {
 		return end // it was not made
 	}
-	e.record(ctx, &rules.AttemptResult{
+	e.record(ctx, &notify.AttemptResult{
 		Webhook: w.ID, ID: d.ID, EventKey: d.At, Due: d.NextAttemptAt, Attempt: a, Success: v.success, Gone: v.gone,
 		Jitter: e.opts.Random(),
 	})
@@ -215,7 +215,7 @@ func (e *Webhooks) send(ctx context.Context, w *state.Webhook, d *state.Delivery
 
 // record takes an attempt down. It goes on until that is done or another replica leads: an attempt that is made twice
 // because its record was given up early is a nuisance.
-func (e *Webhooks) record(ctx context.Context, s *rules.AttemptResult) {
+func (e *Webhooks) record(ctx context.Context, s *notify.AttemptResult) {
 	retry := backoff.ExponentialBackOff{InitialInterval: 10 * time.Millisecond, MaxInterval: time.Second, Multiplier: 2}
 	for {
 		d, err := e.ledger.RecordAttempt(context.WithoutCancel(ctx), s)
@@ -252,4 +252,4 @@ func (e *Webhooks) report(ctx context.Context, d *state.Delivery) {
 }
 
 // Pending is the number of deliveries that are due or waiting, of all endpoints.
-func (e *Webhooks) Pending() int { return rules.Waiting(e.ledger.View(), "") }
+func (e *Webhooks) Pending() int { return notify.CountPending(e.ledger.View(), "") }

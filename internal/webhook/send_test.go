@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/rules"
+	"github.com/coordsvc/coordsvc/internal/rules/notify"
 	"github.com/coordsvc/coordsvc/internal/state"
 	"github.com/coordsvc/coordsvc/test/timed"
 )
@@ -27,7 +27,7 @@ type overloaded struct {
 
 func (l *overloaded) Fence() (model.Fence, bool) { return model.Fence{}, l.calls < 1000 }
 
-func (l *overloaded) RecordAttempt(context.Context, *rules.AttemptResult) (*state.Delivery, error) {
+func (l *overloaded) RecordAttempt(context.Context, *notify.AttemptResult) (*state.Delivery, error) {
 	l.calls++
 	return nil, model.ErrUnavailable
 }
@@ -37,7 +37,7 @@ func TestRecordBacksOffFromABusyLedger(t *testing.T) {
 		l := &overloaded{}
 		ctx, cancel := context.WithTimeoutCause(t.Context(), 10*time.Second, errCut)
 		defer cancel()
-		New(l, Options{Elector: l}).record(ctx, &rules.AttemptResult{})
+		New(l, Options{Elector: l}).record(ctx, &notify.AttemptResult{})
 		assert.Equal(t, 17, l.calls)
 	})
 }
@@ -86,7 +86,7 @@ func TestIndexDuesFindsWithoutAScanAndShrinks(t *testing.T) {
 		d.Open(time.Now())
 		d.Emit(model.EventPeerJoined, model.EventData{})
 		d.Close()
-		id = rules.DeliveryID(d.Emitted()[0].ID, "b")
+		id = notify.DeliveryID(d.Emitted()[0].ID, "b")
 		found, err := e.Delivery(id)
 		require.NoError(t, err)
 		require.Equal(t, "b", found.WebhookID)

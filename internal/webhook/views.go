@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/rules"
+	"github.com/coordsvc/coordsvc/internal/rules/notify"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -103,7 +103,7 @@ type DeliveriesRequest struct {
 func shownURL(w *state.Webhook) string {
 	u, err := url.Parse(w.URL)
 	if err != nil || w.Format != "" {
-		return rules.PublicURL(w)
+		return notify.PublicURL(w)
 	}
 	return u.Redacted()
 }

@@ -3,8 +3,8 @@ package sim
 // gateMistakes are in every layer from the rules to the Go package. The tests of the changed package must catch each,
 // or else the simulation with the 32 seeds of `make test`.
 var gateMistakes = []mistake{
-	{"a replaced process gets no time to stop", "rules/lost_owner.go", "if !same { //", "if false { //"},
-	{"an old epoch ends the holder's new term", "rules/election.go", ", e.Epoch != epoch:", ":"},
+	{"a replaced process gets no time to stop", "rules/placement/lost_owner.go", "if !same { //", "if false { //"},
+	{"an old epoch ends the holder's new term", "rules/elections/election.go", ", e.Epoch != epoch:", ":"},
 	{
 		"a changed claim wakes no held heartbeat", "state/claim.go",
 		"d.changedReplies = append(d.changedReplies, Name(c.Group, c.Holder))", "",

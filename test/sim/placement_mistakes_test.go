@@ -1,14 +1,18 @@
 package sim
 
-const ownership, objections, fleetRules = "rules/ownership.go", "choice/objections.go", "rules/fleet.go"
+const (
+	ownership  = "rules/placement/ownership.go"
+	objections = "choice/objections.go"
+	fleetRules = "rules/placement/fleet.go"
+)
 
-const marks = "rules/marks.go"
+const marks = "rules/placement/marks.go"
 
-const members, prepare, weights = "rules/member.go", "rules/prepare.go", "monitor/weights.go"
+const members, prepare, weights = "rules/placement/member.go", "rules/placement/prepare.go", "monitor/weights.go"
 
 // placementMistakes must be caught by the simulation of placement, its scenarios, or the tables of its rules.
 var placementMistakes = []mistake{
-	{"a late report of a removed member leaves an orphan", "rules/workload.go", "sub)) > 0", "sub)) < 0"},
+	{"a late report of a removed member leaves an orphan", "rules/peers/resolve.go", "sub)) > 0", "sub)) < 0"},
 	{"who lacks it has stopped, whatever list it follows", ownership, "informed && !p.Runs(", "!p.Runs("},
 	{
 		"a heartbeat after the revocation proves the stop", ownership, "informed && !p.Runs(",
@@ -24,10 +28,10 @@ var placementMistakes = []mistake{
 		"f.fence[sub] = max(f.fence[sub], token)", "",
 	},
 	{"what is revoked is free at once", ownership, "if informed && !p.Runs(o.Subscription) {", "{"},
-	{"a placement's tokens repeat", ownership, "o.Token = o.d.Number", "o.Token = max(o.Token, 1)"},
-	{"a replaced process is not told to stop", "rules/serve.go", " || p.Incarnation != incarnation", ""},
+	{"a placement's tokens repeat", ownership, "o.Token = max(o.d.Number, ", "o.Token = max(o.Token, "},
+	{"a replaced process is not told to stop", "rules/placement/serve.go", " || p.Incarnation != incarnation", ""},
 	{
-		"a replaced process that answers counts as cut off", "rules/replaced.go",
+		"a replaced process that answers counts as cut off", "rules/peers/replaced.go",
 		"awaitReplaced(d, &p, hb.Incarnation)", "",
 	},
 	{"another process under the id is the owner", ownership, " || p.Process() != o.Owner", ""},
@@ -37,7 +41,7 @@ var placementMistakes = []mistake{
 			"x.Phase = model.PhaseFree\n",
 	},
 	{
-		"no one waits for a worker that is cut off", "rules/lost_owner.go",
+		"no one waits for a worker that is cut off", "rules/placement/lost_owner.go",
 		"p == nil || o.workload.StopWhenCutOff;", "p == nil;",
 	},
 	{"what runs without an owner is placed", free, "case len(runners) > 0:", "case false:"},
@@ -60,12 +64,12 @@ var placementMistakes = []mistake{
 		"a break counts where work must not run twice", "monitor/breaks.go",
 		" && !d.Workloads.Of(state.GroupOf(name)).StopWhenCutOff", ` && state.GroupOf(name) != ""`,
 	},
-	{"an inherited token starts again", "rules/restore.go", "return !reported &&", "return false &&"},
-	{"a lost revision proves nothing", "rules/restore.go", "if !lost ||", "if true || !lost ||"},
+	{"an inherited token starts again", "rules/placement/restore.go", "return !reported &&", "return false &&"},
+	{"a lost revision proves nothing", "rules/placement/restore.go", "if !lost ||", "if true || !lost ||"},
 	{"an inherited epoch starts again", "coordinator/elections.go", "if t.Starting {", "if false {"},
 	{"an inherited claim keeps its token", "query/claims.go", "v.Terms.Inherited(r.Token)", "false"},
 	{"a term forgets the gaps before it", "state/term.go", "append(slices.Clone(kept), g)", "append(kept[:0:0], g)"},
-	{"a revision lies in a gap", "rules/serve.go", "s.NewestEntry()", "s.Number"},
+	{"a revision lies in a gap", "rules/placement/serve.go", "s.NewestEntry()", "s.Number"},
 	{"breaks with one cause count each", "monitor/breaks.go", "b.name == name ||", "true ||"},
 	{
 		"a new config restarts nothing",
@@ -98,7 +102,7 @@ var placementMistakes = []mistake{
 		"o.judgeVersion(o.NewConfig && now.Sub(o.Run.ReadyAt) < state.LeastProof)", "",
 	},
 	{"preparations do not count as moving", "state/placements.go", " || x.Preparation != nil) {", ") {"},
-	{"an old token starts with a new config", "rules/serve.go", "case !configOutdated(s, x):", "default:"},
+	{"an old token starts with a new config", "rules/placement/serve.go", "case !configOutdated(s, x):", "default:"},
 	{"an open range offers what is not declared", "state/offer.go", "begins) && s.Declared(group, sub)", "begins)"},
 	{
 		"a new leader forgets queued members",
@@ -121,16 +125,21 @@ var placementMistakes = []mistake{
 	{"a new weight keeps the old rank", "state/worker.go", "oldPart == newPart", "oldPart.count == newPart.count"},
 	{"balancing undoes a move", balance, ` || x.PinnedTo != ""`, ""},
 	{"a pin outlasts its owner", ownership, "	o.checkPin()\n", ""},
-	{"a move skips the preparation", "rules/move.go", "o.moveTo(target, ", "o.revokeFor(target.ID, "},
+	{"a move skips the preparation", "rules/placement/move.go", "o.moveTo(target, ", "o.revokeFor(target.ID, "},
 	{"a cordoned worker gets work", "state/worker.go", " && p.Cordon == nil }", " }"},
 	{"a cordoned worker keeps its work", ownership, "\t\t\to.leaveCordoned()\n", ""},
-	{"a cordon stops work that has no place", "rules/cordon.go", "o.Waiting = true", `o.revokeFor("", "")`},
-	{"work awaits a cordoned worker", "rules/wait.go", "awaitsInVain ||", "awaitsInVain && false ||"},
+	{"a cordon stops work that has no place", "rules/placement/cordon.go", "o.Waiting = true", `o.revokeFor("", "")`},
+	{"work awaits a cordoned worker", "rules/placement/wait.go", "awaitsInVain ||", "awaitsInVain && false ||"},
 	{"a router misses a change", "state/placement_changes.go", "old.ServingOn() != x.ServingOn()", `x.ServingOn() != ""`},
 	{"a report does not confirm a start or a stop", "state/placement_changes.go", "d.markUnsettled(p)", ""},
 }
 
-const failures, streak, balance, free = "rules/failures.go", "rules/streak.go", "rules/balance.go", "rules/free.go"
+const (
+	failures = "rules/placement/failures.go"
+	streak   = "rules/placement/streak.go"
+	balance  = "rules/placement/balance.go"
+	free     = "rules/placement/free.go"
+)
 
 // runMistakes must be caught by the simulation of troubles, or the tables of the rules for bad runs.
 var runMistakes = []mistake{
@@ -139,10 +148,10 @@ var runMistakes = []mistake{
 		"o.ProvedBy(owner.LastSeen,", "o.ProvedBy(model.Later(owner.LastSeen, o.d.Now),",
 	},
 	{"ten seconds always end a streak", "state/streak.go", "max(proof, 2*run.Lasted)", "LeastProof"},
-	{"an unchanged heartbeat ends no streak", "rules/serve.go", " || provesRun(s, now, hb)", ""},
+	{"an unchanged heartbeat ends no streak", "rules/placement/serve.go", " || provesRun(s, now, hb)", ""},
 	{"the same position ends a streak", "state/streak.go", "work.Position > *last", "work.Position >= *last"},
 	{"a process that is back has crashed", ownership, "	o.pardonReturned()\n", ""},
-	{"each start ends the alarm", "rules/alarm.go", "PhaseServing && !o.Failing()", "PhaseServing"},
+	{"each start ends the alarm", "rules/placement/alarm.go", "PhaseServing && !o.Failing()", "PhaseServing"},
 	{"one bad run raises the alarm", "state/streak.go", "x.Streak >= 2", "x.Streak >= 1"},
 	{
 		"a bad version gets it again", objections,
@@ -151,7 +160,7 @@ var runMistakes = []mistake{
 	{"a bad worker gets it again", "choice/attempts.go", "recentAttempts = 3", "recentAttempts = 0"},
 	{"a young process gets it during a streak", "choice/attempts.go", " || isNotCalm(c, p)", ""},
 	{
-		"a failing subscription waits for its worker", "rules/lost_owner.go",
+		"a failing subscription waits for its worker", "rules/placement/lost_owner.go",
 		"ReturnWithin > 0 && !o.Failing()", "ReturnWithin > 0",
 	},
 	{"no worker ends a backoff", free, "	o.endBackoffEarly()\n", ""},
@@ -174,7 +183,7 @@ var runMistakes = []mistake{
 		"x.TriesAgain() && arrived", "x.Marks != nil && arrived",
 	},
 	{"balancing ignores kinds", balance, "&& lead > mostLead", "&& lead > mostLead+1000"},
-	{"no subscription moves to make room", "rules/room.go", "&& displace(", "&& false && displace("},
+	{"no subscription moves to make room", "rules/placement/room.go", "&& displace(", "&& false && displace("},
 	{"a stopping subscription takes no place", "choice/room.go", " || names >= p.Worker.Capacity", " || names < 0"},
 	{"a bad move is no setback", balance, "!reason.Elective()", "true"},
 	{
@@ -183,7 +192,7 @@ var runMistakes = []mistake{
 	},
 	{"retries stay in step", "choice/retry.go", "wait - jitter(x, wait/2)", "wait"},
 	{"a recovery wakes no other streak", streak, "o.d.QueueRecovery(o.Group, o.StreakRuns()[0].At)", ""},
-	{"every retry is in the journal", "rules/run.go", "End.Bad() && due {", "End.Bad() && (due || true) {"},
+	{"every retry is in the journal", "rules/placement/run.go", "End.Bad() && due {", "End.Bad() && (due || true) {"},
 	{
 		"a lone suspect rests without a contrast", "choice/trial.go",
 		"crashedAt) >= proof {", "crashedAt) >= 0*proof {",
@@ -200,8 +209,11 @@ var runMistakes = []mistake{
 	},
 	{"an outage leaves its marks", marks, "\t\tnoteOutage(o.d, r)\n", ""},
 	{"a marked subscription never tries again", ownership, "\t\t\to.tryNewVersion()\n", ""},
-	{"a rollout ends before its work has run", "rules/rollout.go", "if allShown(d, r, passed) && ", "if "},
-	{"a crashed version starts clean", "rules/rollout.go", "r.LostAt = d.Now.UTC()", ""},
+	{
+		"a rollout ends before its work has run", "rules/placement/rollout.go",
+		"if allWorkOnNew(d, r, passed) && ", "if ",
+	},
+	{"a crashed version starts clean", "rules/placement/rollout.go", "r.LostAt = d.Now.UTC()", ""},
 	{
 		"a failing version ends a wait", objections,
 		"forbids: ToRetry, ranks: placing, cost: when(runsFailingVersion)", "ranks: placing, cost: when(runsFailingVersion)",

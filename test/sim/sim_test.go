@@ -24,6 +24,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/ports"
 	"github.com/coordsvc/coordsvc/internal/rules"
+	"github.com/coordsvc/coordsvc/internal/rules/notify"
 	"github.com/coordsvc/coordsvc/internal/state"
 	"github.com/coordsvc/coordsvc/internal/webhook"
 )
@@ -358,7 +359,7 @@ func (w *world) settle() {
 		}
 		w.turn()
 	}
-	for n := 0; n < 1000 && rules.Waiting(w.stored(), hook) > 0; n++ { // a turn records one delivery
+	for n := 0; n < 1000 && notify.CountPending(w.stored(), hook) > 0; n++ { // a turn records one delivery
 		w.sleep(2 * time.Millisecond) // attempts are paced
 		w.turn()
 	}

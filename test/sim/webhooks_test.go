@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/rules"
+	"github.com/coordsvc/coordsvc/internal/rules/notify"
 	"github.com/coordsvc/coordsvc/internal/state"
 	"github.com/coordsvc/coordsvc/internal/webhook"
 )
@@ -107,7 +107,7 @@ func (w *world) checkReceived() {
 			if err := json.Unmarshal(event.JSON, &e); err != nil {
 				w.failf("%v", err)
 			}
-			if _, took := w.receiver.took[rules.DeliveryID(e.ID, hook)]; !took && place >= w.receiver.since {
+			if _, took := w.receiver.took[notify.DeliveryID(e.ID, hook)]; !took && place >= w.receiver.since {
 				w.failf("%s never arrived", event.JSON)
 			}
 		}

@@ -50,7 +50,7 @@ func isScale(t test) bool {
 	}, t.name)
 }
 
-const rulePackages = "./internal/rules ./internal/choice ./internal/model"
+const rulePackages = "./internal/rules ./internal/rules/notify ./internal/choice ./internal/model"
 
 func isRule(t test) bool { return slices.Contains(strings.Fields(rulePackages), t.pkg) }
 

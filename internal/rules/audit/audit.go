@@ -1,0 +1,149 @@
+package audit
+
+import (
+	"cmp"
+	"encoding/json"
+	"maps"
+	"reflect"
+	"slices"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+const (
+	// auditedBytes is how much of its objects' fields one record keeps. Further objects have only their names.
+	auditedBytes = 32 << 10
+	// auditedItems is the longest list that a change shows whole.
+	auditedItems = 50
+	// maxAuditBytes bounds the audit's memory, whatever its number of records.
+	maxAuditBytes = 32 << 20
+)
+
+// Record applies a command. If it has an author, Audited adds what it changed to the audit. It refuses a change
+// outside the author's groups. It observes the command's writes, so a new command needs no code of its own for either.
+func Record(d *state.Draft, by *model.Author, command func() error) error {
+	if by == nil {
+		return command()
+	}
+	touched := revisions{byKey: map[objectKey]*revision{}}
+	d.OnPut = touched.add
+	defer func() { d.OnPut = nil }()
+	if err := command(); err != nil {
+		return err
+	}
+	group, changes := touched.changes()
+	switch {
+	case len(changes) == 0:
+	case len(by.Groups) > 0 && !slices.Contains(by.Groups, group):
+		return model.ErrOtherGroup
+	default:
+		d.PutAudit(by, group, changes)
+	}
+	return nil
+}
+
+// ForgetOldest deletes the oldest records until the audit is within its limits.
+func ForgetOldest(d *state.Draft, most int) {
+	for name := range state.Consume(d, d.Audit.Oldest) {
+		if d.Audit.Len() <= most && d.Audit.Bytes() <= maxAuditBytes {
+			return
+		}
+		d.ForgetAudit(name)
+	}
+}
+
+// revision has an object's fields before and after a command. They are nil where it does not exist.
+type revision struct {
+	objectKey
+
+	before, after fields
+}
+
+// revisions are in the order of the command's first writes.
+type revisions struct {
+	all   []*revision
+	byKey map[objectKey]*revision
+}
+
+func (rs *revisions) add(old, written any) {
+	oldKey, before := describe(old)
+	newKey, after := describe(written)
+	key := cmp.Or(newKey, oldKey)
+	if rs.byKey[key] == nil {
+		rs.byKey[key] = &revision{objectKey: key, before: before}
+		rs.all = append(rs.all, rs.byKey[key])
+	}
+	rs.byKey[key].after = after
+}
+
+// changes also returns the group of the changed objects. No command changes two groups.
+func (rs *revisions) changes() (group string, changes []model.Change) {
+	room := auditedBytes
+	for _, r := range rs.all {
+		if reflect.DeepEqual(r.before, r.after) {
+			continue
+		}
+		c := r.change()
+		room -= len(c.Before) + len(c.After)
+		if room < 0 {
+			c = model.Change{Kind: c.Kind, Name: c.Name, Partial: true}
+		}
+		group = r.group
+		changes = append(changes, c)
+	}
+	return group, changes
+}
+
+// change keeps only the fields that differ.
+func (r *revision) change() model.Change {
+	c := model.Change{Kind: r.kind, Name: r.name}
+	before := fields{}
+	after := fields{}
+	for _, name := range slices.Concat(slices.Collect(maps.Keys(r.before)), slices.Collect(maps.Keys(r.after))) {
+		was := r.before[name]
+		is := r.after[name]
+		if reflect.DeepEqual(was, is) {
+			continue
+		}
+		wasList, _ := was.([]string)
+		isList, _ := is.([]string)
+		if max(len(wasList), len(isList)) > auditedItems {
+			was, is = differences(wasList, isList)
+			c.Partial = true
+		}
+		before[name] = was
+		after[name] = is
+	}
+	if r.before != nil {
+		c.Before = before.encode()
+	}
+	if r.after != nil {
+		c.After = after.encode()
+	}
+	return c
+}
+
+// differences returns the first items that were removed, and the first that were added. If only the order has changed,
+// it returns both lists from their first difference on.
+func differences(before, after []string) (was, is []string) {
+	was = append([]string{}, state.Without(before, after)...) // an empty list, and not null
+	is = append([]string{}, state.Without(after, before)...)
+	if len(was)+len(is) == 0 {
+		same := 0
+		for same < min(len(before), len(after)) && before[same] == after[same] {
+			same++
+		}
+		was = before[same:]
+		is = after[same:]
+	}
+	return was[:min(len(was), auditedItems)], is[:min(len(is), auditedItems)]
+}
+
+func (f fields) encode() json.RawMessage {
+	text, err := json.Marshal(f)
+	if err != nil {
+		panic(err) // a bug in describe
+	}
+	return text
+}

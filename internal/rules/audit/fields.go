@@ -1,0 +1,174 @@
+package audit
+
+import (
+	"encoding/json"
+	"net/url"
+	"reflect"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// objectKey identifies something that an operator can change.
+type objectKey struct{ kind, group, name string }
+
+// fields are what the audit shows of an object. A command that changes none of them is not audited.
+type fields map[string]any
+
+// hidden is a secret. The audit compares its value, so that it notices a change, and stores only shown.
+type hidden struct{ value, shown string }
+
+// MarshalJSON implements json.Marshaler.
+func (h hidden) MarshalJSON() ([]byte, error) { return json.Marshal(h.shown) }
+
+func hide(secret string) any {
+	if secret == "" {
+		return nil
+	}
+	return hidden{secret, "[redacted]"}
+}
+
+// describe returns no fields for a nil record, and for the service's own bookkeeping.
+func describe(record any) (objectKey, fields) {
+	if reflect.ValueOf(record).IsNil() {
+		return objectKey{}, nil
+	}
+	key, all := allFields(record)
+	for name, value := range all {
+		if isUnset(value) {
+			delete(all, name)
+		}
+	}
+	return key, all
+}
+
+func isUnset(value any) bool {
+	list, isList := value.([]string)
+	return isList && len(list) == 0 || value == nil || value == "" || value == time.Time{}
+}
+
+func allFields(record any) (objectKey, fields) {
+	switch r := record.(type) {
+	case *state.Workload:
+		return objectKey{"workload", r.Group, r.Group}, workloadFields(r)
+	case *state.Member:
+		return objectKey{"member", r.Group, r.Subscription}, fields{"config": r.Config}
+	case *state.Placement:
+		return objectKey{"subscription", r.Group, r.Subscription}, placementFields(r)
+	case *state.Peer:
+		return objectKey{"peer", r.Group, r.ID}, peerFields(r)
+	case *state.Directive:
+		return objectKey{"directive", r.Group, r.ID},
+			fields{"type": r.Type, "reason": r.Reason, "expires_at": r.ExpiresAt}
+	case *state.Claim:
+		return objectKey{"claim", r.Group, r.Subscription},
+			fields{"id": r.ID, "holder": r.Holder, "state": r.State, "fencing_token": r.Token}
+	case *state.Assignment:
+		return objectKey{"assignment", r.Group, r.ID},
+			fields{"target_instance_id": r.Target, "subscriptions": r.Subscriptions, "state": r.State}
+	case *state.Plan:
+		return objectKey{"plan", r.Group, r.ID}, fields{"strategy": r.Strategy, "applied_at": r.AppliedAt}
+	case *state.Election:
+		return objectKey{"election", r.Group, r.Name},
+			fields{"identity": r.Identity, "epoch": r.Epoch, "state": r.State, "ttl_seconds": r.TTL.Seconds()}
+	case *state.Silence:
+		return objectKey{"silence", r.Group, r.ID},
+			fields{"instance_id": r.InstanceID, "subscription": r.Subscription, "reason": r.Reason, "until": r.End()}
+	case *state.Webhook:
+		return objectKey{"webhook", "", r.ID}, webhookFields(r)
+	case *state.Delivery:
+		return objectKey{"delivery", "", r.ID}, deliveryFields(r)
+	case *state.Credential:
+		return objectKey{r.Kind, "", r.Name}, credentialFields(r)
+	}
+	return objectKey{}, nil
+}
+
+func workloadFields(w *state.Workload) fields {
+	return fields{
+		"subscriptions": w.Subscriptions, "place": !w.WatchOnly, "when_cut_off": model.WhenCutOff(w.StopWhenCutOff),
+		"alert_after_seconds": w.AlertAfter.Seconds(), "start_within_seconds": w.StartWithin.Seconds(),
+		"return_within_seconds": w.ReturnWithin.Seconds(), "report_within_seconds": w.ReportWithin.Seconds(),
+	}
+}
+
+func placementFields(x *state.Placement) fields {
+	f := fields{
+		"phase": x.Phase, "owner": x.Owner.ID, "next": x.Next, "pinned_to": x.PinnedTo, "paused": x.Pause != nil,
+		"retry_at": x.NotBefore, "resting": x.Resting, "bad_runs": len(x.BadRuns),
+	}
+	if x.Pause != nil {
+		f["pause_reason"] = x.Pause.Reason
+		f["paused_until"] = x.Pause.Until
+	}
+	return f
+}
+
+func peerFields(p *state.Peer) fields {
+	f := fields{"status": p.Status, "cordoned": p.Cordon != nil}
+	if p.Cordon != nil {
+		f["cordon_reason"] = p.Cordon.Reason
+	}
+	if p.Drain != nil {
+		f["intent"] = p.Drain.Intent
+		f["deadline"] = p.Drain.Deadline
+	}
+	if p.Episode == nil {
+		return f
+	}
+	var open, dismissed []string
+	for _, o := range p.Episode.Orphans {
+		switch {
+		case o.State != model.OrphanResolved:
+			open = append(open, o.Subscription)
+		case o.Resolution == model.ResolvedDismissed && o.Reason != "":
+			dismissed = append(dismissed, o.Subscription+": "+o.Reason)
+		}
+	}
+	f["orphans"] = open
+	f["dismissed"] = dismissed
+	return f
+}
+
+func webhookFields(w *state.Webhook) fields {
+	if w.Deleted {
+		return nil
+	}
+	f := fields{
+		"url": hidden{w.URL, origin(w.URL) + "/[redacted]"}, "format": string(w.Format),
+		"event_types": w.EventTypes, "groups": w.Groups, "description": w.Description, "enabled": w.Enabled,
+		"secret": hide(w.Secret), "routing_key": hide(w.RoutingKey), "old_secret_expires_at": w.OldSecretUntil,
+	}
+	for name, value := range w.Headers {
+		f["headers."+name] = hide(value)
+	}
+	return f
+}
+
+// origin leaves out even the path, because the audit goes into the log.
+func origin(address string) string {
+	u, err := url.Parse(address)
+	if err != nil {
+		return ""
+	}
+	return u.Scheme + "://" + u.Host
+}
+
+func deliveryFields(r *state.Delivery) fields {
+	if !r.Manual && r.AttemptCount == 0 { // a full queue refused one of the command's events
+		return nil
+	}
+	return fields{"webhook_id": r.WebhookID, "status": r.Status(), "next_attempt_at": r.NextAttemptAt}
+}
+
+func credentialFields(c *state.Credential) fields {
+	f := fields{
+		"name": c.Name, "scope": c.Scope, "groups": c.Groups, "instances": c.Instances, "rate_limit": c.RateLimit,
+		"created_at": c.CreatedAt, "expires_at": c.ExpiresAt, "secret": hide(c.Fingerprint),
+	}
+	if c.BindToPod {
+		f["bind_to_pod"] = true
+	}
+	return f
+}

@@ -1,0 +1,16 @@
+// Package elections grants the leases of workers' elections. The monitor keeps their deadlines in memory.
+//
+// These invariants hold after each ledger entry:
+//
+//   - An epoch has one holder.
+//   - An election's epochs only grow, so its record is never deleted.
+//
+// An election's state changes like this:
+//
+//	from         to         when
+//	-----------  ---------  ---------------------------------------------------------------
+//	any other    active     a candidate acquires it, and gets a new epoch
+//	active       (same)     its holder acquires it again, perhaps with another lease
+//	active       released   its holder resigns
+//	active       expired    its lease runs out, or its holder starts anew after a failover
+package elections

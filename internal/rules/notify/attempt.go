@@ -1,0 +1,140 @@
+package notify
+
+import (
+	"slices"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// AttemptResult is the outcome of one attempt to deliver an event.
+type AttemptResult struct {
+	Webhook string
+	// ID identifies the delivery. EventKey identifies its event in the journal, and is needed only for the first
+	// attempt.
+	ID, EventKey string
+	// Due is the time for which this attempt was scheduled. If the delivery's record has another time, an operator has
+	// rescheduled it meanwhile.
+	Due     time.Time
+	Attempt state.Attempt
+	// Success is true for a 2xx response. Gone is true for 410, which disables the webhook.
+	Success, Gone bool
+	// Jitter is a random number in [0, 1). The caller supplies it, because the rules are pure.
+	Jitter float64
+}
+
+// RecordAttempt stores the result of an attempt, and updates its delivery and its webhook. It returns the delivery. It
+// returns nil if the delivery or the webhook has been deleted.
+func (r Rules) RecordAttempt(d *state.Draft, s *AttemptResult) *state.Delivery {
+	w := d.Webhooks.Get(s.Webhook)
+	one := deliveryOf(d, s)
+	if w == nil || one == nil {
+		return nil
+	}
+	superseded := one.AttemptCount > 0 && !one.NextAttemptAt.Equal(s.Due)
+	one.AttemptCount++
+	one.Attempts = append(slices.Clone(one.Attempts), s.Attempt)
+	one.Attempts = one.Attempts[max(0, len(one.Attempts)-maxAttempts):]
+	switch {
+	case s.Success:
+		finish(d, one, "")
+	case superseded: // keep the retry that the operator asked for
+	case s.Gone:
+		one.FailuresInARow++
+		finish(d, one, DeadGone)
+	default:
+		r.scheduleRetry(d, one, s)
+	}
+	d.PutDelivery(one)
+	r.updateEndpoint(d, w, one, s)
+	r.trimLog(d, w.ID)
+	return one
+}
+
+// maxAttempts is how many past attempts a delivery's record lists. Manual retries have no limit, so the list needs one.
+const maxAttempts = 100
+
+// deliveryOf returns a copy of the delivery record for an attempt. If this was the first attempt, it creates the
+// record, and takes the event out of the webhook's queue.
+func deliveryOf(d *state.Draft, s *AttemptResult) *state.Delivery {
+	if old := d.Deliveries.Get(s.ID); old != nil {
+		one := *old
+		return &one
+	}
+	if !slices.Contains(slices.Collect(d.Unsent.WebhooksOf(s.EventKey)), s.Webhook) {
+		return nil
+	}
+	d.RemoveUnsent(s.EventKey, s.Webhook)
+	return FirstDelivery(&d.State, s.Webhook, s.EventKey)
+}
+
+// jitterShare is the largest fraction that is randomly added to a wait. It spreads retries out, and never shortens a
+// wait.
+const jitterShare = 0.1
+
+// scheduleRetry sets the time of a delivery's next attempt, or gives the delivery up. A Retry-After header can only
+// lengthen the wait.
+func (r Rules) scheduleRetry(d *state.Draft, one *state.Delivery, s *AttemptResult) {
+	one.FailuresInARow++
+	one.Manual = false
+	if one.Test || one.FailuresInARow > len(r.Schedule) {
+		finish(d, one, DeadExhausted)
+		return
+	}
+	wait := max(r.Schedule[one.FailuresInARow-1], s.Attempt.RetryAfter)
+	one.NextAttemptAt = d.Now.Add(wait + time.Duration(s.Jitter*jitterShare*float64(wait))).UTC()
+}
+
+// updateEndpoint tracks how long a webhook has been failing, and disables it if that is too long. A failed test
+// delivery does not count.
+func (r Rules) updateEndpoint(d *state.Draft, old *state.Webhook, one *state.Delivery, s *AttemptResult) {
+	w := *old
+	now := d.Now.UTC()
+	switch {
+	case !w.Enabled, one.Test && !s.Gone:
+		return
+	case s.Gone:
+		disable(d, &w, "the receiver answered 410 Gone")
+		return
+	case s.Success && w.FailingSince.IsZero():
+		return
+	case s.Success:
+		w.FailingSince = time.Time{}
+		w.LastFailureAt = time.Time{}
+	case w.FailingSince.IsZero() || now.Sub(w.LastFailureAt) > r.maxFailureGap():
+		w.FailingSince = now
+		w.LastFailureAt = now
+	case !now.Before(w.FailingSince.Add(r.DisableAfter)):
+		w.LastFailureAt = now
+		disable(d, &w, "no attempt has succeeded since "+w.FailingSince.Format(time.RFC3339))
+		return
+	case now.Sub(w.LastFailureAt) >= time.Hour:
+		w.LastFailureAt = now
+	default:
+		return
+	}
+	d.PutWebhook(&w)
+}
+
+// maxFailureGap returns how far apart two failures may be, and still count as the same outage. It is twice the longest
+// retry wait, or two days if that is longer.
+func (s *Settings) maxFailureGap() time.Duration {
+	longest := 24 * time.Hour
+	for _, wait := range s.Schedule {
+		longest = max(longest, wait)
+	}
+	return 2 * longest
+}
+
+// disable turns a webhook off, and emits webhook.disabled with the reason.
+func disable(d *state.Draft, w *state.Webhook, reason string) {
+	w.Enabled = false
+	w.DisabledReason = reason
+	w.DisabledAt = d.Now.UTC()
+	w.UpdatedAt = d.Now.UTC()
+	d.PutWebhook(w)
+	d.Emit(model.EventWebhookDisabled, model.EventData{
+		WebhookID: w.ID, URL: PublicURL(w), Reason: reason,
+	})
+}

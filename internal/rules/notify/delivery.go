@@ -1,0 +1,195 @@
+package notify
+
+import (
+	"crypto/sha256"
+	"encoding/base32"
+	"encoding/json"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// Settings control the retries and the queues of webhooks.
+type Settings struct {
+	// Schedule lists the waits between attempts. If the attempt after the last wait fails, the delivery is given up.
+	Schedule []time.Duration
+	// DisableAfter is how long an endpoint may fail before it is disabled.
+	DisableAfter time.Duration
+	// Queue limits the pending deliveries of one webhook. Log limits how many of its finished deliveries are kept.
+	Queue, Log int
+}
+
+// Rules has the rules that depend on settings.
+type Rules struct{ *Settings }
+
+// The reasons why a delivery is given up.
+const (
+	DeadExhausted = "attempts_exhausted"
+	DeadQueueFull = "queue_full"
+	DeadGone      = "gone"
+)
+
+// Recipients returns the ids of the webhooks that must receive an event. It applies their filters and the active
+// silences. A webhook with a full queue is left out. If the ledger entry has room, that refusal is recorded as a dead
+// delivery.
+func (r Rules) Recipients(d *state.Draft, e *model.Event, text json.RawMessage, eventKey string) (to []string) {
+	for id, w := range d.Webhooks.All() {
+		if wants(w, e) {
+			to = append(to, id)
+		}
+	}
+	if len(to) == 0 {
+		return nil
+	}
+	if s := matchingSilence(d, e); s != nil {
+		wanted := len(to)
+		// A silence must not keep an alert open that was triggered before it.
+		to = slices.DeleteFunc(to, func(id string) bool {
+			return d.Webhooks.Get(id).Format != state.FormatPagerDuty || raisesAlarm(e.Type)
+		})
+		withhold(d, s, e, text, eventKey, wanted-len(to))
+	}
+	return slices.DeleteFunc(to, func(id string) bool {
+		full := CountPending(&d.State, id) >= r.Queue ||
+			d.Deliveries.Bytes(id, state.DeliveryPending) >= byteBudget(r.Queue)
+		if full && !d.Full() {
+			dead := NewDelivery(d.Now, id, e, text, eventKey)
+			finish(d, dead, DeadQueueFull)
+			d.Refused++
+			d.PutDelivery(dead)
+			r.trimLog(d, id)
+		}
+		return full
+	})
+}
+
+// CountPending counts a webhook's events that still need a first attempt or a retry.
+func CountPending(s *state.State, webhook string) int {
+	return s.Unsent.Count(webhook) + s.Deliveries.Count(webhook, state.DeliveryPending)
+}
+
+// wants reports whether a webhook subscribes to an event. An event without a group passes any group filter.
+func wants(w *state.Webhook, e *model.Event) bool {
+	if w.Deleted || len(w.Groups) > 0 && e.Data.Group != "" && !slices.Contains(w.Groups, e.Data.Group) {
+		return false
+	}
+	kind := e.Type
+	if w.Format == state.FormatPagerDuty { // it gets only alarms, each with its end
+		alarm := AlarmOf(kind)
+		if alarm == nil {
+			return false
+		}
+		kind = alarm.Raised
+	}
+	resolves := kind != e.Type // that waits until the webhook is enabled, or its alert would stay open
+	if !w.Enabled && !resolves {
+		return false
+	}
+	return slices.ContainsFunc(w.EventTypes, func(pattern string) bool { return model.MatchEventType(pattern, kind) })
+}
+
+// DeliveryID returns the id of an event's delivery to a webhook. It is the same for every attempt and every leader, so
+// receivers can drop duplicates.
+func DeliveryID(event, webhook string) string {
+	sum := sha256.Sum256([]byte(event + "\x00" + webhook))
+	return "msg_" + strings.ToLower(base32.HexEncoding.WithPadding(base32.NoPadding).EncodeToString(sum[:16]))
+}
+
+// NewDelivery returns a delivery of an event to a webhook, whose first attempt is due now.
+func NewDelivery(
+	now time.Time, webhook string, e *model.Event, text json.RawMessage, eventKey string,
+) *state.Delivery {
+	return &state.Delivery{
+		ID: DeliveryID(e.ID, webhook), WebhookID: webhook, At: eventKey, EventID: e.ID, EventType: e.Type,
+		EventTimestamp: e.Timestamp, CreatedAt: e.Timestamp, NextAttemptAt: now.UTC(), Event: text,
+	}
+}
+
+func finish(d *state.Draft, r *state.Delivery, dead string) {
+	r.Dead = dead
+	r.FinishedAt = d.Now.UTC()
+	r.NextAttemptAt = time.Time{}
+	r.Manual = false
+}
+
+// trimLog deletes a webhook's oldest finished deliveries beyond the limit, until the ledger entry is full.
+func (r Rules) trimLog(d *state.Draft, id string) {
+	log := &d.Deliveries
+	for !d.Full() && (log.Count(id, state.DeliveryDelivered)+log.Count(id, state.DeliveryDead) > r.Log ||
+		log.Bytes(id, state.DeliveryDelivered)+log.Bytes(id, state.DeliveryDead) > byteBudget(r.Log)) {
+		d.ForgetDelivery(log.Oldest(id, state.DeliveryDelivered, state.DeliveryDead).ID)
+	}
+}
+
+// FirstDelivery builds the delivery for an event's first attempt to a webhook.
+func FirstDelivery(s *state.State, webhook, eventKey string) *state.Delivery {
+	emitted := s.Event(eventKey)
+	e := model.Event{ID: emitted.ID, Type: emitted.Type, Timestamp: emitted.Timestamp}
+	return NewDelivery(e.Timestamp, webhook, &e, emitted.JSON, eventKey)
+}
+
+// PublicURL returns a webhook's URL without credentials and query, so that it is safe in events and logs. With a
+// format, the path is a secret too.
+func PublicURL(w *state.Webhook) string {
+	u, err := url.Parse(w.URL)
+	if err != nil {
+		return "[redacted]"
+	}
+	if w.Format != "" {
+		return u.Scheme + "://" + u.Host + "/[redacted]"
+	}
+	return (&url.URL{Scheme: u.Scheme, Host: u.Host, Path: u.Path, RawPath: u.RawPath}).String()
+}
+
+// ForgetWebhooks removes the unsent events and the deliveries of each deleted webhook, and then its record.
+func ForgetWebhooks(d *state.Draft) {
+	for _, id := range slices.Collect(d.Webhooks.Deleted()) {
+		firstUnsent := func() string {
+			for eventKey := range d.Unsent.ForWebhook(id) {
+				return eventKey
+			}
+			return ""
+		}
+		for eventKey := range state.Consume(d, firstUnsent) {
+			d.RemoveUnsent(eventKey, id)
+		}
+		oldest := func() *state.Delivery {
+			return d.Deliveries.Oldest(id, state.DeliveryPending, state.DeliveryDelivered, state.DeliveryDead)
+		}
+		for one := range state.Consume(d, oldest) {
+			d.ForgetDelivery(one.ID)
+		}
+		if d.Full() {
+			return
+		}
+		d.ForgetWebhook(id)
+	}
+}
+
+// ForgetEvents deletes the oldest events until the journal is within its limit. An event that a webhook still waits for
+// is first copied into a delivery.
+func ForgetEvents(d *state.Draft, most int) {
+	for number := range state.Consume(d, d.Events.Oldest) {
+		if d.Events.Count() <= most && d.Events.Bytes() <= byteBudget(most) {
+			return
+		}
+		for eventKey := range d.Unsent.OfEntry(number) {
+			for webhook := range d.Unsent.WebhooksOf(eventKey) {
+				d.RemoveUnsent(eventKey, webhook)
+				d.PutDelivery(FirstDelivery(&d.State, webhook, eventKey))
+				if d.Full() {
+					return
+				}
+			}
+		}
+		d.ForgetOldestEvents()
+	}
+}
+
+// byteBudget converts a limit on the number of events into a limit in bytes. One event can name a thousand
+// subscriptions, so a count alone does not bound memory.
+func byteBudget(events int) int { return max(events*4<<10, 4<<20) }

@@ -1,0 +1,22 @@
+// Package notify decides which webhooks get an event, and when a delivery is retried. It also applies silences, and
+// knows which alarms are open. The package webhook sends the requests.
+//
+// These invariants hold after each ledger entry:
+//
+//   - A delivery has the same id in every attempt, under every leader.
+//   - An event stays stored while a webhook waits for it.
+//   - If a silence ends while its trouble lasts, the suppressed alarm is sent.
+//   - A webhook's queue and its log have limits, in deliveries and in bytes.
+//
+// A delivery's status changes like this:
+//
+//	from      to          when
+//	--------  ----------  -----------------------------------------------------------------
+//	(none)    pending     an event passes the webhook's filters, and no silence matches it
+//	(none)    pending     a silence ends, and the trouble of a suppressed event lasts
+//	(none)    dead        the webhook's queue is full
+//	pending   (same)      an attempt fails, and the schedule has another wait
+//	pending   delivered   the receiver answers with 2xx
+//	pending   dead        the receiver answers with 410, or the last attempt fails
+//	any       pending     an operator retries it
+package notify

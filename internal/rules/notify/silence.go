@@ -1,0 +1,175 @@
+package notify
+
+import (
+	"encoding/json"
+	"slices"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/glob"
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// matchingSilence returns the first active silence that matches an event, or nil.
+func matchingSilence(d *state.Draft, e *model.Event) *state.Silence {
+	for _, s := range d.Silences.All() {
+		if d.Now.Before(s.End()) && silenceMatches(s, e) {
+			return s
+		}
+	}
+	return nil
+}
+
+// silenceMatches reports whether an event passes all of a silence's filters. An event without a group, such as
+// leader.changed, never does.
+func silenceMatches(s *state.Silence, e *model.Event) bool {
+	if e.Data.Group == "" || s.Group != "" && s.Group != e.Data.Group ||
+		s.InstanceID != "" && !glob.MatchPlain(s.InstanceID, e.Data.InstanceID) {
+		return false
+	}
+	about := e.Data.About()
+	if len(about) == 0 {
+		about = []string{""}
+	}
+	return s.Subscription == "" ||
+		!slices.ContainsFunc(about, func(name string) bool { return !glob.MatchPlain(s.Subscription, name) })
+}
+
+// withhold counts an event that a silence has suppressed. It also stores alarms and orphan.detected events, so that
+// they can be sent when the silence ends.
+func withhold(
+	d *state.Draft, s *state.Silence, e *model.Event, text json.RawMessage, eventKey string, endpoints int,
+) {
+	counted := *s
+	counted.Silenced += endpoints
+	d.Silenced += endpoints
+	d.PutSilence(&counted)
+	if e.Type != model.EventOrphanDetected && !raisesAlarm(e.Type) {
+		return
+	}
+	w := &state.Withheld{Silence: s.ID, At: eventKey, Event: text, Parsed: *e}
+	for _, earlier := range d.Withheld.AboutPeer(w.Peer()) {
+		if obsolete(d, &earlier.Parsed, e) {
+			d.ForgetWithheld(earlier)
+			break
+		}
+	}
+	d.PutWithheld(w)
+}
+
+// obsolete reports whether a suppressed event can be dropped when a newer one is stored. So their number stays bounded.
+func obsolete(d *state.Draft, earlier, newer *model.Event) bool {
+	if earlier.Type == model.EventOrphanDetected { // every claim that expires repeats the event
+		return slices.Equal(earlier.Data.OrphanIDs, newer.Data.OrphanIDs)
+	}
+	// An alarm of this ledger entry may be emitted before its record is written.
+	return earlier.Timestamp.Before(newer.Timestamp) && len(StillAlarmed(&d.State, earlier)) == 0
+}
+
+// troubleLasts reports whether the trouble of a suppressed event is still there.
+func troubleLasts(d *state.Draft, e *model.Event, isOpen func(orphan string) bool) bool {
+	return slices.ContainsFunc(e.Data.OrphanIDs, isOpen) || len(StillAlarmed(&d.State, e)) > 0
+}
+
+// ForgetWithheld deletes a peer's suppressed events whose trouble is over.
+func ForgetWithheld(d *state.Draft, name string) {
+	withheld := d.Withheld.AboutPeer(name)
+	if len(withheld) == 0 {
+		return
+	}
+	open := isOpen(d, name)
+	for _, w := range withheld {
+		if d.Full() {
+			d.MarkPeer(name, nil) // continue in the next entry
+			return
+		}
+		if !troubleLasts(d, &w.Parsed, open) {
+			d.ForgetWithheld(w)
+		}
+	}
+}
+
+// silenceRetention is how long an ended silence is kept.
+const silenceRetention = 24 * time.Hour
+
+// EndSilences sends the suppressed events of the silences that have ended. It skips events whose trouble has ended
+// meanwhile. It also deletes old silences.
+func EndSilences(d *state.Draft) {
+	for s := range state.WhileRoom(d, d.Silences.Ended(d.Now)) {
+		for w := range state.Consume(d, func() *state.Withheld { return d.Withheld.First(s.ID) }) {
+			sendWithheld(d, w)
+		}
+		if d.Full() {
+			return
+		}
+		over := *d.Silences.Get(s.ID)
+		over.Over = true
+		d.PutSilence(&over)
+		if over.EndedAt.IsZero() {
+			d.ExpiredSilences = append(d.ExpiredSilences, &over)
+		}
+	}
+	for s := range state.WhileRoom(d, d.Silences.OverBefore(d.Now.Add(-silenceRetention))) {
+		d.ForgetSilence(s.ID)
+	}
+}
+
+// sendWithheld creates a delivery of one suppressed event for each webhook. If the ledger entry fills up, it records
+// which webhooks are left, and the next entry continues.
+func sendWithheld(d *state.Draft, w *state.Withheld) {
+	d.ForgetWithheld(w)
+	e := w.Parsed
+	to := w.PendingWebhooks
+	rest := *w
+	if len(to) == 0 {
+		if !troubleLasts(d, &e, isOpen(d, w.Peer())) {
+			return
+		}
+		if s := matchingSilence(d, &e); s != nil { // another silence still matches
+			rest.Silence = s.ID
+			d.PutWithheld(&rest)
+			return
+		}
+		for id, asks := range d.Webhooks.All() {
+			if wants(asks, &e) {
+				to = append(to, id)
+			}
+		}
+	}
+	text := withoutEnded(d, w)
+	for i, id := range to {
+		d.PutDelivery(NewDelivery(d.Now, id, &e, text, w.At))
+		if d.Full() && i+1 < len(to) {
+			rest.PendingWebhooks = to[i+1:]
+			d.PutWithheld(&rest)
+			return
+		}
+	}
+}
+
+// withoutEnded returns a suppressed event without the subscriptions whose alarm has ended. The silence has dropped the
+// events that said so.
+func withoutEnded(d *state.Draft, w *state.Withheld) json.RawMessage {
+	e := w.Parsed
+	open := StillAlarmed(&d.State, &e)
+	if len(open) == 0 || len(open) >= len(e.Data.Subscriptions) {
+		return w.Event
+	}
+	e.Data.Subscriptions = open
+	text, err := json.Marshal(e)
+	if err != nil {
+		panic(err) // Emit has encoded it before
+	}
+	return text
+}
+
+// isOpen returns a function that reports whether an id belongs to one of a peer's unresolved orphans.
+func isOpen(d *state.Draft, name string) func(id string) bool {
+	open := map[string]bool{}
+	if p := d.Peers.Get(name); p != nil {
+		for o := range p.Episode.Open() {
+			open[o.ID] = true
+		}
+	}
+	return func(id string) bool { return open[id] }
+}

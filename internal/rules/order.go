@@ -1,0 +1,89 @@
+package rules
+
+import (
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/notify"
+	"github.com/coordsvc/coordsvc/internal/rules/peers"
+	"github.com/coordsvc/coordsvc/internal/rules/placement"
+	"github.com/coordsvc/coordsvc/internal/rules/takeover"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// ChangesNothing reports whether a heartbeat needs no write. The coordinator then answers it from memory.
+func (r *Rules) ChangesNothing(s *state.State, now time.Time, p *state.Peer, hb *model.Heartbeat) bool {
+	return peers.Unchanged(p, hb) && r.Placement().OfferUnchanged(s, now, p, hb)
+}
+
+// Heartbeat applies a heartbeat. Pass alive = true if the peer's heartbeat timeout has not expired. It returns ErrLimit
+// if there is no room for a new peer, or for its can_serve list. The other subjects follow in Reconcile.
+func (r *Rules) Heartbeat(d *state.Draft, hb *model.Heartbeat, alive bool, seen model.Seen) (model.Outcome, error) {
+	offer, err := placement.NewOffer(d, hb)
+	if err != nil {
+		return "", err
+	}
+	r.Placement().DetectRestore(d, hb)
+	outcome, err := r.Peers().ApplyHeartbeat(d, hb, alive, seen)
+	placement.StoreOffer(d, hb, offer)
+	return outcome, err
+}
+
+// Reconcile updates the records that earlier changes marked as dirty, and those whose deadlines have passed. It stops
+// when the ledger entry is full, and continues in the next entry.
+func (r *Rules) Reconcile(d *state.Draft) {
+	peers.ForgetRestoredPeers(d)
+	r.Peers().ShortenEndlessDrains(d)
+	r.Peers().ExpireDrains(d)
+	for _, step := range []func(*state.Draft){
+		// The consequences of changes.
+		r.reconcilePeers,
+		peers.ReconcileOrphans,
+		takeover.ReconcileClaims,
+		r.Takeover().ExpireClaims,
+		r.Placement().Place,
+		placement.ForgetRuns,
+		// Deadlines.
+		peers.OpenDrops,
+		takeover.ExpireAssignments,
+		peers.ExpireDirectives,
+		peers.AnnounceConflicts,
+		peers.EndMassStaleness,
+		peers.OpenDelayed,
+		peers.EndFlapping,
+		r.Takeover().AssignPlanned,
+		// Retention.
+		r.Peers().ForgetDeparted,
+		takeover.ForgetEnded,
+		peers.ForgetEpisodes,
+		peers.ForgetTransient,
+		takeover.ForgetPlans,
+		placement.ForgetRollouts,
+		notify.EndSilences,
+		notify.ForgetWebhooks,
+	} {
+		if !d.Full() {
+			step(d)
+		}
+	}
+}
+
+// reconcilePeers updates the assignments, directives and conflicts of changed peers.
+func (r *Rules) reconcilePeers(d *state.Draft) {
+	for m := range d.DirtyPeers() {
+		p := d.Peers.Get(m.Name)
+		if p != nil {
+			takeover.CompleteAssignments(d, p)
+		}
+		takeover.ExpirePlanned(d, m.Name, p)
+		notify.ForgetWithheld(d, m.Name)
+		peers.EndAnsweredDirectives(d, m.Name, p)
+		peers.EndLeftStalls(d, m.Name, p)
+		if p == nil || !p.Gone() || d.Conflicts.Len() > 0 { // a peer that is gone can only end a conflict
+			r.Peers().UpdateConflicts(d, state.GroupOf(m.Name), m.Changed)
+		}
+		if d.Full() {
+			return
+		}
+	}
+}

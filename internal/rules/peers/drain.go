@@ -1,0 +1,179 @@
+package peers
+
+import (
+	"reflect"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// ShortenEndlessDrains repairs records from an old release, which accepted any deadline. It shortens only drains that
+// end more than a year from now.
+func (r Rules) ShortenEndlessDrains(d *state.Draft) {
+	beyondAnySetting := d.Now.Add(model.MaxDrainSetting + 24*time.Hour)
+	for old := range state.WhileRoom(d, d.Peers.DrainingBeyond(beyondAnySetting)) {
+		p := *old
+		p.Drain = new(*old.Drain)
+		p.Drain.Deadline = r.latestDeadline(d)
+		reviseEpisode(d, &p, nil)
+	}
+}
+
+// CancelDrain ends a drain that has not reached its deadline, and makes the peer healthy again.
+func (r Rules) CancelDrain(d *state.Draft, name string) error {
+	old := r.CurrentPeer(d, name)
+	switch {
+	case old == nil:
+		return model.NotFound("peer", strings.Join(state.Parts(name), "/"))
+	case old.Status == model.StatusTerminated:
+		return model.ErrPeerTerminated
+	case old.Status != model.StatusDraining:
+		return model.ErrNotDraining
+	}
+	p := *old
+	p.UndoneDrain = p.Drain
+	p.Drain = nil
+	r.makeHealthy(d, &p, model.EventPeerRecovered)
+	return nil
+}
+
+// CurrentPeer returns a peer's record. If its drain deadline has just passed, it first terminates the peer, so that no
+// rule sees an expired drain.
+func (r Rules) CurrentPeer(d *state.Draft, name string) *state.Peer {
+	if p := d.Peers.Get(name); p == nil || p.Status != model.StatusDraining {
+		return p
+	}
+	r.endDrain(d, name)
+	return d.Peers.Get(name)
+}
+
+// ExpireDrains terminates the draining peers whose deadline has passed.
+func (r Rules) ExpireDrains(d *state.Draft) {
+	for p := range state.WhileRoom(d, d.Peers.DrainExpired(d.Now)) {
+		r.endDrain(d, p.Name())
+	}
+}
+
+// endDrain terminates a draining peer if its deadline has passed, or if it has reported that no work is left.
+func (r Rules) endDrain(d *state.Draft, name string) {
+	old := d.Peers.Get(name)
+	if old.Status != model.StatusDraining || old.Drain.FinishedAt.IsZero() && d.Now.Before(old.Drain.Deadline) {
+		return
+	}
+	p := *old
+	p.WorkFinished = !p.Drain.FinishedAt.IsZero()
+	r.markDeparted(d, &p, model.StatusTerminated, model.EventPeerTerminated)
+}
+
+func busy(hb *model.Heartbeat) bool { return finishing(hb) || len(hb.Subscriptions) > 0 }
+
+func finishing(hb *model.Heartbeat) bool { return hb.InFlightCount > 0 || len(hb.Pending) > 0 }
+
+// idle reports whether a heartbeat says that no work is left. An absent in_flight_count or subscriptions field does not
+// count as zero.
+func idle(hb *model.Heartbeat) bool { return hb.HasInFlight && hb.HasSubscriptions && !busy(hb) }
+
+// inTransit is how long a process's heartbeats may still arrive after it has reported that it finished. A heartbeat
+// with work that arrives later is probably from a new process.
+const inTransit = time.Second
+
+// heartbeatInDrain applies a heartbeat from a draining or terminated peer. The caller has checked that the heartbeat
+// does not make the peer healthy again.
+func (r Rules) heartbeatInDrain(d *state.Draft, old, p *state.Peer, hb *model.Heartbeat, seen *model.Seen) {
+	over := p.Status == model.StatusTerminated
+	if seen.Newest && idle(hb) && (over || seen.Worked) && p.Drain.FinishedAt.IsZero() {
+		drain := *p.Drain
+		drain.FinishedAt = d.Now.UTC()
+		p.Drain = &drain
+	}
+	if over && seen.Newest {
+		done := p.Drain.FinishedAt
+		p.WorkFinished = !done.IsZero() && (!busy(hb) || p.Drain.Final && d.Now.Sub(done) < inTransit)
+		p.Overdue = done.IsZero() && (finishing(hb) || !hb.HasInFlight && len(hb.Subscriptions) > 0)
+	}
+	if begun := begunInDrain(old, p); len(begun) > 0 {
+		reviseEpisode(d, p, begun)
+	} else {
+		putChanged(d, old, p)
+	}
+	r.endDrain(d, p.Name())
+}
+
+// begunInDrain returns the subscriptions that a draining peer reports for the first time. The peer may have started
+// them just as its shutdown began. Their next owners must wait until this peer has stopped them.
+func begunInDrain(old, p *state.Peer) []string {
+	if !p.Drain.FinishedAt.IsZero() {
+		return nil
+	}
+	// Compute how many more orphans fit into the peer's record.
+	room := roomIn(&state.Peer{Drops: p.Drops, Episode: p.Episode})
+	return slices.DeleteFunc(state.Without(p.Reported, old.Reported, p.Serves),
+		func(sub string) bool { return !room.take(sub) })
+}
+
+// putChanged writes a peer's record unless only LastSeen has changed.
+func putChanged(d *state.Draft, old, p *state.Peer) {
+	before := *old
+	before.LastSeen = p.LastSeen
+	if !reflect.DeepEqual(&before, p) {
+		d.PutPeer(p)
+	}
+}
+
+// isAnother reports whether a heartbeat comes from a different process than the one that announced the shutdown.
+func isAnother(drain *state.Drain, hb *model.Heartbeat) bool {
+	return hb.Incarnation != "" && hb.Incarnation != drain.Incarnation
+}
+
+// shouldRejoin reports whether a heartbeat makes a draining or terminated peer healthy again. It does if the heartbeat
+// has a new incarnation. It also does if the peer is still active well after its drain ended, because a restarted
+// process can reuse its incarnation.
+func (r Rules) shouldRejoin(d *state.Draft, p *state.Peer, hb *model.Heartbeat, seen *model.Seen) bool {
+	if isAnother(p.Drain, hb) {
+		return true
+	}
+	if p.Status != model.StatusTerminated {
+		return false
+	}
+	third := r.Timeout(p.Group) / 3
+	// An idle peer becomes healthy again if it is still sending heartbeats well after its drain ended. A standby worker
+	// is always idle, so the rules cannot wait for it to report work.
+	if !busy(hb) {
+		outlivedFinish := p.Drain.Final && d.Now.Sub(p.Drain.FinishedAt) >= r.Timeout(p.Group)
+		outlivedNotice := p.Drain.Unconfirmed && len(p.Serves) == 0 && d.Now.Sub(p.Drain.Deadline) >= third
+		return outlivedFinish || outlivedNotice
+	}
+	// The old process's last heartbeats may still be in transit.
+	if done := p.Drain.FinishedAt; !done.IsZero() {
+		return d.Now.Sub(done) >= third
+	}
+	if p.Drain.Unconfirmed && len(hb.Subscriptions) > 0 && len(hb.Pending) == 0 {
+		return d.Now.Sub(p.Since) >= third
+	}
+	if finishing(hb) || seen.IdleSince.IsZero() {
+		return false
+	}
+	return d.Now.Sub(seen.IdleSince) >= third && (seen.BusyAt.IsZero() || d.Now.Sub(seen.BusyAt) >= third)
+}
+
+// emitStatus emits the event for a change of a peer's status. p already has the new status.
+func emitStatus(d *state.Draft, t model.EventType, p *state.Peer, from model.Status) {
+	if p.Transient {
+		return
+	}
+	data := model.EventData{
+		Group: p.Group, InstanceID: p.ID, Status: p.Status, PreviousStatus: from, Incarnation: p.Incarnation,
+		Subscriptions: p.Serves, LastSeen: model.OptionalTime(p.LastSeen),
+	}
+	if n := p.Drain; n != nil {
+		inFlight := n.InFlightCount
+		data.Intent = n.Intent
+		data.Deadline = model.OptionalTime(n.Deadline)
+		data.InFlightCount = &inFlight
+		data.Metadata = n.Metadata
+	}
+	d.Emit(t, data)
+}

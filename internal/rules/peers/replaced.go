@@ -1,0 +1,93 @@
+package peers
+
+import (
+	"slices"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// A new process may take the instance id of one that is still running, as in a reload. If the old process is still
+// connected, the rules wait for it to stop its subscriptions before they grant them again. The service sends the old
+// process an empty subscription list, which makes it stop them. This table shows the states of the old process.
+//
+//	from       to         when
+//	---------  ---------  ------------------------------------------------------------------
+//	(none)     notified   a new process takes the id of a connected owner
+//	(none)     stopping   a replaced owner that counts as cut off sends a heartbeat (when_cut_off: stop)
+//	notified   stopping   the old process sends a heartbeat
+//	any        stopped    the old process has seen its empty list and runs nothing, or has finished
+//
+// If the old process sends no heartbeat before its Deadline, the rules treat it as crashed.
+
+// answerWithin is how long a replaced process has for its first heartbeat. A connected one needs milliseconds.
+const answerWithin = 3 * time.Second
+
+// awaitReplaced makes the subscriptions of a replaced process wait for it, unless they already do. p is a copy of the
+// new process's record.
+func awaitReplaced(d *state.Draft, p *state.Peer, incarnation string) {
+	if p.FindReplaced(incarnation) != nil {
+		return
+	}
+	owns := map[string]bool{}
+	for _, x := range d.Placements.OwnedBy(p.Group, p.ID) {
+		owns[x.Owner.Incarnation] = true
+	}
+	all := append(slices.Clone(p.Replaced), state.Replaced{
+		Incarnation: incarnation, Revision: d.Number, Deadline: d.Now.Add(answerWithin).UTC(),
+	})
+	all = slices.DeleteFunc(all,
+		func(r state.Replaced) bool { return !owns[r.Incarnation] || d.Now.After(ReplacedDeadline(d, &r)) })
+	p.Replaced = all[:min(len(all), maxEarlier)] // keeps those that have been awaited longest
+}
+
+// ReplacedDeadline returns when a replaced process counts as crashed. After an outage of the service, that is no
+// earlier than QuietUntil, because the process could not deliver heartbeats.
+func ReplacedDeadline(d *state.Draft, r *state.Replaced) time.Time {
+	return model.Later(r.Deadline, d.QuietUntil)
+}
+
+// NoteReplacedBreak records that the connection of a replaced process broke. It has the disconnect timeout to return.
+func (r Rules) NoteReplacedBreak(d *state.Draft, who model.PeerKey, incarnation string) {
+	within := r.DisconnectTimeout(who.Group)
+	if within > 0 && !d.Workloads.Of(who.Group).StopWhenCutOff {
+		editReplaced(d, d.Peers.Get(state.PeerName(who)), incarnation, func(replaced *state.Replaced) {
+			replaced.Deadline = model.Earlier(replaced.Deadline, d.Now.Add(within)).UTC()
+		})
+	}
+}
+
+// noteReplacedHeartbeat records whether a replaced process has stopped its subscriptions, and extends its deadline.
+func (r Rules) noteReplacedHeartbeat(d *state.Draft, hb *model.Heartbeat) {
+	p := *d.Peers.Get(state.PeerName(hb.Key()))
+	// Its heartbeats get answers, so it is not cut off, and may need longer than StoppedBy.
+	if d.Workloads.Of(hb.Group).StopWhenCutOff {
+		awaitReplaced(d, &p, hb.Incarnation)
+	}
+	editReplaced(d, &p, hb.Incarnation, func(replaced *state.Replaced) {
+		informed := uint64(hb.Follows) >= replaced.Revision
+		replaced.Stopping = true
+		replaced.Stopped = informed && len(hb.Subscriptions)+len(hb.Pending) == 0
+		replaced.Deadline = d.Now.Add(r.Timeout(hb.Group)).UTC()
+	})
+}
+
+// noteReplacedShutdown records that a replaced process has finished its drain.
+func noteReplacedShutdown(d *state.Draft, n *model.Shutdown) {
+	if n.Finished {
+		p := d.Peers.Get(state.Name(n.Group, n.InstanceID))
+		editReplaced(d, p, n.Incarnation, func(replaced *state.Replaced) { replaced.Stopped = true })
+	}
+}
+
+// editReplaced changes the record of a replaced process, if the rules still wait for that process.
+func editReplaced(d *state.Draft, old *state.Peer, incarnation string, change func(*state.Replaced)) {
+	if replaced := old.FindReplaced(incarnation); replaced == nil || replaced.Stopped {
+		return
+	}
+	p := *old
+	p.Replaced = slices.Clone(old.Replaced)
+	change(p.FindReplaced(incarnation))
+	d.PutPeer(&p)
+}

@@ -1,0 +1,40 @@
+package peers
+
+import (
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// ForgetRestoredPeers deletes the records of running peers that no heartbeat of this term has confirmed.
+func ForgetRestoredPeers(d *state.Draft) {
+	for name := range d.RestoredPeers() {
+		old := d.Peers.Get(name)
+		if old == nil || old.Gone() && !old.Leaving() || !old.LastSeen.Before(d.Terms.BeganAt()) {
+			continue
+		}
+		endAlarmsOf(d, old)
+		if old.Cordon == nil {
+			d.ForgetPeer(name)
+		} else {
+			d.PutPeer(onlyCordon(old, d.Now.UTC()))
+		}
+		if d.Full() {
+			return
+		}
+	}
+}
+
+// onlyCordon returns the record of a worker that has ended without work. Any process under its id joins again.
+func onlyCordon(p *state.Peer, now time.Time) *state.Peer {
+	return &state.Peer{
+		Group: p.Group, ID: p.ID, FirstSeen: p.FirstSeen, LastSeen: p.LastSeen, Labels: p.Labels, Worker: p.Worker,
+		Cordon: p.Cordon, Drains: p.Drains, EpisodeCount: p.EpisodeCount,
+		Status: model.StatusTerminated, Since: now, WorkFinished: true,
+		Drain: &state.Drain{
+			Intent: model.IntentGraceful, InitiatedAt: now, ExpectedCompletionAt: now, Deadline: now, ReceivedAt: now,
+			FinishedAt: now,
+		},
+	}
+}

@@ -1,0 +1,125 @@
+package placement
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/takeover"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// updateAlarm emits subscription.unserved once the subscription has been down for alert_after, or later if it is
+// starting: see alarmAt. It emits subscription.served when the subscription runs again, or is paused or retired. A
+// failing subscription counts as down until a run proves healthy. So a crash loop raises one alarm, not one for each
+// crash.
+func (o *ownership) updateAlarm(events *batch) {
+	served := o.Phase == model.PhaseServing && !o.Failing()
+	starting := o.Phase == model.PhaseStarting
+	if !o.Owned() {
+		for _, p := range runnersOf(&o.d.State, o.Placement) {
+			served = served || p.Gone() || slices.Contains(p.Serves, o.Subscription)
+			starting = true
+		}
+	}
+	switch {
+	case o.Pause != nil:
+		o.endAlarm(events, "paused")
+	case o.removed():
+		o.endAlarm(events, "retired")
+	case served || o.Retired:
+		o.endAlarm(events, "served")
+	case !o.Unserved:
+		o.DownSince = cmp.Or(o.DownSince, o.d.Now.UTC())
+		due := model.Later(o.alarmAt(starting), o.d.QuietUntil)
+		if !o.waitsUntil(due, "The alarm subscription.unserved is raised, unless it is served.") {
+			o.Unserved = true
+			events.add(o.Placement, model.EventSubscriptionUnserved, Obstacle(&o.d.State, o.Placement))
+		}
+	}
+}
+
+// alarmAt returns when a subscription that is down raises its alarm.
+func (o *ownership) alarmAt(starting bool) time.Time {
+	soonest := o.DownSince.Add(o.workload.AlertAfter)
+	// A slow start may delay the alarm until start_within after the subscription went down. If each new start reset
+	// that limit, a series of unfinished starts would never raise the alarm.
+	latest := model.Later(soonest, o.DownSince.Add(o.workload.StartWithin))
+	switch {
+	case o.Failing():
+		return soonest
+	case starting:
+		return latest
+	}
+	// A drain or a lost node may have interrupted a slow start. Allow alert_after from then for the next start to
+	// begin.
+	return model.Earlier(model.Later(soonest, o.StartEndedAt.Add(o.workload.AlertAfter)), latest)
+}
+
+func (o *ownership) endAlarm(events *batch, reason string) {
+	if o.Unserved {
+		events.add(o.Placement, model.EventSubscriptionServed, reason)
+	}
+	o.DownSince = time.Time{}
+	o.StartEndedAt = time.Time{}
+	o.Unserved = false
+}
+
+// Obstacle returns the reason why a subscription is not served. It returns "" if the subscription is served or paused.
+func Obstacle(s *state.State, x *state.Placement) string {
+	switch {
+	case x.DownSince.IsZero():
+		return ""
+	case x.Failing() && x.Running():
+		return "failing"
+	case x.Owned():
+		return string(x.Phase)
+	case x.Resting:
+		return "resting"
+	case x.AwaitsReturn:
+		return "awaiting_return"
+	case x.Failing() && (!x.NotBefore.IsZero() || x.OnTrial() && x.Waiting):
+		return "failing"
+	case !x.NotBefore.IsZero():
+		return "failed"
+	case takeover.HeldByClaim(s, x.Name()):
+		return "claimed"
+	case s.Fleets.Gathering(x.Group):
+		return "gathering"
+	case s.AnyOffer(x.Group, x.Subscription) && !s.Workloads.Of(x.Group).WatchOnly:
+		return "no_room"
+	}
+	return "no_worker"
+}
+
+// batch merges consecutive events of the same kind, so that a thousand subscriptions do not cause a thousand webhook
+// calls.
+type batch []batched
+
+type batched struct {
+	kind model.EventType
+	data model.EventData
+}
+
+func (b *batch) add(x *state.Placement, kind model.EventType, reason string) {
+	if n := len(*b); n > 0 {
+		if last := &(*b)[n-1]; last.kind == kind && last.data.Group == x.Group && last.data.Reason == reason {
+			last.data.Subscriptions = append(last.data.Subscriptions, x.Subscription)
+			return
+		}
+	}
+	*b = append(*b, batched{kind, model.EventData{
+		Group: x.Group, Subscriptions: []string{x.Subscription}, Reason: reason,
+	}})
+}
+
+// This method emits the batched events, oldest first. The parameter keep says how many of the newest events stay in the
+// batch, where they can still grow.
+func (b *batch) emit(d *state.Draft, keep int) {
+	for len(*b) > keep {
+		oldest := (*b)[0]
+		*b = (*b)[1:]
+		d.Emit(oldest.kind, oldest.data)
+	}
+}

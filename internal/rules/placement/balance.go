@@ -1,0 +1,166 @@
+package placement
+
+import (
+	"slices"
+
+	"github.com/coordsvc/coordsvc/internal/choice"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// Balancing moves a subscription only if its receiver then stays below the load that the giver had: see mostWeight.
+// Each such move lowers the sum of the squared loads. So while the weights stay the same, balancing comes to an end.
+
+// balance moves one subscription away from a group's most loaded worker that has one to give. Each move is an
+// experiment: see noteSetback.
+func balance(d *state.Draft, group string, immovable map[string]bool) {
+	if words, until := choice.BalanceWait(&d.State, d.Now, group); words != "" {
+		d.MarkGroupAt(group, until)
+		return
+	}
+	skipped := len(immovable) > 0
+	x, to := findMove(d, group, immovable)
+	if x == nil {
+		clear(immovable)
+		if skipped { // the moves since then may have made room for their subscriptions
+			x, to = findMove(d, group, immovable)
+		}
+	}
+	if x != nil {
+		o := ownership{Placement: new(*x), d: d}
+		o.moveTo(o.noteChoice(to, state.ForBalance), "balancing")
+		d.PutPlacement(o.Name(), o.Placement)
+	}
+}
+
+// noteSetback makes a worker wait longer for its next elective move, if a bad run came from one.
+func (o *ownership) noteSetback(run *state.Run, reason state.Reason) {
+	old := o.peer(run.ID)
+	if old == nil || !reason.Elective() {
+		return
+	}
+	if setback := choice.SetbackAfter(&o.d.State, o.d.Now, old, run); setback != nil {
+		p := *old
+		p.Setback = setback
+		o.d.PutPeer(&p)
+	}
+}
+
+// slackPercent is the gap between two workers that a group with weights tolerates, as a part of the mean load. A lower
+// one moves more on noise, and a higher one leaves the busiest worker busier.
+const slackPercent = 28
+
+// mostWeight returns the largest weight that may move between two workers with the given loads. It may be negative.
+func mostWeight(d *state.Draft, group string, from, to int) int {
+	gap := from - to
+	workers := d.Peers.Sharing(group)
+	switch {
+	case d.Placements.Weighed(group):
+		// Beside one giant subscription, the mean is far above the loads of all other workers.
+		slack := max(2, min(from, d.Placements.OwnedWeight(group)/workers)*slackPercent/100)
+		// A heavy subscription needs only half of the slack. Otherwise a worker with a few could give none away.
+		return min(2*(gap-slack), gap-slack/2)
+	case d.Fleets.Get(group).Relaxed:
+		return gap - (3+d.Placements.Owned(group)/workers/10)*state.AverageWeight
+	}
+	return gap - state.AverageWeight
+}
+
+// findMove returns a subscription to move and its new worker, or nil. It schedules the group's next check.
+func findMove(d *state.Draft, group string, immovable map[string]bool) (*state.Placement, *state.Peer) {
+	least := d.LeastLoad(group)
+	var receiver *state.Peer
+	for from := range d.WorkersByLoad(group) {
+		if mostWeight(d, group, d.Placements.Load(group, from.ID), least) <= 0 {
+			break
+		}
+		if receiver == nil { // while no worker is calm, this saves a search for each subscription
+			c := choice.InGroup(&d.State, d.Now, group)
+			receiver = c.Receiver()
+			d.MarkGroupAt(group, c.Again)
+			if receiver == nil {
+				break
+			}
+			least = d.Placements.Load(group, receiver.ID)
+		}
+		if immovable[from.Name()] {
+			continue
+		}
+		if x, to := findMoveFrom(d, from, least); x != nil {
+			return x, to
+		}
+		immovable[from.Name()] = true
+	}
+	return nil, nil
+}
+
+func findMoveFrom(d *state.Draft, from *state.Peer, least int) (*state.Placement, *state.Peer) {
+	working, load := workingOn(d, from)
+	heaviest := mostWeight(d, from.Group, load, least)
+	working = slices.DeleteFunc(working, func(x *state.Placement) bool {
+		return !movable(d, x) || x.PinnedTo != "" || x.Weight() > heaviest
+	})
+	for i, x := range working {
+		to := bestInGroup(d, x, choice.ToBalance)
+		if to != nil && x.Weight() <= mostWeight(d, from.Group, load, d.Placements.Load(from.Group, to.ID)) {
+			return chooseSurplus(d, working[i:], load, to), to
+		}
+	}
+	return nil, nil
+}
+
+// workingOn returns the subscriptions that work on a worker and stay there, and their load. Balancing sees no others:
+// a failing one comes and goes with each retry, and would move a healthy one each time.
+func workingOn(d *state.Draft, p *state.Peer) (working []*state.Placement, load int) {
+	for x := range d.Placements.ServedBy(p.Group, p.ID) {
+		if works := x.Since.Add(state.LeastProof); d.Now.Before(works) {
+			d.MarkGroupAt(p.Group, works)
+			break
+		}
+		if x.Preparation == nil {
+			working = append(working, x)
+			load += x.Weight()
+		}
+	}
+	return working, load
+}
+
+// movable reports whether a served subscription may be moved. While old workers remain, one with marks has its own
+// moves: see tryNewVersion.
+func movable(d *state.Draft, x *state.Placement) bool {
+	if r := d.Rollouts.Current(x.Group); x.Marks != nil && r != nil && d.Peers.AnyOld(r) {
+		return false
+	}
+	return x.Preparation == nil && x.PrepareAfter.IsZero()
+}
+
+// chooseSurplus chooses which of the movable subscriptions to move. It prefers the weight that leaves both workers
+// nearest to equal. Among equal weights, it prefers the Kind in which the source worker's count most exceeds the
+// target's. Kinds differ in cost, so each kind should be spread evenly. In a tie, the first subscription wins. The
+// caller must ensure that owned[0] can move to the target.
+func chooseSurplus(d *state.Draft, owned []*state.Placement, fromLoad int, to *state.Peer) *state.Placement {
+	from := owned[0].Owner
+	toLoad := d.Placements.Load(to.Group, to.ID)
+	heaviest := mostWeight(d, to.Group, fromLoad, toLoad)
+	gap := fromLoad - toLoad
+	gapAfter := func(x *state.Placement) int { return max(gap-2*x.Weight(), 2*x.Weight()-gap) }
+	leads := map[string]int{}
+	leadOf := func(x *state.Placement) int {
+		kind := x.Kind()
+		if _, known := leads[kind]; !known {
+			given := d.Placements.CountOfKind(to.Group, from.ID, kind)
+			leads[kind] = given - d.Placements.CountOfKind(to.Group, to.ID, kind)
+		}
+		return leads[kind]
+	}
+	chosen := owned[0]
+	mostLead := leadOf(chosen)
+	for _, x := range owned[1:] {
+		lead := leadOf(x)
+		better := gapAfter(x) < gapAfter(chosen) || gapAfter(x) == gapAfter(chosen) && lead > mostLead
+		if better && x.Weight() <= heaviest && choose(d, x, choice.ToBalance).Allows(to) {
+			chosen = x
+			mostLead = lead
+		}
+	}
+	return chosen
+}

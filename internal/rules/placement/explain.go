@@ -1,0 +1,145 @@
+package placement
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/choice"
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// Explanation is a decision of the rules, run again.
+type Explanation struct {
+	// Summary says why a subscription is where it is, or why balancing moves nothing.
+	Summary string
+	// Workers are in the order in which they would get the work.
+	Workers []choice.Standing
+	// Next has the earliest step first, and those without a time last.
+	Next []Step
+}
+
+// Explain evaluates a subscription once. It changes d, which must be a scratch copy.
+func (r Rules) Explain(d *state.Draft, k model.SubscriptionKey) (Explanation, error) {
+	x := placementOf(d, k.Group, k.Subscription)
+	if x == nil {
+		return Explanation{}, model.NotFound("declared or offered subscription", k.Group+"/"+k.Subscription)
+	}
+	purpose := choice.ToRun
+	switch {
+	case awaitsTry(x):
+		purpose = choice.ToTry
+	case x.Running():
+		purpose = choice.ToMove
+	}
+	e := Explanation{Summary: summaryOf(&d.State, x), Workers: choose(d, x, purpose).Explain()}
+	if limit := r.ServiceLimit(&d.State, x.Group); limit > 0 && Obstacle(&d.State, x) == "no_room" &&
+		d.Placements.Owned(x.Group) >= d.Peers.Places(x.Group) {
+		e.Summary += fmt.Sprintf(" The service's --max-subscriptions limits each worker to %d.", limit)
+	}
+	if x.Marks != nil {
+		e.Summary += fmt.Sprintf(" Its bad runs on the new version count against the rollout: %d so far.",
+			len(x.Marks.At))
+	}
+	o := r.ownershipOf(d, x)
+	o.next = &e.Next
+	o.reconcile(new(batch), new(failureBatch))
+	if x.Next != "" && x.Owned() {
+		e.Next = append(e.Next, Step{What: "It goes to " + x.Next + "."})
+	}
+	slices.SortStableFunc(e.Next, func(a, b Step) int {
+		if a.At.IsZero() != b.At.IsZero() {
+			return b.At.Compare(a.At)
+		}
+		return a.At.Compare(b.At)
+	})
+	return e, nil
+}
+
+func reasonWords() map[state.Reason]string {
+	return map[state.Reason]string{
+		"":                "That worker had the least load",
+		state.ForBalance:  "Balancing moved it there",
+		state.ForRoom:     "It moved there to make room for another subscription",
+		state.ForSwap:     "That worker made room for it",
+		state.ForOperator: "An operator moved it there",
+		state.ForTry:      "It moved there to try the new version again",
+		state.ForReturn:   "It waited for the return of that worker",
+		state.ForAdoption: "That worker was running it already",
+		state.ForRestart:  "It was restarted on the worker that had it",
+	}
+}
+
+func obstacleWords() map[string]string {
+	return map[string]string{
+		"resting":         "It rests, because it seems to crash its workers.",
+		"awaiting_return": "It waits for the return of its last owner.",
+		"failing":         "It keeps failing, and waits for its next try.",
+		"failed":          "Its last run has failed, and it waits for its next try.",
+		"claimed":         "A peer has claimed it.",
+		"gathering":       "The group is new, and waits for more workers.",
+		"no_room":         "No worker can take it now.",
+		"no_worker":       "No healthy worker offers it.",
+	}
+}
+
+func summaryOf(s *state.State, x *state.Placement) string {
+	switch {
+	case x.Owned():
+		why := reasonWords()[x.Reason]
+		if objection, found := x.Reason.Objection(); found {
+			why = "The objection to a worker with less load was that it " + objection
+		}
+		return fmt.Sprintf("It is %s on %s. %s.", x.Phase, x.Owner.ID, why)
+	case x.Pause != nil:
+		return "An operator has paused it."
+	case s.Workloads.Of(x.Group).WatchOnly:
+		return "Its workload has placement turned off."
+	case len(runnersOf(s, x)) > 0:
+		return "A peer runs it that did not get it from coordsvc."
+	}
+	if words, found := obstacleWords()[Obstacle(s, x)]; found {
+		return words
+	}
+	return "It has no owner."
+}
+
+// ExplainBalance says what balancing does in a group, and which workers can get work from it. It changes d, which must
+// be a scratch copy.
+func ExplainBalance(d *state.Draft, group string) Explanation {
+	e := Explanation{Workers: choice.InGroup(&d.State, d.Now, group).Explain()}
+	var until time.Time
+	e.Summary, until = balanceSummary(d, group)
+	if !until.IsZero() {
+		e.Next = []Step{{"Balancing looks again.", until.UTC()}}
+	}
+	return e
+}
+
+func balanceSummary(d *state.Draft, group string) (words string, until time.Time) {
+	if d.Fleets.Get(group) == nil {
+		return "The group has no worker.", until
+	}
+	uneven := false
+	for busiest := range d.WorkersByLoad(group) {
+		uneven = mostWeight(d, group, d.Placements.Load(group, busiest.ID), d.LeastLoad(group)) > 0
+		break
+	}
+	words, until = choice.BalanceWait(&d.State, d.Now, group)
+	switch {
+	case !uneven:
+		return "The loads are even enough.", time.Time{}
+	case words != "":
+		return "Balancing waits, because " + words + ".", until
+	}
+	if x, to := findMove(d, group, map[string]bool{}); x != nil {
+		return fmt.Sprintf("Balancing moves %s from %s to %s.", x.Subscription, x.Owner.ID, to.ID), time.Time{}
+	}
+	c := choice.InGroup(&d.State, d.Now, group)
+	if to := c.Receiver(); to == nil || d.Placements.Load(group, to.ID) > d.LeastLoad(group) {
+		return "Balancing waits, because the least loaded worker cannot get work yet.", d.NextCheck(group)
+	}
+	return "No subscription can move: those on the busier workers are new, failing, pinned, too heavy, " +
+		"or not offered by the others.", d.NextCheck(group)
+}

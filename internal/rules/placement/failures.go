@@ -1,0 +1,107 @@
+package placement
+
+import (
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/choice"
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// A subscription backs off in two ways:
+//
+//   - If its handler fails or does not start in time, it waits: see choice.RetryWait.
+//   - If its streak has three crashes or more, and it is the only suspect in the last one, it may rest: see
+//     choice.IsKiller.
+//
+// The rules compute both delays from stored counters, so they survive a failover. A worker of a version that the streak
+// has not tried ends either delay.
+const (
+	// failureWindow is how long a subscription must serve until the rules clear its FailedOn and Failure.
+	failureWindow = 10 * time.Minute
+)
+
+// fail records that the handler failed, or did not start in time. It tells the owner to stop, because a late start
+// could still succeed.
+func (o *ownership) fail(reason string) {
+	steady := o.Phase == model.PhaseServing && o.d.Now.Sub(o.Since) >= choice.SteadyAfter
+	if steady {
+		o.Failures = 0
+	}
+	if steady || o.RetryingSince.IsZero() {
+		o.RetryingSince = o.d.Now.UTC()
+	}
+	o.NotBefore = o.d.Now.Add(choice.RetryWait(o.Placement, o.Failures, o.d.Now.Sub(o.RetryingSince))).UTC()
+	o.Failures++
+	o.FailedOn = o.Owner.ID
+	o.Failure = reason
+	o.revoke("", model.RunFailed, reason)
+	run := o.recordRun(o.d.Now)
+	o.addBadRun(&run)
+}
+
+// forgetFailures makes the subscription's backoff start from the beginning.
+func forgetFailures(x *state.Placement) {
+	x.RestCount = 0
+	x.Failures = 0
+	x.RetryingSince = time.Time{}
+	x.FailedOn = ""
+	x.Failure = ""
+}
+
+// crash records that the owner crashed. The owner's subscriptions with the most crashes in their streaks become the
+// suspects. The first crash in a streak does not make a subscription a suspect.
+func (o *ownership) crash(p *state.Peer) {
+	o.noteEnd(model.RunCrashed, "")
+	run := o.recordRun(model.Later(p.LastSeen, p.DisconnectedAt))
+	if o.Phase == model.PhaseStarting && p.LastSeen.Before(o.Since.Add(-o.r.Timeout(o.Group)/2)) {
+		return // the worker had died before the grant
+	}
+	bad := o.addBadRun(&run)
+	switch most, suspects := o.d.Placements.Suspects(o.Group, o.Owner); {
+	case o.Crashes() == most:
+		bad.Suspects = suspects
+	case suspects == 1 && most >= choice.RestAfter:
+		// The least blame keeps it apart from the suspect until it has proved healthy. Otherwise the two could crash
+		// together for ever, and no run would last to show the contrast.
+		bad.Suspects = state.WholeBlame
+	}
+	if choice.IsKiller(&o.d.State, o.Placement, run.EndedAt) {
+		o.Resting = true
+		o.NotBefore = o.d.Now.Add(choice.Rest(o.RestCount)).UTC()
+		o.RestCount++
+	}
+}
+
+func (o *ownership) endBackoff() {
+	o.Resting = false
+	o.NotBefore = time.Time{}
+}
+
+// endBackoffEarly ends a wait or a rest if a worker of an untried version can take the subscription, as after an undo.
+func (o *ownership) endBackoffEarly() {
+	if o.Streak == 0 || !o.BacksOff() {
+		return
+	}
+	if o.choose(choice.ToRetry).Best() != nil {
+		o.endBackoff()
+	}
+}
+
+// wakeAfterRecoveries shortens the waits of the subscriptions whose streaks began together with one that has ended. It
+// returns false if the work must continue in the next ledger entry.
+func wakeAfterRecoveries(d *state.Draft) (done bool) {
+	for group, onset := range d.Recoveries() {
+		for old := range d.Placements.RetryingFrom(group, onset.Add(-choice.SameCause), onset.Add(choice.SameCause)) {
+			if d.Full() {
+				d.QueueRecovery(group, onset)
+				return false
+			}
+			x := *old
+			x.Failures = 0
+			x.NotBefore = model.Earlier(x.NotBefore, d.Now.Add(choice.WakeWait(old)).UTC())
+			d.PutPlacement(x.Name(), &x)
+		}
+	}
+	return true
+}

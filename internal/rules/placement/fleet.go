@@ -1,0 +1,123 @@
+package placement
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/choice"
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// Placement waits for more workers after the first one joins, so that the first does not get every subscription. The
+// wait ends gatherFor after the latest worker joined, and at most gatherAtMost after the first.
+const (
+	gatherFor    = 3 * time.Second
+	gatherAtMost = 10 * time.Second
+)
+
+// reconcileFleets updates each group's Fleet record after workers have joined or left, or after its wait has
+// ended. It also deletes unused can_serve lists. It returns false if the ledger entry is full.
+func (r Rules) reconcileFleets(d *state.Draft) (done bool) {
+	for !d.Full() {
+		c, found := d.PopFleetChange()
+		if !found {
+			break
+		}
+		followWorker(d, c)
+		r.changeFleet(d, c)
+	}
+	for f := range state.WhileRoom(d, d.Fleets.Due(d.Now)) {
+		putFleet(d, *f)
+	}
+	if d.Full() {
+		return false
+	}
+	for o := range d.UnusedOffers() {
+		d.ForgetOffer(o)
+		if d.Full() {
+			return false
+		}
+	}
+	return true
+}
+
+func (r Rules) changeFleet(d *state.Draft, c state.FleetChange) {
+	if d.Peers.Workers(c.Group) == 0 {
+		d.PutFleet(c.Group, nil)
+		return
+	}
+	now := d.Now.UTC()
+	old := d.Fleets.Get(c.Group)
+	f := *cmp.Or(old, &state.Fleet{Group: c.Group, GatheringSince: now})
+	if d.Peers.Mixed(c.Group) {
+		f.MixedSince = cmp.Or(f.MixedSince, now)
+	} else {
+		f.MixedSince = time.Time{}
+	}
+	if d.Terms.FollowsRestore() {
+		r.awaitUnknownWorkers(d, &f, d.Terms.BeganAt())
+	}
+	if c.Before == nil && c.After == nil && old != nil && f == *old {
+		d.MarkGroup(c.Group)
+		return
+	}
+	f.ChangedAt = now
+	f.RestlessSince = now
+	f.Relaxed = false
+	if c.Arrived() {
+		if f.GatheringSince.IsZero() && (f.JoinsSince.IsZero() || now.Sub(f.JoinedAt) >= choice.CalmAfter) {
+			f.JoinsSince = now
+		}
+		f.JoinedAt = now
+	}
+	if c.Drained() {
+		f.DrainedAt = now
+	}
+	if c.Joined() {
+		f.NewestVersion = c.After.Version()
+		for x := range d.Placements.BackingOff(c.Group) {
+			d.MarkPlacement(x.Name())
+		}
+	}
+	if !f.GatheringSince.IsZero() && c.Joined() && isForgotten(c.After) {
+		r.awaitUnknownWorkers(d, &f, f.GatheringSince)
+	}
+	putFleet(d, f)
+}
+
+// awaitUnknownWorkers keeps a group gathering until each worker that was running at the given time has sent a
+// heartbeat, or counts as stopped.
+func (r Rules) awaitUnknownWorkers(d *state.Draft, f *state.Fleet, since time.Time) {
+	if until := since.Add(r.silenceBeforeStop(d, f.Group)).UTC(); d.Now.Before(until) {
+		f.GatheringSince = cmp.Or(f.GatheringSince, d.Now.UTC())
+		f.GatherUntil = model.Later(f.GatherUntil, until)
+	}
+}
+
+// isForgotten reports whether a worker is new to this store, but has already acknowledged a subscription list. That
+// means that the store was emptied or restored. The group's other workers may then be running subscriptions of which
+// the store has no record.
+func isForgotten(joined *state.Peer) bool {
+	return joined.Worker.SeenRevision > 0 && joined.FirstSeen.Equal(joined.Since)
+}
+
+// putFleet stores a group's Fleet record, and schedules its next check. A new group first waits for more workers to
+// join. Once that wait is over, putFleet queues the group's subscriptions for placement.
+func putFleet(d *state.Draft, f state.Fleet) {
+	f.Due = time.Time{}
+	if !f.GatheringSince.IsZero() {
+		end := model.Earlier(f.ChangedAt.Add(gatherFor), f.GatheringSince.Add(gatherAtMost))
+		end = model.Later(end, f.GatherUntil)
+		if d.Now.Before(end) {
+			f.Due = end
+		} else {
+			f.GatherUntil = time.Time{}
+			f.GatheringSince = time.Time{}
+			for x := range d.Placements.Waiting(f.Group) {
+				d.MarkPlacement(x.Name())
+			}
+		}
+	}
+	d.PutFleet(f.Group, &f)
+}

@@ -1,0 +1,69 @@
+package placement
+
+import (
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/choice"
+	"github.com/coordsvc/coordsvc/internal/rules/takeover"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// place grants a free subscription to a worker, unless it must wait.
+func (o *ownership) place() {
+	s := &o.d.State
+	o.endBackoffEarly()
+	runners := runnersOf(s, o.Placement)
+	var to *state.Peer
+	switch {
+	case o.workload.WatchOnly:
+	case len(runners) > 0:
+		// A peer is running the subscription without owning it. That peer may become the owner. No other worker may
+		// start meanwhile.
+		to = o.noteChoice(adopter(s, o.d.Now, o.Placement, runners), state.ForAdoption)
+		o.Waiting = runners[0].Worker != nil
+	case o.AwaitsReturn:
+		o.Waiting = true
+		if choice.Fits(s, o.peer(o.Last), o.Placement) {
+			to = o.noteChoice(o.peer(o.Last), state.ForReturn)
+		}
+	case o.Resting, !o.NotBefore.IsZero(), takeover.HeldByClaim(s, o.Name()):
+	case o.r.takeover().HeldByAssignment(s, o.d.Now, o.Name()):
+		// A peer has an open assignment for this subscription, so do not place it. Poll, because the end of an
+		// assignment triggers no evaluation.
+		poll := o.d.Now.Truncate(assignmentPoll).Add(assignmentPoll)
+		o.waitsUntil(poll, "It is placed, unless a peer still has an assignment for it.")
+	case choice.Fits(s, o.peer(o.Next), o.Placement) && !s.Fleets.Gathering(o.Group):
+		// Use the successor that was chosen when the subscription was revoked. Choosing again could undo a balancing
+		// move.
+		to = o.peer(o.Next)
+	case o.successorIsStopping():
+		o.expects(time.Time{}, "Its next owner gets it after stopping another subscription.")
+		o.Waiting = true
+		return
+	default:
+		to = o.best(choice.ToRun)
+		o.Waiting = o.d.AnyOffer(o.Group, o.Subscription)
+	}
+	if to != nil {
+		o.countMove()
+		o.grant(to)
+		o.Waiting = false
+	}
+	o.Next = ""
+}
+
+// successorIsStopping reports whether the subscription should wait for its chosen successor. That is so if the
+// successor is full only because it is still stopping a subscription, and no other worker is available.
+func (o *ownership) successorIsStopping() bool {
+	next := o.peer(o.Next)
+	if !choice.Offers(&o.d.State, next, o.Placement) || o.d.Placements.Count(o.Group, o.Next) > next.Worker.Capacity {
+		return false
+	}
+	if owned, _ := o.d.Placements.ListSize(o.Group, o.Next); owned < next.Worker.Capacity {
+		return false
+	}
+	return o.choose(choice.ToSwap).Best() == nil
+}
+
+// assignmentPoll is how often the rules try again to place a subscription while a peer has an open assignment for it.
+const assignmentPoll = 5 * time.Second

@@ -1,0 +1,97 @@
+package placement
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/peers"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// silenceBeforeStop returns how long a worker that sends no heartbeat counts as running.
+func (r Rules) silenceBeforeStop(d *state.Draft, group string) time.Duration {
+	if d.Workloads.Of(group).StopWhenCutOff {
+		return r.Timeout(group) + cutOffMargin
+	}
+	return r.Timeout(group)
+}
+
+// cutOffMargin is extra time for a worker that has lost its connection to stop its subscriptions. It is added to the
+// heartbeat timeout.
+const cutOffMargin = 2 * time.Second
+
+// loseOwner handles an owner that finished, turned stale, restarted, was removed or no longer sends can_serve.
+// p is the current record under the owner's instance id, or nil.
+func (o *ownership) loseOwner(p *state.Peer) {
+	same := p != nil && p.Process() == o.Owner
+	var drain *state.Drain
+	if p != nil {
+		drain = cmp.Or(p.Drain, p.UndoneDrain)
+	}
+	drained := drain != nil && drain.Incarnation == o.Owner.Incarnation && (!same || p.Drain != nil)
+	finished := drained && !drain.FinishedAt.IsZero()
+	optedOut := same && !p.Gone()
+	if o.StoppedBy.IsZero() { // this is the first evaluation since the loss
+		o.Crashed = !drained && !optedOut
+		switch {
+		case o.Phase == model.PhaseStopping: // the run was ending anyway
+		case drained:
+			o.noteEnd(model.RunDrained, "")
+		case optedOut:
+			o.noteEnd(model.RunRemoved, "the worker no longer sends can_serve")
+		case p == nil:
+			o.noteEnd(model.RunRemoved, "the peer was removed")
+		default:
+			o.crash(p)
+		}
+		if mayRun := p == nil || o.workload.StopWhenCutOff; mayRun && !optedOut && !finished {
+			wait := cutOffMargin
+			if !same { // the process has not timed out: its record was removed, or a new process has its id
+				wait = o.r.silenceBeforeStop(o.d, o.Group)
+			}
+			o.revoke(o.Next, o.Run.End, o.Run.Detail)
+			o.StoppedBy = o.d.Now.Add(wait).UTC()
+		}
+	}
+	if !finished && o.waitsUntil(o.StoppedBy, "Its cut-off owner counts as stopped.") {
+		return
+	}
+	if !optedOut {
+		o.awaitReturn()
+	}
+	o.makeFree()
+}
+
+// mayAwaitReturn is false for a failing subscription, because its last worker may be the cause. It is also false if an
+// operator wants the subscription elsewhere.
+func (o *ownership) mayAwaitReturn() bool {
+	sentAway := o.peer(o.Last).Cordoned() || o.PinnedTo != "" && o.PinnedTo != o.Last
+	return o.workload.ReturnWithin > 0 && !o.Failing() && !sentAway
+}
+
+// awaitReturn keeps the subscription free for return_within, so that its departed owner can restart and get it back.
+func (o *ownership) awaitReturn() {
+	if o.mayAwaitReturn() && !o.Resting && o.NotBefore.IsZero() {
+		o.NotBefore = o.d.Now.Add(o.workload.ReturnWithin).UTC()
+		o.AwaitsReturn = true
+	}
+}
+
+// followReplaced applies the transitions of a subscription whose owner was replaced while it was reachable.
+func (o *ownership) followReplaced(p *state.Peer, replaced *state.Replaced) {
+	const cause = "a new process has the worker's id"
+	switch {
+	case replaced.Stopped:
+		o.noteEnd(model.RunRestarted, cause)
+		o.awaitReturn()
+		o.makeFree()
+	case !o.waitsUntil(peers.ReplacedDeadline(o.d, replaced),
+		"Its replaced owner counts as crashed, unless it answers."):
+		o.loseOwner(p)
+	case replaced.Stopping && o.Phase != model.PhaseStopping:
+		o.revoke("", model.RunRestarted, cause)
+	case replaced.Stopping:
+		o.StoppedBy = time.Time{} // the process is reachable, so it will report its stop
+	}
+}

@@ -1,0 +1,150 @@
+package placement
+
+import (
+	"slices"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/choice"
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// A bad run counts against a new version only while the old one does better. This table shows how the marks of a
+// subscription change during a rollout.
+//
+//	when                                                        the subscription
+//	----------------------------------------------------------  -------------------------------------------
+//	a short run or a preparation ends badly on the new version  gets a mark, unless it is exempt
+//	it has marks, and works on an old version                   tries the new one again: see choice.TryAt
+//	a run on the new version lasts for the marks' proof         loses its marks
+//	it fails on an old version, or crashes there twice          loses its marks, and is exempt
+//	any retry soon fails on an old version: an outage           loses the marks around that time
+//	its streak ends                                             is no longer exempt
+//	the rollout ends, or an operator resumes it                 loses its marks
+
+const (
+	// A run of markedBelow or longer has worked on its version.
+	markedBelow = 2 * time.Minute
+	// maxMarks limits a subscription's marks. The first ones and the newest are kept.
+	maxMarks = 8
+)
+
+// judgeVersion applies the newest bad run to the group's rollout.
+func (o *ownership) judgeVersion(untestedConfig bool) {
+	r := o.d.Rollouts.Current(o.Group)
+	if r == nil || untestedConfig {
+		return
+	}
+	bad := &o.BadRuns[len(o.BadRuns)-1]
+	onset := bad.At
+	if o.Streak > 0 {
+		onset = o.StreakRuns()[0].At
+	}
+	o.Exempt = o.ExemptIn(r)
+	switch {
+	case !r.Includes(bad.Version, bad.StartedAt):
+		o.judgeOldVersion(r)
+	case o.Exempt:
+	case bad.Lasted >= markedBelow:
+		o.Marks = nil
+	case onset.Sub(r.OutageAt) > choice.SameCause:
+		o.addMark(r, bad.At)
+	}
+}
+
+func (o *ownership) addMark(r *state.Rollout, at time.Time) {
+	var times []time.Time
+	if o.Marks != nil {
+		times = slices.Clone(o.Marks.At[:min(len(o.Marks.At), maxMarks-1)])
+	}
+	o.Marks = &state.Marks{Rollout: r.Number, NewVersion: r.NewVersion, At: append(times, at), Proof: o.Proof()}
+}
+
+// judgeOldVersion looks at the streak's runs on old versions. A failed preparation there excuses nothing: the owner
+// still serves, and the rollout would take it down.
+func (o *ownership) judgeOldVersion(r *state.Rollout) {
+	runs := o.StreakRuns()
+	var onOld, failedRetries int
+	newestIsRetry := false
+	for i := range runs {
+		run := &runs[i]
+		if r.Includes(run.Version, run.StartedAt) {
+			continue
+		}
+		onOld++
+		fails := run.Failed || onOld > 1 // one crash says nothing: a rollout may kill its old workers
+		o.Exempt = o.Exempt || fails
+		newestIsRetry = fails && i > 0 && run.Lasted < choice.SteadyAfter
+		if newestIsRetry {
+			failedRetries++
+		}
+	}
+	if o.Exempt {
+		o.Marks = nil
+	}
+	if newestIsRetry && failedRetries == 1 && !runs[0].At.Before(r.BeganAt) {
+		noteOutage(o.d, r)
+	}
+}
+
+// noteOutage queues the subscriptions with recent marks, at most once a second: every streak of the group may call it.
+func noteOutage(d *state.Draft, old *state.Rollout) {
+	if d.Now.Sub(old.OutageAt) < time.Second {
+		return
+	}
+	r := *old
+	r.OutageAt = d.Now.UTC()
+	d.PutRollout(&r)
+	queueMarked(d, &r, d.Now.Add(-choice.SameCause))
+}
+
+// queueMarked queues the subscriptions whose newest mark is from the given time or later.
+func queueMarked(d *state.Draft, r *state.Rollout, from time.Time) {
+	for x := range d.Placements.Doubting(r, state.Marked, from) {
+		d.MarkPlacement(x.Name())
+	}
+}
+
+// dropMarks removes the marks of an ended rollout, and those that an outage explains.
+func (o *ownership) dropMarks() {
+	if o.Marks == nil {
+		return
+	}
+	r := o.d.Rollouts.Current(o.Group)
+	if r == nil || r.Number != o.Marks.Rollout {
+		o.Marks = nil
+		return
+	}
+	o.keepMarks(func(at time.Time) bool { return r.OutageAt.Sub(at).Abs() > choice.SameCause })
+}
+
+func (o *ownership) keepMarks(keep func(at time.Time) bool) {
+	if o.Marks == nil {
+		return
+	}
+	marks := *o.Marks
+	marks.At = slices.DeleteFunc(slices.Clone(marks.At), func(at time.Time) bool { return !keep(at) })
+	o.Marks = &marks
+	if len(marks.At) == 0 {
+		o.Marks = nil
+	}
+}
+
+// awaitsTry reports whether a marked subscription works on an old version, and may leave it.
+func awaitsTry(x *state.Placement) bool {
+	return x.Marks != nil && x.Phase == model.PhaseServing && x.Streak == 0 && !x.TriesAgain() && x.PinnedTo == ""
+}
+
+// tryNewVersion moves such a subscription to the new version. That run either clears its marks, or adds one.
+func (o *ownership) tryNewVersion() {
+	if !awaitsTry(o.Placement) || !o.PrepareAfter.IsZero() ||
+		o.waitsUntil(choice.TryAt(o.Placement, o.d.Rollouts.Current(o.Group)), "It tries the new version again.") {
+		return
+	}
+	to := o.best(choice.ToTry)
+	if to == nil {
+		o.Waiting = true
+		return
+	}
+	o.moveTo(o.noteChoice(to, state.ForTry), "it tries the new version again")
+}

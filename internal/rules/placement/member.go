@@ -1,0 +1,127 @@
+package placement
+
+import (
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// EditMembers removes members of a group, and then adds and changes others. It adds the effect to counts, and returns
+// the part of the edit that did not fit into the ledger entry. If the edit would pass a limit, it changes nothing.
+func (r Rules) EditMembers(
+	d *state.Draft, group string, e model.MemberEdit, counts *model.MemberCounts,
+) (rest model.MemberEdit, _ error) {
+	if err := r.roomToDeclare(d, group, growth(d, group, e)); err != nil {
+		return e, err
+	}
+	for e.Len() > 0 && !d.Full() { // each part makes the workers report their whole lists, so parts are large
+		if len(e.Remove) > 0 {
+			removeMember(d, state.Name(group, e.Remove[0]), counts)
+			e.Remove = e.Remove[1:]
+		} else {
+			putMember(d, group, e.Put[0], counts)
+			e.Put = e.Put[1:]
+		}
+	}
+	return e, nil
+}
+
+// growth returns how many more members the group has after an edit.
+func growth(d *state.Draft, group string, e model.MemberEdit) (more int) {
+	for _, m := range e.Put {
+		if d.Members.Get(state.Name(group, m.Subscription)) == nil {
+			more++
+		}
+	}
+	for _, sub := range e.Remove {
+		if d.Members.Get(state.Name(group, sub)) != nil {
+			more--
+		}
+	}
+	return more
+}
+
+func removeMember(d *state.Draft, name string, counts *model.MemberCounts) {
+	if d.Members.Get(name) != nil {
+		d.PutMember(name, nil)
+		counts.Removed++
+		relaxBalance(d, state.GroupOf(name))
+	}
+}
+
+// relaxBalance keeps balancing from restarting another subscription for each removed one.
+func relaxBalance(d *state.Draft, group string) {
+	if f := d.Fleets.Get(group); f != nil && !f.Relaxed {
+		relaxed := *f
+		relaxed.Relaxed = true
+		d.PutFleet(group, &relaxed)
+	}
+}
+
+func putMember(d *state.Draft, group string, m model.Member, counts *model.MemberCounts) {
+	name := state.Name(group, m.Subscription)
+	record := &state.Member{Member: m, Group: group, ConfigRevision: d.Number}
+	switch old := d.Members.Get(name); {
+	case old != nil && old.Config == m.Config:
+		return
+	case old != nil:
+		counts.Changed++
+	default:
+		counts.Added++
+		if m.Config == "" { // a subscription that runs already needs no restart
+			record.ConfigRevision = 0
+		}
+	}
+	d.PutMember(name, record)
+}
+
+// configRevision is 0 for a subscription that is no member.
+func configRevision(m *state.Member) uint64 {
+	if m == nil {
+		return 0
+	}
+	return m.ConfigRevision
+}
+
+func configOf(s *state.State, x *state.Placement) string {
+	if m := s.Members.Get(x.Name()); m != nil {
+		return m.Config
+	}
+	return ""
+}
+
+// configOutdated reports whether a subscription's config has changed, and the rules have yet to restart it. Its token
+// must not start a handler meanwhile.
+func configOutdated(s *state.State, x *state.Placement) bool {
+	return configRevision(s.Members.Get(x.Name())) != x.ConfigRevision
+}
+
+// followMember applies a change of the subscription's member. A new config restarts it on the same worker.
+func (o *ownership) followMember() {
+	m := o.d.Members.Get(o.Name())
+	removed := o.removed()
+	o.NewConfig = o.NewConfig || m != nil && o.Token == 0
+	o.OfMember = m != nil || removed
+	if removed && !o.Owned() {
+		o.Pause = nil
+		o.Crashed = false
+	}
+	if configRevision(m) == o.ConfigRevision {
+		return
+	}
+	o.ConfigRevision = configRevision(m)
+	o.cancelPreparation()
+	if removed { // ownerUnfit stops it
+		return
+	}
+	o.NewConfig = true
+	if o.Streak > 0 { // the new config may be the fix
+		o.forgetBadRuns()
+	}
+	if o.Running() {
+		o.noteChoice(o.peer(o.Owner.ID), state.ForRestart)
+		o.revoke(o.Owner.ID, model.RunRestarted, "its config has changed")
+	}
+}
+
+// removed reports whether the subscription was a member, and should no longer run.
+func (o *ownership) removed() bool { return o.OfMember && !o.wanted }

@@ -1,0 +1,279 @@
+package placement
+
+import (
+	"reflect"
+	"slices"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/choice"
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/peers"
+	"github.com/coordsvc/coordsvc/internal/rules/takeover"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// The type ownership applies the phase transitions to one subscription. Its methods change a copy of the record, which
+// the caller then stores.
+type ownership struct {
+	*state.Placement
+
+	r        Rules
+	d        *state.Draft
+	workload model.Workload
+	// wanted is true if the subscription is declared, or offered by a healthy worker.
+	wanted bool
+	// chosen is the id of the worker that best has returned, and chosenFor its reason.
+	chosen    string
+	chosenFor state.Reason
+	// next collects what will happen. It is nil except in an explanation.
+	next *[]Step
+}
+
+// placementOf returns a subscription's stored placement. If there is none, but the subscription should run, it returns
+// a new placement without an owner. If the subscription is unknown, it returns nil.
+func placementOf(d *state.Draft, group, sub string) *state.Placement {
+	if x := d.Placements.Get(state.Name(group, sub)); x != nil || !d.Wanted(group, sub) {
+		return x
+	}
+	return &state.Placement{Group: group, Subscription: sub, Phase: model.PhaseFree, Since: d.Now.UTC()}
+}
+
+func (r Rules) ownershipOf(d *state.Draft, x *state.Placement) *ownership {
+	return &ownership{
+		Placement: new(*x), r: r, d: d, workload: d.Workloads.Of(x.Group), wanted: d.Wanted(x.Group, x.Subscription),
+	}
+}
+
+// reconcile advances a subscription by at most one phase. If the record changes, it is queued to be evaluated again.
+func (o *ownership) reconcile(events *batch, failures *failureBatch) {
+	d := o.d
+	name := o.Name()
+	knownRuns := len(d.EndedRuns())
+	// Clear the fields that the steps below compute from scratch.
+	o.Waiting = false
+	o.Retired = false
+	o.Due = time.Time{}
+	o.dropMarks()
+	o.pardonReturned()
+	o.endWaits(events)
+	o.followMember()
+	o.checkPreparer()
+	switch {
+	case o.Owned():
+		o.checkOwner()
+	case o.Pause != nil:
+		o.Next = ""
+		d.MarkOrphans(o.Group, o.Subscription)
+	case o.wanted, o.Crashed && peers.PeerWithOrphan(d, o.key()) != nil:
+		o.place()
+	default:
+		o.retire(events)
+		if !o.Retired {
+			d.PutPlacement(name, nil)
+			return
+		}
+	}
+	o.reportBadRuns(d.EndedRuns()[knownRuns:], failures)
+	o.checkPin()
+	o.forgetOldRuns()
+	o.updateAlarm(events)
+	if !reflect.DeepEqual(o.Placement, d.Placements.Get(name)) {
+		d.PutPlacement(name, o.Placement)
+	}
+}
+
+func (o *ownership) key() model.SubscriptionKey {
+	return model.SubscriptionKey{Group: o.Group, Subscription: o.Subscription}
+}
+
+func (o *ownership) peer(id string) *state.Peer { return o.d.Peers.Get(state.Name(o.Group, id)) }
+
+// retire prepares the deletion of a subscription that has no owner and should no longer run. If its orphans must be
+// resolved first, the record is kept for now, and marked as Retired.
+func (o *ownership) retire(events *batch) {
+	o.Next = ""
+	// A peer that picks its own subscriptions could still claim this subscription. So leave the orphans unresolved if
+	// the group has such peers.
+	if o.OfMember || !o.Crashed && o.d.Peers.Choosers(o.Group) == 0 {
+		o.Retired = o.d.MarkOrphans(o.Group, o.Subscription)
+	}
+	if o.OfMember && len(o.d.Peers.Runners(o.Group, o.Subscription, 1)) > 0 { // that peer may yet leave an orphan
+		o.Retired = true
+	}
+	o.endAlarm(events, "retired")
+}
+
+// checkOwner applies the transitions of a subscription that has an owner.
+func (o *ownership) checkOwner() {
+	p := o.peer(o.Owner.ID)
+	switch replaced := p.FindReplaced(o.Owner.Incarnation); {
+	case o.workload.WatchOnly:
+		o.noteEnd(model.RunRemoved, "the workload has turned placement off")
+		o.makeFree()
+		return
+	case o.d.Void(o.Placement):
+		o.endVoidRun(p)
+		return
+	case replaced != nil:
+		o.followReplaced(p, replaced)
+		return
+	case !p.Placed() || p.Process() != o.Owner:
+		o.loseOwner(p)
+		return
+	}
+	o.StoppedBy = time.Time{} // the owner is reachable, so it will report its stop
+	informed := p.Worker.SeenRevision >= o.ListRevision
+	reported := slices.Contains(p.Reported, o.Subscription)
+	reason, refuses := p.Worker.Refusals[o.Subscription]
+	unfit, why := o.ownerUnfit(p)
+	switch {
+	case o.Phase == model.PhaseStopping:
+		// The owner counts as stopped only if it has seen the order to stop, and no longer reports the subscription. An
+		// owner that has not seen that order may be about to start.
+		o.expects(time.Time{}, "It is free when its owner reports that it has stopped.")
+		if informed && !p.Runs(o.Subscription) {
+			if p.Gone() {
+				o.awaitReturn()
+			}
+			o.makeFree()
+		}
+	case refuses && informed:
+		o.fail(reason)
+	case o.Pause != nil:
+		o.revoke("", model.RunPaused, o.Pause.Reason)
+	case unfit != "":
+		o.revoke(o.Preparer(), unfit, why)
+	case p.Gone() && o.Phase == model.PhaseServing && !reported:
+		o.revoke(o.Preparer(), model.RunDrained, "")
+	case needsNewToken(&o.d.State, o.Placement, p, reported):
+		o.replaceToken(p)
+	default:
+		o.followPreparation(p)
+		switch {
+		case o.Preparation != nil:
+		case p.Gone():
+			o.handOver(p)
+		case p.Cordon != nil:
+			o.leaveCordoned()
+		case o.Marks != nil:
+			o.tryNewVersion()
+		}
+		o.followReport(informed, reported)
+		o.checkProof(p)
+	}
+}
+
+// followReport switches a subscription between starting and serving, according to its owner's newest heartbeat. If
+// informed is true, the owner knows that it owns the subscription. If reported is true, the owner is running it.
+func (o *ownership) followReport(informed, reported bool) {
+	starting := o.Phase == model.PhaseStarting
+	serving := o.Phase == model.PhaseServing
+	switch {
+	case starting && informed && reported:
+		o.enter(model.PhaseServing)
+		if o.Run.ReadyAt.IsZero() {
+			o.Run.ReadyAt = o.Since
+			o.countGap()
+		}
+	case starting && !o.waitsUntil(o.Since.Add(o.workload.StartWithin), "The start times out."):
+		o.fail("the start took longer than start_within")
+	case serving && !reported:
+		o.enter(model.PhaseStarting)
+	case serving && (o.RestCount > 0 || o.FailedOn != "") &&
+		!o.waitsUntil(o.Since.Add(failureWindow), housekeeping):
+		forgetFailures(o.Placement)
+	}
+}
+
+// ownerUnfit returns why the owner must give up the subscription. The end is "" if the owner may keep it.
+func (o *ownership) ownerUnfit(p *state.Peer) (end model.RunEnd, detail string) {
+	if o.removed() {
+		return model.RunRemoved, "the member was removed"
+	}
+	offerKnown := !p.Gone() && o.d.Offers.Get(state.Name(o.Group, p.Worker.OfferID)) != nil
+	if offerKnown && !o.d.Offered(o.Group, p.Worker.OfferID, o.Subscription) {
+		return model.RunRemoved, "the worker no longer offers it"
+	}
+	if o.d.Placements.Count(o.Group, p.ID) > p.Worker.Capacity {
+		return model.RunMoved, "the worker is over its capacity"
+	}
+	servesByRight := func(by *state.Peer) bool {
+		return by.Worker == nil && peers.Serves(by, o.Subscription) && by.YieldRanks[o.Subscription] == 0
+	}
+	if o.d.Peers.Choosers(o.Group) > 0 && slices.ContainsFunc(runnersOf(&o.d.State, o.Placement), servesByRight) {
+		return model.RunMoved, "a worker without can_serve serves it"
+	}
+	return "", ""
+}
+
+// lastWorkerWait is how long a draining owner keeps a subscription that no healthy worker can serve. Docker and
+// supervisord send SIGKILL after 10 s, so the owner still has most of that time to stop.
+const lastWorkerWait = 3 * time.Second
+
+// handOver tells a draining owner to stop a subscription. If the other workers that can serve it have no room, the
+// owner keeps serving it for now.
+func (o *ownership) handOver(owner *state.Peer) {
+	if o.mayAwaitReturn() || !o.wanted || takeover.HeldByClaim(&o.d.State, o.Name()) {
+		o.revoke("", model.RunDrained, "")
+		return
+	}
+	to := o.best(choice.ToRun)
+	switch {
+	case to != nil && (!to.Worker.Prepares || o.mustLeave(owner)):
+		o.revoke(to.ID, model.RunDrained, "")
+	case to != nil && o.PrepareAfter.IsZero():
+		o.moveTo(to, "")
+	case to != nil: // it waits after a failed preparation
+	case o.d.AnyOffer(o.Group, o.Subscription) && o.d.Peers.Places(o.Group) > 0,
+		o.waitsUntil(owner.Since.Add(lastWorkerWait), "Its draining owner stops it without a successor."):
+		o.Waiting = true
+	default:
+		o.revoke("", model.RunDrained, "")
+	}
+}
+
+func (o *ownership) enter(phase model.Phase) {
+	if o.Owned() {
+		o.Run = o.CurrentRun().RunState // it may depend on Since
+	}
+	if o.Phase == model.PhaseStarting {
+		o.StartEndedAt = o.d.Now.UTC()
+	}
+	o.Phase = phase
+	o.Since = o.d.Now.UTC()
+}
+
+// grant makes a worker the subscription's owner, with a fencing token above all earlier ones.
+func (o *ownership) grant(to *state.Peer) {
+	o.enter(model.PhaseStarting)
+	o.Owner = to.Process()
+	o.Run = state.RunState{Version: to.Version(), StartedAt: to.UnlabelledStart(), GrantedAt: o.Since}
+	o.Last = to.ID
+	o.setNext(to.ID)
+	o.Reason = o.NextReason
+	o.ListRevision = o.d.Number
+	o.Token = max(o.d.Number, takeover.HighestToken(&o.d.State, o.Name())+1)
+	o.Abandoned = slices.DeleteFunc(slices.Clone(o.Abandoned), func(a state.Process) bool { return a == o.Owner })
+	o.NotBefore = time.Time{}
+	o.AwaitsReturn = false
+	o.Next = ""
+	o.Preparation = nil
+	o.PrepareAfter = time.Time{}
+	o.Crashed = false
+}
+
+// revoke orders the owner to stop the subscription. next is the id of the chosen successor, or "".
+func (o *ownership) revoke(next string, end model.RunEnd, detail string) {
+	o.noteEnd(end, detail)
+	o.enter(model.PhaseStopping)
+	o.ListRevision = o.d.Number
+	o.setNext(next)
+}
+
+// makeFree removes the subscription's owner. The owner has stopped, or the rules no longer wait for it.
+func (o *ownership) makeFree() {
+	o.enter(model.PhaseFree)
+	o.closeRun()
+	o.Owner = state.Process{}
+	o.StoppedBy = time.Time{}
+}

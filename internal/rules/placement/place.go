@@ -1,0 +1,172 @@
+package placement
+
+import (
+	"iter"
+
+	"github.com/coordsvc/coordsvc/internal/choice"
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// maxEvaluations limits how many subscriptions are evaluated for one ledger entry, so that commands need not wait long.
+// The entry's size limit is not enough for that, because most evaluations write nothing.
+const maxEvaluations = 2000
+
+// retryCost is how many evaluations a step of a retry counts as. It takes longer, and one group's outage must not make
+// the entries slow for the others.
+const retryCost = 16
+
+// Place gives subscriptions to workers, until the ledger entry is full. It first handles the subscriptions that
+// changed, then the workers that have free capacity, and last it rebalances.
+func (r Rules) Place(d *state.Draft) {
+	var events batch
+	defer events.emit(d, 0)
+	var failures failureBatch
+	defer failures.emit(d)
+	evaluated := 0
+	reconcile := func() (done bool) {
+		for name := range d.DirtyPlacements() {
+			group, sub := state.SplitName(name)
+			if x := placementOf(d, group, sub); x != nil {
+				o := r.ownershipOf(d, x)
+				o.reconcile(&events, &failures)
+				if o.Failures > 0 && o.Phase != x.Phase {
+					evaluated += retryCost - 1
+				}
+			}
+			events.emit(d, 1)
+			evaluated++
+			if evaluated >= maxEvaluations || d.Full() {
+				return false
+			}
+		}
+		return true
+	}
+	d.QueueDrains()
+	if !r.reconcileFleets(d) || !reconcile() || !wakeAfterRecoveries(d) || !reconcile() {
+		return
+	}
+	// Workers often share a can_serve list. If no waiting subscription matches a list, remember that here, and skip the
+	// other workers with the same list.
+	unneeded := map[string]bool{}
+	for name := range d.DirtyWorkers() {
+		if !fillWorker(d, d.Peers.Get(name), unneeded, reconcile) {
+			d.MarkWorker(name)
+			return
+		}
+	}
+	if !storeWeights(d) { // balancing on half of the new weights would make needless moves
+		return
+	}
+	// This map remembers the overloaded workers whose subscriptions no other worker can take.
+	immovable := map[string]bool{}
+	// This map remembers the full workers that makeRoom can skip: no subscription needs them, or none of theirs can
+	// move.
+	crowded := map[string]bool{}
+	for group := range d.DirtyBalance() {
+		followRollout(d, group)
+		if !makeRoom(d, group, crowded) {
+			balance(d, group, immovable)
+		}
+		if d.Full() || !reconcile() {
+			return
+		}
+	}
+}
+
+// storeWeights writes the queued weights. It returns false if the work must continue in the next ledger entry.
+func storeWeights(d *state.Draft) (done bool) {
+	for !d.Full() {
+		name, weight, found := d.PopWeight()
+		if !found {
+			return true
+		}
+		if old := d.Placements.Get(name); old != nil {
+			x := *old
+			x.StoredWeight = weight
+			d.PutPlacement(name, &x)
+		}
+	}
+	return false
+}
+
+// fillWorker gives waiting subscriptions to a worker until it has no capacity left. It returns false if the work must
+// continue in the next ledger entry.
+func fillWorker(d *state.Draft, p *state.Peer, unneeded map[string]bool, reconcile func() bool) (done bool) {
+	if !p.Eligible() || d.Fleets.Gathering(p.Group) || unneeded[state.Name(p.Group, p.Worker.OfferID)] {
+		return true
+	}
+	isFull := func() bool { return d.Placements.Count(p.Group, p.ID) >= p.Worker.Capacity }
+	if isFull() {
+		return true
+	}
+	needed := false
+	for x := range waitingIn(d, p.Group) {
+		if isFull() {
+			return true
+		}
+		if !d.Offered(p.Group, p.Worker.OfferID, x.Subscription) {
+			continue
+		}
+		needed = true
+		// Skip the subscriptions that p cannot get. Evaluating them again and again would starve the other placement
+		// work.
+		reserved := x.AwaitsReturn && x.Last != p.ID
+		admitted := !reserved && choose(d, x, purposeOfWaiting(d, x)).Allows(p)
+		if !admitted || (!x.Owned() && runsElsewhere(&d.State, x, p)) {
+			continue
+		}
+		d.MarkPlacement(x.Name())
+		if !reconcile() {
+			return false
+		}
+	}
+	unneeded[state.Name(p.Group, p.Worker.OfferID)] = !needed
+	return true
+}
+
+// purposeOfWaiting returns why a waiting subscription needs a worker.
+func purposeOfWaiting(d *state.Draft, x *state.Placement) choice.Purpose {
+	switch owner := d.Peers.Get(state.Name(x.Group, x.Owner.ID)); {
+	case owner.Open():
+		return choice.ToTry
+	case owner.Cordoned() && !owner.Gone():
+		return choice.ToMove
+	}
+	return choice.ToRun
+}
+
+// waitingIn yields a group's waiting subscriptions. Those that still run, on a draining or cordoned owner, come last.
+func waitingIn(d *state.Draft, group string) iter.Seq[*state.Placement] {
+	return func(yield func(*state.Placement) bool) {
+		for _, owned := range []bool{false, true} {
+			for x := range d.Placements.Waiting(group) {
+				if x.Owned() == owned && !yield(x) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// Handover is a handover of one subscription between two workers. From and To are their instance ids, or "" for none.
+type Handover struct{ Subscription, From, To string }
+
+// Successors predicts which worker would get each subscription of p if p drained now. It changes d, which must be a
+// scratch copy.
+func (r Rules) Successors(d *state.Draft, p *state.Peer) (moves []Handover) {
+	leaving := *p
+	leaving.Stuck = &state.Stuck{} // so that no subscription is given back to it
+	d.PutPeer(&leaving)
+	for _, x := range d.Placements.OwnedBy(p.Group, p.ID) {
+		o := ownership{Placement: new(*x), d: d}
+		if x.Next == "" && x.Phase != model.PhaseStopping {
+			if to := choose(d, x, choice.ToRun).Best(); to != nil {
+				o.revoke(to.ID, model.RunDrained, "")
+				d.PutPlacement(o.Name(), o.Placement)
+			}
+		}
+		moves = append(moves, Handover{x.Subscription, p.ID, o.Next})
+	}
+	return moves
+}

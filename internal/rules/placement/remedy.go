@@ -1,0 +1,148 @@
+package placement
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/choice"
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/peers"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// maxAbandoned limits the length of Placement.Abandoned. Each forced handover adds one process to that list.
+const maxAbandoned = 10
+
+// maxPastPauses limits the length of Placement.PastPauses.
+const maxPastPauses = 3
+
+// hasEffect reports whether a remedy has an effect on a subscription in its current state.
+func hasEffect(m model.Remedy, until time.Time, x *state.Placement) bool {
+	switch m.Kind {
+	case model.RemedyPause:
+		return !m.InBulk || x.Pause == nil || x.Pause.EndsBefore(until)
+	case model.RemedyResume:
+		return !m.InBulk || x.Pause != nil
+	case model.RemedyRetry:
+		return x.Pause == nil && (x.Resting || !x.NotBefore.IsZero())
+	case model.RemedyRestart:
+		return x.Running()
+	case model.RemedyUnpin:
+		return x.PinnedTo != ""
+	case model.RemedyForce:
+		return x.Phase == model.PhaseStopping
+	}
+	return false
+}
+
+// ApplyRemedy applies an operator's order to a group's subscriptions. It skips those that are unknown, or to which the
+// remedy does not apply. It returns the names that it changed, and those that did not fit into the ledger entry.
+func (r Rules) ApplyRemedy(d *state.Draft, group string, names []string, m model.Remedy) (changed, rest []string) {
+	var until time.Time
+	if m.Length > 0 {
+		until = d.Now.Add(m.Length).UTC()
+	}
+	var resumed []string
+	stalls := peers.StallsBySubscription(d, group)
+	for i, name := range names {
+		if len(changed) > 0 && d.HalfFull() {
+			rest = names[i:]
+			break
+		}
+		old := placementOf(d, group, name)
+		if old == nil || !hasEffect(m, until, old) {
+			continue
+		}
+		o := ownership{Placement: new(*old), r: r, d: d}
+		o.remedy(m, until)
+		d.PutPlacement(o.Name(), o.Placement)
+		changed = append(changed, name)
+		if m.Kind == model.RemedyPause {
+			peers.EndStalls(d, stalls[name])
+		}
+		if m.Kind == model.RemedyResume && (old.Pause != nil || old.Resting) {
+			resumed = append(resumed, name)
+		}
+	}
+	if m.Kind == model.RemedyPause && len(changed) > 0 {
+		d.Emit(model.EventSubscriptionPaused, model.EventData{
+			Group: group, Subscriptions: changed, Reason: m.Reason, Deadline: model.OptionalTime(until),
+		})
+	}
+	if len(resumed) > 0 {
+		d.Emit(model.EventSubscriptionResumed,
+			model.EventData{Group: group, Subscriptions: resumed, Reason: "operator"})
+	}
+	return changed, rest
+}
+
+func (o *ownership) remedy(m model.Remedy, until time.Time) {
+	switch m.Kind {
+	case model.RemedyPause:
+		o.pause(m.Reason, until)
+	case model.RemedyResume:
+		o.endPause()
+		if !m.InBulk {
+			o.forgetBadRuns()
+			o.PinnedTo = ""
+		}
+	case model.RemedyRetry:
+		o.endBackoff()
+		o.AwaitsReturn = false
+	case model.RemedyRestart:
+		o.restart()
+	case model.RemedyUnpin:
+		o.PinnedTo = ""
+	case model.RemedyForce:
+		o.forceHandover()
+	}
+}
+
+func (o *ownership) pause(reason string, until time.Time) {
+	since := o.d.Now.UTC()
+	if o.Pause != nil {
+		since = o.Pause.Since
+	}
+	o.Pause = &state.Pause{Reason: reason, Since: since, Until: until}
+}
+
+func (o *ownership) endPause() {
+	if o.Pause == nil {
+		return
+	}
+	earlier := o.PastPauses[max(0, len(o.PastPauses)-maxPastPauses+1):]
+	o.PastPauses = append(slices.Clone(earlier), state.Period{From: o.Pause.Since, To: o.d.Now.UTC()})
+	o.Pause = nil
+}
+
+// forgetBadRuns forgets a subscription's bad runs, and ends its waits.
+func (o *ownership) forgetBadRuns() {
+	forgetFailures(o.Placement)
+	o.endBackoff()
+	o.BadRuns = nil
+	o.Streak = 0
+	o.Marks = nil
+	o.AwaitsReturn = false
+}
+
+// restart chooses the successor before the stop. Afterwards the owner would have the lowest load, and win again.
+func (o *ownership) restart() {
+	next := ""
+	if to := o.best(choice.ToMove); to != nil {
+		next = to.ID
+	}
+	o.revoke(next, model.RunRestarted, "by "+cmp.Or(o.d.Actor, "an operator"))
+}
+
+// forceHandover frees a subscription whose owner does not stop. Only the fencing token then protects the data from that
+// owner.
+func (o *ownership) forceHandover() {
+	earlier := o.Abandoned[max(0, len(o.Abandoned)-maxAbandoned+1):]
+	o.Abandoned = append(slices.Clone(earlier), o.Owner)
+	if !o.Run.End.Bad() {
+		o.Run.End = model.RunForced
+		o.Run.Detail = o.d.Actor
+	}
+	o.makeFree()
+}

@@ -1,0 +1,86 @@
+package placement
+
+import (
+	"slices"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// A new leader cannot tell whether its store was restored from a backup. If it was, the stored fencing tokens may be
+// lower than tokens that workers have already used. So after a failover, no subscription may start with an old token. A
+// subscription that is already running keeps its token.
+//
+// A restore is known if `coordsvc store restore` made it, or once a heartbeat proves it. The decisions in the backup
+// then still hold, but not its observations:
+//
+//	in the backup               after the restore
+//	--------------------------  ------------------------------------------------------------------------------
+//	a running peer              is forgotten without an event, but for its cordon; a heartbeat registers it again
+//	an owner and its token      are void; a worker that reports the subscription gets it, with a new token
+//	any other subscription      waits for workers that may be running it, as on an empty store
+
+// needsNewToken reports whether a subscription's fencing token must be replaced. Only tokens from before the last
+// failover are affected. They are replaced if the subscription has not started yet.
+func needsNewToken(s *state.State, x *state.Placement, p *state.Peer, reported bool) bool {
+	if x.Phase == model.PhaseStopping || !s.Terms.Inherited(x.Token) {
+		return false
+	}
+	// The worker has not learned of its ownership yet, so its start is still to come. A SeenRevision of 0 means that
+	// the worker does not report revisions.
+	if p.Worker.SeenRevision != 0 && p.Worker.SeenRevision < x.ListRevision {
+		return true
+	}
+	// If the subscription is not running, it needs a new token, unless its start is already under way. With
+	// when_cut_off: stop, it needs one even then.
+	return !reported && (s.Workloads.Of(x.Group).StopWhenCutOff || !slices.Contains(p.Pending, x.Subscription))
+}
+
+// replaceToken gives the owner a new fencing token for the subscription. If the owner is leaving, or another peer runs
+// the subscription too, the owner is ordered to stop instead.
+func (o *ownership) replaceToken(owner *state.Peer) {
+	const cause = "it needs a new fencing token after a change of leader"
+	if owner.Gone() || runsElsewhere(&o.d.State, o.Placement, owner) {
+		o.revoke("", model.RunRestarted, cause)
+		return
+	}
+	o.noteEnd(model.RunRestarted, cause)
+	o.closeRun()
+	o.grant(o.noteChoice(owner, state.ForRestart))
+}
+
+// revealedRestore reports whether a heartbeat proves that the store was restored from a backup. It does if the worker
+// has seen a revision that this store never issued. Once the group has dealt with that restore, the result is false.
+func revealedRestore(s *state.State, hb *model.Heartbeat) (gap state.Gap, revealed bool) {
+	gap, lost := s.Terms.GapOf(uint64(hb.Follows))
+	if !lost || hb.CanServe == nil {
+		return gap, false
+	}
+	return gap, s.Fleets.Get(hb.Group) != nil && s.VoidUpTo(hb.Group) < gap.LastSkipped
+}
+
+// DetectRestore checks whether a heartbeat reveals a restore. If so, it voids the group's tokens from before the gap.
+func (r Rules) DetectRestore(d *state.Draft, hb *model.Heartbeat) {
+	gap, revealed := revealedRestore(&d.State, hb)
+	if !revealed {
+		return
+	}
+	f := *d.Fleets.Get(hb.Group)
+	f.VoidTokens = gap.LastSkipped
+	r.awaitUnknownWorkers(d, &f, d.Now)
+	putFleet(d, f)
+	d.MarkRestored(hb.Group)
+}
+
+// endVoidRun frees a subscription whose owner is from a backup, as soon as a heartbeat says more. Until then it keeps
+// its pin, even if no worker offers it. p is the current record under the owner's id, or nil.
+func (o *ownership) endVoidRun(p *state.Peer) {
+	if o.StoppedBy.IsZero() {
+		o.revoke(o.PinnedTo, model.RunRestarted, "the store was restored")
+		o.StoppedBy = o.d.Now.Add(o.r.silenceBeforeStop(o.d, o.Group)).UTC()
+	}
+	heard := p.Placed() || len(runnersOf(&o.d.State, o.Placement)) > 0
+	if heard || !o.waitsUntil(o.StoppedBy, "It is placed, unless a worker reports that it runs it.") {
+		o.makeFree()
+	}
+}

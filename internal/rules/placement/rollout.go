@@ -1,0 +1,264 @@
+package placement
+
+import (
+	"slices"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/choice"
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// A group has at most one current rollout. Only a rollout can be failing: see marks.go. In this table, a worker is one
+// that can get work.
+//
+//	when                                                                  the rollout
+//	--------------------------------------------------------------------  ---------------------------------
+//	a version without workers joins a group that runs or ran another      begins, and ends the current one*
+//	without labels: a join and an older worker's drain, within 2 min      begins, unless there is one
+//	the new version has no worker, and none may restart                   is abandoned, or ends as failing
+//	no old version has a worker, and each name has worked or is exempt    is complete
+//	without labels: no name has marks, and the steps have ended           is complete
+//
+//	* except a version that the current one replaces: that is an undo, or an autoscaler
+
+const (
+	// restartWithin is how long a rollout waits for its crashed workers. Kubernetes waits up to five minutes before it
+	// restarts a container.
+	restartWithin = 10 * time.Minute
+	// rolloutsKept limits the rollouts of a group, and rolloutsKeptFor their age.
+	rolloutsKept    = 20
+	rolloutsKeptFor = 90 * 24 * time.Hour
+	// maxFrom limits the versions that a rollout remembers as old.
+	maxFrom = 8
+)
+
+// followWorker applies a worker's change to the group's rollout. It must see the Fleet from before that change.
+func followWorker(d *state.Draft, c state.FleetChange) {
+	if next := rolloutBegunBy(d, c); next != nil {
+		beginRollout(d, next)
+		return
+	}
+	old := d.Rollouts.Current(c.Group)
+	if old == nil {
+		return
+	}
+	r := *old
+	switch {
+	case c.Drained() && r.Has(c.Before):
+		r.UndoneAt = d.Now.UTC()
+		r.LostAt = time.Time{}
+	case c.Drained():
+		r.UndoneAt = time.Time{}
+	case c.Lost() && r.Has(c.Before) && r.UndoneAt.IsZero(): // in an undo, no restart will come
+		r.LostAt = d.Now.UTC()
+	case c.Arrived() && r.Has(c.After):
+		queueMarked(d, old, old.JoinedAt)
+		r.JoinedAt = d.Now.UTC()
+		r.UndoneAt = time.Time{}
+		r.LostAt = time.Time{}
+	case c.Arrived(), c.Joined() && r.Has(c.After): // an undo has begun, or the restart has come
+		r.LostAt = time.Time{}
+	}
+	if r.JoinedAt != old.JoinedAt || r.UndoneAt != old.UndoneAt || r.LostAt != old.LostAt {
+		d.PutRollout(&r)
+	}
+}
+
+// rolloutBegunBy returns the new rollout's group and versions, or nil.
+func rolloutBegunBy(d *state.Draft, c state.FleetChange) *state.Rollout {
+	current := d.Rollouts.Current(c.Group)
+	if c.Before == nil && c.After == nil {
+		return unrecordedRollout(d, c.Group)
+	}
+	knows := func(version string) bool {
+		return current != nil && (current.Version == version || slices.Contains(current.From, version))
+	}
+	if c.FirstOfVersion && !knows(c.After.Version()) {
+		if version, from := c.After.Version(), otherVersions(d, c); len(from) > 0 {
+			return &state.Rollout{Group: c.Group, NewVersion: state.NewVersion{Version: version}, From: from}
+		}
+	}
+	if since := unlabelledSince(d, c); !since.IsZero() {
+		return &state.Rollout{Group: c.Group, NewVersion: state.NewVersion{Since: since}}
+	}
+	return nil
+}
+
+// otherVersions returns the versions that a group runs beside that of a joining worker, or else the one that it ran
+// last.
+func otherVersions(d *state.Draft, c state.FleetChange) []string {
+	from := slices.Collect(d.Peers.Versions(c.Group))
+	if len(from) == 1 {
+		if last := lastWorker(d, c); last != nil {
+			from = []string{last.Version()}
+		}
+	}
+	if current := d.Rollouts.Current(c.Group); current != nil && !slices.Contains(from, current.Version) {
+		from = append(from, current.Version) // its crashed workers may yet restart
+	}
+	from = slices.DeleteFunc(from, func(version string) bool { return version == c.After.Version() })
+	return from[:min(len(from), maxFrom)]
+}
+
+// lastWorker returns the record of the worker that has left last, or that a joining worker had under its id.
+func lastWorker(d *state.Draft, c state.FleetChange) (last *state.Peer) {
+	if c.Before != nil && c.Before.Worker != nil {
+		last = c.Before
+	}
+	for _, p := range d.Peers.All(c.Group) {
+		if p.Worker != nil && p.Gone() && (last == nil || last.Gone() && p.Since.After(last.Since)) {
+			last = p
+		}
+	}
+	return last
+}
+
+// unlabelledSince returns the start of the new processes, if a change begins a rollout in a group without labels.
+func unlabelledSince(d *state.Draft, c state.FleetChange) (since time.Time) {
+	if !c.Arrived() && !c.Drained() || c.After.Version() != "" || d.Rollouts.Current(c.Group) != nil {
+		return since
+	}
+	var f state.Fleet
+	if stored := d.Fleets.Get(c.Group); stored != nil {
+		f = *stored
+	} else if last := lastWorker(d, c); last != nil && last.Drain != nil {
+		f.DrainedAt = last.Drain.ReceivedAt
+	}
+	recent := func(at time.Time) bool { return d.Now.Sub(at) <= choice.BetweenSteps }
+	switch {
+	case c.Arrived() && recent(f.DrainedAt):
+		return c.After.StartedAt
+	case c.Drained() && recent(f.JoinedAt) && c.Before.StartedAt.Before(f.JoinsSince):
+		return f.JoinsSince
+	}
+	return since
+}
+
+// unrecordedRollout finds a rollout that has begun under a released leader, which keeps no record of it.
+func unrecordedRollout(d *state.Draft, group string) *state.Rollout {
+	f := d.Fleets.Get(group)
+	if f == nil || f.MixedSince.IsZero() || d.Rollouts.Current(group) != nil {
+		return nil
+	}
+	if r := d.Rollouts.Newest(group); r != nil && !r.EndedAt.Before(f.MixedSince) {
+		return nil
+	}
+	from := slices.Collect(d.Peers.Versions(group))
+	from = slices.DeleteFunc(from, func(v string) bool { return v == f.NewestVersion })
+	from = from[:min(len(from), maxFrom)]
+	return &state.Rollout{Group: group, NewVersion: state.NewVersion{Version: f.NewestVersion}, From: from}
+}
+
+func beginRollout(d *state.Draft, r *state.Rollout) {
+	if current := d.Rollouts.Current(r.Group); current != nil {
+		endRollout(d, current, state.RolloutAbandoned)
+	}
+	r.Number = d.Number
+	r.BeganAt = d.Now.UTC()
+	d.PutRollout(r)
+	if all := slices.Collect(d.Rollouts.Of(r.Group)); len(all) > rolloutsKept {
+		d.ForgetRollout(all[rolloutsKept])
+	}
+}
+
+func endRollout(d *state.Draft, current *state.Rollout, end state.RolloutEnd) {
+	r := *current
+	r.End = end
+	if d.Placements.Doubts(current, state.Damning) {
+		r.End = state.RolloutFailing
+	}
+	r.EndedAt = d.Now.UTC()
+	d.PutRollout(&r)
+	queueMarked(d, &r, time.Time{})
+}
+
+// followRollout ends a group's rollout when it is over.
+func followRollout(d *state.Draft, group string) {
+	r := d.Rollouts.Current(group)
+	if r == nil {
+		return
+	}
+	passed := func(at time.Time) bool {
+		if d.Now.Before(at) {
+			d.MarkGroupAt(group, at)
+		}
+		return !d.Now.Before(at)
+	}
+	switch f := d.Fleets.Get(group); {
+	case !d.Peers.AnyNew(r):
+		if passed(r.LostAt.Add(restartWithin)) {
+			endRollout(d, r, state.RolloutAbandoned)
+		}
+	case !d.Peers.AnyOld(r):
+		if allWorkOnNew(d, r, passed) && !d.Placements.Doubts(r, state.Pausing) {
+			endRollout(d, r, state.RolloutComplete)
+		}
+	case r.Unlabelled() && f != nil && !d.Placements.Doubts(r, state.Marked): // as when one node was drained
+		if passed(model.Later(f.JoinedAt, f.DrainedAt).Add(choice.BetweenSteps)) {
+			endRollout(d, r, state.RolloutComplete)
+		}
+	}
+}
+
+// allWorkOnNew reports whether each subscription has worked on the new version, or need not. It continues where its
+// last call has stopped, so a rollout reads each subscription about once.
+func allWorkOnNew(d *state.Draft, r *state.Rollout, passed func(time.Time) bool) bool {
+	from, _ := d.Unshown.Get(r.Group)
+	for name, x := range d.Placements.From(from, r.Group) {
+		onNew := x.Phase == model.PhaseServing && r.Includes(x.Run.Version, x.Run.StartedAt) && x.Marks == nil
+		needed := d.AnyOffer(x.Group, x.Subscription) && !IsExcused(&d.State, x, r)
+		if needed && (!onNew || !passed(x.Since.Add(state.LeastProof))) {
+			d.Unshown.Set(r.Group, name)
+			return false
+		}
+	}
+	return true
+}
+
+// IsExcused reports whether a version need not run a subscription to be complete. r is the newest rollout, or nil.
+func IsExcused(s *state.State, x *state.Placement, r *state.Rollout) bool {
+	switch {
+	case x.Pause != nil, x.NewConfig, x.ExemptIn(r): // members come and go during a rollout too
+		return true
+	case x.Owned():
+		return false
+	}
+	downBefore := r != nil && x.Unserved && x.Streak == 0 && x.DownSince.Before(r.BeganAt)
+	return downBefore || x.Condition() == state.Served || !s.Wanted(x.Group, x.Subscription)
+}
+
+// countMove adds a grant to the figures of the group's rollout.
+func (o *ownership) countMove() {
+	if old := o.d.Rollouts.Current(o.Group); old != nil && o.Token != 0 {
+		r := *old
+		r.Moves++
+		o.d.PutRollout(&r)
+	}
+}
+
+// countGap adds the time before a run's start to the figures of the group's rollout. No rule reads those.
+func (o *ownership) countGap() {
+	old := o.d.Rollouts.Current(o.Group)
+	if old == nil || o.ExemptIn(old) {
+		return
+	}
+	for run := range o.d.Runs.Newest(o.Group, o.Subscription) {
+		if !run.Worked() {
+			continue
+		}
+		if gap := o.d.Now.Sub(run.EndedAt); run.LeavesGap() && gap > old.LongestGap {
+			r := *old
+			r.LongestGap = gap
+			o.d.PutRollout(&r)
+		}
+		return
+	}
+}
+
+// ForgetRollouts deletes the rollouts that ended long ago.
+func ForgetRollouts(d *state.Draft) {
+	for r := range state.WhileRoom(d, d.Rollouts.EndedBy(d.Now.Add(-rolloutsKeptFor))) {
+		d.ForgetRollout(r)
+	}
+}

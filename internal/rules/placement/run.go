@@ -1,0 +1,130 @@
+package placement
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// A run begins with a grant. A bad run enters the history as soon as the rules learn of it, so that its event is not
+// late. Any other run enters the history when its owner has stopped.
+
+// maxDetail limits the bytes of a run's detail.
+const maxDetail = 200
+
+// noteEnd records why the current run ends. The first cause is kept.
+func (o *ownership) noteEnd(end model.RunEnd, detail string) {
+	if o.Run.End == "" {
+		o.Run.End = end
+		o.Run.Detail = clipDetail(detail)
+	}
+}
+
+func clipDetail(detail string) string {
+	return strings.ToValidUTF8(detail[:min(len(detail), maxDetail)], "")
+}
+
+// recordRun adds the current run to the history.
+func (o *ownership) recordRun(endedAt time.Time) state.Run {
+	run := o.CurrentRun()
+	run.EndedAt = model.Later(endedAt.UTC(), model.Later(run.GrantedAt, run.ReadyAt))
+	if run.End == "" { // version e4b7771 told the owner to stop, and kept no cause
+		run.End = model.RunMoved
+	}
+	if run.Token >= o.ConfigRevision && !run.ReadyAt.IsZero() && run.EndedAt.Sub(run.ReadyAt) >= state.LeastProof {
+		o.NewConfig = false
+	}
+	o.d.EndRun(&run)
+	return run
+}
+
+// closeRun ends the current run, after its owner has stopped or the rules have given up waiting for it.
+func (o *ownership) closeRun() {
+	switch p := o.peer(o.Owner.ID); {
+	case o.Run.End.Bad(): // it is recorded already
+	case p != nil && p.Status == model.StatusStale:
+		o.Run.Detail = clipDetail(strings.TrimPrefix(o.Run.Detail+"; its worker did not confirm the stop", "; "))
+		o.recordRun(model.Later(p.LastSeen, p.DisconnectedAt))
+	default:
+		o.recordRun(o.d.Now)
+	}
+	o.Run = state.RunState{}
+}
+
+// correctCrash changes a crash in the history to cut_off, because its process is back.
+func (o *ownership) correctCrash(token uint64) {
+	if run, found := o.d.Runs.Find(o.Group, o.Subscription, token); found {
+		run.End = model.RunCutOff
+		o.d.EndRun(&run)
+	}
+}
+
+// keptRuns limits the history of all subscriptions together.
+const keptRuns = 200_000
+
+// ForgetRuns deletes the oldest history records while there are more than keptRuns runs. It also deletes superseded
+// records. It acts only if the ledger entry ends a run, so pruning never causes a write of its own.
+func ForgetRuns(d *state.Draft) {
+	if len(d.EndedRuns()) == 0 {
+		return
+	}
+	for d.Runs.Count()+len(d.EndedRuns()) > keptRuns && !d.Full() {
+		d.ForgetRuns(d.Runs.Oldest())
+	}
+	for name := range state.WhileRoom(d, d.DirtyRuns()) {
+		if r := d.Runs.Get(name); r != nil && d.Runs.Superseded(r) {
+			d.ForgetRuns(name)
+		}
+	}
+}
+
+// After reportedRuns bad runs in a row, a subscription is in at most one run.failed in each reportEvery. The history
+// and the metric have every run.
+const (
+	reportedRuns = 3
+	reportEvery  = time.Minute
+)
+
+func (o *ownership) reportBadRuns(ended []state.Run, failures *failureBatch) {
+	for i := range ended {
+		due := len(o.Attempts()) <= reportedRuns || o.d.Now.Sub(o.ReportedAt) >= reportEvery
+		if ended[i].End.Bad() && due {
+			o.ReportedAt = o.d.Now.UTC()
+			failures.add(o.d, &ended[i])
+		}
+	}
+}
+
+// failureBatch merges the bad runs of one worker into one run.failed event.
+type failureBatch []model.EventData
+
+// maxBatchedWorkers is the most events that a failureBatch holds before it emits them. The ledger entry's size includes
+// only emitted events, so a larger batch could overfill the entry.
+const maxBatchedWorkers = 10
+
+func (b *failureBatch) add(d *state.Draft, run *state.Run) {
+	i := slices.IndexFunc(*b, func(e model.EventData) bool {
+		return e.Group == run.Group && e.InstanceID == run.ID && e.Incarnation == run.Incarnation && e.End == run.End
+	})
+	if i >= 0 {
+		(*b)[i].Subscriptions = append((*b)[i].Subscriptions, run.Subscription)
+		return
+	}
+	if len(*b) == maxBatchedWorkers {
+		b.emit(d)
+	}
+	*b = append(*b, model.EventData{
+		Group: run.Group, InstanceID: run.ID, Incarnation: run.Incarnation, Subscriptions: []string{run.Subscription},
+		Version: run.Version, End: run.End, Detail: run.Detail,
+	})
+}
+
+func (b *failureBatch) emit(d *state.Draft) {
+	for i := range *b {
+		d.Emit(model.EventRunFailed, (*b)[i])
+	}
+	*b = nil
+}

@@ -1,0 +1,139 @@
+package placement
+
+import (
+	"slices"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// A subscription's streak is its bad runs since a run last proved healthy. This table shows how the streak changes.
+//
+//	when                                                        the streak
+//	----------------------------------------------------------  -------------------------------------------
+//	the handler fails, or does not start in time                grows
+//	the owner crashes                                           grows, unless it went silent long before the grant
+//	a process that seemed to have crashed is back               loses that crash
+//	a heartbeat reports a run that has lasted long enough       ends: see state.Placement.ProvedBy
+//	early in a run, its position passes that of every bad run   ends
+//	an operator resumes the subscription                        ends, and all bad runs are forgotten
+//
+// Time alone ends no streak, because the owner may be dead.
+
+// maxBadRuns limits the bad runs that a placement keeps.
+const maxBadRuns = 16
+
+// addBadRun adds a run that has just ended to the streak.
+func (o *ownership) addBadRun(run *state.Run) *state.BadRun {
+	bad := state.BadRun{
+		Process: run.Process, At: o.d.Now.UTC(), Version: run.Version, StartedAt: run.StartedAt, Token: run.Token,
+		Failed: run.End == model.RunFailed, First: o.Streak == 0, Position: o.highestPosition(),
+	}
+	if !run.ReadyAt.IsZero() {
+		bad.Lasted = run.EndedAt.Sub(run.ReadyAt)
+	}
+	o.noteSetback(run, o.Reason)
+	o.keepBadRun(bad)
+	o.Streak = min(o.Streak+1, len(o.BadRuns))
+	o.judgeVersion(o.NewConfig)
+	return o.LastOfStreak()
+}
+
+// keepBadRun drops the oldest bad run if there are too many, but never the first of the streak.
+func (o *ownership) keepBadRun(bad state.BadRun) {
+	o.BadRuns = append(slices.Clone(o.BadRuns), bad)
+	switch {
+	case o.Streak >= maxBadRuns:
+		o.BadRuns = slices.Delete(o.BadRuns, 1, 2)
+	case len(o.BadRuns) > maxBadRuns:
+		o.BadRuns = o.BadRuns[1:]
+	}
+}
+
+// highestPosition returns the highest stream position that the current run or a bad run has reported, or nil. It
+// includes earlier runs, because a run may fail before its first report. Otherwise the next run could prove healthy
+// just by reaching the message on which every run fails.
+func (o *ownership) highestPosition() (highest *int64) {
+	if n := len(o.BadRuns); n > 0 {
+		highest = o.BadRuns[n-1].Position
+	}
+	if work := o.lastWork(); work.HasPosition && (highest == nil || work.Position > *highest) {
+		highest = &work.Position
+	}
+	return highest
+}
+
+// lastWork returns the newest report of the current run.
+func (o *ownership) lastWork() model.Work {
+	if o.d.LastWork == nil {
+		return model.Work{}
+	}
+	return o.d.LastWork(model.PeerKey{Group: o.Group, InstanceID: o.Owner.ID}, o.Subscription, o.Run.GrantedAt)
+}
+
+// checkProof ends the streak, and clears the marks, if the owner's newest heartbeat proves the run healthy.
+func (o *ownership) checkProof(owner *state.Peer) {
+	if o.TriesAgain() {
+		o.expects(o.Since.Add(o.Marks.Proof), "Its run clears its marks on the new version, with the next heartbeat.")
+	}
+	if o.Phase == model.PhaseServing && o.Streak > 0 {
+		o.expects(o.Since.Add(o.Proof()), "Its run proves healthy and ends its streak, with the next heartbeat.")
+	}
+	if o.ClearedBy(owner.LastSeen) {
+		o.Marks = nil
+	}
+	if o.Streak == 0 || !o.ProvedBy(owner.LastSeen, o.lastWork()) {
+		return
+	}
+	o.d.QueueRecovery(o.Group, o.StreakRuns()[0].At)
+	o.Streak = 0
+	o.Failures = 0
+	o.RetryingSince = time.Time{}
+	o.RestCount = 0
+}
+
+// provesRun reports whether a heartbeat ends the streak or clears the marks of one of its sender's subscriptions.
+func provesRun(s *state.State, now time.Time, hb *model.Heartbeat) bool {
+	work := hb.Work // if the loop's body named hb, every heartbeat would move to the heap
+	for x := range s.Placements.Unproved(hb.Group, hb.InstanceID) {
+		if x.ProvedBy(now, work[x.Subscription]) || x.ClearedBy(now) {
+			return true
+		}
+	}
+	return false
+}
+
+// pardonReturned forgets each crash whose process is sending heartbeats again. That process was only unreachable.
+func (o *ownership) pardonReturned() {
+	for i, run := range slices.Backward(o.BadRuns) {
+		if p := o.peer(run.ID); run.Failed || !p.Placed() || p.Process() != run.Process {
+			continue
+		}
+		if i >= len(o.BadRuns)-o.Streak {
+			o.Streak--
+		}
+		o.keepMarks(func(at time.Time) bool { return !at.Equal(run.At) })
+		o.BadRuns = slices.Concat(o.BadRuns[:i], o.BadRuns[i+1:])
+		o.correctCrash(run.Token)
+		if o.Resting {
+			o.RestCount--
+			o.endBackoff()
+		}
+	}
+}
+
+// forgetOldRuns drops the bad runs that no longer lengthen a proof. It keeps them all during a streak.
+func (o *ownership) forgetOldRuns() {
+	if o.Streak > 0 {
+		return
+	}
+	o.Exempt = false
+	for len(o.BadRuns) > 0 && !o.waitsUntil(o.BadRuns[0].At.Add(state.LoopWindow), housekeeping) {
+		o.BadRuns = o.BadRuns[1:]
+	}
+	if len(o.BadRuns) == 0 {
+		o.BadRuns = nil
+		o.ReportedAt = time.Time{}
+	}
+}

@@ -1,0 +1,60 @@
+package placement
+
+import (
+	"cmp"
+	"fmt"
+	"reflect"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/ranges"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// A short range such as "s-{0..9999}" creates many records, so these limits count the expanded names.
+const (
+	maxNamesInGroup = 100_000
+	maxNames        = 500_000
+	maxWorkloads    = 10_000
+)
+
+func roomForNames(d *state.Draft, group string, more int) error {
+	if more > 0 && (d.ListedNames(group)+more > maxNamesInGroup || d.ListedNames("")+more > maxNames) {
+		return fmt.Errorf("%w: workloads, members and different can_serve lists may have %d names in a group, and %d in all",
+			model.ErrLimit, maxNamesInGroup, maxNames)
+	}
+	return nil
+}
+
+// roomToDeclare also asks for memory. A worker's can_serve list needs no such check: a refusal would turn it stale.
+func (r Rules) roomToDeclare(d *state.Draft, group string, more int) error {
+	if more <= 0 {
+		return nil
+	}
+	return cmp.Or(roomForNames(d, group, more), r.CheckMemory())
+}
+
+// Declare replaces a group's workload. Declaring the same workload again changes nothing.
+func (r Rules) Declare(d *state.Draft, w *model.Workload) error {
+	old := d.Workloads.Get(w.Group)
+	switch {
+	case old != nil && reflect.DeepEqual(&old.Workload, w):
+		return nil
+	case old == nil && d.Workloads.Len() >= maxWorkloads:
+		return fmt.Errorf("%w: there are %d workloads", model.ErrLimit, maxWorkloads)
+	}
+	more := ranges.Count(w.Subscriptions) - ranges.Count(d.Workloads.Of(w.Group).Subscriptions)
+	if err := r.roomToDeclare(d, w.Group, more); err != nil {
+		return err
+	}
+	d.PutWorkload(w.Group, &state.Workload{Workload: *w, UpdatedAt: d.Now.UTC()})
+	return nil
+}
+
+// Undeclare removes a group's workload. Subscriptions that workers offer keep running, with the default settings.
+func Undeclare(d *state.Draft, group string) error {
+	if d.Workloads.Get(group) == nil {
+		return model.NotFound("workload", group)
+	}
+	d.PutWorkload(group, nil)
+	return nil
+}

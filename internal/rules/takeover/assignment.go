@@ -1,0 +1,127 @@
+package takeover
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// IgnoresAssignments reports whether a peer runs only what the service places on it.
+func IgnoresAssignments(s *state.State, k model.PeerKey) bool {
+	return s.Peers.Get(state.PeerName(k)).Placed() && !s.Workloads.Of(k.Group).WatchOnly
+}
+
+// Assign creates an assignment, which asks one peer to serve some subscriptions.
+func (r Rules) Assign(d *state.Draft, a *model.Assignment) (*state.Assignment, error) {
+	if d.Assignments.CountFor(a.Group, a.TargetInstanceID) >= r.maxOpen() {
+		return nil, fmt.Errorf("%w: %s has %d open assignments", model.ErrLimit, a.TargetInstanceID,
+			r.maxOpen())
+	}
+	return r.assign(d, d.ID("asg"), a), nil
+}
+
+func (r Rules) assign(d *state.Draft, id string, a *model.Assignment) *state.Assignment {
+	made := &state.Assignment{
+		ID: id, Group: a.Group, Target: a.TargetInstanceID, Subscriptions: a.Subscriptions, Source: a.SourceInstanceID,
+		AssignedAt: a.AssignedAt, Priority: a.Priority, State: model.AssignmentPending,
+		ExpiresAt: d.Now.Add(r.AssignmentTTL).UTC(),
+	}
+	d.PutAssignment(made)
+	emitAssignment(d, made, model.EventAssignmentCreated)
+	return made
+}
+
+// Acknowledge ends an assignment because its target has accepted it. Repeating the call changes nothing.
+func Acknowledge(d *state.Draft, id string) (*state.Assignment, error) {
+	a := d.Assignments.Get(id)
+	switch {
+	case a == nil:
+		return nil, model.NotFound("assignment", id)
+	case a.State == model.AssignmentAcknowledged:
+		return a, nil
+	case !a.Open():
+		return nil, model.ErrEnded
+	}
+	return endAssignment(d, a, model.AssignmentAcknowledged, model.EventAssignmentAcknowledged), nil
+}
+
+// MarkDelivered marks assignments as delivered after a heartbeat reply has included them. It returns the ids that did
+// not fit into the current ledger entry.
+func MarkDelivered(d *state.Draft, ids []string) (rest []string) {
+	for i, id := range ids {
+		if d.Full() {
+			return ids[i:]
+		}
+		if a := d.Assignments.Get(id); a != nil && a.State == model.AssignmentPending {
+			next := *a
+			next.State = model.AssignmentDelivered
+			next.DeliveredAt = d.Now.UTC()
+			d.PutAssignment(&next)
+			emitAssignment(d, &next, model.EventAssignmentDelivered)
+		}
+	}
+	return nil
+}
+
+func endAssignment(
+	d *state.Draft, a *state.Assignment, how model.AssignmentState, event model.EventType,
+) *state.Assignment {
+	ended := *a
+	ended.State = how
+	ended.EndedAt = d.Now.UTC()
+	d.PutAssignment(&ended)
+	emitAssignment(d, &ended, event)
+	return &ended
+}
+
+func emitAssignment(d *state.Draft, a *state.Assignment, t model.EventType) {
+	priority := a.Priority
+	d.Emit(t, model.EventData{
+		Group: a.Group, InstanceID: a.Target, AssignmentID: a.ID, Subscriptions: a.Subscriptions,
+		SourceInstanceID: a.Source, Priority: &priority,
+	})
+}
+
+// CompleteAssignments ends each of a healthy peer's assignments once the peer serves all the assigned subscriptions.
+func CompleteAssignments(d *state.Draft, p *state.Peer) {
+	if p.Status != model.StatusHealthy {
+		return
+	}
+	for _, id := range slices.Collect(d.Assignments.For(p.Group, p.ID)) {
+		if d.Full() {
+			d.MarkPeer(p.Name(), nil) // continue in the next entry
+			return
+		}
+		a := d.Assignments.Get(id)
+		if !slices.ContainsFunc(a.Subscriptions, func(s string) bool { return !slices.Contains(p.Serves, s) }) {
+			endAssignment(d, a, model.AssignmentCovered, model.EventAssignmentAcknowledged)
+		}
+	}
+}
+
+// ExpirePlanned ends the assignments that plans gave to a departed peer, so that another peer can be chosen. Manual
+// assignments stay, because the operator may be waiting for a restart. p is nil if the peer was removed.
+func ExpirePlanned(d *state.Draft, name string, p *state.Peer) {
+	if p != nil && !p.Gone() {
+		return
+	}
+	group, target := state.SplitName(name)
+	for _, id := range slices.Collect(d.Assignments.For(group, target)) {
+		if d.Full() {
+			d.MarkPeer(name, nil) // continue in the next entry
+			return
+		}
+		if a := d.Assignments.Get(id); a.Source == model.PlanSource {
+			endAssignment(d, a, model.AssignmentExpired, model.EventAssignmentExpired)
+		}
+	}
+}
+
+// ExpireAssignments ends the assignments that their targets have not accepted in time.
+func ExpireAssignments(d *state.Draft) {
+	for a := range state.WhileRoom(d, d.Assignments.Expired(d.Now)) {
+		endAssignment(d, a, model.AssignmentExpired, model.EventAssignmentExpired)
+	}
+}
