@@ -161,12 +161,7 @@ bench-parts: # Benchmark the coordinator, the store and the API separately
 	$(GO) test -run '^$$' -bench . -benchtime $(BENCH_TIME) -benchmem ./internal/...
 
 .PHONY: release-check
-release-check: replay kubernetes-check spring-check dist-test compose-check postgres-versions fuzz-short ## Before a release: archives, manifests, Spring Boot, Compose, other versions of PostgreSQL
-
-.PHONY: replay
-replay: # Each release's own tests of the API and the packages, against this program and these packages
-	scripts/install nodejs npm default-jdk-headless maven openssl node python
-	$(GO) test -tags compat,replay -count=1 -parallel 4 -run ReleasedTests ./test/e2e/compat
+release-check: kubernetes-check spring-check dist-test compose-check postgres-versions fuzz-short ## Before a release: archives, manifests, Spring Boot, Compose, other versions of PostgreSQL
 
 .PHONY: postgres-versions
 postgres-versions: # The tests of PostgreSQL on conda-forge's oldest and newest; needs micromamba

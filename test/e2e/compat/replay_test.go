@@ -1,4 +1,4 @@
-//go:build compat && replay
+//go:build compat
 
 package compat
 
