@@ -73,7 +73,7 @@ func tiers() []tier {
 		engines = "postgresql pgbouncer rabbitmq-server redis-server maven default-jdk-headless openssl procps curl " +
 			"haproxy nginx prometheus python3-pika consul kafka kubernetes python313"
 		clients = "nodejs npm default-jdk-headless maven libpostgresql-jdbc-java python3-pip openssl curl postgresql " +
-			"haproxy procps consul node python313 generators/python generators/typescript released/e4b7771"
+			"haproxy procps consul node python313 generators/python generators/typescript released/e4b7771 released/3a8643e"
 		browser = "chromium-headless-shell curl consul"
 	)
 	return []tier{

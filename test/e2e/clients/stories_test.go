@@ -99,7 +99,7 @@ func passEveryStory(t *testing.T, flags []string, command func(*testing.T, strin
 	}
 }
 
-// The clients of that release have faults that the newer stories were written for.
+// The released clients have faults that the newer stories were written for.
 func TestWorkerCheckOnlyWarnsOfTheReleasedClients(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
@@ -111,7 +111,14 @@ func TestWorkerCheckOnlyWarnsOfTheReleasedClients(t *testing.T) {
 				t.Helper()
 				return pythonWorker(t, program.Second.Source(t, "clients/python"), "placed")
 			},
-			[]string{"foreign answers", "cut off and continue", "stop in outage", "same id"},
+			[]string{"foreign answers", "cut off and continue", "same id"},
+		},
+		"newer Python": {
+			func(t *testing.T) []string {
+				t.Helper()
+				return pythonWorker(t, program.Newest.Source(t, "clients/python"), "placed")
+			},
+			[]string{"stop in outage"},
 		},
 		"agent": {
 			func(t *testing.T) []string {
