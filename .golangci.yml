@@ -85,61 +85,62 @@ linters:
           deny: &ours [{pkg: github.com/coordsvc/coordsvc, desc: see depguard in .golangci.yml}]
           files:
             - "!$test"
-            - "!**/internal/{model,state,ports,memory,presence,wire,auth,auth/pods,author,ratelimit,contract,kube}/*.go"
-            - "!**/internal/{choice,rules,ledger,ledger/file,ledger/consul,monitor,query,outbox,coordinator,elector}/*.go"
+            - "!**/internal/{model,model/wire,state,ports,choice,rules,query,elector,consulelector}/*.go"
             - "!**/internal/rules/{peers,takeover,placement,elections,notify,audit}/*.go"
-            - "!**/internal/{consulelector,ledger/postgres,ledger/kubernetes,bus,amqpbus,redisbus,kafkabus}/*.go"
-            - "!**/internal/{conformance,webhook,cluster,telemetry,api,web/views,web,workercheck,demo,agent,app}/*.go"
-            - "!**/{client,test/engine,deploy/examples/projection,cmd/coordsvc}/*.go"
+            - "!**/internal/{ledger,ledger/file,ledger/consul,ledger/postgres,ledger/kubernetes,transport/kube}/*.go"
+            - "!**/internal/{monitor,monitor/presence,coordinator,coordinator/outbox,cluster,webhook,telemetry}/*.go"
+            - "!**/internal/{auth,auth/pods,auth/author,auth/ratelimit,bus,amqpbus,redisbus,kafkabus}/*.go"
+            - "!**/internal/{api,api/contract,web/views,web,cli/workercheck,cli/demo,agent,app,app/memory}/*.go"
+            - "!**/{client,test/engine,test/conformance,deploy/examples/projection,cmd/coordsvc}/*.go"
         model:
           <<: &only {list-mode: lax, deny: *ours}
           files: ["**/internal/model/*.go", "!$test"]
-          allow: [&ranges github.com/coordsvc/coordsvc/internal/ranges$]
+          allow: [&ranges github.com/coordsvc/coordsvc/internal/model/ranges$]
         state:
           <<: *only
           files: ["**/internal/state/*.go", "!$test"]
           allow: [&model github.com/coordsvc/coordsvc/internal/model$, *ranges,
-            &seal github.com/coordsvc/coordsvc/internal/seal$]
+            &seal github.com/coordsvc/coordsvc/internal/state/seal$]
         ports:
           <<: *only
           files: ["**/internal/ports/*.go", "!$test"]
           allow: [*model]
         memory:
           <<: *only
-          files: ["**/internal/memory/*.go", "!$test"]
+          files: ["**/internal/app/memory/*.go", "!$test"]
           allow: [*model]
         presence:
           <<: *only
-          files: ["**/internal/presence/*.go", "!$test"]
-          allow: [*model, &timers github.com/coordsvc/coordsvc/internal/timers$]
+          files: ["**/internal/monitor/presence/*.go", "!$test"]
+          allow: [*model, &timers github.com/coordsvc/coordsvc/internal/monitor/timers$]
         wire:
           <<: *only
-          files: ["**/internal/wire/*.go", "!$test"]
+          files: ["**/internal/model/wire/*.go", "!$test"]
           allow: [*model]
         auth:
           <<: *only
           files: ["**/internal/auth/*.go", "!$test"]
-          allow: [&glob github.com/coordsvc/coordsvc/internal/glob$]
+          allow: [&glob github.com/coordsvc/coordsvc/internal/model/glob$]
         auth-pods:
           <<: *only
           files: ["**/internal/auth/pods/*.go", "!$test"]
           allow: [&auth github.com/coordsvc/coordsvc/internal/auth$]
         author:
           <<: *only
-          files: ["**/internal/author/*.go", "!$test"]
+          files: ["**/internal/auth/author/*.go", "!$test"]
           allow: [*auth, *model]
         ratelimit:
           <<: *only
-          files: ["**/internal/ratelimit/*.go", "!$test"]
+          files: ["**/internal/auth/ratelimit/*.go", "!$test"]
           allow: [*auth]
         contract:
           <<: *only
-          files: ["**/internal/contract/*.go", "!$test"]
+          files: ["**/internal/api/contract/*.go", "!$test"]
           allow: [*auth]
         kube:
           <<: *only
-          files: ["**/internal/kube/*.go", "!$test"]
-          allow: [&certs github.com/coordsvc/coordsvc/internal/certs$]
+          files: ["**/internal/transport/kube/*.go", "!$test"]
+          allow: [&certs github.com/coordsvc/coordsvc/internal/transport/certs$]
         choice:
           <<: *only
           files: ["**/internal/choice/*.go", "!$test"]
@@ -186,22 +187,22 @@ linters:
           files: ["**/internal/monitor/*.go", "!$test"]
           allow: [*model, *state, *rules, *ledger,
             &ports github.com/coordsvc/coordsvc/internal/ports$,
-            &presence github.com/coordsvc/coordsvc/internal/presence$, *timers]
+            &presence github.com/coordsvc/coordsvc/internal/monitor/presence$, *timers]
         query:
           <<: *only
           files: ["**/internal/query/*.go", "!$test"]
           allow: [*model, *state, *rules, *presence, &monitor github.com/coordsvc/coordsvc/internal/monitor$, *ranges]
         outbox:
           <<: *only
-          files: ["**/internal/outbox/*.go", "!$test"]
+          files: ["**/internal/coordinator/outbox/*.go", "!$test"]
           allow: [*model, *state, *rules, *ports, *presence]
         coordinator:
           <<: *only
           files: ["**/internal/coordinator/*.go", "!$test"]
           allow: [*model, *state, *rules, *ledger, *ranges, *ports, *monitor,
             &query github.com/coordsvc/coordsvc/internal/query$,
-            &outbox github.com/coordsvc/coordsvc/internal/outbox$,
-            &author github.com/coordsvc/coordsvc/internal/author$, *seal]
+            &outbox github.com/coordsvc/coordsvc/internal/coordinator/outbox$,
+            &author github.com/coordsvc/coordsvc/internal/auth/author$, *seal]
         elector:
           <<: *only
           files: ["**/internal/elector/*.go", "!$test"]
@@ -217,11 +218,11 @@ linters:
         ledger-kubernetes:
           <<: *only
           files: ["**/internal/ledger/kubernetes/*.go", "!$test"]
-          allow: [*ledger, *elector, &kube github.com/coordsvc/coordsvc/internal/kube$]
+          allow: [*ledger, *elector, &kube github.com/coordsvc/coordsvc/internal/transport/kube$]
         bus:
           <<: *only
           files: ["**/internal/bus/*.go", "!$test"]
-          allow: [*model, *ports, &wire github.com/coordsvc/coordsvc/internal/wire$]
+          allow: [*model, *ports, &wire github.com/coordsvc/coordsvc/internal/model/wire$]
         amqpbus:
           <<: *only
           files: ["**/internal/amqpbus/*.go", "!$test"]
@@ -236,7 +237,7 @@ linters:
           allow: [*model, *bus]
         conformance:
           <<: *only
-          files: ["**/internal/conformance/*.go", "!$test"]
+          files: ["**/test/conformance/*.go", "!$test"]
           allow: [*model, *ports, *ledger, *bus]
         webhook:
           <<: *only
@@ -246,7 +247,7 @@ linters:
           <<: *only
           files: ["**/internal/cluster/*.go", "!$test"]
           allow: [*model, *ports, &coordinator github.com/coordsvc/coordsvc/internal/coordinator$,
-            &contract github.com/coordsvc/coordsvc/internal/contract$, *wire]
+            &contract github.com/coordsvc/coordsvc/internal/api/contract$, *wire]
         telemetry:
           <<: *only
           files: ["**/internal/telemetry/*.go", "!$test"]
@@ -256,8 +257,8 @@ linters:
           files: ["**/internal/api/*.go", "!$test"]
           allow: [*model, *state, *coordinator, *query, &webhook github.com/coordsvc/coordsvc/internal/webhook$,
             *auth, *wire, *contract, &cluster github.com/coordsvc/coordsvc/internal/cluster$,
-            &spelling github.com/coordsvc/coordsvc/internal/spelling$, *author,
-            &ratelimit github.com/coordsvc/coordsvc/internal/ratelimit$,
+            &spelling github.com/coordsvc/coordsvc/internal/model/spelling$, *author,
+            &ratelimit github.com/coordsvc/coordsvc/internal/auth/ratelimit$,
             &api-apigen github.com/coordsvc/coordsvc/internal/api/apigen$]
         web-views:
           <<: *only
@@ -273,14 +274,14 @@ linters:
           <<: *only
           files: ["**/client/*.go", "!$test"]
           allow: [&client-rest github.com/coordsvc/coordsvc/client/rest$, *ranges,
-            &redial github.com/coordsvc/coordsvc/internal/redial$, *certs]
+            &redial github.com/coordsvc/coordsvc/internal/transport/redial$, *certs]
         workercheck:
           <<: *only
-          files: ["**/internal/workercheck/*.go", "!$test"]
+          files: ["**/internal/cli/workercheck/*.go", "!$test"]
           allow: [*ranges]
         demo:
           <<: *only
-          files: ["**/internal/demo/*.go", "!$test"]
+          files: ["**/internal/cli/demo/*.go", "!$test"]
           allow: [&client github.com/coordsvc/coordsvc/client$, *redial]
         agent:
           <<: *only
@@ -301,8 +302,8 @@ linters:
           allow: [github.com/coordsvc/coordsvc/internal/api$,
             *client, *client-rest, *model, *ranges, *spelling, &app github.com/coordsvc/coordsvc/internal/app$,
             &agent github.com/coordsvc/coordsvc/internal/agent$, *agent-keeper,
-            &demo github.com/coordsvc/coordsvc/internal/demo$,
-            &workercheck github.com/coordsvc/coordsvc/internal/workercheck$, *bus, *auth, *certs, *webhook,
+            &demo github.com/coordsvc/coordsvc/internal/cli/demo$,
+            &workercheck github.com/coordsvc/coordsvc/internal/cli/workercheck$, *bus, *auth, *certs, *webhook,
             *ledger, &ledger-postgres github.com/coordsvc/coordsvc/internal/ledger/postgres$]
     errcheck:
       exclude-functions:
@@ -458,7 +459,7 @@ linters:
       - path: _test\.go$
         linters: [gosec]
         text: G(107|204|301|302|306|404|703|704|705)
-      - path: (_test\.go$|^internal/conformance/)
+      - path: (_test\.go$|^test/conformance/)
         linters: [unparam]
       # A TestMain ends the process.
       - path: _test\.go$

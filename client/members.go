@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/client/rest"
-	"github.com/coordsvc/coordsvc/internal/ranges"
+	"github.com/coordsvc/coordsvc/internal/model/ranges"
 )
 
 // Members adds and removes a group's subscriptions at run time. Workers offer them with an open range such as

@@ -6,7 +6,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/coordsvc/coordsvc/internal/ranges"
+	"github.com/coordsvc/coordsvc/internal/model/ranges"
 )
 
 // offer finds the handler of a subscription. It expands no range, so its size does not depend on theirs.

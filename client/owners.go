@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/client/rest"
-	"github.com/coordsvc/coordsvc/internal/ranges"
+	"github.com/coordsvc/coordsvc/internal/model/ranges"
 )
 
 // ShardOf returns the subscription of a range such as "shard-{0..23}" to which a key belongs. All packages agree on it.

@@ -16,8 +16,8 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/client/rest"
-	"github.com/coordsvc/coordsvc/internal/certs"
-	"github.com/coordsvc/coordsvc/internal/redial"
+	"github.com/coordsvc/coordsvc/internal/transport/certs"
+	"github.com/coordsvc/coordsvc/internal/transport/redial"
 )
 
 // maxAnswer bounds what is read of an answer: a peer's claims and assignments are a few KiB.

@@ -16,7 +16,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/coordsvc/coordsvc/internal/certs"
+	"github.com/coordsvc/coordsvc/internal/transport/certs"
 )
 
 const (

@@ -10,7 +10,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/agent"
 	"github.com/coordsvc/coordsvc/internal/app"
-	"github.com/coordsvc/coordsvc/internal/spelling"
+	"github.com/coordsvc/coordsvc/internal/model/spelling"
 )
 
 // loaded is the configuration in force, and where each value came from.

@@ -17,7 +17,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/coordsvc/coordsvc/internal/app"
-	"github.com/coordsvc/coordsvc/internal/demo"
+	"github.com/coordsvc/coordsvc/internal/cli/demo"
 )
 
 type demoFlags struct {

@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/coordsvc/coordsvc/internal/app"
-	"github.com/coordsvc/coordsvc/internal/workercheck"
+	"github.com/coordsvc/coordsvc/internal/cli/workercheck"
 )
 
 func workerCheckCommand(s *streams) *cobra.Command {

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/client"
-	"github.com/coordsvc/coordsvc/internal/ranges"
+	"github.com/coordsvc/coordsvc/internal/model/ranges"
 )
 
 // ownerWait is how long a program's question waits for the end of a handover.

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/coordsvc/coordsvc/internal/api/contract"
 	"github.com/coordsvc/coordsvc/internal/auth"
-	"github.com/coordsvc/coordsvc/internal/contract"
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 

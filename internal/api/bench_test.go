@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/wire"
+	"github.com/coordsvc/coordsvc/internal/model/wire"
 )
 
 const benchBody = `{"instance_id":"worker-0001","group":"orders","timestamp":"2026-07-27T12:00:00.123456+00:00",` +

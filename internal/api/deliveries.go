@@ -4,9 +4,9 @@ import (
 	"context"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
+	"github.com/coordsvc/coordsvc/internal/model/wire"
 	"github.com/coordsvc/coordsvc/internal/state"
 	"github.com/coordsvc/coordsvc/internal/webhook"
-	"github.com/coordsvc/coordsvc/internal/wire"
 )
 
 func (h *handlers) ListDeliveries(

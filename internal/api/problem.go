@@ -15,9 +15,9 @@ import (
 	"github.com/labstack/echo/v4"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
+	"github.com/coordsvc/coordsvc/internal/auth/ratelimit"
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/ratelimit"
-	"github.com/coordsvc/coordsvc/internal/wire"
+	"github.com/coordsvc/coordsvc/internal/model/wire"
 )
 
 const problemType = "urn:coordsvc:problem:"

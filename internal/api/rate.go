@@ -5,10 +5,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/coordsvc/coordsvc/internal/api/contract"
 	"github.com/coordsvc/coordsvc/internal/auth"
-	"github.com/coordsvc/coordsvc/internal/contract"
+	"github.com/coordsvc/coordsvc/internal/auth/ratelimit"
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/ratelimit"
 )
 
 // byInstance reports whether a worker makes a call about itself. The rate limit counts such a call once its body has

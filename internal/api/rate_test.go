@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
-	"github.com/coordsvc/coordsvc/internal/ratelimit"
+	"github.com/coordsvc/coordsvc/internal/auth/ratelimit"
 )
 
 // limited allows one request a second, on a clock that stands still.

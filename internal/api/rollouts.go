@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
+	"github.com/coordsvc/coordsvc/internal/model/wire"
 	"github.com/coordsvc/coordsvc/internal/query"
-	"github.com/coordsvc/coordsvc/internal/wire"
 )
 
 func (h *handlers) GetRollout(

@@ -5,8 +5,8 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
 	"github.com/coordsvc/coordsvc/internal/auth"
+	"github.com/coordsvc/coordsvc/internal/model/wire"
 	"github.com/coordsvc/coordsvc/internal/webhook"
-	"github.com/coordsvc/coordsvc/internal/wire"
 )
 
 func (h *handlers) CreateWebhook(

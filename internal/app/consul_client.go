@@ -12,7 +12,7 @@ import (
 
 	"github.com/hashicorp/consul/api"
 
-	"github.com/coordsvc/coordsvc/internal/redial"
+	"github.com/coordsvc/coordsvc/internal/transport/redial"
 )
 
 // newConsulTransport has a connection for every request that store and elector make at a time, so that a renewal waits

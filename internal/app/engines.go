@@ -19,7 +19,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/ledger/consul"
 	"github.com/coordsvc/coordsvc/internal/ledger/file"
 	"github.com/coordsvc/coordsvc/internal/ports"
-	"github.com/coordsvc/coordsvc/internal/seal"
+	"github.com/coordsvc/coordsvc/internal/state/seal"
 )
 
 // engines are the adapters that this replica runs on.

@@ -10,8 +10,8 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/kube"
 	"github.com/coordsvc/coordsvc/internal/ledger/kubernetes"
+	"github.com/coordsvc/coordsvc/internal/transport/kube"
 )
 
 func (e *engines) openKubernetes(o *Options, listen net.Addr, log *slog.Logger) error {

@@ -8,7 +8,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/coordsvc/coordsvc/internal/glob"
+	"github.com/coordsvc/coordsvc/internal/model/glob"
 )
 
 // maxText is the longest name, group or pattern, in bytes. Names and ids of the API are no longer.

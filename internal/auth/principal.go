@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/coordsvc/coordsvc/internal/glob"
+	"github.com/coordsvc/coordsvc/internal/model/glob"
 )
 
 // Scope is what a principal may do.

@@ -167,7 +167,7 @@ func TestImports_TheFoundationStandsOnLittle(t *testing.T) {
 	t.Parallel()
 	files, err := filepath.Glob("*.go")
 	require.NoError(t, err)
-	const patterns = "github.com/coordsvc/coordsvc/internal/glob" // which is looked at as well
+	const patterns = "github.com/coordsvc/coordsvc/internal/model/glob" // which is looked at as well
 	more, err := filepath.Glob("../glob/*.go")
 	require.NoError(t, err)
 	require.NotEmpty(t, more)

@@ -5,7 +5,7 @@ import (
 	json "github.com/go-json-experiment/json/v1"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/wire"
+	"github.com/coordsvc/coordsvc/internal/model/wire"
 )
 
 // shutdownForm is the original protocol's to_dict form, followed by this service's keys.

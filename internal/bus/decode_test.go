@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/wire"
+	"github.com/coordsvc/coordsvc/internal/model/wire"
 )
 
 func TestDecodeHeartbeatRefuses(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/wire"
+	"github.com/coordsvc/coordsvc/internal/model/wire"
 )
 
 // EncodeHeartbeat writes a checked heartbeat. It omits the keys that the sender omitted.

@@ -8,7 +8,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/wire"
+	"github.com/coordsvc/coordsvc/internal/model/wire"
 )
 
 // event is a DomainEvent of eventsource-py, as the classes in coordsvc.eventsource read it. They forbid other keys.

@@ -7,7 +7,7 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/coordsvc/coordsvc/internal/wire"
+	"github.com/coordsvc/coordsvc/internal/model/wire"
 )
 
 var (

@@ -12,7 +12,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/elector"
 	"github.com/coordsvc/coordsvc/internal/ports"
-	"github.com/coordsvc/coordsvc/internal/seal"
+	"github.com/coordsvc/coordsvc/internal/state/seal"
 )
 
 // Options configures New. Client, Key, Identity and Epoch are required.

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/author"
+	"github.com/coordsvc/coordsvc/internal/auth/author"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules/audit"
 	"github.com/coordsvc/coordsvc/internal/state"

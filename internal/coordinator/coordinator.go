@@ -3,9 +3,9 @@ package coordinator
 import (
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/coordinator/outbox"
 	"github.com/coordsvc/coordsvc/internal/ledger"
 	"github.com/coordsvc/coordsvc/internal/monitor"
-	"github.com/coordsvc/coordsvc/internal/outbox"
 	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/rules"
 	"github.com/coordsvc/coordsvc/internal/state"

@@ -208,10 +208,10 @@ func TestPeers_SearchStopsAtItsLimitAndResumes(t *testing.T) {
 	assert.Positive(t, requests)
 
 	last := beat(query.MaxExamined + 999)
-	found, err := c.reader.Peers(query.PeerQuery{Q: last.InstanceID, Order: query.OrderUrgency})
+	listed, err := c.reader.Peers(query.PeerQuery{Q: last.InstanceID, Order: query.OrderUrgency})
 	require.NoError(t, err)
-	assert.Len(t, found.Items, 1, "an exact id is on the first page")
-	assert.True(t, found.Partial)
+	assert.Len(t, listed.Items, 1, "an exact id is on the first page")
+	assert.True(t, listed.Partial)
 	subs, err := c.reader.Subscriptions(query.SubscriptionQuery{Q: last.Subscriptions[0]})
 	require.NoError(t, err)
 	assert.Len(t, subs.Items, 1)
@@ -220,7 +220,7 @@ func TestPeers_SearchStopsAtItsLimitAndResumes(t *testing.T) {
 		peers.MarkStuck(d, state.Name(last.Group, last.InstanceID), 1, 1, d.Now)
 		return nil
 	}))
-	found, err = c.reader.Peers(query.PeerQuery{Stuck: true})
+	listed, err = c.reader.Peers(query.PeerQuery{Stuck: true})
 	require.NoError(t, err)
-	assert.Equal(t, 1, found.Total)
+	assert.Equal(t, 1, listed.Total)
 }

@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/seal"
+	"github.com/coordsvc/coordsvc/internal/state/seal"
 )
 
 const (

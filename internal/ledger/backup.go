@@ -12,8 +12,8 @@ import (
 	"maps"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/seal"
 	"github.com/coordsvc/coordsvc/internal/state"
+	"github.com/coordsvc/coordsvc/internal/state/seal"
 )
 
 // A backup is a gzip stream of JSON lines: a header, and then one line for each record. gzip's checksum and length

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/seal"
 	"github.com/coordsvc/coordsvc/internal/state"
+	"github.com/coordsvc/coordsvc/internal/state/seal"
 )
 
 // copying is a record of a store whose copy has begun and not ended.

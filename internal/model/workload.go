@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/ranges"
+	"github.com/coordsvc/coordsvc/internal/model/ranges"
 )
 
 // Workload declares what should run in a group.

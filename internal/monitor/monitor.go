@@ -6,11 +6,11 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/ledger"
+	"github.com/coordsvc/coordsvc/internal/monitor/presence"
+	"github.com/coordsvc/coordsvc/internal/monitor/timers"
 	"github.com/coordsvc/coordsvc/internal/ports"
-	"github.com/coordsvc/coordsvc/internal/presence"
 	"github.com/coordsvc/coordsvc/internal/rules"
 	"github.com/coordsvc/coordsvc/internal/state"
-	"github.com/coordsvc/coordsvc/internal/timers"
 )
 
 // Options configures New. All are required.

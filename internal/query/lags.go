@@ -2,7 +2,7 @@ package query
 
 import (
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/presence"
+	"github.com/coordsvc/coordsvc/internal/monitor/presence"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 

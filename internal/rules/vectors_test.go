@@ -13,10 +13,10 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/bus"
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/presence"
+	"github.com/coordsvc/coordsvc/internal/model/wire"
+	"github.com/coordsvc/coordsvc/internal/monitor/presence"
 	"github.com/coordsvc/coordsvc/internal/rules/peers"
 	"github.com/coordsvc/coordsvc/internal/state"
-	"github.com/coordsvc/coordsvc/internal/wire"
 )
 
 // world runs the rules without a store. Each input makes one entry.

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/seal"
+	"github.com/coordsvc/coordsvc/internal/state/seal"
 )
 
 // keyCheck names the record with the id of the key that all secrets have. It is written last, so a change of the key

@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/coordsvc/coordsvc/internal/seal"
+	"github.com/coordsvc/coordsvc/internal/state/seal"
 )
 
 // lead loads the records, and stores at most so many entries. It reports whether one of them ended a change of the key.

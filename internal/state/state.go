@@ -9,7 +9,7 @@ import (
 
 	"github.com/tidwall/btree"
 
-	"github.com/coordsvc/coordsvc/internal/seal"
+	"github.com/coordsvc/coordsvc/internal/state/seal"
 )
 
 // State is all stored data as of one ledger entry. A State that readers have received never changes.

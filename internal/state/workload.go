@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/ranges"
+	"github.com/coordsvc/coordsvc/internal/model/ranges"
 )
 
 // Every kind of record that was added after the first version has this key prefix, although it is not secret. The first

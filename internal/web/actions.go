@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/auth"
-	"github.com/coordsvc/coordsvc/internal/author"
+	"github.com/coordsvc/coordsvc/internal/auth/author"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )

@@ -19,8 +19,8 @@ import (
 	"github.com/klauspost/compress/gzhttp/writer/gzkp"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/model/wire"
 	"github.com/coordsvc/coordsvc/internal/web/views"
-	"github.com/coordsvc/coordsvc/internal/wire"
 )
 
 // contentSecurityPolicy allows this server's own files; nothing inline, nothing from elsewhere, no framing.

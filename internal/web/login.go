@@ -7,9 +7,9 @@ import (
 	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/auth"
-	"github.com/coordsvc/coordsvc/internal/ratelimit"
+	"github.com/coordsvc/coordsvc/internal/auth/ratelimit"
+	"github.com/coordsvc/coordsvc/internal/model/wire"
 	"github.com/coordsvc/coordsvc/internal/web/views"
-	"github.com/coordsvc/coordsvc/internal/wire"
 )
 
 // Login knows who reads the pages, and lets people in and out.

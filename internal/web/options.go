@@ -11,8 +11,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/auth/ratelimit"
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/ratelimit"
 	"github.com/coordsvc/coordsvc/web/static"
 )
 

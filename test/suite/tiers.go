@@ -93,8 +93,8 @@ func tiers() []tier {
 		}},
 		{
 			name: "engines", needs: engines + " shellcheck",
-			inputs: "internal/ledger internal/*bus/* internal/*elector/* internal/cluster internal/kube " +
-				"internal/conformance internal/app internal/auth/pods deploy/haproxy.cfg deploy/observability " +
+			inputs: "internal/ledger internal/*bus/* internal/*elector/* internal/cluster internal/transport/kube " +
+				"test/conformance internal/app internal/auth/pods deploy/haproxy.cfg deploy/observability " +
 				"docs/nginx.md scripts .ci test/engine test/observability :(glob)test/e2e/*.go",
 			stages: []stage{
 				{name: "scripts", target: "lint-shell"},
@@ -106,7 +106,7 @@ func tiers() []tier {
 		},
 		{
 			name: "clients", needs: clients,
-			inputs: "client clients internal/agent internal/workercheck openapi.yaml deploy/examples " +
+			inputs: "client clients internal/agent internal/cli/workercheck openapi.yaml deploy/examples " +
 				"test/e2e/clients test/e2e/faults",
 			stages: []stage{{
 				name: "clients", packages: all, tags: "clients", takes: tagged("clients"),

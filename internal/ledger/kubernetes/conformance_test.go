@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/conformance"
 	"github.com/coordsvc/coordsvc/internal/ledger"
 	"github.com/coordsvc/coordsvc/internal/ports"
+	"github.com/coordsvc/coordsvc/test/conformance"
 )
 
 func TestConformanceOfTheLedger(t *testing.T) {

@@ -8,8 +8,8 @@ import (
 	"net/http"
 	"regexp"
 
-	"github.com/coordsvc/coordsvc/internal/kube"
 	"github.com/coordsvc/coordsvc/internal/ledger"
+	"github.com/coordsvc/coordsvc/internal/transport/kube"
 )
 
 // maxCluster leaves room for the prefix and the suffixes in a name of 253 characters.

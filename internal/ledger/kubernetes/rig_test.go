@@ -15,9 +15,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/elector"
-	"github.com/coordsvc/coordsvc/internal/kube"
 	"github.com/coordsvc/coordsvc/internal/ledger"
 	"github.com/coordsvc/coordsvc/internal/ports"
+	"github.com/coordsvc/coordsvc/internal/transport/kube"
 	"github.com/coordsvc/coordsvc/test/engine"
 )
 

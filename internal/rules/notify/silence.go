@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/glob"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/model/glob"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 

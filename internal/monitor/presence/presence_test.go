@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/timers"
+	"github.com/coordsvc/coordsvc/internal/monitor/timers"
 )
 
 // While the bus is down, its peers do not time out. Afterwards each gets a full timeout.

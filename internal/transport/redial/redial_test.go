@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/coordsvc/coordsvc/internal/redial"
+	"github.com/coordsvc/coordsvc/internal/transport/redial"
 	"github.com/coordsvc/coordsvc/test/engine"
 )
 

@@ -17,7 +17,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/certs"
+	"github.com/coordsvc/coordsvc/internal/transport/certs"
 )
 
 // The reasons of the API server's refusals. ErrConflict can also be about another object, such as a ResourceQuota.

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/timers"
+	"github.com/coordsvc/coordsvc/internal/monitor/timers"
 )
 
 // sighting is the in-memory record of one peer's heartbeats.

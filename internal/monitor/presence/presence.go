@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/timers"
+	"github.com/coordsvc/coordsvc/internal/monitor/timers"
 )
 
 // Presence tracks the heartbeats of all peers. It is safe for concurrent use, and records one in constant time.

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/redial"
+	"github.com/coordsvc/coordsvc/internal/transport/redial"
 )
 
 // Options configure Run.
