@@ -17,6 +17,13 @@ func Fits(s *state.State, p *state.Peer, x *state.Placement) bool {
 	return Offers(s, p, x) && !isFull(&Choice{State: s, x: x}, p)
 }
 
+// MayKeep is Fits for a worker that runs the subscription already. A cordon does not stop work that has nowhere to go.
+func MayKeep(s *state.State, p *state.Peer, x *state.Placement) bool {
+	uncordoned := *p
+	uncordoned.Cordon = nil
+	return Fits(s, &uncordoned, x)
+}
+
 func lacksOffer(c *Choice, p *state.Peer) bool {
 	return p.Worker == nil || !c.Offered(p.Group, p.Worker.OfferID, c.x.Subscription)
 }

@@ -131,6 +131,7 @@ func (c *Coordinator) CancelDrain(ctx context.Context, k model.PeerKey) (query.P
 // stopped them, or has timed out.
 func (c *Coordinator) RemovePeer(ctx context.Context, k model.PeerKey) error {
 	return c.changeIn(ctx, k.Group, func(d *state.Draft) error {
+		c.monitor.NoteRemoval(d, state.PeerName(k))
 		if !peers.Remove(d, state.Name(k.Group, k.InstanceID), "removed") {
 			return model.NotFound("peer", k.Group+"/"+k.InstanceID)
 		}

@@ -200,3 +200,21 @@ func (m *Monitor) NoteReconnect(name string) {
 	m.Presence.SetConnected(name, true)
 	m.breaks.reconnected(name, m.opts.Now())
 }
+
+// NoteRemoval tells the rules when the process of a peer would have timed out, whose record is being removed.
+func (m *Monitor) NoteRemoval(d *state.Draft, name string) {
+	seen := m.Presence.LastSeen(name)
+	if seen.IsZero() || m.Presence.OverBus(name) { // a timeout on a bus stands still during an outage
+		return
+	}
+	group := state.GroupOf(name)
+	at := seen.Add(m.rules.Timeout(group))
+	within := m.rules.DisconnectTimeout(group)
+	if brokeAt, broken := m.breaks.open(name); broken && within > 0 && !d.Workloads.Of(group).StopWhenCutOff {
+		at = model.Earlier(at, model.Later(seen, brokeAt).Add(within))
+	}
+	if d.TimeoutsOfRemoved == nil {
+		d.TimeoutsOfRemoved = map[string]time.Time{}
+	}
+	d.TimeoutsOfRemoved[name] = model.Later(at, d.QuietUntil)
+}

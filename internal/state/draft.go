@@ -88,6 +88,9 @@ type sideEffects struct {
 	Restored []string
 	// ExpiredSilences are the silences that expired in the current ledger entry.
 	ExpiredSilences []*Silence
+	// TimeoutsOfRemoved says when the processes time out whose records an operator has removed in this entry, by the
+	// peer's name. For any other removed process, the rules wait a whole timeout.
+	TimeoutsOfRemoved map[string]time.Time
 	// Audited are the records that the ledger entry adds to the audit.
 	Audited []*AuditRecord
 }

@@ -23,12 +23,12 @@ type Fleet struct {
 	MixedSince time.Time `json:"mixed_since,omitzero"`
 	// GatheringSince is when the first worker joined. It is set only while placement waits for more workers to join.
 	GatheringSince time.Time `json:"gathering_since,omitzero"`
-	// GatherUntil extends the wait for more workers after the store was emptied or restored, so that running workers
-	// have time to send a heartbeat. It is zero otherwise, and once the wait is over.
+	// GatherUntil is set after the store was emptied or restored, while running workers have time to send a heartbeat.
+	// Read it with State.UnknownUntil.
 	GatherUntil time.Time `json:"gather_until,omitzero"`
 	// NewestVersion is the version label of the worker that joined last. Released versions prefer that version.
 	NewestVersion string `json:"newest,omitempty"`
-	// Due is when the wait for more workers ends, or zero.
+	// Due is when one of those waits ends, or zero.
 	Due time.Time `json:"due,omitzero"`
 	// VoidTokens is set after a worker has proved that the store was restored. A fencing token up to this value makes
 	// no worker an owner, because the backup lacks the grants since.

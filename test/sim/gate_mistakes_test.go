@@ -3,7 +3,7 @@ package sim
 // gateMistakes are in every layer from the rules to the Go package. The tests of the changed package must catch each,
 // or else the simulation with the 32 seeds of `make test`.
 var gateMistakes = []mistake{
-	{"a replaced process gets no time to stop", "rules/placement/lost_owner.go", "if !same { //", "if false { //"},
+	{"a replaced process gets no time to stop", "rules/placement/lost_owner.go", "if timedOut {", "if true {"},
 	{"an old epoch ends the holder's new term", "rules/elections/election.go", ", e.Epoch != epoch:", ":"},
 	{
 		"a changed claim wakes no held heartbeat", "state/claim.go",

@@ -129,3 +129,54 @@ func TestScenarioARestoreKeepsCordonsAndPins(t *testing.T) {
 		assert.Equal(t, pinned.ID, f.stored().Placements.Get(state.Name("g", sub)).PinnedTo)
 	})
 }
+
+func TestScenarioAfterARestoreACordonedWorkerKeepsWhatHasNowhereToGo(t *testing.T) {
+	scenario(t, 1, 2, defaults, func(t *testing.T, f *fleet) {
+		cordoned := f.processes[0]
+		f.cordon(cordoned)
+		f.pass(2 * time.Second)
+		b := f.backUp()
+		b.byCommand = true
+		f.restore(b)
+		f.heal()
+		f.pass(1200 * time.Millisecond)
+		assert.Len(t, cordoned.running, 2)
+		f.spawn("relief", "")
+		f.pass(5 * time.Second)
+		f.checkServed()
+		assert.Empty(t, cordoned.running)
+	})
+}
+
+func TestScenarioAfterARestoreAReportedNameMovesWithoutAWait(t *testing.T) {
+	eachRestore(t, func(t *testing.T, byCommand, stops bool) {
+		t.Helper()
+		scenario(t, 2, 4, func(w *model.Workload) { w.StopWhenCutOff = stops }, func(t *testing.T, f *fleet) {
+			old := f.backUp()
+			old.byCommand = byCommand
+			f.replaceWorkers(func(id string) string { return id })
+			f.restore(old)
+			f.heal()
+			f.pass(2 * time.Second)
+			staying := f.living()[1]
+			f.announce(f.living()[0], false)
+			f.pass(3 * time.Second)
+			assert.Len(t, staying.running, 4)
+		})
+	})
+}
+
+func TestScenarioForgettingADeadWorkerDoesNotDelayItsWork(t *testing.T) {
+	scenario(t, 2, 4, func(w *model.Workload) { w.StopWhenCutOff = true }, func(t *testing.T, f *fleet) {
+		dead, other := f.living()[0], f.living()[1]
+		f.kill(dead)
+		f.pass(timeout / 2)
+		f.operate(func(ctx context.Context, r *replica) error {
+			return r.RemovePeer(ctx, model.PeerKey{Group: "g", InstanceID: dead.ID})
+		})
+		f.pass(time.Second)
+		require.Len(t, other.running, 2)
+		f.pass(timeout/2 + 2500*time.Millisecond)
+		assert.Len(t, other.running, 4)
+	})
+}

@@ -49,11 +49,13 @@ func (f *fleet) uncordonAll() {
 	}
 }
 
-// checkCordon: a worker that was cordoned before and after an entry has got no subscription in it.
+// checkCordon: a worker that was cordoned before and after an entry has got no subscription in it, except one that
+// it was running.
 func (f *fleet) checkCordon(before, after *state.State, old, x *state.Placement) {
 	name := state.Name("g", x.Owner.ID)
 	was, is := before.Peers.Get(name), after.Peers.Get(name)
 	throughout := was.Cordoned() && is.Cordoned() && was.Cordon.Since.Equal(is.Cordon.Since)
+	throughout = throughout && x.Reason != state.ForAdoption
 	if throughout && (old == nil || old.Owner != x.Owner) {
 		f.failf("the cordoned %v got %s", x.Owner, x.Subscription)
 	}

@@ -85,7 +85,7 @@ func Obstacle(s *state.State, x *state.Placement) string {
 		return "failed"
 	case takeover.HeldByClaim(s, x.Name()):
 		return "claimed"
-	case s.Fleets.Gathering(x.Group):
+	case s.Fleets.Gathering(x.Group), !s.UnknownUntil(x).IsZero():
 		return "gathering"
 	case s.AnyOffer(x.Group, x.Subscription) && !s.Workloads.Of(x.Group).WatchOnly:
 		return "no_room"

@@ -86,11 +86,10 @@ func (r Rules) changeFleet(d *state.Draft, c state.FleetChange) {
 	putFleet(d, f)
 }
 
-// awaitUnknownWorkers keeps a group gathering until each worker that was running at the given time has sent a
-// heartbeat, or counts as stopped.
+// awaitUnknownWorkers holds back the names that no worker has reported, until each worker that was running at the given
+// time has sent a heartbeat, or counts as stopped.
 func (r Rules) awaitUnknownWorkers(d *state.Draft, f *state.Fleet, since time.Time) {
 	if until := since.Add(r.silenceBeforeStop(d, f.Group)).UTC(); d.Now.Before(until) {
-		f.GatheringSince = cmp.Or(f.GatheringSince, d.Now.UTC())
 		f.GatherUntil = model.Later(f.GatherUntil, until)
 	}
 }
@@ -105,14 +104,15 @@ func isForgotten(joined *state.Peer) bool {
 // putFleet stores a group's Fleet record, and schedules its next check. A new group first waits for more workers to
 // join. Once that wait is over, putFleet queues the group's subscriptions for placement.
 func putFleet(d *state.Draft, f state.Fleet) {
-	f.Due = time.Time{}
+	if !d.Now.Before(f.GatherUntil) {
+		f.GatherUntil = time.Time{}
+	}
+	f.Due = f.GatherUntil
 	if !f.GatheringSince.IsZero() {
 		end := model.Earlier(f.ChangedAt.Add(gatherFor), f.GatheringSince.Add(gatherAtMost))
-		end = model.Later(end, f.GatherUntil)
 		if d.Now.Before(end) {
 			f.Due = end
 		} else {
-			f.GatherUntil = time.Time{}
 			f.GatheringSince = time.Time{}
 			for x := range d.Placements.Waiting(f.Group) {
 				d.MarkPlacement(x.Name())

@@ -21,6 +21,7 @@ func (o *ownership) place() {
 		// start meanwhile.
 		to = o.noteChoice(adopter(s, o.d.Now, o.Placement, runners), state.ForAdoption)
 		o.Waiting = runners[0].Worker != nil
+	case o.waitsUntil(s.UnknownUntil(o.Placement), "It is placed, unless a worker reports that it runs it."):
 	case o.AwaitsReturn:
 		o.Waiting = true
 		if choice.Fits(s, o.peer(o.Last), o.Placement) {

@@ -46,12 +46,8 @@ func (o *ownership) loseOwner(p *state.Peer) {
 			o.crash(p)
 		}
 		if mayRun := p == nil || o.workload.StopWhenCutOff; mayRun && !optedOut && !finished {
-			wait := cutOffMargin
-			if !same { // the process has not timed out: its record was removed, or a new process has its id
-				wait = o.r.silenceBeforeStop(o.d, o.Group)
-			}
 			o.revoke(o.Next, o.Run.End, o.Run.Detail)
-			o.StoppedBy = o.d.Now.Add(wait).UTC()
+			o.StoppedBy = o.lostOwnerStopsBy(same).UTC()
 		}
 	}
 	if !finished && o.waitsUntil(o.StoppedBy, "Its cut-off owner counts as stopped.") {
@@ -61,6 +57,22 @@ func (o *ownership) loseOwner(p *state.Peer) {
 		o.awaitReturn()
 	}
 	o.makeFree()
+}
+
+// lostOwnerStopsBy returns when a lost owner that may still run counts as stopped. It has not timed out if its record
+// was removed, or if a new process has its id.
+func (o *ownership) lostOwnerStopsBy(timedOut bool) time.Time {
+	if timedOut {
+		return o.d.Now.Add(cutOffMargin)
+	}
+	timesOut, known := o.d.TimeoutsOfRemoved[state.Name(o.Group, o.Owner.ID)]
+	switch {
+	case !known:
+		return o.d.Now.Add(o.r.silenceBeforeStop(o.d, o.Group))
+	case o.workload.StopWhenCutOff:
+		return timesOut.Add(cutOffMargin)
+	}
+	return timesOut
 }
 
 // mayAwaitReturn is false for a failing subscription, because its last worker may be the cause. It is also false if an
