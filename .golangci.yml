@@ -424,7 +424,8 @@ linters:
       - path-except: ^internal/(model|state|rules)/
         linters: [forbidigo]
         text: the core takes the time
-      - path: _test\.go$
+      # The state needs only the keys of that package. This file watches the key file, for the ledger.
+      - path: (_test\.go$|^internal/state/seal/file\.go$)
         linters: [forbidigo]
         text: the core takes the time
       # The program, and our tools, are where text is printed, the environment read and the process ended.

@@ -168,7 +168,7 @@ func TestImports_TheFoundationStandsOnLittle(t *testing.T) {
 	files, err := filepath.Glob("*.go")
 	require.NoError(t, err)
 	const patterns = "github.com/coordsvc/coordsvc/internal/model/glob" // which is looked at as well
-	more, err := filepath.Glob("../glob/*.go")
+	more, err := filepath.Glob("../model/glob/*.go")
 	require.NoError(t, err)
 	require.NotEmpty(t, more)
 	for _, file := range append(files, more...) {

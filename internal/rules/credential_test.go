@@ -80,8 +80,8 @@ func TestAuditCredentials_TakesAFileOfAnySize(t *testing.T) {
 	file := map[string]audit.TokenFileEntry{}
 	for i := range 300 {
 		groups = append(groups, fmt.Sprintf("%0255d", i))
-		file[strconv.Itoa(i)] = audit.TokenFileEntry{Credential: state.Credential{Kind: "token", Name: "a",
-			Groups: groups}}
+		token := state.Credential{Kind: "token", Name: "a", Groups: groups}
+		file[strconv.Itoa(i)] = audit.TokenFileEntry{Credential: token}
 	}
 	assert.Len(t, auditFile(t, d, file), len(file))
 	groups[len(groups)-1] = "another"
