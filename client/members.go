@@ -80,17 +80,22 @@ func (m *Members) Remove(ctx context.Context, names ...string) error {
 // Sync makes the members of an open range equal to a table of names and configs. A failed query often gives an empty
 // table. So unless force is true, it refuses to remove more than half of the members.
 //
-// An invalid row, such as one with a config of over 1 KiB, stays as it was. The other rows take effect, and then Sync
-// returns their changes and an *InvalidRowsError.
+// An invalid row, such as one with a config of over 1 KiB or a name outside the range, stays as it was. The other rows
+// take effect, and then Sync returns their changes and an *InvalidRowsError. If all names are outside the range,
+// nothing changes.
 func (m *Members) Sync(ctx context.Context, pattern string, table map[string]any, force bool) (Changes, error) {
 	prefix, isOpen := ranges.Open(pattern)
 	if !isOpen {
 		return Changes{}, fmt.Errorf("client: %q is not an open range such as tenant-{..}", pattern)
 	}
+	invalid := &InvalidRowsError{Rows: map[string]error{}}
 	for name := range table {
 		if !strings.HasPrefix(name, prefix) {
-			return Changes{}, fmt.Errorf("client: the name %q is outside %s", name, pattern)
+			invalid.Rows[name] = fmt.Errorf("client: the name %q is outside %s", name, pattern)
 		}
+	}
+	if len(table) > 0 && len(invalid.Rows) == len(table) { // the pattern is wrong
+		return Changes{}, invalid.Unwrap()
 	}
 	names, err := m.names(ctx, prefix)
 	if err != nil {
@@ -104,14 +109,18 @@ func (m *Members) Sync(ctx context.Context, pattern string, table map[string]any
 	if 2*len(remove) > had && !force {
 		return Changes{}, fmt.Errorf("%w: %d of %d; use force if that is meant", ErrRemovesMost, len(remove), had)
 	}
-	return m.apply(ctx, table, remove)
+	return m.apply(ctx, table, remove, invalid)
 }
 
 // apply removes last. So if the service has no room for a new name, the one that it replaces keeps running.
-func (m *Members) apply(ctx context.Context, table map[string]any, remove []string) (total Changes, _ error) {
-	invalid := &InvalidRowsError{Rows: map[string]error{}}
+func (m *Members) apply(
+	ctx context.Context, table map[string]any, remove []string, invalid *InvalidRowsError,
+) (total Changes, _ error) {
 	var put []rest.Member
 	for _, name := range slices.Sorted(maps.Keys(table)) {
+		if invalid.Rows[name] != nil {
+			continue
+		}
 		if member, err := encodeMember(name, table[name]); err != nil {
 			invalid.Rows[name] = err
 		} else {

@@ -46,9 +46,10 @@ func TestMembersSyncMakesARangeEqualToATable(t *testing.T) {
 	table["t-1"] = nil
 	assert.Equal(t, client.Changes{Changed: 1, Removed: 1}, sync(false))
 	table["t-2"], table["t-3"], table["t-4"] = strings.Repeat("x", 2000), math.NaN(), nil
+	table["u"] = nil
 	changes, err := members.Sync(t.Context(), "t-{..}", table, false)
 	assert.Equal(t, client.Changes{Changed: 1}, changes)
-	require.ErrorContains(t, err, `all rows but ["t-2" "t-3"]`)
+	require.ErrorContains(t, err, `all rows but ["t-2" "t-3" "u"]`)
 	require.ErrorAs(t, err, new(*client.RefusedError))
 	_, err = members.Sync(t.Context(), "t-{..}", object{"u": nil}, true)
 	require.ErrorContains(t, err, "outside")

@@ -28,8 +28,10 @@ def test_sync_applies_the_valid_rows_and_then_names_the_others(service):
         coordsvc.sync("t-{..}", {"t-1": "x" * 2000, "t-2": 4, "t-{1..2}": 5, "t-new": 6}, url=service.url)
     with pytest.raises(TypeError, match="but 't-2'"):
         coordsvc.sync("t-{..}", {"t-1": 1, "t-2": float("nan"), "t-new": 7}, url=service.url)
+    with pytest.raises(ValueError, match="but None, '', 'T-3'"):
+        coordsvc.sync("t-{..}", {None: 1, "": 1, "T-3": 1, "t-1": 8, "t-2": 4, "t-new": 7}, url=service.url)
     members = service.call("/v1/workloads/default/members")["items"]
-    assert {m["subscription"]: m["config"] for m in members} == {"t-1": 1, "t-2": 4, "t-new": 7}
+    assert {m["subscription"]: m["config"] for m in members} == {"t-1": 8, "t-2": 4, "t-new": 7}
 
 
 def test_sync_waits_out_the_rate_limit(closing, tmp_path):

@@ -53,7 +53,8 @@ export async function remove(names: string | Iterable<string>, options: Options 
  * gives an empty table. So without `force`, it rejects with a RangeError instead of removing more than half of them.
  *
  * An invalid row, such as one with a config of over 1 KiB, stays as it was. The other rows take effect, and then it
- * rejects with Refused and the names; with a TypeError if a config is not JSON.
+ * rejects with Refused and the names; with a TypeError if a config is not JSON, or a name is outside the range. If all
+ * names are outside it, nothing changes.
  */
 export async function sync(
   pattern: string,
@@ -67,8 +68,12 @@ export async function sync(
   const prefix = pattern.slice(0, -OPEN.length);
   const wanted = new Map<string, unknown>(table instanceof Map ? table : Object.entries(table));
   const invalid = new Map<string, Error>();
+  for (const name of wanted.keys()) {
+    if (!String(name).startsWith(prefix)) invalid.set(name, new TypeError(`the name "${name}" is outside ${pattern}`));
+  }
+  const [outside] = invalid.values();
+  if (outside && invalid.size === wanted.size) throw outside; // the pattern is wrong
   for (const [name, config] of wanted) {
-    if (!name.startsWith(prefix)) throw new TypeError(`the name "${name}" is outside ${pattern}`);
     try {
       JSON.stringify(config);
     } catch (error) {

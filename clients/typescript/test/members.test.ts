@@ -12,7 +12,7 @@ test("sync makes a range equal to a table", async (t) => {
   table.set("t &1", null);
   assert.deepEqual(await sync("t &{..}", Object.fromEntries(table), where), { added: 0, changed: 1, removed: 1 });
   const withInvalid = new Map<string, unknown>([...table, ["t &2", "x".repeat(2000)], ["t &3", 1n], ["t &4", 0]]);
-  await assert.rejects(sync("t &{..}", withInvalid, where), /all rows but "t &3", "t &2"/);
+  await assert.rejects(sync("t &{..}", withInvalid.set("T", 0), where), /all rows but "T", "t &3", "t &2"/);
   assert.deepEqual(await sync("t &{..}", table, where), { added: 0, changed: 1, removed: 0 }, "only t &4 had changed");
   await assert.rejects(sync("t &{..}", {}, where), /1099 of 1099/);
   await assert.rejects(sync("t &*", {}, where), /not an open range/);

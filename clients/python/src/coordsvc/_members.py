@@ -63,21 +63,25 @@ def sync(pattern: str, table: Mapping[str, object], *, force: bool = False, **wh
     half of the members.
 
     An invalid row, such as one with a config of over 1 KiB, stays as it was. The other rows take effect, and then
-    `sync` raises Refused with the names; TypeError if a config is not JSON.
+    `sync` raises Refused with the names; TypeError if a config is not JSON; ValueError if a name is outside the range.
+    If all names are outside it, nothing changes.
     """
     if not pattern.endswith(OPEN):
         raise ValueError(f"{pattern!r} is not an open range such as 'tenant-{OPEN}'")
     if not isinstance(table, Mapping):
         raise TypeError("table is not a dict of names and configs; for plain names, use dict.fromkeys(names)")
     prefix = pattern.removesuffix(OPEN)
-    for name in table:
-        if not str(name).startswith(prefix):
-            raise ValueError(f"the name {name!r} is outside {pattern}")
+    invalid: dict[str, Exception] = {
+        name: ValueError(f"the name {name!r} is outside {pattern}")
+        for name in table
+        if not str(name).startswith(prefix)
+    }
+    if table and len(invalid) == len(table):  # the pattern is wrong
+        raise next(iter(invalid.values()))
     put = []
-    invalid: dict[str, Exception] = {}
-    for name, config in table.items():
+    for name in [name for name in table if name not in invalid]:
         try:
-            put.append(_member(name, config))
+            put.append(_member(name, table[name]))
         except TypeError as error:
             invalid[name] = error
     with _connect(where) as (service, path):
@@ -92,7 +96,7 @@ def sync(pattern: str, table: Mapping[str, object], *, force: bool = False, **wh
     summary = f"sync has applied all rows but {', '.join(map(repr, invalid))}"
     if isinstance(first, Refused):
         raise Refused(first.status, first.type, f"{summary}: {first.detail}")
-    raise TypeError(f"{summary}: {first}")
+    raise type(first)(f"{summary}: {first}")
 
 
 def connect(where: Where) -> tuple[Service, str]:

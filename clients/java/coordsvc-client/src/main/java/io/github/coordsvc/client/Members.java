@@ -52,7 +52,8 @@ public final class Members {
    *
    * <p>An invalid row, such as one with a config of over 1 KiB, stays as it was. The other rows
    * take effect, and then it throws {@link RefusedException} with the names; {@link
-   * IllegalArgumentException} if a config is not JSON.
+   * IllegalArgumentException} if a config is not JSON, or a name is outside the range. If all names
+   * are outside it, nothing changes.
    *
    * @throws IllegalStateException instead of removing more than half of them, because a failed
    *     query often gives an empty table
@@ -72,9 +73,18 @@ public final class Members {
                         pattern + " is not an open range such as tenant-{..}"));
     List<Map<String, Object>> wanted = new ArrayList<>();
     Map<String, RuntimeException> invalid = new LinkedHashMap<>();
+    for (String name : table.keySet()) {
+      if (name == null || !name.startsWith(prefix)) {
+        String cause = "the name " + name + " is outside " + pattern;
+        invalid.put(name, new IllegalArgumentException(cause));
+      }
+    }
+    if (!table.isEmpty() && invalid.size() == table.size()) { // the pattern is wrong
+      throw invalid.values().iterator().next();
+    }
     for (Map.Entry<String, String> row : table.entrySet()) {
-      if (!row.getKey().startsWith(prefix)) {
-        throw new IllegalArgumentException("the name " + row.getKey() + " is outside " + pattern);
+      if (invalid.containsKey(row.getKey())) {
+        continue;
       }
       try {
         wanted.add(member(row.getKey(), row.getValue()));

@@ -178,7 +178,9 @@ class WorkerTest {
       RefusedException refused =
           assertThrows(RefusedException.class, () -> members.sync("u-{..}", rows));
       assertTrue(refused.getMessage().contains("all rows but u-long: "), refused.getMessage());
-      assertEquals(new Members.Changes(0, 0, 1), members.remove("u-long", "u-valid"));
+      Map<String, String> oneOutside = Map.of("U", "1", "u-valid", "1", "u-new", "1");
+      assertThrows(IllegalArgumentException.class, () -> members.sync("u-{..}", oneOutside));
+      assertEquals(new Members.Changes(0, 0, 2), members.remove("u-long", "u-valid", "u-new"));
       assertEquals(new Members.Changes(0, 0, 1), members.remove("t-é"));
       until("it stops", () -> worker.serving().isEmpty());
     }
