@@ -3,6 +3,7 @@
 package compat
 
 import (
+	"encoding/json"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -89,6 +90,31 @@ func TestCompatReleasedTestsOfTheAPIPass(t *testing.T) {
 		require.Greater(r.t, len(names), 30)
 		r.passes("internal/api", "PASS", "go", "test", "-vet=off", "-count=1", "-parallel=4", "-timeout=3m",
 			"-run", "^("+strings.Join(names, "|")+")$")
+	})
+}
+
+func TestCompatReleasedTestsOfTheGoPackagePass(t *testing.T) {
+	t.Parallel()
+	eachReplay(t, "go", func(r replay) {
+		// The overlay hides the checkout's tests, and shows the release's in their place.
+		overlay := map[string]string{}
+		client := program.Path(r.t, "client")
+		current, err := filepath.Glob(filepath.Join(client, "*_test.go"))
+		require.NoError(r.t, err)
+		for _, file := range current {
+			overlay[file] = ""
+		}
+		for _, file := range r.glob("client/*_test.go") {
+			if strings.Contains(read(r.t, file), "package client_test\n") { // the others use private names
+				overlay[filepath.Join(client, filepath.Base(file))] = file
+			}
+		}
+		text, err := json.Marshal(map[string]any{"Replace": overlay})
+		require.NoError(r.t, err)
+		r.write("overlay.json", string(text))
+		r.passes(".", `(?s)(--- PASS.*){30}`, "go", "-C", client, "test", "-vet=off", "-count=1", "-v",
+			"-timeout=2m", "-overlay", filepath.Join(r.dir, "overlay.json"),
+			"-skip", "^("+strings.Join(r.exceptions, "|")+")$")
 	})
 }
 
