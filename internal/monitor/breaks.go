@@ -187,13 +187,16 @@ func (m *Monitor) expireDisconnected(d *state.Draft) {
 		case verdict == undecided:
 			m.disconnects.Start(name, askAgain)
 			continue
-		// With when_cut_off: stop, a worker stops only after its full timeout, and its successor must wait for that.
-		case verdict == crashed && !d.Workloads.Of(state.GroupOf(name)).StopWhenCutOff:
+		case verdict == crashed && trustsBreaks(d, state.GroupOf(name)):
 			m.Presence.Expire(name, received)
 		}
 		m.disconnects.Remove(name)
 	}
 }
+
+// trustsBreaks is false under when_cut_off: stop. There a worker stops only after its full timeout, and its successor
+// must wait for that.
+func trustsBreaks(d *state.Draft, group string) bool { return !d.Workloads.Of(group).StopWhenCutOff }
 
 // NoteReconnect records that a peer has sent a held heartbeat again, so its last broken connection was no crash.
 func (m *Monitor) NoteReconnect(name string) {
@@ -210,7 +213,8 @@ func (m *Monitor) NoteRemoval(d *state.Draft, name string) {
 	group := state.GroupOf(name)
 	at := seen.Add(m.rules.Timeout(group))
 	within := m.rules.DisconnectTimeout(group)
-	if brokeAt, broken := m.breaks.open(name); broken && within > 0 && !d.Workloads.Of(group).StopWhenCutOff {
+	if verdict, _ := m.breaks.judge(name, d.Now); verdict == crashed && within > 0 && trustsBreaks(d, group) {
+		brokeAt, _ := m.breaks.open(name)
 		at = model.Earlier(at, model.Later(seen, brokeAt).Add(within))
 	}
 	if d.TimeoutsOfRemoved == nil {

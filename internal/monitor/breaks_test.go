@@ -24,17 +24,8 @@ func TestTick_AConnectionThatClosedDuringAPauseShowsNoCrash(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {
-				m := New(Options{
-					Rules: &rules.Rules{Config: model.DefaultConfig()}, Now: time.Now,
-					Logger: slog.New(slog.DiscardHandler), Metrics: ports.NoMetrics{},
-				})
-				peer := &state.Peer{Group: "g", ID: "a", Status: model.StatusHealthy}
-				d := state.Draft{State: state.New()}
-				d.Open(time.Now())
-				d.PutPeer(peer)
-				m.Begin(d.View())
-				m.Tick()
-				m.NoteBreak(peer.Name(), "", time.Now())
+				m, d := leading("a")
+				m.NoteBreak(state.Name("g", "a"), "", time.Now())
 				time.Sleep(c.pause)
 
 				resumed := time.Now()
@@ -42,9 +33,50 @@ func TestTick_AConnectionThatClosedDuringAPauseShowsNoCrash(t *testing.T) {
 					time.Sleep(TickEvery)
 					m.Tick()
 					d.Open(time.Now())
-					m.expireDisconnected(&d)
+					m.expireDisconnected(d)
 				}
 				assert.InDelta(t, c.silentAfter, time.Since(resumed), float64(2*TickEvery))
+			})
+		})
+	}
+}
+
+// leading returns a monitor of healthy peers in the group g.
+func leading(ids ...string) (*Monitor, *state.Draft) {
+	m := New(Options{
+		Rules: &rules.Rules{Config: model.DefaultConfig()}, Now: time.Now,
+		Logger: slog.New(slog.DiscardHandler), Metrics: ports.NoMetrics{},
+	})
+	d := &state.Draft{State: state.New()}
+	d.Open(time.Now())
+	for _, id := range ids {
+		d.PutPeer(&state.Peer{Group: "g", ID: id, Status: model.StatusHealthy})
+	}
+	m.Begin(d.View())
+	m.Tick()
+	return m, d
+}
+
+func TestNoteRemoval_ShortensTheTimeoutOnlyIfTheBreakShowsACrash(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		broken []string
+		want   time.Duration
+	}{
+		"no break":     {nil, 15 * time.Second},
+		"a lone break": {[]string{"a"}, 3 * time.Second},
+		"a mass break": {[]string{"a", "b", "c"}, 15 * time.Second},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				m, d := leading("a", "b", "c")
+				m.Presence.Record(time.Now(), state.Name("g", "a"), &model.Heartbeat{}, 15*time.Second, false)
+				for _, id := range c.broken {
+					m.NoteBreak(state.Name("g", id), "", time.Now())
+				}
+				m.NoteRemoval(d, state.Name("g", "a"))
+				assert.Equal(t, c.want, time.Until(d.TimeoutsOfRemoved[state.Name("g", "a")]))
 			})
 		})
 	}

@@ -62,7 +62,7 @@ var placementMistakes = []mistake{
 	{"all moves at once", "choice/calm.go", `s.Placements.In(group, "")/10)`, `s.Placements.In(group, ""))`},
 	{
 		"a break counts where work must not run twice", "monitor/breaks.go",
-		" && !d.Workloads.Of(state.GroupOf(name)).StopWhenCutOff", ` && state.GroupOf(name) != ""`,
+		"return !d.Workloads.Of(group).StopWhenCutOff", "return true",
 	},
 	{"an inherited token starts again", "rules/placement/restore.go", "return !reported &&", "return false &&"},
 	{"a lost revision proves nothing", "rules/placement/restore.go", "if !lost ||", "if true || !lost ||"},
