@@ -58,7 +58,7 @@ linters:
     - whitespace
 
   settings:
-    # Imports run one way: model ← state ← rules, ledger ← monitor ← query ← coordinator ← entrances ← app ← cmd.
+    # Imports run one way: model ← state ← rules, ledger ← monitor ← query ← coordinator ← entrances ← app ← cli.
     # A rule lists the packages of ours that one package may import. Only internal/app may import all.
     depguard:
       rules:
@@ -90,7 +90,8 @@ linters:
             - "!**/internal/{ledger,ledger/file,ledger/consul,ledger/postgres,ledger/kubernetes,transport/kube}/*.go"
             - "!**/internal/{monitor,monitor/presence,coordinator,coordinator/outbox,cluster,webhook,telemetry}/*.go"
             - "!**/internal/{auth,auth/pods,auth/author,auth/ratelimit,bus,amqpbus,redisbus,kafkabus}/*.go"
-            - "!**/internal/{api,api/contract,web/views,web,cli/workercheck,cli/demo,agent,app,app/memory}/*.go"
+            - "!**/internal/{api,api/contract,web/views,web,agent,app,app/memory}/*.go"
+            - "!**/internal/{cli,cli/settings,cli/workercheck,cli/demo}/*.go"
             - "!**/{client,test/engine,test/conformance,deploy/examples/projection,cmd/coordsvc}/*.go"
         model:
           <<: &only {list-mode: lax, deny: *ours}
@@ -296,15 +297,23 @@ linters:
           <<: *only
           files: ["**/deploy/examples/projection/*.go", "!$test"]
           allow: [*client]
+        settings:
+          <<: *only
+          files: ["**/internal/cli/settings/*.go", "!$test"]
+          allow: [*model, *spelling, *bus, *auth, *webhook, &app github.com/coordsvc/coordsvc/internal/app$,
+            &agent github.com/coordsvc/coordsvc/internal/agent$,
+            &parse github.com/coordsvc/coordsvc/internal/cli/parse$,
+            &ledger-postgres github.com/coordsvc/coordsvc/internal/ledger/postgres$]
+        cli:
+          <<: *only
+          files: ["**/internal/cli/*.go", "!$test"]
+          allow: [*client, *client-rest, *model, *ranges, *spelling, *app, *agent, *auth, *certs, *ledger,
+            *ledger-postgres, github.com/coordsvc/coordsvc/internal/cli/]
         cmd-coordsvc:
           <<: *only
           files: ["**/cmd/coordsvc/*.go", "!$test"]
-          allow: [github.com/coordsvc/coordsvc/internal/api$,
-            *client, *client-rest, *model, *ranges, *spelling, &app github.com/coordsvc/coordsvc/internal/app$,
-            &agent github.com/coordsvc/coordsvc/internal/agent$, *agent-keeper,
-            &demo github.com/coordsvc/coordsvc/internal/cli/demo$,
-            &workercheck github.com/coordsvc/coordsvc/internal/cli/workercheck$, *bus, *auth, *certs, *webhook,
-            *ledger, &ledger-postgres github.com/coordsvc/coordsvc/internal/ledger/postgres$]
+          allow: [*app, *agent-keeper, *model, *webhook, github.com/coordsvc/coordsvc/internal/api$,
+            github.com/coordsvc/coordsvc/internal/cli$, github.com/coordsvc/coordsvc/internal/cli/settings$]
     errcheck:
       exclude-functions:
         - (io.ReadCloser).Close # the body of an answer that was read to its end

@@ -1,5 +1,5 @@
-// Command coordsvc runs the coordination service, and speaks to one from scripts.
+// Command coordsvc runs the coordination service, and calls one from scripts.
 //
-// It maps flags, environment variables and a configuration file to app.Options, turns signals into the end of
-// a context and errors into exit codes. Everything else is in internal/app and below.
+// It passes its arguments, environment and signals to internal/cli, which has the commands. With the build tag
+// reference, it also writes the reference pages.
 package main

@@ -5,4 +5,4 @@ package main
 import "github.com/spf13/cobra"
 
 // buildTimeCommands are none in the program that is published; see reference.go.
-func buildTimeCommands(*streams) []*cobra.Command { return nil }
+func buildTimeCommands() []*cobra.Command { return nil }

@@ -4,9 +4,7 @@ package main
 
 import (
 	"fmt"
-	"maps"
 	"os"
-	"slices"
 	"strings"
 	"time"
 
@@ -14,15 +12,15 @@ import (
 	"github.com/spf13/cobra/doc"
 	"github.com/spf13/pflag"
 
-	"github.com/coordsvc/coordsvc/internal/app"
+	"github.com/coordsvc/coordsvc/internal/cli/settings"
 )
 
 // buildTimeCommands write what is published beside the program. They know its commands and settings from the inside,
 // but are no part of it: a service need not carry a Markdown renderer.
-func buildTimeCommands(s *streams) []*cobra.Command {
+func buildTimeCommands() []*cobra.Command {
 	parent := &cobra.Command{Use: "reference", Short: "Write the reference from the code", Hidden: true}
-	parent.AddCommand(manCommand(), pageCommand(s, "configuration", configurationPage),
-		pageCommand(s, "events", eventsPage), pageCommand(s, "errors", errorsPage))
+	parent.AddCommand(manCommand(), pageCommand("configuration", configurationPage),
+		pageCommand("events", eventsPage), pageCommand("errors", errorsPage))
 	return []*cobra.Command{parent}
 }
 
@@ -93,23 +91,21 @@ func configurationPage() (any, error) {
 		Groups   []settingRow
 		Reserved []string
 	}
-	defaults := app.Defaults()
-	for _, s := range settings() {
-		if n := len(page.Sections); n == 0 || page.Sections[n-1].Title != s.section {
-			page.Sections = append(page.Sections, settingSection{Title: s.section})
+	reference := settings.Describe()
+	row := func(s settings.Description) settingRow {
+		return settingRow{s.Name, s.Variable, formName(s.Form), code(s.Default), cell(s.Usage)}
+	}
+	for _, s := range reference.Settings {
+		if n := len(page.Sections); n == 0 || page.Sections[n-1].Title != s.Section {
+			page.Sections = append(page.Sections, settingSection{Title: s.Section})
 		}
 		last := &page.Sections[len(page.Sections)-1]
-		last.Rows = append(last.Rows,
-			settingRow{s.name, s.env(), formName(s.kind), code(s.defaultText(&defaults)), cell(s.usage)})
+		last.Rows = append(last.Rows, row(s))
 	}
-	groups := groupSettings()
-	for _, key := range slices.Sorted(maps.Keys(groups)) {
-		page.Groups = append(page.Groups,
-			settingRow{Name: key, Form: formName(groups[key].kind), Usage: cell(groups[key].usage)})
+	for _, s := range reference.OfGroups {
+		page.Groups = append(page.Groups, row(s))
 	}
-	for _, name := range clientVariables() {
-		page.Reserved = append(page.Reserved, envPrefix+name)
-	}
+	page.Reserved = reference.Reserved
 	return page, nil
 }
 

@@ -23,16 +23,16 @@ import (
 var pages embed.FS
 
 // pageCommand writes a page of the documentation from its template.
-func pageCommand(s *streams, name string, data func() (any, error)) *cobra.Command {
+func pageCommand(name string, data func() (any, error)) *cobra.Command {
 	return &cobra.Command{
 		Use: name, Short: "Write docs/" + name + ".md",
-		RunE: func(*cobra.Command, []string) error {
+		RunE: func(cmd *cobra.Command, _ []string) error {
 			page, err := template.New(name+".tmpl").Funcs(template.FuncMap{"codes": codes}).ParseFS(pages, "*/*")
 			content, unreadable := data()
 			if err = errors.Join(err, unreadable); err != nil {
 				return fmt.Errorf("write the page %s: %w", name, err)
 			}
-			return page.Execute(s.out, content)
+			return page.Execute(cmd.OutOrStdout(), content)
 		},
 	}
 }

@@ -4,14 +4,12 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
-	"fmt"
 	"log/slog"
 	"math/rand/v2"
 	"net"
 	"net/http"
 	"net/netip"
 	"net/url"
-	"strings"
 	"time"
 
 	"go.opentelemetry.io/otel/trace"
@@ -130,20 +128,4 @@ func DefaultRetrySchedule() []time.Duration {
 		time.Minute, 5 * time.Minute, 30 * time.Minute,
 		2 * time.Hour, 5 * time.Hour, 10 * time.Hour, 14 * time.Hour, 20 * time.Hour, 24 * time.Hour,
 	}
-}
-
-// ParseRetrySchedule reads a comma-separated list of Go durations, the form of the setting.
-func ParseRetrySchedule(s string) ([]time.Duration, error) {
-	schedule := []time.Duration{}
-	for part := range strings.SplitSeq(s, ",") {
-		d, err := time.ParseDuration(strings.TrimSpace(part))
-		if err != nil {
-			return nil, fmt.Errorf("retry schedule: %q is not a duration such as 30s or 5m", strings.TrimSpace(part))
-		}
-		if d <= 0 || d > 30*24*time.Hour {
-			return nil, fmt.Errorf("retry schedule: %s is not above 0 and at most 720h", d)
-		}
-		schedule = append(schedule, d)
-	}
-	return schedule, nil
 }

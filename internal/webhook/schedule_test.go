@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/assert"
-	"github.com/stretchr/testify/require"
 )
 
 func TestParseRetryAfter(t *testing.T) {
@@ -26,16 +25,5 @@ func TestParseRetryAfter(t *testing.T) {
 		"Tuesday, 01-Dec-26 12:01:00 GMT": time.Minute,
 	} {
 		assert.Equal(t, want, parseRetryAfter(header, now, time.Hour), "Retry-After: %q", header)
-	}
-}
-
-func TestParseRetrySchedule(t *testing.T) {
-	t.Parallel()
-	got, err := ParseRetrySchedule("1s, 5s,2m")
-	require.NoError(t, err)
-	assert.Equal(t, []time.Duration{time.Second, 5 * time.Second, 2 * time.Minute}, got)
-	for _, bad := range []string{"", "1s,", "5", "0s", "-1s", "721h", "a"} {
-		_, err := ParseRetrySchedule(bad)
-		assert.ErrorContains(t, err, "retry schedule", "%q", bad)
 	}
 }

@@ -138,7 +138,7 @@ func tiers() []tier {
 			needs: "postgresql openssl procps curl nodejs npm default-jdk-headless maven consul kubernetes kubernetes-tools " +
 				"node python golangci-lint oasdiff apidiff japicmp released/4dae72d released/e4b7771 released/3a8643e",
 			inputs: "openapi.yaml internal/state internal/ledger internal/telemetry internal/webhook/schema internal/tools " +
-				"cmd client clients deploy/helm testdata/released test/e2e/compat* test/e2e/testdata",
+				"cmd internal/cli client clients deploy/helm testdata/released test/e2e/compat* test/e2e/testdata",
 			stages: []stage{
 				{name: "contract", target: "lint-contract"},
 				{

@@ -1,0 +1,260 @@
+package cli
+
+import (
+	"cmp"
+	"errors"
+	"io/fs"
+	"log/slog"
+	"os"
+	"os/exec"
+	"os/signal"
+	"runtime/debug"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+
+	"github.com/spf13/cobra"
+	"golang.org/x/sys/unix"
+
+	"github.com/coordsvc/coordsvc/client"
+	"github.com/coordsvc/coordsvc/internal/agent"
+	"github.com/coordsvc/coordsvc/internal/cli/parse"
+)
+
+const envToken = "COORDSVC_TOKEN" //nolint:gosec // its name, not its value
+
+// What the environment may say of preemption, for it is the same for all workers of a machine.
+const (
+	envWatchPreemption    = "COORDSVC_AGENT_WATCH_PREEMPTION"
+	envPreemptionEndpoint = "COORDSVC_AGENT_PREEMPTION_ENDPOINT"
+	envDrainOnRebalance   = "COORDSVC_AGENT_DRAIN_ON_REBALANCE"
+)
+
+// As env(1), nohup(1) and shells have them: the agent's own failures must not be taken for the child's.
+const (
+	exitNotExecutable = 126
+	exitNotFound      = 127
+)
+
+// agentFlags are those of the agent.
+type agentFlags struct {
+	server, logLevel   string
+	labels             []string
+	clouds, stopSignal string
+	options            agent.Options
+}
+
+func agentCommand(s *streams) *cobra.Command {
+	f := &agentFlags{options: agent.DefaultOptions()}
+	cmd := &cobra.Command{
+		Use:   "agent [flags] -- COMMAND [ARGUMENT...]",
+		Short: "Run a program as a worker: send its heartbeats, and drain before it stops",
+		Long: `Run a program as a worker. The agent sends heartbeats while it runs. On SIGTERM or SIGINT, the agent announces the
+shutdown and then forwards the signal. The program has the drain window to finish, and the exit of its last
+process ends the drain.
+If it exits by itself with a code other than 0, the agent reports a failure. The agent forwards all other signals.
+
+The program can report its work to the URL in ` + agent.EnvEndpoint + `:
+
+  curl -X POST "$` + agent.EnvEndpoint + `/subscriptions" -d 'orders,invoices'
+  curl -X POST "$` + agent.EnvEndpoint + `/in-flight" -d 3
+  curl -X POST "$` + agent.EnvEndpoint + `/progress" -d 17
+  curl "$` + agent.EnvEndpoint + `/status"
+
+It can also write this JSON to a file (--state-file), or a command can print it (--state-command):
+  {"subscriptions": ["orders"], "in_flight_count": 3, "progress": 17}
+
+With --watch-preemption, the agent watches the cloud's metadata service for a preemption notice. It then acts as on
+SIGTERM, with the intent preemption. The program gets the remaining time or --drain-timeout, whichever is shorter.
+
+With --each, the service spreads subscriptions over all agents, and each agent runs the program once for each that it
+gets. With --elect, the program runs only while this agent leads an election. {fencing_token} in its arguments is
+replaced, and with --each also {subscription} and {index}. They are in COORDSVC_FENCING_TOKEN, COORDSVC_SUBSCRIPTION
+and COORDSVC_INDEX too. A program of --each can report that it has started, and its position and lag:
+
+  curl -X POST "$` + agent.EnvEndpoint + `/ready"
+  curl -X POST "$` + agent.EnvEndpoint + `/progress" -d '{"position": 17, "behind_seconds": 2.5}'
+  curl -X POST "$` + agent.EnvEndpoint + `/load" -d 12.5
+
+Without --each or --elect, a slow or unavailable service never delays the program.
+The agent exits with the program's code, or with 128 plus the number of the signal that ended it.
+It exits with 2 for wrong flags, 126 if it cannot run the program, and 127 if it cannot find it.`,
+		Example: `  coordsvc agent --server http://a:8080,http://b:8080 --group orders --instance-id "$HOSTNAME" \
+    --subscriptions invoices,shipping --drain-timeout 30s -- ./worker --its-own-flag
+  coordsvc agent --group bots --each 'bot-{0..7}' -- ./bot --shard {index}
+  coordsvc agent --elect nightly --once -- ./job`,
+		Args: cobra.ArbitraryArgs,
+		RunE: func(cmd *cobra.Command, args []string) error { return f.run(cmd, s, args) },
+	}
+	flags := cmd.Flags()
+	o := &f.options
+	flags.StringVar(&f.server, "server", "",
+		"comma-separated URLs of the replicas [COORDSVC_SERVER] (default "+defaultServer+")")
+	flags.StringVar(&o.Worker.Group, "group", "default", "the worker's group")
+	flags.StringVar(&o.Worker.InstanceID, "instance-id", "",
+		"the worker's id, unique in its group (required; with --each or --elect, default host name and process id)")
+	parse.ListVar(flags, &o.Each, "each",
+		"comma-separated names or ranges such as 'bot-{0..7}' and 'tenant-{..}'; run the program once for each that this agent gets")
+	flags.IntVar(&o.Worker.Capacity, "capacity", 0,
+		"with --each, the most programs that run here; 0: the service's --max-subscriptions")
+	flags.BoolVar(&o.Prepare, "prepare", false,
+		"like --staged, but start a program while the old owner still serves; it gets its token from /own")
+	flags.BoolVar(&o.Worker.Staged, "staged", false,
+		"with --each, count a program as starting until it posts to /ready or /progress")
+	parse.DurationVar(flags, &o.ReadyAfter, "ready-after", 0, "with --each, count a program as starting for at most this time")
+	flags.StringVar(&o.ProbeListen, "probe-listen", "",
+		"an address such as :8081 for GET /readyz, which answers 503 while this version is failing")
+	flags.StringVar(&o.Elect, "elect", "", "run the program only while this agent leads the election of that name")
+	parse.DurationVar(flags, &o.Lease, "lease", o.Lease, "with --elect, how long after a crash no agent leads")
+	flags.BoolVar(&o.Once, "once", false, "with --elect, exit with 0 at once if another agent leads; for cron")
+	flags.StringVar(&o.Worker.Incarnation, "incarnation", "",
+		"a string that is new for every start (default made up)")
+	parse.ListVar(flags, &o.Worker.Subscriptions, "subscriptions", "the program's subscriptions, comma-separated")
+	flags.StringArrayVar(&f.labels, "label", nil, "a label as KEY=VALUE; repeat for more")
+	flags.StringVar(&o.Worker.TokenFile, "token-file", "",
+		"a file with the bearer token; unset: the token is read from ["+envToken+"]")
+	flags.StringVar(&o.Worker.CAFile, "tls-ca-file", "",
+		"PEM file of the CAs that verify an https:// server ["+envCAFile+"] (default the system's)")
+	parse.DurationVar(flags, &o.Worker.DrainTimeout, "drain-timeout", o.Worker.DrainTimeout,
+		"the time that the program has to finish")
+	flags.StringVar(&f.stopSignal, "stop-signal", "",
+		"the signal that asks the program to stop, such as QUIT (default TERM, or the one that the agent got)")
+	flags.BoolVar(&o.Recycle, "recycle", false, "start the program again in place when it exits with 0")
+	flags.BoolVar(&o.StopOnLost, "stop-on-lost", false,
+		"stop the program when another process has taken over one of its subscriptions")
+	flags.BoolVar(&o.Overstay, "overstay", false,
+		"do not kill the program at the end of --drain-timeout; it then shows as overdue")
+	flags.StringVar(&o.Endpoint, "endpoint", o.Endpoint,
+		"the loopback address at which the program reports its work; empty turns it off")
+	flags.StringVar(&o.StateFile, "state-file", "", "a JSON file with the program's subscriptions and counts")
+	flags.StringVar(&o.StateCommand, "state-command", "", "a shell command that prints the program's subscriptions and counts as JSON")
+	parse.DurationVar(flags, &o.StateInterval, "state-interval", o.StateInterval, "how often to read the program's state")
+	parse.DurationVar(flags, &o.SignalDelay, "signal-delay", o.SignalDelay,
+		"the longest wait for the service's acknowledgement before a signal is forwarded")
+	flags.StringVar(&f.clouds, "watch-preemption", "",
+		"drain on a preemption notice from these comma-separated clouds: aws, gcp, azure ["+envWatchPreemption+"]")
+	flags.BoolVar(&o.Preemption.Rebalance, "drain-on-rebalance", false,
+		"also drain on AWS's rebalance recommendation, instead of only logging it ["+envDrainOnRebalance+"=true]")
+	flags.StringVar(&o.Preemption.Endpoint, "preemption-endpoint", "",
+		"the URL of a mock metadata service ["+envPreemptionEndpoint+"]")
+	flags.StringVar(&f.logLevel, "log-level", "warn",
+		"the lowest level logged to standard error: debug, info, warn or error")
+	return cmd
+}
+
+func (f *agentFlags) run(cmd *cobra.Command, s *streams, args []string) error {
+	// The program must not wait for memory that the agent could do without.
+	debug.SetGCPercent(25)
+	o := &f.options
+	if err := f.fill(s, args); err != nil {
+		return err
+	}
+	signals := make(chan os.Signal, 64)
+	signal.Notify(signals, syscall.SIGTERM, syscall.SIGINT, syscall.SIGQUIT, syscall.SIGUSR1, syscall.SIGUSR2,
+		syscall.SIGALRM, syscall.SIGCONT, syscall.SIGWINCH)
+	if !signal.Ignored(syscall.SIGHUP) { // under nohup, the program must ignore it too
+		signal.Notify(signals, syscall.SIGHUP)
+	}
+	defer signal.Stop(signals)
+	o.Signals = signals
+	code, err := agent.Run(cmd.Context(), *o)
+	switch {
+	case errors.Is(err, agent.ErrNotStarted) && (errors.Is(err, fs.ErrNotExist) || errors.Is(err, exec.ErrNotFound)):
+		return &exitError{exitNotFound, err}
+	case errors.Is(err, agent.ErrNotStarted):
+		return &exitError{exitNotExecutable, err}
+	case errors.Is(err, agent.ErrUnanswered):
+		return &exitError{exitUnreachable, err}
+	case err != nil:
+		return usageError("%w", err)
+	case code != 0:
+		return &exitError{code: code} // the program has said why
+	}
+	return nil
+}
+
+// fill turns flags and environment into options.
+func (f *agentFlags) fill(s *streams, args []string) error {
+	o := &f.options
+	o.Worker.Servers = serverList(s, f.server)
+	if len(o.Worker.Servers) == 0 {
+		return usageError("--server has no URL; give one such as %s", defaultServer)
+	}
+	if o.Managed() || o.Once || o.Worker.Capacity != 0 { // the missing mode is named later
+		o.Worker.InstanceID = cmp.Or(o.Worker.InstanceID, client.DefaultInstanceID())
+	}
+	if o.Worker.InstanceID == "" {
+		return usageError("--instance-id is missing")
+	}
+	o.Worker.Subscriptions = slices.DeleteFunc(o.Worker.Subscriptions, func(name string) bool { return name == "" })
+	if err := cmp.Or(checkWhole("each", o.Each), checkWhole("subscriptions", o.Worker.Subscriptions),
+		checkProgram(o.Each, args)); err != nil {
+		return err
+	}
+	s.warnOfJoinedLabels(f.labels)
+	s.warnOfLiterals(o.Each...)
+	s.warnOfEmptyIndex(o.Each, args)
+	s.warnOfRanges("subscriptions", o.Worker.Subscriptions)
+	o.Worker.CAFile = cmp.Or(o.Worker.CAFile, s.getenv(envCAFile))
+	if o.Worker.TokenFile == "" {
+		o.Worker.Token = s.getenv(envToken)
+	}
+	if err := f.fillPreemption(s); err != nil {
+		return err
+	}
+	if err := f.fillStopSignal(); err != nil {
+		return err
+	}
+	labels, err := keyValues("label", f.labels)
+	if err != nil {
+		return err
+	}
+	var level slog.Level
+	if err := level.UnmarshalText([]byte(f.logLevel)); err != nil {
+		return usageError("--log-level: %q is none of debug, info, warn and error", f.logLevel)
+	}
+	o.Worker.Labels = labels
+	o.Logger = slog.New(slog.NewTextHandler(s.err, &slog.HandlerOptions{Level: level})).With("component", "agent")
+	o.Worker.Logger = o.Logger
+	o.Command = args
+	o.Environ = s.environ
+	o.Stdin = os.Stdin
+	o.Stdout = s.out
+	o.Stderr = s.err
+	return nil
+}
+
+// fillStopSignal takes a name with or without SIG, in any case, or a number.
+func (f *agentFlags) fillStopSignal() error {
+	name := strings.ToUpper(strings.TrimSpace(f.stopSignal))
+	if name == "" {
+		return nil
+	}
+	s := unix.SignalNum("SIG" + strings.TrimPrefix(name, "SIG"))
+	if number, err := strconv.Atoi(name); err == nil {
+		s = syscall.Signal(number)
+	}
+	if unix.SignalName(s) == "" {
+		return usageError("--stop-signal: %q is not a signal; give a name such as QUIT, INT or USR1", f.stopSignal)
+	}
+	if s == syscall.SIGSTOP {
+		return usageError("--stop-signal: STOP only pauses a program; give a name such as QUIT, INT or USR1")
+	}
+	f.options.StopSignal = s
+	return nil
+}
+
+func (f *agentFlags) fillPreemption(s *streams) error {
+	o := &f.options.Preemption
+	o.Clouds = parse.List(cmp.Or(f.clouds, s.getenv(envWatchPreemption)))
+	o.Endpoint = cmp.Or(o.Endpoint, s.getenv(envPreemptionEndpoint))
+	if text := s.getenv(envDrainOnRebalance); text != "" && !o.Rebalance {
+		drain, err := strconv.ParseBool(text)
+		if err != nil {
+			return usageError("%s: %q is neither true nor false", envDrainOnRebalance, text)
+		}
+		o.Rebalance = drain
+	}
+	return nil
+}

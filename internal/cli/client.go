@@ -1,0 +1,215 @@
+package cli
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/tls"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/coordsvc/coordsvc/internal/cli/parse"
+	"github.com/coordsvc/coordsvc/internal/cli/settings"
+	"github.com/coordsvc/coordsvc/internal/transport/certs"
+)
+
+const (
+	envServer     = "COORDSVC_SERVER"
+	envCAFile     = "COORDSVC_TLS_CA_FILE"
+	defaultServer = "http://127.0.0.1:8080"
+)
+
+// clientFlags are the flags that all client commands share.
+type clientFlags struct {
+	streams *streams
+	server  string
+	// tokenFile holds the bearer token; without one it is in the environment, or there is none.
+	tokenFile string
+	// caFile vouches for an https:// server. holds is the certificate that the server itself has, where it is
+	// on this machine.
+	caFile, holds string
+	timeout       time.Duration
+	retries       int
+	quiet         bool
+	output        outputFormat
+	// current counts up to the server that answered last.
+	current int
+	warned  []string
+}
+
+func (f *clientFlags) register(cmd *cobra.Command) {
+	cmd.Flags().StringVar(&f.server, "server", "",
+		"comma-separated URLs of the replicas [COORDSVC_SERVER] (default "+defaultServer+")")
+	cmd.Flags().StringVar(&f.tokenFile, "token-file", "",
+		"a file with the bearer token; unset: the token is read from ["+envToken+"]")
+	f.registerTrust(cmd)
+	parse.DurationVar(cmd.Flags(), &f.timeout, "timeout", 10*time.Second, "timeout of the call, including retries")
+	cmd.Flags().IntVar(&f.retries, "retries", 5, "retries after no answer, 429, 502, 503 or 504")
+	cmd.Flags().BoolVarP(&f.quiet, "quiet", "q", false, "do not print the answer")
+}
+
+func (f *clientFlags) registerTrust(cmd *cobra.Command) {
+	cmd.Flags().StringVar(&f.caFile, "tls-ca-file", "",
+		"PEM file of the CAs that verify an https:// server ["+envCAFile+"] (default the system's)")
+}
+
+// transport verifies servers with the CAs of the flags.
+func (f *clientFlags) transport() (*http.Transport, error) {
+	roots, err := certs.Authorities(cmp.Or(f.caFile, f.streams.getenv(envCAFile)))
+	if err != nil {
+		return nil, usageError("--tls-ca-file: %w", err)
+	}
+	t := &http.Transport{
+		Proxy: http.ProxyFromEnvironment, TLSClientConfig: &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12},
+	}
+	if f.holds != "" {
+		if t.DialTLSContext, err = certs.HolderOf(f.holds, roots); err != nil {
+			return nil, fmt.Errorf("%sTLS_CERT_FILE: %w", settings.EnvPrefix, err)
+		}
+	}
+	return t, nil
+}
+
+// serverList returns the items of --server, or else of its variable. Spaces separate them too, because no URL has one.
+func serverList(s *streams, flag string) []string {
+	return parse.List(strings.Join(strings.Fields(cmp.Or(flag, s.getenv(envServer), defaultServer)), ","))
+}
+
+// servers returns the replicas' URLs. It drops a query, because people copy the URL from the dashboard.
+func (f *clientFlags) servers() (all []string, _ error) {
+	for _, server := range serverList(f.streams, f.server) {
+		u, err := url.Parse(server)
+		if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
+			return nil, usageError("--server: %q is not a URL such as %s", server, defaultServer)
+		}
+		base := url.URL{Scheme: u.Scheme, User: u.User, Host: u.Host, Path: u.Path, RawPath: u.RawPath}
+		all = append(all, strings.TrimSuffix(base.String(), "/"))
+	}
+	if all == nil {
+		return nil, usageError("--server has no URL; give one such as %s", defaultServer)
+	}
+	return all, nil
+}
+
+// refusal is an answer that is no success.
+type refusal struct {
+	status int
+	// kind is the problem's type. A proxy's answer has none.
+	kind   string
+	title  string
+	detail string
+	errors []struct{ Pointer, Detail string }
+}
+
+func (r *refusal) Error() string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "the service answered %d", r.status)
+	for _, part := range []string{r.title, r.detail} {
+		if part != "" {
+			b.WriteString(": " + part)
+		}
+	}
+	for _, e := range r.errors {
+		fmt.Fprintf(&b, "\n  %s: %s", e.Pointer, e.Detail)
+	}
+	return b.String()
+}
+
+// again reports whether a repeat may succeed.
+func (r *refusal) again() bool {
+	return r.status == http.StatusTooManyRequests || r.status == http.StatusBadGateway ||
+		r.status == http.StatusServiceUnavailable || r.status == http.StatusGatewayTimeout
+}
+
+// call makes one call, with repeats while that can help. The messages may be repeated safely: a heartbeat is a
+// state, and a second shutdown notification joins the first one's drain.
+func (f *clientFlags) call(ctx context.Context, method, path string, body any) ([]byte, error) {
+	return f.send(ctx, request{method: method, path: path, body: body})
+}
+
+func (f *clientFlags) send(ctx context.Context, r request) ([]byte, error) {
+	c, err := f.connect()
+	if err != nil {
+		return nil, err
+	}
+	defer c.close()
+	return c.fetch(ctx, r)
+}
+
+// tokenOf reads the bearer token from a file where one is named, else from the environment; "" for none.
+func tokenOf(s *streams, file string) (string, error) {
+	if file == "" {
+		return strings.TrimSpace(s.getenv(envToken)), nil
+	}
+	text, err := os.ReadFile(file)
+	if err != nil {
+		return "", fmt.Errorf("--token-file: %w", err)
+	}
+	return strings.TrimSpace(string(text)), nil
+}
+
+func readRefusal(status int, answer []byte) *refusal {
+	var problem struct {
+		Type, Title, Detail string
+		Errors              []struct{ Pointer, Detail string }
+	}
+	r := &refusal{status: status}
+	if json.Unmarshal(answer, &problem) == nil {
+		r.kind = problem.Type
+		r.title = problem.Title
+		r.errors = problem.Errors
+		if len(r.errors) == 0 { // otherwise the detail only repeats them
+			r.detail = problem.Detail
+		}
+	}
+	return r
+}
+
+// classify gives an error its exit code.
+func classify(servers []string, err error) error {
+	var refused *refusal
+	switch {
+	case err == nil, exitCode(err) == exitUsage:
+		return err
+	case errors.Is(err, errUnknownOutcome):
+		return &exitError{exitUnreachable, err}
+	case errors.As(err, &refused) && refused.again():
+		return &exitError{exitUnreachable, refused}
+	case errors.As(err, &refused):
+		return &exitError{exitRefused, refused}
+	}
+	return &exitError{exitUnreachable, fmt.Errorf("cannot reach %s: %w", strings.Join(servers, ", "), err)}
+}
+
+func (f *clientFlags) print(answer []byte) {
+	if f.quiet {
+		return
+	}
+	var indented bytes.Buffer
+	if json.Indent(&indented, bytes.TrimSpace(answer), "", "  ") != nil {
+		indented.Reset()
+		indented.Write(answer)
+	}
+	f.streams.printf("%s\n", indented.Bytes())
+}
+
+// keyValues reads KEY=VALUE flags.
+func keyValues(flag string, entries []string) (map[string]string, error) {
+	values := make(map[string]string, len(entries))
+	for _, e := range entries {
+		key, value, found := strings.Cut(e, "=")
+		if !found || key == "" {
+			return nil, usageError("--%s: %q is not KEY=VALUE", flag, e)
+		}
+		values[key] = value
+	}
+	return values, nil
+}

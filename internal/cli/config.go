@@ -1,0 +1,46 @@
+package cli
+
+import (
+	"github.com/spf13/cobra"
+
+	"github.com/coordsvc/coordsvc/internal/cli/settings"
+)
+
+func configCommand(s *streams) *cobra.Command {
+	parent := &cobra.Command{
+		Use: "config", Short: "Inspect the configuration",
+		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+	}
+	flags := settings.NewFlags(s.environ)
+	var output outputFormat
+	check := &cobra.Command{
+		Use:   "check",
+		Short: "Check the configuration, and print the effective settings",
+		RunE: func(*cobra.Command, []string) error {
+			config, err := flags.Load()
+			if err != nil {
+				return err
+			}
+			if output.json {
+				items := []map[string]string{}
+				for _, shown := range config.Shown() {
+					items = append(
+						items,
+						map[string]string{"name": shown.Name, "value": shown.Value, "origin": shown.Origin},
+					)
+				}
+				return s.printJSON(map[string]any{"items": items})
+			}
+			s.printf("%s", config.YAML())
+			return nil
+		},
+	}
+	flags.Register(
+		check,
+		`Check the flags, environment and file as serve would. Print the effective settings as YAML, with each value's origin.
+Passwords are redacted. If a setting is wrong, the exit code is 2. -o json prints JSON.`,
+	)
+	output.register(check)
+	parent.AddCommand(check)
+	return parent
+}

@@ -1,0 +1,204 @@
+package cli
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/cenkalti/backoff/v5"
+)
+
+// maxAnswer bounds what is read of an answer: the largest lists a workload's 10,000 names.
+const maxAnswer = 16 << 20
+
+// connection sends a command's requests to any of the replicas.
+type connection struct {
+	flags   *clientFlags
+	http    *http.Client
+	token   string
+	servers []string
+	// mayHaveChanged is true after a failed attempt at a change that a replica may have received.
+	mayHaveChanged bool
+}
+
+// request is one call. Without accept, it asks for JSON.
+type request struct {
+	method, path, accept string
+	// body is sent as JSON, unless it is nil.
+	body any
+	// once is true if a repeat would act twice. Such a request is repeated only if it cannot have arrived.
+	once bool
+	// silence is how long the answer's body may pause. The default is one replica's share of --timeout.
+	silence time.Duration
+}
+
+func (f *clientFlags) connect() (*connection, error) {
+	c := &connection{flags: f}
+	var err error
+	if c.servers, err = f.servers(); err != nil {
+		return nil, err
+	}
+	if c.token, err = tokenOf(f.streams, f.tokenFile); err != nil {
+		return nil, err
+	}
+	transport, err := f.transport()
+	c.http = &http.Client{Transport: transport}
+	return c, err
+}
+
+func (c *connection) close() { c.http.CloseIdleConnections() }
+
+// fetch sends a request until a replica answers or --timeout ends, and returns the answer's body.
+func (c *connection) fetch(ctx context.Context, r request) ([]byte, error) {
+	ctx, cancel := context.WithTimeoutCause(ctx, c.flags.timeout, fmt.Errorf("no answer within %s", c.flags.timeout))
+	defer cancel()
+	var answer []byte
+	err := c.retry(ctx, r, func(body io.Reader) (err error) {
+		if answer, err = io.ReadAll(io.LimitReader(body, maxAnswer)); err != nil {
+			return fmt.Errorf("read the answer: %w", err)
+		}
+		return nil
+	})
+	return answer, err
+}
+
+// retry tries the replicas in turn, and again while that can help. read gets the body of a successful answer.
+func (c *connection) retry(ctx context.Context, r request, read func(io.Reader) error) error {
+	waits := &backoff.ExponentialBackOff{
+		InitialInterval: 200 * time.Millisecond, RandomizationFactor: 0.5, Multiplier: 2, MaxInterval: 2 * time.Second,
+	}
+	_, err := backoff.Retry(
+		ctx,
+		func() (struct{}, error) { return struct{}{}, c.inTurn(ctx, r, read) },
+		backoff.WithBackOff(
+			waits,
+		),
+		backoff.WithMaxTries(uint(max(c.flags.retries, 0))+1),
+		backoff.WithMaxElapsedTime(0),
+	)
+	if _, refused := errors.AsType[*refusal](err); err != nil && !refused && c.mayHaveChanged {
+		err = fmt.Errorf("%w; the request was sent, and may still take effect", err)
+	}
+	return classify(c.servers, err)
+}
+
+// inTurn begins with the replica that answered last.
+func (c *connection) inTurn(ctx context.Context, r request, read func(io.Reader) error) (err error) {
+	for range c.servers {
+		err = c.attempt(ctx, c.servers[c.flags.current%len(c.servers)], r, read)
+		if _, final := errors.AsType[*backoff.PermanentError](err); err == nil || final {
+			return err
+		}
+		refused, is := errors.AsType[*refusal](err)
+		switch {
+		case !mayHaveArrived(err):
+		case r.once && is && refused.kind != "": // the service's own answer says whether it did anything
+			return backoff.Permanent(refused)
+		case r.once:
+			return backoff.Permanent(fmt.Errorf("%w: %w", errUnknownOutcome, err))
+		case r.method != http.MethodGet:
+			c.mayHaveChanged = true
+		}
+		c.flags.current++
+		if ctx.Err() != nil {
+			break
+		}
+	}
+	return err
+}
+
+var errUnknownOutcome = errors.New("the request may or may not have been carried out; see `coordsvc workload history`")
+
+func mayHaveArrived(err error) bool {
+	if refused, is := errors.AsType[*refusal](err); is {
+		return refused.status != http.StatusTooManyRequests
+	}
+	failed, is := errors.AsType[*net.OpError](err)
+	return !is || failed.Op != "dial"
+}
+
+// watchedBody puts a timer off whenever it receives something.
+type watchedBody struct {
+	io.Reader
+
+	timer   *time.Timer
+	silence time.Duration
+}
+
+func (b watchedBody) Read(p []byte) (int, error) {
+	b.timer.Reset(b.silence)
+	defer b.timer.Stop() // a slow reader of the output is no fault of the replica
+	return b.Reader.Read(p)
+}
+
+func (c *connection) attempt(ctx context.Context, server string, r request, read func(io.Reader) error) error {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	share := c.flags.timeout / time.Duration(len(c.servers)) // a hanging replica must leave time for the others
+	patience := time.AfterFunc(share, func() { cancel(errSilent) })
+	defer patience.Stop()
+	resp, err := c.send(ctx, server, r)
+	if err != nil {
+		return err
+	}
+	defer resp.Body.Close()
+	body := watchedBody{resp.Body, patience, cmp.Or(r.silence, share)}
+	if resp.StatusCode < http.StatusMultipleChoices {
+		c.flags.printWarnings(resp.Header)
+		return read(body)
+	}
+	text, _ := io.ReadAll(io.LimitReader(body, maxAnswer)) // the status says enough
+	refused := readRefusal(resp.StatusCode, text)
+	if !refused.again() {
+		return backoff.Permanent(refused)
+	}
+	if seconds, err := strconv.Atoi(resp.Header.Get("Retry-After")); err == nil && seconds > 0 {
+		return errors.Join(refused, backoff.RetryAfter(seconds))
+	}
+	return refused
+}
+
+// printWarnings prints each of the service's warnings once, although a command may repeat its request.
+func (f *clientFlags) printWarnings(answer http.Header) {
+	for _, warning := range answer.Values("Warning") {
+		text, err := strconv.Unquote(strings.TrimPrefix(warning, "299 - "))
+		if err == nil && !slices.Contains(f.warned, text) {
+			f.warned = append(f.warned, text)
+			f.streams.warnf("%s", printable(text))
+		}
+	}
+}
+
+var errSilent = errors.New("no answer in time; see --timeout")
+
+func (c *connection) send(ctx context.Context, server string, r request) (*http.Response, error) {
+	var payload bytes.Buffer
+	if r.body != nil {
+		if err := json.NewEncoder(&payload).Encode(r.body); err != nil {
+			return nil, backoff.Permanent(usageError("write the request: %w", err))
+		}
+	}
+	req, err := http.NewRequestWithContext(ctx, r.method, server+r.path, &payload)
+	if err != nil {
+		return nil, backoff.Permanent(err)
+	}
+	req.Header.Set("User-Agent", "coordsvc-command") // the audit shows it
+	req.Header.Set("Accept", cmp.Or(r.accept, "application/json"))
+	if c.token != "" {
+		req.Header.Set("Authorization", "Bearer "+c.token)
+	}
+	if r.body != nil {
+		req.Header.Set("Content-Type", "application/json")
+	}
+	return c.http.Do(req)
+}

@@ -1,0 +1,210 @@
+package cli
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/coordsvc/coordsvc/internal/cli/parse"
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/model/ranges"
+)
+
+func eventsCommand(s *streams) *cobra.Command {
+	client := &clientFlags{streams: s}
+	var group, id, subscription, since string
+	var types []string
+	follow := false
+	limit := 20
+	cmd := &cobra.Command{
+		Use: "events", Short: "Print the newest events, and follow further ones",
+		Long: `Print the newest events, the oldest first. With -o json, each line is one event.
+With -f, the command goes on until it is interrupted. It misses no event when the leader changes.`,
+		Example: "  coordsvc events -f --group orders --type 'subscription.*,run.failed'",
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			from, err := sinceTime(since)
+			if err != nil {
+				return err
+			}
+			if from != "" && !cmd.Flags().Changed("limit") {
+				limit = maxEvents
+			}
+			filter := withoutEmpty(url.Values{
+				"group": {group}, "instance_id": {id}, "subscription": {subscription}, "type": types, "since": {from},
+			})
+			head, err := printNewestEvents(cmd.Context(), client, filter, limit)
+			if err != nil || !follow {
+				return err
+			}
+			return (&follower{client: client, filter: filter, position: head}).run(cmd.Context())
+		},
+	}
+	cmd.Flags().BoolVarP(&follow, "follow", "f", false, "print further events as they happen")
+	cmd.Flags().StringVar(&group, "group", "", "only this group")
+	cmd.Flags().StringVar(&id, "instance-id", "", "only events about this worker")
+	cmd.Flags().StringVar(&subscription, "subscription", "", "only events that name this subscription")
+	parse.ListVar(cmd.Flags(), &types, "type", "only these types or families, such as 'subscription.*'")
+	cmd.Flags().StringVar(&since, "since", "", "only events of the last 2h, or since a time in RFC 3339")
+	cmd.Flags().IntVar(&limit, "limit", limit, "the most earlier events; with --since, the default is all")
+	client.registerReading(cmd)
+	return cmd
+}
+
+const maxEvents = 1_000_000
+
+func sinceTime(text string) (string, error) {
+	text = strings.TrimSpace(text)
+	if ago, err := parse.Length(text); err == nil {
+		return time.Now().Add(-ago).UTC().Format(time.RFC3339), nil
+	}
+	if _, err := time.Parse(time.RFC3339, text); err != nil && text != "" {
+		return "", usageError("--since: %q is neither a duration such as 2h, nor a time such as 2026-07-27T22:00:00Z", text)
+	}
+	return text, nil
+}
+
+// printNewestEvents returns the position after which further events follow.
+func printNewestEvents(ctx context.Context, client *clientFlags, filter url.Values, limit int) (head string, _ error) {
+	var events []decoded[model.Event]
+	query := maps.Clone(filter)
+	for more := true; more; {
+		query.Set("limit", strconv.Itoa(min(max(limit-len(events), 1), 1000)))
+		got, err := get[page[model.Event]](ctx, client, "/v1/events?"+query.Encode())
+		if err != nil {
+			return "", err
+		}
+		head = cmp.Or(head, got.Head)
+		events = append(events, got.Items...)
+		query.Set("cursor", textOr(got.NextCursor, ""))
+		more = got.NextCursor != nil && len(events) < limit
+	}
+	events = events[:min(len(events), max(limit, 0))]
+	for i := range slices.Backward(events) {
+		printEvent(client, &events[i])
+	}
+	return head, nil
+}
+
+func printEvent(client *clientFlags, e *decoded[model.Event]) {
+	if client.output.json && !client.quiet {
+		client.streams.printf("%s\n", e.text)
+	}
+	d := &e.value.Data
+	words := []string{timestamp(&e.value.Timestamp), string(e.value.Type)}
+	for _, part := range [][2]string{
+		{"group", d.Group},
+		{"worker", d.InstanceID},
+		{"subscriptions", firstNames(d.About())},
+		{"version", d.Version},
+		{"cause", string(d.Cause)},
+		{"reason", d.Reason},
+		{"end", string(d.End)},
+		{"detail", d.Detail},
+		{"resolution", string(d.Resolution)},
+		{"leader", d.Identity},
+		{"by", d.By},
+	} {
+		if value := part[1]; strings.Contains(value, " ") {
+			words = append(words, part[0]+"="+strconv.Quote(value))
+		} else if value != "" {
+			words = append(words, part[0]+"="+printable(value))
+		}
+	}
+	client.printf("%s\n", strings.Join(words, " "))
+}
+
+func firstNames(names []string) string {
+	const shown = 5
+	first := strings.Join(ranges.First(names, shown), ",")
+	if len(names) > shown {
+		return fmt.Sprintf("%s,+%d", first, len(names)-shown)
+	}
+	return first
+}
+
+// silentStream is how long a stream may send nothing. The service sends a comment every 15 s.
+const silentStream = 40 * time.Second
+
+// follower prints a stream of events, and resumes it after each break.
+type follower struct {
+	client   *clientFlags
+	filter   url.Values
+	position string
+	// away is true once the follower has said that the service does not answer.
+	away bool
+}
+
+func (f *follower) run(ctx context.Context) error {
+	c, err := f.client.connect()
+	if err != nil {
+		return err
+	}
+	defer c.close()
+	for {
+		err := f.stream(ctx, c)
+		switch {
+		case ctx.Err() != nil: // an interrupt is how the command ends
+			return nil
+		case err != nil && !outage(err):
+			return err
+		case err != nil && !f.away:
+			f.client.streams.warnf("%v; trying again", err)
+			f.away = true
+		}
+		select {
+		case <-ctx.Done():
+		case <-time.After(pollEvery):
+		}
+	}
+}
+
+// stream reads one stream to its end. It returns an error only if no stream began.
+func (f *follower) stream(ctx context.Context, c *connection) error {
+	f.filter.Set("last_event_id", f.position)
+	r := request{
+		method: http.MethodGet, path: "/v1/events?" + f.filter.Encode(), accept: "text/event-stream",
+		silence: silentStream,
+	}
+	return c.retry(ctx, r, func(body io.Reader) error {
+		f.away = false
+		fields := map[string]string{}
+		for lines := bufio.NewReader(body); ; {
+			line, err := lines.ReadString('\n')
+			if errors.Is(err, errSilent) {
+				f.client.current++ // this replica hangs
+			}
+			if err != nil {
+				return nil //nolint:nilerr // the next stream begins at the new position
+			}
+			if name, value, is := strings.Cut(strings.TrimRight(line, "\r\n"), ":"); is {
+				fields[name] = strings.TrimPrefix(value, " ")
+			} else {
+				f.receive(fields)
+				clear(fields)
+			}
+		}
+	})
+}
+
+func (f *follower) receive(fields map[string]string) {
+	f.position = cmp.Or(fields["id"], f.position)
+	var e decoded[model.Event]
+	if fields["event"] == "gap" {
+		f.client.streams.warnf("events are missing here, because the journal no longer has them")
+	} else if json.Unmarshal([]byte(fields["data"]), &e) == nil {
+		printEvent(f.client, &e)
+	}
+}

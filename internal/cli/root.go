@@ -1,0 +1,92 @@
+package cli
+
+import (
+	"context"
+	"io"
+
+	"github.com/spf13/cobra"
+
+	"github.com/coordsvc/coordsvc/internal/app"
+)
+
+// Process has what the program was started with.
+type Process struct {
+	Args, Environ  []string
+	Stdout, Stderr io.Writer
+	Build          app.Build
+}
+
+// Run executes one command line, and returns its exit code. The end of ctx asks the command to stop. A build can add
+// more commands.
+func Run(ctx context.Context, p Process, more ...*cobra.Command) int {
+	s := &streams{out: p.Stdout, err: p.Stderr, environ: p.Environ}
+	root := rootCommand(s, p.Build, more...)
+	root.SetArgs(p.Args)
+	err := root.ExecuteContext(ctx)
+	if err == nil {
+		return exitOK
+	}
+	if text := err.Error(); text != "" {
+		s.warnf("%s", text)
+	}
+	return exitCode(err)
+}
+
+func rootCommand(s *streams, build app.Build, more ...*cobra.Command) *cobra.Command {
+	root := &cobra.Command{
+		Use:   "coordsvc",
+		Short: "Tracks worker processes, and hands their work over when they crash or leave",
+		Long: `coordsvc tracks worker processes that share subscriptions. It detects workers that crash or shut down.
+It gives each subscription one owner, moves it when that worker is gone, and calls your webhooks if nothing runs it.
+
+A subscription is a named unit of work. A peer is a worker process. To drain is to finish work before stopping.
+
+  coordsvc serve                      starts the service on http://127.0.0.1:8080; needs no settings
+  coordsvc demo                       starts it with a simulated fleet
+  coordsvc agent --group orders --each 'invoices-{0..7}' -- ./worker --shard {index}
+                                      runs a program once for each subscription that this agent gets
+  coordsvc status                     shows how much of each group runs
+  coordsvc workload show orders       lists a group's subscriptions and their owners
+  coordsvc workload wait orders --version v2
+                                      waits until a rollout is complete, or fails
+
+Exit codes: 0 done · 1 failed · 2 wrong flags or configuration · 3 the service refused ·
+4 the service cannot be reached or cannot take the request now · 5 the wait ran out · 6 the rollout fails.
+The agent exits with its program's code instead.`,
+		SilenceErrors: true, SilenceUsage: true,
+		Args:             cobra.NoArgs,
+		PersistentPreRun: func(cmd *cobra.Command, _ []string) { s.warnOfIgnoredVariables(cmd) },
+		RunE:             func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+	}
+	root.SetOut(s.out)
+	root.SetErr(s.err)
+	root.CompletionOptions.HiddenDefaultCmd = true
+	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
+		return usageError("%w; see `%s --help`", err, cmd.CommandPath())
+	})
+	root.AddCommand(
+		serveCommand(s, build), configCommand(s), versionCommand(s, build), healthcheckCommand(s),
+		heartbeatCommand(s), shutdownCommand(s), agentCommand(s), tokenCommand(s), installCommand(s),
+		demoCommand(s, build), workloadCommand(s), workerCheckCommand(s, build), storeCommand(s), statusCommand(s),
+		peersCommand(s), drainCommand(s), cordonCommand(s), uncordonCommand(s), eventsCommand(s))
+	root.AddCommand(more...)
+	wrapArgs(root)
+	return root
+}
+
+// wrapArgs gives unexpected arguments the exit code of wrong usage.
+func wrapArgs(c *cobra.Command) {
+	check := c.Args
+	if check == nil {
+		check = cobra.NoArgs
+	}
+	c.Args = func(cmd *cobra.Command, args []string) error {
+		if err := check(cmd, args); err != nil {
+			return usageError("%w; see `%s --help`", err, cmd.CommandPath())
+		}
+		return nil
+	}
+	for _, sub := range c.Commands() {
+		wrapArgs(sub)
+	}
+}

@@ -1,0 +1,73 @@
+package settings
+
+import (
+	"github.com/coordsvc/coordsvc/internal/app"
+	"github.com/coordsvc/coordsvc/internal/bus"
+	"github.com/coordsvc/coordsvc/internal/cli/parse"
+)
+
+func busURL(name, usage string, field func(*app.Options) *string) *setting {
+	url := text(name, "<url>", usage, field)
+	url.redact = func(s string) string {
+		u, err := bus.ParseURL(s)
+		if err != nil {
+			return "(redacted)"
+		}
+		return u.Redacted()
+	}
+	return url
+}
+
+func busSettings() []*setting {
+	return []*setting{
+		busURL("bus-url", "amqp://, redis:// or kafka://. Unset: workers use only HTTP.",
+			func(o *app.Options) *string { return &o.Bus.URL }),
+		text("bus-prefix", "<name>", "RabbitMQ's exchange, or the beginning of the names of the three topics.",
+			func(o *app.Options) *string { return &o.Bus.Prefix }),
+		typed("bus-bind", "<bindings>",
+			"Exchanges, streams or topics of eventsource-py, as comma-separated SOURCE=GROUP.",
+			func(o *app.Options) *[]bus.Binding { return &o.Bus.Bindings },
+			parseBindings(true), commaSeparated(bus.Binding.String)),
+		toggle("bus-publish-heartbeats", "Also publishes heartbeats that arrive over HTTP.",
+			func(o *app.Options) *bool { return &o.Bus.PublishHeartbeats }),
+		text("bus-ca-file", "<file>", "PEM CAs that verify the broker.",
+			func(o *app.Options) *string { return &o.Bus.TLS.CAFile }),
+		text("bus-cert-file", "<file>", "PEM client certificate.",
+			func(o *app.Options) *string { return &o.Bus.TLS.CertFile }),
+		text("bus-key-file", "<file>", "PEM key of that certificate.",
+			func(o *app.Options) *string { return &o.Bus.TLS.KeyFile }),
+		toggle("amqp-require-user-id", "RabbitMQ: a message's user-id must name a token that covers its instance.",
+			func(o *app.Options) *bool { return &o.AMQPRequireUserID }),
+	}
+}
+
+func amqpSettings() []*setting {
+	return []*setting{
+		busURL("amqp-url", "As --bus-url.", func(o *app.Options) *string { return &o.AMQP.URL }),
+		text("amqp-exchange", "<name>", "As --bus-prefix.", func(o *app.Options) *string { return &o.AMQP.Prefix }),
+		typed("amqp-bind", "<bindings>", "As --bus-bind, but the service only listens.",
+			func(o *app.Options) *[]bus.Binding { return &o.AMQP.Bindings },
+			parseBindings(false), commaSeparated(bus.Binding.String)),
+		toggle("amqp-publish-heartbeats", "As --bus-publish-heartbeats.",
+			func(o *app.Options) *bool { return &o.AMQP.PublishHeartbeats }),
+		text("amqp-ca-file", "<file>", "As --bus-ca-file.", func(o *app.Options) *string { return &o.AMQP.TLS.CAFile }),
+		text("amqp-cert-file", "<file>", "As --bus-cert-file.",
+			func(o *app.Options) *string { return &o.AMQP.TLS.CertFile }),
+		text("amqp-key-file", "<file>", "As --bus-key-file.",
+			func(o *app.Options) *string { return &o.AMQP.TLS.KeyFile }),
+	}
+}
+
+func parseBindings(replies bool) func(string) ([]bus.Binding, error) {
+	return func(list string) (bindings []bus.Binding, err error) {
+		for _, part := range parse.List(list) {
+			b, err := bus.ParseBinding(part)
+			if err != nil {
+				return nil, err
+			}
+			b.Replies = replies
+			bindings = append(bindings, b)
+		}
+		return bindings, nil
+	}
+}

@@ -1,0 +1,107 @@
+package settings
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/coordsvc/coordsvc/internal/app"
+	"github.com/coordsvc/coordsvc/internal/cli/parse"
+)
+
+// groupSetting is one key under groups.NAME.
+type groupSetting struct {
+	// kind and usage are as a setting's.
+	kind, usage string
+	set         func(*app.GroupOptions, string) error
+}
+
+// groupSettings are the keys under groups.NAME.
+func groupSettings() map[string]groupSetting {
+	return map[string]groupSetting{
+		"heartbeat_timeout": {
+			"<duration>", "As `--heartbeat-timeout`.",
+			func(g *app.GroupOptions, s string) error {
+				d, err := parse.Duration(s)
+				g.HeartbeatTimeout = d
+				return err
+			},
+		},
+		"shared_subscriptions": {
+			"", "Lets several healthy peers serve one subscription without a conflict.",
+			func(g *app.GroupOptions, s string) error {
+				on, err := parseSwitch(s)
+				g.SharedSubscriptions = on
+				return err
+			},
+		},
+		"auto_assign": {
+			"<strategy>|off",
+			"Strategy for assigning unclaimed orphans: least_loaded, rendezvous or sticky. Frozen: new workers use placement.",
+			func(g *app.GroupOptions, s string) error {
+				g.AutoAssign = offWord(s)
+				return nil
+			},
+		},
+		"auto_assign_after": {
+			"<duration>", "Wait before `auto_assign` acts. Default: 30s.",
+			func(g *app.GroupOptions, s string) error {
+				d, err := parse.Duration(s)
+				g.AutoAssignAfter = d
+				return err
+			},
+		},
+		"disconnect_timeout": {
+			"<duration>|off", "As `--disconnect-timeout`.",
+			func(g *app.GroupOptions, s string) error {
+				d, err := parseDurationOrOff(s)
+				g.DisconnectTimeout = &d
+				return err
+			},
+		},
+		"stuck_after": {
+			"<duration>|off",
+			"As `--stuck-after`.",
+			func(g *app.GroupOptions, s string) error {
+				d, err := parseDurationOrOff(s)
+				g.StuckAfter = &d
+				return err
+			},
+		},
+	}
+}
+
+// offWord: in YAML 1.1 `off` is false, and editors rewrite it so.
+func offWord(s string) string {
+	if s == "false" {
+		return "off"
+	}
+	return s
+}
+
+func (l *loader) fromGroups(groups map[string]map[string]given, result *Config) {
+	all := groupSettings()
+	for _, name := range slices.Sorted(maps.Keys(groups)) {
+		var group app.GroupOptions
+		for _, key := range slices.Sorted(maps.Keys(groups[name])) {
+			g := groups[name][key]
+			setting, known := all[key]
+			if !known {
+				l.faults = append(l.faults,
+					fmt.Sprintf("%s: there is no such setting of a group%s", g,
+						didYouMean(key, slices.Collect(maps.Keys(all)))))
+				continue
+			}
+			if err := setting.set(&group, g.text); err != nil {
+				l.faults = append(l.faults, fmt.Sprintf("%s: %s", g, err))
+				continue
+			}
+			result.origins["groups."+name+"."+strings.ReplaceAll(key, "_", "-")] = g
+		}
+		if result.Options.Groups == nil {
+			result.Options.Groups = map[string]app.GroupOptions{}
+		}
+		result.Options.Groups[name] = group
+	}
+}

@@ -1,0 +1,177 @@
+package settings
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/coordsvc/coordsvc/internal/agent"
+	"github.com/coordsvc/coordsvc/internal/app"
+	"github.com/coordsvc/coordsvc/internal/model/spelling"
+)
+
+// Config has the effective options, and the origin of each value.
+type Config struct {
+	Options app.Options
+	origins map[string]given // by the setting's name; absent: default
+}
+
+// InvalidError lists all faults of a configuration, so that the operator can mend them at once.
+type InvalidError struct{ faults []string }
+
+func (e *InvalidError) Error() string {
+	return "the configuration cannot be used:\n  " + strings.Join(e.faults, "\n  ")
+}
+
+// loader merges the layers: flags over environment over file over defaults.
+type loader struct {
+	all     []*setting
+	flags   map[string]string // by name, those given
+	environ []string
+	// unvalidated checks only the form of each value.
+	unvalidated bool
+	faults      []string
+}
+
+func (l *loader) load() (Config, error) {
+	result := Config{Options: app.Defaults(), origins: map[string]given{}}
+	env := l.environment()
+	path, named := l.flags["config"]
+	if !named {
+		path = env["config"].text
+	}
+	if path != "" {
+		l.fromFile(path, &result)
+	}
+	l.apply(&result, env)
+	fromFlags := map[string]given{}
+	for name, text := range l.flags {
+		fromFlags[name] = given{text: text, from: fromFlag, as: "--" + name}
+	}
+	l.apply(&result, fromFlags)
+	// Clients read the same variable. A service without TLS has no use for it.
+	if g := result.origins["tls-ca-file"]; g.from == fromEnvironment && result.Options.TLS.CertFile == "" {
+		result.Options.TLS.CAFile = ""
+		delete(result.origins, "tls-ca-file")
+	}
+	if invalid, is := errors.AsType[*app.InvalidOptionsError](result.Options.Validate()); is && !l.unvalidated {
+		l.faults = append(l.faults, explain(invalid.Faults, result.origins)...)
+	}
+	if len(l.faults) > 0 {
+		return Config{}, &InvalidError{l.faults}
+	}
+	return result, nil
+}
+
+// apply sets what one layer gives, in the order of the settings; a later layer writes over an earlier one.
+func (l *loader) apply(result *Config, values map[string]given) {
+	for _, s := range l.all {
+		g, found := values[s.name]
+		if !found {
+			continue
+		}
+		if err := s.set(&result.Options, g.text); err != nil {
+			l.faults = append(l.faults, fmt.Sprintf("%s: %s", g, err))
+			continue
+		}
+		result.origins[s.name] = g
+	}
+}
+
+// environment reads the variables that are settings. An empty one counts as absent, because Compose and shell
+// scripts pass an unset value so.
+func (l *loader) environment() map[string]given {
+	values := map[string]given{}
+	names := map[string]string{EnvPrefix + "CONFIG": "config"}
+	for _, s := range l.all {
+		names[s.env()] = s.name
+	}
+	for _, entry := range l.environ {
+		variable, text, _ := strings.Cut(entry, "=")
+		if !strings.HasPrefix(variable, EnvPrefix) || text == "" || notASetting(variable) {
+			continue
+		}
+		name, known := names[variable]
+		if !known {
+			l.faults = append(l.faults,
+				fmt.Sprintf("%s: there is no such setting%s", variable,
+					didYouMean(variable, slices.Collect(maps.Keys(names)))))
+			continue
+		}
+		values[name] = given{text: text, from: fromEnvironment, as: variable}
+	}
+	return values
+}
+
+// clientVariables are reserved for workers, which often share an environment with the service.
+func clientVariables() []string {
+	return []string{
+		"SERVER", "SERVERS", "URL", "TOKEN", "TOKEN_FILE", "CA_FILE", "GROUP", "INSTANCE_ID", "INCARNATION",
+		"SUBSCRIPTIONS", "LABELS", "DRAIN_TIMEOUT", "SUBSCRIPTION", "INDEX", "FENCING_TOKEN", "CLIENT_…", "WORKER_…",
+	}
+}
+
+// notASetting tells variables that bear our prefix for another reason: the clients' own, the agent's and
+// what it tells its child, and the links that Kubernetes gives every pod for a Service called coordsvc or
+// coordsvc-something.
+func notASetting(variable string) bool {
+	return slices.ContainsFunc(clientVariables(), func(pattern string) bool {
+		prefix, isPrefix := strings.CutSuffix(EnvPrefix+pattern, "…")
+		return variable == prefix || isPrefix && strings.HasPrefix(variable, prefix)
+	}) ||
+		variable == agent.EnvEndpoint || strings.HasPrefix(variable, agent.EnvEndpoint+"_") ||
+		regexp.MustCompile(`^COORDSVC_(.+_)?(SERVICE_HOST|SERVICE_PORT(_.+)?|PORT(_[0-9]+_(TCP|UDP|SCTP)(_(PROTO|PORT|ADDR))?)?)$`).MatchString(variable)
+}
+
+func (l *loader) fromFile(path string, result *Config) {
+	file, faults := readConfigFile(path)
+	l.faults = append(l.faults, faults...)
+	keys := map[string]string{}
+	for _, s := range l.all {
+		keys[s.key()] = s.name
+	}
+	values := map[string]given{}
+	for _, key := range slices.Sorted(maps.Keys(file.values)) {
+		g := file.values[key]
+		name, known := keys[key]
+		if !known {
+			l.faults = append(l.faults,
+				fmt.Sprintf("%s: there is no such setting%s", g, didYouMean(key, slices.Collect(maps.Keys(keys)))))
+			continue
+		}
+		values[name] = g
+	}
+	l.apply(result, values)
+	l.fromGroups(file.groups, result)
+}
+
+// Locate returns the faults of the options as an *InvalidError, each with the flag, variable or line that caused it.
+func (c *Config) Locate(invalid *app.InvalidOptionsError) error {
+	return &InvalidError{explain(invalid.Faults, c.origins)}
+}
+
+// explain puts the place in front of every fault: the operator looks where the value was given.
+func explain(faults []app.Fault, origins map[string]given) []string {
+	lines := make([]string, len(faults))
+	for i, f := range faults {
+		place := "--" + f.Setting
+		if g, found := origins[f.Setting]; found {
+			place = g.String()
+		} else if strings.HasPrefix(f.Setting, "groups.") {
+			place = f.Setting
+		}
+		lines[i] = place + ": " + f.Detail
+	}
+	return lines
+}
+
+// didYouMean suggests the nearest of the known names, when one is near.
+func didYouMean(name string, known []string) string {
+	if best := spelling.Nearest(name, known); best != "" {
+		return "; did you mean " + best + "?"
+	}
+	return ""
+}

@@ -1,0 +1,281 @@
+package settings
+
+import (
+	"cmp"
+	"net/netip"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/app"
+	"github.com/coordsvc/coordsvc/internal/ledger/postgres"
+)
+
+// setting is one setting of `coordsvc serve`, in its three forms: --name, COORDSVC_NAME and the file's key.
+type setting struct {
+	name    string
+	section string
+	// kind stands in the help for the value and says its form: <duration>, <address>.
+	kind  string
+	usage string
+	// set reads the value's text; its error says what would be right.
+	set func(*app.Options, string) error
+	// get writes the value as set would read it.
+	get func(*app.Options) string
+	// redact replaces what get wrote where people see it; nil when there is nothing to hide.
+	redact func(string) string
+}
+
+func (s *setting) env() string { return EnvPrefix + strings.ToUpper(s.key()) }
+
+// key is the setting's key in the file.
+func (s *setting) key() string { return strings.ReplaceAll(s.name, "-", "_") }
+
+// isSwitch: given without a value it is turned on.
+func (s *setting) isSwitch() bool { return s.kind == "" }
+
+func (s *setting) shown(o *app.Options) string {
+	text := s.get(o)
+	if s.redact != nil && text != "" {
+		return s.redact(text)
+	}
+	return text
+}
+
+// defaultText is the default as help and reference show it. The identity's is another on every machine.
+func (s *setting) defaultText(defaults *app.Options) string {
+	if s.name == "identity" {
+		return ""
+	}
+	return s.shown(defaults)
+}
+
+// EnvPrefix begins the name of each of the program's variables.
+const EnvPrefix = "COORDSVC_"
+
+// The sections of the help, in its order.
+const (
+	sectionServing    = "Serving"
+	sectionIdentity   = "Identity and storage"
+	sectionLiveness   = "Liveness"
+	sectionLimits     = "Limits"
+	sectionEvents     = "Events and webhooks"
+	sectionLogs       = "Logs"
+	sectionPostgres   = "PostgreSQL, for several replicas"
+	sectionConsul     = "Consul, for several replicas"
+	sectionKubernetes = "Kubernetes, for several replicas and for ServiceAccount tokens"
+	sectionBus        = "Message bus: RabbitMQ, Redis or Kafka"
+	sectionRabbitMQ   = "Other names of the bus's settings"
+)
+
+// settings is the one list that flags, environment, file, help and `config check` are made from.
+func settings() []*setting {
+	var all []*setting
+	in := func(section string, list ...*setting) {
+		for _, s := range list {
+			s.section = section
+		}
+		all = append(all, list...)
+	}
+	in(sectionServing,
+		text("listen", "<host:port>", "HTTP address. Port 0 picks a free port.",
+			func(o *app.Options) *string { return &o.Listen }),
+		text("base-path", "<path>", "Path prefix behind a proxy, such as /coordination.",
+			func(o *app.Options) *string { return &o.BasePath }),
+		networks("trusted-proxies", "Proxies whose X-Forwarded headers are trusted.",
+			func(o *app.Options) *[]netip.Prefix { return &o.TrustedProxies }),
+		text("advertise-url", "<url>",
+			"This replica's link on the dashboard. Default: --listen.",
+			func(o *app.Options) *string { return &o.AdvertiseURL }),
+		text("dashboard-url", "<url>",
+			"Where the links in Slack, Teams and PagerDuty lead. Default: --advertise-url.",
+			func(o *app.Options) *string { return &o.DashboardURL }),
+		text("replica-url", "<url>",
+			"This replica's URL for other replicas. Default: --listen.",
+			func(o *app.Options) *string { return &o.ReplicaURL }),
+		text("tls-cert-file", "<file>",
+			"PEM certificate chain. Turns HTTPS on.",
+			func(o *app.Options) *string { return &o.TLS.CertFile }),
+		text("tls-key-file", "<file>", "PEM key of that certificate.",
+			func(o *app.Options) *string { return &o.TLS.KeyFile }),
+		text("tls-ca-file", "<file>",
+			"PEM CAs that verify other replicas. Default: the system's.",
+			func(o *app.Options) *string { return &o.TLS.CAFile }),
+		duration("leader-wait",
+			"How long a request waits for a leader before 503. Keep it below your clients' timeouts.",
+			func(o *app.Options) *time.Duration { return &o.LeaderWait }),
+		toggle("read-only", "Hides and refuses the dashboard's actions. The API is unaffected.",
+			func(o *app.Options) *bool { return &o.ReadOnly }),
+		text("auth-file", "<file>",
+			"Token file from `coordsvc token new`. Unset: no authentication.",
+			func(o *app.Options) *string { return &o.AuthFile }),
+		toggle("insecure-no-auth",
+			"Allows --listen beyond loopback without authentication.",
+			func(o *app.Options) *bool { return &o.InsecureNoAuth }),
+	)
+	in(sectionIdentity,
+		text("identity", "<name>", "This replica's stable, unique name. Default: the host name.",
+			func(o *app.Options) *string { return &o.Identity }),
+		text("cluster", "<name>", "Replicas with the same name form one cluster.",
+			func(o *app.Options) *string { return &o.Cluster }),
+		text("data-dir", "<directory>",
+			"Directory of the embedded store. Created if absent.",
+			func(o *app.Options) *string { return &o.DataDir }),
+		text("secret-key-file", "<file>",
+			"Keys that encrypt the secrets in the store, one on each line. Unset: no encryption.",
+			func(o *app.Options) *string { return &o.SecretKeyFile }),
+	)
+	in(sectionLiveness,
+		duration("heartbeat-timeout",
+			"Time without a heartbeat until a peer is stale.",
+			func(o *app.Options) *time.Duration { return &o.HeartbeatTimeout }),
+		durationOrOff("disconnect-timeout",
+			"Time for a peer to reconnect after its held heartbeat's connection closed.",
+			func(o *app.Options) *time.Duration { return &o.DisconnectTimeout }),
+		durationOrOff("stuck-after",
+			"Time without progress until a peer is stuck, or a subscription stalled.",
+			func(o *app.Options) *time.Duration { return &o.StuckAfter }),
+		duration("peer-retention", "How long a stale or terminated peer without open orphans is kept.",
+			func(o *app.Options) *time.Duration { return &o.PeerRetention }),
+		duration("max-drain", "Longest drain window.",
+			func(o *app.Options) *time.Duration { return &o.MaxDrain }),
+		duration("directive-ttl",
+			"Time until a request to drain expires.",
+			func(o *app.Options) *time.Duration { return &o.DirectiveTTL }),
+	)
+	in(sectionLimits, limitSettings()...)
+	in(sectionEvents, eventSettings()...)
+	in(sectionLogs,
+		&setting{
+			name: "log-level", kind: "<level>",
+			usage: "debug, info, warn or error. SIGUSR1 toggles debug.",
+			set:   setLogLevel, get: func(o *app.Options) string { return strings.ToLower(o.LogLevel.String()) },
+		},
+		text("log-format", "<format>", "text or json; the log goes to standard error.",
+			func(o *app.Options) *string { return &o.LogFormat }),
+	)
+	in(sectionPostgres, postgresSettings()...)
+	in(sectionConsul, consulSettings()...)
+	in(sectionKubernetes, kubernetesSettings()...)
+	in(sectionBus, busSettings()...)
+	in(sectionRabbitMQ, amqpSettings()...)
+	return all
+}
+
+func postgresSettings() []*setting {
+	url := text("postgres-url", "<url>",
+		"Database URL: postgres://user:password@host/database.",
+		func(o *app.Options) *string { return &o.Postgres.URL })
+	url.redact = func(s string) string {
+		shown, _ := postgres.Describe(s)
+		return cmp.Or(shown, "(redacted)")
+	}
+	return []*setting{
+		url,
+		text("postgres-url-file", "<file>", "File with that URL. New connections reread its user and password.",
+			func(o *app.Options) *string { return &o.Postgres.URLFile }),
+		text("postgres-schema", "<name>", "Schema of the tables. Clusters can share it.",
+			func(o *app.Options) *string { return &o.Postgres.Schema }),
+		duration("postgres-lease", "Time without the leader's renewal until a standby takes over.",
+			func(o *app.Options) *time.Duration { return &o.Postgres.Lease }),
+	}
+}
+
+func consulSettings() []*setting {
+	return []*setting{
+		secretURL("consul-addr",
+			"Consul agent that elects the leader and stores the data.",
+			func(o *app.Options) *string { return &o.Consul.Addr }),
+		text("consul-token-file", "<file>", "File with the ACL token. Reread each second.",
+			func(o *app.Options) *string { return &o.Consul.TokenFile }),
+		text("consul-ca-file", "<file>", "PEM CAs that verify Consul.",
+			func(o *app.Options) *string { return &o.Consul.CAFile }),
+		text("consul-cert-file", "<file>", "PEM client certificate.",
+			func(o *app.Options) *string { return &o.Consul.CertFile }),
+		text("consul-key-file", "<file>", "PEM key of that certificate.",
+			func(o *app.Options) *string { return &o.Consul.KeyFile }),
+		duration("consul-session-ttl",
+			"TTL of the leader's session. Consul may take twice as long to expire it.",
+			func(o *app.Options) *time.Duration { return &o.Consul.SessionTTL }),
+		duration("consul-renew-interval", "How often a leader renews its session.",
+			func(o *app.Options) *time.Duration { return &o.Consul.RenewInterval }),
+		duration("consul-trust-window", "How long a leader continues without an answer from Consul.",
+			func(o *app.Options) *time.Duration { return &o.Consul.TrustWindow }),
+		duration("consul-lock-delay", "How long no replica may lead after a lost session.",
+			func(o *app.Options) *time.Duration { return &o.Consul.LockDelay }),
+		text("consul-check-listen", "<host:port>",
+			"Address of the health check for Consul. Empty turns it off.",
+			func(o *app.Options) *string { return &o.Consul.CheckListen }),
+		text("consul-check-address", "<host:port>", "Address that Consul's agent calls. Default: --consul-check-listen.",
+			func(o *app.Options) *string { return &o.Consul.CheckAddress }),
+	}
+}
+
+func kubernetesSettings() []*setting {
+	return []*setting{
+		text("kubernetes-namespace", "<name>", "Namespace whose Secrets store the data. Turns that store on.",
+			func(o *app.Options) *string { return &o.Kubernetes.Namespace }),
+		duration("kubernetes-lease", "Time without the leader's renewal until a standby takes over.",
+			func(o *app.Options) *time.Duration { return &o.Kubernetes.Lease }),
+		text("kubernetes-url", "<url>", "The API server, or the http:// URL of `kubectl proxy`.",
+			func(o *app.Options) *string { return &o.Kubernetes.URL }),
+		text("kubernetes-account-dir", "<directory>", "Directory with this replica's token and ca.crt.",
+			func(o *app.Options) *string { return &o.Kubernetes.AccountDir }),
+		text("kubernetes-audience", "<name>", "Audience that the tokens of service_accounts must have.",
+			func(o *app.Options) *string { return &o.Kubernetes.Audience }),
+	}
+}
+
+func limitSettings() []*setting {
+	return []*setting{
+		size("max-body", "Largest request body.", func(o *app.Options) *int64 { return &o.Limits.Body }),
+		size("max-batch-body", "Largest body of a heartbeat batch.",
+			func(o *app.Options) *int64 { return &o.Limits.BatchBody }),
+		count("max-subscriptions", "Maximum subscriptions of one peer. Their names may total 56 KiB.",
+			func(o *app.Options) *int { return &o.Limits.Subscriptions }),
+		count("max-labels", "Maximum labels of one peer.", func(o *app.Options) *int { return &o.Limits.Labels }),
+		size("max-metadata", "Largest metadata object of a shutdown notification.",
+			func(o *app.Options) *int64 { return &o.Limits.Metadata }),
+		count("max-peers", "Maximum peers in all groups.", func(o *app.Options) *int { return &o.Limits.Peers }),
+		count("max-peers-per-group", "Maximum peers in one group. 0: half of --max-peers.",
+			func(o *app.Options) *int { return &o.Limits.PeersPerGroup }),
+		size("max-memory", "Memory limit. New workers are refused at 60% of it. 0: the container's limit, if any.",
+			func(o *app.Options) *int64 { return &o.Limits.Memory }),
+		count("max-sse-clients", "Maximum open event streams.",
+			func(o *app.Options) *int { return &o.Limits.SSEClients }),
+		count("max-long-polls", "Maximum requests with ?wait=.",
+			func(o *app.Options) *int { return &o.Limits.LongPolls }),
+		count("max-elections", "Maximum election names in all groups. Small groups may exceed it.",
+			func(o *app.Options) *int { return &o.Limits.Elections }),
+		typed("rate-limit", "<count>", "Requests a second for each token, or each address without tokens. 0 or off: none.",
+			func(o *app.Options) *int { return &o.Limits.Rate }, parseRateLimit, strconv.Itoa),
+	}
+}
+
+func eventSettings() []*setting {
+	return []*setting{
+		count("journal-size", "Events kept for reading and resuming.",
+			func(o *app.Options) *int { return &o.JournalSize }),
+		count("audit-size", "Records kept in the audit. They may total 32 MiB.",
+			func(o *app.Options) *int { return &o.AuditSize }),
+		typed("webhook-retry-schedule", "<durations>",
+			"Comma-separated waits between a delivery's attempts. After the last, it is dead.",
+			func(o *app.Options) *[]time.Duration { return &o.Webhooks.RetrySchedule },
+			parseRetrySchedule, commaSeparated(app.ShortDuration)),
+		duration("webhook-timeout", "How long a receiver may take to answer.",
+			func(o *app.Options) *time.Duration { return &o.Webhooks.Timeout }),
+		count("webhook-queue-limit", "Maximum pending deliveries of one endpoint.",
+			func(o *app.Options) *int { return &o.Webhooks.QueueLimit }),
+		networks("webhook-allow-networks",
+			"Networks that webhooks may call, despite any other rule.",
+			func(o *app.Options) *[]netip.Prefix { return &o.Webhooks.AllowNetworks }),
+		networks("webhook-deny-networks",
+			"Networks that webhooks must not call, besides link-local and metadata addresses.",
+			func(o *app.Options) *[]netip.Prefix { return &o.Webhooks.DenyNetworks }),
+		{
+			name: "webhook-proxy", kind: "<url>",
+			usage: "Proxy for webhooks. HTTP_PROXY and HTTPS_PROXY are ignored.",
+			set:   setWebhookProxy, get: webhookProxy, redact: redactURL,
+		},
+	}
+}

@@ -1,0 +1,138 @@
+package cli
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/coordsvc/coordsvc/client/rest"
+	"github.com/coordsvc/coordsvc/internal/cli/parse"
+)
+
+func shutdownCommand(s *streams) *cobra.Command {
+	client := &clientFlags{streams: s}
+	peer := &peerFlags{}
+	note := &shutdownFlags{}
+	wait := &waitFlags{}
+	cmd := &cobra.Command{
+		Use:   "shutdown",
+		Short: "Announce that a worker is leaving",
+		Long: `Announce that a worker is leaving. Exit code 0 means that the announcement is durable.
+With --wait, the command returns when the worker has finished or its drain window has ended.
+With --finished it reports that the worker has stopped, so that the next owner can begin at once.`,
+		Example: `  # before the worker is stopped
+  coordsvc shutdown --group orders --instance-id "$HOSTNAME" --drain-timeout 45s
+  # after it has stopped
+  coordsvc shutdown --group orders --instance-id "$HOSTNAME" --finished`,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			message, err := peer.fields(cmd, s)
+			if err != nil {
+				return err
+			}
+			if err := note.fill(cmd, message); err != nil {
+				return err
+			}
+			answer, err := client.call(cmd.Context(), http.MethodPost, "/v1/shutdowns", message)
+			if err != nil {
+				return err
+			}
+			client.print(answer)
+			warnOfUnknownPeer(s, answer)
+			if !wait.wait && wait.timeout != 0 {
+				s.warnf("--wait-timeout is ignored without --wait")
+			}
+			if !wait.wait {
+				return nil
+			}
+			return wait.until(cmd.Context(), client, peer, answer)
+		},
+	}
+	peer.register(cmd)
+	note.register(cmd)
+	cmd.Flags().BoolVar(&wait.wait, "wait", false, "return only when the drain has ended")
+	parse.DurationVar(cmd.Flags(), &wait.timeout, "wait-timeout", 0,
+		"longest time for --wait; 0: the drain window plus 10s (exit code 5 when it runs out)")
+	client.register(cmd)
+	return cmd
+}
+
+func warnOfUnknownPeer(s *streams, answer []byte) {
+	var reply rest.ShutdownReply
+	if json.Unmarshal(answer, &reply) == nil && isTrue(reply.NeverSeen) {
+		s.warnf("the group %q has had no heartbeat from %q; check --group and --instance-id",
+			reply.Notification.Group, reply.Notification.InstanceID)
+	}
+}
+
+// shutdownFlags are the notification's own fields.
+type shutdownFlags struct {
+	intent, initiatedAt, completionAt, metadata string
+	drain                                       time.Duration
+	finished                                    bool
+}
+
+func (n *shutdownFlags) register(cmd *cobra.Command) {
+	cmd.Flags().StringVar(&n.intent, "intent", "graceful",
+		"the reason: graceful, maintenance, preemption or health_failure")
+	parse.DurationVar(cmd.Flags(), &n.drain, "drain-timeout", 30*time.Second, "time that the worker has to finish, from now")
+	cmd.Flags().StringVar(&n.completionAt, "expected-completion-at", "", "the end of the drain, RFC 3339 with offset, instead of --drain-timeout")
+	cmd.Flags().StringVar(&n.initiatedAt, "initiated-at", "",
+		"when the shutdown began, RFC 3339 with offset; unset: now")
+	cmd.Flags().StringVar(&n.metadata, "metadata", "",
+		`a JSON object to include in the event, such as '{"node": "n7"}'`)
+	cmd.Flags().BoolVar(&n.finished, "finished", false, "the worker has stopped all its work: end its drain now")
+	cmd.MarkFlagsMutuallyExclusive("drain-timeout", "expected-completion-at")
+}
+
+func (n *shutdownFlags) fill(cmd *cobra.Command, message map[string]any) error {
+	message["intent"] = n.intent
+	switch {
+	case n.finished: // an older service knows only the window
+		message["finished"] = true
+		message["drain_timeout_seconds"] = 0
+	case n.completionAt != "":
+		message["expected_completion_at"] = n.completionAt
+	default:
+		message["drain_timeout_seconds"] = n.drain.Seconds()
+	}
+	if n.initiatedAt != "" {
+		message["initiated_at"] = n.initiatedAt
+	} else if message["incarnation"] == nil && n.completionAt == "" {
+		// A retry may arrive after the worker's next start. The time shows that it does not mean that process.
+		message["initiated_at"] = time.Now().UTC().Format(time.RFC3339Nano)
+	}
+	if cmd.Flags().Changed("metadata") {
+		var object map[string]json.RawMessage
+		if err := json.Unmarshal([]byte(n.metadata), &object); err != nil || object == nil {
+			return usageError("--metadata: this is not a JSON object")
+		}
+		message["metadata"] = object
+	}
+	return nil
+}
+
+type waitFlags struct {
+	wait    bool
+	timeout time.Duration
+}
+
+// until polls the peer until its drain has ended.
+func (w *waitFlags) until(ctx context.Context, client *clientFlags, peer *peerFlags, answer []byte) error {
+	limit := w.timeout
+	if limit <= 0 {
+		var reply struct {
+			Remaining float64 `json:"time_remaining_seconds"`
+		}
+		if err := json.Unmarshal(answer, &reply); err != nil {
+			return fmt.Errorf("read the answer: %w", err)
+		}
+		limit = time.Duration(reply.Remaining*float64(time.Second)) + 10*time.Second
+	}
+	return await(ctx, client, limit, func(ctx context.Context) error {
+		return hasLeft(ctx, client, &rest.Peer{Group: peer.group, InstanceID: peer.instanceID}, overdue)
+	})
+}

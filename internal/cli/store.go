@@ -1,0 +1,78 @@
+package cli
+
+import (
+	"context"
+	"errors"
+
+	"github.com/spf13/cobra"
+
+	"github.com/coordsvc/coordsvc/internal/app"
+	"github.com/coordsvc/coordsvc/internal/cli/settings"
+	"github.com/coordsvc/coordsvc/internal/ledger/postgres"
+)
+
+func storeCommand(s *streams) *cobra.Command {
+	parent := &cobra.Command{
+		Use: "store", Short: "Back up, restore or check the data, prepare a store, or move to another one",
+		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+	}
+	parent.AddCommand(storeSchemaCommand(s), storeCopyCommand(s), storeBackupCommand(s), storeRestoreCommand(s),
+		storeCheckCommand(s))
+	return parent
+}
+
+func storeSchemaCommand(s *streams) *cobra.Command {
+	var schema, role string
+	cmd := &cobra.Command{
+		Use:   "schema",
+		Short: "Print the SQL that creates the tables in PostgreSQL, and grants a role the least privileges",
+		Run:   func(*cobra.Command, []string) { s.printf("%s", postgres.Statements(schema, role)) },
+	}
+	cmd.Flags().StringVar(&schema, "postgres-schema", app.Defaults().Postgres.Schema, "schema of the tables")
+	cmd.Flags().StringVar(&role, "role", "coordsvc", "the role that the service connects as")
+	return cmd
+}
+
+func storeCopyCommand(s *streams) *cobra.Command {
+	var copying app.Copying
+	flags := settings.NewFlags(s.environ)
+	flags.ManyStores = true
+	cmd := &cobra.Command{
+		Use:   "copy",
+		Short: "Copy the data of a stopped service to another store",
+		Example: `  coordsvc store copy --from embedded --to postgres --data-dir ./coordsvc-data --postgres-url-file url
+  coordsvc store copy --from consul --to postgres --config coordsvc.yml --postgres-url-file url`,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			config, err := flags.Load()
+			if err != nil {
+				return err
+			}
+			n, err := app.CopyStore(cmd.Context(), config.Options, copying)
+			if err != nil {
+				return explainCopy(cmd.Context(), err, &config)
+			}
+			s.printf("Copied %d records from %s to %s. Start the replicas on the new store, and never on the old one.\n",
+				n, copying.From, copying.To)
+			return nil
+		},
+	}
+	flags.RegisterHidden(cmd, `Copy the data of a stopped service to another store. Fencing tokens, epochs and event ids keep growing.
+The source keeps its data. After an interruption, run the command again.
+
+Set both stores' addresses as for serve: see coordsvc serve --help.`)
+	cmd.Flags().StringVar(&copying.From, "from", "", "the source: embedded, postgres, consul or kubernetes")
+	cmd.Flags().StringVar(&copying.To, "to", "", "the target: embedded, postgres, consul or kubernetes")
+	cmd.Flags().StringVar(&copying.ToCluster, "to-cluster", "", "the target's cluster, if it differs from --cluster")
+	cmd.Flags().BoolVar(&copying.Replace, "replace", false, "delete what the target holds for this cluster")
+	return cmd
+}
+
+func explainCopy(ctx context.Context, err error, config *settings.Config) error {
+	if invalid, is := errors.AsType[*app.InvalidOptionsError](err); is {
+		return config.Locate(invalid)
+	}
+	if ctx.Err() != nil {
+		return errors.New("the copy was interrupted; run it again before you start a replica")
+	}
+	return err
+}

@@ -1,0 +1,81 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"os"
+
+	"github.com/spf13/cobra"
+
+	"github.com/coordsvc/coordsvc/internal/app"
+	"github.com/coordsvc/coordsvc/internal/cli/settings"
+	"github.com/coordsvc/coordsvc/internal/ledger"
+)
+
+func storeRestoreCommand(s *streams) *cobra.Command {
+	var restoring app.Restoring
+	flags := settings.NewFlags(s.environ)
+	cmd := &cobra.Command{
+		Use: "restore FILE", Short: "Write a backup into the store of a stopped service", Args: cobra.ExactArgs(1),
+		Example: `  coordsvc store restore coordsvc.backup --data-dir ./coordsvc-data
+  coordsvc store restore coordsvc.backup --config coordsvc.yml --replace`,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			config, err := flags.Load()
+			if err != nil {
+				return err
+			}
+			b, err := openBackup(args[0])
+			if err != nil {
+				return fmt.Errorf("%s: %w", args[0], err)
+			}
+			printSourceAndTarget(s, b, &config.Options)
+			skipped, err := app.RestoreStore(cmd.Context(), config.Options, b, restoring)
+			if err != nil {
+				return explainCopy(cmd.Context(), err, &config)
+			}
+			if len(skipped) > 0 {
+				s.warnf("left out as encrypted: %d webhooks, %d deliveries, %d audit records and %d records of events",
+					skipped["webhook"], skipped["delivery"], skipped["audit"], skipped["event"])
+			}
+			s.printf("Restored %d records as of %s. Start the replicas.\n", b.Len(), timestamp(&b.TakenAt))
+			return nil
+		},
+	}
+	flags.RegisterHidden(cmd, `Write a file of coordsvc store backup into any store. Stop all replicas first; workers may keep running.
+Changes since the backup are lost. Fencing tokens, epochs and event ids keep growing.
+After an interruption, run the command again.
+
+Set the store's address and --secret-key-file as for serve: see coordsvc serve --help.`)
+	cmd.Flags().BoolVar(&restoring.Replace, "replace", false, "delete what the store holds for this cluster")
+	cmd.Flags().BoolVar(&restoring.SkipEncrypted, "skip-encrypted", false,
+		"leave out the webhooks, and all else that needs a lost key")
+	return cmd
+}
+
+func printSourceAndTarget(s *streams, b *ledger.Backup, o *app.Options) {
+	describe := func(origin ledger.Origin) string {
+		return fmt.Sprintf("cluster %q, %s store", origin.Cluster, printable(origin.Store))
+	}
+	source := "a cluster that the backup does not name"
+	named := b.Origin != ledger.Origin{}
+	if named {
+		source = describe(b.Origin)
+	}
+	target := describe(o.Origin())
+	if o.Origin().Store == app.StoreEmbedded {
+		target += " in " + o.DataDir
+	}
+	s.printf("Source: %s, as of %s\nTarget: %s\n", source, timestamp(&b.TakenAt), target)
+	if named && b.Origin != o.Origin() {
+		s.warnf("the target's cluster or store differs from the backup's; check that these are the service's settings")
+	}
+}
+
+func openBackup(path string) (*ledger.Backup, error) {
+	file, err := os.Open(path)
+	if err != nil {
+		return nil, errors.Unwrap(err) // the caller names the file
+	}
+	defer file.Close() //nolint:errcheck // it was only read
+	return ledger.ReadBackup(file)
+}

@@ -1,0 +1,42 @@
+package cli
+
+import (
+	"fmt"
+	"io"
+	"os"
+	"strings"
+)
+
+// streams has the process's output and environment.
+type streams struct {
+	out, err io.Writer
+	environ  []string
+}
+
+func (s *streams) printf(format string, args ...any) {
+	_, _ = fmt.Fprintf(s.out, format, args...) // a closed pipe is no failure of the command
+}
+
+func (s *streams) getenv(name string) string {
+	for _, entry := range s.environ {
+		if text, found := strings.CutPrefix(entry, name+"="); found {
+			return text
+		}
+	}
+	return ""
+}
+
+// warnf prints one line to the standard error.
+func (s *streams) warnf(format string, args ...any) {
+	_, _ = fmt.Fprintf(s.err, "coordsvc: "+format+"\n", args...) // a closed pipe is no failure of the command
+}
+
+// watched reports whether a person may be reading the standard error.
+func (s *streams) watched() bool {
+	file, isFile := s.err.(*os.File)
+	if !isFile {
+		return false
+	}
+	info, err := file.Stat()
+	return err == nil && info.Mode()&os.ModeCharDevice != 0
+}

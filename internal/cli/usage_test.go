@@ -1,0 +1,46 @@
+package cli
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+)
+
+func TestExitCode_WrongUsageHasItsExitCode(t *testing.T) {
+	for _, args := range [][]string{
+		{"serv"},
+		{"serve", "--no-such-flag"},
+		{"serve", "surplus"},
+		{"serve", "--listen", "nowhere"},
+		{"heartbeat"},
+		{"shutdown", "--instance-id", "a", "--metadata", "[1]"},
+		{"heartbeat", "--instance-id", "a", "--label", "x"},
+		{"heartbeat", "--instance-id", "a", "--server", "nonsense"},
+		{"demo", "--heartbeat-timeout", "1ms"},
+		{"agent", "--instance-id", "a", "--stop-signal", "NONE", "--", "true"},
+		{"agent", "--instance-id", "a", "--stop-signal", "STOP", "--", "true"},
+		{"agent", "--elect", "e", "--once", "--recycle", "--", "true"},
+		{"agent", "--elect", "e", "--staged", "--", "true"},
+		{"agent", "--each", "s", "--ready-after", "-1s", "--", "true"},
+		{"agent", "--each", "s", "--probe-listen", "8081", "--", "true"},
+		{"agent", "--each", "sync-{eu,us}", "--", "true"},
+		{"agent", "--instance-id", "a", "--subscriptions", "sync-{eu,ap,us}", "--", "true"},
+		{"agent", "--each", "s"},
+		{"agent", "--each", "bot-0", "bot-1", "--", "true"},
+		{"workload", "show", "g", "--condition", "down"},
+		{"workload", "pause", "g", "s"},
+		{"workload", "pause", "g", "--reason", "x"},
+		{"workload", "pause", "g", "s", "--reason", "x", "--for", "1w"},
+		{"workload", "resume", "g", "s", "--all"},
+		{"workload", "wait", "g", "--version", ""},
+		{"status", "-o", "yaml"},
+		{"status", "--server", ","},
+		{"events", "--since", "yesterday"},
+		{"store", "backup", "-"},
+		{"worker-check", "--story", "none", "--", "true"},
+		{"worker-check", "--parallel", "-1", "--", "true"},
+	} {
+		code, _, errOut := execute(t, nil, args...)
+		assert.Equal(t, exitUsage, code, "%v: %s", args, errOut)
+	}
+}

@@ -1,0 +1,89 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/coordsvc/coordsvc/internal/cli/parse"
+)
+
+// pollEvery is how often a waiting command asks the service.
+const pollEvery = 500 * time.Millisecond
+
+// pendingError says what a command is still waiting for.
+type pendingError struct{ progress string }
+
+func (e *pendingError) Error() string { return e.progress }
+
+func pending(format string, args ...any) error { return &pendingError{fmt.Sprintf(format, args...)} }
+
+// effectWait has the flags that make a command wait for the effect of its request.
+type effectWait struct {
+	wanted bool
+	limit  time.Duration
+}
+
+func (w *effectWait) register(cmd *cobra.Command, until string) {
+	cmd.Flags().BoolVar(&w.wanted, "wait", false, "return only when "+until)
+	parse.LengthVar(cmd.Flags(), &w.limit, "wait-timeout", 10*time.Minute,
+		"longest time to wait; implies --wait (exit code 5 when it runs out)")
+}
+
+// await does nothing unless the flags ask for it.
+func (w *effectWait) await(cmd *cobra.Command, client *clientFlags, look func(context.Context) error) error {
+	if !w.wanted && !cmd.Flags().Changed("wait-timeout") {
+		return nil
+	}
+	return await(cmd.Context(), client, w.limit, look)
+}
+
+// await calls look until it returns something else than a pendingError. An outage of the service does not end the wait.
+// A terminal shows each change of the progress.
+func await(ctx context.Context, client *clientFlags, limit time.Duration, look func(context.Context) error) error {
+	ranOut := errors.New("the time ran out")
+	ctx, cancel := context.WithTimeoutCause(ctx, limit, ranOut)
+	defer cancel()
+	ticker := time.NewTicker(pollEvery)
+	defer ticker.Stop()
+	progress := "the service has not answered"
+	for {
+		err := look(ctx)
+		if _, goesOn := errors.AsType[*pendingError](err); !goesOn && !outage(err) {
+			return err
+		}
+		if ctx.Err() == nil && err.Error() != progress {
+			progress = err.Error()
+			if client.streams.watched() && !client.quiet {
+				client.streams.warnf("%s", progress)
+			}
+		}
+		select {
+		case <-ticker.C:
+		case <-ctx.Done():
+			if errors.Is(context.Cause(ctx), ranOut) {
+				return &exitError{exitWaitEnded, fmt.Errorf("%s after %s", progress, limit)}
+			}
+			return fmt.Errorf("the wait was interrupted: %s", progress)
+		}
+	}
+}
+
+// outage reports whether the service did not answer. A proxy without a backend may answer 404 in its place.
+func outage(err error) bool {
+	refused, is := errors.AsType[*refusal](err)
+	fromProxy := is && refused.kind == "" && refused.status == http.StatusNotFound
+	return fromProxy || err != nil && exitCode(err) == exitUnreachable
+}
+
+// refusedAs reports whether the service has answered with a kind of problem, such as not-found.
+func refusedAs(err error, kind string) bool {
+	refused, is := errors.AsType[*refusal](err)
+	return is && refused.kind == "urn:coordsvc:problem:"+kind
+}
+
+func notFound(err error) bool { return refusedAs(err, "not-found") }

@@ -1,0 +1,196 @@
+package cli
+
+import (
+	"cmp"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/coordsvc/coordsvc/client/rest"
+	"github.com/coordsvc/coordsvc/internal/cli/parse"
+	"github.com/coordsvc/coordsvc/internal/model/ranges"
+)
+
+func workloadPath(group string) string { return "/v1/workloads/" + url.PathEscape(group) }
+
+func placementPath(group, name string) string {
+	return workloadPath(group) + "/subscriptions/" + url.PathEscape(name)
+}
+
+func workloadCommand(s *streams) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "workload", Short: "Declare a group's subscriptions, list their owners, and act on them",
+		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+	}
+	cmd.AddCommand(workloadApplyCommand(s), workloadShowCommand(s), workloadDeleteCommand(s),
+		workloadHistoryCommand(s), workloadWaitCommand(s), workloadAddCommand(s), workloadRemoveCommand(s))
+	cmd.AddCommand(workloadExplainCommand(s))
+	cmd.AddCommand(remedyCommands(s)...)
+	return cmd
+}
+
+func workloadShowCommand(s *streams) *cobra.Command {
+	client := &clientFlags{streams: s}
+	var conditions []string
+	cmd := &cobra.Command{
+		Use: "show GROUP", Short: "List a group's subscriptions and their owners", Args: cobra.ExactArgs(1),
+		Example: "  coordsvc workload show orders --condition missing,unserved",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			wanted, err := inAnyOf(conditions)
+			if err != nil {
+				return err
+			}
+			path := workloadPath(args[0])
+			w, err := get[decoded[rest.Workload]](cmd.Context(), client, path)
+			if err != nil {
+				return err
+			}
+			all, err := getAll[rest.Placement](cmd.Context(), client, path+"/subscriptions", url.Values{})
+			if err != nil {
+				return err
+			}
+			all = slices.DeleteFunc(all, func(p decoded[rest.Placement]) bool { return !wanted(&p.value) })
+			slices.SortFunc(all, func(a, b decoded[rest.Placement]) int {
+				return ranges.Compare(a.value.Subscription, b.value.Subscription)
+			})
+			c := w.value.Counts
+			client.printf("%s: %d declared, %d served, %d missing, %d paused\n%s\n%s", w.value.Group, c.Declared,
+				c.Served, c.Missing, c.Paused, shortage(&w.value), placementTable(all...))
+			return client.printJSON(map[string]any{"workload": w, "items": all})
+		},
+	}
+	parse.ListVar(cmd.Flags(), &conditions, "condition", "only these: "+conditionWords)
+	client.registerReading(cmd)
+	return cmd
+}
+
+const conditionWords = "missing, unserved, served, starting, stopping, waiting, failing, resting, stalled, paused"
+
+// inAnyOf returns a filter for conditions and states. Without words, it passes all.
+func inAnyOf(words []string) (func(*rest.Placement) bool, error) {
+	wanted := map[string]bool{}
+	for _, word := range words {
+		word = strings.ToLower(word)
+		if !slices.Contains(strings.Split(conditionWords, ", "), word) {
+			return nil, usageError("--condition: %q is none of %s", word, conditionWords)
+		}
+		wanted[word] = true
+	}
+	return func(p *rest.Placement) bool {
+		return len(wanted) == 0 || wanted[string(p.Condition)] || wanted[textOr(p.State, "")]
+	}, nil
+}
+
+// shortage returns a line about a group whose workers are full, or "".
+func shortage(w *rest.Workload) string {
+	c := w.Capacity
+	if c == nil || c.Workers == 0 || c.Used < c.Places || w.Counts.Missing == 0 {
+		return ""
+	}
+	limit := "their capacity"
+	if c.ServiceLimit != nil {
+		limit = fmt.Sprintf("the service's --max-subscriptions of %d", *c.ServiceLimit)
+	}
+	return fmt.Sprintf("%d workers, %d of %d places used; the limit is %s\n", c.Workers, c.Used, c.Places, limit)
+}
+
+func placementTable(all ...decoded[rest.Placement]) table {
+	rows := table{{"SUBSCRIPTION", "CONDITION", "WORKER", "BEHIND", "NOTE"}}
+	for i := range all {
+		p := &all[i].value
+		behind := ""
+		if p.Work != nil && p.Work.BehindSeconds != nil {
+			behind = fmt.Sprintf("%.1fs", *p.Work.BehindSeconds)
+		}
+		worker := textOr(p.Owner, strings.Join(p.ServedBy, ","))
+		rows = append(rows, []any{p.Subscription, p.Condition, worker, behind, placementNote(p)})
+	}
+	return rows
+}
+
+func placementNote(p *rest.Placement) string {
+	note := textOr(p.Reason, "")
+	until := p.RetryAt
+	switch {
+	case p.Pause != nil:
+		note = fmt.Sprintf("%q", p.Pause.Reason)
+		until = p.Pause.Until
+	case p.Stalled:
+		note = "stalled"
+	case p.Phase == "serving" && p.NextOwner != nil:
+		note = *p.NextOwner + " prepares it"
+	}
+	if until != nil {
+		note += " until " + timestamp(until)
+	}
+	if p.Pause != nil && p.Owner != nil {
+		note += "; still stopping"
+	}
+	if p.PinnedTo != nil {
+		note += "; pinned to " + *p.PinnedTo
+	}
+	if p.Weight != nil {
+		note += fmt.Sprintf("; weight %g", *p.Weight)
+	}
+	if p.Failure != nil {
+		note += fmt.Sprintf("; last failure: %q", *p.Failure)
+	}
+	return strings.TrimPrefix(note, "; ")
+}
+
+func workloadDeleteCommand(s *streams) *cobra.Command {
+	client := &clientFlags{streams: s}
+	cmd := &cobra.Command{
+		Use: "delete GROUP", Short: "Delete a group's workload; subscriptions that workers offer keep running",
+		Args: cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			_, err := client.call(cmd.Context(), http.MethodDelete, workloadPath(args[0]), nil)
+			return err
+		},
+	}
+	client.register(cmd)
+	return cmd
+}
+
+func workloadHistoryCommand(s *streams) *cobra.Command {
+	client := &clientFlags{streams: s}
+	cmd := &cobra.Command{
+		Use: "history GROUP SUBSCRIPTION", Short: "List who ran a subscription, and how each run ended",
+		Long: `List a subscription's last 20 runs, the oldest first. GAP is the time for which it did not run before a run.`,
+		Args: cobra.ExactArgs(2),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			p, err := get[decoded[rest.Placement]](cmd.Context(), client, placementPath(args[0], args[1]))
+			if err != nil {
+				return err
+			}
+			client.printf("%s\n%s", placementTable(p), runTable(*cmp.Or(p.value.Runs, new([]rest.Run))))
+			return client.printJSON(p)
+		},
+	}
+	client.registerReading(cmd)
+	return cmd
+}
+
+func runTable(newestFirst []rest.Run) table {
+	rows := table{{"FROM", "UNTIL", "GAP", "WORKER", "VERSION", "TOKEN", "END", "DETAIL"}}
+	var stopped *time.Time
+	for _, run := range slices.Backward(newestFirst) {
+		gap := ""
+		if run.ReadyAt != nil {
+			if stopped != nil {
+				gap = run.ReadyAt.Sub(*stopped).Round(time.Millisecond).String()
+			}
+			stopped = run.EndedAt
+		}
+		rows = append(rows, []any{
+			timestamp(&run.GrantedAt), timestamp(run.EndedAt), gap, run.InstanceID, textOr(run.Version, ""),
+			run.FencingToken, textOr(run.End, ""), textOr(run.Detail, ""),
+		})
+	}
+	return rows
+}

@@ -1,0 +1,162 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/http"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/coordsvc/coordsvc/client/rest"
+	"github.com/coordsvc/coordsvc/internal/app"
+	"github.com/coordsvc/coordsvc/internal/model"
+)
+
+func workloadApplyCommand(s *streams) *cobra.Command {
+	client := &clientFlags{streams: s}
+	var files repeated
+	dryRun := false
+	cmd := &cobra.Command{
+		Use: "apply -f FILE", Short: "Declare the workloads of YAML or JSON files",
+		Long: `Declare the workloads of YAML or JSON files. Separate several in one file with a line ---.
+The service checks all of them before the first is declared.
+
+  group: orders
+  subscriptions: ["invoices-{0..15}", stock]
+  alert_after: 30s         # how long one may be unserved before subscription.unserved
+  start_within: 5m         # how long a start may take
+  return_within: 0s        # how long work waits for the same instance id to come back
+  report_within: 0s        # how long a handler may go without a report; 0s: any time
+  place: true              # false: only watch
+  when_cut_off: continue   # or stop
+
+Only group and subscriptions are required. An omitted setting gets its default.`,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			declared, err := readWorkloadFiles(files, cmd.InOrStdin())
+			if err != nil {
+				return err
+			}
+			for _, w := range declared {
+				s.warnOfLiterals(w.request.Subscriptions...)
+			}
+			return apply(cmd.Context(), client, declared, dryRun)
+		},
+	}
+	cmd.Flags().VarP(&files, "file", "f", "a file, or - for standard input (required); repeat for more")
+	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "change nothing, and list the changed settings and subscriptions")
+	client.registerReading(cmd)
+	return cmd
+}
+
+// repeated collects the values of a flag that was released with the type string.
+type repeated []string
+
+// Set implements pflag.Value.
+func (r *repeated) Set(text string) error {
+	*r = append(*r, text)
+	return nil
+}
+
+// String implements pflag.Value.
+func (r *repeated) String() string { return strings.Join(*r, ",") }
+
+// Type implements pflag.Value.
+func (r *repeated) Type() string { return "string" }
+
+func apply(ctx context.Context, client *clientFlags, declared []declaration, dryRun bool) error {
+	put := func(w *declaration, query string) (decoded[rest.Workload], error) {
+		got, err := callFor[decoded[rest.Workload]](ctx, client,
+			request{method: http.MethodPut, path: workloadPath(w.group) + query, body: w.request})
+		if err != nil {
+			err = fmt.Errorf("%s: %w", w.group, err)
+		}
+		return got, err
+	}
+	results := make([]decoded[rest.Workload], len(declared))
+	var err error
+	for i := range declared {
+		if results[i], err = put(&declared[i], "?dry_run=true"); err != nil {
+			return fmt.Errorf("nothing was declared. %w", err)
+		}
+	}
+	changed := []changedSetting{}
+	for i := range declared {
+		before, err := currentSettings(ctx, client, declared[i].group)
+		verb := "would be declared"
+		if err == nil && !dryRun {
+			results[i], err = put(&declared[i], "")
+			verb = "declared"
+		}
+		if err != nil {
+			return err
+		}
+		client.printf("%s %s\n", declared[i].group, verb)
+		for _, c := range changedSettings(before, &results[i].value) {
+			client.printf("  %s changes from %s to %s\n", c.Setting, c.From, c.To)
+			changed = append(changed, c)
+		}
+		printChanges(client, &results[i].value)
+	}
+	return client.printJSON(map[string]any{"items": results, "changed_settings": changed})
+}
+
+// workloadSetting is written as in a workload file.
+type workloadSetting struct{ key, value string }
+
+func currentSettings(ctx context.Context, client *clientFlags, group string) ([]workloadSetting, error) {
+	w, err := get[rest.Workload](ctx, client, workloadPath(group))
+	if notFound(err) {
+		usual := model.DefaultWorkload(group)
+		return settingsOf(&rest.Workload{
+			AlertAfterSeconds: usual.AlertAfter.Seconds(), StartWithinSeconds: usual.StartWithin.Seconds(), Place: true,
+			WhenCutOff: rest.CutOffContinue,
+		}), nil
+	}
+	return settingsOf(&w), err
+}
+
+func settingsOf(w *rest.Workload) []workloadSetting {
+	written := func(seconds float64) string { return app.ShortDuration(time.Duration(seconds * float64(time.Second))) }
+	return []workloadSetting{
+		{"alert_after", written(w.AlertAfterSeconds)},
+		{"start_within", written(w.StartWithinSeconds)},
+		{"return_within", written(w.ReturnWithinSeconds)},
+		{"report_within", written(*cmp.Or(w.ReportWithinSeconds, new(0.0)))},
+		{"place", strconv.FormatBool(w.Place)},
+		{"when_cut_off", string(w.WhenCutOff)},
+	}
+}
+
+type changedSetting struct {
+	Group   string `json:"group"`
+	Setting string `json:"setting"`
+	From    string `json:"from"`
+	To      string `json:"to"`
+}
+
+func changedSettings(before []workloadSetting, after *rest.Workload) (changed []changedSetting) {
+	for i, now := range settingsOf(after) {
+		if now != before[i] {
+			changed = append(changed, changedSetting{after.Group, now.key, before[i].value, now.value})
+		}
+	}
+	return changed
+}
+
+func printChanges(client *clientFlags, after *rest.Workload) {
+	changes := cmp.Or(after.Changes, &rest.WorkloadChanges{})
+	for _, name := range changes.Added {
+		client.printf("  + %s\n", name)
+	}
+	for _, name := range changes.Removed {
+		client.printf("  - %s\n", name)
+	}
+	for _, m := range changes.Moves {
+		client.printf("  %s moves from %s to %s\n", m.Subscription,
+			textOr(m.From, "no worker"), textOr(m.To, "no worker"))
+	}
+}

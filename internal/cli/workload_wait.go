@@ -1,0 +1,121 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/coordsvc/coordsvc/client/rest"
+	"github.com/coordsvc/coordsvc/internal/cli/parse"
+)
+
+func workloadWaitCommand(s *streams) *cobra.Command {
+	w := &rolloutWait{client: &clientFlags{streams: s}}
+	var limit time.Duration
+	cmd := &cobra.Command{
+		Use:   "wait GROUP --version V",
+		Short: "Wait until a rollout is complete, or fails",
+		Args:  cobra.ExactArgs(1),
+		Long: `Wait until only workers with the label version=V have or can get work, and no work moves.
+The exit code is 0 then, 6 as soon as that version is failing, and 5 when --wait-timeout runs out.
+With -o json, the command prints the last verdict.`,
+		Example: `  coordsvc workload wait orders --version "$TAG" --wait-timeout 15m || kubectl rollout undo deploy/orders`,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			w.group = args[0]
+			w.version = strings.TrimSpace(w.version)
+			if w.version == "" {
+				return usageError("--version is missing or empty; give the label version of the new workers")
+			}
+			err := await(cmd.Context(), w.client, limit, w.look)
+			if w.last.text != nil {
+				err = cmp.Or(err, w.client.printJSON(w.last))
+			}
+			return err
+		},
+	}
+	cmd.Flags().StringVar(&w.version, "version", "", "the label version of the new workers (required)")
+	parse.LengthVar(cmd.Flags(), &limit, "wait-timeout", 10*time.Minute, "longest time to wait")
+	w.client.registerReading(cmd)
+	return cmd
+}
+
+// rolloutWait waits for the verdict on one version.
+type rolloutWait struct {
+	client         *clientFlags
+	group, version string
+	last           decoded[rest.Rollout]
+}
+
+func (w *rolloutWait) look(ctx context.Context) error {
+	path := workloadPath(w.group) + "/rollout?version=" + url.QueryEscape(w.version)
+	got, err := get[decoded[rest.Rollout]](ctx, w.client, path)
+	if notFound(err) { // its first rollout creates a group
+		return pending("the group %q has no workload and no placed worker", w.group)
+	} else if err != nil {
+		return err
+	}
+	w.last = got
+	r := &got.value
+	if len(r.Versions) == 0 {
+		return errors.New("the answer has no versions")
+	}
+	judged := &r.Versions[len(r.Versions)-1]
+	switch r.Verdict {
+	case "complete":
+		w.client.printf(
+			"%s is complete: %d workers serve %d of %d subscriptions; the longest gap was %.1fs\n",
+			w.version,
+			judged.Workers,
+			r.Counts.Served,
+			r.Counts.Declared,
+			r.LongestGapSeconds,
+		)
+		if r.Counts.Missing > 0 {
+			w.client.streams.warnf("%d subscriptions are not served; see `coordsvc workload show`", r.Counts.Missing)
+		}
+		return nil
+	case "failing":
+		return &exitError{exitRolloutFails, fmt.Errorf("%s is failing%s", w.version, w.causes(ctx, judged.Failing))}
+	}
+	return w.progress(r, judged)
+}
+
+func (w *rolloutWait) progress(r *rest.Rollout, judged *rest.RolloutVersion) error {
+	var others []string
+	for _, v := range r.Versions[:len(r.Versions)-1] {
+		others = append(others, fmt.Sprintf("%d on %s", v.Workers, printable(textOr(v.Version, "no version"))))
+	}
+	return pending(
+		"%s has %d workers (others: %s) and %d of %d subscriptions; %d are missing",
+		w.version,
+		judged.Workers,
+		cmp.Or(strings.Join(others, ", "), "none"),
+		judged.Subscriptions,
+		r.Counts.Declared,
+		r.Counts.Missing,
+	)
+}
+
+// causes returns a line for each of the first subscriptions, with its newest bad run on the version.
+func (w *rolloutWait) causes(ctx context.Context, failing []string) string {
+	var lines strings.Builder
+	for _, name := range failing[:min(len(failing), 5)] {
+		lines.WriteString("\n  " + name)
+		p, _ := get[rest.Placement](ctx, w.client, placementPath(w.group, name)) // the verdict stands without it
+		for _, run := range *cmp.Or(p.Runs, new([]rest.Run)) {
+			end := textOr(run.End, "")
+			if textOr(run.Version, "") == w.version && (end == "failed" || end == "crashed") {
+				line := fmt.Sprintf(" %s on %s: %s", end, run.InstanceID, printable(textOr(run.Detail, "")))
+				lines.WriteString(strings.TrimSuffix(line, ": "))
+				break
+			}
+		}
+	}
+	return lines.String()
+}
