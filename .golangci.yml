@@ -101,7 +101,7 @@ linters:
           <<: *only
           files: ["**/internal/state/*.go", "!$test"]
           allow: [&model github.com/coordsvc/coordsvc/internal/model$, *ranges,
-            &seal github.com/coordsvc/coordsvc/internal/state/seal$]
+            github.com/coordsvc/coordsvc/internal/state/table$, &seal github.com/coordsvc/coordsvc/internal/state/seal$]
         ports:
           <<: *only
           files: ["**/internal/ports/*.go", "!$test"]

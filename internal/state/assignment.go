@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state/table"
 )
 
 // Assignment asks one peer to serve some subscriptions.
@@ -40,48 +41,48 @@ func (a *Assignment) plannedSubscriptions() []string {
 type Assignments struct {
 	Table[Assignment]
 
-	byTarget, byDeadline, byEnd, byScope, bySubscription indexID
-	endedCounts, plannedCounts                           tallyID
+	byTarget, byDeadline, byEnd, byScope, bySubscription table.Index
+	endedCounts, plannedCounts                           table.Tally
 }
 
 func newAssignments() Assignments {
 	t := Assignments{Table: newTable[Assignment]("assignment")}
-	t.byTarget = t.addIndex(func(a *Assignment, keys *keyList) {
+	t.byTarget = t.AddIndex(func(a *Assignment, keys *table.Keys) {
 		if a.Open() {
-			keys.add(a.Group, a.Target)
+			keys.Add(a.Group, a.Target)
 		}
 	})
-	t.byDeadline = t.addIndex(func(a *Assignment, keys *keyList) {
+	t.byDeadline = t.AddIndex(func(a *Assignment, keys *table.Keys) {
 		if a.Open() {
-			keys.add(timeKey(a.ExpiresAt))
+			keys.Add(timeKey(a.ExpiresAt))
 		}
 	})
-	t.byEnd = t.addIndex(func(a *Assignment, keys *keyList) {
+	t.byEnd = t.AddIndex(func(a *Assignment, keys *table.Keys) {
 		if !a.Open() {
-			keys.add(timeKey(a.EndedAt))
+			keys.Add(timeKey(a.EndedAt))
 		}
 	})
-	t.byScope = t.addIndex(func(a *Assignment, keys *keyList) {
+	t.byScope = t.AddIndex(func(a *Assignment, keys *table.Keys) {
 		for _, scope := range scopes(a.Group, a.Target) {
-			keys.add(string(scope), string(a.State), SortKey(a.ID))
+			keys.Add(string(scope), string(a.State), SortKey(a.ID))
 		}
 	})
-	t.bySubscription = t.addIndex(func(a *Assignment, keys *keyList) {
+	t.bySubscription = t.AddIndex(func(a *Assignment, keys *table.Keys) {
 		if a.Open() || a.State == model.AssignmentAcknowledged {
 			for _, sub := range a.Subscriptions {
-				keys.add(a.Group, sub)
+				keys.Add(a.Group, sub)
 			}
 		}
 	})
-	t.endedCounts = t.addTally(func(a *Assignment, keys *keyList) {
+	t.endedCounts = t.AddTally(func(a *Assignment, keys *table.Keys) {
 		if !a.Open() {
-			keys.count(1)
-			keys.count(len(a.Subscriptions), "subscriptions")
+			keys.Count(1)
+			keys.Count(len(a.Subscriptions), "subscriptions")
 		}
 	})
-	t.plannedCounts = t.addTally(func(a *Assignment, keys *keyList) {
+	t.plannedCounts = t.AddTally(func(a *Assignment, keys *table.Keys) {
 		for _, sub := range a.plannedSubscriptions() {
-			keys.count(1, a.Group, sub)
+			keys.Count(1, a.Group, sub)
 		}
 	})
 	t.updateJoined = (*State).indexAssignment
@@ -90,25 +91,25 @@ func newAssignments() Assignments {
 
 // Newest lists the assignments in the given scope and states, newest first. If no state is given, any state matches.
 func (t *Assignments) Newest(scope Scope, states ...model.AssignmentState) List[*Assignment] {
-	return inStates(t.span(t.byScope, string(scope)), states, t.readSortKey)
+	return inStates(t.Span(t.byScope, string(scope)), states, t.ReadSortKey)
 }
 
 // Of yields the ids of a subscription's assignments that are open or acknowledged.
 func (t *Assignments) Of(group, subscription string) iter.Seq[string] {
-	return t.keysUnder(t.bySubscription, group, subscription)
+	return t.KeysUnder(t.bySubscription, group, subscription)
 }
 
 // CountFor counts the open assignments of a peer.
-func (t *Assignments) CountFor(group, id string) int { return t.span(t.byTarget, group, id).count() }
+func (t *Assignments) CountFor(group, id string) int { return t.Span(t.byTarget, group, id).Count() }
 
 // EndedSubscriptions counts the subscriptions in all ended assignments.
-func (t *Assignments) EndedSubscriptions() int { return t.counted(t.endedCounts, "subscriptions") }
+func (t *Assignments) EndedSubscriptions() int { return t.Counted(t.endedCounts, "subscriptions") }
 
 // Open counts the assignments that their targets may still accept.
 func (t *Assignments) Open() int { return t.Len() - t.Ended() }
 
 // Ended counts the assignments that are no longer open.
-func (t *Assignments) Ended() int { return t.counted(t.endedCounts) }
+func (t *Assignments) Ended() int { return t.Counted(t.endedCounts) }
 
 // OldestEnded returns the assignment that ended first, or nil.
 func (t *Assignments) OldestEnded() *Assignment { return firstRecord(&t.Table, t.byEnd) }
@@ -118,7 +119,7 @@ func (d *Draft) ForgetAssignment(id string) { put(d, &d.Assignments.Table, id, n
 
 // For yields the ids of a peer's open assignments.
 func (t *Assignments) For(group, id string) iter.Seq[string] {
-	return t.keysUnder(t.byTarget, group, id)
+	return t.KeysUnder(t.byTarget, group, id)
 }
 
 // Expired yields the open assignments whose deadline has passed.

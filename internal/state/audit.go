@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state/table"
 )
 
 // AuditRecord is one command of an operator. It is stored in the same ledger entry as its changes.
@@ -36,18 +37,18 @@ func (r *AuditRecord) size() int {
 type Audit struct {
 	Table[AuditRecord]
 
-	bytes tallyID
+	bytes table.Tally
 }
 
 func newAudit() Audit {
 	t := Audit{Table: newTable[AuditRecord](extension + "audit")}
 	t.holdsSecret = func(r *AuditRecord) bool { return r.Group == "" } // changes of webhooks have their URLs
-	t.bytes = t.addTally(func(r *AuditRecord, keys *keyList) { keys.count(r.size()) })
+	t.bytes = t.AddTally(func(r *AuditRecord, keys *table.Keys) { keys.Count(r.size()) })
 	return t
 }
 
 // Bytes estimates the size of all records.
-func (t *Audit) Bytes() int { return t.counted(t.bytes) }
+func (t *Audit) Bytes() int { return t.Counted(t.bytes) }
 
 // Newest lists all records, newest first.
 func (t *Audit) Newest() List[*AuditRecord] {
@@ -75,7 +76,7 @@ func AddAudit(records map[string][]byte, entry uint64, r AuditRecord) {
 	var name string
 	r.ID, name = auditNames(entry, 0)
 	r.Unlogged = true
-	records[key(s.Audit.family, name)] = s.codec.pack(&r)
+	records[s.Audit.StoredKey(name)] = s.codec.Pack(&r)
 }
 
 // AdoptAudit counts the records of AddAudit as this entry's own, so that they are logged once.

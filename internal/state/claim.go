@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state/table"
 )
 
 // Claim is a peer's exclusive right to take over a subscription. Only a subscription's newest claim is stored.
@@ -38,36 +39,36 @@ func (c *Claim) Active() bool { return c != nil && c.State == model.ClaimActive 
 type Claims struct {
 	Table[Claim]
 
-	byHolder, byDeadline, byEnd, byScope indexID
-	activeCounts                         tallyID
+	byHolder, byDeadline, byEnd, byScope table.Index
+	activeCounts                         table.Tally
 }
 
 func newClaims() Claims {
 	t := Claims{Table: newTable[Claim]("claim")}
-	t.byHolder = t.addIndex(func(c *Claim, keys *keyList) {
+	t.byHolder = t.AddIndex(func(c *Claim, keys *table.Keys) {
 		if c.Active() {
-			keys.add(c.Group, c.Holder)
+			keys.Add(c.Group, c.Holder)
 		}
 	})
-	t.byDeadline = t.addIndex(func(c *Claim, keys *keyList) {
+	t.byDeadline = t.AddIndex(func(c *Claim, keys *table.Keys) {
 		if c.Active() && !c.HeartbeatDeadline.IsZero() {
-			keys.add(timeKey(c.HeartbeatDeadline))
+			keys.Add(timeKey(c.HeartbeatDeadline))
 		}
 	})
-	t.byEnd = t.addIndex(func(c *Claim, keys *keyList) {
+	t.byEnd = t.AddIndex(func(c *Claim, keys *table.Keys) {
 		if !c.Active() {
-			keys.add(timeKey(c.EndedAt))
+			keys.Add(timeKey(c.EndedAt))
 		}
 	})
-	t.byScope = t.addIndex(func(c *Claim, keys *keyList) {
+	t.byScope = t.AddIndex(func(c *Claim, keys *table.Keys) {
 		for _, scope := range scopes(c.Group, c.Holder, c.Subscription) {
-			keys.add(string(scope), string(c.State), SortKey(c.ID))
+			keys.Add(string(scope), string(c.State), SortKey(c.ID))
 		}
 	})
-	t.activeCounts = t.addTally(func(c *Claim, keys *keyList) {
+	t.activeCounts = t.AddTally(func(c *Claim, keys *table.Keys) {
 		if c.Active() {
-			keys.count(1)
-			keys.count(1, c.Group)
+			keys.Count(1)
+			keys.Count(1, c.Group)
 		}
 	})
 	t.updateJoined = (*State).indexClaim
@@ -76,21 +77,21 @@ func newClaims() Claims {
 
 // OwnedBy yields the names of a peer's active claims.
 func (t *Claims) OwnedBy(group, id string) iter.Seq[string] {
-	return t.keysUnder(t.byHolder, group, id)
+	return t.KeysUnder(t.byHolder, group, id)
 }
 
 // CountOwnedBy counts a peer's active claims.
-func (t *Claims) CountOwnedBy(group, id string) int { return t.span(t.byHolder, group, id).count() }
+func (t *Claims) CountOwnedBy(group, id string) int { return t.Span(t.byHolder, group, id).Count() }
 
 // Newest lists the claims in the given scope and states, newest first. If no state is given, any state matches.
 func (t *Claims) Newest(scope Scope, states ...model.ClaimState) List[*Claim] {
-	return inStates(t.span(t.byScope, string(scope)), states, t.readSortKey)
+	return inStates(t.Span(t.byScope, string(scope)), states, t.ReadSortKey)
 }
 
 // ByID looks up a claim by its id. It returns nil if the id is unknown, or a newer claim has replaced that claim.
 func (t *Claims) ByID(id string) *Claim {
-	for _, in := range t.span(t.byScope, "").branches() {
-		if name, found := in.under(SortKey(id)).first(""); found && t.Get(name).ID == id {
+	for _, in := range t.Span(t.byScope, "").Branches() {
+		if name, found := in.Under(SortKey(id)).First(""); found && t.Get(name).ID == id {
 			return t.Get(name)
 		}
 	}
@@ -98,10 +99,10 @@ func (t *Claims) ByID(id string) *Claim {
 }
 
 // Active counts the active claims.
-func (t *Claims) Active() int { return t.counted(t.activeCounts) }
+func (t *Claims) Active() int { return t.Counted(t.activeCounts) }
 
 // ActiveIn counts the active claims of a group ("" for all).
-func (t *Claims) ActiveIn(group string) int { return t.counted(t.activeCounts, group) }
+func (t *Claims) ActiveIn(group string) int { return t.Counted(t.activeCounts, group) }
 
 // Ended counts the claims that are no longer active.
 func (t *Claims) Ended() int { return t.Len() - t.Active() }

@@ -3,6 +3,8 @@ package state
 import (
 	"iter"
 	"time"
+
+	"github.com/coordsvc/coordsvc/internal/state/table"
 )
 
 // Conflict is a subscription that more than one healthy peer serves.
@@ -23,19 +25,19 @@ func (c *Conflict) Name() string { return Name(c.Group, c.Subscription) }
 type Conflicts struct {
 	Table[Conflict]
 
-	byDeadline, announced indexID
+	byDeadline, announced table.Index
 }
 
 func newConflicts() Conflicts {
 	t := Conflicts{Table: newTable[Conflict]("conflict")}
-	t.byDeadline = t.addIndex(func(c *Conflict, keys *keyList) {
+	t.byDeadline = t.AddIndex(func(c *Conflict, keys *table.Keys) {
 		if !c.Announced {
-			keys.add(timeKey(c.AnnounceAt))
+			keys.Add(timeKey(c.AnnounceAt))
 		}
 	})
-	t.announced = t.addIndex(func(c *Conflict, keys *keyList) {
+	t.announced = t.AddIndex(func(c *Conflict, keys *table.Keys) {
 		if c.Announced {
-			keys.add()
+			keys.Add()
 		}
 	})
 	return t
@@ -51,11 +53,11 @@ func (t *Conflicts) In(group string) int { return t.Announced(group).Len }
 
 // Announced lists a group's conflicts for which an event was emitted. An empty group selects all groups.
 func (t *Conflicts) Announced(group string) List[*Conflict] {
-	return listOf(t.span(t.announced).inGroup(group), t.readName)
+	return listOf(t.Span(t.announced).InGroup(group), t.ReadName)
 }
 
 // Groups yields the groups with a conflict for which an event was emitted.
-func (t *Conflicts) Groups() iter.Seq[string] { return t.span(t.announced).parts() }
+func (t *Conflicts) Groups() iter.Seq[string] { return t.Span(t.announced).Parts() }
 
 // PutConflict writes a conflict's record.
 func (d *Draft) PutConflict(c *Conflict) { put(d, &d.Conflicts.Table, c.Name(), c) }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state/table"
 )
 
 // Directive is an operator's request to a peer, such as to drain. The peer receives it in its heartbeat replies.
@@ -26,12 +27,12 @@ func (r *Directive) Name() string { return Name(r.Group, r.ID, string(r.Type)) }
 type Directives struct {
 	Table[Directive]
 
-	byDeadline indexID
+	byDeadline table.Index
 }
 
 func newDirectives() Directives {
 	t := Directives{Table: newTable[Directive]("directive")}
-	t.byDeadline = t.addIndex(func(r *Directive, keys *keyList) { keys.add(timeKey(r.ExpiresAt)) })
+	t.byDeadline = t.AddIndex(func(r *Directive, keys *table.Keys) { keys.Add(timeKey(r.ExpiresAt)) })
 	return t
 }
 

@@ -1,7 +1,9 @@
 // Package state has the stored records, their tables and indexes, and the draft of the ledger's next entry.
 //
 // A record is replaced and never changed, so a reader's State stays stable for the price of a few pointers. Each table
-// derives its own indexes and counts. The package has no rules, clock, lock or I/O.
+// derives its own indexes and counts, with the mechanism in state/table. The package has no rules, clock, lock or I/O.
+//
+// The name of a record's file begins with its subject, as in rules: peer, takeover, placement, election, notify, audit.
 //
 // # Stored records
 //

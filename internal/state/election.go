@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state/table"
 )
 
 // Election records the current leader of an election among workers, or its last leader.
@@ -39,25 +40,25 @@ func (e *Election) Active() bool { return e != nil && e.State == model.ElectionA
 type Elections struct {
 	Table[Election]
 
-	byState indexID
+	byState table.Index
 }
 
 func newElections() Elections {
 	t := Elections{Table: newTable[Election]("election")}
-	t.byState = t.addIndex(func(e *Election, keys *keyList) {
-		keys.add("", string(e.State))
-		keys.add(e.Group, string(e.State))
+	t.byState = t.AddIndex(func(e *Election, keys *table.Keys) {
+		keys.Add("", string(e.State))
+		keys.Add(e.Group, string(e.State))
 	})
 	return t
 }
 
 // Count counts the elections in the given state.
-func (t *Elections) Count(s model.ElectionState) int { return t.span(t.byState, "", string(s)).count() }
+func (t *Elections) Count(s model.ElectionState) int { return t.Span(t.byState, "", string(s)).Count() }
 
 // Select lists a group's elections in the given states, sorted by name. An empty group selects all groups. If no state
 // is given, any state matches.
 func (t *Elections) Select(group string, states ...model.ElectionState) List[*Election] {
-	return inStates(t.span(t.byState, group), states, t.readName)
+	return inStates(t.Span(t.byState, group), states, t.ReadName)
 }
 
 // PutElection writes an election's record.

@@ -12,6 +12,7 @@ import (
 	jsonv1 "github.com/go-json-experiment/json/v1"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state/table"
 )
 
 // EntryEvents holds the events of one ledger entry. They are stored in the same write as the changes that they report,
@@ -20,8 +21,8 @@ type EntryEvents struct {
 	Events []Event `json:"events"`
 }
 
-// marshal joins the events' texts. An encoder would parse each of them again.
-func (r *EntryEvents) marshal() []byte {
+// MarshalRecord joins the events' texts. An encoder would parse each of them again.
+func (r *EntryEvents) MarshalRecord() []byte {
 	texts := make([][]byte, len(r.Events))
 	for i := range r.Events {
 		texts[i] = r.Events[i].JSON
@@ -82,8 +83,8 @@ func (e *Event) Decode() model.Event {
 type Events struct {
 	Table[EntryEvents]
 
-	byFilter             indexID
-	totals, filterCounts tallyID
+	byFilter             table.Index
+	totals, filterCounts table.Tally
 }
 
 func newEvents() Events {
@@ -91,24 +92,24 @@ func newEvents() Events {
 	t.holdsSecret = func(r *EntryEvents) bool { // that event has the URL
 		return slices.ContainsFunc(r.Events, func(e Event) bool { return e.Type == model.EventWebhookDisabled })
 	}
-	t.byFilter = t.addIndex((*EntryEvents).filterKeys)
-	t.totals = t.addTally(func(r *EntryEvents, keys *keyList) {
+	t.byFilter = t.AddIndex((*EntryEvents).filterKeys)
+	t.totals = t.AddTally(func(r *EntryEvents, keys *table.Keys) {
 		size := 0
 		for i := range r.Events {
 			size += len(r.Events[i].JSON)
 		}
-		keys.count(len(r.Events))
-		keys.count(size, "bytes")
+		keys.Count(len(r.Events))
+		keys.Count(size, "bytes")
 	})
-	t.filterCounts = t.addTally((*EntryEvents).filterKeys)
+	t.filterCounts = t.AddTally((*EntryEvents).filterKeys)
 	return t
 }
 
 // Count returns the number of events in the journal.
-func (e *Events) Count() int { return e.counted(e.totals) }
+func (e *Events) Count() int { return e.Counted(e.totals) }
 
 // Bytes returns the size of the journal's events as JSON.
-func (e *Events) Bytes() int { return e.counted(e.totals, "bytes") }
+func (e *Events) Bytes() int { return e.Counted(e.totals, "bytes") }
 
 // EventName pads a number to 20 digits, so that such names sort in numeric order. The events of a ledger entry are
 // stored under the EventName of its number.

@@ -4,20 +4,20 @@ import (
 	"iter"
 	"slices"
 	"sort"
-	"strings"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state/table"
 )
 
 // filterKeys generates the index keys of each event from its group, instance id and type. Each event is also indexed
 // with an empty group and an empty id, for queries without those filters.
-func (r *EntryEvents) filterKeys(keys *keyList) {
+func (r *EntryEvents) filterKeys(keys *table.Keys) {
 	for i := range r.Events {
 		e := &r.Events[i]
 		for _, group := range slices.Compact([]string{"", e.Group}) {
 			for _, id := range slices.Compact([]string{"", e.InstanceID}) {
-				keys.add(group, id, string(e.Type))
+				keys.Add(group, id, string(e.Type))
 			}
 		}
 	}
@@ -29,7 +29,7 @@ type EventSelection struct {
 	// Len is the number of matching events.
 	Len   int
 	table *Events
-	types []span
+	types []table.Span
 	keep  func(e *Event) bool
 	// first is the number of the oldest ledger entry in the selection.
 	first uint64
@@ -41,9 +41,9 @@ func (e *Events) Select(group, id string, keep func(model.EventType) bool) Event
 	s.keep = func(e *Event) bool {
 		return (group == "" || e.Group == group) && (id == "" || e.InstanceID == id) && keep(e.Type)
 	}
-	for t, in := range e.span(e.byFilter, group, id).branches() {
+	for t, in := range e.Span(e.byFilter, group, id).Branches() {
 		if keep(model.EventType(t)) {
-			s.Len += e.counted(e.filterCounts, group, id, t)
+			s.Len += e.Counted(e.filterCounts, group, id, t)
 			s.types = append(s.types, in)
 		}
 	}
@@ -55,14 +55,13 @@ func (s EventSelection) Since(at time.Time) EventSelection {
 	if at.IsZero() {
 		return s
 	}
-	rows := s.table.rows
-	older := sort.Search(rows.Len(), func(i int) bool {
-		name, _, _ := rows.GetAt(i)
-		return !s.table.Get(name).Events[0].Timestamp.Before(at)
+	older := sort.Search(s.table.Len(), func(i int) bool {
+		_, entry := s.table.At(i)
+		return !entry.Events[0].Timestamp.Before(at)
 	})
 	s.Len = 0
-	name, _, found := rows.GetAt(older)
-	if !found {
+	name, entry := s.table.At(older)
+	if entry == nil {
 		s.types = nil
 		return s
 	}
@@ -80,11 +79,11 @@ func (s EventSelection) Since(at time.Time) EventSelection {
 // Entries yields the ledger entries that have a selected event, starting at the given entry number. An entry may also
 // have other events, so the caller must filter again.
 func (s EventSelection) Entries(from uint64, oldestFirst bool) iter.Seq2[uint64, []Event] {
-	seek := s.table.indexes[s.table.byFilter].set.Descend
+	seek := table.Span.Last
 	nearest := slices.Max[[]string]
 	step := -1
 	if oldestFirst {
-		seek = s.table.indexes[s.table.byFilter].set.Ascend
+		seek = table.Span.First
 		nearest = slices.Min[[]string]
 		step = 1
 		from = max(from, s.first)
@@ -93,12 +92,9 @@ func (s EventSelection) Entries(from uint64, oldestFirst bool) iter.Seq2[uint64,
 		for number := from; ; number += uint64(step) {
 			var next []string
 			for _, in := range s.types {
-				seek(in.prefix+EventName(number), func(key string) bool {
-					if name, within := strings.CutPrefix(key, in.prefix); within {
-						next = append(next, name)
-					}
-					return false
-				})
+				if name, found := seek(in, EventName(number)); found {
+					next = append(next, name)
+				}
 			}
 			if len(next) == 0 {
 				return

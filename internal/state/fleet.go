@@ -3,6 +3,8 @@ package state
 import (
 	"iter"
 	"time"
+
+	"github.com/coordsvc/coordsvc/internal/state/table"
 )
 
 // Fleet tracks how recently a group's workers joined or left. The record exists while the group has workers that let
@@ -41,14 +43,14 @@ type Fleet struct {
 type Fleets struct {
 	Table[Fleet]
 
-	byDue indexID
+	byDue table.Index
 }
 
 func newFleets() Fleets {
 	t := Fleets{Table: newTable[Fleet](extension + "fleet")}
-	t.byDue = t.addIndex(func(f *Fleet, keys *keyList) {
+	t.byDue = t.AddIndex(func(f *Fleet, keys *table.Keys) {
 		if !f.Due.IsZero() {
-			keys.add(timeKey(f.Due))
+			keys.Add(timeKey(f.Due))
 		}
 	})
 	return t

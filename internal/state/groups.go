@@ -1,5 +1,9 @@
 package state
 
+import (
+	"github.com/coordsvc/coordsvc/internal/state/table"
+)
+
 func (s *State) indexGroup(group string) {
 	if s.Peers.In(group)+s.Placements.In(group, "") == 0 {
 		s.groups.Delete(group)
@@ -10,7 +14,7 @@ func (s *State) indexGroup(group string) {
 
 // Groups lists the groups that have peers, or subscriptions that should run.
 func (s *State) Groups() List[string] {
-	return listOf(spanOf(s.groups), func(group string) (string, string) { return group, group })
+	return listOf(table.SpanOf(s.groups), func(group string) (string, string) { return group, group })
 }
 
 // HasGroup reports whether a group has peers, or subscriptions that should run.

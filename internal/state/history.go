@@ -3,6 +3,8 @@ package state
 import (
 	"iter"
 	"time"
+
+	"github.com/coordsvc/coordsvc/internal/state/table"
 )
 
 // StaleGroup counts the peers of a group that turned stale within a short time window. If at least half of the group
@@ -24,22 +26,22 @@ type StaleGroup struct {
 type StaleGroups struct {
 	Table[StaleGroup]
 
-	byEnd, delayed indexID
+	byEnd, delayed table.Index
 }
 
 func newStaleGroups() StaleGroups {
 	t := StaleGroups{Table: newTable[StaleGroup]("stale-group")}
-	t.byEnd = t.addIndex(func(w *StaleGroup, keys *keyList) { keys.add(timeKey(w.Until)) })
-	t.delayed = t.addIndex(func(w *StaleGroup, keys *keyList) {
+	t.byEnd = t.AddIndex(func(w *StaleGroup, keys *table.Keys) { keys.Add(timeKey(w.Until)) })
+	t.delayed = t.AddIndex(func(w *StaleGroup, keys *table.Keys) {
 		if !w.DelayedUntil.IsZero() {
-			keys.add()
+			keys.Add()
 		}
 	})
 	return t
 }
 
 // InMassStaleness yields the groups in which half of the peers have just turned stale.
-func (t *StaleGroups) InMassStaleness() iter.Seq[string] { return t.keysUnder(t.delayed) }
+func (t *StaleGroups) InMassStaleness() iter.Seq[string] { return t.KeysUnder(t.delayed) }
 
 // Expired yields the records whose time window has ended.
 func (t *StaleGroups) Expired(now time.Time) iter.Seq[*StaleGroup] {
@@ -64,20 +66,20 @@ type PastEpisode struct {
 type PastEpisodes struct {
 	Table[PastEpisode]
 
-	byPeer      indexID
-	orphanCount tallyID
+	byPeer      table.Index
+	orphanCount table.Tally
 }
 
 func newPastEpisodes() PastEpisodes {
 	t := PastEpisodes{Table: newTable[PastEpisode]("past")}
-	t.byPeer = t.addIndex(func(p *PastEpisode, keys *keyList) { keys.add(p.ID, p.Group) })
-	t.orphanCount = t.addTally(func(p *PastEpisode, keys *keyList) { keys.count(len(p.Episode.Orphans)) })
+	t.byPeer = t.AddIndex(func(p *PastEpisode, keys *table.Keys) { keys.Add(p.ID, p.Group) })
+	t.orphanCount = t.AddTally(func(p *PastEpisode, keys *table.Keys) { keys.Count(len(p.Episode.Orphans)) })
 	t.updateJoined = func(s *State, name string, old, p *PastEpisode) { s.indexEpisode(name, old.origin(), p.origin()) }
 	return t
 }
 
 // Orphans counts the orphans of all past episodes.
-func (t *PastEpisodes) Orphans() int { return t.counted(t.orphanCount) }
+func (t *PastEpisodes) Orphans() int { return t.Counted(t.orphanCount) }
 
 // PutPast adds an ended episode to the history.
 func (d *Draft) PutPast(p *PastEpisode) {
@@ -87,7 +89,7 @@ func (d *Draft) PutPast(p *PastEpisode) {
 
 // Oldest returns the name of the oldest ended episode, or "".
 func (t *PastEpisodes) Oldest() string {
-	name, _, _ := t.rows.Min()
+	name, _ := t.At(0)
 	return name
 }
 

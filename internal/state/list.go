@@ -4,6 +4,8 @@ import (
 	"iter"
 	"slices"
 	"strings"
+
+	"github.com/coordsvc/coordsvc/internal/state/table"
 )
 
 // List is an ordered selection of records. Reading its length or one page does not visit the other records.
@@ -127,4 +129,38 @@ func scopes(group, instance string, subscriptions ...string) []Scope {
 		all = append(all, Narrowest("", "", sub))
 	}
 	return all
+}
+
+// listOf converts a span into a List. read converts each key of the span into a sort key and a record.
+func listOf[T any](s table.Span, read func(key string) (string, T)) List[T] {
+	return List[T]{s.Count(), func(from string) iter.Seq2[string, T] {
+		return func(yield func(string, T) bool) {
+			for key := range s.From(from) {
+				if !yield(read(key)) {
+					return
+				}
+			}
+		}
+	}}
+}
+
+// firstRecord returns the first record whose index key begins with the given parts, or nil.
+func firstRecord[R any](t *Table[R], index table.Index, parts ...string) *R {
+	for entry := range t.KeysUnder(index, parts...) {
+		_, name, _ := strings.Cut(entry, sep)
+		return t.Get(name)
+	}
+	return nil
+}
+
+// inStates lists the records of a span that are in one of the given states. If no state is given, it lists all records.
+// The keys must have the state directly after the span's prefix.
+func inStates[S ~string, T any](s table.Span, states []S, read func(string) (string, T)) List[T] {
+	var lists []List[T]
+	for state, in := range s.Branches() {
+		if len(states) == 0 || slices.Contains(states, S(state)) {
+			lists = append(lists, listOf(in, read))
+		}
+	}
+	return Union(lists...)
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state/table"
 )
 
 // Marks are a subscription's bad runs on the new version of a rollout. The table of their transitions is at the top of
@@ -47,26 +48,26 @@ func (m *Marks) Damning() bool {
 	return len(m.At) >= damningMarks && m.Last().Sub(m.At[0]) >= damningSpan
 }
 
-func (x *Placement) doubtKeys(keys *keyList) {
+func (x *Placement) doubtKeys(keys *table.Keys) {
 	m := x.Marks
 	if m == nil || x.Pause != nil {
 		return
 	}
 	rollout := EventName(m.Rollout)
-	keys.add(x.Group, rollout, string(Marked), timeKey(m.Last()))
+	keys.Add(x.Group, rollout, string(Marked), timeKey(m.Last()))
 	if len(m.At) >= pausingMarks {
-		keys.add(x.Group, rollout, string(Pausing), timeKey(m.At[pausingMarks-1]))
+		keys.Add(x.Group, rollout, string(Pausing), timeKey(m.At[pausingMarks-1]))
 	}
 	if m.Damning() {
-		keys.add(x.Group, rollout, string(Damning), timeKey(m.At[0]))
+		keys.Add(x.Group, rollout, string(Damning), timeKey(m.At[0]))
 	}
 }
 
 // Doubting yields the subscriptions that raise a doubt. For Marked, it skips those without a mark from the given time.
 func (t *Placements) Doubting(r *Rollout, doubt Doubt, from time.Time) iter.Seq[*Placement] {
 	return func(yield func(*Placement) bool) {
-		for key := range t.span(t.byDoubt, r.Group, EventName(r.Number), string(doubt)).from(timeKey(from)) {
-			if _, x := t.readSortKey(key); !yield(x) {
+		for key := range t.Span(t.byDoubt, r.Group, EventName(r.Number), string(doubt)).From(timeKey(from)) {
+			if _, x := t.ReadSortKey(key); !yield(x) {
 				return
 			}
 		}
@@ -75,14 +76,14 @@ func (t *Placements) Doubting(r *Rollout, doubt Doubt, from time.Time) iter.Seq[
 
 // MarkedIn counts the subscriptions with marks.
 func (t *Placements) MarkedIn(r *Rollout) int {
-	return t.span(t.byDoubt, r.Group, EventName(r.Number), string(Marked)).count()
+	return t.Span(t.byDoubt, r.Group, EventName(r.Number), string(Marked)).Count()
 }
 
 // Doubts reports whether any subscription raises a doubt. It is false if r is nil.
 func (t *Placements) Doubts(r *Rollout, doubt Doubt) bool { return t.firstDoubting(r, doubt) != nil }
 
 func (t *Placements) firstDoubting(r *Rollout, doubt Doubt) *Placement {
-	if r == nil || t.indexes[t.byDoubt].set.Len() == 0 {
+	if r == nil || t.IndexLen(t.byDoubt) == 0 {
 		return nil
 	}
 	return firstRecord(&t.Table, t.byDoubt, r.Group, EventName(r.Number), string(doubt))

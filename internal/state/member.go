@@ -1,6 +1,9 @@
 package state
 
-import "github.com/coordsvc/coordsvc/internal/model"
+import (
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state/table"
+)
 
 // Member is a subscription that was declared by itself, apart from its group's workload.
 type Member struct {
@@ -15,23 +18,21 @@ type Member struct {
 type Members struct {
 	Table[Member]
 
-	byName indexID
+	byName table.Index
 }
 
 func newMembers() Members {
 	t := Members{Table: newTable[Member](extension + "member")}
-	t.byName = t.addIndex(func(_ *Member, keys *keyList) { keys.add() })
+	t.byName = t.AddIndex(func(_ *Member, keys *table.Keys) { keys.Add() })
 	return t
 }
 
 // In counts a group's members. An empty group selects all groups.
-func (t *Members) In(group string) int { return t.span(t.byName).inGroup(group).count() }
+func (t *Members) In(group string) int { return t.Span(t.byName).InGroup(group).Count() }
 
 // WithPrefix lists the members of a group whose names begin with a prefix, sorted by name.
 func (t *Members) WithPrefix(group, prefix string) List[*Member] {
-	names := t.span(t.byName).inGroup(group)
-	names.keptPrefix += prefix
-	return listOf(names, t.readName)
+	return listOf(t.Span(t.byName).InGroup(group).WithPrefix(prefix), t.ReadName)
 }
 
 // PutMember writes a member, and queues its subscription for placement. If m is nil, it deletes the member.
@@ -42,5 +43,5 @@ func (d *Draft) PutMember(name string, m *Member) {
 
 // Declared reports whether a subscription is in its group's workload, or is a member.
 func (s *State) Declared(group, sub string) bool {
-	return s.Workloads.Declares(group, sub) || s.Members.lookUp(group, sub) != nil
+	return s.Workloads.Declares(group, sub) || s.Members.LookUp(group, sub) != nil
 }

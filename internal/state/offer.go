@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/model/ranges"
+	"github.com/coordsvc/coordsvc/internal/state/table"
 )
 
 // Offer is a can_serve list that a healthy worker sends. All workers with the same list share the record.
@@ -40,23 +41,23 @@ type Offers struct {
 	namesTable[Offer]
 
 	// byPrefix sorts a group's prefixes by their length first. So a name needs one lookup for each length.
-	byPrefix indexID
+	byPrefix table.Index
 }
 
 func newOffers() Offers {
 	closed := func(o *Offer) (string, []string) { return o.Group, o.CanServe }
 	t := Offers{namesTable: newNamesTable("offer", closed)}
-	t.byPrefix = t.addIndex(func(o *Offer, keys *keyList) {
+	t.byPrefix = t.AddIndex(func(o *Offer, keys *table.Keys) {
 		for _, prefix := range o.Prefixes {
-			keys.add(o.Group, strconv.Itoa(len(prefix)), prefix)
+			keys.Add(o.Group, strconv.Itoa(len(prefix)), prefix)
 		}
 	})
 	return t
 }
 
 // covering returns the sets of offers that include a subscription. Each key of a span is an offer's id.
-func (s *State) covering(group, sub string) []span {
-	sets := []span{s.Offers.span(s.Offers.bySubscription, group, sub, group)}
+func (s *State) covering(group, sub string) []table.Span {
+	sets := []table.Span{s.Offers.Span(s.Offers.bySubscription, group, sub, group)}
 	if open := s.withPrefixOf(group, sub); open != nil && s.Declared(group, sub) {
 		sets = append(sets, open...)
 	}
@@ -64,10 +65,10 @@ func (s *State) covering(group, sub string) []span {
 }
 
 // withPrefixOf returns the sets of offers that have an open range with a prefix of the name.
-func (s *State) withPrefixOf(group, sub string) (sets []span) {
-	for length, prefixes := range s.Offers.span(s.Offers.byPrefix, group).branches() {
+func (s *State) withPrefixOf(group, sub string) (sets []table.Span) {
+	for length, prefixes := range s.Offers.Span(s.Offers.byPrefix, group).Branches() {
 		if n, _ := strconv.Atoi(length); n <= len(sub) { // the index has written it
-			sets = append(sets, prefixes.under(sub[:n], group))
+			sets = append(sets, prefixes.Under(sub[:n], group))
 		}
 	}
 	return sets
@@ -75,18 +76,18 @@ func (s *State) withPrefixOf(group, sub string) (sets []span) {
 
 // InOpenRange reports whether an offer would include a name, if that were declared.
 func (s *State) InOpenRange(group, sub string) bool {
-	return slices.ContainsFunc(s.withPrefixOf(group, sub), func(set span) bool {
-		_, found := set.first("")
+	return slices.ContainsFunc(s.withPrefixOf(group, sub), func(set table.Span) bool {
+		_, found := set.First("")
 		return found
 	})
 }
 
 // Offered reports whether the offer with this id includes a subscription.
 func (s *State) Offered(group, id, sub string) bool {
-	if s.Offers.has(s.Offers.bySubscription, group, sub, group, id) {
+	if s.Offers.HasKey(s.Offers.bySubscription, group, sub, group, id) {
 		return true
 	}
-	o := s.Offers.lookUp(group, id)
+	o := s.Offers.LookUp(group, id)
 	begins := func(prefix string) bool { return strings.HasPrefix(sub, prefix) }
 	return o != nil && slices.ContainsFunc(o.Prefixes, begins) && s.Declared(group, sub)
 }
@@ -95,7 +96,7 @@ func (s *State) Offered(group, id, sub string) bool {
 func (s *State) offersWith(group, sub string) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		for _, set := range s.covering(group, sub) {
-			for id := range set.from("") {
+			for id := range set.From("") {
 				if !yield(id) {
 					return
 				}
@@ -106,7 +107,7 @@ func (s *State) offersWith(group, sub string) iter.Seq[string] {
 
 // AnyOffer reports whether any of a group's offers includes a subscription.
 func (s *State) AnyOffer(group, sub string) bool {
-	if _, found := s.Offers.span(s.Offers.bySubscription, group, sub).first(""); found {
+	if _, found := s.Offers.Span(s.Offers.bySubscription, group, sub).First(""); found {
 		return true
 	}
 	return s.InOpenRange(group, sub) && s.Declared(group, sub)

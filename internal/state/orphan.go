@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state/table"
 )
 
 // OrphanRef is an orphan together with its episode and its former owner.
@@ -60,7 +61,7 @@ func (s *State) IsClaimed(o OrphanRef) bool {
 // IsPlanned reports whether a plan has an open assignment for an unresolved orphan.
 func (s *State) IsPlanned(o OrphanRef) bool {
 	return o.State != model.OrphanResolved &&
-		s.Assignments.counted(s.Assignments.plannedCounts, o.Group, o.Subscription) > 0
+		s.Assignments.Counted(s.Assignments.plannedCounts, o.Group, o.Subscription) > 0
 }
 
 // takeoverFlags encodes two booleans for an orphan's index key: whether the orphan is claimed, and whether a plan has
@@ -95,8 +96,8 @@ func (o OrphanRef) indexKeys(name string, i int, taken string, list func(string)
 
 // orphansIn returns the range of index keys that has the orphans of the given subscription and group. An empty
 // subscription matches every subscription. If the group is empty too, the range has all orphans.
-func (s *State) orphansIn(subscription, group string) span {
-	return spanOf(s.orphans).under(subscription, group)
+func (s *State) orphansIn(subscription, group string) table.Span {
+	return table.SpanOf(s.orphans).Under(subscription, group)
 }
 
 // readOrphan returns a function that looks up the orphan for an index key.
@@ -172,16 +173,16 @@ func (s *State) Orphans(group string, keep func(OrphanRef) bool) List[OrphanRef]
 
 // OldestOrphans is like Orphans, but lists the oldest first.
 func (s *State) OldestOrphans(group string, keep func(OrphanRef) bool) List[OrphanRef] {
-	return s.selectOrphans(s.orphansIn("", group), keep, s.oldestFirst)
+	return s.selectOrphans(s.orphansIn("", group), keep, oldestFirst)
 }
 
 func (s *State) selectOrphans(
-	classes span, keep func(OrphanRef) bool, list func(span, func(string) (string, OrphanRef)) List[OrphanRef],
+	classes table.Span, keep func(OrphanRef) bool, list func(table.Span, func(string) (string, OrphanRef)) List[OrphanRef],
 ) List[OrphanRef] {
 	var lists []List[OrphanRef]
-	for class, in := range classes.branches() {
+	for class, in := range classes.Branches() {
 		read := s.readOrphan(class)
-		key, _ := in.first("")
+		key, _ := in.First("")
 		if _, o := read(key); keep(o) {
 			lists = append(lists, list(in, read))
 		}
@@ -190,28 +191,25 @@ func (s *State) selectOrphans(
 }
 
 // oldestFirst lists a range of the orphan index with the oldest first, although the index has the newest first.
-func (s *State) oldestFirst(in span, read func(string) (string, OrphanRef)) List[OrphanRef] {
+func oldestFirst(in table.Span, read func(string) (string, OrphanRef)) List[OrphanRef] {
 	const digits = 20
 	flip := func(sortKey string) string {
 		number, n, _ := strings.Cut(sortKey, "-")
 		return EventName(math.MaxUint64-EventNumber(number)) + "-" + n
 	}
-	return List[OrphanRef]{in.count(), func(from string) iter.Seq2[string, OrphanRef] {
+	return List[OrphanRef]{in.Count(), func(from string) iter.Seq2[string, OrphanRef] {
 		return func(yield func(string, OrphanRef) bool) {
 			for next := flip(from); next != ""; {
-				entry := span{in.keys, in.prefix, next[:digits]}
-				for key := range entry.from(next) {
+				entry := next[:digits]
+				for key := range in.WithPrefix(entry).From(next) {
 					if sortKey, o := read(key); !yield(flip(sortKey), o) {
 						return
 					}
 				}
 				next = ""
-				s.orphans.Descend(in.prefix+entry.keptPrefix, func(key string) bool {
-					if rest, within := strings.CutPrefix(key, in.prefix); within {
-						next = rest[:digits]
-					}
-					return false
-				})
+				if newer, found := in.Last(entry); found {
+					next = newer[:digits]
+				}
 			}
 		}
 	}}
@@ -219,8 +217,8 @@ func (s *State) oldestFirst(in span, read func(string) (string, OrphanRef)) List
 
 // Orphan looks up an orphan by its id. It returns false if the id is unknown, or the orphan's record has been deleted.
 func (s *State) Orphan(id string) (OrphanRef, bool) {
-	for class, in := range s.orphansIn("", "").branches() {
-		if key, found := in.first(SortKey(id)); found {
+	for class, in := range s.orphansIn("", "").Branches() {
+		if key, found := in.First(SortKey(id)); found {
 			if _, o := s.readOrphan(class)(key); o.ID == id {
 				return o, true
 			}
@@ -238,11 +236,11 @@ func (s *State) OrphansOfInstance(group, id string) List[OrphanRef] {
 			found[SortKey(of.withOrphan(i).ID)] = of.withOrphan(i)
 		}
 	}
-	for name := range s.Peers.span(s.Peers.byEpisode, id).inGroup(group).from("") {
+	for name := range s.Peers.Span(s.Peers.byEpisode, id).InGroup(group).From("") {
 		add(s.Peers.Get(name).origin())
 	}
-	for key := range s.Past.span(s.Past.byPeer, id).inGroup(group).from("") {
-		_, p := s.Past.readSortKey(key)
+	for key := range s.Past.Span(s.Past.byPeer, id).InGroup(group).From("") {
+		_, p := s.Past.ReadSortKey(key)
 		add(p.origin())
 	}
 	return Sorted(found)
@@ -254,7 +252,7 @@ func (s *State) OrphansOfSubscription(group, sub string, keep func(OrphanRef) bo
 		return s.selectOrphans(s.orphansIn(sub, group), keep, listOf)
 	}
 	var lists []List[OrphanRef]
-	for _, classes := range spanOf(s.orphans).under(sub).branches() {
+	for _, classes := range table.SpanOf(s.orphans).Under(sub).Branches() {
 		lists = append(lists, s.selectOrphans(classes, keep, listOf))
 	}
 	return Union(lists...)

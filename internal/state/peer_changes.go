@@ -34,7 +34,7 @@ func (d *Draft) replacePeer(name string, p *Peer) {
 		}
 	}
 	for _, sub := range changed {
-		for by := range d.Peers.keysUnder(d.Peers.byDrop, group, sub) {
+		for by := range d.Peers.KeysUnder(d.Peers.byDrop, group, sub) {
 			d.dirtyOrphans.Insert(by)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"reflect"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state/table"
 )
 
 // This file generates the index keys and the counter values for the table of peers.
@@ -16,8 +17,8 @@ const (
 	served  = "-"
 )
 
-func (p *Peer) servedKeys(keys *keyList) {
-	p.eachListed(func(sub, as string) { keys.add(sub, as) })
+func (p *Peer) servedKeys(keys *table.Keys) {
+	p.eachListed(func(sub, as string) { keys.Add(sub, as) })
 }
 
 // eachListed calls list for each of the peer's subscriptions. The second argument marks the peer as a current or a
@@ -37,18 +38,18 @@ func (p *Peer) eachListed(list func(sub, as string)) {
 	}
 }
 
-func (p *Peer) orphanKeys(keys *keyList) {
+func (p *Peer) orphanKeys(keys *table.Keys) {
 	if p.Episode == nil {
 		return
 	}
 	for i := range p.Episode.Orphans {
 		o := &p.Episode.Orphans[i]
-		keys.add(o.Subscription, p.Group, o.rank())
+		keys.Add(o.Subscription, p.Group, o.rank())
 	}
 }
 
 // leavingKeys generates an index key for each subscription that a draining or terminated peer may still run.
-func (p *Peer) leavingKeys(keys *keyList) {
+func (p *Peer) leavingKeys(keys *table.Keys) {
 	if p.Status == model.StatusStale || p.WorkFinished || p.Drain == nil {
 		return
 	}
@@ -58,117 +59,117 @@ func (p *Peer) leavingKeys(keys *keyList) {
 	}
 	latestFirst := EventName(math.MaxUint64 - unixNano(end))
 	for _, sub := range p.mayRun() {
-		keys.add(p.Group, sub, string(p.Status), latestFirst)
+		keys.Add(p.Group, sub, string(p.Status), latestFirst)
 	}
 }
 
 // runKeys generates an index key for each subscription that a peer is starting or stopping, or still runs while it
 // drains.
-func (p *Peer) runKeys(keys *keyList) {
+func (p *Peer) runKeys(keys *table.Keys) {
 	if p.Placed() && p.Gone() {
 		for _, sub := range p.Reported {
-			keys.add(p.Group, sub)
+			keys.Add(p.Group, sub)
 		}
 	}
 	if p.Placed() || !p.Gone() {
 		for _, sub := range p.Pending {
-			keys.add(p.Group, sub)
+			keys.Add(p.Group, sub)
 		}
 	}
 }
 
-func (p *Peer) dropKeys(keys *keyList) {
+func (p *Peer) dropKeys(keys *table.Keys) {
 	for _, drop := range p.Drops {
-		keys.add(p.Group, drop.Subscription)
+		keys.Add(p.Group, drop.Subscription)
 	}
 }
 
-func (p *Peer) deadlineKeys(keys *keyList) {
+func (p *Peer) deadlineKeys(keys *table.Keys) {
 	if p.Status == model.StatusDraining {
-		keys.add(timeKey(p.Drain.Deadline))
+		keys.Add(timeKey(p.Drain.Deadline))
 	}
 }
 
 // removableKeys generates index keys only for a peer whose record may be deleted: it has stopped, and has no unresolved
 // orphan.
-func (p *Peer) removableKeys(keys *keyList) {
+func (p *Peer) removableKeys(keys *table.Keys) {
 	if !p.nextDrop().IsZero() {
 		return
 	}
 	stopped := p.Status == model.StatusStale || p.WorkFinished
 	if (p.Episode == nil && p.Gone()) || (p.Episode.allResolved() && stopped) {
-		keys.add("", timeKey(p.Since))
-		keys.add(p.Group, timeKey(p.Since))
+		keys.Add("", timeKey(p.Since))
+		keys.Add(p.Group, timeKey(p.Since))
 	}
 }
 
-func (p *Peer) transientEndKeys(keys *keyList) {
+func (p *Peer) transientEndKeys(keys *table.Keys) {
 	if p.Transient && p.WorkFinished && len(p.Drops) == 0 && !p.HasOrphans() {
-		keys.add(timeKey(p.Since))
+		keys.Add(timeKey(p.Since))
 	}
 }
 
-func (p *Peer) delayEndKeys(keys *keyList) {
+func (p *Peer) delayEndKeys(keys *table.Keys) {
 	for o := range p.Episode.Open() {
 		if o.State == model.OrphanDelayed {
-			keys.add(timeKey(p.Episode.DelayedUntil))
+			keys.Add(timeKey(p.Episode.DelayedUntil))
 			return
 		}
 	}
 }
 
-func (p *Peer) flappingEndKeys(keys *keyList) {
+func (p *Peer) flappingEndKeys(keys *table.Keys) {
 	if p.Flapping {
-		keys.add(timeKey(p.RecoveryTimes[len(p.RecoveryTimes)-1].Add(model.FlappingWindow)))
+		keys.Add(timeKey(p.RecoveryTimes[len(p.RecoveryTimes)-1].Add(model.FlappingWindow)))
 	}
 }
 
-func (p *Peer) dropDueKeys(keys *keyList) {
+func (p *Peer) dropDueKeys(keys *table.Keys) {
 	if at := p.nextDrop(); !at.IsZero() {
-		keys.add(timeKey(at))
+		keys.Add(timeKey(at))
 	}
 }
 
-func (p *Peer) episodeKeys(keys *keyList) {
+func (p *Peer) episodeKeys(keys *table.Keys) {
 	if p.Episode != nil {
-		keys.add(p.ID)
+		keys.Add(p.ID)
 	}
 }
 
-func (p *Peer) countStatus(keys *keyList) {
-	keys.count(1, p.Group, string(p.Status))
-	keys.count(1, "", string(p.Status))
-	keys.count(1, "", "")
-	keys.count(1, p.Group, "")
+func (p *Peer) countStatus(keys *table.Keys) {
+	keys.Count(1, p.Group, string(p.Status))
+	keys.Count(1, "", string(p.Status))
+	keys.Count(1, "", "")
+	keys.Count(1, p.Group, "")
 }
 
-func (p *Peer) countSubscriptions(keys *keyList) {
-	p.eachListed(func(sub, _ string) { keys.count(1, p.Group, sub) })
+func (p *Peer) countSubscriptions(keys *table.Keys) {
+	p.eachListed(func(sub, _ string) { keys.Count(1, p.Group, sub) })
 }
 
-func (p *Peer) countConditions(keys *keyList) {
+func (p *Peer) countConditions(keys *table.Keys) {
 	open := 0
 	for range p.Episode.Open() {
 		open++
 	}
 	if p.hasDismissed() {
-		keys.count(1, p.Group, dismissed)
+		keys.Count(1, p.Group, dismissed)
 	}
 	for _, group := range []string{p.Group, ""} {
 		if p.Overdue {
-			keys.count(1, group, overdue)
+			keys.Count(1, group, overdue)
 		}
 		if p.EndUncertain() {
-			keys.count(1, group, endUncertain)
+			keys.Count(1, group, endUncertain)
 		}
 		if p.Flapping {
-			keys.count(1, group, flapping)
+			keys.Count(1, group, flapping)
 		}
 		if p.Stuck != nil {
-			keys.count(1, group, stuck)
+			keys.Count(1, group, stuck)
 		}
 		if open > 0 {
-			keys.count(open, group, orphaned)
+			keys.Count(open, group, orphaned)
 		}
 	}
 }
@@ -194,22 +195,22 @@ const (
 	versions = "version"
 )
 
-func (p *Peer) countWorkers(keys *keyList) {
+func (p *Peer) countWorkers(keys *table.Keys) {
 	if !p.Placed() {
 		return
 	}
-	keys.count(1, p.Group, living)
-	keys.count(1, p.Group, versions, p.Version(), "")
+	keys.Count(1, p.Group, living)
+	keys.Count(1, p.Group, versions, p.Version(), "")
 	if p.Gone() {
 		return
 	}
-	keys.count(1, p.Group, healthy)
-	keys.count(1, p.Group, offering, p.Worker.OfferID)
+	keys.Count(1, p.Group, healthy)
+	keys.Count(1, p.Group, offering, p.Worker.OfferID)
 	if p.Cordoned() {
-		keys.count(1, p.Group, cordoned)
+		keys.Count(1, p.Group, cordoned)
 	} else {
-		keys.count(p.Worker.Capacity, p.Group, places)
-		keys.count(1, p.Group, sized, descending(uint64(max(p.Worker.Capacity, 0))))
+		keys.Count(p.Worker.Capacity, p.Group, places)
+		keys.Count(1, p.Group, sized, descending(uint64(max(p.Worker.Capacity, 0))))
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state/table"
 )
 
 // class returns a key part that encodes the peer's status and whether it is leaving, overdue, stuck, flapping or has
@@ -15,11 +16,11 @@ func (p *Peer) class() string {
 
 // classKeys indexes a peer by its status and flags. It generates one key for each of the peer's labels, and one for
 // queries without a label filter.
-func (p *Peer) classKeys(keys *keyList) {
+func (p *Peer) classKeys(keys *table.Keys) {
 	class := p.class()
-	keys.add("", "", class)
+	keys.Add("", "", class)
 	for label, value := range p.Labels {
-		keys.add(label, value, class)
+		keys.Add(label, value, class)
 	}
 }
 
@@ -27,9 +28,9 @@ func (p *Peer) classKeys(keys *keyList) {
 // peers as a sample. The group and the label are filters, and an empty one matches every peer.
 func (t *Peers) Classes(group, label, value string) iter.Seq2[*Peer, List[*Peer]] {
 	return func(yield func(*Peer, List[*Peer]) bool) {
-		for _, in := range t.span(t.byClass, label, value).branches() {
-			in = in.inGroup(group)
-			if name, found := in.first(""); found && !yield(t.Get(name), listOf(in, t.readName)) {
+		for _, in := range t.Span(t.byClass, label, value).Branches() {
+			in = in.InGroup(group)
+			if name, found := in.First(""); found && !yield(t.Get(name), listOf(in, t.ReadName)) {
 				return
 			}
 		}
@@ -51,7 +52,7 @@ func (t *Peers) Select(group, label, value string, keep func(*Peer) bool) List[*
 }
 
 // LabelValues yields the distinct values that a label has in any group, sorted.
-func (t *Peers) LabelValues(label string) iter.Seq[string] { return t.span(t.byClass, label).parts() }
+func (t *Peers) LabelValues(label string) iter.Seq[string] { return t.Span(t.byClass, label).Parts() }
 
 // These are the ranks that Urgency returns, the most urgent first.
 const (
@@ -81,10 +82,10 @@ func (p *Peer) Urgency() (rank, since string) {
 	return rankHealthy, ""
 }
 
-func (p *Peer) urgencyKeys(keys *keyList) {
+func (p *Peer) urgencyKeys(keys *table.Keys) {
 	if _, since := p.Urgency(); since != "" {
-		keys.add("", p.class(), since)
-		keys.add(p.Group, p.class(), since)
+		keys.Add("", p.class(), since)
+		keys.Add(p.Group, p.class(), since)
 	}
 }
 
@@ -97,8 +98,8 @@ func (t *Peers) MostUrgent(group string, keep func(*Peer) bool) List[*Peer] {
 		}
 		rank, since := p.Urgency()
 		if since != "" {
-			list = listOf(t.span(t.byUrgency, group, p.class()), func(key string) (string, *Peer) {
-				_, listed := t.readSortKey(key)
+			list = listOf(t.Span(t.byUrgency, group, p.class()), func(key string) (string, *Peer) {
+				_, listed := t.ReadSortKey(key)
 				return key, listed
 			})
 		}
@@ -109,18 +110,18 @@ func (t *Peers) MostUrgent(group string, keep func(*Peer) bool) List[*Peer] {
 
 // Serving lists the healthy peers that serve a subscription. An empty group selects all groups.
 func (t *Peers) Serving(group, subscription string) List[*Peer] {
-	return listOf(t.span(t.byServed, subscription, serving).inGroup(group), t.readName)
+	return listOf(t.Span(t.byServed, subscription, serving).InGroup(group), t.ReadName)
 }
 
 // FormerlyServing lists the peers that had a subscription when they left, or that dropped it.
 func (t *Peers) FormerlyServing(group, subscription string) List[*Peer] {
-	return listOf(t.span(t.byServed, subscription, served).inGroup(group), t.readName)
+	return listOf(t.Span(t.byServed, subscription, served).InGroup(group), t.ReadName)
 }
 
 // Subscriptions lists the subscriptions that the peers of a group ("" for all) serve, or served when they left.
 func (t *Peers) Subscriptions(group string) List[model.SubscriptionKey] {
-	all := t.countedKeys(t.subscriptionCounts)
-	return listOf(all.inGroup(group), func(name string) (string, model.SubscriptionKey) {
+	all := t.CountedKeys(t.subscriptionCounts)
+	return listOf(all.InGroup(group), func(name string) (string, model.SubscriptionKey) {
 		in, sub, _ := strings.Cut(name, sep)
 		return name, model.SubscriptionKey{Group: in, Subscription: sub}
 	})

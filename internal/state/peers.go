@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state/table"
 )
 
 // Peers is the table of peers, keyed by group and instance id.
@@ -14,70 +15,66 @@ type Peers struct {
 	Table[Peer]
 
 	// These indexes find peers by subscription name. Their key functions are in peer_keys.go.
-	byServed, byOrphan, byLeaving, byRun, byDrop indexID
+	byServed, byOrphan, byLeaving, byRun, byDrop table.Index
 	// These indexes list peers by a point in time, the earliest first.
-	byDeadline, byRemovable, byDelayEnd, byFlappingEnd, byDropDue, byTransientEnd, byLostSetback indexID
+	byDeadline, byRemovable, byDelayEnd, byFlappingEnd, byDropDue, byTransientEnd, byLostSetback table.Index
 	// byOpen sorts the workers that can get work by version, and then by their start.
-	byOpen indexID
+	byOpen table.Index
 	// These indexes serve the lists that operators read.
-	byClass, byUrgency, byEpisode indexID
+	byClass, byUrgency, byEpisode table.Index
 
-	statusCounts, conditionCounts, subscriptionCounts, workerCounts tallyID
+	statusCounts, conditionCounts, subscriptionCounts, workerCounts table.Tally
 }
 
 func newPeers() Peers {
 	t := Peers{Table: newTable[Peer]("peer")}
-	t.byServed = t.addIndex((*Peer).servedKeys)
-	t.byOrphan = t.addIndex((*Peer).orphanKeys)
-	t.byLeaving = t.addIndex((*Peer).leavingKeys)
-	t.byRun = t.addIndex((*Peer).runKeys)
-	t.byDrop = t.addIndex((*Peer).dropKeys)
-	t.byDeadline = t.addIndex((*Peer).deadlineKeys)
-	t.byRemovable = t.addIndex((*Peer).removableKeys)
-	t.byDelayEnd = t.addIndex((*Peer).delayEndKeys)
-	t.byFlappingEnd = t.addIndex((*Peer).flappingEndKeys)
-	t.byDropDue = t.addIndex((*Peer).dropDueKeys)
-	t.byTransientEnd = t.addIndex((*Peer).transientEndKeys)
-	t.byLostSetback = t.addIndex((*Peer).lostSetbackKeys)
-	t.byOpen = t.addIndex((*Peer).openKeys)
-	t.byClass = t.addIndex((*Peer).classKeys)
-	t.byUrgency = t.addIndex((*Peer).urgencyKeys)
-	t.byEpisode = t.addIndex((*Peer).episodeKeys)
+	t.byServed = t.AddIndex((*Peer).servedKeys)
+	t.byOrphan = t.AddIndex((*Peer).orphanKeys)
+	t.byLeaving = t.AddIndex((*Peer).leavingKeys)
+	t.byRun = t.AddIndex((*Peer).runKeys)
+	t.byDrop = t.AddIndex((*Peer).dropKeys)
+	t.byDeadline = t.AddIndex((*Peer).deadlineKeys)
+	t.byRemovable = t.AddIndex((*Peer).removableKeys)
+	t.byDelayEnd = t.AddIndex((*Peer).delayEndKeys)
+	t.byFlappingEnd = t.AddIndex((*Peer).flappingEndKeys)
+	t.byDropDue = t.AddIndex((*Peer).dropDueKeys)
+	t.byTransientEnd = t.AddIndex((*Peer).transientEndKeys)
+	t.byLostSetback = t.AddIndex((*Peer).lostSetbackKeys)
+	t.byOpen = t.AddIndex((*Peer).openKeys)
+	t.byClass = t.AddIndex((*Peer).classKeys)
+	t.byUrgency = t.AddIndex((*Peer).urgencyKeys)
+	t.byEpisode = t.AddIndex((*Peer).episodeKeys)
 
-	t.statusCounts = t.addTally((*Peer).countStatus)
-	t.conditionCounts = t.addTally((*Peer).countConditions)
-	t.subscriptionCounts = t.addTally((*Peer).countSubscriptions)
-	t.workerCounts = t.addTally((*Peer).countWorkers)
+	t.statusCounts = t.AddTally((*Peer).countStatus)
+	t.conditionCounts = t.AddTally((*Peer).countConditions)
+	t.subscriptionCounts = t.AddTally((*Peer).countSubscriptions)
+	t.workerCounts = t.AddTally((*Peer).countWorkers)
 
 	t.updateJoined = (*State).indexPeer
-	t.narrow = narrowToResolved
-	t.tallies[t.subscriptionCounts].wide = true
-	for _, ix := range []indexID{t.byServed, t.byOrphan, t.byLeaving, t.byRun} {
-		t.indexes[ix].wide = true
-	}
+	t.Narrow(narrowToResolved, []table.Index{t.byServed, t.byOrphan, t.byLeaving, t.byRun}, []table.Tally{t.subscriptionCounts})
 	return t
 }
 
 // Overdue counts a group's peers that still have work in flight after their drain deadline.
-func (t *Peers) Overdue(group string) int { return t.counted(t.conditionCounts, group, overdue) }
+func (t *Peers) Overdue(group string) int { return t.Counted(t.conditionCounts, group, overdue) }
 
 // EndUncertain counts a group's peers that are past their drain deadline, and are not yet known to have stopped.
 func (t *Peers) EndUncertain(group string) int {
-	return t.counted(t.conditionCounts, group, endUncertain)
+	return t.Counted(t.conditionCounts, group, endUncertain)
 }
 
 // Flapping counts a group's flapping peers.
-func (t *Peers) Flapping(group string) int { return t.counted(t.conditionCounts, group, flapping) }
+func (t *Peers) Flapping(group string) int { return t.Counted(t.conditionCounts, group, flapping) }
 
 // Stuck counts a group's peers that have work in flight without progress.
-func (t *Peers) Stuck(group string) int { return t.counted(t.conditionCounts, group, stuck) }
+func (t *Peers) Stuck(group string) int { return t.Counted(t.conditionCounts, group, stuck) }
 
 // Orphaned counts a group's unresolved orphans.
-func (t *Peers) Orphaned(group string) int { return t.counted(t.conditionCounts, group, orphaned) }
+func (t *Peers) Orphaned(group string) int { return t.Counted(t.conditionCounts, group, orphaned) }
 
 // ServedBy yields the names of the healthy peers that serve a subscription.
 func (t *Peers) ServedBy(group, subscription string) iter.Seq[string] {
-	return t.span(t.byServed, subscription, serving).inGroup(group).from("")
+	return t.Span(t.byServed, subscription, serving).InGroup(group).From("")
 }
 
 // Served reports whether a healthy peer serves a subscription. The peer with the given name is ignored.
@@ -98,18 +95,18 @@ func (t *Peers) OrphanOwner(group, subscription string) *Peer {
 
 // OpenOrphan reports whether the given orphan may be claimed now. Only a subscription's newest orphan may.
 func (t *Peers) OpenOrphan(group, subscription, id string) bool {
-	left := t.span(t.byOrphan, subscription, group)
-	newest, _ := left.first("")
-	next, _ := left.first(rankDelayed)
+	left := t.Span(t.byOrphan, subscription, group)
+	newest, _ := left.First("")
+	next, _ := left.First(rankDelayed)
 	return strings.HasPrefix(newest, rankOpen+SortKey(id)+sep) && !strings.HasPrefix(next, rankDelayed)
 }
 
 // withOrphanOf yields all peers that have an orphan of a subscription, in the order in which OrphanOwner prefers them.
 func (t *Peers) withOrphanOf(group, subscription string) iter.Seq[*Peer] {
 	return func(yield func(*Peer) bool) {
-		for key := range t.span(t.byOrphan, subscription).inGroup(group).from("") {
+		for key := range t.Span(t.byOrphan, subscription).InGroup(group).From("") {
 			_, ranked, _ := strings.Cut(key, sep)
-			if _, p := t.readSortKey(ranked); !yield(p) {
+			if _, p := t.ReadSortKey(ranked); !yield(p) {
 				return
 			}
 		}
@@ -155,11 +152,11 @@ func (t *Peers) NoLongerFlapping(now time.Time) iter.Seq[*Peer] {
 }
 
 // In counts the peers of a group. As with the other counts, the group "" stands for all groups.
-func (t *Peers) In(group string) int { return t.counted(t.statusCounts, group, "") }
+func (t *Peers) In(group string) int { return t.Counted(t.statusCounts, group, "") }
 
 // CountIn counts a group's peers with the given status.
 func (t *Peers) CountIn(group string, s model.Status) int {
-	return t.counted(t.statusCounts, group, string(s))
+	return t.Counted(t.statusCounts, group, string(s))
 }
 
 // Count counts the peers with the given status, in all groups.

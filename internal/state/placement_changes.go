@@ -70,7 +70,7 @@ func (d *Draft) markPlacements(name string, old, p *Peer, changed []string) {
 		d.markUnsettled(p)
 		changed = append(changed, difference(old.Reported, p.Reported)...)
 	} else {
-		for placement := range d.Placements.keysUnder(d.Placements.byOwner, Parts(name)...) {
+		for placement := range d.Placements.KeysUnder(d.Placements.byOwner, Parts(name)...) {
 			changed = append(changed, LastPart(placement))
 		}
 		changed = slices.Concat(changed, old.reportedForPlacement(), p.reportedForPlacement())
@@ -99,7 +99,7 @@ func onlyReportChanged(old, p *Peer) bool {
 
 // markUnsettled queues a worker's subscriptions that are starting or stopping, or whose run has yet to prove healthy.
 func (d *Draft) markUnsettled(p *Peer) {
-	for key := range d.Placements.keysUnder(d.Placements.byUnconfirmed, p.Group, p.ID) {
+	for key := range d.Placements.KeysUnder(d.Placements.byUnconfirmed, p.Group, p.ID) {
 		d.dirtyPlacements.Insert(Name(p.Group, LastPart(key)))
 	}
 	for x := range d.Placements.Unproved(p.Group, p.ID) {
@@ -109,7 +109,7 @@ func (d *Draft) markUnsettled(p *Peer) {
 
 // markReserved queues the subscriptions that wait for the given worker to have room, or to have prepared them.
 func (d *Draft) markReserved(worker string) {
-	for name := range d.Placements.keysUnder(d.Placements.byReservation, Parts(worker)...) {
+	for name := range d.Placements.KeysUnder(d.Placements.byReservation, Parts(worker)...) {
 		d.dirtyPlacements.Insert(name)
 	}
 }
@@ -178,7 +178,7 @@ func (d *Draft) UnusedOffers() iter.Seq[*Offer] {
 	return func(yield func(*Offer) bool) {
 		for name := range popAll(&d.dirtyOffers) {
 			o := d.Offers.Get(name)
-			if o != nil && d.Peers.counted(d.Peers.workerCounts, o.Group, offering, o.ID) == 0 && !yield(o) {
+			if o != nil && d.Peers.Counted(d.Peers.workerCounts, o.Group, offering, o.ID) == 0 && !yield(o) {
 				return
 			}
 		}
@@ -239,7 +239,7 @@ func (d *Draft) PutPlacement(name string, x *Placement) {
 // MarkOrphans makes the rules check a subscription's orphan again. That includes an orphan that is about to open,
 // because a peer has just dropped the subscription. It reports whether there was any.
 func (d *Draft) MarkOrphans(group, sub string) (found bool) {
-	for name := range d.Peers.keysUnder(d.Peers.byDrop, group, sub) {
+	for name := range d.Peers.KeysUnder(d.Peers.byDrop, group, sub) {
 		d.dirtyOrphans.Insert(Name(name, sub))
 		found = true
 	}

@@ -1,6 +1,10 @@
 package state
 
-import "iter"
+import (
+	"iter"
+
+	"github.com/coordsvc/coordsvc/internal/state/table"
+)
 
 // The queue of placements serves the groups in turn. Within a group, the subscriptions that stand still come first, and
 // those that still run on a draining worker come last.
@@ -26,12 +30,12 @@ func (d *Draft) markSubscriptions(group string, subs []string, p *Peer) {
 // QueueDrains queues the running subscriptions of draining workers. A stopped subscription stands still until the
 // writer gets to its next owner. So while the writer is behind, each group gets only a few more at a time.
 func (d *Draft) QueueDrains() {
-	for group := range spanOf(&d.dirtyLeavers).parts() {
-		leavers := spanOf(&d.dirtyLeavers).inGroup(group)
+	for group := range table.SpanOf(&d.dirtyLeavers).Parts() {
+		leavers := table.SpanOf(&d.dirtyLeavers).InGroup(group)
 		queued := 0
-		for worker, found := leavers.first(""); found; worker, found = leavers.first("") {
+		for worker, found := leavers.First(""); found; worker, found = leavers.First("") {
 			d.dirtyLeavers.Delete(worker)
-			for name := range d.Placements.keysUnder(d.Placements.byOwner, Parts(worker)...) {
+			for name := range d.Placements.KeysUnder(d.Placements.byOwner, Parts(worker)...) {
 				d.dirtyPlacements.Insert(name)
 				queued++
 			}
@@ -43,7 +47,7 @@ func (d *Draft) QueueDrains() {
 }
 
 func (d *Draft) behindIn(group string) bool {
-	return d.HalfFull() || spanOf(&d.dirtyPlacements).inGroup(group).count() >= d.Size.limits().backlog
+	return d.HalfFull() || table.SpanOf(&d.dirtyPlacements).InGroup(group).Count() >= d.Size.limits().backlog
 }
 
 // markHandover queues a placement, ahead of the others if it has no owner, or its owner was told to stop it.
@@ -84,18 +88,18 @@ func (d *Draft) DirtyPlacements() iter.Seq[string] {
 // takeover in another.
 func (d *Draft) popPlacement() (name string, found bool) {
 	const turn = 50
-	all := spanOf(&d.dirtyPlacements)
-	name, found = all.inGroup(d.turnOf).first("")
+	all := table.SpanOf(&d.dirtyPlacements)
+	name, found = all.InGroup(d.turnOf).First("")
 	if !found || d.turnLeft == 0 {
-		name, found = all.first(keyAfter(d.turnOf))
+		name, found = all.First(table.After(d.turnOf))
 		if !found { // after the last group comes the first
-			name, found = all.first("")
+			name, found = all.First("")
 		}
 		d.turnOf = GroupOf(name)
 		d.turnLeft = turn
 	}
 	d.turnLeft--
-	if handover, urgent := spanOf(&d.dirtyHandovers).inGroup(d.turnOf).first(""); found && urgent {
+	if handover, urgent := table.SpanOf(&d.dirtyHandovers).InGroup(d.turnOf).First(""); found && urgent {
 		name = handover
 		d.dirtyHandovers.Delete(name)
 	}

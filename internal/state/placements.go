@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state/table"
 )
 
 // Placements is the table of the subscriptions that should run, keyed by group and subscription.
@@ -12,8 +13,8 @@ type Placements struct {
 	Table[Placement]
 	streakIndexes
 
-	byOwner, byServing, byReservation, byUnconfirmed, waiting, byDue, byCondition indexID
-	conditionCounts, loadCounts                                                   tallyID
+	byOwner, byServing, byReservation, byUnconfirmed, waiting, byDue, byCondition table.Index
+	conditionCounts, loadCounts                                                   table.Tally
 }
 
 // These are the names of the counters that the table keeps.
@@ -30,69 +31,69 @@ const (
 
 func newPlacements() Placements {
 	t := Placements{Table: newTable[Placement](extension + "placement")}
-	t.hashed = map[string]any{}
-	t.byOwner = t.addIndex(func(x *Placement, keys *keyList) {
+	table.Hash(&t.Rows)
+	t.byOwner = t.AddIndex(func(x *Placement, keys *table.Keys) {
 		if x.Owned() {
-			keys.add(x.Group, x.Owner.ID)
+			keys.Add(x.Group, x.Owner.ID)
 		}
 	})
-	t.byServing = t.addIndex(func(x *Placement, keys *keyList) {
+	t.byServing = t.AddIndex(func(x *Placement, keys *table.Keys) {
 		if x.Phase == model.PhaseServing && !x.Failing() {
-			keys.add(x.Group, x.Owner.ID, timeKey(x.Since))
+			keys.Add(x.Group, x.Owner.ID, timeKey(x.Since))
 		}
 	})
-	t.byReservation = t.addIndex(func(x *Placement, keys *keyList) {
+	t.byReservation = t.AddIndex(func(x *Placement, keys *table.Keys) {
 		if !x.Owned() && x.Next != "" || x.Preparation != nil {
-			keys.add(x.Group, x.Next)
+			keys.Add(x.Group, x.Next)
 		}
 	})
-	t.byUnconfirmed = t.addIndex(func(x *Placement, keys *keyList) {
+	t.byUnconfirmed = t.AddIndex(func(x *Placement, keys *table.Keys) {
 		if x.Owned() && x.Phase != model.PhaseServing {
-			keys.add(x.Group, x.Owner.ID, EventName(x.ListRevision))
+			keys.Add(x.Group, x.Owner.ID, EventName(x.ListRevision))
 		}
 	})
-	t.waiting = t.addIndex(func(x *Placement, keys *keyList) {
+	t.waiting = t.AddIndex(func(x *Placement, keys *table.Keys) {
 		if x.Waiting {
-			keys.add()
+			keys.Add()
 		}
 	})
-	t.byDue = t.addIndex(func(x *Placement, keys *keyList) {
+	t.byDue = t.AddIndex(func(x *Placement, keys *table.Keys) {
 		if !x.Due.IsZero() {
-			keys.add(timeKey(x.Due))
+			keys.Add(timeKey(x.Due))
 		}
 	})
-	t.byCondition = t.addIndex(func(x *Placement, keys *keyList) {
-		keys.add(string(x.Condition()))
+	t.byCondition = t.AddIndex(func(x *Placement, keys *table.Keys) {
+		keys.Add(string(x.Condition()))
 	})
-	t.conditionCounts = t.addTally(func(x *Placement, keys *keyList) {
+	t.conditionCounts = t.AddTally(func(x *Placement, keys *table.Keys) {
 		for _, group := range []string{x.Group, ""} {
-			keys.count(1, group, "")
-			keys.count(1, group, string(x.Condition()))
+			keys.Count(1, group, "")
+			keys.Count(1, group, string(x.Condition()))
 			if x.Owned() {
-				keys.count(1, group, owned)
+				keys.Count(1, group, owned)
 			}
 		}
 		if x.Owned() && (x.Phase != model.PhaseServing || x.Preparation != nil) {
-			keys.count(1, x.Group, inTransition)
+			keys.Count(1, x.Group, inTransition)
 		}
-		keys.count(x.Weight(), x.Group, weight)
+		keys.Count(x.Weight(), x.Group, weight)
 		if x.Owned() {
-			keys.count(x.Weight(), x.Group, ownedWeight)
+			keys.Count(x.Weight(), x.Group, ownedWeight)
 		}
 		if x.StoredWeight != 0 {
-			keys.count(1, x.Group, weighed)
+			keys.Count(1, x.Group, weighed)
 		}
 	})
-	t.loadCounts = t.addTally(func(x *Placement, keys *keyList) {
+	t.loadCounts = t.AddTally(func(x *Placement, keys *table.Keys) {
 		if id := x.ChargedTo(); id != "" {
-			keys.count(1, x.Group, id)
-			keys.count(x.Weight(), x.Group, id, weight)
-			keys.count(1, x.Group, id, ofKind, x.Kind())
+			keys.Count(1, x.Group, id)
+			keys.Count(x.Weight(), x.Group, id, weight)
+			keys.Count(1, x.Group, id, ofKind, x.Kind())
 		}
 		for _, id := range []string{x.Owner.ID, x.Preparer()} {
 			if id != "" {
-				keys.count(1, x.Group, id, listedNames)
-				keys.count(len(x.Subscription), x.Group, id, listedBytes)
+				keys.Count(1, x.Group, id, listedNames)
+				keys.Count(len(x.Subscription), x.Group, id, listedBytes)
 			}
 		}
 	})
@@ -104,46 +105,46 @@ func newPlacements() Placements {
 // In counts a group's subscriptions with the given Condition. An empty group selects all groups, and an empty Condition
 // matches any.
 func (t *Placements) In(group string, c Condition) int {
-	return t.counted(t.conditionCounts, group, string(c))
+	return t.Counted(t.conditionCounts, group, string(c))
 }
 
 // Owned counts a group's subscriptions that have an owner. An empty group selects all groups.
-func (t *Placements) Owned(group string) int { return t.counted(t.conditionCounts, group, owned) }
+func (t *Placements) Owned(group string) int { return t.Counted(t.conditionCounts, group, owned) }
 
 // InTransition counts a group's subscriptions that are starting, stopping or being prepared.
 func (t *Placements) InTransition(group string) int {
-	return t.counted(t.conditionCounts, group, inTransition)
+	return t.Counted(t.conditionCounts, group, inTransition)
 }
 
 // Weighed reports whether any of a group's subscriptions has a measured weight.
 func (t *Placements) Weighed(group string) bool {
-	return t.counted(t.conditionCounts, group, weighed) > 0
+	return t.Counted(t.conditionCounts, group, weighed) > 0
 }
 
 // Weight adds up the weights of a group's subscriptions.
-func (t *Placements) Weight(group string) int { return t.counted(t.conditionCounts, group, weight) }
+func (t *Placements) Weight(group string) int { return t.Counted(t.conditionCounts, group, weight) }
 
 // OwnedWeight is Weight for the subscriptions that have an owner.
 func (t *Placements) OwnedWeight(group string) int {
-	return t.counted(t.conditionCounts, group, ownedWeight)
+	return t.Counted(t.conditionCounts, group, ownedWeight)
 }
 
 // Count counts the subscriptions that a worker serves, is starting, or will get in a handover.
-func (t *Placements) Count(group, id string) int { return t.counted(t.loadCounts, group, id) }
+func (t *Placements) Count(group, id string) int { return t.Counted(t.loadCounts, group, id) }
 
 // CountOfKind is Count for the subscriptions of one kind.
 func (t *Placements) CountOfKind(group, id, kind string) int {
-	return t.counted(t.loadCounts, group, id, ofKind, kind)
+	return t.Counted(t.loadCounts, group, id, ofKind, kind)
 }
 
 // Load adds up the weights of the subscriptions in a worker's Count.
-func (t *Placements) Load(group, id string) int { return t.counted(t.loadCounts, group, id, weight) }
+func (t *Placements) Load(group, id string) int { return t.Counted(t.loadCounts, group, id, weight) }
 
 // ServedBy yields the subscriptions that a worker serves, except the failing ones. The longest run is first.
 func (t *Placements) ServedBy(group, id string) iter.Seq[*Placement] {
 	return func(yield func(*Placement) bool) {
-		for key := range t.keysUnder(t.byServing, group, id) {
-			if _, x := t.readSortKey(key); !yield(x) {
+		for key := range t.KeysUnder(t.byServing, group, id) {
+			if _, x := t.ReadSortKey(key); !yield(x) {
 				return
 			}
 		}
@@ -152,7 +153,7 @@ func (t *Placements) ServedBy(group, id string) iter.Seq[*Placement] {
 
 // ServingSince returns when the first run of ServedBy began to serve.
 func (t *Placements) ServingSince(group, id string) (since time.Time, found bool) {
-	key, found := t.firstUnder(t.byServing, group, id, "")
+	key, found := t.FirstUnder(t.byServing, group, id, "")
 	if found {
 		since = timeOfKey(key)
 	}
@@ -162,12 +163,12 @@ func (t *Placements) ServingSince(group, id string) (since time.Time, found bool
 // ListSize returns the number and the total length of the names that a worker must list in a heartbeat. It includes the
 // subscriptions that the worker is stopping or preparing.
 func (t *Placements) ListSize(group, id string) (names, bytes int) {
-	return t.counted(t.loadCounts, group, id, listedNames), t.counted(t.loadCounts, group, id, listedBytes)
+	return t.Counted(t.loadCounts, group, id, listedNames), t.Counted(t.loadCounts, group, id, listedBytes)
 }
 
 // OwnedBy returns the placements of a worker, including those that an earlier process with its instance id still owns.
 func (t *Placements) OwnedBy(group, id string) (all []*Placement) {
-	for name := range t.keysUnder(t.byOwner, group, id) {
+	for name := range t.KeysUnder(t.byOwner, group, id) {
 		all = append(all, t.Get(name))
 	}
 	return all
@@ -175,7 +176,7 @@ func (t *Placements) OwnedBy(group, id string) (all []*Placement) {
 
 // PreparedBy returns the placements that a process is to prepare.
 func (t *Placements) PreparedBy(group string, by Process) (all []*Placement) {
-	for name := range t.keysUnder(t.byReservation, group, by.ID) {
+	for name := range t.KeysUnder(t.byReservation, group, by.ID) {
 		if x := t.Get(name); x.Preparation != nil && x.Preparation.By == by {
 			all = append(all, x)
 		}
@@ -186,14 +187,14 @@ func (t *Placements) PreparedBy(group string, by Process) (all []*Placement) {
 // ConfirmsChange reports whether a heartbeat acknowledges a pending order to start or stop a subscription. It looks for
 // orders whose revision is in the range (from, to].
 func (t *Placements) ConfirmsChange(group, id string, from, to uint64) bool {
-	key, found := t.span(t.byUnconfirmed, group, id).first(EventName(from + 1))
+	key, found := t.Span(t.byUnconfirmed, group, id).First(EventName(from + 1))
 	return found && key < EventName(to+1)
 }
 
 // Waiting yields a group's placements that wait for a worker, sorted by name. The caller may change them meanwhile.
 func (t *Placements) Waiting(group string) iter.Seq[*Placement] {
 	after := func(previous string) *Placement {
-		name, _ := t.span(t.waiting).inGroup(group).first(previous + sep)
+		name, _ := t.Span(t.waiting).InGroup(group).First(previous + sep)
 		return t.Get(name)
 	}
 	return func(yield func(*Placement) bool) {
@@ -213,7 +214,7 @@ func (t *Placements) Select(group string, conditions ...Condition) List[*Placeme
 	}
 	var lists []List[*Placement]
 	for c := range Set(conditions) {
-		lists = append(lists, listOf(t.span(t.byCondition, string(c)).inGroup(group), t.readName))
+		lists = append(lists, listOf(t.Span(t.byCondition, string(c)).InGroup(group), t.ReadName))
 	}
 	return Union(lists...)
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state/table"
 )
 
 // Plan proposes a healthy peer for each orphaned subscription. Applying the plan creates the assignments. Plans are a
@@ -33,15 +34,15 @@ type Plan struct {
 type Plans struct {
 	Table[Plan]
 
-	newestFirst, toAssign indexID
+	newestFirst, toAssign table.Index
 }
 
 func newPlans() Plans {
 	t := Plans{Table: newTable[Plan]("plan")}
-	t.newestFirst = t.addIndex(func(p *Plan, keys *keyList) { keys.add(SortKey(p.ID)) })
-	t.toAssign = t.addIndex(func(p *Plan, keys *keyList) {
+	t.newestFirst = t.AddIndex(func(p *Plan, keys *table.Keys) { keys.Add(SortKey(p.ID)) })
+	t.toAssign = t.AddIndex(func(p *Plan, keys *table.Keys) {
 		if p.Assigned < len(p.AssignmentIDs) {
-			keys.add()
+			keys.Add()
 		}
 	})
 	return t
@@ -49,12 +50,12 @@ func newPlans() Plans {
 
 // Newest yields all plans, newest first.
 func (t *Plans) Newest() iter.Seq2[string, *Plan] {
-	return listOf(t.span(t.newestFirst), t.readSortKey).From("")
+	return listOf(t.Span(t.newestFirst), t.ReadSortKey).From("")
 }
 
 // Oldest returns the oldest plan, or nil.
 func (t *Plans) Oldest() *Plan {
-	last, some := t.indexes[t.newestFirst].set.Max()
+	last, some := t.Span(t.newestFirst).Last("\xff")
 	if !some {
 		return nil
 	}
@@ -64,7 +65,7 @@ func (t *Plans) Oldest() *Plan {
 
 // ToAssign returns the applied plans that still have assignments to create.
 func (t *Plans) ToAssign() (plans []*Plan) {
-	for name := range t.keysUnder(t.toAssign) {
+	for name := range t.KeysUnder(t.toAssign) {
 		plans = append(plans, t.Get(name))
 	}
 	return plans

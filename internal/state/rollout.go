@@ -3,6 +3,8 @@ package state
 import (
 	"iter"
 	"time"
+
+	"github.com/coordsvc/coordsvc/internal/state/table"
 )
 
 // NewVersion says which processes a rollout brings.
@@ -73,14 +75,14 @@ func (r *Rollout) name() string {
 type Rollouts struct {
 	Table[Rollout]
 
-	byEnd indexID
+	byEnd table.Index
 }
 
 func newRollouts() Rollouts {
 	t := Rollouts{Table: newTable[Rollout](extension + "rollout")}
-	t.byEnd = t.addIndex(func(r *Rollout, keys *keyList) {
+	t.byEnd = t.AddIndex(func(r *Rollout, keys *table.Keys) {
 		if r.End != "" {
-			keys.add(timeKey(r.EndedAt))
+			keys.Add(timeKey(r.EndedAt))
 		}
 	})
 	return t
@@ -123,39 +125,39 @@ func (d *Draft) PutRollout(r *Rollout) {
 // ForgetRollout deletes the record of an ended rollout.
 func (d *Draft) ForgetRollout(r *Rollout) { put(d, &d.Rollouts.Table, r.name(), nil) }
 
-func (p *Peer) openKeys(keys *keyList) {
+func (p *Peer) openKeys(keys *table.Keys) {
 	if p.Open() {
-		keys.add(p.Group, p.Version(), timeKey(p.StartedAt))
+		keys.Add(p.Group, p.Version(), timeKey(p.StartedAt))
 	}
 }
 
 // OpenWith counts a group's Open workers of a version.
-func (t *Peers) OpenWith(group, version string) int { return t.span(t.byOpen, group, version).count() }
+func (t *Peers) OpenWith(group, version string) int { return t.Span(t.byOpen, group, version).Count() }
 
 // MixedOpen reports whether a group's Open workers run several versions.
 func (t *Peers) MixedOpen(group string) bool {
-	open := t.span(t.byOpen, group)
-	first, _ := open.first("")
+	open := t.Span(t.byOpen, group)
+	first, _ := open.First("")
 	version, _ := SplitName(first)
-	_, more := open.first(keyAfter(version))
+	_, more := open.First(table.After(version))
 	return more
 }
 
 // Versions yields the versions of a group's workers.
 func (t *Peers) Versions(group string) iter.Seq[string] {
-	return t.countedKeys(t.workerCounts).under(group, versions).parts()
+	return t.CountedKeys(t.workerCounts).Under(group, versions).Parts()
 }
 
 // AnyNew reports whether the new version has an Open worker.
 func (t *Peers) AnyNew(r *Rollout) bool {
-	_, found := t.span(t.byOpen, r.Group, r.Version).first(timeKey(r.Since))
+	_, found := t.Span(t.byOpen, r.Group, r.Version).First(timeKey(r.Since))
 	return found
 }
 
 // AnyOld reports whether another version has an Open worker.
 func (t *Peers) AnyOld(r *Rollout) bool {
-	open := t.span(t.byOpen, r.Group)
-	first, found := open.first("")
-	_, later := open.first(keyAfter(r.Version))
+	open := t.Span(t.byOpen, r.Group)
+	first, found := open.First("")
+	_, later := open.First(table.After(r.Version))
 	return later || found && first < Name(r.Version, timeKey(r.Since))
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state/table"
 )
 
 // Run is one grant of a subscription: one process, and one fencing token.
@@ -105,8 +106,8 @@ type Runs struct {
 	Table[EntryRuns]
 
 	// bySubscription sorts a subscription's runs, the newest first.
-	bySubscription indexID
-	total          tallyID
+	bySubscription table.Index
+	total          table.Tally
 }
 
 // RunsKept is how many ended runs of one subscription the history keeps.
@@ -114,22 +115,22 @@ const RunsKept = 20
 
 func newRuns() Runs {
 	t := Runs{Table: newTable[EntryRuns](extension + "runs")}
-	t.bySubscription = t.addIndex(func(r *EntryRuns, keys *keyList) {
+	t.bySubscription = t.AddIndex(func(r *EntryRuns, keys *table.Keys) {
 		for i := range r.Runs {
 			run := &r.Runs[i]
-			keys.add(run.Group, run.Subscription, descending(run.Token))
+			keys.Add(run.Group, run.Subscription, descending(run.Token))
 		}
 	})
-	t.total = t.addTally(func(r *EntryRuns, keys *keyList) { keys.count(len(r.Runs)) })
+	t.total = t.AddTally(func(r *EntryRuns, keys *table.Keys) { keys.Count(len(r.Runs)) })
 	return t
 }
 
 // Count returns the number of runs in the history.
-func (t *Runs) Count() int { return t.counted(t.total) }
+func (t *Runs) Count() int { return t.Counted(t.total) }
 
 // Oldest returns the name of the oldest record, or "".
 func (t *Runs) Oldest() string {
-	name, _, _ := t.rows.Min()
+	name, _ := t.At(0)
 	return name
 }
 
@@ -137,7 +138,7 @@ func (t *Runs) Oldest() string {
 func (t *Runs) Newest(group, sub string) iter.Seq[Run] {
 	return func(yield func(Run) bool) {
 		left := RunsKept
-		for key := range t.span(t.bySubscription, group, sub).parts() {
+		for key := range t.Span(t.bySubscription, group, sub).Parts() {
 			run, _ := t.Find(group, sub, fromDescending(key))
 			left--
 			if !yield(run) || left == 0 {
@@ -152,7 +153,7 @@ func (t *Runs) Of(group, sub string) []Run { return slices.Collect(t.Newest(grou
 
 // Find looks up an ended run by its token.
 func (t *Runs) Find(group, sub string, token uint64) (newest Run, found bool) {
-	for name := range t.keysUnder(t.bySubscription, group, sub, descending(token)) {
+	for name := range t.KeysUnder(t.bySubscription, group, sub, descending(token)) {
 		runs := t.Get(name).Runs
 		for i := range runs {
 			if runs[i].Token == token && runs[i].Subscription == sub && runs[i].Group == group {
@@ -167,7 +168,7 @@ func (t *Runs) Find(group, sub string, token uint64) (newest Run, found bool) {
 // newestSuperseded returns the token of a subscription's newest run that has RunsKept newer ones, or 0.
 func (t *Runs) newestSuperseded(group, sub string) uint64 {
 	newer := 0
-	for key := range t.span(t.bySubscription, group, sub).parts() {
+	for key := range t.Span(t.bySubscription, group, sub).Parts() {
 		if newer == RunsKept {
 			return fromDescending(key)
 		}
@@ -206,7 +207,7 @@ func (d *Draft) recordRuns() {
 	for i := range d.endedRuns {
 		run := &d.endedRuns[i]
 		token := d.Runs.newestSuperseded(run.Group, run.Subscription)
-		for name := range d.Runs.keysUnder(d.Runs.bySubscription, run.Group, run.Subscription, descending(token)) {
+		for name := range d.Runs.KeysUnder(d.Runs.bySubscription, run.Group, run.Subscription, descending(token)) {
 			d.dirtyRuns.Insert(name)
 		}
 	}
@@ -217,3 +218,6 @@ func (d *Draft) DirtyRuns() iter.Seq[string] { return popAll(&d.dirtyRuns) }
 
 // ForgetRuns deletes a record of the history.
 func (d *Draft) ForgetRuns(name string) { put(d, &d.Runs.Table, name, nil) }
+
+// Repetitive implements table.Repetitive.
+func (*EntryRuns) Repetitive() {}

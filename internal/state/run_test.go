@@ -66,7 +66,7 @@ func BenchmarkLoadRuns(b *testing.B) {
 func TestLoad_TheCrashesOfAReleasedRestAreItsStreak(t *testing.T) {
 	t.Parallel()
 	s := New()
-	require.NoError(t, s.Load(map[string][]byte{key(s.Placements.family, Name("g", "s")): []byte(
+	require.NoError(t, s.Load(map[string][]byte{s.Placements.StoredKey(Name("g", "s")): []byte(
 		`{"group":"g","subscription":"s","phase":"free","resting":true,"losses":[{"id":"a"},{"id":"b"},{"id":"c"}]}`)}))
 	require.Equal(t, 3, s.Placements.Get(Name("g", "s")).Crashes())
 }

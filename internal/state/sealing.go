@@ -8,6 +8,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state/seal"
+	"github.com/coordsvc/coordsvc/internal/state/table"
 )
 
 // keyCheck names the record with the id of the key that all secrets have. It is written last, so a change of the key
@@ -119,15 +120,18 @@ func DropUnreadable(records map[string][]byte, keys seal.Keys) map[string]int {
 			dropped[family]++
 		}
 	}
-	if dropped[newWebhooks().family] > 0 { // no rule would empty their queues
-		queues := newUnsentEvents().family + "/"
+	if s := New(); dropped[s.Webhooks.Family()] > 0 { // no rule would empty their queues
+		queues := s.Unsent.Family() + "/"
 		maps.DeleteFunc(records, func(stored string, _ []byte) bool { return strings.HasPrefix(stored, queues) })
 	}
 	return dropped
 }
 
 // ForgetSessions ends all dashboard sessions in a store's records.
-func ForgetSessions(records map[string][]byte) { delete(records, key(newSecrets().family, SessionKey)) }
+func ForgetSessions(records map[string][]byte) {
+	secrets := newSecrets()
+	delete(records, secrets.StoredKey(SessionKey))
+}
 
 // rewrites returns a function for each record with a secret. It writes the record as it is by then.
 func (t *Table[R]) rewrites(d *Draft) (all []func()) {
@@ -145,8 +149,8 @@ func (t *Table[R]) rewrites(d *Draft) (all []func()) {
 func (t *Table[R]) isSecret(r *R) bool { return t.holdsSecret != nil && t.holdsSecret(r) }
 
 // pack encodes a record as a store has it.
-func (t *Table[R]) pack(c *codec, keys seal.Keys, name, stored string, r *R) []byte {
-	value := c.pack(t.withUnknown(name, r))
+func (t *Table[R]) pack(c *table.Codec, keys seal.Keys, name, stored string, r *R) []byte {
+	value := c.Pack(t.WithUnknown(name, r))
 	if t.isSecret(r) {
 		return keys.Seal(stored, value)
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state/table"
 )
 
 // Setback counts the rounds of balancing that have ended badly on a worker.
@@ -18,20 +19,20 @@ type Setback struct {
 // MostSetbacks is the count at which a worker's wait is longest.
 const MostSetbacks = 5
 
-func (p *Peer) lostSetbackKeys(keys *keyList) {
+func (p *Peer) lostSetbackKeys(keys *table.Keys) {
 	if p.Setback != nil && p.Status == model.StatusStale {
-		keys.add(p.Group, strconv.Itoa(p.Setback.Count), timeKey(p.Setback.At))
+		keys.Add(p.Group, strconv.Itoa(p.Setback.Count), timeKey(p.Setback.At))
 	}
 }
 
 // LostSetbacks looks at the setbacks of a group's stale workers since a time. For each count, it returns the earliest
 // time of one, or zero.
 func (t *Peers) LostSetbacks(group string, since time.Time) (earliest [MostSetbacks + 1]time.Time) {
-	if t.indexes[t.byLostSetback].set.Len() == 0 {
+	if t.IndexLen(t.byLostSetback) == 0 {
 		return earliest
 	}
 	for count := range earliest {
-		if key, found := t.span(t.byLostSetback, group, strconv.Itoa(count)).first(timeKey(since)); found {
+		if key, found := t.Span(t.byLostSetback, group, strconv.Itoa(count)).First(timeKey(since)); found {
 			earliest[count] = timeOfKey(key)
 		}
 	}

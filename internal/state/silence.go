@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state/table"
 )
 
 // Silence suppresses the webhook deliveries of matching events for a period.
@@ -39,19 +40,19 @@ func (s *Silence) Active(now time.Time) bool { return now.Before(s.End()) }
 type Silences struct {
 	Table[Silence]
 
-	runningByEnd, overByEnd indexID
+	runningByEnd, overByEnd table.Index
 }
 
 func newSilences() Silences {
 	t := Silences{Table: newTable[Silence]("silence")}
-	t.runningByEnd = t.addIndex(func(s *Silence, keys *keyList) {
+	t.runningByEnd = t.AddIndex(func(s *Silence, keys *table.Keys) {
 		if !s.Over {
-			keys.add(timeKey(s.End()))
+			keys.Add(timeKey(s.End()))
 		}
 	})
-	t.overByEnd = t.addIndex(func(s *Silence, keys *keyList) {
+	t.overByEnd = t.AddIndex(func(s *Silence, keys *table.Keys) {
 		if s.Over {
-			keys.add(timeKey(s.End()))
+			keys.Add(timeKey(s.End()))
 		}
 	})
 	return t
@@ -101,14 +102,14 @@ func (w *Withheld) Peer() string { return Name(w.Parsed.Data.Group, w.Parsed.Dat
 type WithheldEvents struct {
 	Table[Withheld]
 
-	byPeer indexID
+	byPeer table.Index
 }
 
 func newWithheld() WithheldEvents {
 	t := WithheldEvents{Table: newTable[Withheld]("withheld")}
-	t.byPeer = t.addIndex(func(w *Withheld, keys *keyList) {
+	t.byPeer = t.AddIndex(func(w *Withheld, keys *table.Keys) {
 		if len(w.PendingWebhooks) == 0 {
-			keys.add(w.Peer())
+			keys.Add(w.Peer())
 		}
 	})
 	return t
@@ -116,7 +117,7 @@ func newWithheld() WithheldEvents {
 
 // AboutPeer returns a peer's suppressed events that have not been sent to any webhook yet.
 func (t *WithheldEvents) AboutPeer(peer string) (all []*Withheld) {
-	for name := range t.keysUnder(t.byPeer, Parts(peer)...) {
+	for name := range t.KeysUnder(t.byPeer, Parts(peer)...) {
 		all = append(all, t.Get(name))
 	}
 	return all

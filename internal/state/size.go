@@ -54,6 +54,6 @@ func (d *Draft) Full() bool { return d.reaches(d.Size.limits().full) }
 func (d *Draft) HalfFull() bool { return d.reaches(d.Size.limits().commands) }
 
 func (d *Draft) reaches(l level) bool {
-	return len(d.writes) >= l.records || d.bytes+d.eventBytes+d.runBytes >= l.bytes ||
+	return len(d.entry.Writes()) >= l.records || d.entry.Bytes()+d.eventBytes+d.runBytes >= l.bytes ||
 		max(d.eventBytes, d.runBytes) >= l.recordBytes
 }

@@ -1,6 +1,10 @@
 package state
 
-import "time"
+import (
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/state/table"
+)
 
 // Stall records that a peer has a backlog on a subscription, but the position that it reports has stopped advancing.
 // It also records a handler that has stopped reporting.
@@ -21,20 +25,20 @@ func (s *Stall) Name() string { return Name(s.Group, s.InstanceID, s.Subscriptio
 type Stalls struct {
 	Table[Stall]
 
-	counts tallyID
+	counts table.Tally
 }
 
 func newStalls() Stalls {
 	t := Stalls{Table: newTable[Stall](extension + "stall")}
-	t.counts = t.addTally(func(s *Stall, keys *keyList) {
-		keys.count(1, s.Group)
-		keys.count(1, "")
+	t.counts = t.AddTally(func(s *Stall, keys *table.Keys) {
+		keys.Count(1, s.Group)
+		keys.Count(1, "")
 	})
 	return t
 }
 
 // In counts the stalls of a group ("" for all).
-func (t *Stalls) In(group string) int { return t.counted(t.counts, group) }
+func (t *Stalls) In(group string) int { return t.Counted(t.counts, group) }
 
 // PutStall writes a stall's record; nil removes it.
 func (d *Draft) PutStall(name string, s *Stall) { put(d, &d.Stalls.Table, name, s) }

@@ -10,6 +10,7 @@ import (
 	"github.com/tidwall/btree"
 
 	"github.com/coordsvc/coordsvc/internal/state/seal"
+	"github.com/coordsvc/coordsvc/internal/state/table"
 )
 
 // State is all stored data as of one ledger entry. A State that readers have received never changes.
@@ -41,13 +42,11 @@ type State struct {
 	workersByLoad *btree.Set[string]
 	// groups has the groups with peers, or with subscriptions that should run.
 	groups *btree.Set[string]
-	codec  *codec
+	codec  *table.Codec
 	// keysInUse has the ids of the keys that the stored secrets are encrypted with.
 	keysInUse map[string]bool
 	// featuresChanged is true if the stored record of the features may be outdated.
 	featuresChanged bool
-	// keyBuffer is used again for each write.
-	keyBuffer *keyChange
 }
 
 // PlacementTables say which subscriptions should run, and on which workers.
@@ -86,9 +85,9 @@ type WebhookTables struct {
 func New() State {
 	s := State{
 		Peers: newPeers(), Past: newPastEpisodes(), StaleGroups: newStaleGroups(), Events: newEvents(),
-		Secrets: newSecrets(), orphans: new(btree.Set[string]), codec: newCodec(),
+		Secrets: newSecrets(), orphans: new(btree.Set[string]), codec: table.NewCodec(),
 		unattended: new(btree.Set[string]), workersByLoad: new(btree.Set[string]), groups: new(btree.Set[string]),
-		Terms: newTermLog(), Audit: newAudit(), Logouts: newLogoutLog(), keyBuffer: new(keyChange),
+		Terms: newTermLog(), Audit: newAudit(), Logouts: newLogoutLog(),
 		Credentials: newCredentials(), keysInUse: map[string]bool{}, Features: newFeatureLog(), featuresChanged: true,
 		PlacementTables: PlacementTables{
 			Workloads: newWorkloads(), Offers: newOffers(), Placements: newPlacements(), Fleets: newFleets(),
@@ -107,19 +106,19 @@ func New() State {
 	return s
 }
 
-// table is the part of Table that does not depend on the record's type.
-type table interface {
-	familyName() string
+// anyTable is the part of Table that does not depend on the record's type.
+type anyTable interface {
+	Family() string
 	decode(name string, value []byte) (add func(*State), secret bool, err error)
 	fork()
-	encode(c *codec, keys seal.Keys, yield func(key string, value []byte) bool) bool
+	encode(c *table.Codec, keys seal.Keys, yield func(key string, value []byte) bool) bool
 	rewrites(d *Draft) []func()
 	uses() []Use
 }
 
 // tables returns all tables of the state.
-func (s *State) tables() []table {
-	return []table{
+func (s *State) tables() []anyTable {
+	return []anyTable{
 		&s.Peers, &s.Past, &s.StaleGroups, &s.Claims, &s.Assignments, &s.Plans, &s.Conflicts, &s.Elections,
 		&s.Directives, &s.Events, &s.Webhooks, &s.Unsent, &s.Deliveries, &s.Silences, &s.Withheld, &s.Secrets,
 		&s.Workloads, &s.Offers, &s.Placements, &s.Fleets, &s.Stalls, &s.Runs, &s.Terms, &s.Members, &s.Audit,
@@ -162,17 +161,17 @@ func (s *State) decode(records map[string][]byte, decoded chan<- func(*State)) e
 	return nil
 }
 
-func (s *State) tablesByFamily() map[string]table {
-	byFamily := map[string]table{}
+func (s *State) tablesByFamily() map[string]anyTable {
+	byFamily := map[string]anyTable{}
 	for _, t := range s.tables() {
-		byFamily[t.familyName()] = t
+		byFamily[t.Family()] = t
 	}
 	return byFamily
 }
 
 // tableOf returns the table of a stored key, and the record's name in it.
-func tableOf(byFamily map[string]table, stored string) (_ table, name string, _ error) {
-	family, name, err := parseKey(stored)
+func tableOf(byFamily map[string]anyTable, stored string) (_ anyTable, name string, _ error) {
+	family, name, err := table.ParseStoredKey(stored)
 	if err != nil {
 		return nil, "", err
 	}
@@ -187,10 +186,10 @@ func tableOf(byFamily map[string]table, stored string) (_ table, name string, _ 
 	return byFamily[family], name, nil
 }
 
-func (s *State) decodeRecord(t table, stored, name string, sealed []byte) (add func(*State), secret bool, _ error) {
+func (s *State) decodeRecord(t anyTable, stored, name string, sealed []byte) (add func(*State), secret bool, _ error) {
 	value, err := s.Keys.Open(stored, sealed)
 	if err == nil {
-		value, err = s.codec.unpack(value)
+		value, err = s.codec.Unpack(value)
 	}
 	if err != nil {
 		return nil, false, err
@@ -201,7 +200,7 @@ func (s *State) decodeRecord(t table, stored, name string, sealed []byte) (add f
 // Records yields all records as a store has them.
 func (s *State) Records() iter.Seq2[string, []byte] {
 	return func(yield func(string, []byte) bool) {
-		own := newCodec() // the ledger's writer must not wait for the shared one
+		own := table.NewCodec() // the ledger's writer must not wait for the shared one
 		for _, t := range s.tables() {
 			if !t.encode(own, s.Keys, yield) {
 				return
@@ -213,7 +212,6 @@ func (s *State) Records() iter.Seq2[string, []byte] {
 // View returns a snapshot for readers. It is cheap, because the trees are copied on write.
 func (s *State) View() *State {
 	v := *s
-	v.keyBuffer = new(keyChange)
 	v.orphans = s.orphans.Copy()
 	v.unattended = s.unattended.Copy()
 	v.workersByLoad = s.workersByLoad.Copy()

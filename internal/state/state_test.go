@@ -11,115 +11,9 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
-	"pgregory.net/rapid"
 
 	"github.com/coordsvc/coordsvc/internal/model"
 )
-
-// sample is a record with fields for an index and a tally.
-type sample struct {
-	Tags []string
-	Size int
-}
-
-func samples() Table[sample] {
-	t := newTable[sample]("sample")
-	t.addIndex(func(r *sample, keys *keyList) {
-		for _, tag := range r.Tags {
-			keys.add(tag, strconv.Itoa(r.Size))
-		}
-	})
-	t.addTally(func(r *sample, keys *keyList) { keys.count(r.Size, "size"); keys.count(1, "number") })
-	return t
-}
-
-// After any sequence of writes, deletions, rollbacks and snapshots, the indexes and tallies equal those of a fresh
-// load.
-func TestTable_IndexesAndTalliesMatchTheRecords(t *testing.T) {
-	t.Parallel()
-	rapid.Check(t, func(t *rapid.T) {
-		d := Draft{State: New()}
-		table := samples()
-		d.Open(time.Time{})
-		names := rapid.SampledFrom([]string{"a", "b", "c", Name("a", "b")})
-		put1 := func() {
-			r := &sample{
-				rapid.SliceOfDistinct(rapid.SampledFrom([]string{"x", "y", "xy"}), rapid.ID[string]).Draw(t, "tags"),
-				rapid.IntRange(0, 3).Draw(t, "size"),
-			}
-			if rapid.Bool().Draw(t, "delete") {
-				r = nil
-			}
-			put(&d, &table, names.Draw(t, "name"), r)
-		}
-		var read Table[sample]
-		var asRead map[string]sample
-		t.Repeat(map[string]func(*rapid.T){
-			"put": func(*rapid.T) { _ = d.Try(func(*Draft) error { put1(); return nil }) },
-			"refuse": func(*rapid.T) {
-				before, writes, results := all(&table), maps.Clone(d.writes), d.sideEffects
-				_ = d.Try(func(*Draft) error {
-					put1()
-					put1()
-					d.Emit(model.EventAssignmentCreated, model.EventData{})
-					d.PutAssignment(&Assignment{ID: "a", State: model.AssignmentPending})
-					d.Silenced++
-					return errors.New("refused")
-				})
-				assert.Equal(t, before, all(&table))
-				assert.Equal(t, writes, d.writes)
-				assert.Equal(t, results, d.sideEffects)
-				assert.Zero(t, d.Assignments.Len())
-			},
-			"read": func(*rapid.T) { read = table; read.fork(); asRead = all(&table) },
-			"": func(t *rapid.T) {
-				fresh := samples()
-				for name, r := range table.All() {
-					fresh.set(new(New()), name, r)
-				}
-				assert.Equal(t, fresh.indexes[0].set.Keys(), table.indexes[0].set.Keys())
-				assert.Equal(t, fresh.tallies[0].counts.Keys(), table.tallies[0].counts.Keys())
-				assert.Equal(t, fresh.counted(0, "size"), table.counted(0, "size"))
-				for _, tag := range []string{"x", "y"} {
-					var found []string
-					for name := range table.keysUnder(0, tag) {
-						found = append(found, name)
-					}
-					var want []string
-					for name, r := range table.All() {
-						if slices.Contains(r.Tags, tag) {
-							want = append(want, Name(strconv.Itoa(r.Size), name))
-						}
-					}
-					slices.Sort(want)
-					assert.Equal(t, want, found, tag)
-				}
-				if asRead != nil {
-					assert.Equal(t, asRead, all(&read), "what somebody reads does not change")
-				}
-			},
-		})
-	})
-}
-
-func all(t *Table[sample]) map[string]sample {
-	found := map[string]sample{}
-	for name, r := range t.All() {
-		found[name] = *r
-	}
-	return found
-}
-
-func TestParseKey_RoundTripsAnyName(t *testing.T) {
-	t.Parallel()
-	rapid.Check(t, func(t *rapid.T) {
-		parts := rapid.SliceOfN(rapid.StringMatching(`[^\x00]+`), 1, 3).Draw(t, "parts")
-		family, name, err := parseKey(key("peer", Name(parts...)))
-		require.NoError(t, err)
-		assert.Equal(t, "peer", family)
-		assert.Equal(t, parts, Parts(name))
-	})
-}
 
 func TestLoad_RestoresStoredRecords(t *testing.T) {
 	t.Parallel()
@@ -231,4 +125,24 @@ func TestDirtyOrphans_YieldsEachPeerOnce(t *testing.T) {
 	}
 	d.PutPeer(&p)
 	assert.Equal(t, []string{p.Name()}, slices.Sorted(maps.Keys(maps.Collect(d.DirtyOrphans()))))
+}
+
+func TestTry_UndoesARefusedChange(t *testing.T) {
+	t.Parallel()
+	d := Draft{State: New()}
+	d.Open(time.Time{})
+	kept := &Assignment{ID: "a", State: model.AssignmentPending}
+	d.PutAssignment(kept)
+	writes, bytes, effects := maps.Clone(d.entry.Writes()), d.entry.Bytes(), d.sideEffects
+	require.Error(t, d.Try(func(d *Draft) error {
+		d.Emit(model.EventAssignmentCreated, model.EventData{})
+		d.PutAssignment(&Assignment{ID: "a", Group: "changed", State: model.AssignmentPending})
+		d.PutAssignment(&Assignment{ID: "b", State: model.AssignmentPending})
+		d.Silenced++
+		return errors.New("refused")
+	}))
+	assert.Equal(t, []*Assignment{kept}, slices.Collect(maps.Values(maps.Collect(d.Assignments.All()))))
+	assert.Equal(t, writes, d.entry.Writes())
+	assert.Equal(t, bytes, d.entry.Bytes())
+	assert.Equal(t, effects, d.sideEffects)
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state/table"
 )
 
 // BadRun records a run that failed or crashed. The placement stores it, so that the rules' decisions do not depend on
@@ -138,67 +139,67 @@ func (x *Placement) OnTrial() bool { return x.Blame() > 0 && x.Proof() <= longes
 // streakIndexes are the indexes and tallies of Placements that derive from bad runs. A subscription without any has no
 // key in them.
 type streakIndexes struct {
-	unproved, backingOff, awaitingTrial, byOnset, byCrashTime, byFirstBadRun, byDoubt indexID
-	trialCounts, suspectCounts                                                        tallyID
+	unproved, backingOff, awaitingTrial, byOnset, byCrashTime, byFirstBadRun, byDoubt table.Index
+	trialCounts, suspectCounts                                                        table.Tally
 }
 
 func (t *Placements) addStreakIndexes() {
-	t.unproved = t.addIndex(func(x *Placement, keys *keyList) {
+	t.unproved = t.AddIndex(func(x *Placement, keys *table.Keys) {
 		if x.Unproved() {
-			keys.add(x.Group, x.Owner.ID)
+			keys.Add(x.Group, x.Owner.ID)
 		}
 	})
-	t.backingOff = t.addIndex(func(x *Placement, keys *keyList) {
+	t.backingOff = t.AddIndex(func(x *Placement, keys *table.Keys) {
 		if x.BacksOff() {
-			keys.add()
+			keys.Add()
 		}
 	})
-	t.awaitingTrial = t.addIndex(func(x *Placement, keys *keyList) {
+	t.awaitingTrial = t.AddIndex(func(x *Placement, keys *table.Keys) {
 		if x.awaitsTrial() {
-			keys.add(x.Group, EventName(uint64(x.Blame())))
+			keys.Add(x.Group, EventName(uint64(x.Blame())))
 		}
 	})
-	t.byOnset = t.addIndex(func(x *Placement, keys *keyList) {
+	t.byOnset = t.AddIndex(func(x *Placement, keys *table.Keys) {
 		if x.Streak > 0 && x.Failures > 0 && x.BacksOff() && !x.Resting {
-			keys.add(x.Group, timeKey(x.StreakRuns()[0].At))
+			keys.Add(x.Group, timeKey(x.StreakRuns()[0].At))
 		}
 	})
-	t.byCrashTime = t.addIndex(func(x *Placement, keys *keyList) {
+	t.byCrashTime = t.AddIndex(func(x *Placement, keys *table.Keys) {
 		for _, run := range x.BadRuns {
 			if !run.Failed {
-				keys.add(x.Group, timeKey(run.At))
+				keys.Add(x.Group, timeKey(run.At))
 			}
 		}
 	})
-	t.byFirstBadRun = t.addIndex(func(x *Placement, keys *keyList) {
+	t.byFirstBadRun = t.AddIndex(func(x *Placement, keys *table.Keys) {
 		for _, run := range x.BadRuns {
 			if run.First {
-				keys.add(x.Group, run.ID, descending(unixNano(run.At)))
+				keys.Add(x.Group, run.ID, descending(unixNano(run.At)))
 			}
 		}
 	})
-	t.byDoubt = t.addIndex((*Placement).doubtKeys)
-	t.trialCounts = t.addTally(func(x *Placement, keys *keyList) {
+	t.byDoubt = t.AddIndex((*Placement).doubtKeys)
+	t.trialCounts = t.AddTally(func(x *Placement, keys *table.Keys) {
 		if id := x.ChargedTo(); id != "" && x.OnTrial() {
-			keys.count(x.Blame(), x.Group, id)
+			keys.Count(x.Blame(), x.Group, id)
 		}
 	})
-	t.suspectCounts = t.addTally((*Placement).countSuspect)
+	t.suspectCounts = t.AddTally((*Placement).countSuspect)
 }
 
 // countSuspect adds the subscription to the tally that Suspects reads. The key is a process, and the number of crashes
 // in the streak including a crash of that process. The rules record a crash one subscription at a time. The
 // subscription's count under that key is the same before and after its turn, so the order does not matter.
-func (x *Placement) countSuspect(keys *keyList) {
+func (x *Placement) countSuspect(keys *table.Keys) {
 	crashes := x.Crashes()
 	if crashes == 0 {
 		return
 	}
 	if x.Phase == model.PhaseStarting || x.Phase == model.PhaseServing {
-		keys.count(1, x.Group, x.Owner.ID, x.Owner.Incarnation, descending(uint64(crashes+1)))
+		keys.Count(1, x.Group, x.Owner.ID, x.Owner.Incarnation, descending(uint64(crashes+1)))
 	}
 	if last := x.LastOfStreak(); !last.Failed && crashes > 1 {
-		keys.count(1, x.Group, last.ID, last.Incarnation, descending(uint64(crashes)))
+		keys.Count(1, x.Group, last.ID, last.Incarnation, descending(uint64(crashes)))
 	}
 }
 
@@ -206,16 +207,16 @@ func (x *Placement) countSuspect(keys *keyList) {
 // their streaks. It returns that number of crashes, including this one, and the number of such subscriptions. If none
 // of the process's subscriptions has an earlier crash in its streak, both are 0.
 func (t *Placements) Suspects(group string, p Process) (crashes, subscriptions int) {
-	key, found := t.countedKeys(t.suspectCounts).under(group, p.ID, p.Incarnation).first("")
+	key, found := t.CountedKeys(t.suspectCounts).Under(group, p.ID, p.Incarnation).First("")
 	if !found {
 		return 0, 0
 	}
-	return int(fromDescending(key)), t.counted(t.suspectCounts, group, p.ID, p.Incarnation, key)
+	return int(fromDescending(key)), t.Counted(t.suspectCounts, group, p.ID, p.Incarnation, key)
 }
 
 // TrialOn adds up the blame of a worker's subscriptions that are on trial.
 func (t *Placements) TrialOn(group, id string) int {
-	return t.counted(t.trialCounts, group, id)
+	return t.Counted(t.trialCounts, group, id)
 }
 
 func (x *Placement) awaitsTrial() bool {
@@ -233,7 +234,7 @@ func (t *Placements) LeastBlameAwaitingTrial(group string) int {
 // markNextSuspects queues the suspects that have waited for the last one with the given blame.
 func (d *Draft) markNextSuspects(group string, blame int) {
 	if least := d.Placements.LeastBlameAwaitingTrial(group); least > blame {
-		for name := range d.Placements.keysUnder(d.Placements.awaitingTrial, group, EventName(uint64(least))) {
+		for name := range d.Placements.KeysUnder(d.Placements.awaitingTrial, group, EventName(uint64(least))) {
 			d.dirtyPlacements.Insert(name)
 		}
 	}
@@ -242,7 +243,7 @@ func (d *Draft) markNextSuspects(group string, blame int) {
 // Unproved yields the subscriptions of a worker that are unproved.
 func (t *Placements) Unproved(group, id string) iter.Seq[*Placement] {
 	return func(yield func(*Placement) bool) {
-		for name := range t.keysUnder(t.unproved, group, id) {
+		for name := range t.KeysUnder(t.unproved, group, id) {
 			if !yield(t.Get(name)) {
 				return
 			}
@@ -256,7 +257,7 @@ func (x *Placement) BacksOff() bool { return x.Resting || !x.NotBefore.IsZero() 
 // BackingOff yields a group's subscriptions that back off.
 func (t *Placements) BackingOff(group string) iter.Seq[*Placement] {
 	return func(yield func(*Placement) bool) {
-		for name := range t.span(t.backingOff).inGroup(group).from("") {
+		for name := range t.Span(t.backingOff).InGroup(group).From("") {
 			if !yield(t.Get(name)) {
 				return
 			}
@@ -269,11 +270,11 @@ func (t *Placements) BackingOff(group string) iter.Seq[*Placement] {
 func (t *Placements) RetryingFrom(group string, from, to time.Time) iter.Seq[*Placement] {
 	return func(yield func(*Placement) bool) {
 		for {
-			key, found := t.span(t.byOnset, group).first(timeKey(from))
-			if !found || key > keyAfter(timeKey(to)) {
+			key, found := t.Span(t.byOnset, group).First(timeKey(from))
+			if !found || key > table.After(timeKey(to)) {
 				return
 			}
-			if _, x := t.readSortKey(key); !yield(x) {
+			if _, x := t.ReadSortKey(key); !yield(x) {
 				return
 			}
 		}
@@ -282,13 +283,13 @@ func (t *Placements) RetryingFrom(group string, from, to time.Time) iter.Seq[*Pl
 
 // FirstCrashAfter returns the time of a group's earliest crash after the given time.
 func (t *Placements) FirstCrashAfter(group string, after time.Time) (at time.Time, found bool) {
-	key, found := t.span(t.byCrashTime, group).first(keyAfter(timeKey(after)))
+	key, found := t.Span(t.byCrashTime, group).First(table.After(timeKey(after)))
 	return timeOfKey(key), found
 }
 
 // LastOnsetOn returns when a streak last began on a worker, or zero.
 func (t *Placements) LastOnsetOn(group, id string) time.Time {
-	key, found := t.firstUnder(t.byFirstBadRun, group, id, "")
+	key, found := t.FirstUnder(t.byFirstBadRun, group, id, "")
 	if !found {
 		return time.Time{}
 	}

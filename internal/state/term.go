@@ -100,7 +100,7 @@ func (d *Draft) BeginTerm(g Gap) {
 // the destination continues with higher numbers than the source. restored is true if the source is a backup.
 func AddGap(records map[string][]byte, g Gap, restored bool) error {
 	d := Draft{State: New()}
-	stored := key(d.Terms.family, termsName)
+	stored := d.Terms.StoredKey(termsName)
 	if value, exists := records[stored]; exists {
 		if err := d.Load(map[string][]byte{stored: value}); err != nil {
 			return err
@@ -111,7 +111,7 @@ func AddGap(records map[string][]byte, g Gap, restored bool) error {
 	if restored {
 		terms.VoidTokens = g.LastSkipped
 	}
-	records[stored] = d.codec.pack(d.Terms.withUnknown(termsName, &terms))
+	records[stored] = d.codec.Pack(d.Terms.WithUnknown(termsName, &terms))
 	return nil
 }
 

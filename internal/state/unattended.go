@@ -6,11 +6,12 @@ import (
 	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state/table"
 )
 
 // UnattendedOrphans lists the dismissed orphans of a group ("" for all) whose subscriptions no peer works on.
 func (s *State) UnattendedOrphans(group string) List[OrphanRef] {
-	return listOf(spanOf(s.unattended).inGroup(group), func(name string) (string, OrphanRef) {
+	return listOf(table.SpanOf(s.unattended).InGroup(group), func(name string) (string, OrphanRef) {
 		in, sub, _ := strings.Cut(name, sep)
 		p := s.Peers.OrphanOwner(in, sub)
 		return name, p.RefTo(p.Episode.Find(sub))
@@ -34,7 +35,7 @@ func (p *Peer) hasDismissed() bool {
 // peer's record changes.
 func (s *State) indexUnattended(old, now *Peer) {
 	group := cmp.Or(old, now).Group
-	if !old.hasDismissed() && s.Peers.counted(s.Peers.conditionCounts, group, dismissed) == 0 {
+	if !old.hasDismissed() && s.Peers.Counted(s.Peers.conditionCounts, group, dismissed) == 0 {
 		return
 	}
 	for sub := range Set(slices.Concat(old.allSubscriptions(), now.allSubscriptions())) {

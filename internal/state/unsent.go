@@ -6,6 +6,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/coordsvc/coordsvc/internal/state/table"
 )
 
 // Unsent is the webhook queue for the events of one ledger entry. An event stays queued for a webhook until the first
@@ -21,24 +23,24 @@ type Unsent struct {
 type UnsentEvents struct {
 	Table[Unsent]
 
-	byWebhook indexID
-	counts    tallyID
+	byWebhook table.Index
+	counts    table.Tally
 }
 
 func newUnsentEvents() UnsentEvents {
 	t := UnsentEvents{Table: newTable[Unsent]("due")}
-	t.byWebhook = t.addIndex(func(r *Unsent, keys *keyList) {
+	t.byWebhook = t.AddIndex(func(r *Unsent, keys *table.Keys) {
 		for i, to := range r.To {
 			for _, webhook := range to {
-				keys.add(webhook, EventKey(r.Number, i))
+				keys.Add(webhook, EventKey(r.Number, i))
 			}
 		}
 	})
-	t.counts = t.addTally(func(r *Unsent, keys *keyList) {
+	t.counts = t.AddTally(func(r *Unsent, keys *table.Keys) {
 		for _, to := range r.To {
-			keys.count(len(to))
+			keys.Count(len(to))
 			for _, webhook := range to {
-				keys.count(1, webhook)
+				keys.Count(1, webhook)
 			}
 		}
 	})
@@ -48,7 +50,7 @@ func newUnsentEvents() UnsentEvents {
 // ForWebhook yields the keys of the events that are queued for a webhook, oldest first.
 func (t *UnsentEvents) ForWebhook(webhook string) iter.Seq[string] {
 	return func(yield func(string) bool) {
-		for entry := range t.keysUnder(t.byWebhook, webhook) {
+		for entry := range t.KeysUnder(t.byWebhook, webhook) {
 			if eventKey, _, _ := strings.Cut(entry, sep); !yield(eventKey) {
 				return
 			}
@@ -82,17 +84,16 @@ func (t *UnsentEvents) WebhooksOf(eventKey string) iter.Seq[string] {
 }
 
 // Count counts the events that are queued for a webhook. An empty id selects all webhooks.
-func (t *UnsentEvents) Count(webhook string) int { return t.counted(t.counts, webhook) }
+func (t *UnsentEvents) Count(webhook string) int { return t.Counted(t.counts, webhook) }
 
 // Before yields the keys of a webhook's unsent events that are older than eventKey, newest first.
 func (t *UnsentEvents) Before(webhook, eventKey string) iter.Seq[string] {
-	prefix := prefixOf([]string{webhook})
 	return func(yield func(string) bool) {
-		t.indexes[t.byWebhook].set.Descend(prefix+eventKey, func(key string) bool {
-			rest, in := strings.CutPrefix(key, prefix)
-			found, _, _ := strings.Cut(rest, sep)
-			return in && yield(found)
-		})
+		for key := range t.Span(t.byWebhook, webhook).Down(eventKey) {
+			if older, _ := SplitName(key); !yield(older) {
+				return
+			}
+		}
 	}
 }
 
@@ -119,17 +120,13 @@ func (d *Draft) RemoveUnsent(eventKey, webhook string) {
 		write(d, t, number, r)
 		// Large records are compressed, and small ones are not. So this record can need more bytes after it shrinks.
 		// Reserve space for that.
-		if !json.Valid(d.writes[key(t.family, number)]) {
-			d.bytes += packAbove
+		if !json.Valid(d.entry.Writes()[t.StoredKey(number)]) {
+			d.entry.Reserve(table.PackAbove)
 		}
 	}
 	pair := &Unsent{Number: old.Number, To: map[int][]string{at: {webhook}}}
-	t.rows.Set(number, r)
-	t.update(d.keyBuffer, number, pair, nil)
-	d.undo = append(d.undo, func() {
-		t.rows.Set(number, old)
-		t.update(d.keyBuffer, number, nil, pair)
-	})
+	table.Patch(&t.Rows, number, r, pair, nil)
+	d.entry.OnRollback(func() { table.Patch(&t.Rows, number, old, nil, pair) })
 }
 
 // recordUnsent queues the ledger entry's events for their webhooks, and encodes the queue records that have changed.

@@ -3,6 +3,7 @@ package state
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -32,5 +33,5 @@ func TestRemoveUnsent_DoesNotReindexTheWholeRecord(t *testing.T) {
 	require.NoError(t, loaded.Load(d.Close()))
 	assert.Equal(t, 2950, d.Unsent.Count(""))
 	byWebhook := d.Unsent.byWebhook
-	assert.Equal(t, loaded.Unsent.indexes[byWebhook].set.Keys(), d.Unsent.indexes[byWebhook].set.Keys())
+	assert.Equal(t, slices.Collect(loaded.Unsent.KeysUnder(byWebhook)), slices.Collect(d.Unsent.KeysUnder(byWebhook)))
 }

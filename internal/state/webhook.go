@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"iter"
 	"math"
-	"strings"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state/table"
 )
 
 // Webhook is an HTTP endpoint that receives events. Its secrets cannot be hashed, because signing needs them.
@@ -54,22 +54,22 @@ const (
 type Webhooks struct {
 	Table[Webhook]
 
-	deleted indexID
+	deleted table.Index
 }
 
 func newWebhooks() Webhooks {
 	t := Webhooks{Table: newTable[Webhook]("webhook")}
 	t.holdsSecret = always
-	t.deleted = t.addIndex(func(w *Webhook, keys *keyList) {
+	t.deleted = t.AddIndex(func(w *Webhook, keys *table.Keys) {
 		if w.Deleted {
-			keys.add()
+			keys.Add()
 		}
 	})
 	return t
 }
 
 // Deleted yields the ids of the deleted webhooks whose records still exist.
-func (t *Webhooks) Deleted() iter.Seq[string] { return t.keysUnder(t.deleted) }
+func (t *Webhooks) Deleted() iter.Seq[string] { return t.KeysUnder(t.deleted) }
 
 // PutWebhook writes an endpoint's record.
 func (d *Draft) PutWebhook(w *Webhook) { put(d, &d.Webhooks.Table, w.ID, w) }
@@ -120,8 +120,8 @@ func (r *Delivery) Pending() bool { return r.FinishedAt.IsZero() }
 type Deliveries struct {
 	Table[Delivery]
 
-	byTurn, byAge indexID
-	counts        tallyID
+	byTurn, byAge table.Index
+	counts        table.Tally
 }
 
 // A retry that an operator asked for is sent before the scheduled retries.
@@ -133,22 +133,22 @@ const (
 func newDeliveries() Deliveries {
 	t := Deliveries{Table: newTable[Delivery]("delivery")}
 	t.holdsSecret = always // its errors, answers and event may quote the URL
-	t.byTurn = t.addIndex(func(r *Delivery, keys *keyList) {
+	t.byTurn = t.AddIndex(func(r *Delivery, keys *table.Keys) {
 		rank := rankScheduled
 		if r.Manual {
 			rank = rankManual
 		}
 		if r.Pending() {
-			keys.add(r.WebhookID, rank, timeKey(r.NextAttemptAt))
+			keys.Add(r.WebhookID, rank, timeKey(r.NextAttemptAt))
 		}
 	})
-	t.byAge = t.addIndex(func(r *Delivery, keys *keyList) {
-		keys.add(r.WebhookID, r.Status(), r.ageKey())
+	t.byAge = t.AddIndex(func(r *Delivery, keys *table.Keys) {
+		keys.Add(r.WebhookID, r.Status(), r.ageKey())
 	})
-	t.counts = t.addTally(func(r *Delivery, keys *keyList) {
-		keys.count(1, r.WebhookID, r.Status())
-		keys.count(1, r.Status())
-		keys.count(len(r.Event), r.WebhookID, r.Status(), "bytes")
+	t.counts = t.AddTally(func(r *Delivery, keys *table.Keys) {
+		keys.Count(1, r.WebhookID, r.Status())
+		keys.Count(1, r.Status())
+		keys.Count(len(r.Event), r.WebhookID, r.Status(), "bytes")
 	})
 	return t
 }
@@ -178,7 +178,7 @@ func (r *Delivery) ageKey() string { return fmt.Sprintf("%020d", math.MaxInt64-r
 // attempt.
 func (t *Deliveries) Waiting(webhook string) iter.Seq[*Delivery] {
 	return func(yield func(*Delivery) bool) {
-		for entry := range t.keysUnder(t.byTurn, webhook) {
+		for entry := range t.KeysUnder(t.byTurn, webhook) {
 			if !yield(t.Get(LastPart(entry))) {
 				return
 			}
@@ -188,7 +188,7 @@ func (t *Deliveries) Waiting(webhook string) iter.Seq[*Delivery] {
 
 // Newest lists a webhook's deliveries with the given statuses, newest first. If no status is given, any status matches.
 func (t *Deliveries) Newest(webhook string, statuses ...string) List[*Delivery] {
-	return inStates(t.span(t.byAge, webhook), statuses, func(key string) (string, *Delivery) {
+	return inStates(t.Span(t.byAge, webhook), statuses, func(key string) (string, *Delivery) {
 		return key, t.Get(LastPart(key))
 	})
 }
@@ -197,28 +197,23 @@ func (t *Deliveries) Newest(webhook string, statuses ...string) List[*Delivery] 
 func (t *Deliveries) Oldest(webhook string, statuses ...string) *Delivery {
 	oldest := ""
 	for _, status := range statuses {
-		prefix := prefixOf([]string{webhook, status})
-		t.indexes[t.byAge].set.Descend(prefix+"\xff", func(key string) bool {
-			if rest, in := strings.CutPrefix(key, prefix); in {
-				oldest = max(oldest, rest)
-			}
-			return false
-		})
+		key, _ := t.Span(t.byAge, webhook, status).Last("\xff")
+		oldest = max(oldest, key)
 	}
 	return t.Get(LastPart(oldest))
 }
 
 // Bytes returns the total payload size of a webhook's deliveries with the given status.
 func (t *Deliveries) Bytes(webhook, status string) int {
-	return t.counted(t.counts, webhook, status, "bytes")
+	return t.Counted(t.counts, webhook, status, "bytes")
 }
 
 // Count counts a webhook's deliveries with the given status. An empty webhook id selects all webhooks.
 func (t *Deliveries) Count(webhook, status string) int {
 	if webhook == "" {
-		return t.counted(t.counts, status)
+		return t.Counted(t.counts, status)
 	}
-	return t.counted(t.counts, webhook, status)
+	return t.Counted(t.counts, webhook, status)
 }
 
 // PutDelivery writes a delivery's record.

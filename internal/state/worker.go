@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state/table"
 )
 
 // Worker is the part of a peer's record that placement needs. Only peers that send can_serve have it.
@@ -61,23 +62,23 @@ func (p *Peer) Runs(sub string) bool {
 func (p *Peer) Version() string { return p.Labels[model.VersionLabel] }
 
 // Workers counts a group's peers that take their work from the service and may still be running.
-func (t *Peers) Workers(group string) int { return t.counted(t.workerCounts, group, living) }
+func (t *Peers) Workers(group string) int { return t.Counted(t.workerCounts, group, living) }
 
 // Cordoned counts a group's healthy workers that are cordoned.
-func (t *Peers) Cordoned(group string) int { return t.counted(t.workerCounts, group, cordoned) }
+func (t *Peers) Cordoned(group string) int { return t.Counted(t.workerCounts, group, cordoned) }
 
 // Sharing returns how many workers share a group's load, for computing a mean. It is at least 1.
 func (t *Peers) Sharing(group string) int { return max(1, t.Workers(group)-t.Cordoned(group)) }
 
 // Places adds up the capacities of a group's healthy workers that are not cordoned.
-func (t *Peers) Places(group string) int { return t.counted(t.workerCounts, group, places) }
+func (t *Peers) Places(group string) int { return t.Counted(t.workerCounts, group, places) }
 
 // Capacities yields each capacity among those workers, the largest first, with the number of workers that have it.
 func (t *Peers) Capacities(group string) iter.Seq2[int, int] {
 	return func(yield func(capacity, workers int) bool) {
-		for key := range t.countedKeys(t.workerCounts).under(group, sized).from("") {
+		for key := range t.CountedKeys(t.workerCounts).Under(group, sized).From("") {
 			capacity := int(fromDescending(key))
-			if !yield(capacity, t.counted(t.workerCounts, group, sized, key)) {
+			if !yield(capacity, t.Counted(t.workerCounts, group, sized, key)) {
 				return
 			}
 		}
@@ -87,17 +88,17 @@ func (t *Peers) Capacities(group string) iter.Seq2[int, int] {
 // Choosers counts a group's healthy peers that pick their subscriptions themselves, instead of letting the service
 // choose.
 func (t *Peers) Choosers(group string) int {
-	return t.CountIn(group, model.StatusHealthy) - t.counted(t.workerCounts, group, healthy)
+	return t.CountIn(group, model.StatusHealthy) - t.Counted(t.workerCounts, group, healthy)
 }
 
 // DifferentOffers counts the different can_serve lists of a group's healthy workers.
 func (t *Peers) DifferentOffers(group string) int {
-	return t.countedKeys(t.workerCounts).under(group, offering).count()
+	return t.CountedKeys(t.workerCounts).Under(group, offering).Count()
 }
 
 // Mixed reports whether a group's workers run several software versions.
 func (t *Peers) Mixed(group string) bool {
-	return t.countedKeys(t.workerCounts).under(group, versions).count() > 1
+	return t.CountedKeys(t.workerCounts).Under(group, versions).Count() > 1
 }
 
 // Runners returns the peers that may be running a subscription, with or without owning it. It stops after it has found
@@ -109,14 +110,14 @@ func (t *Peers) Runners(group, sub string, most int) (runners []*Peer) {
 		}
 		return len(runners) < most
 	}
-	for _, names := range []iter.Seq[string]{t.ServedBy(group, sub), t.keysUnder(t.byRun, group, sub)} {
+	for _, names := range []iter.Seq[string]{t.ServedBy(group, sub), t.KeysUnder(t.byRun, group, sub)} {
 		for name := range names {
 			if !add(t.Get(name)) {
 				return runners
 			}
 		}
 	}
-	for key := range t.keysUnder(t.byLeaving, group, sub) {
+	for key := range t.KeysUnder(t.byLeaving, group, sub) {
 		if p := t.Get(Name(group, LastPart(key))); p.Worker == nil && !add(p) {
 			break
 		}
@@ -193,7 +194,7 @@ func (s *State) reseat(group, id string, oldPart, newPart burden) {
 }
 
 func (s *State) workerAt(group, key string) *Peer {
-	return s.Peers.lookUp(group, LastPart(key))
+	return s.Peers.LookUp(group, LastPart(key))
 }
 
 // Candidates yields the workers that can serve a subscription and have free capacity. Workers with the same version and
@@ -201,9 +202,9 @@ func (s *State) workerAt(group, key string) *Peer {
 func (s *State) Candidates(group, sub string) iter.Seq[iter.Seq[*Peer]] {
 	return func(yield func(iter.Seq[*Peer]) bool) {
 		for offer := range s.offersWith(group, sub) {
-			for _, run := range spanOf(s.workersByLoad).under(group, offer).branches() {
+			for _, run := range table.SpanOf(s.workersByLoad).Under(group, offer).Branches() {
 				if !yield(func(yield func(*Peer) bool) {
-					run.from("")(func(key string) bool { return yield(s.workerAt(group, key)) })
+					run.From("")(func(key string) bool { return yield(s.workerAt(group, key)) })
 				}) {
 					return
 				}
@@ -215,7 +216,7 @@ func (s *State) Candidates(group, sub string) iter.Seq[iter.Seq[*Peer]] {
 // FullWorkers yields a group's eligible workers that have no free capacity.
 func (s *State) FullWorkers(group string) iter.Seq[*Peer] {
 	return func(yield func(*Peer) bool) {
-		for key := range spanOf(s.workersByLoad).under(group, full).from("") {
+		for key := range table.SpanOf(s.workersByLoad).Under(group, full).From("") {
 			if !yield(s.workerAt(group, key)) {
 				return
 			}
@@ -226,7 +227,7 @@ func (s *State) FullWorkers(group string) iter.Seq[*Peer] {
 // LeastLoaded yields a group's eligible workers. The least loaded one is first.
 func (s *State) LeastLoaded(group string) iter.Seq[*Peer] {
 	return func(yield func(*Peer) bool) {
-		keys := spanOf(s.workersByLoad).under(group, "").from("")
+		keys := table.SpanOf(s.workersByLoad).Under(group, "").From("")
 		keys(func(key string) bool { return yield(s.workerAt(group, key)) })
 	}
 }
@@ -242,10 +243,11 @@ func (s *State) LeastLoad(group string) int {
 // WorkersByLoad yields a group's eligible workers. The most loaded one is first.
 func (s *State) WorkersByLoad(group string) iter.Seq[*Peer] {
 	return func(yield func(*Peer) bool) {
-		all := spanOf(s.workersByLoad).under(group, "")
-		s.workersByLoad.Descend(all.prefix+"~", func(key string) bool {
-			return key >= all.prefix && yield(s.workerAt(group, key))
-		})
+		for key := range table.SpanOf(s.workersByLoad).Under(group, "").Down("~") {
+			if !yield(s.workerAt(group, key)) {
+				return
+			}
+		}
 	}
 }
 

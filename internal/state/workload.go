@@ -5,6 +5,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/ranges"
+	"github.com/coordsvc/coordsvc/internal/state/table"
 )
 
 // Every kind of record that was added after the first version has this key prefix, although it is not secret. The first
@@ -24,27 +25,27 @@ type Workloads struct{ namesTable[Workload] }
 type namesTable[R any] struct {
 	Table[R]
 
-	bySubscription indexID
-	nameCounts     tallyID
+	bySubscription table.Index
+	nameCounts     table.Tally
 }
 
 func newNamesTable[R any](family string, of func(*R) (group string, patterns []string)) namesTable[R] {
 	t := namesTable[R]{Table: newTable[R](extension + family)}
-	t.bySubscription = t.addIndex(func(r *R, keys *keyList) {
+	t.bySubscription = t.AddIndex(func(r *R, keys *table.Keys) {
 		group, patterns := of(r)
 		for _, name := range ranges.Expand(patterns) {
-			keys.add(group, name)
+			keys.Add(group, name)
 		}
 	})
-	t.nameCounts = t.addTally(func(r *R, keys *keyList) {
+	t.nameCounts = t.AddTally(func(r *R, keys *table.Keys) {
 		group, patterns := of(r)
-		keys.count(ranges.Count(patterns), group)
-		keys.count(ranges.Count(patterns), "")
+		keys.Count(ranges.Count(patterns), group)
+		keys.Count(ranges.Count(patterns), "")
 	})
 	return t
 }
 
-func (t *namesTable[R]) names(group string) int { return t.counted(t.nameCounts, group) }
+func (t *namesTable[R]) names(group string) int { return t.Counted(t.nameCounts, group) }
 
 func newWorkloads() Workloads {
 	declared := func(w *Workload) (string, []string) { return w.Group, w.Subscriptions }
@@ -61,7 +62,7 @@ func (t *Workloads) Of(group string) model.Workload {
 
 // Declares reports whether a group's workload names a subscription.
 func (t *Workloads) Declares(group, sub string) bool {
-	return t.has(t.bySubscription, group, sub, group)
+	return t.HasKey(t.bySubscription, group, sub, group)
 }
 
 // PutWorkload writes a group's workload, and queues its subscriptions for placement. If w is nil, it deletes the

@@ -84,10 +84,10 @@ var mistakes = []mistake{
 	},
 	{"tokens repeat", "rules/takeover/claim.go", "max(c.Token, old.Token+1)", "old.Token"},
 	{"epochs repeat", "rules/elections/election.go", "max(e.Epoch, old.Epoch+1)", "old.Epoch"},
-	{"an index keeps what is over", "state/table.go", "ix.set.Delete(string(key) + name)", "_ = key"},
+	{"an index keeps what is over", "state/table/rows.go", "ix.set.Delete(string(key) + name)", "_ = key"},
 	{
-		"what is forgotten stays stored", "state/draft.go", "	d.writes[stored] = value\n	d.bytes",
-		"	if r != nil {\n		d.writes[stored] = value\n	}\n	d.bytes",
+		"what is forgotten stays stored", "state/table/entry.go", "	e.writes[key] = value\n	e.bytes",
+		"	if value != nil {\n		e.writes[key] = value\n	}\n	e.bytes",
 	},
 	{
 		"only one of several orphans is resolved", "state/peer_changes.go",

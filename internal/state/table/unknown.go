@@ -1,4 +1,4 @@
-package state
+package table
 
 import (
 	"bytes"
@@ -12,11 +12,11 @@ import (
 // A newer version may have stored fields that this one does not know. They must survive a rollback. So a table keeps
 // them beside the record, and adds them to each write for as long as the object exists in which they were.
 
-// unknown has the fields of one JSON value that its Go type lacks.
-type unknown struct {
+// Unknown has the fields of one JSON value that its Go type lacks.
+type Unknown struct {
 	// fields are an object's own, and within are those further down.
 	fields map[string]any
-	within map[string]*unknown
+	within map[string]*Unknown
 	// elements are those in an array.
 	elements []unknownElement
 }
@@ -24,11 +24,11 @@ type unknown struct {
 // unknownElement identifies an element by its known fields, because the rules insert and delete elements.
 type unknownElement struct {
 	known any
-	rest  *unknown
+	rest  *Unknown
 }
 
-// unmarshal decodes a record, and returns its unknown fields or nil.
-func unmarshal[R any](value []byte, r *R) (*unknown, error) {
+// Unmarshal decodes a record, and returns its unknown fields or nil.
+func Unmarshal[R any](value []byte, r *R) (*Unknown, error) {
 	err := jsonv2.Unmarshal(value, r, jsonv1.DefaultOptionsV1(), jsonv2.RejectUnknownMembers(true),
 		jsonv1.ReportErrorsWithLegacySemantics(false))
 	if !errors.Is(err, jsonv2.ErrUnknownName) {
@@ -50,8 +50,8 @@ func parse(text []byte) (value any) {
 }
 
 // unknownIn returns what stored has and known lacks, or nil.
-func unknownIn(stored, known any) *unknown {
-	u := &unknown{fields: map[string]any{}, within: map[string]*unknown{}}
+func unknownIn(stored, known any) *Unknown {
+	u := &Unknown{fields: map[string]any{}, within: map[string]*Unknown{}}
 	switch stored := stored.(type) {
 	case map[string]any:
 		object, _ := known.(map[string]any)
@@ -77,7 +77,7 @@ func unknownIn(stored, known any) *unknown {
 }
 
 // addTo adds the fields to a parsed value in place.
-func (u *unknown) addTo(value any) {
+func (u *Unknown) addTo(value any) {
 	switch value := value.(type) {
 	case map[string]any:
 		for name, rest := range u.within {
@@ -100,8 +100,8 @@ func (u *unknown) addTo(value any) {
 	}
 }
 
-// withUnknown returns what to encode for a record: the record itself, unless it has unknown fields.
-func (t *Table[R]) withUnknown(name string, r *R) any {
+// WithUnknown returns what to encode for a record: the record itself, unless it has unknown fields.
+func (t *Rows[R]) WithUnknown(name string, r *R) any {
 	u, _ := t.unknown.Get(name)
 	if u == nil {
 		return r
@@ -113,20 +113,21 @@ func (t *Table[R]) withUnknown(name string, r *R) any {
 
 // pruneUnknown forgets the unknown fields of the objects that a new version of a record no longer has. r is nil for a
 // deletion.
-func (t *Table[R]) pruneUnknown(d *Draft, name string, r *R) {
+func (t *Rows[R]) pruneUnknown(e *Entry, name string, r *R) {
 	old, _ := t.unknown.Get(name)
 	if old == nil {
 		return
 	}
-	var rest *unknown
+	var rest *Unknown
 	if r != nil {
-		rest = unknownIn(t.withUnknown(name, r), parse(marshal(r)))
+		rest = unknownIn(t.WithUnknown(name, r), parse(marshal(r)))
 	}
-	t.setUnknown(name, rest)
-	d.undo = append(d.undo, func() { t.setUnknown(name, old) })
+	SetUnknown(t, name, rest)
+	e.OnRollback(func() { SetUnknown(t, name, old) })
 }
 
-func (t *Table[R]) setUnknown(name string, u *unknown) {
+// SetUnknown keeps the unknown fields of a record. u may be nil.
+func SetUnknown[R any](t *Rows[R], name string, u *Unknown) {
 	if u == nil {
 		t.unknown.Delete(name)
 	} else {

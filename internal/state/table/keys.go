@@ -1,13 +1,13 @@
-package state
+package table
 
 import (
 	"bytes"
 	"slices"
 )
 
-// keyList collects the index keys or the counters of one version of a record. Most writes change few of them, so they
+// Keys collects the index keys or the counters of one version of a record. Most writes change few of them, so they
 // stay in one buffer, and only the changed ones become strings.
-type keyList struct {
+type Keys struct {
 	text    []byte
 	entries []keyEntry
 }
@@ -15,30 +15,30 @@ type keyList struct {
 // keyEntry is the key at text[from:to], and what it adds to its counter.
 type keyEntry struct{ from, to, amount int }
 
-// add lists an index key.
-func (l *keyList) add(parts ...string) { l.count(1, parts...) }
+// Add lists an index key.
+func (l *Keys) Add(parts ...string) { l.Count(1, parts...) }
 
-// count adds n to a counter.
-func (l *keyList) count(n int, parts ...string) {
+// Count adds n to a counter.
+func (l *Keys) Count(n int, parts ...string) {
 	from := len(l.text)
 	l.text = appendParts(l.text, parts)
 	l.entries = append(l.entries, keyEntry{from, len(l.text), n})
 }
 
 // key returns an entry's parts, each followed by the separator.
-func (l *keyList) key(e keyEntry) []byte { return l.text[e.from:e.to] }
+func (l *Keys) key(e keyEntry) []byte { return l.text[e.from:e.to] }
 
-func (l *keyList) reset() {
+func (l *Keys) reset() {
 	l.text = l.text[:0]
 	l.entries = l.entries[:0]
 }
 
-func (l *keyList) sort() {
+func (l *Keys) sort() {
 	slices.SortFunc(l.entries, func(a, b keyEntry) int { return bytes.Compare(l.key(a), l.key(b)) })
 }
 
 // sumOf adds up the first entries of a sorted list, as long as they have the given key. It also returns the others.
-func (l *keyList) sumOf(key []byte, entries []keyEntry) (sum int, rest []keyEntry) {
+func (l *Keys) sumOf(key []byte, entries []keyEntry) (sum int, rest []keyEntry) {
 	for len(entries) > 0 && bytes.Equal(l.key(entries[0]), key) {
 		sum += entries[0].amount
 		entries = entries[1:]
@@ -47,10 +47,10 @@ func (l *keyList) sumOf(key []byte, entries []keyEntry) (sum int, rest []keyEntr
 }
 
 // keyChange has the keys of a record before and after a write.
-type keyChange struct{ before, after keyList }
+type keyChange struct{ before, after Keys }
 
 // listKeys lists the keys of both versions of a record. Either may be nil.
-func listKeys[R any](c *keyChange, keys func(*R, *keyList), old, r *R) {
+func listKeys[R any](c *keyChange, keys func(*R, *Keys), old, r *R) {
 	c.before.reset()
 	c.after.reset()
 	if old != nil {

@@ -1,0 +1,122 @@
+package state
+
+import (
+	"iter"
+	"strings"
+
+	"github.com/tidwall/btree"
+)
+
+// dirty has the queues of records that the rules must evaluate again. Records that do not fit into one ledger entry
+// stay queued for the next.
+type dirty struct {
+	// dirtyOrphans queues the orphans that the rules must check again. A peer's name as the key stands for all its
+	// orphans. The peer's name joined with a subscription stands for one orphan.
+	dirtyOrphans btree.Set[string]
+	// dirtyPeers has the changed peers, in the order of their changes.
+	dirtyPeers []DirtyPeer
+	// dirtyClaims names the claims that the rules must check again, because a related record has changed.
+	dirtyClaims btree.Set[string]
+	// restoredPeers names the peers whose records may be from a backup.
+	restoredPeers btree.Set[string]
+}
+
+// DirtyPeer is a queue element for a changed peer. It lists the subscriptions that the peer has started or stopped
+// serving.
+type DirtyPeer struct {
+	Name    string
+	Changed []string
+}
+
+// DirtyPeers pops and yields the changed peers. If the caller stops early, the others stay queued for the next ledger
+// entry.
+func (d *Draft) DirtyPeers() iter.Seq[DirtyPeer] {
+	return func(yield func(DirtyPeer) bool) {
+		for range len(d.dirtyPeers) + maxRequeued {
+			if len(d.dirtyPeers) == 0 {
+				return
+			}
+			next := d.dirtyPeers[0]
+			d.dirtyPeers = d.dirtyPeers[1:]
+			if !yield(next) {
+				return
+			}
+		}
+	}
+}
+
+// maxChangedAtOnce is how many of a peer's changed subscriptions the rules process in one step. Each subscription may
+// cause a write, and the writes of one step must fit into one ledger entry.
+const maxChangedAtOnce = 20
+
+// MarkPeer queues a changed peer, so that the rules update the records that depend on it. Pass in changed the
+// subscriptions that the peer has started or stopped serving.
+func (d *Draft) MarkPeer(name string, changed []string) {
+	for len(changed) > maxChangedAtOnce {
+		d.dirtyPeers = append(d.dirtyPeers, DirtyPeer{name, changed[:maxChangedAtOnce]})
+		changed = changed[maxChangedAtOnce:]
+	}
+	d.dirtyPeers = append(d.dirtyPeers, DirtyPeer{name, changed})
+}
+
+// DirtyClaims pops and yields the names of the claims that the rules must evaluate again.
+func (d *Draft) DirtyClaims() iter.Seq[string] { return popAll(&d.dirtyClaims) }
+
+// DirtyOrphans pops and yields the peers whose orphans must be evaluated again. Each peer comes with a filter for the
+// affected subscriptions.
+func (d *Draft) DirtyOrphans() iter.Seq2[string, func(subscription string) bool] {
+	return func(yield func(string, func(string) bool) bool) {
+		for first := range popAll(&d.dirtyOrphans) {
+			name := PeerName(PeerKeyOf(first))
+			subs := map[string]bool{strings.TrimPrefix(first, name+sep): true}
+			for key, _ := d.dirtyOrphans.Min(); strings.HasPrefix(key, name+sep); key, _ = d.dirtyOrphans.Min() {
+				d.dirtyOrphans.Delete(key)
+				subs[key[len(name+sep):]] = true
+			}
+			if !yield(name, func(sub string) bool { return first == name || subs[sub] }) {
+				return
+			}
+		}
+	}
+}
+
+// MarkAllDirty queues every record that may need evaluating. A new leader calls it, because the previous leader's
+// queues were only in memory.
+func (d *Draft) MarkAllDirty() {
+	d.markAllPlacements()
+	for _, a := range d.Assignments.All() {
+		if a.Open() {
+			d.MarkPeer(Name(a.Group, a.Target), nil)
+		}
+	}
+	for _, r := range d.Directives.All() {
+		d.MarkPeer(Name(r.Group, r.ID), nil)
+	}
+	for _, w := range d.Withheld.All() {
+		if w.Parsed.Data.InstanceID != "" {
+			d.MarkPeer(w.Peer(), nil)
+		}
+	}
+	for name, peers := range d.Peers.Counters(d.Peers.subscriptionCounts) {
+		if group, sub, _ := strings.Cut(name, sep); peers > 1 {
+			d.MarkPeer(Name(group, ""), []string{sub})
+		}
+	}
+	for _, c := range d.Conflicts.All() {
+		d.MarkPeer(Name(c.Group, ""), []string{c.Subscription})
+	}
+	for name, c := range d.Claims.All() {
+		if c.Active() {
+			d.dirtyClaims.Insert(name)
+		}
+	}
+	restored := d.Terms.FollowsRestore()
+	for name, p := range d.Peers.All() {
+		if restored {
+			d.restoredPeers.Insert(name)
+		}
+		if p.Episode != nil || len(p.Drops) > 0 {
+			d.dirtyOrphans.Insert(name)
+		}
+	}
+}
