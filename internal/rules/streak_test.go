@@ -146,8 +146,9 @@ func TestPlace_KeepsTheRestAndTheWaitOfAReleasedRecord(t *testing.T) {
 	for _, resting := range []bool{true, false} {
 		c := alone(t, "v1")
 		stored := &state.Placement{
-			Group: model.DefaultGroup, Subscription: "s", Phase: model.PhaseFree, NotBefore: c.now.Add(time.Minute),
-			Resting: resting, Failures: 7,
+			Group: model.DefaultGroup, Subscription: "s", Phase: model.PhaseFree,
+			Waits:   state.Waits{NotBefore: c.now.Add(time.Minute)},
+			Trouble: state.Trouble{Resting: resting, Failures: 7},
 		}
 		require.NoError(t, c.entry(func(d *state.Draft) error { d.PutPlacement(stored.Name(), stored); return nil }))
 		c.obey("a")

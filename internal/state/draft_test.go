@@ -17,7 +17,8 @@ func TestChangedReplies_NamesThePeerOfEachOrder(t *testing.T) {
 		"an assignment": func(d *Draft) { d.PutAssignment(&Assignment{ID: "1", Group: "g", Target: "w"}) },
 		"a directive":   func(d *Draft) { d.PutDirective(&Directive{Group: "g", ID: "w"}) },
 		"a grant": func(d *Draft) {
-			x := &Placement{Group: "g", Subscription: "s", Phase: model.PhaseStarting, Owner: Process{ID: "w"}}
+			x := &Placement{Group: "g", Subscription: "s", Phase: model.PhaseStarting}
+			x.Owner.ID = "w"
 			d.PutPlacement(Name("g", "s"), x)
 		},
 	} {

@@ -25,6 +25,22 @@ type Placement struct {
 	// Since is the time of the latest transition into Phase.
 	Since time.Time `json:"since"`
 
+	// The parts are embedded, so the stored object has no nesting.
+	Ownership
+	Handover
+	Balancing
+	Waits
+	Trouble
+	Membership
+	Alarm
+
+	// Due is when the rules must evaluate this record again, because one of its deadlines passes. It is zero if there
+	// is no deadline.
+	Due time.Time `json:"due,omitzero"`
+}
+
+// Ownership says which process may run a subscription, and under which token.
+type Ownership struct {
 	// Owner is the only process that may run the subscription. It is zero if, and only if, Phase is PhaseFree. In
 	// PhaseStopping the owner may still be running it, so no other worker gets it.
 	Owner Process `json:"owner,omitzero"`
@@ -37,6 +53,10 @@ type Placement struct {
 	// ListRevision is the number of the ledger entry that last told the owner to start or to stop this subscription.
 	// The rules wait for a heartbeat which shows that the owner has seen this revision.
 	ListRevision uint64 `json:"listed,omitempty"`
+}
+
+// Handover says which worker is next, and what the move waits for.
+type Handover struct {
 	// Next is the instance id of the worker that gets the subscription once the owner has stopped, or "" if none is
 	// chosen. The subscription already counts towards that worker's load. In PhaseStarting and PhaseServing, Next is
 	// set only together with Preparation.
@@ -56,13 +76,19 @@ type Placement struct {
 	// Abandoned lists the former owners that did not stop before an operator forced the handover, the newest last.
 	// The rules do not wait for these processes, even if they still report the subscription.
 	Abandoned []Process `json:"abandoned,omitempty"`
+}
 
+// Balancing has what balancing needs to know of a subscription.
+type Balancing struct {
 	// PinnedTo is the instance id of the worker to which an operator has moved the subscription, or "". Balancing
 	// leaves it there. The pin ends when the subscription is charged to another worker, or to none.
 	PinnedTo string `json:"pinned_to,omitempty"`
 	// StoredWeight is the subscription's measured cost, or 0 if it reports no load. Read it with Weight.
 	StoredWeight int `json:"weight,omitempty"`
+}
 
+// Waits has the reasons for which a subscription gets no owner now.
+type Waits struct {
 	// NotBefore is the earliest time at which the subscription may get a new owner. It delays the next attempt after a
 	// failed start or repeated crashes, and gives a departed owner time to stop or return. It is zero in PhaseStarting
 	// and PhaseServing.
@@ -78,7 +104,10 @@ type Placement struct {
 	Pause *Pause `json:"pause,omitempty"`
 	// PastPauses are the last few pauses that have ended, oldest first. A timeline tells them from outages.
 	PastPauses []Period `json:"past_pauses,omitempty"`
+}
 
+// Trouble has a subscription's recent bad runs, and what the rules have concluded from them.
+type Trouble struct {
 	// BadRuns lists the most recent runs that failed or crashed, oldest first. While Streak is 0, the rules drop each
 	// one LoopWindow after it ended.
 	BadRuns []BadRun `json:"bad_runs,omitempty"`
@@ -104,15 +133,18 @@ type Placement struct {
 	// FailedOn and Failure are the instance id and the reason of the newest failure, for operators.
 	FailedOn string `json:"failed_on,omitempty"`
 	Failure  string `json:"failure,omitempty"`
-	// RestCount is how many times in a row the subscription has been put on hold after crashes. Each hold lasts twice
-	// as long as the previous one.
+	// RestCount is how many times in a row the subscription has rested after crashes: see choice.Rest.
 	RestCount int `json:"rests,omitempty"`
-	// Resting is true while the subscription is on hold, because it may have crashed several owners. No worker gets it
+	// Resting is true while the subscription rests, because it may have crashed several owners. No worker gets it
 	// before NotBefore.
 	Resting bool `json:"resting,omitempty"`
 	// Crashed is true if the last owner disappeared without announcing a shutdown. It is cleared when the subscription
 	// gets a new owner.
 	Crashed bool `json:"crashed,omitempty"`
+}
+
+// Membership says whether a subscription should still run, and with which config.
+type Membership struct {
 	// OfMember is true if the subscription is a member, or was one and is no longer wanted. A removed member is deleted
 	// even if it is paused, or its owner has crashed.
 	OfMember bool `json:"of_member,omitempty"`
@@ -124,7 +156,10 @@ type Placement struct {
 	// Retired is true if the subscription should no longer run. The record is deleted as soon as the subscription's
 	// orphans are resolved.
 	Retired bool `json:"retired,omitempty"`
+}
 
+// Alarm says since when a subscription is not served, and whether that was announced.
+type Alarm struct {
 	// DownSince is when the subscription stopped being served. It is zero while the subscription is served or paused.
 	// A subscription that is Failing is not served, even while it runs.
 	DownSince time.Time `json:"down_since,omitzero"`
@@ -133,9 +168,6 @@ type Placement struct {
 	// Unserved is true if subscription.unserved has been emitted, and no subscription.served has followed yet. While it
 	// is true, DownSince is not zero.
 	Unserved bool `json:"unserved,omitempty"`
-	// Due is when the rules must evaluate this record again, because one of its deadlines passes. It is zero if there
-	// is no deadline.
-	Due time.Time `json:"due,omitzero"`
 }
 
 // Preparation is the order to a subscription's next owner to load it. It gives no right to serve or to write.

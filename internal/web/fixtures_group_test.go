@@ -75,10 +75,13 @@ func failingCanary() *stage {
 	}
 	b.FailedRuns = []state.Run{failed}
 	s.trouble(query.Placement{State: query.StateResting, Obstacle: "resting", Placement: state.Placement{
-		Unserved: true, Resting: true, NotBefore: now.Add(4 * time.Minute),
+		Alarm:   state.Alarm{Unserved: true},
+		Trouble: state.Trouble{Resting: true},
+		Waits:   state.Waits{NotBefore: now.Add(4 * time.Minute)},
 	}}, "poison")
 	s.trouble(query.Placement{State: query.StateFailing, Obstacle: "failing", Placement: state.Placement{
-		FailedOn: failed.ID, Failure: failed.Detail, NotBefore: now.Add(time.Minute),
+		Trouble: state.Trouble{FailedOn: failed.ID, Failure: failed.Detail},
+		Waits:   state.Waits{NotBefore: now.Add(time.Minute)},
 	}}, "stock")
 	s.trouble(
 		query.Placement{State: query.StateWaiting, Obstacle: "no_room"},
@@ -89,7 +92,7 @@ func failingCanary() *stage {
 		"mail-10",
 	)
 	s.trouble(query.Placement{State: query.StatePaused, Placement: state.Placement{
-		Pause: &state.Pause{Reason: "new tax table"},
+		Waits: state.Waits{Pause: &state.Pause{Reason: "new tax table"}},
 	}}, "tax")
 	b.Counts.Declared += len(b.Unowned)
 	steady := runOn("orders-0", "2.14.3", "", "")

@@ -99,11 +99,21 @@ func declaring() *stage {
 		}[obstacle], query.StateWaiting)
 		s.placed = append(s.placed, query.Placement{Placement: x, Obstacle: obstacle, State: is, Placed: true})
 	}
-	add("orders.returns", "no_worker", state.Placement{Unserved: true})
-	add("orders.poison", "resting", state.Placement{Unserved: true, NotBefore: now.Add(time.Minute)})
-	add("orders.export", "failed", state.Placement{FailedOn: worker, Failure: "<b>table</b> is locked"})
-	add("orders.stock", "starting", state.Placement{Phase: model.PhaseStarting, Owner: state.Process{ID: worker}})
-	add("orders.tax", "", state.Placement{Pause: &state.Pause{Reason: "new tax table", Since: ago(time.Hour)}})
+	add("orders.returns", "no_worker", state.Placement{Alarm: state.Alarm{Unserved: true}})
+	add("orders.poison", "resting", state.Placement{
+		Alarm: state.Alarm{Unserved: true},
+		Waits: state.Waits{NotBefore: now.Add(time.Minute)},
+	})
+	add("orders.export", "failed", state.Placement{
+		Trouble: state.Trouble{FailedOn: worker, Failure: "<b>table</b> is locked"},
+	})
+	add("orders.stock", "starting", state.Placement{
+		Phase:     model.PhaseStarting,
+		Ownership: state.Ownership{Owner: state.Process{ID: worker}},
+	})
+	add("orders.tax", "", state.Placement{
+		Waits: state.Waits{Pause: &state.Pause{Reason: "new tax table", Since: ago(time.Hour)}},
+	})
 	g := &s.summary.Groups[1]
 	g.Subscriptions, g.Stalled = query.Counts{Declared: 9, Served: 4, Missing: 4, Unserved: 2, Paused: 1}, 1
 	for i, curve := range [][]float32{{280, 290, 300, 310, 320, 330, 340}, {90, 80, 60, 45, 30, 20, 12.5}} {
