@@ -7,7 +7,7 @@
 //
 // # Stored records
 //
-// One entry writes many records (see size.go), and has a number that only grows. Fencing tokens, epochs and positions
+// One entry writes many records (see draft_size.go), and has a number that only grows. Fencing tokens, epochs and positions
 // in the event stream come from those numbers. A key begins with its family:
 //
 //	peer/               a peer with its drain and orphans

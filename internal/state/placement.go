@@ -117,7 +117,7 @@ type Trouble struct {
 	// Streak counts the bad runs since the last run that proved healthy. They are the last elements of BadRuns. See
 	// rules/placement/streak.go.
 	Streak int `json:"streak,omitempty"`
-	// FirstFailing is only for a released leader: see released.go.
+	// FirstFailing is only for a released leader: see placement_released.go.
 	FirstFailing *string `json:"first_failing,omitempty"`
 	// Marks is set while the subscription's bad runs count against the new version of the group's rollout.
 	Marks *Marks `json:"marks,omitempty"`

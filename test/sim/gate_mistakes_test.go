@@ -6,7 +6,7 @@ var gateMistakes = []mistake{
 	{"a replaced process gets no time to stop", "rules/placement/lost_owner.go", "if timedOut {", "if true {"},
 	{"an old epoch ends the holder's new term", "rules/elections/election.go", ", e.Epoch != epoch:", ":"},
 	{
-		"a changed claim wakes no held heartbeat", "state/claim.go",
+		"a changed claim wakes no held heartbeat", "state/takeover_claim.go",
 		"d.changedReplies = append(d.changedReplies, Name(c.Group, c.Holder))", "",
 	},
 	{"each run of one round is a setback", "choice/calm.go", "if sameRound ||", "if sameRound && false ||"},

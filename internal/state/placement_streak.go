@@ -30,7 +30,7 @@ type BadRun struct {
 	// Suspects is how many of the crashed worker's subscriptions are suspected of causing the crash. It is 0 if this
 	// subscription is not a suspect.
 	Suspects int `json:"accused,omitempty"`
-	// Convicts and Redeemed are only for a released leader: see released.go.
+	// Convicts and Redeemed are only for a released leader: see placement_released.go.
 	Convicts bool `json:"convicts,omitempty"`
 	Redeemed bool `json:"redeemed,omitempty"`
 	// Position is the highest stream position that this run or an earlier bad run reported, or nil if none did.
