@@ -64,7 +64,7 @@ linters:
       rules:
         core-is-pure:
           list-mode: lax
-          files: ["**/internal/{model,state,choice,rules,rules/*}/*.go", "!$test"]
+          files: ["**/internal/{model,state,state/table,choice,rules,rules/*}/*.go", "!$test"]
           allow: [net/url$]
           deny:
             - {pkg: context}
@@ -87,7 +87,7 @@ linters:
             - "!$test"
             - "!**/internal/{model,model/wire,state,ports,choice,rules,query,elector,consulelector}/*.go"
             - "!**/internal/rules/{peers,takeover,placement,elections,notify,audit}/*.go"
-            - "!**/internal/{ledger,ledger/file,ledger/consul,ledger/postgres,ledger/kubernetes,transport/kube}/*.go"
+            - "!**/internal/{ledger,ledger/keyfile,ledger/file,ledger/consul,ledger/postgres,ledger/kubernetes,transport/kube}/*.go"
             - "!**/internal/{monitor,monitor/presence,coordinator,coordinator/outbox,cluster,webhook,telemetry}/*.go"
             - "!**/internal/{auth,auth/pods,auth/author,auth/ratelimit,bus,amqpbus,redisbus,kafkabus}/*.go"
             - "!**/internal/{api,api/contract,web/views,web,agent,app,app/memory}/*.go"
@@ -175,6 +175,10 @@ linters:
           <<: *only
           files: ["**/internal/ledger/*.go", "!$test"]
           allow: [*model, *state, *seal]
+        ledger-keyfile:
+          <<: *only
+          files: ["**/internal/ledger/keyfile/*.go", "!$test"]
+          allow: [*seal]
         ledger-file:
           <<: *only
           files: ["**/internal/ledger/file/*.go", "!$test"]
@@ -433,8 +437,7 @@ linters:
       - path-except: ^internal/(model|state|rules)/
         linters: [forbidigo]
         text: the core takes the time
-      # The state needs only the keys of that package. This file watches the key file, for the ledger.
-      - path: (_test\.go$|^internal/state/seal/file\.go$)
+      - path: _test\.go$
         linters: [forbidigo]
         text: the core takes the time
       # The program, and our tools, are where text is printed, the environment read and the process ended.

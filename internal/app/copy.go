@@ -16,6 +16,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/auth"
 	"github.com/coordsvc/coordsvc/internal/ledger"
 	"github.com/coordsvc/coordsvc/internal/ledger/file"
+	"github.com/coordsvc/coordsvc/internal/ledger/keyfile"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 	"github.com/coordsvc/coordsvc/internal/state/seal"
@@ -122,7 +123,7 @@ func copyInto(
 }
 
 func (o *Options) keys() (seal.Keys, error) {
-	keys, err := seal.Read(o.SecretKeyFile)
+	keys, err := keyfile.Read(o.SecretKeyFile)
 	if err != nil {
 		return keys, fmt.Errorf("secret-key-file: %w", err)
 	}

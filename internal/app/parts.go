@@ -19,10 +19,10 @@ import (
 	"github.com/coordsvc/coordsvc/internal/auth/ratelimit"
 	"github.com/coordsvc/coordsvc/internal/cluster"
 	"github.com/coordsvc/coordsvc/internal/coordinator"
+	"github.com/coordsvc/coordsvc/internal/ledger/keyfile"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules"
 	"github.com/coordsvc/coordsvc/internal/state"
-	"github.com/coordsvc/coordsvc/internal/state/seal"
 	"github.com/coordsvc/coordsvc/internal/telemetry"
 	"github.com/coordsvc/coordsvc/internal/transport/certs"
 	"github.com/coordsvc/coordsvc/internal/web"
@@ -37,7 +37,7 @@ type parts struct {
 	metrics     *telemetry.Metrics
 	tracing     *telemetry.Tracing
 	memory      *memory.Budget
-	keyFile     *seal.File
+	keyFile     *keyfile.File
 	counted     counted
 	coordinator *coordinator.Coordinator
 	webhooks    *webhook.Webhooks
@@ -162,7 +162,7 @@ func (p *parts) buildTLS(context.Context) (err error) {
 }
 
 func (p *parts) buildKeys(context.Context) (err error) {
-	p.keyFile, err = seal.Open(p.options.SecretKeyFile, p.log.With("component", "store"))
+	p.keyFile, err = keyfile.Open(p.options.SecretKeyFile, p.log.With("component", "store"))
 	if err != nil {
 		return fmt.Errorf("secret-key-file: %w", err)
 	}

@@ -4,9 +4,6 @@ import (
 	"bytes"
 	"encoding/base64"
 	"encoding/hex"
-	"log/slog"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -80,28 +77,6 @@ func TestOpen_NeedsTheKeyTheNameAndEveryByte(t *testing.T) {
 		require.Error(t, err, i)
 	}
 	assert.Equal(t, "plain", string(parse(t, "None\n"+line(1)).Seal("a", []byte("plain"))))
-}
-
-func TestReread_KeepsTheLastValidKeys(t *testing.T) {
-	t.Parallel()
-	path := filepath.Join(t.TempDir(), "keys")
-	require.NoError(t, os.WriteFile(path, []byte(line(1)), 0o600))
-	f, err := Open(path, slog.New(slog.DiscardHandler))
-	require.NoError(t, err)
-	for _, step := range []struct{ text, inForce, problem string }{
-		{line(2), line(1), "has none of the keys in use"},
-		{"none", line(1), "has none of the keys in use"},
-		{"", line(1), "holds no key"},
-		{line(1), line(1), ""},
-		{line(2) + line(1), line(2), ""},
-	} {
-		require.NoError(t, os.WriteFile(path, []byte(step.text), 0o600))
-		f.reread()
-		problem, _ := f.Problem()
-		assert.Equal(t, step.problem == "", problem == "")
-		assert.Contains(t, problem, step.problem)
-		assert.Equal(t, parse(t, step.inForce).ID(), f.Keys().ID())
-	}
 }
 
 func FuzzParseAndOpen(f *testing.F) {

@@ -1,4 +1,5 @@
-package seal
+// Package keyfile reads --secret-key-file, and follows its changes. No error or log line has any part of the file.
+package keyfile
 
 import (
 	"context"
@@ -11,26 +12,28 @@ import (
 	"strings"
 	"sync/atomic"
 	"time"
+
+	"github.com/coordsvc/coordsvc/internal/state/seal"
 )
 
 const maxFile = 64 << 10
 
 // Read returns no keys for an empty path.
-func Read(path string) (Keys, error) {
+func Read(path string) (seal.Keys, error) {
 	if path == "" {
-		return Keys{}, nil
+		return seal.Keys{}, nil
 	}
 	file, err := os.Open(path)
 	if err != nil {
-		return Keys{}, err
+		return seal.Keys{}, err
 	}
 	content, err := io.ReadAll(io.LimitReader(file, maxFile))
 	if err := errors.Join(err, file.Close()); err != nil {
-		return Keys{}, err
+		return seal.Keys{}, err
 	}
-	keys, err := Parse(content)
+	keys, err := seal.Parse(content)
 	if err != nil {
-		return Keys{}, fmt.Errorf("%s: %w", path, err)
+		return seal.Keys{}, fmt.Errorf("%s: %w", path, err)
 	}
 	return keys, nil
 }
@@ -44,7 +47,7 @@ type File struct {
 
 // version is what is in force, and why a newer version is not.
 type version struct {
-	keys    Keys
+	keys    seal.Keys
 	problem string
 	since   time.Time
 }
@@ -61,7 +64,7 @@ func Open(path string, log *slog.Logger) (*File, error) {
 }
 
 // Keys are those of the last valid version.
-func (f *File) Keys() Keys { return f.current.Load().keys }
+func (f *File) Keys() seal.Keys { return f.current.Load().keys }
 
 // Problem says why the newest version is not in force, or is "". since is when that began.
 func (f *File) Problem() (problem string, since time.Time) {
@@ -84,7 +87,7 @@ func (f *File) Run(ctx context.Context) error {
 func (f *File) reread() {
 	old := f.current.Load()
 	keys, err := Read(f.path)
-	if err == nil && !keys.follow(old.keys) {
+	if err == nil && !mayFollow(keys, old.keys) {
 		err = fmt.Errorf("%s: has none of the keys in use (%s), so it may have been overwritten; keep one of them "+
 			"below the new key", f.path, strings.Join(old.keys.IDs(), ", "))
 	}
@@ -97,14 +100,14 @@ func (f *File) reread() {
 	}
 }
 
-// follow reports whether keys can be the next version of old. A file with only new keys is more likely a mistake, and
+// mayFollow reports whether keys can be the next version of old. A file with only new keys is more likely a mistake, and
 // the secrets would be lost with the correction of it.
-func (k Keys) follow(old Keys) bool {
-	had := slices.DeleteFunc(old.IDs(), func(id string) bool { return id == None })
-	return len(had) == 0 || slices.ContainsFunc(had, func(id string) bool { return slices.Contains(k.IDs(), id) })
+func mayFollow(keys, old seal.Keys) bool {
+	had := slices.DeleteFunc(old.IDs(), func(id string) bool { return id == seal.None })
+	return len(had) == 0 || slices.ContainsFunc(had, func(id string) bool { return slices.Contains(keys.IDs(), id) })
 }
 
-func (f *File) adopt(keys Keys) {
+func (f *File) adopt(keys seal.Keys) {
 	f.current.Store(&version{keys: keys, since: time.Now()})
 	if f.path != "" {
 		f.log.Info("key file loaded", "path", f.path, "keys", keys.IDs())
