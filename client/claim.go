@@ -95,7 +95,7 @@ func (w *Worker) claimOrphans(ctx context.Context, orphans []rest.Orphan) (won b
 			wait(ctx, betweenClaims)
 		case refusalOf(err) == nil:
 			return won, err
-		} // somebody else was faster
+		} // another peer was faster
 	}
 	return won, nil
 }

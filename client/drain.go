@@ -103,7 +103,7 @@ func (w *Worker) departure() Departure {
 	return *w.state.departure
 }
 
-// announce tells that the worker leaves until somebody acknowledges it.
+// announce repeats the shutdown notification until a replica acknowledges it.
 func (w *Worker) announce(ctx context.Context, began time.Time) {
 	defer close(w.announced)
 	if !w.hasJoined() {

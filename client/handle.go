@@ -188,7 +188,7 @@ func (h *handling) over(ctx context.Context, known *ownClaim) bool {
 	if record.State == rest.ClaimStateDone || known.refused {
 		return true
 	}
-	if known.begun { // somebody else has it, or its owner is back
+	if known.begun { // another peer has it, or its owner is back
 		h.w.Cease(known.Subscription)
 	}
 	if call := h.w.opts.OnClaimLost; call != nil {

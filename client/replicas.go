@@ -57,8 +57,8 @@ func newReplicas(o Options) (*replicas, error) {
 			DialContext: (&net.Dialer{Timeout: connectTimeout}).DialContext, TLSHandshakeTimeout: connectTimeout,
 		}}
 	}
-	// A copy: the host's client is not changed. A redirect is refused, for it would carry the worker's word
-	// to somebody else.
+	// Copy the client, so that the caller's stays unchanged. Refuse redirects, because they would send the worker's
+	// messages to another server.
 	own := *base
 	own.Transport = redial.Transport{Next: base.Transport}
 	own.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }

@@ -63,7 +63,7 @@ func (e *endpoint) serve() { _ = e.server.Serve(e.listener) } // ends with close
 
 func (e *endpoint) close() { _ = e.server.Close() }
 
-// local refuses requests for another name: a name of somebody else's that was made to point here.
+// local refuses requests for another host name. A web page could point its own name at this address.
 func local(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		host, _, err := net.SplitHostPort(r.Host)

@@ -39,8 +39,8 @@ type agent struct {
 	killed  *time.Timer
 }
 
-// Run starts the command, accompanies it to its end, and answers the exit code to end with. The end of ctx is a SIGTERM
-// that came before anybody listened to Signals.
+// Run starts the command, supervises it until it exits, and returns the agent's exit code. The end of ctx stands for a
+// SIGTERM that arrived before Signals was set up.
 func Run(ctx context.Context, o Options) (int, error) {
 	if err := o.Validate(); err != nil {
 		return 0, err
@@ -141,7 +141,7 @@ func (a *agent) supervise(ctx context.Context) {
 			announced = a.signalled(s)
 		case <-early:
 			early = nil
-			select { // whoever listened to both hears of one signal twice
+			select { // the same signal may also be in the channel
 			case s := <-a.opts.Signals:
 				announced = a.signalled(s)
 			case <-time.After(signalLag):
@@ -202,7 +202,7 @@ func (a *agent) leave(s os.Signal, d client.Departure) (announced <-chan struct{
 		a.killed.Reset(d.Within)
 	}
 	seen := a.worker.Snapshot()
-	if seen.Err != nil || seen.Status == "" { // nobody answers: there is nothing to wait for
+	if seen.Err != nil || seen.Status == "" { // the program does not answer, so do not wait
 		a.send()
 		return nil
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/bus"
 )
 
-// maxPoisonBytes bounds the dead-letter queue, whose messages are as large as whoever sent them liked.
+// maxPoisonBytes bounds the dead-letter queue, because a sender chooses the size of its messages.
 const maxPoisonBytes = 64 << 20
 
 func (b *Bus) shutdownQueue() string { return "coordsvc." + b.options.Cluster + ".shutdown" }
@@ -85,9 +85,9 @@ func (b *Bus) bind(ch *amqp.Channel, t topology) error {
 	return nil
 }
 
-// keepBound binds again and again. An exchange that is deleted takes its bindings with it, and nobody is told: when
-// others have made it anew, its queues would stay silent for ever; while it is missing, the error has everything
-// declared anew. So it is with the dead-letter queue, which nobody consumes.
+// keepBound repeats the bindings. RabbitMQ drops them without notice when their exchange is deleted, so a recreated
+// exchange would deliver nothing. If the exchange is missing, the error makes the bus declare everything again. The
+// same holds for the dead-letter queue, which has no consumer that would notice.
 func (b *Bus) keepBound(ctx context.Context, conn *amqp.Connection, t topology, ended chan<- error) {
 	for bus.Pause(ctx, b.options.Silence) {
 		if err := b.bindAgain(conn, t); err != nil {

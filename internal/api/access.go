@@ -15,7 +15,7 @@ import (
 
 // Access says who sends a request.
 type Access interface {
-	// Authenticate returns the principal that sends the request; false when nobody that is known does.
+	// Authenticate returns the principal of a request, or false if the caller is unknown.
 	Authenticate(r *http.Request) (auth.Principal, bool)
 }
 
@@ -80,7 +80,7 @@ func (a *API) mayCall(operation string, s auth.Scope) bool {
 	return slices.ContainsFunc(a.rules[operation].Scopes, s.Allows)
 }
 
-// may reports what keeps the request's principal from an operation; nil where nobody is asked who they are.
+// may returns why the request's principal must not call an operation. Without authentication, it returns nil.
 func (a *API) may(r *http.Request, operation string, request any) error {
 	p, err := a.inScope(r, operation)
 	call := a.rules[operation]
@@ -112,8 +112,8 @@ func (a *API) mayBeat(r *http.Request, operation string, hb *model.Heartbeat) er
 	return a.limitInstance(r, operation, s)
 }
 
-// inScope returns the request's principal where its binding must be looked at: nobody where none is asked for,
-// or it has none.
+// inScope returns the request's principal, if its binding must be checked. That is not so without authentication, or if
+// the principal has no binding.
 func (a *API) inScope(r *http.Request, operation string) (*auth.Principal, error) {
 	if a.opts.Access == nil {
 		return nil, nil

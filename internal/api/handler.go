@@ -331,7 +331,7 @@ func (a *API) recoverPanic(w *recorder, r *http.Request) {
 	a.log.ErrorContext(r.Context(), "request panicked", "method", r.Method, "path", r.URL.Path,
 		"panic", fmt.Sprint(cause), "stack", string(debug.Stack()))
 	if w.status != 0 {
-		// The answer has begun and cannot be taken back: cut it off, so that nobody takes it for whole.
+		// The answer has begun. Abort it, so that the client does not take it for complete.
 		panic(http.ErrAbortHandler)
 	}
 	if err := a.answerTo(errPanic).write(w); err != nil {

@@ -27,7 +27,7 @@ type Options struct {
 	// Now is the clock that times requests; default time.Now.
 	Now func() time.Time
 
-	// Access says who sends a request; nil: nobody is asked, and everybody may do everything.
+	// Access authenticates requests. If it is nil, every caller may do everything.
 	Access Access
 	// Limiter limits the rate of requests; default: no general limit.
 	Limiter *ratelimit.Limiter
@@ -47,7 +47,7 @@ type Options struct {
 	// Observe, if set, hears of every request once it has been answered. route is the path's template, "" for Web and
 	// unknown paths.
 	Observe func(method, route string, status int, elapsed time.Duration)
-	// Tracer records requests, but for probes and streams; nil: nobody does.
+	// Tracer records all requests but probes and streams. It may be nil.
 	Tracer trace.Tracer
 
 	// BasePath is where an ingress mounts the service, like /coordsvc; it is cut from paths and put before Locations.

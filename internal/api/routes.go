@@ -72,7 +72,7 @@ func (r *routes) GetDocsStyle(c echo.Context) error {
 	return r.blob(c, opDocsStyle, "text/css; charset=utf-8", []byte(docsCSS))
 }
 
-// blob answers with content that is the same for everybody who may have it.
+// blob answers with content that is the same for every permitted caller.
 func (r *routes) blob(c echo.Context, operation, kind string, content []byte) error {
 	if err := r.api.may(c.Request(), operation, nil); err != nil {
 		return err

@@ -18,7 +18,7 @@ func (h *handlers) PostShutdown(
 		return nil, err
 	}
 	n.ReceivedAt = cluster.ReceivedAt(ctx)
-	reply, err := h.service.Shutdown(ctx, n)
+	reply, err := h.service.HandleShutdown(ctx, n)
 	if err != nil {
 		return nil, err
 	}

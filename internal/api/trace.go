@@ -15,7 +15,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/auth"
 )
 
-// traced reports whether a request gets a span: one that ends, and that somebody made for its own sake.
+// traced reports whether a request gets a span. Probes and streams get none.
 func (a *API) traced(r *http.Request) bool {
 	return a.opts.Tracer != nil && !strings.Contains(r.Header.Get("Accept"), "text/event-stream") &&
 		!isProbe(strings.TrimPrefix(r.URL.Path, a.opts.BasePath))

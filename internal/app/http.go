@@ -66,8 +66,8 @@ func atRootToo(next http.Handler, base string) http.Handler {
 	})
 }
 
-// behindProxies takes the client's address and the host that it asked for from the headers of trusted proxies; from
-// anybody else those headers are only text.
+// behindProxies takes the client's address and the requested host from the headers of trusted proxies. It ignores those
+// headers from other senders.
 func behindProxies(next http.Handler, trusted []netip.Prefix) http.Handler {
 	if len(trusted) == 0 {
 		return next
@@ -99,7 +99,7 @@ func within(addr netip.Addr, prefixes []netip.Prefix) bool {
 func forwarded(r *http.Request, trusted []netip.Prefix) *http.Request {
 	out := r.Clone(r.Context())
 	hops := strings.Split(strings.Join(r.Header.Values("X-Forwarded-For"), ","), ",")
-	// The last hop that is no proxy of ours is the client; what stands before it, anybody may have written.
+	// The client is the last hop that is no trusted proxy. That client may have forged the earlier hops.
 	for i := len(hops) - 1; i >= 0; i-- {
 		addr, err := netip.ParseAddr(strings.TrimSpace(hops[i]))
 		if err != nil {

@@ -23,9 +23,9 @@ type Options struct {
 	BasePath string
 	// TrustedProxies may say on whose behalf they ask (X-Forwarded-For and its kin).
 	TrustedProxies []netip.Prefix
-	// AuthFile holds the tokens of those who may call; "": nobody is asked.
+	// AuthFile has the callers' tokens. "" turns authentication off.
 	AuthFile string
-	// InsecureNoAuth allows listening elsewhere than on loopback although anybody who connects may do anything.
+	// InsecureNoAuth allows a listener beyond loopback without authentication.
 	InsecureNoAuth bool
 
 	TLS TLSOptions
@@ -40,7 +40,7 @@ type Options struct {
 
 	// ReplicaURL is where the other replicas reach this one, without a path; "" for the address it listens on.
 	ReplicaURL string
-	// LeaderWait is how long a request waits while nobody leads.
+	// LeaderWait is how long a request waits while there is no leader.
 	LeaderWait time.Duration
 
 	// Identity is this replica's stable unique name.
@@ -53,7 +53,7 @@ type Options struct {
 	SecretKeyFile string
 
 	HeartbeatTimeout time.Duration
-	// StuckAfter is how long work may be in flight without progress; 0: nobody is called stuck.
+	// StuckAfter is how long work may be in flight without progress. With 0, no peer counts as stuck.
 	StuckAfter time.Duration
 	// DisconnectTimeout is how long a peer has to come back after its held heartbeat broke; 0: off.
 	DisconnectTimeout time.Duration
@@ -91,7 +91,7 @@ type Options struct {
 	OwnsProcess bool
 	// Getenv reads OpenTelemetry's and the Go runtime's own variables; nil: there are none.
 	Getenv func(string) string
-	// Settings are shown on the dashboard, to whoever can open it.
+	// Settings are shown on the dashboard, so they must have no secret.
 	Settings []model.Setting
 	// LogOutput takes the log (standard error).
 	LogOutput io.Writer
@@ -178,11 +178,11 @@ type GroupOptions struct {
 	HeartbeatTimeout time.Duration
 	// SharedSubscriptions: several healthy peers may serve one subscription; that is no conflict.
 	SharedSubscriptions bool
-	// AutoAssign is the strategy by which what nobody takes over is assigned, "" and "off" for none, AutoAssignAfter
-	// how long it is left to whoever claims it (30 s).
+	// AutoAssign is the strategy that assigns unclaimed orphans, or "" or "off" for none. AutoAssignAfter is how long
+	// peers may claim them first. Its default is 30 s.
 	AutoAssign      string
 	AutoAssignAfter time.Duration
-	// StuckAfter is nil for the service's own, 0 for nobody is called stuck.
+	// StuckAfter is nil for the service's value. With 0, no peer counts as stuck.
 	StuckAfter *time.Duration
 	// DisconnectTimeout is nil for the service's own, 0 for off.
 	DisconnectTimeout *time.Duration

@@ -54,7 +54,7 @@ type access struct {
 	certificate *certs.Pair
 	// dialTLS connects to other replicas, where certificate is set.
 	dialTLS certs.Dial
-	// tokens is nil where nobody is asked for credentials.
+	// tokens is nil without authentication.
 	tokens *pods.Source
 }
 
@@ -228,7 +228,7 @@ func operator(ctx context.Context) string {
 // clustered: there may be other replicas on the same store; the embedded one has none.
 func (p *parts) clustered() bool { return p.options.store() != StoreEmbedded }
 
-// defaultAutoAssignAfter is how long survivors may claim what was left behind before somebody is assigned.
+// defaultAutoAssignAfter is how long peers may claim an orphan before it is assigned.
 const defaultAutoAssignAfter = 30 * time.Second
 
 // autoAssign are the groups that opted in.
@@ -335,7 +335,8 @@ func (p *parts) buildHTTP() error {
 	return nil
 }
 
-// readOnly: the replica that was asked shows no actions, or nobody could carry them out.
+// readOnly reports whether the dashboard hides its actions. The replica that got the request may forbid them, or be
+// unable to carry them out.
 func (p *parts) readOnly(ctx context.Context) bool {
 	return p.options.ReadOnly || cluster.ReadOnly(ctx) || !p.replica.AsOf().IsZero()
 }

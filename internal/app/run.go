@@ -37,7 +37,7 @@ func Run(ctx context.Context, o Options) error {
 	if err != nil {
 		return err
 	}
-	// The port is taken first: whoever starts a second one by mistake learns it before the store is looked at.
+	// Take the port first. A second process that is started by mistake then fails before it opens the store.
 	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", o.Listen)
 	if err != nil {
 		return fmt.Errorf("listen on %s: %w", o.Listen, err)
@@ -83,7 +83,7 @@ func newLogger(o *Options) (*slog.Logger, error) {
 	return telemetry.NewLogger(o.LogOutput, o.LogFormat, o.Level)
 }
 
-// firstTermLimit is how long the start waits for somebody who answers.
+// firstTermLimit is how long the start waits for a leader.
 const firstTermLimit = time.Second
 
 // running is the service at work. Every part has a context of its own, because they end one after another.
@@ -95,7 +95,7 @@ type running struct {
 
 	// nil until started
 	coordinating, delivering, electing, tracking, admitting, rekeying *task
-	// failed takes the first part's error that nobody asked for.
+	// failed receives the first error of a part that was not asked to stop.
 	failed chan error
 }
 
@@ -173,8 +173,8 @@ func (r *running) answer(ctx context.Context) {
 	}()
 }
 
-// start begins to campaign and to answer, and waits a moment until somebody leads, so that the first
-// answers come at once.
+// start begins to campaign and to serve. It waits briefly for a leader, so that the first requests are answered at
+// once.
 func (r *running) start(ctx context.Context) error {
 	hasLeader := r.replica.LeaderChanged()
 	r.coordinating = r.launch(ctx, "coordinator", r.coordinator.Run)

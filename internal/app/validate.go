@@ -272,7 +272,7 @@ func (v *validator) stuckAfter(name string, d time.Duration) {
 	}
 }
 
-// minAutoAssignAfter and maxAutoAssignAfter bound how long survivors may claim before somebody is assigned.
+// minAutoAssignAfter and maxAutoAssignAfter bound how long peers may claim an orphan before it is assigned.
 const minAutoAssignAfter, maxAutoAssignAfter = time.Second, 24 * time.Hour
 
 func (v *validator) autoAssign(prefix string, g GroupOptions) {

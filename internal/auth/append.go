@@ -20,7 +20,7 @@ import (
 const header = "# Who may call coordsvc. `coordsvc token new` adds to it; removing an entry revokes its token, within a second\n" +
 	"# and without a restart. The file holds only each token's SHA-256. Keep the file for the service alone (mode 0600).\n"
 
-// While somebody else adds a token, Append tries again this often and with this pause: for ten seconds.
+// While another process adds a token, Append retries this often and with this pause, for ten seconds in all.
 const (
 	turns = 1000
 	pause = 10 * time.Millisecond

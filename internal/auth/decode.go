@@ -53,7 +53,7 @@ type entry struct {
 	line int
 }
 
-// document is what a file says: its entries, and the node of their list, which whoever adds to it needs.
+// document has a file's entries, and the node of their list, to which Append adds.
 type document struct {
 	entries []entry
 	list    *yaml.Node
@@ -209,7 +209,7 @@ func (d *decoder) rateLimit(value *yaml.Node) int {
 	return limit
 }
 
-// hash never shows what it reads: it may be a token that somebody put there.
+// hash never puts the value into an error, because it may be a token that was pasted by mistake.
 func (d *decoder) hash(e *entry, value *yaml.Node) {
 	digits, found := strings.CutPrefix(d.text("hash", value), "sha256:")
 	sum, err := hex.DecodeString(digits)
@@ -276,7 +276,7 @@ func (d *decoder) text(key string, node *yaml.Node) string {
 	return ""
 }
 
-// texts reads a list. An empty one is refused: it could be read as nobody, but no list at all means everybody.
+// texts reads a list. It refuses an empty one, which looks like "none", although a missing list means "all".
 func (d *decoder) texts(key string, node *yaml.Node) []string {
 	if node.Kind != yaml.SequenceNode || len(node.Content) == 0 {
 		d.fault(node, "%s must be a list with at least one item; leave it out for all", key)

@@ -18,7 +18,7 @@ type Options struct {
 	Every time.Duration
 	// Now is the clock; nil: the machine's.
 	Now func() time.Time
-	// Logger hears of every version that comes into force or cannot; nil: nobody does.
+	// Logger records each version of the file that is loaded or refused. It may be nil.
 	Logger *slog.Logger
 }
 
@@ -32,7 +32,7 @@ type File struct {
 	options Options
 	current atomic.Pointer[state]
 
-	// What Run saw last; nobody else looks at it. The state is nil when the file could not be read.
+	// Only Run uses these fields, for what it saw last. seen is nil if the file could not be read.
 	seen   os.FileInfo
 	readAt time.Time
 	digest hash // of the content in force
@@ -68,7 +68,7 @@ func Open(o Options) (*File, error) {
 	return f, nil
 }
 
-// Verify returns the principal that a token belongs to, by the version in force. It waits for nobody.
+// Verify returns the principal of a token in the current version of the file. It never blocks.
 func (f *File) Verify(token string) (Principal, bool) {
 	return f.inForce(f.current.Load().tokens.Verify(token))
 }

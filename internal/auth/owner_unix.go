@@ -7,7 +7,8 @@ import (
 	"syscall"
 )
 
-// keepOwner gives a file the owner of another one: root may add to the file that the service reads as somebody else.
+// keepOwner gives a file the owner of another one. Root may add a token to a file that the service reads as another
+// user.
 func keepOwner(file *os.File, like os.FileInfo) error {
 	mine, err := file.Stat()
 	if err != nil {

@@ -40,8 +40,8 @@ func (s Scope) Allows(need Scope) bool {
 	return false
 }
 
-// Principal is a caller who is known: a name, what it may do, and for whom. Its lists are shared with the file's other
-// readers; nobody may change them.
+// Principal is an authenticated caller: its name, what it may do, and for which peers. Do not change its lists, because
+// other readers of the file share them.
 type Principal struct {
 	Name  string
 	Scope Scope

@@ -40,8 +40,8 @@ type Tokens struct {
 	warnings  []string
 }
 
-// Load reads a token file. An *InvalidError tells what is wrong with its content; one without a token is refused,
-// because nobody could get in.
+// Load reads a token file. An *InvalidError lists the faults of its content. A file without a token is refused, because
+// it would lock out every caller.
 func Load(path string) (*Tokens, error) {
 	content, info, err := read(path)
 	if err != nil {

@@ -36,7 +36,7 @@ func BalanceWait(s *state.State, now time.Time, group string) (words string, unt
 		return "a worker has just begun to drain", drainEnds
 	case now.Before(graceEnds):
 		return "coordsvc has just started or failed over", graceEnds
-	case s.Placements.InTransition(group) >= max(1, s.Placements.In(group, "")/10):
+	case s.Placements.InTransition(group) >= max(1, s.Placements.CountIn(group, "")/10):
 		return "a tenth of the subscriptions are starting or stopping", time.Time{}
 	}
 	return "", time.Time{}

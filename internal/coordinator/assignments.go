@@ -19,7 +19,7 @@ func (c *Coordinator) Assign(ctx context.Context, a model.Assignment) (state.Ass
 	if len(a.Subscriptions) == 0 {
 		return state.Assignment{}, model.Invalid("/subscriptions", "is empty; name at least one subscription")
 	}
-	return do(ctx, c, a.Group, func(d *state.Draft) (state.Assignment, error) {
+	return commit(ctx, c, a.Group, func(d *state.Draft) (state.Assignment, error) {
 		if a.AssignedAt.IsZero() {
 			a.AssignedAt = d.Now.UTC()
 		}
@@ -38,7 +38,7 @@ func (c *Coordinator) AcknowledgeAssignment(ctx context.Context, id string) (sta
 	if r := c.View().Assignments.Get(id); r != nil {
 		lane = r.Group
 	}
-	return do(ctx, c, lane, func(d *state.Draft) (state.Assignment, error) {
+	return commit(ctx, c, lane, func(d *state.Draft) (state.Assignment, error) {
 		taken, refused := takeover.Acknowledge(d, id)
 		if refused != nil {
 			return state.Assignment{}, refused

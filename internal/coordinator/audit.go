@@ -66,7 +66,7 @@ func (c *Coordinator) auditTokenFile(ctx context.Context) {
 func (c *Coordinator) auditCredentials(ctx context.Context) error {
 	changes := audit.CredentialChanges(c.View(), c.opts.TokenFile.Entries(), c.opts.Elector.Identity())
 	for len(changes) > 0 {
-		stored, err := do(ctx, c, operatorLane, func(d *state.Draft) (int, error) {
+		stored, err := commit(ctx, c, operatorLane, func(d *state.Draft) (int, error) {
 			return audit.RecordCredentials(d, changes), nil
 		})
 		if err != nil {

@@ -90,7 +90,7 @@ func TestCloseAfterReply_ShowsACrashBetweenHeldHeartbeats(t *testing.T) {
 		"another worker has exited in order": {func(t *testing.T, c *Coordinator) {
 			t.Helper()
 			exit := answered(t, c, "b")
-			_, err := c.Shutdown(t.Context(), model.Shutdown{
+			_, err := c.HandleShutdown(t.Context(), model.Shutdown{
 				InstanceID: "b", Incarnation: "b", Intent: model.IntentGraceful, Finished: true,
 			})
 			require.NoError(t, err)

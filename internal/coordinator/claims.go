@@ -29,7 +29,7 @@ func (c *Coordinator) Claim(
 		id{"/group", r.Group}); err != nil {
 		return claim, false, err
 	}
-	done, err := do(ctx, c, r.Group, func(d *state.Draft) (createResult[query.Claim], error) {
+	done, err := commit(ctx, c, r.Group, func(d *state.Draft) (createResult[query.Claim], error) {
 		given, is, refused := c.rules.Takeover().Claim(d,
 			model.SubscriptionKey{Group: r.Group, Subscription: r.Subscription}, r.InstanceID)
 		if refused != nil {
@@ -56,7 +56,7 @@ func (c *Coordinator) ReleaseClaim(ctx context.Context, id string) (query.Claim,
 	if r := c.View().Claims.ByID(id); r != nil {
 		lane = r.Group
 	}
-	return do(ctx, c, lane, func(d *state.Draft) (claim query.Claim, refused error) {
+	return commit(ctx, c, lane, func(d *state.Draft) (claim query.Claim, refused error) {
 		r := d.Claims.ByID(id)
 		if r == nil {
 			return claim, model.NotFound("claim", id)

@@ -24,13 +24,13 @@ const (
 
 var errSlow = errors.New("the store does not answer")
 
-// do queues change for the ledger's writer, and returns its result once it is stored. Each group has its own queue,
+// commit queues change for the ledger's writer, and returns its result once it is stored. Each group has its own queue,
 // called a lane. The writer serves the lanes round-robin, so one group's backlog does not delay another group.
-func do[T any](ctx context.Context, c *Coordinator, lane string, change func(*state.Draft) (T, error)) (T, error) {
+func commit[T any](ctx context.Context, c *Coordinator, lane string, change func(*state.Draft) (T, error)) (T, error) {
 	return submit(ctx, c, c.ledger.Do, lane, change)
 }
 
-// record is do for a fact, such as a worker's message. It is stored even if the caller no longer waits.
+// record is commit for a fact, such as a worker's message. It is stored even if the caller no longer waits.
 func record[T any](
 	ctx context.Context, c *Coordinator, lane string, change func(*state.Draft) (T, error),
 ) (T, error) {
@@ -90,7 +90,7 @@ func (c *Coordinator) Change(ctx context.Context, change func(*state.Draft) erro
 }
 
 func (c *Coordinator) changeIn(ctx context.Context, lane string, change func(*state.Draft) error) error {
-	_, err := do(ctx, c, lane, func(d *state.Draft) (struct{}, error) { return struct{}{}, change(d) })
+	_, err := commit(ctx, c, lane, func(d *state.Draft) (struct{}, error) { return struct{}{}, change(d) })
 	return err
 }
 

@@ -23,7 +23,7 @@ func orphaning(t *testing.T, c *Coordinator, group string, n int) {
 	for i := range subs {
 		subs[i] = fmt.Sprint("subscription-", i)
 	}
-	_, err := c.Shutdown(t.Context(), model.Shutdown{
+	_, err := c.HandleShutdown(t.Context(), model.Shutdown{
 		Group: group, InstanceID: "a", Intent: model.IntentGraceful, Subscriptions: subs, HasSubscriptions: true,
 	})
 	require.NoError(t, err)
@@ -42,7 +42,7 @@ func TestAfter_DoesNotDecodeEvents(t *testing.T) {
 // dismiss ends a peer that serves the subscription of its name, and dismisses the orphan.
 func dismiss(t *testing.T, c *Coordinator, id string) error {
 	t.Helper()
-	_, ended := c.Shutdown(t.Context(), model.Shutdown{
+	_, ended := c.HandleShutdown(t.Context(), model.Shutdown{
 		Group: "ended", InstanceID: id, Intent: model.IntentGraceful, HasSubscriptions: true,
 		Subscriptions: []string{id}, Finished: true,
 	})
@@ -68,7 +68,7 @@ func crowded(t *testing.T, n int) *Coordinator {
 				Group: "g", InstanceID: id, Subscriptions: []string{"all"}, Labels: map[string]string{"version": "1"},
 			})
 			_, alone := c.Heartbeat(ctx, model.Heartbeat{Group: id, InstanceID: id})
-			_, left := c.Shutdown(ctx, model.Shutdown{
+			_, left := c.HandleShutdown(ctx, model.Shutdown{
 				Group: "g", InstanceID: "old" + id, Intent: model.IntentGraceful, HasSubscriptions: true,
 				Subscriptions: []string{"all", "claimed" + id, "free" + id},
 			})

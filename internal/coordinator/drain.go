@@ -25,8 +25,8 @@ type ShutdownReply struct {
 // defaultDrain is the drain timeout of a notification that gives no deadline.
 const defaultDrain = 30 * time.Second
 
-// Shutdown handles a shutdown notification from HTTP. It stores the notification, and then publishes it on the bus.
-func (c *Coordinator) Shutdown(ctx context.Context, n model.Shutdown) (ShutdownReply, error) {
+// HandleShutdown stores a shutdown notification from HTTP, and then publishes it on the bus.
+func (c *Coordinator) HandleShutdown(ctx context.Context, n model.Shutdown) (ShutdownReply, error) {
 	n.Group = cmp.Or(n.Group, model.DefaultGroup)
 	n.Subscriptions = model.FoldDuplicates(n.Subscriptions)
 	if n.Finished && n.ExpectedCompletionAt.IsZero() {
@@ -156,7 +156,7 @@ func (c *Coordinator) RequestDrain(
 	if err := checkReason(reason); err != nil {
 		return asked, false, err
 	}
-	done, err := do(ctx, c, k.Group, func(d *state.Draft) (createResult[*state.Directive], error) {
+	done, err := commit(ctx, c, k.Group, func(d *state.Draft) (createResult[*state.Directive], error) {
 		ask, is, refused := c.rules.Peers().RequestDirective(d,
 			model.DirectiveKey{PeerKey: k, Type: model.DirectiveDrain},
 			reason)

@@ -88,7 +88,7 @@ func (c *Coordinator) AcquireElection(ctx context.Context, t Lease) (e query.Ele
 		c.opts.Metrics.Acquire("renewed")
 		return c.reader.DescribeElection(current), true, nil
 	}
-	done, err := do(ctx, c, k.Group, func(d *state.Draft) (createResult[*state.Election], error) {
+	done, err := commit(ctx, c, k.Group, func(d *state.Draft) (createResult[*state.Election], error) {
 		if t.Starting {
 			stored := electionOf(&d.State, &t)
 			elections.EndInheritedTerm(d, stored, t.Identity)
@@ -138,7 +138,7 @@ func (c *Coordinator) RenewElection(ctx context.Context, t Lease) (query.Electio
 	// The lease may have just expired. Check again as a command, which runs in order with expiries and so gives a
 	// definite answer.
 	if err != nil || !c.renew(current) {
-		current, err = do(ctx, c, k.Group, func(d *state.Draft) (*state.Election, error) {
+		current, err = commit(ctx, c, k.Group, func(d *state.Draft) (*state.Election, error) {
 			return elections.CheckHolder(&d.State, k, t.Identity, t.Epoch)
 		})
 	}
@@ -166,7 +166,7 @@ func (c *Coordinator) ReleaseElection(ctx context.Context, t Lease) (query.Elect
 	if err := c.checkLease(&t); err != nil {
 		return query.Election{}, err
 	}
-	ended, err := do(ctx, c, c.ElectionOf(t).Group, func(d *state.Draft) (*state.Election, error) {
+	ended, err := commit(ctx, c, c.ElectionOf(t).Group, func(d *state.Draft) (*state.Election, error) {
 		k := electionOf(&d.State, &t)
 		return elections.Resign(d, k, t.Identity, t.Epoch, c.monitor.Leases.RenewedAt(state.Name(k.Group, k.Name)))
 	})

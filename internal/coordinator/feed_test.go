@@ -46,7 +46,7 @@ func TestLead_EmitsTimeoutsWithinMilliseconds(t *testing.T) {
 			require.NoError(t, err)
 		}
 		const drain = 1234 * time.Millisecond
-		_, err = c.Shutdown(t.Context(), model.Shutdown{
+		_, err = c.HandleShutdown(t.Context(), model.Shutdown{
 			InstanceID: "leaver", Intent: model.IntentGraceful, DrainTimeout: drain, HasDrainTimeout: true,
 			ReceivedAt: began,
 		})

@@ -130,7 +130,7 @@ func TestHeartbeat_RejoinsAfterOldIncarnationsShutdown(t *testing.T) {
 	}
 	_, err := c.Heartbeat(t.Context(), hb)
 	require.NoError(t, err)
-	_, err = c.Shutdown(t.Context(), model.Shutdown{
+	_, err = c.HandleShutdown(t.Context(), model.Shutdown{
 		InstanceID: "a", Incarnation: "old", Intent: model.IntentGraceful, DrainTimeout: time.Hour,
 		HasDrainTimeout: true,
 	})
@@ -169,7 +169,7 @@ func TestShutdown_FillsOmittedFieldsFromTheLastHeartbeat(t *testing.T) {
 	hb := model.Heartbeat{InstanceID: "a", Subscriptions: []string{"s"}, InFlightCount: 7}
 	_, err := c.Heartbeat(t.Context(), hb)
 	require.NoError(t, err)
-	reply, err := c.Shutdown(t.Context(), model.Shutdown{InstanceID: "a", Intent: model.IntentGraceful})
+	reply, err := c.HandleShutdown(t.Context(), model.Shutdown{InstanceID: "a", Intent: model.IntentGraceful})
 	require.NoError(t, err)
 	assert.Equal(t, int64(7), reply.Notification.InFlightCount)
 	assert.Equal(t, []string{"s"}, reply.Notification.Subscriptions)

@@ -138,7 +138,7 @@ func (c *Coordinator) noteBreak(ctx context.Context, who model.PeerKey, incarnat
 		return
 	}
 	_ = c.changeIn(ctx, who.Group, func(d *state.Draft) error { // if it fails, the heartbeat timeout applies
-		c.rules.Peers().NoteReplacedBreak(d, who, incarnation)
+		c.rules.Peers().NoteDisconnectOfReplaced(d, who, incarnation)
 		return nil
 	})
 }

@@ -55,7 +55,7 @@ func populate(t *testing.T, c *Coordinator) {
 				Group: group, InstanceID: id, Intent: model.IntentGraceful, HasDrainTimeout: true,
 				DrainTimeout: time.Hour * time.Duration(i%8/4),
 			}
-			_, err = c.Shutdown(t.Context(), n)
+			_, err = c.HandleShutdown(t.Context(), n)
 			require.NoError(t, err)
 			_, _, err = c.Claim(t.Context(), ClaimRequest{
 				Group: group, Subscription: "own-" + id, InstanceID: "claimant",

@@ -23,7 +23,7 @@ func (c *Coordinator) EditMembers(ctx context.Context, group string, e model.Mem
 	for done.rest.Len() > 0 {
 		before := done
 		var err error
-		done, err = do(ctx, c, lane, func(d *state.Draft) (p progress, err error) {
+		done, err = commit(ctx, c, lane, func(d *state.Draft) (p progress, err error) {
 			p.counts = before.counts
 			p.rest, err = c.rules.Placement().EditMembers(d, group, before.rest, &p.counts)
 			return p, err

@@ -19,7 +19,7 @@ func (c *Coordinator) Move(ctx context.Context, k model.SubscriptionKey, to stri
 	if err := c.checkIDs(ids...); err != nil {
 		return query.Placement{}, err
 	}
-	moving, err := do(ctx, c, k.Group, func(d *state.Draft) (*state.Placement, error) {
+	moving, err := commit(ctx, c, k.Group, func(d *state.Draft) (*state.Placement, error) {
 		return c.rules.Placement().Move(d, k, to)
 	})
 	if err != nil {
@@ -34,7 +34,9 @@ func (c *Coordinator) Cordon(ctx context.Context, k model.PeerKey, reason string
 	if err := checkReason(reason); err != nil {
 		return query.Cordon{}, err
 	}
-	p, err := do(ctx, c, k.Group, func(d *state.Draft) (*state.Peer, error) { return placement.Cordon(d, k, reason) })
+	p, err := commit(ctx, c, k.Group, func(d *state.Draft) (*state.Peer, error) {
+		return placement.Cordon(d, k, reason)
+	})
 	if err != nil {
 		return query.Cordon{}, err
 	}

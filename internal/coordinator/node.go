@@ -69,7 +69,7 @@ func (c *Coordinator) DrainNode(ctx context.Context, n NodeNotice) (NodeDrain, e
 	all.SetLimit(nodeCommits)
 	for i := range found.Items {
 		all.Go(func() (err error) {
-			replies[i], err = c.Shutdown(committing, announcement(&n, &found.Items[i], metadata))
+			replies[i], err = c.HandleShutdown(committing, announcement(&n, &found.Items[i], metadata))
 			return err
 		})
 	}

@@ -27,7 +27,7 @@ func TestOrderUrgency_SortsCrashesFirstThenDrainsByDeadline(t *testing.T) {
 		}
 		for i, id := range []string{"b-late", "c-soon", "d-due"} {
 			join(id)
-			_, err := c.Shutdown(t.Context(), model.Shutdown{
+			_, err := c.HandleShutdown(t.Context(), model.Shutdown{
 				InstanceID: id, Intent: model.IntentGraceful, HasDrainTimeout: true,
 				DrainTimeout: time.Duration(2-i) * time.Minute,
 			})
@@ -64,7 +64,7 @@ func TestOrphans_FindsExactNameBeyondTheSearchLimit(t *testing.T) {
 		for i := range 1000 {
 			n.Subscriptions = append(n.Subscriptions, fmt.Sprintf("s%02d-%03d", peer, i))
 		}
-		_, err := c.Shutdown(t.Context(), n)
+		_, err := c.HandleShutdown(t.Context(), n)
 		require.NoError(t, err)
 	}
 	for _, name := range []string{"s00-500", "s20-500"} {

@@ -16,7 +16,7 @@ func (c *Coordinator) DismissOrphan(ctx context.Context, id, reason string) (que
 		return query.Orphan{}, err
 	}
 	seen, _ := c.View().Orphan(id)
-	return do(ctx, c, cmp.Or(seen.Group, operatorLane), func(d *state.Draft) (query.Orphan, error) {
+	return commit(ctx, c, cmp.Or(seen.Group, operatorLane), func(d *state.Draft) (query.Orphan, error) {
 		o, known := d.Orphan(id)
 		if !known {
 			return query.Orphan{}, model.NotFound("orphan", id)

@@ -38,7 +38,7 @@ func (c *Coordinator) MakePlan(ctx context.Context, r PlanRequest) (state.Plan, 
 			fmt.Sprintf("is %q; it must be one of least_loaded, rendezvous and sticky", r.Strategy))
 	}
 	proposal := c.rules.Takeover().ProposePlan(c.View(), c.opts.Now(), r.Group, r.Strategy)
-	return do(ctx, c, r.Group, func(d *state.Draft) (state.Plan, error) {
+	return commit(ctx, c, r.Group, func(d *state.Draft) (state.Plan, error) {
 		return *takeover.StorePlan(d, proposal), nil
 	})
 }
@@ -52,7 +52,7 @@ func (c *Coordinator) ApplyPlan(ctx context.Context, id string) (state.Plan, err
 	if r := v.Plans.Get(id); r != nil {
 		lane = r.Group
 	}
-	return do(ctx, c, lane, func(d *state.Draft) (state.Plan, error) {
+	return commit(ctx, c, lane, func(d *state.Draft) (state.Plan, error) {
 		if max(d.Peers.Changed(), d.Assignments.Changed(), d.Directives.Changed()) > v.Number {
 			basis = takeover.CurrentBasis(&d.State, id) // a peer may have joined while this command waited
 		}

@@ -37,7 +37,7 @@ func (c *Coordinator) Remedy(ctx context.Context, group string, names []string, 
 	var changed []string
 	for len(names) > 0 {
 		left := names
-		done, err := do(ctx, c, group, func(d *state.Draft) (s step, _ error) {
+		done, err := commit(ctx, c, group, func(d *state.Draft) (s step, _ error) {
 			s.changed, s.rest = c.rules.Placement().ApplyRemedy(d, group, left, m)
 			return s, nil
 		})
@@ -56,7 +56,7 @@ func (c *Coordinator) RemedyOne(ctx context.Context, k model.SubscriptionKey, m 
 		return query.Placement{}, err
 	}
 	name := state.Name(k.Group, k.Subscription)
-	edited, err := do(ctx, c, k.Group, func(d *state.Draft) (*state.Placement, error) {
+	edited, err := commit(ctx, c, k.Group, func(d *state.Draft) (*state.Placement, error) {
 		changed, _ := c.rules.Placement().ApplyRemedy(d, k.Group, []string{k.Subscription}, m)
 		x := d.Placements.Get(name)
 		switch {

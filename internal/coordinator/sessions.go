@@ -18,7 +18,7 @@ func (c *Coordinator) SharedSecret(ctx context.Context, name string) ([]byte, er
 	if known := c.View().Secrets.Get(name); known != nil {
 		return known.Secret, nil
 	}
-	return do(ctx, c, operatorLane, func(d *state.Draft) ([]byte, error) {
+	return commit(ctx, c, operatorLane, func(d *state.Draft) ([]byte, error) {
 		s := d.Secrets.Get(name)
 		if s == nil {
 			s = &state.Secret{Secret: make([]byte, secretBytes)}

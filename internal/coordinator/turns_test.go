@@ -78,7 +78,7 @@ func TestCoordinator_StoresAWorkersMessagesAfterTheWorkerHasLeft(t *testing.T) {
 		gone := withoutWaiting(t.Context())
 		_, err := c.Heartbeat(gone, model.Heartbeat{InstanceID: "a", Incarnation: "1", CanServe: []string{"s"}})
 		require.ErrorIs(t, err, model.ErrUnavailable)
-		_, err = c.Shutdown(gone, model.Shutdown{
+		_, err = c.HandleShutdown(gone, model.Shutdown{
 			InstanceID: "a", Incarnation: "1", Intent: model.IntentGraceful, Finished: true,
 		})
 		require.ErrorIs(t, err, model.ErrUnavailable)

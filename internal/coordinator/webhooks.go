@@ -10,7 +10,7 @@ import (
 // RecordAttempt stores the result of a webhook delivery attempt. It returns nil if the delivery has been deleted
 // meanwhile.
 func (c *Coordinator) RecordAttempt(ctx context.Context, s *notify.AttemptResult) (*state.Delivery, error) {
-	return do(ctx, c, deliveryLane, func(d *state.Draft) (*state.Delivery, error) {
+	return commit(ctx, c, deliveryLane, func(d *state.Draft) (*state.Delivery, error) {
 		return c.rules.Notify().RecordAttempt(d, s), nil
 	})
 }

@@ -106,7 +106,7 @@ func (e *Elector) watchLeader(ctx context.Context, retry backoff.BackOff) error 
 			e.observe(Sight{}) // who leads is not known
 			return err
 		}
-		if own := e.abandoned.Load(); own != nil && own.Session == seen.Session { // or nobody leads until its TTL ends
+		if own := e.abandoned.Load(); own != nil && own.Session == seen.Session { // or it holds the lock for its TTL
 			cleanup, cancel := Outliving(ctx)
 			err = e.free(cleanup, *own)
 			cancel()

@@ -12,23 +12,24 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state/seal"
 )
 
-// ErrLost says that a session no longer holds the lock. Its term cannot resume.
+// ErrLost means that a session no longer holds the lock. Its term cannot resume.
 var ErrLost = errors.New("the session no longer holds the leader's lock")
 
 // Lock is held by one session at a time. Its methods are safe for concurrent use.
 type Lock interface {
-	// Read returns the holder. With an index from an earlier Read, it may wait for a change, for wait at most.
+	// Read returns the holder. Given the index of an earlier Read, it may block until a change, for at most wait.
 	Read(ctx context.Context, index uint64, wait time.Duration) (Sight, error)
-	// Take tries to lock with a new session. It returns any session that may exist, also with an error.
+	// Take tries to lock with a new session. Even with an error, it returns the session if that may exist.
 	Take(ctx context.Context, h Holder) (session string, taken bool, err error)
-	// Announce replaces what followers read. Like Renew, it returns ErrLost or proves that the session holds the lock.
+	// Announce replaces the Holder that standbys read. It returns ErrLost if the session has lost the lock.
 	Announce(ctx context.Context, session string, h Holder) error
+	// Renew extends the session. A result of nil proves that it holds the lock, as it does for Announce.
 	Renew(ctx context.Context, session string) error
-	// Free unlocks, if the session holds the lock, and ends the session.
+	// Free ends the session. If the session holds the lock, Free unlocks it.
 	Free(ctx context.Context, session string, h Holder) error
 }
 
-// Holder is the leader as followers see it.
+// Holder is the leader as standbys see it.
 type Holder struct {
 	Identity string `json:"identity"`
 	// Epoch is 0 while the leader loads the store.
@@ -37,13 +38,13 @@ type Holder struct {
 	ports.Address
 }
 
-// Sight is what a Read saw.
+// Sight is the result of a Read.
 type Sight struct {
-	// Session holds the lock; "" when it is free.
+	// Session holds the lock. It is "" if the lock is free.
 	Session string
 	Holder  Holder
 	Index   uint64
-	// Renewal changes whenever the holder renews the lock; "" if the engine does not show that.
+	// Renewal changes whenever the holder renews the lock. It is "" if the engine does not show that.
 	Renewal string
 }
 
@@ -54,19 +55,20 @@ type Options struct {
 	Kind string
 	// Identity is this replica's stable unique name.
 	Identity string
-	// URL says where the other replicas reach this one, when it is about to lead.
+	// URL returns the address at which the standbys reach this replica. The elector calls it before each term.
 	URL   func(ctx context.Context) string
 	Epoch ports.EpochSource
 	// Keys encrypt the leader's secret in the lock. If it is nil, the elector does not look at that secret.
 	Keys func() seal.Keys
-	// RenewEvery is below TrustWindow, and that is below the time after which the Lock admits another session.
+	// TrustWindow is how long a renewal lets this replica lead. It must be longer than RenewEvery, and shorter than the
+	// time after which the Lock admits another session.
 	RenewEvery, TrustWindow time.Duration
-	// Abstain is how long Run stands back after Release, so that another replica takes over.
+	// Abstain is how long Run does not campaign after Release, so that another replica takes over.
 	Abstain time.Duration
 	Logger  *slog.Logger
 }
 
-// DefaultAbstain is what the API promises of a handoff.
+// DefaultAbstain is the time that the API documents for a handoff.
 const DefaultAbstain = 5 * time.Second
 
 // Within bounds a request to the engine.

@@ -29,7 +29,7 @@ type Options struct {
 	Recipients func(d *state.Draft, e *model.Event, text json.RawMessage, place string) []string
 	// Keys returns the keys in force; default: none.
 	Keys func() seal.Keys
-	// Leads says whether nobody else can lead yet.
+	// Leads reports whether this replica is still the only one that can lead.
 	Leads func() bool
 	// Appended hears of every answer of the store, and how long that took.
 	Appended func(time.Duration, error)
@@ -212,8 +212,8 @@ func (l *Ledger) Begin(ctx context.Context, session string) (epoch uint64, err e
 	return l.draft.Epoch, nil
 }
 
-// Lead writes for the term that was begun, until ctx ends or another replica leads; untilDue is how long it may wait
-// for a command. Whoever waits then is told that nothing was done.
+// Lead writes the entries of the term that Begin has opened, until ctx ends or another replica leads. untilDue returns
+// how long it may wait for a command. At the end, each queued command fails without effect.
 func (l *Ledger) Lead(
 	ctx context.Context, untilDue func(*state.State) time.Duration, now func() time.Time,
 ) (err error) {

@@ -10,7 +10,7 @@ type queue struct {
 	filled chan struct{}
 
 	mu sync.Mutex
-	// open is whether there is a term to wait for: after its end nobody would answer.
+	// open is true during a term. After its end, no writer would answer a command.
 	open    bool
 	lanes   map[string][]command
 	turns   []string

@@ -15,40 +15,40 @@ import (
 
 // Errors of a Store, and of Do.
 var (
-	// ErrDeposed: another replica leads, or led meanwhile. This call wrote nothing.
+	// ErrDeposed means that another replica leads, or has led meanwhile. The call wrote nothing.
 	ErrDeposed = errors.New("this replica does not lead")
-	// ErrInDoubt: the term ended before the store said whether the entry is written. The next leader knows.
+	// ErrInDoubt means that the term ended before the store answered. The next leader finds the entry, or not.
 	ErrInDoubt = errors.New("the change may or may not be stored")
-	// ErrUnavailable: whether the entry was written is not known. Append it again.
+	// ErrUnavailable means that the store did not answer, and may have written the entry. Append it again.
 	ErrUnavailable = errors.New("the store is unavailable")
-	// ErrTooLarge: the store takes no entry of that size. Later terms of this replica make smaller ones.
+	// ErrTooLarge means that the store refuses an entry of that size. Later terms of this replica write smaller ones.
 	ErrTooLarge = errors.New("the entry is too large")
-	// ErrCorrupt: what is stored is damaged, or needs a newer version.
+	// ErrCorrupt means that the stored data is damaged, or needs a newer version.
 	ErrCorrupt = errors.New("the store cannot be used")
-	// ErrBroken: a rule panicked. The change is refused, and the leader goes on.
+	// ErrBroken means that a rule panicked. The change is refused, and the leader goes on.
 	ErrBroken = errors.New("internal error")
-	// ErrBusy: too many commands wait.
+	// ErrBusy means that the queue of commands is full.
 	ErrBusy = errors.New("too many changes at once")
 )
 
-// Store keeps what the entries led to: records by key, and the number of the newest entry. Only the writer uses it, one
-// call at a time.
+// Store keeps the current records by key, and the number of the newest entry. It keeps no log of entries. Only the
+// writer calls it, one call at a time.
 type Store interface {
-	// Load reads every record as of one instant, for who leads, and a number that is at least the newest entry's, and
-	// at least any that was given out before, over restores too.
+	// Load begins the term of the session that holds the leader's lock. It returns all records as of one instant.
+	// newest is at least the number of every earlier entry, even after a restore.
 	Load(ctx context.Context, session string) (records map[string][]byte, newest uint64, err error)
-	// Append writes an entry, all of it or nothing, if the one before it is the newest and term leads. An entry that is
-	// there already is no error: an answer that was lost costs one more call.
+	// Append writes an entry atomically. The session must still lead, and the entry must follow the newest one. If the
+	// entry is stored already, Append returns nil, so the writer can repeat a call whose answer was lost.
 	Append(ctx context.Context, session string, e Entry) error
 }
 
 // Resumer is a Store whose Load skips numbers.
 type Resumer interface {
-	// Resumed is the newest entry that the last Load found; 0 for none. An earlier Load is no entry.
+	// Resumed returns the newest entry that the last Load found, or 0. A number that a Load skipped does not count.
 	Resumed() uint64
 }
 
-// Sizer is a Store that takes other than the usual entries.
+// Sizer is a Store whose entries are smaller or larger than usual.
 type Sizer interface {
 	EntrySize() EntrySize
 }
@@ -65,7 +65,7 @@ type Verifier interface {
 	Verify(ctx context.Context) error
 }
 
-// Scrubber is a Store that can erase what is left of overwritten values.
+// Scrubber is a Store that can erase the remains of overwritten values.
 type Scrubber interface {
 	Scrub() error
 }
@@ -76,22 +76,22 @@ type Witness interface {
 	TakeRollback() *Rollback
 }
 
-// Rollback says that the entries after Kept are gone, up to Lost at least.
+// Rollback reports that the engine has lost the entries after Kept, at least up to Lost.
 type Rollback struct {
 	Kept, Lost uint64
-	// Since is when Kept was written, by the engine's clock; nil if no entry is left.
+	// Since is when Kept was written, by the engine's clock. It is nil if no entry is left.
 	Since *time.Time
 }
 
-// What a usual entry holds at the most, keys included.
+// The limits of a usual entry. The bytes include the keys.
 const (
 	MostRecords = state.MostRecords
 	MostBytes   = state.MostBytes
 )
 
-// NextNumber is the number that Load stores and returns: above the stored one, and at least the time in tenths of a
-// millisecond since 2026. A restored backup knows nothing of what was given out since, but the clock has moved on
-// faster than a store takes entries. The numbers stay below 2^53, so that JavaScript reads them exactly.
+// NextNumber returns the number that Load stores and returns. It is above the stored one, and at least the time in
+// tenths of a millisecond since 2026. A restored backup lacks the later numbers, but that time grows faster than a
+// store can write entries. The numbers stay below 2^53, so that JavaScript reads them exactly.
 func NextNumber(stored uint64, now time.Time) uint64 {
 	since := now.Sub(time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC))
 	return max(stored+1, uint64(max(since, 0)/numberEvery))
@@ -102,11 +102,11 @@ const numberEvery = 100 * time.Microsecond
 // Entry is one atomic change.
 type Entry struct {
 	Number uint64
-	// Writes are values by key; nil deletes.
+	// Writes has the new values by key. A nil value deletes its key.
 	Writes map[string][]byte
 }
 
-// Hash names an entry, and the term that wrote it.
+// Hash identifies an entry together with the session that wrote it.
 func (e Entry) Hash(session string) string {
 	h := sha256.New()
 	h.Write(fmt.Appendf(nil, "%q %d\n", session, e.Number))

@@ -30,8 +30,8 @@ const (
 	EventPeerFlapping      EventType = "peer.flapping"
 	EventPeerFlappingEnded EventType = "peer.flapping_ended"
 
-	// EventPeerDrainRequested: an operator asked the peer to drain. EventPeerDrainRequestEnded: that was withdrawn, or
-	// nobody followed it in time; a peer that does follow announces its shutdown, of which peer.draining tells.
+	// EventPeerDrainRequested means that an operator asked the peer to drain. EventPeerDrainRequestEnded means that the
+	// request was withdrawn, or expired. If the peer follows it, peer.draining is emitted instead.
 	EventPeerDrainRequested    EventType = "peer.drain_requested"
 	EventPeerDrainRequestEnded EventType = "peer.drain_request_ended"
 
@@ -132,7 +132,7 @@ type EventData struct {
 	ClaimID      string     `json:"claim_id,omitempty"`
 	FencingToken uint64     `json:"fencing_token,omitempty"`
 
-	// Subscription and Peers stand in subscription.conflict*: one subscription, everybody who reports it.
+	// Subscription and Peers are set in subscription.conflict*: one subscription, and all peers that report it.
 	Subscription string   `json:"subscription,omitempty"`
 	Peers        []string `json:"peers,omitempty"`
 

@@ -46,13 +46,13 @@ func (e *ChangedError) Unwrap() error { return ErrPlanChanged }
 // ErrPlanChanged says that what a plan rests on has changed since; see ChangedError. Make another one.
 var ErrPlanChanged = errors.New("plan changed")
 
-// Vacancy is a subscription that nobody serves, claims or was assigned: an open orphan.
+// Vacancy is an open orphan: no peer serves it, claims it or has an assignment for it.
 type Vacancy struct {
 	Subscription string `json:"subscription"`
 	OrphanID     string `json:"orphan_id"`
 	// OpenedAt is when it was left behind.
 	OpenedAt time.Time `json:"opened_at"`
-	// LastHolder is who last claimed it, "" for nobody that is known.
+	// LastHolder is the peer that last claimed it, or "" if none is known.
 	LastHolder string `json:"last_holder,omitempty"`
 	// DroppedBy is the peer that gave it up. It gets it back only if there is no other candidate.
 	DroppedBy string `json:"-"`

@@ -22,7 +22,7 @@ const (
 	ClaimReleased ClaimState = "released"
 	// ClaimExpired: its holder left, turned stale or never sent a heartbeat for one timeout.
 	ClaimExpired ClaimState = "expired"
-	// ClaimRevoked: the orphan recovered, was dismissed or removed, or somebody else serves the subscription.
+	// ClaimRevoked: the orphan recovered, was dismissed or removed, or another peer serves the subscription.
 	ClaimRevoked ClaimState = "revoked"
 )
 
@@ -50,7 +50,7 @@ type DirectiveState string
 
 // How directives end.
 const (
-	// DirectiveWithdrawn: somebody took it back.
+	// DirectiveWithdrawn: an operator withdrew the request.
 	DirectiveWithdrawn DirectiveState = "withdrawn"
 	// DirectiveExpired: its time to live passed.
 	DirectiveExpired DirectiveState = "expired"
@@ -95,7 +95,7 @@ type NotHolderError struct {
 	State        ElectionState
 }
 
-// Holder is the identity that leads, "" for nobody.
+// Holder returns the identity that leads, or "" if there is none.
 func (e *NotHolderError) Holder() string {
 	if e.State != ElectionActive {
 		return ""

@@ -92,16 +92,16 @@ func (l Limits) CheckShutdown(n *Shutdown) error {
 	return wrong.Err()
 }
 
-// CheckShutdownFromBus is CheckShutdown without the order of start and end: on the bus, where nobody hears a
-// refusal, a window that ends before it starts is a drain of no time.
+// CheckShutdownFromBus is CheckShutdown without the order of start and end. A sender on the bus gets no refusal, so a
+// window that ends before it starts is a drain of no time.
 func (l Limits) CheckShutdownFromBus(n *Shutdown) error {
 	var wrong FieldErrors
 	l.shutdown(&wrong, n)
 	return wrong.Err()
 }
 
-// CheckAssignment reports all fields that are out of range in one *InvalidError. The source may be empty:
-// work that nobody served has none.
+// CheckAssignment reports all fields that are out of range in one *InvalidError. The source is empty for work that no
+// peer has served.
 func (l Limits) CheckAssignment(a *Assignment) error {
 	var wrong FieldErrors
 	l.id(&wrong, "/target_instance_id", a.TargetInstanceID)

@@ -68,7 +68,7 @@ func ascending(values []string) bool {
 	return true
 }
 
-// firstDuplicateByTable hashes with a fresh seed, so that nobody can choose values that collide.
+// firstDuplicateByTable hashes with a fresh seed, so that a caller cannot choose values that collide.
 func firstDuplicateByTable(values []string) int {
 	var table [foldSlots]uint16 // index + 1 of the value in the slot; 0 is free
 	seed := maphash.MakeSeed()

@@ -7,8 +7,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// Bus carries the three messages between replicas and workers. A bus never delivers a replica's own
-// messages back to it.
+// Bus carries heartbeats, shutdown notifications and assignments between replicas and workers. A bus never delivers a
+// replica's own messages back to it.
 type Bus interface {
 	// PublishHeartbeat mirrors a heartbeat that arrived over HTTP. It never waits. If it cannot send at once, it drops
 	// the heartbeat, because the next one comes soon.

@@ -14,8 +14,7 @@ type Address struct {
 	Secret string `json:"secret,omitempty"`
 }
 
-// Elector is the LeaderElector of the original protocol with fencing added.
-// All methods are safe for concurrent use.
+// Elector chooses the replica that leads, and gives each term a fence. All methods are safe for concurrent use.
 type Elector interface {
 	// Identity is this replica's stable unique name.
 	Identity() string
@@ -23,17 +22,17 @@ type Elector interface {
 	IsLeader() bool
 	// CurrentLeader is the leader's identity. It is "" if there is no leader, or if this replica does not know it.
 	CurrentLeader() string
-	// Epoch is the epoch of the current term as far as this replica knows; 0 before the first.
+	// Epoch returns the newest epoch that this replica knows, or 0 before the first term.
 	Epoch() uint64
 	// Fence returns this replica's term while it leads.
 	Fence() (model.Fence, bool)
-	// Address is the leader's, which may be this replica.
+	// Address returns the leader's address, even if this replica leads.
 	Address() Address
 	// Release gives up leadership, even if ctx is cancelled. It does nothing on a standby.
 	Release(ctx context.Context) error
 	// Changed returns a channel that is closed when leader, epoch, fence or address may have changed.
 	Changed() <-chan struct{}
-	// Run campaigns until ctx ends, then releases.
+	// Run campaigns until ctx ends, and then gives up leadership.
 	Run(ctx context.Context) error
 	Health() model.PartHealth
 }

@@ -25,7 +25,7 @@ func (rd *Reader) AssignmentByID(id string) (state.Assignment, error) {
 // Assignments returns one page of assignments, newest first.
 func (rd *Reader) Assignments(q AssignmentQuery) (model.List[state.Assignment], error) {
 	list := listing[*state.Assignment, state.Assignment]{
-		kind: "a", of: rd.view().Assignments.Newest(state.Narrowest(q.Group, q.TargetInstanceID, ""), q.State...),
+		kind: "a", of: rd.view().Assignments.Newest(state.NarrowestScope(q.Group, q.TargetInstanceID, ""), q.State...),
 		show: func(r *state.Assignment) state.Assignment { return *r },
 	}
 	if q.Group != "" && q.TargetInstanceID != "" {

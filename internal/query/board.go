@@ -182,7 +182,7 @@ func (rd *Reader) seats(v *state.State, group string, now time.Time) (seats []Se
 		}
 	}
 	watchOnly := v.Workloads.Of(group).WatchOnly
-	seats = slices.Grow(seats, v.Peers.CountIn(group, model.StatusHealthy))
+	seats = slices.Grow(seats, v.Peers.CountWithStatus(group, model.StatusHealthy))
 	for _, p := range v.Peers.All(group) {
 		seat := Seat{ID: p.ID, Version: p.Version(), Status: p.Status, Squares: owned[p.ID], FailedHere: failed[p.ID]}
 		seat.Preparing = preparing[p.ID]

@@ -64,7 +64,7 @@ func (rd *Reader) ClaimByID(id string) (Claim, error) {
 func (rd *Reader) Claims(q ClaimQuery) (model.List[Claim], error) {
 	v := rd.view()
 	list := listing[*state.Claim, Claim]{
-		kind: "c", of: v.Claims.Newest(state.Narrowest(q.Group, q.InstanceID, q.Subscription), q.State...),
+		kind: "c", of: v.Claims.Newest(state.NarrowestScope(q.Group, q.InstanceID, q.Subscription), q.State...),
 		show: func(r *state.Claim) Claim { return rd.claimWithTimes(v, r) },
 	}
 	if q.InstanceID != "" || q.Subscription != "" {
@@ -103,7 +103,7 @@ func (rd *Reader) AwaitClaims(ctx context.Context, q ClaimQuery) (model.List[Cla
 
 // activeClaims returns the active claims that match a query.
 func activeClaims(v *state.State, q *ClaimQuery) (claims []*state.Claim) {
-	scope := state.Narrowest(q.Group, q.InstanceID, q.Subscription)
+	scope := state.NarrowestScope(q.Group, q.InstanceID, q.Subscription)
 	for _, r := range v.Claims.Newest(scope, model.ClaimActive).From("") {
 		if matchesClaim(q, r) {
 			claims = append(claims, r)

@@ -74,7 +74,7 @@ func (m *ownerMaps) of(view func() *state.State, group string) (*ownerMap, *Owne
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	v := view()
-	if group == "" || v.Placements.In(group, "") == 0 {
+	if group == "" || v.Placements.CountIn(group, "") == 0 {
 		if m.none == nil || m.byGroup[group] != nil {
 			m.none = &Owners{Version: v.NewestEntry()}
 			delete(m.byGroup, group)

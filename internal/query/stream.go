@@ -23,12 +23,12 @@ func eventsAfter(v *state.State, after Position) iter.Seq2[Position, *state.Even
 	}
 }
 
-// ledger entry decodes a stored event for readers.
+// entry decodes a stored event for readers.
 func entry(at Position, e *state.Event) JournalEntry {
 	return JournalEntry{Position: at, Raw: e.JSON, Event: e.Decode()}
 }
 
-// undecoded is like ledger entry, but sets only the fields that filters need. That avoids parsing JSON, which every
+// undecoded is like entry, but sets only the fields that filters need. That avoids parsing JSON, which every
 // open stream would repeat.
 func undecoded(at Position, e *state.Event) JournalEntry {
 	return JournalEntry{Position: at, Raw: e.JSON, Event: model.Event{

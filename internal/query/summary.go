@@ -108,7 +108,7 @@ func (rd *Reader) SummaryOf(groups []string) Summary {
 	sum.GroupSummary = GroupSummary{}
 	sum.TotalPeers = 0
 	for _, group := range groups {
-		sum.TotalPeers += v.Peers.In(group)
+		sum.TotalPeers += v.Peers.CountIn(group)
 	}
 	return sum
 }
@@ -131,17 +131,17 @@ func (rd *Reader) groupSummary(v *state.State, group string) GroupSummary {
 	g := GroupSummary{
 		Group: group, Peers: map[model.Status]int{}, Overdue: v.Peers.Overdue(group),
 		Stuck: v.Peers.Stuck(group), Flapping: v.Peers.Flapping(group), OpenOrphans: v.Peers.Orphaned(group),
-		OpenClaims: v.Claims.ActiveIn(group), Conflicts: v.Conflicts.In(group),
+		OpenClaims: v.Claims.ActiveIn(group), Conflicts: v.Conflicts.CountIn(group),
 		EndUncertain:     v.Peers.EndUncertain(group),
 		HeartbeatTimeout: rd.rules.Timeout(group), Shared: rd.rules.Shared(group),
-		Subscriptions: countsOf(v, group), Stalled: v.Stalls.In(group), CanLose: canLose(v, group),
+		Subscriptions: countsOf(v, group), Stalled: v.Stalls.CountIn(group), CanLose: canLose(v, group),
 		PlacesUsed: v.Placements.Owned(group), PlacesOffered: v.Peers.Places(group), BadRuns: rd.monitor.BadRuns(group),
 	}
 	if w := v.StaleGroups.Get(group); w != nil {
 		g.MassStaleUntil = w.DelayedUntil
 	}
 	for _, s := range model.Statuses() {
-		if n := v.Peers.CountIn(group, s); n > 0 {
+		if n := v.Peers.CountWithStatus(group, s); n > 0 {
 			g.Peers[s] = n
 		}
 	}

@@ -90,7 +90,7 @@ func (d *downtime) add(run *state.Run) {
 // longestDown chooses the subscriptions for a group's timeline. One pass over the newest history is much faster than a
 // lookup for each subscription.
 func longestDown(v *state.State, group string, now time.Time) (chosen []*state.Placement) {
-	all := make([]downtime, 0, v.Placements.In(group, ""))
+	all := make([]downtime, 0, v.Placements.CountIn(group, ""))
 	for _, x := range v.Placements.All(group) {
 		d := downtime{placement: x, resumed: now}
 		switch {

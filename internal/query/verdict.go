@@ -111,7 +111,7 @@ func (r *RolloutReport) hasReplacedAll(v *state.State, group string) bool {
 	others, judged := r.Versions[:len(r.Versions)-1], r.Versions[len(r.Versions)-1]
 	current := v.Rollouts.Current(group)
 	switch {
-	case judged.Workers == 0, v.Peers.CountIn(group, model.StatusDraining) > 0:
+	case judged.Workers == 0, v.Peers.CountWithStatus(group, model.StatusDraining) > 0:
 		return false
 	case r.Counts.Served == 0 && r.Counts.Missing > 0:
 		return false

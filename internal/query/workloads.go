@@ -24,7 +24,7 @@ type Workload struct {
 type Counts struct{ Declared, Served, Missing, Unserved, Paused int }
 
 func countsOf(v *state.State, group string) Counts {
-	in := func(c state.Condition) int { return v.Placements.In(group, c) }
+	in := func(c state.Condition) int { return v.Placements.CountIn(group, c) }
 	return Counts{
 		Declared: in(""), Served: in(state.Served), Missing: in(state.Missing) + in(state.Unserved),
 		Unserved: in(state.Unserved), Paused: in(state.Paused),
@@ -56,7 +56,7 @@ type Placement struct {
 // Workload returns a group's workload, or ErrNotFound if the group neither declares nor offers subscriptions.
 func (rd *Reader) Workload(group string) (Workload, error) {
 	v := rd.view()
-	if group == "" || v.Workloads.Get(group) == nil && v.Placements.In(group, "") == 0 && v.Fleets.Get(group) == nil {
+	if group == "" || v.Workloads.Get(group) == nil && v.Placements.CountIn(group, "") == 0 && v.Fleets.Get(group) == nil {
 		return Workload{}, model.NotFound("workload", group)
 	}
 	return rd.DescribeWorkload(v, group), nil

@@ -80,7 +80,7 @@ func TestPlace_MovesASubscriptionToMakeRoom(t *testing.T) {
 	}
 	c.wait(gatherFor)
 	c.settle()
-	assert.Equal(t, 6, c.draft.Placements.In(model.DefaultGroup, state.Served))
+	assert.Equal(t, 6, c.draft.Placements.CountIn(model.DefaultGroup, state.Served))
 	c.wait(choice.CalmAfter)
 	assert.Zero(t, c.draft.Placements.InTransition(model.DefaultGroup), "balancing does not undo it")
 }

@@ -66,7 +66,7 @@ func TestRemedy_PausesManyOverSeveralEntriesWithOneEventEach(t *testing.T) {
 		}))
 	}
 	assert.Equal(t, 3, entries)
-	assert.Equal(t, 120, c.draft.Placements.In(model.DefaultGroup, state.Paused))
+	assert.Equal(t, 120, c.draft.Placements.CountIn(model.DefaultGroup, state.Paused))
 }
 
 func TestRemedy_InBulkKeepsALongerPauseAndTheBadRuns(t *testing.T) {

@@ -258,7 +258,7 @@ func TestUpdateConflicts_AnnouncesAfterOneTimeout(t *testing.T) {
 			w.beats(10*time.Second, id, 1, "s")
 		}
 		w.status(at, "a")
-		return w.draft.Conflicts.In(model.DefaultGroup)
+		return w.draft.Conflicts.CountIn(model.DefaultGroup)
 	})
 	w := newWorld(t, start, timeout)
 	w.rules.Default.Shared = true

@@ -5,7 +5,7 @@ import (
 )
 
 func (s *State) indexGroup(group string) {
-	if s.Peers.In(group)+s.Placements.In(group, "") == 0 {
+	if s.Peers.CountIn(group)+s.Placements.CountIn(group, "") == 0 {
 		s.groups.Delete(group)
 	} else if !s.groups.Contains(group) {
 		s.groups.Insert(group)

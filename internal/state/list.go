@@ -108,8 +108,8 @@ func merge[V any](a, b iter.Seq2[string, V]) iter.Seq2[string, V] {
 // Scope selects the records of one group, instance id or subscription. The zero value selects all.
 type Scope string
 
-// Narrowest returns the Scope for the most selective of the given filters. Empty filters are ignored.
-func Narrowest(group, instance, subscription string) Scope {
+// NarrowestScope returns the Scope for the most selective of the given filters. Empty filters are ignored.
+func NarrowestScope(group, instance, subscription string) Scope {
 	switch {
 	case subscription != "":
 		return Scope("s" + subscription)
@@ -124,9 +124,9 @@ func Narrowest(group, instance, subscription string) Scope {
 // scopes returns every Scope under which a record is indexed: all records, its group, its instance id, and each
 // subscription.
 func scopes(group, instance string, subscriptions ...string) []Scope {
-	all := []Scope{"", Narrowest(group, "", ""), Narrowest("", instance, "")}
+	all := []Scope{"", NarrowestScope(group, "", ""), NarrowestScope("", instance, "")}
 	for _, sub := range subscriptions {
-		all = append(all, Narrowest("", "", sub))
+		all = append(all, NarrowestScope("", "", sub))
 	}
 	return all
 }

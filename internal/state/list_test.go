@@ -97,8 +97,8 @@ func TestList_AgreesWithAFullScan(t *testing.T) {
 				}
 				for i, sub := range p.Serves {
 					subs = append(subs, p.Group+sub)
-					if keep(p.origin().withOrphan(i)) {
-						orphans = append(orphans, p.origin().withOrphan(i).ID)
+					if keep(p.episodeRef().withOrphan(i)) {
+						orphans = append(orphans, p.episodeRef().withOrphan(i).ID)
 					}
 				}
 			}

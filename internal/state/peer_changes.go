@@ -25,7 +25,7 @@ func (d *Draft) replacePeer(name string, p *Peer) {
 	d.MarkPeer(name, changed)
 	d.markPlacements(name, old, p, changed)
 	group := cmp.Or(p, old).Group
-	if old.origin().Episode != nil || p.origin().Episode != nil {
+	if old.episodeRef().Episode != nil || p.episodeRef().Episode != nil {
 		d.takeoverGroups = append(d.takeoverGroups, group)
 	}
 	for _, sub := range distinct(changed, old.orphaned(), p.orphaned()) {

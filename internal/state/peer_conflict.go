@@ -48,8 +48,8 @@ func (t *Conflicts) Unannounced(now time.Time) iter.Seq[*Conflict] {
 	return due(&t.Table, t.byDeadline, now)
 }
 
-// In counts a group's conflicts for which an event was emitted.
-func (t *Conflicts) In(group string) int { return t.Announced(group).Len }
+// CountIn counts a group's conflicts for which an event was emitted.
+func (t *Conflicts) CountIn(group string) int { return t.Announced(group).Len }
 
 // Announced lists a group's conflicts for which an event was emitted. An empty group selects all groups.
 func (t *Conflicts) Announced(group string) List[*Conflict] {

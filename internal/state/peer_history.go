@@ -74,7 +74,9 @@ func newPastEpisodes() PastEpisodes {
 	t := PastEpisodes{Table: newTable[PastEpisode]("past")}
 	t.byPeer = t.AddIndex(func(p *PastEpisode, keys *table.Keys) { keys.Add(p.ID, p.Group) })
 	t.orphanCount = t.AddTally(func(p *PastEpisode, keys *table.Keys) { keys.Count(len(p.Episode.Orphans)) })
-	t.updateJoined = func(s *State, name string, old, p *PastEpisode) { s.indexEpisode(name, old.origin(), p.origin()) }
+	t.updateJoined = func(s *State, name string, old, p *PastEpisode) {
+		s.indexEpisode(name, old.episodeRef(), p.episodeRef())
+	}
 	return t
 }
 

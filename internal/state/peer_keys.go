@@ -216,7 +216,7 @@ func (p *Peer) countWorkers(keys *table.Keys) {
 
 // indexPeer updates the indexes of orphans, worker loads and groups after a peer's record has changed.
 func (s *State) indexPeer(name string, old, p *Peer) {
-	s.indexEpisode(name, old.origin(), p.origin())
+	s.indexEpisode(name, old.episodeRef(), p.episodeRef())
 	s.indexUnattended(old, p)
 	s.indexWorker(name, old, p)
 	if old == nil || p == nil {

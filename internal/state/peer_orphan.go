@@ -20,14 +20,14 @@ type OrphanRef struct {
 	*Orphan
 }
 
-func (p *Peer) origin() OrphanRef {
+func (p *Peer) episodeRef() OrphanRef {
 	if p == nil {
 		return OrphanRef{}
 	}
 	return OrphanRef{Group: p.Group, InstanceID: p.ID, Episode: p.Episode, Peer: p}
 }
 
-func (p *PastEpisode) origin() OrphanRef {
+func (p *PastEpisode) episodeRef() OrphanRef {
 	if p == nil {
 		return OrphanRef{}
 	}
@@ -36,7 +36,7 @@ func (p *PastEpisode) origin() OrphanRef {
 
 // RefTo returns an OrphanRef for one of the peer's orphans.
 func (p *Peer) RefTo(o *Orphan) OrphanRef {
-	left := p.origin()
+	left := p.episodeRef()
 	left.Orphan = o
 	return left
 }
@@ -107,9 +107,9 @@ func (s *State) readOrphan(class string) func(string) (string, OrphanRef) {
 		at, name, _ := strings.Cut(rest, sep)
 		i, _ := strconv.Atoi(at) // OrphanRef.keys wrote a valid number
 		if strings.HasPrefix(class, flags(true)) {
-			return sortKey, s.Past.Get(name).origin().withOrphan(i)
+			return sortKey, s.Past.Get(name).episodeRef().withOrphan(i)
 		}
-		return sortKey, s.Peers.Get(name).origin().withOrphan(i)
+		return sortKey, s.Peers.Get(name).episodeRef().withOrphan(i)
 	}
 }
 
@@ -150,7 +150,7 @@ func (s *State) indexTakeover(group, sub string) {
 	allTakeoverFlags := []string{flags(false, false), flags(false, true), flags(true, false), flags(true, true)}
 	for p := range s.Peers.withOrphanOf(group, sub) {
 		i := p.Episode.index(sub)
-		o := p.origin().withOrphan(i)
+		o := p.episodeRef().withOrphan(i)
 		if o.State == model.OrphanResolved { // resolved orphans sort last
 			return
 		}
@@ -177,7 +177,8 @@ func (s *State) OldestOrphans(group string, keep func(OrphanRef) bool) List[Orph
 }
 
 func (s *State) selectOrphans(
-	classes table.Span, keep func(OrphanRef) bool, list func(table.Span, func(string) (string, OrphanRef)) List[OrphanRef],
+	classes table.Span, keep func(OrphanRef) bool,
+	list func(table.Span, func(string) (string, OrphanRef)) List[OrphanRef],
 ) List[OrphanRef] {
 	var lists []List[OrphanRef]
 	for class, in := range classes.Branches() {
@@ -237,11 +238,11 @@ func (s *State) OrphansOfInstance(group, id string) List[OrphanRef] {
 		}
 	}
 	for name := range s.Peers.Span(s.Peers.byEpisode, id).InGroup(group).From("") {
-		add(s.Peers.Get(name).origin())
+		add(s.Peers.Get(name).episodeRef())
 	}
 	for key := range s.Past.Span(s.Past.byPeer, id).InGroup(group).From("") {
 		_, p := s.Past.ReadSortKey(key)
-		add(p.origin())
+		add(p.episodeRef())
 	}
 	return Sorted(found)
 }

@@ -37,8 +37,8 @@ func newStalls() Stalls {
 	return t
 }
 
-// In counts the stalls of a group ("" for all).
-func (t *Stalls) In(group string) int { return t.Counted(t.counts, group) }
+// CountIn counts the stalls of a group ("" for all).
+func (t *Stalls) CountIn(group string) int { return t.Counted(t.counts, group) }
 
 // PutStall writes a stall's record; nil removes it.
 func (d *Draft) PutStall(name string, s *Stall) { put(d, &d.Stalls.Table, name, s) }

@@ -51,7 +51,8 @@ func newPeers() Peers {
 	t.workerCounts = t.AddTally((*Peer).countWorkers)
 
 	t.updateJoined = (*State).indexPeer
-	t.Narrow(narrowToResolved, []table.Index{t.byServed, t.byOrphan, t.byLeaving, t.byRun}, []table.Tally{t.subscriptionCounts})
+	wide := []table.Index{t.byServed, t.byOrphan, t.byLeaving, t.byRun}
+	t.Narrow(narrowToResolved, wide, []table.Tally{t.subscriptionCounts})
 	return t
 }
 
@@ -151,13 +152,13 @@ func (t *Peers) NoLongerFlapping(now time.Time) iter.Seq[*Peer] {
 	return due(&t.Table, t.byFlappingEnd, now)
 }
 
-// In counts the peers of a group. As with the other counts, the group "" stands for all groups.
-func (t *Peers) In(group string) int { return t.Counted(t.statusCounts, group, "") }
+// CountIn counts the peers of a group. As with the other counts, the group "" stands for all groups.
+func (t *Peers) CountIn(group string) int { return t.Counted(t.statusCounts, group, "") }
 
-// CountIn counts a group's peers with the given status.
-func (t *Peers) CountIn(group string, s model.Status) int {
+// CountWithStatus counts a group's peers with the given status.
+func (t *Peers) CountWithStatus(group string, s model.Status) int {
 	return t.Counted(t.statusCounts, group, string(s))
 }
 
 // Count counts the peers with the given status, in all groups.
-func (t *Peers) Count(s model.Status) int { return t.CountIn("", s) }
+func (t *Peers) Count(s model.Status) int { return t.CountWithStatus("", s) }

@@ -61,7 +61,7 @@ func (d *Draft) markPlacements(name string, old, p *Peer, changed []string) {
 		d.dirtyWorkers.Insert(name)
 		d.dirtyBalance.Insert(group)
 	}
-	if d.Placements.In(group, "") == 0 {
+	if d.Placements.CountIn(group, "") == 0 {
 		return
 	}
 	d.markReserved(name)

@@ -27,8 +27,8 @@ func newMembers() Members {
 	return t
 }
 
-// In counts a group's members. An empty group selects all groups.
-func (t *Members) In(group string) int { return t.Span(t.byName).InGroup(group).Count() }
+// CountIn counts a group's members. An empty group selects all groups.
+func (t *Members) CountIn(group string) int { return t.Span(t.byName).InGroup(group).Count() }
 
 // WithPrefix lists the members of a group whose names begin with a prefix, sorted by name.
 func (t *Members) WithPrefix(group, prefix string) List[*Member] {

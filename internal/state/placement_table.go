@@ -102,9 +102,9 @@ func newPlacements() Placements {
 	return t
 }
 
-// In counts a group's subscriptions with the given Condition. An empty group selects all groups, and an empty Condition
-// matches any.
-func (t *Placements) In(group string, c Condition) int {
+// CountIn counts a group's subscriptions with the given Condition. An empty group selects all groups, and an empty
+// Condition matches any.
+func (t *Placements) CountIn(group string, c Condition) int {
 	return t.Counted(t.conditionCounts, group, string(c))
 }
 

@@ -88,7 +88,7 @@ func (t *Peers) Capacities(group string) iter.Seq2[int, int] {
 // Choosers counts a group's healthy peers that pick their subscriptions themselves, instead of letting the service
 // choose.
 func (t *Peers) Choosers(group string) int {
-	return t.CountIn(group, model.StatusHealthy) - t.Counted(t.workerCounts, group, healthy)
+	return t.CountWithStatus(group, model.StatusHealthy) - t.Counted(t.workerCounts, group, healthy)
 }
 
 // DifferentOffers counts the different can_serve lists of a group's healthy workers.

@@ -92,5 +92,5 @@ func (s *State) Wanted(group, sub string) bool {
 // ListedNames counts the subscription names that a group has declared, plus those that its workers say they can serve.
 // An empty group selects all groups.
 func (s *State) ListedNames(group string) int {
-	return s.Workloads.names(group) + s.Members.In(group) + s.Offers.names(group)
+	return s.Workloads.names(group) + s.Members.CountIn(group) + s.Offers.names(group)
 }

@@ -21,7 +21,7 @@ import (
 // scope names the instrumentation in what is exported.
 const scope = "github.com/coordsvc/coordsvc"
 
-// TracingOptions describe this process to whoever reads its traces.
+// TracingOptions identify this process in its traces.
 type TracingOptions struct {
 	// Version is the service's, Identity this replica's name.
 	Version, Identity string

@@ -204,7 +204,7 @@ func (f *form) carryOut(q *question) {
 
 var errTooSlow = errors.New("it took too long")
 
-// principal is the name of who sends the request, "" where nobody is asked.
+// principal returns the caller's name, or "" without authentication.
 func principal(r *http.Request) string {
 	p, _ := auth.From(r.Context())
 	return p.Name

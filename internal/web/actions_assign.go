@@ -100,7 +100,7 @@ func targetField(peers []query.Peer) views.Field {
 	return f
 }
 
-// leftBesides are the other subscriptions that the orphan's peer left and nobody claims or was assigned.
+// leftBesides returns the other orphans of the same peer that have no claim and no assignment.
 func (p *screen) leftBesides(o *query.Orphan) []string {
 	var names []string
 	left := p.Reader.PeerOrphans(model.PeerKey{Group: o.Group, InstanceID: o.InstanceID}, listLimit)

@@ -113,7 +113,7 @@ func pairOf(value string) (group, id string, valid bool) {
 	return group, id, found && wrongGroup == nil && wrongID == nil
 }
 
-// digest is a short name for what somebody saw.
+// digest is a short fingerprint of what a form showed.
 func digest(parts ...string) string {
 	h := sha256.New()
 	for _, p := range parts {

@@ -73,7 +73,7 @@ func (f *fleet) beat(id string, subs ...string) {
 func (f *fleet) drain(id string, within time.Duration) {
 	f.t.Helper()
 	f.beat(id, "work-"+id)
-	f.must(f.Shutdown(f.t.Context(), model.Shutdown{
+	f.must(f.HandleShutdown(f.t.Context(), model.Shutdown{
 		InstanceID: id, Incarnation: "1", Intent: model.IntentGraceful, DrainTimeout: within,
 		HasDrainTimeout: true,
 	}))
@@ -155,7 +155,7 @@ func TestPeerStatus_PagesDoNotCallALateWorkerDead(t *testing.T) {
 func TestPeers_ListsFoldEndedPeersIntoOneRow(t *testing.T) {
 	withFleet(t, func(t *testing.T, f *fleet) {
 		for i := range 12 {
-			f.must(f.Shutdown(t.Context(), model.Shutdown{
+			f.must(f.HandleShutdown(t.Context(), model.Shutdown{
 				InstanceID: fmt.Sprint("old", i), Intent: model.IntentGraceful, Finished: true,
 			}))
 		}

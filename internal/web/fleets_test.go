@@ -37,7 +37,7 @@ func (f *pods) start(group, id, version string, subs ...string) {
 // leave announces a shutdown; with 0, one that has finished.
 func (f *pods) leave(id string, within time.Duration) {
 	hb := f.running[id]
-	f.must(f.Shutdown(f.t.Context(), model.Shutdown{
+	f.must(f.HandleShutdown(f.t.Context(), model.Shutdown{
 		Group: hb.Group, InstanceID: id, Incarnation: hb.Incarnation, Intent: model.IntentGraceful,
 		DrainTimeout: within, HasDrainTimeout: within > 0, Finished: within == 0,
 	}))

@@ -14,9 +14,9 @@ import (
 
 // Login knows who reads the pages, and lets people in and out.
 type Login interface {
-	// Authenticate returns who sends the request; false for nobody that is known.
+	// Authenticate returns the principal of a request, or false if the caller is unknown.
 	Authenticate(r *http.Request) (auth.Principal, bool)
-	// Login begins a session for who has the token; auth.ErrRefused where nobody has it.
+	// Login begins a session for the token's principal. It returns auth.ErrRefused for an unknown token.
 	Login(w http.ResponseWriter, r *http.Request, token string) (auth.Principal, error)
 	// Renew keeps a session from running out of time.
 	Renew(w http.ResponseWriter, r *http.Request)
@@ -33,7 +33,7 @@ const (
 	maxLogin = 16 << 10
 )
 
-// public tells the paths that are answered to everybody.
+// public reports whether a path needs no login.
 func public(p string) bool {
 	return p == loginPath || p == logoutPath || p == "/icon.svg" || strings.HasPrefix(p, "/static/")
 }

@@ -24,8 +24,8 @@ type sending struct {
 	began time.Time
 }
 
-// do acts unless the form of that token has acted. What failed may be tried again. repeated: somebody
-// else's call acted.
+// do runs the action of a form, unless the form's token has been used. A failed action may be tried again. repeated is
+// true if another call has run it.
 func (o *once) do(
 	ctx context.Context, now time.Time, token string, act func(context.Context) (outcome, error),
 ) (out outcome, repeated bool, err error) {

@@ -33,13 +33,13 @@ type Options struct {
 	BasePath string
 	// Version is shown in the footer; Revision and GoVersion beside it on the system page.
 	Version, Revision, GoVersion string
-	// Settings are shown as they are: whoever passes them has taken secrets out.
+	// Settings are shown as they are, so the caller must remove secrets.
 	Settings []model.Setting
 	// Identity is this replica's, shown in the footer.
 	Identity string
 	// MaxStreams limits open live streams; default 1,000.
 	MaxStreams int
-	// Login says who reads; nil: nobody is asked, and everybody may do everything.
+	// Login authenticates readers. If it is nil, every reader may do everything.
 	Login Login
 	// Limiter limits the rate of requests; default: only that of failed logins.
 	Limiter *ratelimit.Limiter

@@ -38,8 +38,7 @@ func (s *site) setResult(w http.ResponseWriter, value string, age int) {
 	})
 }
 
-// result is what the page has to tell of the action before it; nil for nothing. What the cookie says is text,
-// whoever wrote it.
+// result returns the message about the previous action, or nil. It treats the cookie as text, because it may be forged.
 func result(r *http.Request) node {
 	c, err := r.Cookie(resultCookie)
 	if err != nil || r.Method != http.MethodGet || isUpdate(r) {

@@ -33,7 +33,7 @@ type screen struct {
 	// id names the record of a page that shows one, and crumb leads to its list.
 	id, title string
 	crumb     node
-	// fixed pages do not update, because somebody types or copies there.
+	// fixed pages do not update, because the reader types or copies there.
 	fixed bool
 	// err is the first failed read. The page is an error page then.
 	err error

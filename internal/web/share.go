@@ -15,14 +15,14 @@ const (
 	// shareFor is how soon after one rendering of a page the next may begin: who asks meanwhile waits for that one,
 	// together with all others who do. A hundred dashboards that are told of one change cost little more than one.
 	shareFor = 250 * time.Millisecond
-	// turnsKept bounds what is remembered of pages that nobody asks for any more.
+	// turnsKept bounds the memory of pages that are no longer requested.
 	turnsKept = 512
 )
 
 var errRenderPanic = errors.New("the request that rendered this page panicked")
 
-// sharing renders a page once for all who ask for it at about the same time. Nobody gets one whose rendering began
-// before they asked, so that what a reader was told to fetch is in it.
+// sharing renders a page once for all requests that arrive at about the same time. No request gets a rendering that
+// began before it arrived, so the page has the change that caused the request.
 type sharing struct {
 	mu    sync.Mutex
 	turns map[string]*turn
@@ -40,8 +40,8 @@ type rendering struct {
 	picture picture
 }
 
-// get renders, or waits for somebody else's rendering. The one who renders does so for others too, so that its own
-// reader's leaving does not end it.
+// get renders, or waits for the rendering of another request. A rendering serves other requests too, so it goes on if
+// its own reader leaves.
 func (s *sharing) get(ctx context.Context, key string, render func(context.Context) picture) picture {
 	r, mine, wait := s.join(key)
 	if !mine {

@@ -4,10 +4,9 @@
 //	an entry's events ─▶ due: to whom ─▶ attempt ─▶ receiver
 //	                                        └▶ delivery: the attempts, and when the next one is due
 //
-// To whom an event goes is decided, and stored, with the event itself (rules.Recipients), so that none is lost and none
-// is sent to somebody who asked for it later. An event becomes a delivery, with its own copy of the body, once it was
-// attempted. This package keeps endpoints and silences, makes the attempts that are due, and has them recorded
-// (Rules.RecordAttempt); everything else follows from what is stored.
+// The entry that stores an event also stores its recipients: see notify.Recipients. So no event is lost, and a webhook
+// gets none from before it existed. After its first attempt, an event becomes a delivery, with its own copy of the
+// body. This package manages endpoints and silences, makes the attempts that are due, and has the rules record them.
 //
 // # Invariants
 //

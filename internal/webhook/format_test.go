@@ -213,10 +213,10 @@ func TestEndSilence_SendsTheAlarmsThatBeganInItAndStillLast(t *testing.T) {
 	end := r.silence()
 	r.declare("orders", "a", "b")
 	r.declare("mail", "c")
-	r.await("the alarms", func() bool { return r.c.View().Placements.In("", state.Unserved) == 3 })
+	r.await("the alarms", func() bool { return r.c.View().Placements.CountIn("", state.Unserved) == 3 })
 	r.serves("orders", "a")
 	r.serves("mail", "c")
-	r.await("two ends", func() bool { return r.c.View().Placements.In("", state.Unserved) == 1 })
+	r.await("two ends", func() bool { return r.c.View().Placements.CountIn("", state.Unserved) == 1 })
 	r.restart()
 	end()
 	var e model.Event

@@ -33,7 +33,7 @@ type Options struct {
 	Elector Leadership
 	Logger  *slog.Logger
 	Metrics Metrics
-	// Tracer records the attempts to deliver what a trace led to; nil: nobody does.
+	// Tracer records the attempts to deliver an event that has a trace. It may be nil.
 	Tracer trace.Tracer
 	Now    func() time.Time
 	// Random yields jitter in [0, 1).

@@ -19,7 +19,7 @@ func (r *rig) leaves(id string) {
 		Group: "orders", InstanceID: id, Subscriptions: []string{"work-of-" + id},
 	})
 	require.NoError(r.t, err)
-	_, err = r.c.Shutdown(r.t.Context(), model.Shutdown{
+	_, err = r.c.HandleShutdown(r.t.Context(), model.Shutdown{
 		Group: "orders", InstanceID: id, Intent: model.IntentGraceful, HasDrainTimeout: true,
 		DrainTimeout: time.Hour,
 	})

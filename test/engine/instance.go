@@ -28,7 +28,7 @@ type instance struct {
 	script, dir, name string
 	nodes             int
 	env               map[string]string
-	// fail tells whoever uses the engine that it does not do what it should; it does not return.
+	// fail reports a fault of the engine to its user, and does not return.
 	fail func(format string, args ...any)
 }
 

@@ -1,5 +1,5 @@
-// Package sim runs three replicas, one store and a fleet of workers in virtual time, one step at a time, with faults
-// from a seed: answers that are lost, pauses inside a commit, crashes, elections while somebody still believes to lead.
+// Package sim runs three replicas, one store and a fleet of workers in virtual time, one step at a time. A seed chooses
+// the faults: lost answers, pauses inside a commit, crashes, and elections while the old leader still acts.
 //
 // Most workers are models that the world moves step by step. Real workers run the Go package against the API, over a
 // network that delays and loses their messages.

@@ -107,6 +107,6 @@ func TestScenarioNothingIsLeftOfMembersWhoseOwnersCrashed(t *testing.T) {
 		f.spawn("next", "old")
 		f.pass(3 * timeout)
 		f.checkServed()
-		assert.Equal(t, 2, f.stored().Placements.In("g", ""))
+		assert.Equal(t, 2, f.stored().Placements.CountIn("g", ""))
 	})
 }

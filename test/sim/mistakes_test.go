@@ -54,8 +54,8 @@ var mistakes = []mistake{
 	{"a late announcement undoes finished", "rules/peers/shutdown.go", " || r.followsFinished(d, &p, n)", ""},
 	{
 		"a process with an incarnation never rejoins", "rules/peers/drain.go",
-		"if isAnother(p.Drain, hb) {\n		return true",
-		"if hb.Incarnation != \"\" {\n		return isAnother(p.Drain, hb)",
+		"if isFromAnotherProcess(p.Drain, hb) {\n		return true",
+		"if hb.Incarnation != \"\" {\n		return isFromAnotherProcess(p.Drain, hb)",
 	},
 	{"a woken worker is not told what it lost", "rules/peers/episode.go", "	r.updateYieldRanks(d, p, nil)\n", ""},
 	{"a pending subscription is handed over", "state/peer.go", "Set(p.Reported, p.Pending)", "Set(p.Reported)"},

@@ -331,7 +331,7 @@ func (f *fleet) announce(p *process, finished bool) {
 		return
 	}
 	f.ask(&p.route, func(ctx context.Context, r *replica) error {
-		_, err := r.Shutdown(ctx, model.Shutdown{
+		_, err := r.HandleShutdown(ctx, model.Shutdown{
 			Group: "g", InstanceID: p.ID, Incarnation: p.Incarnation, Intent: model.IntentGraceful, Finished: finished,
 			HasDrainTimeout: true, DrainTimeout: cmp.Or(f.drainTime, 10*time.Second),
 		})

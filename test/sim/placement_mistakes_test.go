@@ -59,7 +59,7 @@ var placementMistakes = []mistake{
 		"ranks: placing, cost: when(hasTwiceItsShare)", "cost: when(hasTwiceItsShare)",
 	},
 	{"the first worker gets everything", fleetRules, "= 3 * time.Second", "= 0 * time.Second"},
-	{"all moves at once", "choice/calm.go", `s.Placements.In(group, "")/10)`, `s.Placements.In(group, ""))`},
+	{"all moves at once", "choice/calm.go", `s.Placements.CountIn(group, "")/10)`, `s.Placements.CountIn(group, ""))`},
 	{
 		"a break counts where work must not run twice", "monitor/breaks.go",
 		"return !d.Workloads.Of(group).StopWhenCutOff", "return true",
@@ -103,7 +103,10 @@ var placementMistakes = []mistake{
 	},
 	{"preparations do not count as moving", "state/placement_table.go", " || x.Preparation != nil) {", ") {"},
 	{"an old token starts with a new config", "rules/placement/serve.go", "case !configOutdated(s, x):", "default:"},
-	{"an open range offers what is not declared", "state/placement_offer.go", "begins) && s.Declared(group, sub)", "begins)"},
+	{
+		"an open range offers what is not declared", "state/placement_offer.go",
+		"begins) && s.Declared(group, sub)", "begins)",
+	},
 	{
 		"a new leader forgets queued members",
 		"state/placement_changes.go",
@@ -122,7 +125,10 @@ var placementMistakes = []mistake{
 	{"a heavy name needs the whole slack", balance, "min(2*(gap-slack), gap-slack/2)", "gap - slack"},
 	{"any weight is moved", balance, "gapAfter(x) < gapAfter(chosen) ||", ""},
 	{"capacity counts weights", "choice/room.go", "count := c.Placements.Count(", "count := c.Placements.Load("},
-	{"a new weight keeps the old rank", "state/placement_worker.go", "oldPart == newPart", "oldPart.count == newPart.count"},
+	{
+		"a new weight keeps the old rank", "state/placement_worker.go",
+		"oldPart == newPart", "oldPart.count == newPart.count",
+	},
 	{"balancing undoes a move", balance, ` || x.PinnedTo != ""`, ""},
 	{"a pin outlasts its owner", ownership, "	o.checkPin()\n", ""},
 	{"a move skips the preparation", "rules/placement/move.go", "o.moveTo(target, ", "o.revokeFor(target.ID, "},

@@ -98,7 +98,7 @@ func (w *world) leave(i int) {
 	}
 	w.leaveInItsManner(k, &n)
 	w.ask(k, func(ctx context.Context, r *replica) error {
-		reply, err := r.Shutdown(ctx, n)
+		reply, err := r.HandleShutdown(ctx, n)
 		w.logf("%s leaves: %s %v", id, reply.Outcome, err)
 		if err == nil && n.Finished {
 			w.once("the end of "+id, 0, id)

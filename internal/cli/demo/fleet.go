@@ -101,7 +101,7 @@ func (f *fleet) trouble(ctx context.Context, err error) {
 	}
 }
 
-// giveBack makes everybody in the group drop what comes home to w: it starts now, and will report these itself.
+// giveBack makes the group's other workers drop the subscriptions of w, which starts now and reports them itself.
 func (f *fleet) giveBack(w *worker) {
 	for _, id := range f.order {
 		other := f.workers[id]

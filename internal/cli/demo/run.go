@@ -50,7 +50,7 @@ func Run(ctx context.Context, o Options) error {
 	return nil
 }
 
-// play starts everybody and then goes through the rounds.
+// play starts all workers, and then runs the rounds.
 func (f *fleet) play(ctx context.Context) {
 	f.printf("the script starts %d workers in %d groups, heartbeat timeout %s", len(f.order), len(plans()),
 		f.options.HeartbeatTimeout)

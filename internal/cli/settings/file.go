@@ -11,7 +11,7 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// given is a value somebody gave, with the place to name when it is wrong.
+// given is a value from a flag, a variable or the file, with the place to name in an error.
 type given struct {
 	text string
 	// from is where: "flag", "environment" or "FILE:LINE".

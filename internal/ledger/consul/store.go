@@ -18,7 +18,7 @@ import (
 // Options configures New. Client, Prefix and LeaderKey are required.
 type Options struct {
 	Client *api.Client
-	// Prefix is of all keys of the store, and ends in a slash. Nobody else writes there.
+	// Prefix begins all keys of the store, and ends in a slash. No other program may write there.
 	Prefix string
 	// LeaderKey is locked by the session of who leads; a term is that session. It lies outside of Prefix.
 	LeaderKey string
@@ -84,7 +84,7 @@ func (h head) newestEntry() uint64 {
 
 // Append implements ledger.Store.
 func (s *Store) Append(ctx context.Context, session string, e ledger.Entry) error {
-	if session == "" { // a key that nobody holds has this session
+	if session == "" { // an unlocked key has this session
 		return ledger.ErrDeposed
 	}
 	next := head{Number: e.Number, Hash: e.Hash(session)}

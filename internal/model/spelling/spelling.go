@@ -1,4 +1,4 @@
-// Package spelling finds the known name that somebody meant by an unknown one.
+// Package spelling finds the known name that is nearest to a mistyped one.
 package spelling
 
 import (

@@ -21,21 +21,21 @@ type Alarm struct {
 func Alarms() []Alarm {
 	return []Alarm{{
 		Raised: model.EventSubscriptionUnserved, Ended: model.EventSubscriptionServed,
-		Open: func(s *state.State, group string) int { return s.Placements.In(group, state.Unserved) },
+		Open: func(s *state.State, group string) int { return s.Placements.CountIn(group, state.Unserved) },
 		lasts: func(s *state.State, e *model.Event, sub string) bool {
 			x := s.Placements.Get(state.Name(e.Data.Group, sub))
 			return x != nil && x.Unserved && !x.DownSince.After(e.Timestamp)
 		},
 	}, {
 		Raised: model.EventSubscriptionStalled, Ended: model.EventSubscriptionStallEnded,
-		Open: func(s *state.State, group string) int { return s.Stalls.In(group) },
+		Open: func(s *state.State, group string) int { return s.Stalls.CountIn(group) },
 		lasts: func(s *state.State, e *model.Event, sub string) bool {
 			stall := s.Stalls.Get(state.Name(e.Data.Group, e.Data.InstanceID, sub))
 			return stall != nil && !stall.Since.After(e.Timestamp)
 		},
 	}, {
 		Raised: model.EventSubscriptionConflict, Ended: model.EventSubscriptionConflictResolved,
-		Open: func(s *state.State, group string) int { return s.Conflicts.In(group) },
+		Open: func(s *state.State, group string) int { return s.Conflicts.CountIn(group) },
 		lasts: func(s *state.State, e *model.Event, sub string) bool {
 			c := s.Conflicts.Get(state.Name(e.Data.Group, sub))
 			return c != nil && c.Announced && !c.Since.After(e.Timestamp)

@@ -123,8 +123,9 @@ func putChanged(d *state.Draft, old, p *state.Peer) {
 	}
 }
 
-// isAnother reports whether a heartbeat comes from a different process than the one that announced the shutdown.
-func isAnother(drain *state.Drain, hb *model.Heartbeat) bool {
+// isFromAnotherProcess reports whether a heartbeat comes from a different process than the one that announced the
+// shutdown.
+func isFromAnotherProcess(drain *state.Drain, hb *model.Heartbeat) bool {
 	return hb.Incarnation != "" && hb.Incarnation != drain.Incarnation
 }
 
@@ -132,7 +133,7 @@ func isAnother(drain *state.Drain, hb *model.Heartbeat) bool {
 // has a new incarnation. It also does if the peer is still active well after its drain ended, because a restarted
 // process can reuse its incarnation.
 func (r Rules) shouldRejoin(d *state.Draft, p *state.Peer, hb *model.Heartbeat, seen *model.Seen) bool {
-	if isAnother(p.Drain, hb) {
+	if isFromAnotherProcess(p.Drain, hb) {
 		return true
 	}
 	if p.Status != model.StatusTerminated {

@@ -66,7 +66,8 @@ func predates(p *state.Peer, n *model.Shutdown, clock model.Clock) bool {
 // wasOvertaken reports whether a terminated process sent a heartbeat before its last shutdown notification. On a bus,
 // the two travel apart. No heartbeat is a timeout late, so a wrong clock cannot keep a peer terminated for longer.
 func (r Rules) wasOvertaken(d *state.Draft, p *state.Peer, hb *model.Heartbeat, sentAt time.Time) bool {
-	if p.Status != model.StatusTerminated || p.Drain.Unconfirmed || isAnother(p.Drain, hb) || hb.Timestamp.IsZero() {
+	if p.Status != model.StatusTerminated || p.Drain.Unconfirmed || isFromAnotherProcess(p.Drain, hb) ||
+		hb.Timestamp.IsZero() {
 		return false
 	}
 	if d.Now.Sub(model.Later(p.Drain.ReceivedAt, p.Drain.FinishedAt)) >= r.Timeout(p.Group) {

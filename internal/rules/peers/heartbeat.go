@@ -15,7 +15,7 @@ func Unchanged(p *state.Peer, hb *model.Heartbeat) bool {
 	if p == nil || p.Stuck != nil || hb.OverBus && !p.OverBus {
 		return false
 	}
-	keepsDraining := p.Status == model.StatusDraining && busy(hb) && !isAnother(p.Drain, hb)
+	keepsDraining := p.Status == model.StatusDraining && busy(hb) && !isFromAnotherProcess(p.Drain, hb)
 	if p.Status != model.StatusHealthy && !keepsDraining {
 		return false
 	}

@@ -29,7 +29,7 @@ func (r Rules) DetectMassStaleness(d *state.Draft, group string, names []string)
 	if old != nil {
 		w = *old
 	}
-	w.GroupSize = d.Peers.CountIn(group, model.StatusHealthy) + w.StaleCount
+	w.GroupSize = d.Peers.CountWithStatus(group, model.StatusHealthy) + w.StaleCount
 	w.StaleCount += silent
 	if w.GroupSize >= minMass && 2*w.StaleCount >= w.GroupSize {
 		w.Until = end

@@ -48,8 +48,9 @@ func ReplacedDeadline(d *state.Draft, r *state.Replaced) time.Time {
 	return model.Later(r.Deadline, d.QuietUntil)
 }
 
-// NoteReplacedBreak records that the connection of a replaced process broke. It has the disconnect timeout to return.
-func (r Rules) NoteReplacedBreak(d *state.Draft, who model.PeerKey, incarnation string) {
+// NoteDisconnectOfReplaced records that the connection of a replaced process broke. It has the disconnect timeout to
+// return.
+func (r Rules) NoteDisconnectOfReplaced(d *state.Draft, who model.PeerKey, incarnation string) {
 	within := r.DisconnectTimeout(who.Group)
 	if within > 0 && !d.Workloads.Of(who.Group).StopWhenCutOff {
 		editReplaced(d, d.Peers.Get(state.PeerName(who)), incarnation, func(replaced *state.Replaced) {

@@ -144,7 +144,7 @@ func wasMember(s *state.State, group, sub string) bool {
 
 // resolveWithdrawn resolves a peer's orphans whose subscriptions are paused or no longer needed.
 func resolveWithdrawn(d *state.Draft, p *state.Peer, dirty func(string) bool) (changed bool) {
-	if p.Episode == nil || p.Worker == nil && d.Placements.In(p.Group, "") == 0 {
+	if p.Episode == nil || p.Worker == nil && d.Placements.CountIn(p.Group, "") == 0 {
 		return false
 	}
 	for _, how := range []model.Resolution{model.ResolvedPaused, model.ResolvedRetired} {

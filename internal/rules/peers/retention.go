@@ -56,7 +56,7 @@ func (r Rules) admit(d *state.Draft, group string) error {
 	setting := "max-peers"
 	most := r.MaxPeers
 	switch {
-	case d.Peers.In(group) >= r.MaxPeersPerGroup:
+	case d.Peers.CountIn(group) >= r.MaxPeersPerGroup:
 		of = group
 		setting = "max-peers-per-group"
 		most = r.MaxPeersPerGroup

@@ -228,7 +228,7 @@ func (r Rules) whyOutdated(d *state.Draft, group string, c *model.Choice) string
 func (r Rules) ChooseVacant(
 	s *state.State, now time.Time, group string, by model.Strategy, minAge time.Duration,
 ) []model.Choice {
-	if s.Peers.CountIn(group, model.StatusHealthy) == 0 {
+	if s.Peers.CountWithStatus(group, model.StatusHealthy) == 0 {
 		return nil
 	}
 	vacant, _ := r.findVacancies(s, now, group, minAge)

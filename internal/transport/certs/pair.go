@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// pollEvery is how soon a change of the files is seen, by whoever connects.
+// pollEvery is how often a new connection makes the pair check its files for a change.
 const pollEvery = time.Second
 
 // Pair is a certificate with its key, in two files.

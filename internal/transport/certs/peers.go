@@ -20,7 +20,7 @@ func (p *Pair) Peers(roots *x509.CertPool) Dial {
 	return peers(func() *x509.Certificate { return p.current().Leaf }, roots)
 }
 
-// HolderOf connects to whoever serves with the certificate in a file, of which the key is not needed.
+// HolderOf connects to a server that presents the certificate in a file. It does not need the key.
 func HolderOf(certFile string, roots *x509.CertPool) (Dial, error) {
 	text, err := os.ReadFile(certFile)
 	if err != nil {

@@ -21,7 +21,7 @@ type Page struct {
 	Vitals, Groups      Node
 	Version, Replica    string
 	ReadOnly, HasResult bool
-	// Account is nil where nobody logs in.
+	// Account is nil without authentication.
 	Account *Account
 }
 
