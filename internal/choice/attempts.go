@@ -10,8 +10,6 @@ import (
 // a worker that joins in an outage would get everything.
 const recentAttempts = 3
 
-func wasTried(c *Choice, p *state.Peer) bool { return anyOn(c.attempts, p) }
-
 func wasTriedLast(c *Choice, p *state.Peer) bool { return anyOn(newest(c.attempts, 1), p) }
 
 func anyOn(runs []state.BadRun, p *state.Peer) bool {

@@ -28,14 +28,11 @@ func BalanceWait(s *state.State, now time.Time, group string) (words string, unt
 	}
 	stepEnds := model.Later(f.JoinedAt, f.DrainedAt).Add(BetweenSteps)
 	drainEnds := f.DrainedAt.Add(afterDrain)
-	graceEnds := s.Terms.BeganAt().Add(afterDrain) // after a failover, dead workers look healthy for a while
 	switch {
 	case s.Peers.MixedOpen(group) && now.Before(stepEnds):
 		return "versions are mixed, and a worker has just joined or left", stepEnds
 	case now.Before(drainEnds):
 		return "a worker has just begun to drain", drainEnds
-	case now.Before(graceEnds):
-		return "coordsvc has just started or failed over", graceEnds
 	case s.Placements.InTransition(group) >= max(1, s.Placements.CountIn(group, "")/10):
 		return "a tenth of the subscriptions are starting or stopping", time.Time{}
 	}
@@ -94,11 +91,7 @@ func (c *Choice) works(p *state.Peer) bool {
 
 func isNotCalm(c *Choice, p *state.Peer) bool { return c.now.Before(c.CalmAt(p)) }
 
-// waitsOutSetback ranks no retry, because isPoorForRetry includes it.
-func waitsOutSetback(c *Choice, p *state.Peer) bool {
-	retries := len(c.attempts) > 0 && c.purpose&elective == 0
-	return !retries && c.setbacks(p) > 0 && isNotCalm(c, p)
-}
+func waitsOutSetback(c *Choice, p *state.Peer) bool { return c.setbacks(p) > 0 && isNotCalm(c, p) }
 
 func triesItsFirst(c *Choice, p *state.Peer) bool {
 	return c.setbacks(p) > 0 && c.Placements.Count(p.Group, p.ID) > 0 && !c.works(p)

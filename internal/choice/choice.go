@@ -27,7 +27,7 @@ const (
 	ToTry
 	// ToRetry asks for a worker that ends the wait after a bad run early.
 	ToRetry
-	// ToSwap asks for a worker that a failing subscription has not tried.
+	// ToSwap asks for a worker that could make room. For a marked subscription, that is one of an old version.
 	ToSwap
 
 	always = ^Purpose(0)

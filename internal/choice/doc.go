@@ -27,10 +27,9 @@
 //  3. has twice its share, in a rollout
 //  4. runs a version on which its streak has failed
 //  5. in a streak, on such a version: is not calm, or had one of its last three runs
-//  6. outside a streak: is waiting out a setback
-//  7. outside a streak: runs an old version; or the new one, for 10 min after a new worker drained last
-//  8. has more load
-//  9. had its last bad run
+//  6. outside a streak: runs an old version; or the new one, for 10 min after a new worker drained last
+//  7. has more load
+//  8. had its last bad run
 //
 // Failed preparations count like a streak.
 //
@@ -52,9 +51,8 @@
 // doubles the worker's 30 s, up to 10 min, and the worker then gets one subscription before the others. The count
 // lapses after an hour. A process inherits the highest count that a stale worker had when the process started.
 //
-// Balancing waits for 30 s after a drain, a cordon or a failover. While versions are mixed, it waits for 2 min after a
-// join or a drain. It gives nothing to a version with marks. Nothing moves there to make room either, if more than one
-// subscription has marks.
+// Balancing waits for 30 s after a drain or a cordon. While versions are mixed, it waits for 2 min after a
+// join or a drain. It gives nothing to a version with marks. Nothing moves to a failing version to make room.
 //
 // # Rollouts
 //
@@ -62,8 +60,7 @@
 // new one again. A run there that lasts for the proof clears its marks.
 //
 // Two marks on one subscription pause the rollout, if an old version has workers. Three over 20 s or more make it
-// failing. That subscription then waits as long as it has failed there, from 30 s to 10 min, or until a new worker
-// joins.
+// failing. That subscription then waits as long as it has failed there, from 30 s to 10 min.
 //
 // A streak is exempt if it had two runs before the rollout, or fails on an old version too. A retry that fails within a
 // minute on an old version shows an outage. Marks of the last 30 s are then dropped, and streaks that begin within the

@@ -63,15 +63,11 @@ var objections = []objection{
 	{words: "runs an old version", shared: byVersion, forbids: ToTry, cost: when(runsOldVersion)},
 	{
 		words: "runs the version that is failing", shared: byVersion,
-		forbids: ToRetry, ranks: placing, cost: when(runsFailingVersion),
+		forbids: ToRetry | ToMakeRoom, ranks: placing, cost: when(runsFailingVersion),
 	},
 	{
 		words: "runs a new version on which runs have failed", shared: byVersion, ofWorker: true,
 		forbids: ToBalance, cost: when(runsMarkedVersion),
-	},
-	{
-		words: "runs a version on which several have failed", shared: byVersion,
-		forbids: ToMakeRoom, cost: when(failsOthersToo),
 	},
 	{
 		words: "has twice its share during a rollout", shared: byLoad,
@@ -84,14 +80,13 @@ var objections = []objection{
 	{words: "runs the version on which it has marks", forbids: ToSwap, cost: when(keepsItFromOldVersion)},
 
 	// Bad runs on the worker.
-	{words: "has had a run of this streak", forbids: ToSwap, cost: when(wasTried)},
 	{
 		words: "has just started, or has had recent bad runs", ofStreak: true,
 		ranks: placing | ToTry, cost: when(isPoorForRetry),
 	},
 	{
 		words: "waits after a move to it ended badly", ofWorker: true,
-		forbids: elective, ranks: placing | ToTry, cost: when(waitsOutSetback), ends: (*Choice).CalmAt,
+		forbids: elective, cost: when(waitsOutSetback), ends: (*Choice).CalmAt,
 	},
 	{
 		words: "has just started, or a run has just failed on it", ofWorker: true,

@@ -36,12 +36,11 @@ func rolloutOf(s *state.State, now time.Time, group string) rollout {
 	return r
 }
 
-// TryAt returns when a marked subscription that serves on an old version tries the new one again. A worker that has
-// joined since its last mark may bring a repair.
-func TryAt(x *state.Placement, r *state.Rollout) time.Time {
+// TryAt returns when a marked subscription that serves on an old version tries the new one again.
+func TryAt(x *state.Placement) time.Time {
 	works := x.Since.Add(state.LeastProof)
 	last := x.Marks.Last()
-	if !x.Marks.Damning() || r.JoinedAt.After(last) {
+	if !x.Marks.Damning() {
 		return works
 	}
 	return model.Later(works, last.Add(min(max(firstTry, last.Sub(x.Marks.At[0])), longestTry)))
@@ -71,11 +70,6 @@ func hasTriedVersion(c *Choice, p *state.Peer) bool {
 		}
 		return run.Version == p.Version()
 	})
-}
-
-// failsOthersToo is false for a single marked subscription, which may be a broken tenant.
-func failsOthersToo(c *Choice, p *state.Peer) bool {
-	return runsMarkedVersion(c, p) && c.Placements.MarkedIn(c.rollout.Rollout) > 1
 }
 
 // keepsItFromOldVersion makes a full old worker give up a place. Only a run there can show that the new version is not

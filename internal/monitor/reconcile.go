@@ -35,7 +35,6 @@ func (m *Monitor) Reconcile(d *state.Draft) {
 	m.announceTerm(d)
 	m.reportRollback(d)
 	d.QuietUntil = m.GraceUntil(d.Now)
-	d.LastWork = m.Lags.LastWork
 	m.scales.weigh(d)
 	unrecorded := takeover.MarkDelivered(d, m.delivered.take())
 	m.delivered.add(unrecorded...)

@@ -13,7 +13,7 @@ import (
 func (m *Monitor) recordWork(v *state.State, now time.Time, hb *model.Heartbeat) {
 	within := v.Workloads.Of(hb.Group).ReportWithin
 	work := workOf(hb, within > 0)
-	m.restartStallTimeouts(v, now, hb.Key(), work)
+	m.restartStallTimeouts(now, hb.Key(), work)
 	if within > 0 {
 		m.findSilent(v, hb.Key(), within)
 	}
@@ -69,12 +69,8 @@ func (m *Monitor) markSilent(d *state.Draft) {
 }
 
 // restartStallTimeouts records a peer's lags, and restarts the stall timeout of each subscription that has advanced.
-func (m *Monitor) restartStallTimeouts(v *state.State, now time.Time, peer model.PeerKey, work map[string]model.Work) {
-	owns := func(sub string) bool {
-		x := v.Placements.Get(state.Name(peer.Group, sub))
-		return x.Owned() && x.Owner.ID == peer.InstanceID
-	}
-	for _, sub := range m.Lags.Record(now, peer, work, owns) {
+func (m *Monitor) restartStallTimeouts(now time.Time, peer model.PeerKey, work map[string]model.Work) {
+	for _, sub := range m.Lags.Record(now, peer, work) {
 		name := state.Name(peer.Group, peer.InstanceID, sub)
 		m.stalls.Remove(name)
 		if after := m.rules.StuckAfter(peer.Group); after > 0 && peers.StandsStill(work[sub], work[sub].Position) {

@@ -33,11 +33,10 @@ func (m *Monitor) Stored(d *state.Draft) {
 func (m *Monitor) updatePeer(d *state.Draft, name string) {
 	p := d.Peers.Get(name)
 	if p == nil || (p.Gone() && !p.Leaving()) {
-		m.restartStallTimeouts(&d.State, d.Now, state.PeerKeyOf(name), nil)
+		m.restartStallTimeouts(d.Now, state.PeerKeyOf(name), nil)
 	}
 	if p == nil {
 		m.peers.delete(name)
-		m.Lags.Forget(state.PeerKeyOf(name))
 		m.Presence.Remove(name)
 		m.Progress.Remove(name)
 		return

@@ -108,16 +108,6 @@ func TestPlace_AWorkerThatMakesRoomStaysWithinItsCapacity(t *testing.T) {
 	assert.Equal(t, []string{"s"}, c.list("a"))
 }
 
-func TestPlace_SwapsASubscriptionThatFailsOnTheOnlyWorkerWithRoom(t *testing.T) {
-	t.Parallel()
-	c := fullPair(t, "s", "u")
-	c.failAndRetry()
-	c.fail("a", "s")
-	c.settle()
-	assert.Equal(t, []string{"s"}, c.list("b"))
-	assert.Equal(t, []string{"u"}, c.list("a"))
-}
-
 func (c *crew) weigh(weights map[string]int) {
 	require.NoError(c.t, c.entry(func(d *state.Draft) error {
 		for sub, weight := range weights {
@@ -169,9 +159,9 @@ func TestPick_ChoosesByWeightButCapacityCountsNames(t *testing.T) {
 	assert.Equal(t, []string{"s2", "s4", "s5"}, c.list("b"))
 }
 
-func TestMakeRoom_GivesOnlyALoneMarkedSubscriptionAPlaceOnTheOldVersion(t *testing.T) {
+func TestMakeRoom_GivesAMarkedSubscriptionAPlaceOnTheOldVersion(t *testing.T) {
 	t.Parallel()
-	for broken, swaps := range map[int]bool{1: true, 2: false} {
+	for version, swaps := range map[string]bool{"v2": true, "v1": false} {
 		c := newCrew(t)
 		join := func(version, id string) {
 			c.joinAs(version, id, "s{1..4}")
@@ -181,14 +171,15 @@ func TestMakeRoom_GivesOnlyALoneMarkedSubscriptionAPlaceOnTheOldVersion(t *testi
 		join("v1", "old")
 		c.wait(gatherFor)
 		c.settle()
-		join("v2", "new")
+		join(version, "new")
+		c.wait(2 * choice.BetweenSteps)
 		c.finish("a")
 		c.settle()
-		failing, healthy := c.list("new")[:broken], c.list("old")
+		failing, healthy := c.list("new")[:1], c.list("old")
 		c.fail("new", failing...)
 		c.wait(time.Second)
 		c.fail("new", failing...)
 		c.settle()
-		assert.Equal(t, swaps, !slices.Equal(healthy, c.list("old")), broken)
+		assert.Equal(t, swaps, !slices.Equal(healthy, c.list("old")), version)
 	}
 }

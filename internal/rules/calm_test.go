@@ -8,7 +8,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/choice"
-	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 // loaded returns a crew in which "a" has served 40 subscriptions for an hour.
@@ -23,10 +22,6 @@ func loaded(t *testing.T) *crew {
 }
 
 func (c *crew) load(id string) int { return c.draft.Placements.Count("default", id) }
-
-func (c *crew) beginTerm() {
-	require.NoError(c.t, c.entry(func(d *state.Draft) error { d.RecordTerm(); return nil }))
-}
 
 // setBack lets the runs that balancing gives to a worker fail.
 func (c *crew) setBack(id string) {
@@ -52,7 +47,6 @@ func TestBalance_WaitsUntilTheReceiverIsCalm(t *testing.T) {
 			func(c *crew) { join(c, "b"); join(c, "c"); c.wait(time.Second); c.finish("c") }, 30 * time.Second,
 		},
 		"of another version": {func(c *crew) { c.joinAs("v2", "b", "s{1..40}") }, 2 * time.Minute},
-		"after a failover":   {func(c *crew) { join(c, "b"); c.wait(time.Second); c.beginTerm() }, 30 * time.Second},
 		"a setback":          {func(c *crew) { join(c, "b"); c.setBack("b") }, time.Minute - time.Second},
 		"two setbacks": {
 			func(c *crew) { join(c, "b"); c.setBack("b"); c.setBack("b") }, 2*time.Minute - time.Second,

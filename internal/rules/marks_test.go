@@ -184,12 +184,6 @@ func TestPlace_AVersionFailsUntilItIsCleared(t *testing.T) {
 			c.wait(1)
 			c.obey("new")
 		},
-		"a new worker with a repair": func(c *crew) {
-			c.joinAs("v2", "fixed", "s")
-			c.settle()
-			c.wait(state.LeastProof)
-			c.settle()
-		},
 		"an undo, and the same tag again": func(c *crew) {
 			c.finish("new")
 			c.joinAs("v2", "new", "s")

@@ -60,22 +60,6 @@ func TestPlace_AStreakEndsWithAHeartbeatAfterTwiceTheLastRun(t *testing.T) {
 	}
 }
 
-func TestPlace_AStreakEndsWithAPositionBeyondItsBadRuns(t *testing.T) {
-	t.Parallel()
-	c := alone(t, "")
-	var work model.Work
-	c.draft.LastWork = func(model.PeerKey, string, time.Time) model.Work { return work }
-	work = model.Work{Position: 150, HasPosition: true}
-	c.failAndRetry()
-	work = model.Work{}
-	c.failAndRetry()
-	for _, report := range []struct{ position, streak int }{{149, 2}, {150, 2}, {151, 0}} {
-		work = model.Work{Position: int64(report.position), HasPosition: true}
-		c.obey("a")
-		assert.Equal(t, report.streak, c.record("s").Streak, report.position)
-	}
-}
-
 func TestPlace_ACrashLoopRaisesOneAlarm(t *testing.T) {
 	t.Parallel()
 	c := alone(t, "")

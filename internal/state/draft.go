@@ -31,10 +31,6 @@ type Draft struct {
 	Actor string
 	// OnPut, if set, receives both versions of each record that is written. Either may be a nil pointer.
 	OnPut func(old, written any)
-	// LastWork returns a peer's newest progress report for a subscription since the given time, even if the peer has
-	// stopped the subscription. If this field is nil, the rules record no positions, and only a run's duration can end
-	// a streak.
-	LastWork func(peer model.PeerKey, sub string, since time.Time) model.Work
 	// Recipients returns the ids of the webhooks that must receive an event. If this field is nil, events go to no
 	// webhook.
 	Recipients func(d *Draft, e *model.Event, text json.RawMessage, eventKey string) []string

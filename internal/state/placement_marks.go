@@ -74,11 +74,6 @@ func (t *Placements) Doubting(r *Rollout, doubt Doubt, from time.Time) iter.Seq[
 	}
 }
 
-// MarkedIn counts the subscriptions with marks.
-func (t *Placements) MarkedIn(r *Rollout) int {
-	return t.Span(t.byDoubt, r.Group, EventName(r.Number), string(Marked)).Count()
-}
-
 // Doubts reports whether any subscription raises a doubt. It is false if r is nil.
 func (t *Placements) Doubts(r *Rollout, doubt Doubt) bool { return t.firstDoubting(r, doubt) != nil }
 
@@ -105,8 +100,7 @@ func (x *Placement) TriesAgain() bool {
 	return x.Marks != nil && x.Phase == model.PhaseServing && x.Marks.Includes(x.Run.Version, x.Run.StartedAt)
 }
 
-// ClearedBy reports whether a heartbeat that lists the subscription clears its marks. A position does not: an old
-// worker may have handled the message on which the new version fails.
+// ClearedBy reports whether a heartbeat that lists the subscription clears its marks.
 func (x *Placement) ClearedBy(arrived time.Time) bool {
 	return x.TriesAgain() && arrived.Sub(x.Since) >= x.Marks.Proof
 }

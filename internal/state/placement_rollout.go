@@ -33,8 +33,6 @@ type Rollout struct {
 	// EndedAt and End are zero while it is the group's current rollout.
 	EndedAt time.Time  `json:"ended_at,omitzero"`
 	End     RolloutEnd `json:"end,omitempty"`
-	// JoinedAt is when a further worker of the new version last joined.
-	JoinedAt time.Time `json:"joined_at,omitzero"`
 	// UndoneAt is the time of the newest drain, if that was of a new worker and none has joined since.
 	UndoneAt time.Time `json:"undone_at,omitzero"`
 	// LostAt is when a new worker crashed, if none has joined or drained since.

@@ -33,7 +33,7 @@ type BadRun struct {
 	// Convicts and Redeemed are only for a released leader: see placement_released.go.
 	Convicts bool `json:"convicts,omitempty"`
 	Redeemed bool `json:"redeemed,omitempty"`
-	// Position is the highest stream position that this run or an earlier bad run reported, or nil if none did.
+	// Position is set and read only by a released leader.
 	Position *int64 `json:"position,omitempty"`
 }
 
@@ -105,20 +105,9 @@ func (x *Placement) Unproved() bool {
 	return x.Phase == model.PhaseServing && x.Streak > 0 || x.TriesAgain()
 }
 
-// ProvedBy reports whether a heartbeat proves the current run healthy. The run must have lasted for Proof, or have
-// passed the bad runs' highest position soon after its start. The heartbeat must list the subscription, and work is its
-// progress report. Outside a streak, the result is false.
-func (x *Placement) ProvedBy(arrived time.Time, work model.Work) bool {
-	if x.Phase != model.PhaseServing || x.Streak == 0 {
-		return false
-	}
-	last := &x.BadRuns[len(x.BadRuns)-1]
-	lasted := arrived.Sub(x.Since)
-	// A higher position counts only early in the run, because some handlers count from 0 in each run. Such a handler
-	// may pass its previous position by chance, just before it fails again.
-	early := lasted <= last.Lasted/2 || lasted < LeastProof
-	passed := last.Position != nil && work.HasPosition && work.Position > *last.Position
-	return early && passed || lasted >= x.Proof()
+// ProvedBy reports whether a heartbeat that lists the subscription ends its streak. The run must have lasted for Proof.
+func (x *Placement) ProvedBy(arrived time.Time) bool {
+	return x.Phase == model.PhaseServing && x.Streak > 0 && arrived.Sub(x.Since) >= x.Proof()
 }
 
 // WholeBlame is the total blame for one crash. The crash's suspects share it equally.

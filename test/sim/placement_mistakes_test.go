@@ -151,11 +151,10 @@ const (
 var runMistakes = []mistake{
 	{
 		"time alone ends a streak", streak,
-		"o.ProvedBy(owner.LastSeen,", "o.ProvedBy(model.Later(owner.LastSeen, o.d.Now),",
+		"o.ProvedBy(owner.LastSeen)", "o.ProvedBy(model.Later(owner.LastSeen, o.d.Now))",
 	},
 	{"ten seconds always end a streak", "state/placement_streak.go", "max(proof, 2*run.Lasted)", "LeastProof"},
 	{"an unchanged heartbeat ends no streak", "rules/placement/serve.go", " || provesRun(s, now, hb)", ""},
-	{"the same position ends a streak", "state/placement_streak.go", "work.Position > *last", "work.Position >= *last"},
 	{"a process that is back has crashed", ownership, "	o.pardonReturned()\n", ""},
 	{"each start ends the alarm", "rules/placement/alarm.go", "PhaseServing && !o.Failing()", "PhaseServing"},
 	{"one bad run raises the alarm", "state/placement_streak.go", "x.Streak >= 2", "x.Streak >= 1"},
@@ -222,6 +221,6 @@ var runMistakes = []mistake{
 	{"a crashed version starts clean", "rules/placement/rollout.go", "r.LostAt = d.Now.UTC()", ""},
 	{
 		"a failing version ends a wait", objections,
-		"forbids: ToRetry, ranks: placing, cost: when(runsFailingVersion)", "ranks: placing, cost: when(runsFailingVersion)",
+		"ToRetry | ToMakeRoom, ranks", "ToMakeRoom, ranks",
 	},
 }

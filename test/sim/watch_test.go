@@ -142,7 +142,8 @@ func (w *watch) play(d time.Duration) {
 func (w *watch) measure() {
 	works := map[string]bool{}
 	for _, p := range w.living() {
-		for sub, h := range p.running {
+		for _, sub := range slices.Sorted(maps.Keys(p.running)) { // a fate may depend on the order
+			h := p.running[sub]
 			works[sub] = works[sub] || h.started && w.fateOf(sub, p, h).end == ""
 		}
 	}
@@ -170,7 +171,8 @@ func (w *watch) worstDown() float64 {
 
 func (w *watch) afflict(p *process) {
 	crashes := w.dies != nil && w.dies(p, w.now())
-	for sub, h := range p.running {
+	for _, sub := range slices.Sorted(maps.Keys(p.running)) { // a fate may depend on the order
+		h := p.running[sub]
 		f := w.fateOf(sub, p, h)
 		if f.end == "" || h.stopping || min(time.Since(h.began), time.Since(w.began)) < f.after {
 			continue

@@ -2,7 +2,6 @@ package presence
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -49,8 +48,6 @@ func (l *Lag) Silent(within time.Duration) bool {
 type Lags struct {
 	mu     sync.Mutex
 	byPeer map[model.PeerKey]map[string]*Lag
-	// ended keeps the last lag of each subscription that a peer no longer reports but still owns, for LastWork.
-	ended map[model.PeerKey]map[string]*Lag
 	// Both trees sort the lags with the furthest behind first. byGroup sorts by group before that.
 	byLag, byGroup *btree.BTreeG[*Lag]
 }
@@ -64,7 +61,6 @@ func NewLags() *Lags {
 	unlocked := btree.Options{NoLocks: true}
 	return &Lags{
 		byPeer: map[model.PeerKey]map[string]*Lag{},
-		ended:  map[model.PeerKey]map[string]*Lag{},
 		byLag:  btree.NewBTreeGOptions(func(a, b *Lag) bool { return order(a, b) < 0 }, unlocked),
 		byGroup: btree.NewBTreeGOptions(func(a, b *Lag) bool {
 			return cmp.Or(cmp.Compare(a.Group, b.Group), order(a, b)) < 0
@@ -77,24 +73,15 @@ func (l *Lags) Reset() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	clear(l.byPeer)
-	clear(l.ended)
 	l.byLag.Clear()
 	l.byGroup.Clear()
 }
 
 // Record replaces a peer's lags with those of a heartbeat. It returns the subscriptions that are new, have advanced, or
-// are no longer reported. owns says whether the peer is a subscription's owner.
-func (l *Lags) Record(
-	now time.Time, peer model.PeerKey, work map[string]model.Work, owns func(sub string) bool,
-) (changed []string) {
+// are no longer reported.
+func (l *Lags) Record(now time.Time, peer model.PeerKey, work map[string]model.Work) (changed []string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if ended := l.ended[peer]; ended != nil {
-		maps.DeleteFunc(ended, func(sub string, _ *Lag) bool { return !owns(sub) })
-		if len(ended) == 0 {
-			delete(l.ended, peer)
-		}
-	}
 	known := l.byPeer[peer]
 	if known == nil && len(work) == 0 { // the usual heartbeat
 		return nil
@@ -102,9 +89,6 @@ func (l *Lags) Record(
 	for sub, lag := range known {
 		if _, still := work[sub]; !still {
 			l.unlist(lag)
-			if owns(sub) {
-				l.keepEnded(lag)
-			}
 			delete(known, sub)
 			changed = append(changed, sub)
 		}
@@ -158,33 +142,6 @@ func (l *Lags) update(now time.Time, lag *Lag, w model.Work) {
 func (l *Lags) unlist(lag *Lag) {
 	l.byLag.Delete(lag)
 	l.byGroup.Delete(lag)
-}
-
-func (l *Lags) keepEnded(lag *Lag) {
-	if l.ended[lag.PeerKey] == nil {
-		l.ended[lag.PeerKey] = map[string]*Lag{}
-	}
-	lag.Curve = nil
-	l.ended[lag.PeerKey][lag.Subscription] = lag
-}
-
-// Forget drops what LastWork would return for a peer that was removed.
-func (l *Lags) Forget(peer model.PeerKey) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	delete(l.ended, peer)
-}
-
-// LastWork returns the newest progress that a peer has reported for a subscription since the given time, also if it
-// owns the subscription but no longer runs it.
-func (l *Lags) LastWork(peer model.PeerKey, sub string, since time.Time) model.Work {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	lag := cmp.Or(l.byPeer[peer][sub], l.ended[peer][sub])
-	if lag == nil || lag.reportedAt.Before(since) {
-		return model.Work{}
-	}
-	return lag.Work
 }
 
 // Silent returns the subscriptions of a peer whose handlers made no report for the given time.

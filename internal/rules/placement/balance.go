@@ -97,7 +97,7 @@ func findMoveFrom(d *state.Draft, from *state.Peer, least int) (*state.Placement
 	working, load := workingOn(d, from)
 	heaviest := mostWeight(d, from.Group, load, least)
 	working = slices.DeleteFunc(working, func(x *state.Placement) bool {
-		return !movable(d, x) || x.PinnedTo != "" || x.Weight() > heaviest
+		return !x.PrepareAfter.IsZero() || x.PinnedTo != "" || x.Weight() > heaviest
 	})
 	for i, x := range working {
 		to := bestInGroup(d, x, choice.ToBalance)
@@ -122,15 +122,6 @@ func workingOn(d *state.Draft, p *state.Peer) (working []*state.Placement, load 
 		}
 	}
 	return working, load
-}
-
-// movable reports whether a served subscription may be moved. While old workers remain, one with marks has its own
-// moves: see tryNewVersion.
-func movable(d *state.Draft, x *state.Placement) bool {
-	if r := d.Rollouts.Current(x.Group); x.Marks != nil && r != nil && d.Peers.AnyOld(r) {
-		return false
-	}
-	return x.Preparation == nil && x.PrepareAfter.IsZero()
 }
 
 // chooseSurplus chooses which of the movable subscriptions to move. It prefers the weight that leaves both workers

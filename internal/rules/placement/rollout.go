@@ -53,14 +53,12 @@ func followWorker(d *state.Draft, c state.FleetChange) {
 	case c.Lost() && r.Has(c.Before) && r.UndoneAt.IsZero(): // in an undo, no restart will come
 		r.LostAt = d.Now.UTC()
 	case c.Arrived() && r.Has(c.After):
-		queueMarked(d, old, old.JoinedAt)
-		r.JoinedAt = d.Now.UTC()
 		r.UndoneAt = time.Time{}
 		r.LostAt = time.Time{}
 	case c.Arrived(), c.Joined() && r.Has(c.After): // an undo has begun, or the restart has come
 		r.LostAt = time.Time{}
 	}
-	if r.JoinedAt != old.JoinedAt || r.UndoneAt != old.UndoneAt || r.LostAt != old.LostAt {
+	if r.UndoneAt != old.UndoneAt || r.LostAt != old.LostAt {
 		d.PutRollout(&r)
 	}
 }

@@ -10,8 +10,8 @@ import (
 )
 
 // A subscription can lack a worker although the group has free capacity. All workers that can serve it may be full, as
-// when only a new version offers it. Or it may keep failing on the workers that have capacity. The rules then move
-// another subscription off a full worker, and reserve the freed slot for this one.
+// when only a new version offers it. Or it may keep failing on a new version, while the old workers are full. The rules
+// then move another subscription off a full worker, and reserve the freed slot for this one.
 
 // makeRoom makes one such move, and reports whether it did. crowded remembers the full workers that it has tried.
 func makeRoom(d *state.Draft, group string, crowded map[string]bool) bool {
@@ -62,7 +62,7 @@ func needRoom(d *state.Draft, group string) (needy []*state.Placement) {
 		}
 	}
 	for x := range d.Placements.BackingOff(group) {
-		if x.Owned() || x.Resting || x.Pause != nil || !x.Failing() || workersTried(x) > maxWorkersTried {
+		if x.Owned() || x.Resting || x.Pause != nil || !x.Failing() || x.Marks == nil {
 			continue
 		}
 		if choose(d, x, choice.ToSwap).Best() == nil {
@@ -72,18 +72,6 @@ func needRoom(d *state.Draft, group string) (needy []*state.Placement) {
 	return needy
 }
 
-// maxWorkersTried limits how often the rules make room for a failing subscription. If it has failed on more workers
-// than this, the subscription itself is probably the cause.
-const maxWorkersTried = 2
-
-func workersTried(x *state.Placement) int {
-	ids := map[string]bool{}
-	for _, run := range x.StreakRuns() {
-		ids[run.ID] = true
-	}
-	return len(ids)
-}
-
 // displace moves one of a full worker's subscriptions to a worker with room, and reports whether one could move.
 // It takes a pinned one last.
 func displace(d *state.Draft, full *state.Peer) bool {
@@ -91,7 +79,7 @@ func displace(d *state.Draft, full *state.Peer) bool {
 	pinnedLast := func(a, b *state.Placement) int { return cmp.Compare(a.PinnedTo, b.PinnedTo) }
 	slices.SortStableFunc(owned, pinnedLast)
 	for _, x := range owned {
-		if !movable(d, x) {
+		if x.Preparation != nil || !x.PrepareAfter.IsZero() {
 			continue
 		}
 		if to := bestInGroup(d, x, choice.ToMakeRoom); to != nil {

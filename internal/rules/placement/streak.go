@@ -16,7 +16,6 @@ import (
 //	the owner crashes                                           grows, unless it went silent long before the grant
 //	a process that seemed to have crashed is back               loses that crash
 //	a heartbeat reports a run that has lasted long enough       ends: see state.Placement.ProvedBy
-//	early in a run, its position passes that of every bad run   ends
 //	an operator resumes the subscription                        ends, and all bad runs are forgotten
 //
 // Time alone ends no streak, because the owner may be dead.
@@ -28,7 +27,7 @@ const maxBadRuns = 16
 func (o *ownership) addBadRun(run *state.Run) *state.BadRun {
 	bad := state.BadRun{
 		Process: run.Process, At: o.d.Now.UTC(), Version: run.Version, StartedAt: run.StartedAt, Token: run.Token,
-		Failed: run.End == model.RunFailed, First: o.Streak == 0, Position: o.highestPosition(),
+		Failed: run.End == model.RunFailed, First: o.Streak == 0,
 	}
 	if !run.ReadyAt.IsZero() {
 		bad.Lasted = run.EndedAt.Sub(run.ReadyAt)
@@ -51,27 +50,6 @@ func (o *ownership) keepBadRun(bad state.BadRun) {
 	}
 }
 
-// highestPosition returns the highest stream position that the current run or a bad run has reported, or nil. It
-// includes earlier runs, because a run may fail before its first report. Otherwise the next run could prove healthy
-// just by reaching the message on which every run fails.
-func (o *ownership) highestPosition() (highest *int64) {
-	if n := len(o.BadRuns); n > 0 {
-		highest = o.BadRuns[n-1].Position
-	}
-	if work := o.lastWork(); work.HasPosition && (highest == nil || work.Position > *highest) {
-		highest = &work.Position
-	}
-	return highest
-}
-
-// lastWork returns the newest report of the current run.
-func (o *ownership) lastWork() model.Work {
-	if o.d.LastWork == nil {
-		return model.Work{}
-	}
-	return o.d.LastWork(model.PeerKey{Group: o.Group, InstanceID: o.Owner.ID}, o.Subscription, o.Run.GrantedAt)
-}
-
 // checkProof ends the streak, and clears the marks, if the owner's newest heartbeat proves the run healthy.
 func (o *ownership) checkProof(owner *state.Peer) {
 	if o.TriesAgain() {
@@ -83,7 +61,7 @@ func (o *ownership) checkProof(owner *state.Peer) {
 	if o.ClearedBy(owner.LastSeen) {
 		o.Marks = nil
 	}
-	if o.Streak == 0 || !o.ProvedBy(owner.LastSeen, o.lastWork()) {
+	if o.Streak == 0 || !o.ProvedBy(owner.LastSeen) {
 		return
 	}
 	o.d.QueueRecovery(o.Group, o.StreakRuns()[0].At)
@@ -95,9 +73,8 @@ func (o *ownership) checkProof(owner *state.Peer) {
 
 // provesRun reports whether a heartbeat ends the streak or clears the marks of one of its sender's subscriptions.
 func provesRun(s *state.State, now time.Time, hb *model.Heartbeat) bool {
-	work := hb.Work // if the loop's body named hb, every heartbeat would move to the heap
 	for x := range s.Placements.Unproved(hb.Group, hb.InstanceID) {
-		if x.ProvedBy(now, work[x.Subscription]) || x.ClearedBy(now) {
+		if x.ProvedBy(now) || x.ClearedBy(now) {
 			return true
 		}
 	}
