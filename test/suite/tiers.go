@@ -54,11 +54,18 @@ const rulePackages = "./internal/rules ./internal/rules/notify ./internal/choice
 
 func isRule(t test) bool { return slices.Contains(strings.Fields(rulePackages), t.pkg) }
 
-// canRace is false for the packages whose own code starts no goroutine. It is also false for the simulation's
-// troubles, which spend hours of virtual time in the rules.
+// canRace is false for the packages whose own code starts no goroutine. Of the simulation, it takes the seeds. The
+// scenarios run the same goroutines.
 func canRace(t test) bool {
-	isTrouble := isSimulation(t) && strings.HasPrefix(t.name, "TestTrouble")
-	return !isRule(t) && !isTrouble && t.pkg != "." && t.pkg != "./test/suite"
+	if isSimulation(t) {
+		return strings.HasPrefix(t.name, "TestWhatever")
+	}
+	return !isRule(t) && t.pkg != "." && t.pkg != "./test/suite"
+}
+
+// growsWithSettings is true for the simulation's tests that SIM_SEEDS or SIM_MINUTES make longer than in the gate.
+func growsWithSettings(t test) bool {
+	return isSimulation(t) && !strings.HasPrefix(t.name, "TestScenario")
 }
 
 func isSimulation(t test) bool { return t.pkg == "./test/sim" }
@@ -124,12 +131,12 @@ func tiers() []tier {
 			name: "race", inputs: "internal/*.go client/*.go cmd test/sim",
 			stages: []stage{
 				{
-					name: "race", packages: all, race: true, flags: "-p 3",
+					name: "race", packages: all, race: true, flags: "-p 3", env: "GORACE=atexit_sleep_ms=0",
 					takes: func(t test) bool { return canRace(t) && !isScale(t) },
 				},
 				{
 					name: "scale", packages: all, env: "SIM_MINUTES=15",
-					takes: func(t test) bool { return isScale(t) || isSimulation(t) },
+					takes: func(t test) bool { return isScale(t) || growsWithSettings(t) },
 				},
 			},
 		},
