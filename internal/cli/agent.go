@@ -129,7 +129,8 @@ It exits with 2 for wrong flags, 126 if it cannot run the program, and 127 if it
 		"the loopback address at which the program reports its work; empty turns it off")
 	flags.StringVar(&o.StateFile, "state-file", "", "a JSON file with the program's subscriptions and counts")
 	flags.StringVar(&o.StateCommand, "state-command", "", "a shell command that prints the program's subscriptions and counts as JSON")
-	parse.DurationVar(flags, &o.StateInterval, "state-interval", o.StateInterval, "how often to read the program's state")
+	parse.DurationVar(flags, &o.StateInterval, "state-interval", o.StateInterval,
+		"how often to read the program's state")
 	parse.DurationVar(flags, &o.SignalDelay, "signal-delay", o.SignalDelay,
 		"the longest wait for the service's acknowledgement before a signal is forwarded")
 	flags.StringVar(&f.clouds, "watch-preemption", "",

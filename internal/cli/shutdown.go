@@ -78,7 +78,8 @@ type shutdownFlags struct {
 func (n *shutdownFlags) register(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&n.intent, "intent", "graceful",
 		"the reason: graceful, maintenance, preemption or health_failure")
-	parse.DurationVar(cmd.Flags(), &n.drain, "drain-timeout", 30*time.Second, "time that the worker has to finish, from now")
+	parse.DurationVar(cmd.Flags(), &n.drain, "drain-timeout", 30*time.Second,
+		"time that the worker has to finish, from now")
 	cmd.Flags().StringVar(&n.completionAt, "expected-completion-at", "", "the end of the drain, RFC 3339 with offset, instead of --drain-timeout")
 	cmd.Flags().StringVar(&n.initiatedAt, "initiated-at", "",
 		"when the shutdown began, RFC 3339 with offset; unset: now")

@@ -7,8 +7,8 @@
 //
 // # Stored records
 //
-// One entry writes many records (see draft_size.go), and has a number that only grows. Fencing tokens, epochs and positions
-// in the event stream come from those numbers. A key begins with its family:
+// One entry writes many records (see draft_size.go), and has a number that only grows. Fencing tokens, epochs and
+// positions in the event stream come from those numbers. A key begins with its family:
 //
 //	peer/               a peer with its drain and orphans
 //	claim/              a subscription's newest claim

@@ -100,8 +100,8 @@ func (f *File) reread() {
 	}
 }
 
-// mayFollow reports whether keys can be the next version of old. A file with only new keys is more likely a mistake, and
-// the secrets would be lost with the correction of it.
+// mayFollow reports whether keys can be the next version of old. A file with only new keys is more likely a mistake,
+// and the secrets would be lost with the correction of it.
 func mayFollow(keys, old seal.Keys) bool {
 	had := slices.DeleteFunc(old.IDs(), func(id string) bool { return id == seal.None })
 	return len(had) == 0 || slices.ContainsFunc(had, func(id string) bool { return slices.Contains(keys.IDs(), id) })
