@@ -78,7 +78,7 @@ func obstacleWords() map[string]string {
 		"failing":         "It keeps failing, and waits for its next try.",
 		"failed":          "Its last run has failed, and it waits for its next try.",
 		"claimed":         "A peer has claimed it.",
-		"gathering":       "The group is new, and waits for more workers.",
+		"gathering":       "It waits for more workers to report, because its group is new or was restored.",
 		"no_room":         "No worker can take it now.",
 		"no_worker":       "No healthy worker offers it.",
 	}
