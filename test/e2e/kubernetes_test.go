@@ -3,10 +3,12 @@
 package e2e
 
 import (
+	encoding "encoding/binary"
 	"fmt"
 	"math/rand/v2"
 	"net/http"
 	"slices"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -129,6 +131,33 @@ func TestOnKubernetesKeysRotateWhileReplicasServe(t *testing.T) {
 	k := engine.SharedKubernetes(t)
 	namespace, args := onKubernetes(t, k)
 	newCluster(t, k.URL(), args...).rotateKeys(func() string {
-		return decodeValues(fmt.Sprint(k.Call(t, http.MethodGet, "/api/v1/namespaces/"+namespace+"/secrets", nil)))
+		var stored strings.Builder
+		for _, secret := range k.Call(t, http.MethodGet, "/api/v1/namespaces/"+namespace+"/secrets", nil)["items"].([]any) {
+			for key, value := range secret.(object)["data"].(object) {
+				text := decodeValues(value.(string))
+				if key == "tail" {
+					text = currentValues([]byte(text))
+				}
+				stored.WriteString(text)
+			}
+		}
+		return stored.String()
 	})
+}
+
+// currentValues returns the newest value of each key in the store's log. The log keeps older values until a compaction.
+func currentValues(log []byte) string {
+	field := func() string {
+		length, n := encoding.Uvarint(log) // the length plus one, or 0 for a deletion
+		end := n + max(int(length)-1, 0)
+		text := string(log[n:end])
+		log = log[end:]
+		return text
+	}
+	values := map[string]string{}
+	for len(log) > 0 {
+		key := field()
+		values[key] = field()
+	}
+	return fmt.Sprint(values)
 }
