@@ -177,7 +177,7 @@ func redactURL(s string) string {
 }
 
 func parseRetrySchedule(s string) (schedule []time.Duration, _ error) {
-	for _, part := range parse.List(s) {
+	for _, part := range parse.List(strings.ReplaceAll(s, " ", ",")) { // or "1s 5s" would be one wait of 6 s
 		d, err := parse.Duration(part)
 		if err != nil {
 			return nil, fmt.Errorf("retry schedule: %w", err)

@@ -312,7 +312,7 @@ func TestShownSettings_TheDashboardShowsSettingsWithoutSecretsAndWithTheirOrigin
 
 func TestParseRetrySchedule(t *testing.T) {
 	t.Parallel()
-	got, err := parseRetrySchedule("1s, 5s,2m")
+	got, err := parseRetrySchedule("1s, 5s 2m")
 	require.NoError(t, err)
 	assert.Equal(t, []time.Duration{time.Second, 5 * time.Second, 2 * time.Minute}, got)
 	for _, bad := range []string{"", ",", "5", "0s", "-1s", "721h", "a"} {
