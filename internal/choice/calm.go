@@ -91,7 +91,11 @@ func (c *Choice) works(p *state.Peer) bool {
 
 func isNotCalm(c *Choice, p *state.Peer) bool { return c.now.Before(c.CalmAt(p)) }
 
-func waitsOutSetback(c *Choice, p *state.Peer) bool { return c.setbacks(p) > 0 && isNotCalm(c, p) }
+// waitsOutSetback ranks no retry, because isPoorForRetry includes it.
+func waitsOutSetback(c *Choice, p *state.Peer) bool {
+	retries := len(c.attempts) > 0 && c.purpose&elective == 0
+	return !retries && c.setbacks(p) > 0 && isNotCalm(c, p)
+}
 
 func triesItsFirst(c *Choice, p *state.Peer) bool {
 	return c.setbacks(p) > 0 && c.Placements.Count(p.Group, p.ID) > 0 && !c.works(p)

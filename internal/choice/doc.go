@@ -27,9 +27,10 @@
 //  3. has twice its share, in a rollout
 //  4. runs a version on which its streak has failed
 //  5. in a streak, on such a version: is not calm, or had one of its last three runs
-//  6. outside a streak: runs an old version; or the new one, for 10 min after a new worker drained last
-//  7. has more load
-//  8. had its last bad run
+//  6. outside a streak: is waiting out a setback
+//  7. outside a streak: runs an old version; or the new one, for 10 min after a new worker drained last
+//  8. has more load
+//  9. had its last bad run
 //
 // Failed preparations count like a streak.
 //
@@ -52,7 +53,8 @@
 // lapses after an hour. A process inherits the highest count that a stale worker had when the process started.
 //
 // Balancing waits for 30 s after a drain or a cordon. While versions are mixed, it waits for 2 min after a
-// join or a drain. It gives nothing to a version with marks. Nothing moves to a failing version to make room.
+// join or a drain. It gives nothing to a version with marks. Nothing moves there to make room either, if more than one
+// subscription has marks.
 //
 // # Rollouts
 //

@@ -63,11 +63,15 @@ var objections = []objection{
 	{words: "runs an old version", shared: byVersion, forbids: ToTry, cost: when(runsOldVersion)},
 	{
 		words: "runs the version that is failing", shared: byVersion,
-		forbids: ToRetry | ToMakeRoom, ranks: placing, cost: when(runsFailingVersion),
+		forbids: ToRetry, ranks: placing, cost: when(runsFailingVersion),
 	},
 	{
 		words: "runs a new version on which runs have failed", shared: byVersion, ofWorker: true,
 		forbids: ToBalance, cost: when(runsMarkedVersion),
+	},
+	{
+		words: "runs a version on which several have failed", shared: byVersion,
+		forbids: ToMakeRoom, cost: when(failsOthersToo),
 	},
 	{
 		words: "has twice its share during a rollout", shared: byLoad,
@@ -86,7 +90,7 @@ var objections = []objection{
 	},
 	{
 		words: "waits after a move to it ended badly", ofWorker: true,
-		forbids: elective, cost: when(waitsOutSetback), ends: (*Choice).CalmAt,
+		forbids: elective, ranks: placing | ToTry, cost: when(waitsOutSetback), ends: (*Choice).CalmAt,
 	},
 	{
 		words: "has just started, or a run has just failed on it", ofWorker: true,

@@ -72,6 +72,11 @@ func hasTriedVersion(c *Choice, p *state.Peer) bool {
 	})
 }
 
+// failsOthersToo is false for a single marked subscription, which may be a broken tenant.
+func failsOthersToo(c *Choice, p *state.Peer) bool {
+	return runsMarkedVersion(c, p) && c.Placements.MarkedIn(c.rollout.Rollout) > 1
+}
+
 // keepsItFromOldVersion makes a full old worker give up a place. Only a run there can show that the new version is not
 // the cause.
 func keepsItFromOldVersion(c *Choice, p *state.Peer) bool {

@@ -159,9 +159,13 @@ func TestPick_ChoosesByWeightButCapacityCountsNames(t *testing.T) {
 	assert.Equal(t, []string{"s2", "s4", "s5"}, c.list("b"))
 }
 
-func TestMakeRoom_GivesAMarkedSubscriptionAPlaceOnTheOldVersion(t *testing.T) {
+func TestMakeRoom_GivesOnlyALoneMarkedSubscriptionAPlaceOnTheOldVersion(t *testing.T) {
 	t.Parallel()
-	for version, swaps := range map[string]bool{"v2": true, "v1": false} {
+	for _, tc := range []struct {
+		version string
+		broken  int
+		swaps   bool
+	}{{"v2", 1, true}, {"v2", 2, false}, {"v1", 1, false}} {
 		c := newCrew(t)
 		join := func(version, id string) {
 			c.joinAs(version, id, "s{1..4}")
@@ -171,15 +175,15 @@ func TestMakeRoom_GivesAMarkedSubscriptionAPlaceOnTheOldVersion(t *testing.T) {
 		join("v1", "old")
 		c.wait(gatherFor)
 		c.settle()
-		join(version, "new")
+		join(tc.version, "new")
 		c.wait(2 * choice.BetweenSteps)
 		c.finish("a")
 		c.settle()
-		failing, healthy := c.list("new")[:1], c.list("old")
+		failing, healthy := c.list("new")[:tc.broken], c.list("old")
 		c.fail("new", failing...)
 		c.wait(time.Second)
 		c.fail("new", failing...)
 		c.settle()
-		assert.Equal(t, swaps, !slices.Equal(healthy, c.list("old")), version)
+		assert.Equal(t, tc.swaps, !slices.Equal(healthy, c.list("old")), tc)
 	}
 }

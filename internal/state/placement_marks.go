@@ -74,6 +74,11 @@ func (t *Placements) Doubting(r *Rollout, doubt Doubt, from time.Time) iter.Seq[
 	}
 }
 
+// MarkedIn counts the subscriptions with marks.
+func (t *Placements) MarkedIn(r *Rollout) int {
+	return t.Span(t.byDoubt, r.Group, EventName(r.Number), string(Marked)).Count()
+}
+
 // Doubts reports whether any subscription raises a doubt. It is false if r is nil.
 func (t *Placements) Doubts(r *Rollout, doubt Doubt) bool { return t.firstDoubting(r, doubt) != nil }
 

@@ -221,6 +221,6 @@ var runMistakes = []mistake{
 	{"a crashed version starts clean", "rules/placement/rollout.go", "r.LostAt = d.Now.UTC()", ""},
 	{
 		"a failing version ends a wait", objections,
-		"ToRetry | ToMakeRoom, ranks", "ToMakeRoom, ranks",
+		"forbids: ToRetry, ranks: placing, cost: when(runsFailingVersion)", "ranks: placing, cost: when(runsFailingVersion)",
 	},
 }
