@@ -44,22 +44,22 @@
 //
 // # Balancing
 //
-// Balancing sees only the runs that work: they have lasted 10 s, and are not failing. It moves them only to calm
-// workers. A worker is calm 30 s after the latest of its start, its uncordoning and its last setback. If nothing works
-// on it, the start of a streak there counts too.
+// Balancing sees only the runs that are not failing. It moves them only to calm workers. A worker is calm 30 s after
+// the latest of its start, its uncordoning and its last setback. If nothing works on it, the start of a streak there
+// counts too.
 //
 // A setback is a move for balance or for room whose run ends badly within ten minutes. One round counts once. Each
 // doubles the worker's 30 s, up to 10 min, and the worker then gets one subscription before the others. The count
 // lapses after an hour. A process inherits the highest count that a stale worker had when the process started.
 //
-// Balancing waits for 30 s after a drain or a cordon. While versions are mixed, it waits for 2 min after a
-// join or a drain. It gives nothing to a version with marks. Nothing moves there to make room either, if more than one
+// Balancing waits for 30 s after a drain or a cordon. While versions are mixed, it waits for 2 min after a join or a
+// drain. It gives nothing to a version with marks. Nothing moves there to make room either, if more than one
 // subscription has marks.
 //
 // # Rollouts
 //
-// A bad run of under 2 min on the new version is a mark. When the subscription works on an old version, it tries the
-// new one again. A run there that lasts for the proof clears its marks.
+// A bad run on the new version is a mark. When the subscription works on an old version, it tries the new one again. A
+// run there that lasts for the proof clears its marks.
 //
 // Two marks on one subscription pause the rollout, if an old version has workers. Three over 20 s or more make it
 // failing. That subscription then waits as long as it has failed there, from 30 s to 10 min.

@@ -99,16 +99,6 @@ func TestJudgeVersion_ACrashCountsLikeAFailure(t *testing.T) {
 	assert.Equal(t, []string{"s"}, c.list("old"))
 }
 
-func TestJudgeVersion_ARunOfTwoMinutesIsNoMark(t *testing.T) {
-	t.Parallel()
-	for off, marks := range map[time.Duration]int{-1: 1, 0: 0} {
-		c := canary(t)
-		c.wait(2*time.Minute + off)
-		c.fail("new", "s")
-		assert.Equal(t, marks, c.marks("s"))
-	}
-}
-
 func TestJudgeVersion_WhatFailsOnAnOldVersionTooIsExempt(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {

@@ -112,10 +112,6 @@ func findMoveFrom(d *state.Draft, from *state.Peer, least int) (*state.Placement
 // a failing one comes and goes with each retry, and would move a healthy one each time.
 func workingOn(d *state.Draft, p *state.Peer) (working []*state.Placement, load int) {
 	for x := range d.Placements.ServedBy(p.Group, p.ID) {
-		if works := x.Since.Add(state.LeastProof); d.Now.Before(works) {
-			d.MarkGroupAt(p.Group, works)
-			break
-		}
 		if x.Preparation == nil {
 			working = append(working, x)
 			load += x.Weight()

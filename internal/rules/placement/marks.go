@@ -14,7 +14,7 @@ import (
 //
 //	when                                                        the subscription
 //	----------------------------------------------------------  -------------------------------------------
-//	a short run or a preparation ends badly on the new version  gets a mark, unless it is exempt
+//	a run or a preparation ends badly on the new version        gets a mark, unless it is exempt
 //	it has marks, and works on an old version                   tries the new one again: see choice.TryAt
 //	a run on the new version lasts for the marks' proof         loses its marks
 //	it fails on an old version, or crashes there twice          loses its marks, and is exempt
@@ -22,12 +22,8 @@ import (
 //	its streak ends                                             is no longer exempt
 //	the rollout ends, or an operator resumes it                 loses its marks
 
-const (
-	// A run of markedBelow or longer has worked on its version.
-	markedBelow = 2 * time.Minute
-	// maxMarks limits a subscription's marks. The first ones and the newest are kept.
-	maxMarks = 8
-)
+// maxMarks limits a subscription's marks. The first ones and the newest are kept.
+const maxMarks = 8
 
 // judgeVersion applies the newest bad run to the group's rollout.
 func (o *ownership) judgeVersion(untestedConfig bool) {
@@ -45,8 +41,6 @@ func (o *ownership) judgeVersion(untestedConfig bool) {
 	case !r.Includes(bad.Version, bad.StartedAt):
 		o.judgeOldVersion(r)
 	case o.Exempt:
-	case bad.Lasted >= markedBelow:
-		o.Marks = nil
 	case onset.Sub(r.OutageAt) > choice.SameCause:
 		o.addMark(r, bad.At)
 	}
