@@ -132,7 +132,8 @@ func TestOnKubernetesKeysRotateWhileReplicasServe(t *testing.T) {
 	namespace, args := onKubernetes(t, k)
 	newCluster(t, k.URL(), args...).rotateKeys(func() string {
 		var stored strings.Builder
-		for _, secret := range k.Call(t, http.MethodGet, "/api/v1/namespaces/"+namespace+"/secrets", nil)["items"].([]any) {
+		secrets := k.Call(t, http.MethodGet, "/api/v1/namespaces/"+namespace+"/secrets", nil)
+		for _, secret := range secrets["items"].([]any) {
 			for key, value := range secret.(object)["data"].(object) {
 				text := decodeValues(value.(string))
 				if key == "tail" {
