@@ -50,11 +50,12 @@ func TestNoWorkMovesWhenOneReplicaOfThreeLosesTheStore(t *testing.T) {
 	const timeout, workers = 12 * time.Second, 4
 	for name, c := range map[string]struct {
 		store string
-		loser int // the first replica leads
+		// leads is true if the leader loses the store, and false if a standby does.
+		leads bool
 	}{
-		"the leader loses PostgreSQL": {"PostgreSQL", 0},
-		"a standby loses PostgreSQL":  {"PostgreSQL", 1},
-		"the leader loses Consul":     {"Consul", 0},
+		"the leader loses PostgreSQL": {"PostgreSQL", true},
+		"a standby loses PostgreSQL":  {"PostgreSQL", false},
+		"the leader loses Consul":     {"Consul", true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -66,23 +67,27 @@ func TestNoWorkMovesWhenOneReplicaOfThreeLosesTheStore(t *testing.T) {
 				all.store, path = through(t, store)
 				paths = append(paths, path)
 				all.replicas = append(all.replicas, all.start(i))
-				require.Zero(t, all.leader())
 			}
-			front, witness := behindHAProxy(t, all.replicas...), all.replicas[2]
+			front := behindHAProxy(t, all.replicas...)
 			for i := range workers {
 				wrap(t, front, fmt.Sprint("w", i), shard, "--each", fmt.Sprint("s-", i))
 			}
 			eventually(t, "all work runs", func() bool {
-				_, list, _ := witness.try(http.MethodGet, "/v1/workloads/default/subscriptions", nil)
+				_, list, _ := all.replicas[0].try(http.MethodGet, "/v1/workloads/default/subscriptions", nil)
 				return strings.Count(fmt.Sprint(list), "phase:serving") == workers
 			})
 
-			loser := all.replicas[c.loser]
-			paths[c.loser].Refuse()
+			at := all.leader() // on a busy machine, it may have changed since the start
+			witness := all.replicas[(at+2)%3]
+			if !c.leads {
+				at = (at + 1) % 3
+			}
+			loser := all.replicas[at]
+			paths[at].Refuse()
 			if c.store == "Consul" { // or the test waits for twice the session's TTL
 				all.destroySession(consulOf(t))
 			}
-			if c.loser == 0 {
+			if c.leads {
 				loser.awaitIsolation()
 			}
 			lost := time.Now()
@@ -91,9 +96,9 @@ func TestNoWorkMovesWhenOneReplicaOfThreeLosesTheStore(t *testing.T) {
 			}
 			assert.Empty(t, witness.events("peer.stale"))
 			status, _, _ := loser.try(http.MethodPost, "/v1/heartbeats", object{"instance_id": "direct"})
-			assert.Equal(t, c.loser != 0, status == http.StatusOK, "a standby keeps forwarding")
-			assert.Equal(t, c.loser != 0, loser.ready())
-			paths[c.loser].Restore()
+			assert.Equal(t, !c.leads, status == http.StatusOK, "a standby keeps forwarding")
+			assert.Equal(t, !c.leads, loser.ready())
+			paths[at].Restore()
 			loser.takes("/v1/heartbeats", object{"instance_id": "back"})
 			eventually(t, "it is ready again", loser.ready)
 		})
