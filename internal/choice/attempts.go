@@ -18,7 +18,15 @@ func anyOn(runs []state.BadRun, p *state.Peer) bool {
 
 func newest(runs []state.BadRun, n int) []state.BadRun { return runs[max(0, len(runs)-n):] }
 
-// isPoorForRetry has two cases of equal rank. In an outage one of them holds for every worker, so the load decides.
-func isPoorForRetry(c *Choice, p *state.Peer) bool {
-	return anyOn(newest(c.attempts, recentAttempts), p) || isNotCalm(c, p)
+// doubtsForRetry counts two doubts of equal rank. In an outage each worker has one, so the load decides. They add up,
+// because in a new group every worker has just started.
+func doubtsForRetry(c *Choice, p *state.Peer) (doubts int) {
+	settled, recovered := c.calmTimes(p)
+	if c.now.Before(settled) {
+		doubts++
+	}
+	if c.now.Before(recovered) || anyOn(newest(c.attempts, recentAttempts), p) {
+		doubts++
+	}
+	return doubts
 }

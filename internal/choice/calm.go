@@ -64,18 +64,21 @@ func (c *Choice) setbacks(p *state.Peer) (count int) {
 }
 
 // CalmAt returns the time from which balancing may give work to a worker, if nothing happens until then.
-func (c *Choice) CalmAt(p *state.Peer) time.Time {
+func (c *Choice) CalmAt(p *state.Peer) time.Time { return model.Later(c.calmTimes(p)) }
+
+// calmTimes returns when a worker has waited long enough after its start, and after its bad runs.
+func (c *Choice) calmTimes(p *state.Peer) (settled, recovered time.Time) {
 	wait := doubled(CalmAfter, c.setbacks(p), longestCalm)
-	since := model.Later(model.Later(p.StartedAt, p.Since), p.UncordonedAt)
-	if p.Setback != nil {
-		since = model.Later(since, p.Setback.At)
-	}
+	settled = model.Later(model.Later(p.StartedAt, p.Since), p.UncordonedAt).Add(wait)
 	// Only the start of a streak counts. The retries of a few broken subscriptions would keep an empty worker empty.
-	afterBadRun := c.Placements.LastOnsetOn(p.Group, p.ID).Add(wait)
-	if works, found := c.worksAt(p); found && works.Before(afterBadRun) {
-		afterBadRun = works
+	recovered = c.Placements.LastOnsetOn(p.Group, p.ID).Add(wait)
+	if works, found := c.worksAt(p); found && works.Before(recovered) {
+		recovered = works
 	}
-	return model.Later(since.Add(wait), afterBadRun)
+	if p.Setback != nil {
+		recovered = model.Later(recovered, p.Setback.At.Add(wait))
+	}
+	return settled, recovered
 }
 
 // worksAt returns when a worker's oldest run has lasted long enough to show that the worker can work.
@@ -91,7 +94,7 @@ func (c *Choice) works(p *state.Peer) bool {
 
 func isNotCalm(c *Choice, p *state.Peer) bool { return c.now.Before(c.CalmAt(p)) }
 
-// waitsOutSetback ranks no retry, because isPoorForRetry includes it.
+// waitsOutSetback ranks no retry, because doubtsForRetry includes it.
 func waitsOutSetback(c *Choice, p *state.Peer) bool {
 	retries := len(c.attempts) > 0 && c.purpose&elective == 0
 	return !retries && c.setbacks(p) > 0 && isNotCalm(c, p)

@@ -86,7 +86,7 @@ var objections = []objection{
 	// Bad runs on the worker.
 	{
 		words: "has just started, or has had recent bad runs", ofStreak: true,
-		ranks: placing | ToTry, cost: when(isPoorForRetry),
+		ranks: placing | ToTry, cost: doubtsForRetry,
 	},
 	{
 		words: "waits after a move to it ended badly", ofWorker: true,

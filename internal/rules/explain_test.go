@@ -53,7 +53,8 @@ func TestExplain_NamesTheReasonEachWorkerAndTheNextStep(t *testing.T) {
 	c.fail("a", "s")
 	assert.Equal(t, []string{
 		"Its last run has failed, and it waits for its next try.",
-		"b: ", "c: is as good, but its id sorts later", "a: had its last bad run", "d: does not offer it",
+		"b: ", "c: is as good, but its id sorts later",
+		"a: has just started, or has had recent bad runs", "d: does not offer it",
 		"It is retried. [1s]", "The alarm subscription.unserved is raised, unless it is served. [30s]",
 	}, c.explained("s"))
 	c.wait(time.Second)

@@ -163,7 +163,7 @@ var runMistakes = []mistake{
 		"forbids: ToRetry, ranks: placing, cost: when(hasTriedVersion)", "forbids: ToRetry, cost: when(hasTriedVersion)",
 	},
 	{"a bad worker gets it again", "choice/attempts.go", "recentAttempts = 3", "recentAttempts = 0"},
-	{"a young process gets it during a streak", "choice/attempts.go", " || isNotCalm(c, p)", ""},
+	{"a young process gets it during a streak", "choice/attempts.go", "c.now.Before(settled)", "settled.IsZero()"},
 	{
 		"a failing subscription waits for its worker", "rules/placement/lost_owner.go",
 		"ReturnWithin > 0 && !o.Failing()", "ReturnWithin > 0",

@@ -136,3 +136,12 @@ func TestTroubleACordonEmptiesItsWorkerSoonAfterFailures(t *testing.T) {
 		assert.Empty(t, second.running)
 	})
 }
+
+func TestTroubleInANewGroupTheFirstRetryLeavesABadMachine(t *testing.T) {
+	scenario(t, 5, 20, defaults, func(t *testing.T, f *fleet) {
+		w := f.watchNew(trouble{fate: badMachines(2, forEver)})
+		w.play(20 * time.Second)
+		assert.Less(t, w.worstDown(), 5.0)
+		assert.Empty(t, w.alarms)
+	})
+}

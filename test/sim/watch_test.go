@@ -69,6 +69,14 @@ const restartAfter = 2 * time.Second
 const longestHandover = 1.5
 
 func (f *fleet) watch(tr trouble) *watch {
+	w := f.watchNew(tr)
+	f.pass(time.Minute) // no process is new any more
+	w.began = time.Now()
+	return w
+}
+
+// watchNew begins the trouble at once, however young the workers are.
+func (f *fleet) watchNew(tr trouble) *watch {
 	w := &watch{
 		fleet: f, trouble: tr, diedAt: map[int]time.Time{}, down: map[string]float64{}, alarms: map[string]int{},
 		workedAt: map[string]float64{}, before: -1,
@@ -83,7 +91,6 @@ func (f *fleet) watch(tr trouble) *watch {
 	if tr.capacity > 0 {
 		f.capacity = tr.capacity
 	}
-	f.pass(time.Minute) // no process is new any more
 	w.began = time.Now()
 	f.onPlacement = w.countAlarm
 	return w
