@@ -166,6 +166,33 @@ func TestScenarioAfterARestoreAReportedNameMovesWithoutAWait(t *testing.T) {
 	})
 }
 
+func TestScenarioAfterARestoreNewWorkersGetReportedNamesWithoutAWait(t *testing.T) {
+	eachRestore(t, func(t *testing.T, byCommand, stops bool) {
+		t.Helper()
+		scenario(t, 2, 4, func(w *model.Workload) { w.StopWhenCutOff = stops }, func(t *testing.T, f *fleet) {
+			undeclared := f.workload
+			undeclared.Subscriptions = nil
+			f.operate(func(ctx context.Context, r *replica) error {
+				_, err := r.Declare(ctx, undeclared, false)
+				return err
+			})
+			old := f.backUp()
+			old.byCommand = byCommand
+			f.replaceWorkers(func(id string) string { return id })
+			f.restore(old)
+			f.heal()
+			f.pass(1200 * time.Millisecond)
+			for _, p := range f.living() {
+				f.announce(p, false)
+			}
+			f.pass(time.Second)
+			successor := f.spawn("successor", "new")
+			f.pass(4 * time.Second) // a new group waits 3 s for more workers
+			assert.Len(t, successor.running, 4)
+		})
+	})
+}
+
 func TestScenarioForgettingADeadWorkerDoesNotDelayItsWork(t *testing.T) {
 	scenario(t, 2, 4, func(w *model.Workload) { w.StopWhenCutOff = true }, func(t *testing.T, f *fleet) {
 		dead, other := f.living()[0], f.living()[1]

@@ -88,14 +88,14 @@ func (o *ownership) key() model.SubscriptionKey {
 
 func (o *ownership) peer(id string) *state.Peer { return o.d.Peers.Get(state.Name(o.Group, id)) }
 
-// retire prepares the deletion of a subscription that has no owner and should no longer run. If its orphans must be
-// resolved first, the record is kept for now, and marked as Retired.
+// retire prepares the deletion of a subscription that has no owner and should no longer run. If the record is still
+// needed, as to resolve its orphans, it is kept for now, and marked as Retired.
 func (o *ownership) retire(events *batch) {
 	o.Next = ""
 	// A peer that picks its own subscriptions could still claim this subscription. So leave the orphans unresolved if
 	// the group has such peers.
 	if o.OfMember || !o.Crashed && o.d.Peers.Choosers(o.Group) == 0 {
-		o.Retired = o.d.MarkOrphans(o.Group, o.Subscription)
+		o.Retired = o.d.MarkOrphans(o.Group, o.Subscription) || o.outlastsRestore()
 	}
 	if o.OfMember && len(o.d.Peers.Runners(o.Group, o.Subscription, 1)) > 0 { // that peer may yet leave an orphan
 		o.Retired = true

@@ -84,3 +84,10 @@ func (o *ownership) endVoidRun(p *state.Peer) {
 		o.makeFree()
 	}
 }
+
+// outlastsRestore reports whether a record must stay, because unreported subscriptions still wait after a restore. Its
+// token shows that this one need not wait. Otherwise, replacing all workers would stop it until that wait ends.
+func (o *ownership) outlastsRestore() bool {
+	waitEnds := o.d.Terms.BeganAt().Add(o.r.silenceBeforeStop(o.d, o.Group))
+	return o.d.Terms.FollowsRestore() && o.waitsUntil(waitEnds, housekeeping)
+}
