@@ -34,7 +34,7 @@ func (e *engines) openKubernetes(o *Options, listen net.Addr, log *slog.Logger) 
 }
 
 func (o *KubernetesOptions) open() (*kube.Client, error) {
-	return kube.Open(bracketed(o.URL), o.AccountDir)
+	return kube.Open(bracketed(o.URL), o.AccountDir, kube.SilenceLimit)
 }
 
 // get reads one path over a connection of its own.

@@ -22,8 +22,12 @@ func TestElectorConformance(t *testing.T) {
 				}
 				return NewStandalone(identity, "", epoch, slog.New(slog.DiscardHandler))
 			},
-			ForceLose: func(t *testing.T, e conformance.Candidate) { require.NoError(t, e.Release(t.Context())) },
-			Alone:     true,
+			Seize: func(t *testing.T, e conformance.Candidate) func() {
+				t.Helper()
+				require.NoError(t, e.Release(t.Context()))
+				return func() {}
+			},
+			Alone: true,
 		}
 	})
 }

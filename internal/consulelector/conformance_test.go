@@ -10,7 +10,9 @@ import (
 	"time"
 
 	"github.com/hashicorp/consul/api"
+	"github.com/stretchr/testify/require"
 
+	"github.com/coordsvc/coordsvc/internal/elector"
 	"github.com/coordsvc/coordsvc/internal/ports"
 	"github.com/coordsvc/coordsvc/test/conformance"
 	"github.com/coordsvc/coordsvc/test/engine"
@@ -44,6 +46,21 @@ func open(t *testing.T, options Options) *Elector {
 	return e
 }
 
+// seize gives the key to a new session, also if it is held. That causes no lock-delay.
+func seize(t *testing.T, client *api.Client, key string) (free func()) {
+	t.Helper()
+	session, _, err := client.Session().CreateNoChecks(nil, nil)
+	require.NoError(t, err)
+	done, answer, _, err := client.Txn().Txn(api.TxnOps{
+		{KV: &api.KVTxnOp{Verb: api.KVDelete, Key: key}},
+		{KV: &api.KVTxnOp{Verb: api.KVLock, Key: key, Session: session, Value: []byte("{}")}},
+	}, nil)
+	require.NoError(t, err)
+	require.True(t, done, answer.Errors)
+	admin := &lock{options: Options{Client: client, Key: key}}
+	return func() { require.NoError(t, admin.Free(t.Context(), session, elector.Holder{})) }
+}
+
 func TestElectorConformance(t *testing.T) {
 	conformance.Elector(t, func(t *testing.T) conformance.ElectorBackend {
 		client, key, epochs := clientOf(t), keyOf(t), counter()
@@ -52,14 +69,12 @@ func TestElectorConformance(t *testing.T) {
 				if epoch == nil {
 					epoch = epochs
 				}
-				return open(t, Options{Client: client, Key: key, Identity: identity, Epoch: epoch})
+				return open(t, Options{ // a slow Consul must end no term
+					Client: client, Key: key, Identity: identity, Epoch: epoch, RequestTimeout: patience,
+					SessionTTL: 5 * time.Minute, TrustWindow: 59 * time.Second, LockDelay: time.Minute,
+				})
 			},
-			ForceLose: func(t *testing.T, e conformance.Candidate) {
-				fence, _ := e.Fence()
-				if _, err := client.Session().Destroy(fence.Session, nil); err != nil {
-					t.Fatal(err)
-				}
-			},
+			Seize:  func(t *testing.T, _ conformance.Candidate) func() { return seize(t, client, key) },
 			Within: patience,
 			Rounds: 10,
 		}

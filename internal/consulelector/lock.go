@@ -1,6 +1,7 @@
 package consulelector
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -36,7 +37,8 @@ type lock struct {
 // Read implements elector.Lock.
 func (l *lock) Read(ctx context.Context, index uint64, wait time.Duration) (elector.Sight, error) {
 	// Consul adds up to a sixteenth to the time that a query blocks.
-	ctx, cancel := context.WithTimeoutCause(ctx, wait+wait/16+readTimeout, errNoAnswer)
+	limit := wait + wait/16 + cmp.Or(l.options.RequestTimeout, readTimeout)
+	ctx, cancel := context.WithTimeoutCause(ctx, limit, errNoAnswer)
 	defer cancel()
 	query := &api.QueryOptions{RequireConsistent: true, WaitIndex: index, WaitTime: wait}
 	pair, meta, err := l.options.Client.KV().Get(l.options.Key, query.WithContext(ctx))

@@ -36,6 +36,8 @@ type Options struct {
 	RenewEvery, TrustWindow, LockDelay time.Duration
 	// Abstain is how long Run stands back after Release, so that a handoff is one (5 s).
 	Abstain time.Duration
+	// RequestTimeout is as in elector.Options. It replaces the timeout of a read too.
+	RequestTimeout time.Duration
 	// CheckListen is the host:port where Run answers a check that Consul's agent makes every second, to which the
 	// session is bound: so a killed replica is replaced within two seconds or so, and a frozen one within five. Empty:
 	// the session ends by its TTL alone. The token needs service write as well then.

@@ -107,7 +107,7 @@ func (e *Elector) watchLeader(ctx context.Context, retry backoff.BackOff) error 
 			return err
 		}
 		if own := e.abandoned.Load(); own != nil && own.Session == seen.Session { // or it holds the lock for its TTL
-			cleanup, cancel := Outliving(ctx)
+			cleanup, cancel := e.outliving(ctx)
 			err = e.free(cleanup, *own)
 			cancel()
 			if err != nil {
@@ -177,7 +177,7 @@ func (e *Elector) compete(ctx context.Context) (bool, error) {
 	if held, err := e.look(ctx); err != nil || held {
 		return false, err
 	}
-	locking, locked := Within(ctx, defaultAcquireTimeout)
+	locking, locked := Within(ctx, e.acquireTimeout())
 	defer locked()
 	h := Holder{Identity: e.options.Identity}
 	h.URL = e.options.URL(locking)
@@ -194,7 +194,7 @@ func (e *Elector) compete(ctx context.Context) (bool, error) {
 	if session == "" {
 		return false, err
 	}
-	cleanup, cancel := Outliving(ctx)
+	cleanup, cancel := e.outliving(ctx)
 	defer cancel()
 	if freeErr := e.free(cleanup, fence); err == nil && freeErr != nil {
 		e.options.Logger.Warn("session not destroyed; it ends by its TTL", "session", session, "error", freeErr)
@@ -223,7 +223,7 @@ func (e *Elector) enter(ctx context.Context, fence *model.Fence, h Holder) error
 	}
 	fence.Epoch = epoch
 	h.Epoch = epoch
-	ctx, cancel := Within(ctx, max(defaultAcquireTimeout, e.options.TrustWindow))
+	ctx, cancel := Within(ctx, max(e.acquireTimeout(), e.options.TrustWindow))
 	defer cancel()
 	seen := Elapsed()
 	if err := e.options.Lock.Announce(ctx, fence.Session, h); err != nil {

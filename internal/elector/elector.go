@@ -130,7 +130,7 @@ func (e *Elector) Epoch() uint64 {
 func (e *Elector) TryAcquire(ctx context.Context) (bool, error) {
 	ctx, release := context.WithCancelCause(ctx)
 	defer release(nil)
-	bounded, cancel := Within(ctx, defaultAcquireTimeout)
+	bounded, cancel := Within(ctx, e.acquireTimeout())
 	defer cancel()
 	if err := e.takeTurn(bounded); err != nil {
 		return false, fmt.Errorf("acquire leadership: %w", err)
@@ -172,7 +172,7 @@ func (e *Elector) setAttempt(cancel context.CancelCauseFunc) {
 // Release implements ports.Elector. This replica stops leading at once; freeing the lock takes at most 2 s. Run
 // then stands back for a while. To stop for good, end Run's context instead.
 func (e *Elector) Release(ctx context.Context) error {
-	ctx, cancel := Outliving(ctx)
+	ctx, cancel := e.outliving(ctx)
 	defer cancel()
 	t := e.endTerm(nil)
 	e.mu.Lock()

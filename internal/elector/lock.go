@@ -1,6 +1,7 @@
 package elector
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -65,7 +66,9 @@ type Options struct {
 	RenewEvery, TrustWindow time.Duration
 	// Abstain is how long Run does not campaign after Release, so that another replica takes over.
 	Abstain time.Duration
-	Logger  *slog.Logger
+	// RequestTimeout, if set, replaces the timeouts for taking the lock (10 s) and for freeing it (2 s).
+	RequestTimeout time.Duration
+	Logger         *slog.Logger
 }
 
 // DefaultAbstain is the time that the API documents for a handoff.
@@ -79,4 +82,13 @@ func Within(ctx context.Context, d time.Duration) (context.Context, context.Canc
 // Outliving bounds a request that the engine must receive even if this replica stops meanwhile.
 func Outliving(ctx context.Context) (context.Context, context.CancelFunc) {
 	return Within(context.WithoutCancel(ctx), releaseTimeout)
+}
+
+func (e *Elector) acquireTimeout() time.Duration {
+	return cmp.Or(e.options.RequestTimeout, defaultAcquireTimeout)
+}
+
+// outliving is Outliving with the elector's own timeout.
+func (e *Elector) outliving(ctx context.Context) (context.Context, context.CancelFunc) {
+	return Within(context.WithoutCancel(ctx), cmp.Or(e.options.RequestTimeout, releaseTimeout))
 }

@@ -40,8 +40,8 @@ type ElectorBackend struct {
 	// New returns a replica's elector for the key. Epoch may be nil: then the adapter counts epochs itself, or uses
 	// a source of its own.
 	New func(t *testing.T, identity string, epoch ports.EpochSource) Candidate
-	// ForceLose ends the elector's term as a revocation would (the session destroyed behind its back).
-	ForceLose func(t *testing.T, e Candidate)
+	// Seize takes the lock behind its holder's back, and keeps it until free is called.
+	Seize func(t *testing.T, holder Candidate) (free func())
 	// Alone says that electors do not compete: each leads by itself.
 	Alone bool
 	// Within bounds what may take time (5 s): noticing a revocation, taking over after a release.
@@ -112,6 +112,18 @@ func release(t *testing.T, e Candidate) {
 	if err := e.Release(t.Context()); err != nil {
 		t.Fatalf("%s: release: %v", e.Identity(), err)
 	}
+}
+
+// revoke ends a term from outside. It frees the lock only when the leader has noticed, so no test needs a short lease.
+func revoke(t *testing.T, b ElectorBackend, leader Candidate) {
+	t.Helper()
+	revoked, _ := leader.Fence()
+	free := b.Seize(t, leader)
+	eventually(t, b.Within, "the revocation is noticed", func() bool {
+		fence, leading := leader.Fence()
+		return !leading || fence != revoked
+	})
+	free()
 }
 
 func wantNotLeading(t *testing.T, e Candidate) {
@@ -237,8 +249,8 @@ func aRevokedTermIsLost(t *testing.T, b ElectorBackend) {
 	e := b.New(t, "replica-a", nil)
 	acquire(t, e)
 	changed := e.Changed()
-	b.ForceLose(t, e)
-	receive(t, b.Within, "the revocation is noticed", changed)
+	revoke(t, b, e)
+	receive(t, b.Within, "the waiter wakes", changed)
 	wantNotLeading(t, e)
 }
 
@@ -316,7 +328,7 @@ func runLeadsUntilItsContextEnds(t *testing.T, b ElectorBackend) {
 		}
 	})
 	first := receive(t, b.Within, "leadership by Run", terms)
-	b.ForceLose(t, e)
+	revoke(t, b, e)
 	if next := receive(t, b.Within, "Run's next term", terms); next.Epoch <= first.Epoch {
 		t.Fatalf("term %+v follows %+v", next, first)
 	}

@@ -150,12 +150,7 @@ func changeHands(t *testing.T, b ElectorBackend, electors []Candidate) (terms []
 		if round%2 == 0 {
 			release(t, leader)
 		} else {
-			revoked, _ := leader.Fence()
-			b.ForceLose(t, leader)
-			eventually(t, b.Within, "the revocation is noticed", func() bool {
-				fence, leading := leader.Fence()
-				return !leading || fence != revoked
-			})
+			revoke(t, b, leader)
 		}
 	}
 	return terms

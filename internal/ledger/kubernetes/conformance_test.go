@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"github.com/coordsvc/coordsvc/internal/elector"
 	"github.com/coordsvc/coordsvc/internal/ledger"
 	"github.com/coordsvc/coordsvc/internal/ports"
@@ -31,9 +33,8 @@ func TestConformanceOfTheElector(t *testing.T) {
 		t.Helper()
 		t.Parallel()
 		p := newPlace(t)
+		p.lease = 5 * time.Minute // a slow API server must end no term
 		epochs, admin := counter(), p.open()
-		// A slow API server must end no term. Frequent renewals, and the admin's short lease, keep a revocation quick.
-		p.lease = 5 * time.Minute
 		return conformance.ElectorBackend{
 			New: func(_ *testing.T, identity string, epoch ports.EpochSource) conformance.Candidate {
 				if epoch == nil {
@@ -42,13 +43,19 @@ func TestConformanceOfTheElector(t *testing.T) {
 				e := elector.New(elector.Options{
 					Lock: &lease{store: p.open()}, Kind: "kubernetes", Identity: identity, Epoch: epoch,
 					RenewEvery: 400 * time.Millisecond, TrustWindow: p.lease / 2, Abstain: elector.DefaultAbstain,
+					RequestTimeout: time.Minute,
 				})
 				t.Cleanup(func() { _ = e.Release(context.WithoutCancel(t.Context())) })
 				return e
 			},
-			ForceLose: func(t *testing.T, _ conformance.Candidate) { t.Helper(); term(t, admin) },
-			Within:    time.Minute,
-			Rounds:    6,
+			Seize: func(t *testing.T, _ conformance.Candidate) func() {
+				t.Helper()
+				session := term(t, admin)
+				held := &lease{store: admin}
+				return func() { require.NoError(t, held.Free(t.Context(), session, elector.Holder{})) }
+			},
+			Within: time.Minute,
+			Rounds: 6,
 		}
 	})
 }

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -20,7 +21,7 @@ func refusing(t *testing.T, status int, body string) *Store {
 		_, _ = io.WriteString(w, body)
 	}))
 	t.Cleanup(server.Close)
-	api, err := kube.Open(server.URL, "")
+	api, err := kube.Open(server.URL, "", time.Minute)
 	require.NoError(t, err)
 	return New(Options{API: api, Namespace: "n", Cluster: "c"})
 }

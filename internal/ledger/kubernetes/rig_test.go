@@ -29,20 +29,23 @@ type place struct {
 
 	t                                   *testing.T
 	url, namespace, accountDir, cluster string
-	lease                               time.Duration
+	lease, silenceLimit                 time.Duration
 }
 
 func newPlace(t *testing.T) *place {
 	t.Helper()
 	server := engine.SharedKubernetes(t)
-	p := &place{Kubernetes: server, t: t, url: server.URL(), cluster: "team.test", lease: 2 * time.Second}
+	p := &place{
+		Kubernetes: server, t: t, url: server.URL(), cluster: "team.test", lease: 2 * time.Second,
+		silenceLimit: time.Minute,
+	}
 	p.namespace, p.accountDir = server.Namespace(t)
 	return p
 }
 
 func (p *place) open() *Store {
 	p.t.Helper()
-	api, err := kube.Open(p.url, p.accountDir)
+	api, err := kube.Open(p.url, p.accountDir, p.silenceLimit)
 	require.NoError(p.t, err)
 	s := New(Options{API: api, Namespace: p.namespace, Cluster: p.cluster, Lease: p.lease})
 	p.t.Cleanup(func() { _ = s.Close() })
@@ -116,7 +119,7 @@ func counter() ports.EpochSource {
 }
 
 func (p *place) elector(identity string, epoch ports.EpochSource) *elector.Elector {
-	e := p.open().Elector(elector.Options{Identity: identity, Epoch: epoch})
+	e := p.open().Elector(elector.Options{Identity: identity, Epoch: epoch, RequestTimeout: time.Minute})
 	p.t.Cleanup(func() { _ = e.Release(context.WithoutCancel(p.t.Context())) })
 	return e
 }

@@ -21,6 +21,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/coordsvc/coordsvc/internal/ledger"
+	"github.com/coordsvc/coordsvc/internal/transport/kube"
 	"github.com/coordsvc/coordsvc/test/engine"
 )
 
@@ -73,6 +74,7 @@ func TestAppendRecoversFromASilentConnection(t *testing.T) {
 	p := newPlace(t)
 	proxy := engine.NewProxy(t, strings.TrimPrefix(p.url, "https://"))
 	p.url = "https://" + proxy.Addr()
+	p.silenceLimit = kube.SilenceLimit
 	w := lead(t, p.open())
 	proxy.Silence()
 	require.ErrorIs(t, w.write(t.Context(), "a", []byte{1}), ledger.ErrUnavailable)

@@ -41,6 +41,7 @@ func TestConformance(t *testing.T) {
 }
 
 func electors(p *place) conformance.ElectorBackend {
+	p.lease = 5 * time.Minute // a slow database must end no term
 	epochs, admin := counter(), p.open()
 	return conformance.ElectorBackend{
 		New: func(t *testing.T, identity string, epoch ports.EpochSource) conformance.Candidate {
@@ -48,14 +49,19 @@ func electors(p *place) conformance.ElectorBackend {
 			if epoch == nil {
 				epoch = epochs
 			}
-			e := p.open().Elector(elector.Options{Identity: identity, Epoch: epoch})
+			e := elector.New(elector.Options{
+				Lock: &lease{db: p.open(), length: p.lease}, Kind: "postgres", Identity: identity, Epoch: epoch,
+				RenewEvery: 250 * time.Millisecond, TrustWindow: p.lease / 2, Abstain: elector.DefaultAbstain,
+				RequestTimeout: time.Minute,
+			})
 			t.Cleanup(func() { _ = e.Release(context.WithoutCancel(t.Context())) })
 			return e
 		},
-		ForceLose: func(t *testing.T, _ conformance.Candidate) {
+		Seize: func(t *testing.T, _ conformance.Candidate) func() {
 			t.Helper()
 			_, err := admin.exec(t.Context(), `UPDATE {leases} SET term = 'revoked' WHERE cluster = $1`, p.cluster)
 			require.NoError(t, err)
+			return func() { require.NoError(t, (&lease{db: admin}).Free(t.Context(), "revoked", elector.Holder{})) }
 		},
 		Within: time.Minute,
 		Rounds: 10,

@@ -28,9 +28,8 @@ var (
 )
 
 const (
-	requestTimeout = 10 * time.Second
-	// silenceLimit ends a connection to a dead server. HTTP/2 would otherwise send every retry on it.
-	silenceLimit = time.Second
+	// SilenceLimit ends a connection to a dead server. HTTP/2 would otherwise send every retry on it.
+	SilenceLimit = time.Second
 	// maxAnswer is above the largest Secret.
 	maxAnswer = 4 << 20
 )
@@ -39,17 +38,18 @@ const (
 type Client struct {
 	url string
 	// tokenFile is "" without TLS.
-	tokenFile string
-	transport *http.Transport
-	localIP   atomic.Pointer[net.IP]
+	tokenFile    string
+	silenceLimit time.Duration
+	transport    *http.Transport
+	localIP      atomic.Pointer[net.IP]
 }
 
 // Open does not connect yet. With https://, accountDir has a ServiceAccount's files ca.crt and token. With http://, as
-// through `kubectl proxy`, the client sends no token.
-func Open(url, accountDir string) (*Client, error) {
-	c := &Client{url: strings.TrimSuffix(url, "/")}
+// through `kubectl proxy`, the client sends no token. All timeouts are multiples of silenceLimit.
+func Open(url, accountDir string, silenceLimit time.Duration) (*Client, error) {
+	c := &Client{url: strings.TrimSuffix(url, "/"), silenceLimit: silenceLimit}
 	c.transport = &http.Transport{
-		DialContext: c.dial, ForceAttemptHTTP2: true, TLSHandshakeTimeout: 3 * time.Second,
+		DialContext: c.dial, ForceAttemptHTTP2: true, TLSHandshakeTimeout: 3 * silenceLimit,
 		HTTP2: &http.HTTP2Config{SendPingTimeout: silenceLimit, PingTimeout: silenceLimit},
 	}
 	if strings.HasPrefix(url, "http://") {
@@ -65,7 +65,7 @@ func Open(url, accountDir string) (*Client, error) {
 }
 
 func (c *Client) dial(ctx context.Context, network, address string) (net.Conn, error) {
-	conn, err := (&net.Dialer{Timeout: 2 * time.Second}).DialContext(ctx, network, address)
+	conn, err := (&net.Dialer{Timeout: 2 * c.silenceLimit}).DialContext(ctx, network, address)
 	if err != nil {
 		return nil, err
 	}
@@ -91,7 +91,7 @@ func (c *Client) Close() error {
 
 // Do sends in, unless it is nil, and reads the answer's first JSON value into out. So a watch ends at its first event.
 func (c *Client) Do(ctx context.Context, method, path string, in, out any) error {
-	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	ctx, cancel := context.WithTimeout(ctx, 10*c.silenceLimit)
 	defer cancel()
 	request, err := c.request(ctx, method, path, in)
 	if err != nil {
