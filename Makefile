@@ -226,7 +226,8 @@ lint-contract: # The OpenAPI document, and its linter; part of compat
 
 lint-shell: # Part of engines
 	scripts/install shellcheck
-	shellcheck --external-sources --source-path=.:SCRIPTDIR:scripts/services.d .ci/run $$(find scripts -type f)
+	shellcheck --external-sources --source-path=.:SCRIPTDIR:scripts/services.d .ci/run $$(find scripts -type f) \
+		deploy/examples/kubernetes/await-rollout
 
 .PHONY: fmt
 fmt: ## Format Go and templ files

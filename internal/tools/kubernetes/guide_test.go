@@ -97,8 +97,11 @@ func TestOnAClusterTheUpgradeAndTheUndoWorkAsPasted(t *testing.T) {
 			c.run(commands[postgres], commands[install], commands[workers])
 			c.awaitAllWell()
 			c.run(commands[upgrade])
-			assert.Contains(t, c.run(shortenDeadline, commands[badVersion]), "rolled back")
+			c.refuses(c.signIn()+commands[badVersion], "rolled back")
 			c.awaitAllWell()
+			_, await, _ := strings.Cut(commands[badVersion], "\n")
+			good := "kubectl -n orders set env deployment/invoices-worker -c worker SETTING=new"
+			assert.Contains(t, c.run(c.signIn(), good, await), "is complete")
 			assert.NoFileExists(t, c.work+"/overlaps", "two processes ran one subscription")
 		})
 	}

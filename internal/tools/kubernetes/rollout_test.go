@@ -43,6 +43,12 @@ func (c *cluster) token() string {
 	return string(secret.Data["token"])
 }
 
+// signIn returns a line that lets the commands call the Service as the chart's admin.
+func (c *cluster) signIn() string {
+	return "export COORDSVC_SERVER=http://" + c.ServiceAddress(namespace, release, 8080) +
+		" COORDSVC_TOKEN=" + c.token() + "\n"
+}
+
 // get calls the Service as the chart's admin.
 func (c *cluster) get(path string, into any) {
 	url := "http://" + c.ServiceAddress(namespace, release, 8080) + path
@@ -119,9 +125,10 @@ func (c *cluster) longestGap(during func()) (longest time.Duration) {
 func badVersionsStallTheirRollouts(c *cluster, commands map[string]string) {
 	const kubectl = "kubectl -n orders "
 	c.run(shortenDeadline)
-	stall, undo, found := strings.Cut(commands[badVersion], "||")
-	require.True(c.t, found)
-	_, wait, _ := strings.Cut(stall, "\n")
+	const wait = kubectl + "rollout status deployment/invoices-worker"
+	const undo = kubectl + "rollout undo deployment/invoices-worker"
+	setImage, _, _ := strings.Cut(commands[badVersion], "\n")
+	stall := setImage + "\n" + wait
 	wrongURL := kubectl + "set env deployment/invoices-worker -c worker COORDSVC_SERVER=http://typo.coordsvc.svc:8080\n"
 	for _, bad := range []struct {
 		name, script string
