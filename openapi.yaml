@@ -2699,10 +2699,11 @@ paths:
       tags: [peers]
       operationId: listGroups
       x-coordsvc-scopes: [viewer]
-      x-coordsvc-binding: {covers: all}
+      x-coordsvc-binding: {covers: group, group: query.group}
       summary: List groups with their counts
       description: The groups of the summary, by name and in pages.
       parameters:
+        - {$ref: '#/components/parameters/GroupFilter'}
         - {$ref: '#/components/parameters/Limit'}
         - {$ref: '#/components/parameters/Cursor'}
       responses:

@@ -5,6 +5,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/model/wire"
 	"github.com/coordsvc/coordsvc/internal/query"
 )
 
@@ -30,7 +31,7 @@ func (h *handlers) GetSummary(
 func (h *handlers) ListGroups(
 	_ context.Context, r apigen.ListGroupsRequestObject,
 ) (apigen.ListGroupsResponseObject, error) {
-	list, err := h.reader.Groups(page(r.Params.Limit, r.Params.Cursor))
+	list, err := h.reader.Groups(wire.Value(r.Params.Group), page(r.Params.Limit, r.Params.Cursor))
 	return apigen.ListGroups200JSONResponse{
 		Items: each(list.Items, groupSummary), NextCursor: orNull(list.NextCursor), Total: list.Total,
 	}, err

@@ -85,6 +85,8 @@ type Options struct {
 
 	// Build tells which build this is.
 	Build Build
+	// Warnings are logged at the start. They name the settings that are ignored.
+	Warnings []string
 	// InContainer: the process is the first of its namespace, so its loopback is not the host's.
 	InContainer bool
 	// OwnsProcess lets the service pace the garbage collector. It needs Getenv.

@@ -229,6 +229,9 @@ func (r *running) announce() {
 	}
 	log.Info("coordsvc is up", "version", r.options.Build.Version)
 	r.log.Info("try it", "command", "curl "+base+"/v1/summary")
+	for _, warning := range r.options.Warnings {
+		r.log.Warn("setting ignored", "reason", warning)
+	}
 	if host, _, _ := net.SplitHostPort(address.String()); r.options.InContainer && isLoopback(host) {
 		r.log.Warn("listening on the container's loopback: published ports reach it only with --listen 0.0.0.0:8080")
 	}

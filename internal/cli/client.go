@@ -25,6 +25,7 @@ const (
 	envServer     = "COORDSVC_SERVER"
 	envCAFile     = "COORDSVC_TLS_CA_FILE"
 	defaultServer = "http://127.0.0.1:8080"
+	callTimeout   = 10 * time.Second
 )
 
 // clientFlags are the flags that all client commands share.
@@ -51,7 +52,7 @@ func (f *clientFlags) register(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.tokenFile, "token-file", "",
 		"a file with the bearer token; unset: the token is read from ["+envToken+"]")
 	f.registerTrust(cmd)
-	parse.DurationVar(cmd.Flags(), &f.timeout, "timeout", 10*time.Second, "timeout of the call, including retries")
+	parse.DurationVar(cmd.Flags(), &f.timeout, "timeout", callTimeout, "timeout of the call, including retries")
 	cmd.Flags().IntVar(&f.retries, "retries", 5, "retries after no answer, 429, 502, 503 or 504")
 	cmd.Flags().BoolVarP(&f.quiet, "quiet", "q", false, "do not print the answer")
 }

@@ -17,7 +17,7 @@ func configCommand(s *streams) *cobra.Command {
 		Use:   "check",
 		Short: "Check the configuration, and print the effective settings",
 		RunE: func(*cobra.Command, []string) error {
-			config, err := flags.Load()
+			config, err := s.load(flags)
 			if err != nil {
 				return err
 			}
@@ -43,4 +43,13 @@ Passwords are redacted. If a setting is wrong, the exit code is 2. -o json print
 	output.register(check)
 	parent.AddCommand(check)
 	return parent
+}
+
+// load merges a command's settings, and prints their warnings.
+func (s *streams) load(flags *settings.Flags) (settings.Config, error) {
+	config, err := flags.Load()
+	for _, warning := range config.Warnings {
+		s.warnf("%s", warning)
+	}
+	return config, err
 }

@@ -36,8 +36,9 @@ type request struct {
 	method, path, accept string
 	// body is sent as JSON, unless it is nil.
 	body any
-	// once is true if a repeat would act twice. Such a request is repeated only if it cannot have arrived.
-	once bool
+	// checkWith is set if a repeat would act twice. Such a request is repeated only if it cannot have arrived. It is
+	// the command that shows the outcome.
+	checkWith string
 	// silence is how long the answer's body may pause. The default is one replica's share of --timeout.
 	silence time.Duration
 }
@@ -102,10 +103,10 @@ func (c *connection) inTurn(ctx context.Context, r request, read func(io.Reader)
 		refused, is := errors.AsType[*refusal](err)
 		switch {
 		case !mayHaveArrived(err):
-		case r.once && is && refused.kind != "": // the service's own answer says whether it did anything
+		case r.checkWith != "" && is && refused.kind != "": // the service's own answer says whether it did anything
 			return backoff.Permanent(refused)
-		case r.once:
-			return backoff.Permanent(fmt.Errorf("%w: %w", errUnknownOutcome, err))
+		case r.checkWith != "":
+			return backoff.Permanent(fmt.Errorf("%w; see `coordsvc %s`: %w", errUnknownOutcome, r.checkWith, err))
 		case r.method != http.MethodGet:
 			c.mayHaveChanged = true
 		}
@@ -117,7 +118,7 @@ func (c *connection) inTurn(ctx context.Context, r request, read func(io.Reader)
 	return err
 }
 
-var errUnknownOutcome = errors.New("the request may or may not have been carried out; see `coordsvc workload history`")
+var errUnknownOutcome = errors.New("the request may or may not have been carried out")
 
 func mayHaveArrived(err error) bool {
 	if refused, is := errors.AsType[*refusal](err); is {

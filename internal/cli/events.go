@@ -21,6 +21,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/cli/parse"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/ranges"
+	"github.com/coordsvc/coordsvc/internal/model/spelling"
 )
 
 func eventsCommand(s *streams) *cobra.Command {
@@ -42,8 +43,11 @@ With -f, the command goes on until it is interrupted. It misses no event when th
 			if from != "" && !cmd.Flags().Changed("limit") {
 				limit = maxEvents
 			}
-			filter := withoutEmpty(url.Values{
-				"group": {group}, "instance_id": {id}, "subscription": {subscription}, "type": types, "since": {from},
+			s.warnOfUnknownTypes(types)
+			groups := client.groupsIn(cmd.Context(), group)
+			client.warnOfUnknownGroups(cmd.Context(), groups...)
+			filter := filterEvents(groups, url.Values{
+				"instance_id": {id}, "subscription": {subscription}, "type": types, "since": {from},
 			})
 			head, err := printNewestEvents(cmd.Context(), client, filter, limit)
 			if err != nil || !follow {
@@ -53,7 +57,7 @@ With -f, the command goes on until it is interrupted. It misses no event when th
 		},
 	}
 	cmd.Flags().BoolVarP(&follow, "follow", "f", false, "print further events as they happen")
-	cmd.Flags().StringVar(&group, "group", "", "only this group")
+	cmd.Flags().StringVar(&group, "group", "", "only these groups, as in a,b; a team's token may name only one")
 	cmd.Flags().StringVar(&id, "instance-id", "", "only events about this worker")
 	cmd.Flags().StringVar(&subscription, "subscription", "", "only events that name this subscription")
 	parse.ListVar(cmd.Flags(), &types, "type", "only these types or families, such as 'subscription.*'")
@@ -64,6 +68,37 @@ With -f, the command goes on until it is interrupted. It misses no event when th
 }
 
 const maxEvents = 1_000_000
+
+// eventFilter chooses events. The service filters by at most one group, so the command does that for several.
+type eventFilter struct {
+	query  url.Values
+	groups []string
+}
+
+func filterEvents(groups []string, query url.Values) eventFilter {
+	if len(groups) == 1 {
+		query["group"] = groups
+		groups = nil
+	}
+	return eventFilter{withoutEmpty(query), groups}
+}
+
+func (f eventFilter) drops(e decoded[model.Event]) bool { //nolint:gocritic // slices.DeleteFunc passes values
+	return f.groups != nil && !slices.Contains(f.groups, e.value.Data.Group)
+}
+
+func (s *streams) warnOfUnknownTypes(patterns []string) {
+	var known []string
+	for _, t := range model.EventTypes() {
+		family, _, _ := strings.Cut(string(t), ".")
+		known = append(known, string(t), family+".*")
+	}
+	for _, pattern := range patterns {
+		if pattern != "" && pattern != "*" && !slices.Contains(known, pattern) {
+			s.warnf("--type: no event has the type %q%s", pattern, spelling.DidYouMean(pattern, known))
+		}
+	}
+}
 
 func sinceTime(text string) (string, error) {
 	text = strings.TrimSpace(text)
@@ -77,17 +112,20 @@ func sinceTime(text string) (string, error) {
 }
 
 // printNewestEvents returns the position after which further events follow.
-func printNewestEvents(ctx context.Context, client *clientFlags, filter url.Values, limit int) (head string, _ error) {
+func printNewestEvents(ctx context.Context, client *clientFlags, filter eventFilter, limit int) (head string, _ error) {
 	var events []decoded[model.Event]
-	query := maps.Clone(filter)
+	query := maps.Clone(filter.query)
 	for more := true; more; {
 		query.Set("limit", strconv.Itoa(min(max(limit-len(events), 1), 1000)))
+		if filter.groups != nil {
+			query.Set("limit", "1000")
+		}
 		got, err := get[page[model.Event]](ctx, client, "/v1/events?"+query.Encode())
 		if err != nil {
 			return "", err
 		}
 		head = cmp.Or(head, got.Head)
-		events = append(events, got.Items...)
+		events = append(events, slices.DeleteFunc(got.Items, filter.drops)...)
 		query.Set("cursor", textOr(got.NextCursor, ""))
 		more = got.NextCursor != nil && len(events) < limit
 	}
@@ -141,7 +179,7 @@ const silentStream = 40 * time.Second
 // follower prints a stream of events, and resumes it after each break.
 type follower struct {
 	client   *clientFlags
-	filter   url.Values
+	filter   eventFilter
 	position string
 	// away is true once the follower has said that the service does not answer.
 	away bool
@@ -173,9 +211,9 @@ func (f *follower) run(ctx context.Context) error {
 
 // stream reads one stream to its end. It returns an error only if no stream began.
 func (f *follower) stream(ctx context.Context, c *connection) error {
-	f.filter.Set("last_event_id", f.position)
+	f.filter.query.Set("last_event_id", f.position)
 	r := request{
-		method: http.MethodGet, path: "/v1/events?" + f.filter.Encode(), accept: "text/event-stream",
+		method: http.MethodGet, path: "/v1/events?" + f.filter.query.Encode(), accept: "text/event-stream",
 		silence: silentStream,
 	}
 	return c.retry(ctx, r, func(body io.Reader) error {
@@ -204,7 +242,7 @@ func (f *follower) receive(fields map[string]string) {
 	var e decoded[model.Event]
 	if fields["event"] == "gap" {
 		f.client.streams.warnf("events are missing here, because the journal no longer has them")
-	} else if json.Unmarshal([]byte(fields["data"]), &e) == nil {
+	} else if json.Unmarshal([]byte(fields["data"]), &e) == nil && !f.filter.drops(e) {
 		printEvent(f.client, &e)
 	}
 }

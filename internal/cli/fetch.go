@@ -4,8 +4,13 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"net/http"
 	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
 )
 
 // decoded is an answer with its text. -o json prints the text, so that the fields of a newer service are kept.
@@ -59,4 +64,40 @@ func getAll[T any](ctx context.Context, client *clientFlags, path string, query 
 		}
 		query.Set("cursor", *got.NextCursor)
 	}
+}
+
+// getAllOf reads a list for each group, because a team's token may ask for only one at a time. Without groups, it reads
+// the whole list.
+func getAllOf[T any](
+	ctx context.Context, client *clientFlags, path string, query url.Values, groups []string,
+) ([]decoded[T], error) {
+	if len(groups) == 0 {
+		return getAll[T](ctx, client, path, query)
+	}
+	all := []decoded[T]{}
+	for _, group := range slices.Compact(slices.Sorted(slices.Values(groups))) {
+		ofGroup := maps.Clone(query)
+		ofGroup.Set("group", group)
+		items, err := getAll[T](ctx, client, path, ofGroup)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, items...)
+	}
+	return all, nil
+}
+
+// deleteCommand deletes an item of a collection by its id.
+func deleteCommand(s *streams, use, short, collection string) *cobra.Command {
+	client := &clientFlags{streams: s}
+	cmd := &cobra.Command{
+		Use: use, Short: short, Args: cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			path := collection + "/" + url.PathEscape(strings.TrimSpace(args[0]))
+			_, err := client.call(cmd.Context(), http.MethodDelete, path, nil)
+			return err
+		},
+	}
+	client.register(cmd)
+	return cmd
 }

@@ -70,3 +70,11 @@ func textOr(text *string, otherwise string) string {
 	}
 	return *text
 }
+
+// given returns nil for a flag that is unset or blank.
+func given(text string) *string {
+	if text = strings.TrimSpace(text); text != "" {
+		return &text
+	}
+	return nil
+}

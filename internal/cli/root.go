@@ -2,11 +2,14 @@ package cli
 
 import (
 	"context"
+	"fmt"
 	"io"
+	"slices"
 
 	"github.com/spf13/cobra"
 
 	"github.com/coordsvc/coordsvc/internal/app"
+	"github.com/coordsvc/coordsvc/internal/model/spelling"
 )
 
 // Process has what the program was started with.
@@ -33,6 +36,7 @@ func Run(ctx context.Context, p Process, more ...*cobra.Command) int {
 }
 
 func rootCommand(s *streams, build app.Build, more ...*cobra.Command) *cobra.Command {
+	wantsVersion := false
 	root := &cobra.Command{
 		Use:   "coordsvc",
 		Short: "Tracks worker processes, and hands their work over when they crash or leave",
@@ -56,19 +60,25 @@ The agent exits with its program's code instead.`,
 		SilenceErrors: true, SilenceUsage: true,
 		Args:             cobra.NoArgs,
 		PersistentPreRun: func(cmd *cobra.Command, _ []string) { s.warnOfIgnoredVariables(cmd) },
-		RunE:             func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if wantsVersion {
+				printVersion(s, build)
+				return nil
+			}
+			return cmd.Help()
+		},
 	}
+	root.Flags().BoolVar(&wantsVersion, "version", false, "print the version")
 	root.SetOut(s.out)
 	root.SetErr(s.err)
 	root.CompletionOptions.HiddenDefaultCmd = true
-	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
-		return usageError("%w; see `%s --help`", err, cmd.CommandPath())
-	})
+	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error { return wrongUsage(cmd, cmd.Flags().Args(), err) })
 	root.AddCommand(
 		serveCommand(s, build), configCommand(s), versionCommand(s, build), healthcheckCommand(s),
 		heartbeatCommand(s), shutdownCommand(s), agentCommand(s), tokenCommand(s), installCommand(s),
 		demoCommand(s, build), workloadCommand(s), workerCheckCommand(s, build), storeCommand(s), statusCommand(s),
-		peersCommand(s), drainCommand(s), cordonCommand(s), uncordonCommand(s), eventsCommand(s))
+		peersCommand(s), drainCommand(s), cordonCommand(s), uncordonCommand(s), eventsCommand(s),
+		webhookCommand(s), silenceCommand(s))
 	root.AddCommand(more...)
 	wrapArgs(root)
 	return root
@@ -82,11 +92,36 @@ func wrapArgs(c *cobra.Command) {
 	}
 	c.Args = func(cmd *cobra.Command, args []string) error {
 		if err := check(cmd, args); err != nil {
-			return usageError("%w; see `%s --help`", err, cmd.CommandPath())
+			return wrongUsage(cmd, args, err)
 		}
 		return nil
 	}
 	for _, sub := range c.Commands() {
 		wrapArgs(sub)
 	}
+}
+
+// wrongUsage words an error in the arguments or flags. An unknown command is the likelier cause of an unknown flag.
+func wrongUsage(cmd *cobra.Command, args []string, err error) error {
+	if cmd.HasSubCommands() && len(args) > 0 {
+		err = fmt.Errorf("unknown command %q for %q", args[0], cmd.CommandPath())
+		if meant := meantCommand(cmd, args[0]); meant != nil {
+			return usageError("%w; did you mean `%s`?", err, meant.CommandPath())
+		}
+	}
+	return usageError("%w; see `%s --help`", err, cmd.CommandPath())
+}
+
+// meantCommand also looks one level down, so that `show` finds `workload show`.
+func meantCommand(parent *cobra.Command, typed string) *cobra.Command {
+	candidates := slices.Clone(parent.Commands())
+	for _, sub := range parent.Commands() {
+		candidates = append(candidates, sub.Commands()...)
+	}
+	for _, candidate := range candidates {
+		if candidate.IsAvailableCommand() && spelling.NearMiss(typed, []string{candidate.Name()}) != "" {
+			return candidate
+		}
+	}
+	return nil
 }

@@ -26,6 +26,7 @@ func serveCommand(s *streams, build app.Build) *cobra.Command {
 			}
 			config.Options.Settings = config.Shown()
 			config.Options.Build = build
+			config.Options.Warnings = config.Warnings
 			return serve(cmd.Context(), s, config.Options)
 		},
 	}

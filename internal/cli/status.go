@@ -1,7 +1,7 @@
 package cli
 
 import (
-	"cmp"
+	"context"
 	"net/url"
 	"slices"
 	"strings"
@@ -10,16 +10,17 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/coordsvc/coordsvc/client/rest"
-	"github.com/coordsvc/coordsvc/internal/cli/parse"
-	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/model/ranges"
 )
 
 func statusCommand(s *streams) *cobra.Command {
 	client := &clientFlags{streams: s}
+	var group string
 	cmd := &cobra.Command{
 		Use: "status", Short: "Show the service's health, and how much of each group runs",
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			if groups := client.groupsIn(cmd.Context(), group); groups != nil {
+				return printGroups(cmd.Context(), client, groups)
+			}
 			sum, err := get[decoded[rest.Summary]](cmd.Context(), client, "/v1/summary")
 			if err != nil {
 				return err
@@ -28,6 +29,7 @@ func statusCommand(s *streams) *cobra.Command {
 			return client.printJSON(sum)
 		},
 	}
+	cmd.Flags().StringVar(&group, "group", "", "only these groups, as in a,b; a team's token needs it")
 	client.registerReading(cmd)
 	return cmd
 }
@@ -41,11 +43,30 @@ func printStatus(client *clientFlags, sum *rest.Summary) {
 		}
 		client.printf("%s (%s): %s\n", part.Name, part.Kind, health)
 	}
+	client.printf("\n%s", groupTable(sum.Groups))
+}
+
+// printGroups leaves out the service's own health, which a team's token may not read.
+func printGroups(ctx context.Context, client *clientFlags, names []string) error {
+	all, err := getAllOf[rest.GroupSummary](ctx, client, "/v1/groups", url.Values{}, names)
+	if err != nil {
+		return err
+	}
+	client.warnOfUnknownGroups(ctx, names...)
+	groups := make([]rest.GroupSummary, len(all))
+	for i := range all {
+		groups[i] = all[i].value
+	}
+	client.printf("%s", groupTable(groups))
+	return client.printJSON(map[string]any{"groups": all})
+}
+
+func groupTable(all []rest.GroupSummary) table {
 	groups := table{
 		{"GROUP", "HEALTHY", "DRAINING", "STALE", "SERVED", "MISSING", "UNSERVED", "PAUSED", "ORPHANS", "CAN LOSE"},
 	}
-	for i := range sum.Groups {
-		g := &sum.Groups[i]
+	for i := range all {
+		g := &all[i]
 		work := []any{"", "", "", ""}
 		if c := g.Subscriptions; c != nil && c.Declared > 0 {
 			work = []any{c.Served, c.Missing, c.Unserved, c.Paused}
@@ -57,46 +78,7 @@ func printStatus(client *clientFlags, sum *rest.Summary) {
 		peers := []any{g.Group, g.Peers.Healthy, g.Peers.Draining, g.Peers.Stale}
 		groups = append(groups, slices.Concat(peers, work, last))
 	}
-	client.printf("\n%s", groups)
-}
-
-func peersCommand(s *streams) *cobra.Command {
-	client := &clientFlags{streams: s}
-	var group string
-	var statuses, labels []string
-	cmd := &cobra.Command{
-		Use: "peers", Short: "List the workers",
-		Example: "  coordsvc peers --group orders --label version=v2 --status healthy,draining",
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			s.warnOfJoinedLabels(labels)
-			query := withoutEmpty(url.Values{"group": {group}, "status": statuses, "label": labels})
-			peers, err := getAll[rest.Peer](cmd.Context(), client, "/v1/peers", query)
-			if err != nil {
-				return err
-			}
-			slices.SortFunc(peers, func(a, b decoded[rest.Peer]) int {
-				return cmp.Or(
-					cmp.Compare(a.value.Group, b.value.Group),
-					ranges.Compare(a.value.InstanceID, b.value.InstanceID),
-				)
-			})
-			rows := table{{"GROUP", "ID", "STATUS", "VERSION", "SUBSCRIPTIONS", "LAST SEEN", "NOTE"}}
-			for i := range peers {
-				p := &peers[i].value
-				rows = append(rows, []any{
-					p.Group, p.InstanceID, p.Status, p.Labels[model.VersionLabel], len(p.Subscriptions),
-					timestamp(p.LastSeen), peerNote(p),
-				})
-			}
-			client.printf("%s", rows)
-			return client.printJSON(map[string]any{"items": peers})
-		},
-	}
-	cmd.Flags().StringVar(&group, "group", "", "only this group")
-	parse.ListVar(cmd.Flags(), &statuses, "status", "only these: healthy, draining, stale, terminated")
-	cmd.Flags().StringArrayVar(&labels, "label", nil, "only workers with this label, as KEY=VALUE; repeat for more")
-	client.registerReading(cmd)
-	return cmd
+	return groups
 }
 
 // withoutEmpty trims the values of a query, and drops the empty ones.
@@ -118,21 +100,4 @@ func timestamp(t *time.Time) string {
 		return ""
 	}
 	return t.UTC().Format(time.RFC3339)
-}
-
-func peerNote(p *rest.Peer) string {
-	var notes []string
-	for note, applies := range map[string]bool{
-		"overdue": p.Overdue, "stuck": p.Stuck, "flapping": p.Flapping, "asked to drain": len(p.Directives) > 0,
-		"cordoned": p.Cordon != nil,
-	} {
-		if applies {
-			notes = append(notes, note)
-		}
-	}
-	slices.Sort(notes)
-	if left := p.TimeRemainingSeconds; left != nil && *left > 0 {
-		notes = append(notes, time.Duration(*left*float64(time.Second)).Round(time.Second).String()+" left")
-	}
-	return strings.Join(notes, ", ")
 }

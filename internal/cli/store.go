@@ -43,7 +43,7 @@ func storeCopyCommand(s *streams) *cobra.Command {
 		Example: `  coordsvc store copy --from embedded --to postgres --data-dir ./coordsvc-data --postgres-url-file url
   coordsvc store copy --from consul --to postgres --config coordsvc.yml --postgres-url-file url`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			config, err := flags.Load()
+			config, err := s.load(flags)
 			if err != nil {
 				return err
 			}

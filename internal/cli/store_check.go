@@ -61,7 +61,7 @@ func findLacks(
 	ctx context.Context, client *clientFlags, stopped *settings.Flags, release app.Release,
 ) ([]app.Lack, error) {
 	if stopped.AnyGiven() && client.server == "" {
-		config, err := stopped.Load()
+		config, err := client.streams.load(stopped)
 		if err != nil {
 			return nil, err
 		}

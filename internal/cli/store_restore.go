@@ -20,7 +20,7 @@ func storeRestoreCommand(s *streams) *cobra.Command {
 		Example: `  coordsvc store restore coordsvc.backup --data-dir ./coordsvc-data
   coordsvc store restore coordsvc.backup --config coordsvc.yml --replace`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			config, err := flags.Load()
+			config, err := s.load(flags)
 			if err != nil {
 				return err
 			}

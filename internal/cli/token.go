@@ -54,7 +54,7 @@ func tokenNewCommand(s *streams) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "new",
 		Short: "Add a token to the token file, and print it once",
-		Long: `Add a token to the token file, and print it as the last word of a line. A missing file is created. The file keeps
+		Long: `Add a token to the token file, and print it. A missing file is created. The file keeps
 only the token's SHA-256, so it cannot be shown again. A running service accepts it within a second.
 
 To rotate a token, add a second under the same name, distribute it, and remove the old entry.
@@ -66,6 +66,10 @@ Tokens of one name must have the same scope, groups and instances.`,
 			if err != nil {
 				return err
 			}
+			known := namesInTokenFile(path)
+			groups = splitNames(groups, known)
+			instances = splitNames(instances, known)
+			s.warnOfOddNames(groups...)
 			e := auth.Entry{
 				Principal: auth.Principal{Name: name, Scope: auth.Scope(scope), Groups: groups, Instances: instances},
 				CreatedAt: time.Now(), Origin: auth.ThisProcess(),
@@ -77,19 +81,32 @@ Tokens of one name must have the same scope, groups and instances.`,
 			if err != nil {
 				return tokenError(err)
 			}
-			s.printf("token of %s (%s), shown this once: %s\n", name, scope, token)
+			if s.watched() {
+				s.warnf("the token of %s (%s) is shown this once", name, scope)
+			}
+			s.printf("%s\n", token)
 			return nil
 		},
 	}
 	file.register(cmd)
 	cmd.Flags().StringVar(&name, "name", "", "the token's user, as shown in logs (required)")
 	cmd.Flags().StringVar(&scope, "scope", "", "its scope: worker, operator, viewer or admin (required)")
-	cmd.Flags().StringArrayVar(&groups, "group", nil, "a group that it may access; repeat for more (default all)")
+	cmd.Flags().StringArrayVar(&groups, "group", nil, "the groups that it may access, as in a,b (default all)")
 	cmd.Flags().StringArrayVar(&instances, "instance", nil,
 		"a pattern of instance ids that it may act as, such as 'orders-*'; repeat for more (default all)")
 	cmd.Flags().StringVar(&expires, "expires", "", "when it stops working, such as 90d or 2027-01-31 (default never)")
 	cmd.Flags().StringVar(&rateLimit, "rate-limit", "", "its requests a second, or off (default the service's limit)")
 	return cmd
+}
+
+// namesInTokenFile returns a test for the groups and instances that a token file has already.
+func namesInTokenFile(path string) func(name string) bool {
+	tokens, err := auth.Load(path)
+	return func(name string) bool {
+		return err == nil && slices.ContainsFunc(tokens.Entries(), func(e auth.Entry) bool {
+			return slices.Contains(e.Groups, name) || slices.Contains(e.Instances, name)
+		})
+	}
 }
 
 // limitToken applies the flags --expires and --rate-limit.
@@ -119,6 +136,7 @@ func limitToken(e *auth.Entry, expires, rateLimit string) (err error) {
 func tokenListCommand(s *streams) *cobra.Command {
 	file := &authFileFlag{streams: s}
 	var output outputFormat
+	var group string
 	cmd := &cobra.Command{
 		Use:   "list",
 		Short: "List the entries of the token file, without their secrets",
@@ -134,18 +152,22 @@ func tokenListCommand(s *streams) *cobra.Command {
 			for _, warning := range tokens.Warnings() {
 				_, _ = fmt.Fprintln(s.err, "coordsvc: warning:", warning)
 			}
-			return listTokens(s, tokens, output)
+			return listTokens(s, tokens, group, output)
 		},
 	}
+	cmd.Flags().StringVar(&group, "group", "", "only the tokens that may access this group")
 	output.register(cmd)
 	file.register(cmd)
 	return cmd
 }
 
-func listTokens(s *streams, tokens *auth.Tokens, output outputFormat) error {
+func listTokens(s *streams, tokens *auth.Tokens, group string, output outputFormat) error {
 	rows := table{{"NAME", "SCOPE", "GROUPS", "INSTANCES", "CREATED", "EXPIRES", "RATE LIMIT"}}
 	items := []map[string]any{}
 	for _, e := range tokens.Entries() {
+		if group != "" && !e.CoversGroup(group) {
+			continue
+		}
 		item := map[string]any{
 			"name": e.Name, "scope": e.Scope, "groups": e.Groups, "instances": e.Instances, "created_at": e.CreatedAt,
 		}
@@ -166,6 +188,9 @@ func listTokens(s *streams, tokens *auth.Tokens, output outputFormat) error {
 	answer := map[string]any{"items": items}
 	var accounts []map[string]any
 	for _, a := range tokens.Accounts() {
+		if group != "" && !a.CoversGroup(group) {
+			continue
+		}
 		instances := orAll(nil)
 		if a.BindToPod {
 			instances = "(its pod)"

@@ -17,18 +17,14 @@ import (
 	"github.com/coordsvc/coordsvc/internal/auth"
 )
 
-// newToken runs `token new` and returns the last word of its one line.
+// newToken runs `token new` and returns the token, which is all that it prints.
 func newToken(t *testing.T, args ...string) string {
 	t.Helper()
 	code, out, errOut := execute(t, nil, append([]string{"token", "new"}, args...)...)
 	require.Equal(t, exitOK, code, errOut)
 	assert.Empty(t, errOut)
-	require.Equal(t, 1, strings.Count(out, "\n"))
-	words := strings.Fields(out)
-	token := words[len(words)-1]
-	require.Regexp(t, `^coordsvc_[0-9a-z]{8}_[0-9a-z]{52}$`, token)
-	assert.Equal(t, 1, strings.Count(out, token))
-	return token
+	require.Regexp(t, `^coordsvc_[0-9a-z]{8}_[0-9a-z]{52}\n$`, out)
+	return strings.TrimSpace(out)
 }
 
 func TestTokenNewCommand_ANewTokenIsThePrincipalThatItsFlagsSay(t *testing.T) {
@@ -41,7 +37,7 @@ func TestTokenNewCommand_ANewTokenIsThePrincipalThatItsFlagsSay(t *testing.T) {
 	assert.Empty(t, tokens.Warnings())
 	for token, want := range map[string]auth.Principal{
 		worker: {
-			Name: "orders worker", Scope: auth.Worker, Groups: []string{"a,b", "c"},
+			Name: "orders worker", Scope: auth.Worker, Groups: []string{"a", "b", "c"},
 			Instances: []string{"w-*", "v[0-9]"},
 		},
 		admin: {Name: "alice", Scope: auth.Admin},
@@ -176,4 +172,13 @@ func TestTokenError_WhatIsWrongWithATokenHasItsExitCode(t *testing.T) {
 	require.NoError(t, err)
 	assert.Equal(t, string(before), string(after))
 	assert.NoFileExists(t, missing)
+}
+
+func TestTokenNewCommand_ReadsAListOfGroups(t *testing.T) {
+	file := "--auth-file=" + filepath.Join(t.TempDir(), "tokens.yaml")
+	newToken(t, file, "--name", "team", "--scope", "worker", "--group", "orders, billing")
+	newToken(t, file, "--name", "other", "--scope", "worker", "--group", "mail")
+	_, out, _ := execute(t, nil, "token", "list", file, "--group", "billing")
+	assert.Contains(t, out, "team")
+	assert.NotContains(t, out, "other")
 }

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -43,4 +44,20 @@ func TestExitCode_WrongUsageHasItsExitCode(t *testing.T) {
 		code, _, errOut := execute(t, nil, args...)
 		assert.Equal(t, exitUsage, code, "%v: %s", args, errOut)
 	}
+}
+
+func TestWrongUsage_SuggestsACommand(t *testing.T) {
+	for line, want := range map[string]string{
+		"stauts": "did you mean `coordsvc status`?", "stauts --group g": "did you mean `coordsvc status`?",
+		"show g": "did you mean `coordsvc workload show`?", "webhooks": "did you mean `coordsvc webhook`?",
+		"workload aply": "did you mean `coordsvc workload apply`?", "frobnicate": "see `coordsvc --help`",
+	} {
+		_, _, errOut := execute(t, nil, strings.Fields(line)...)
+		assert.Contains(t, errOut, want, line)
+	}
+}
+
+func TestRootCommand_PrintsTheVersion(t *testing.T) {
+	_, out, _ := execute(t, nil, "--version")
+	assert.Contains(t, out, "coordsvc v1\n")
 }

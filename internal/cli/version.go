@@ -27,12 +27,16 @@ func versionCommand(s *streams, build app.Build) *cobra.Command {
 				s.printf("%s\n", text)
 				return nil
 			}
-			s.printf("coordsvc %s\nrevision %s\n%s %s/%s\n", build.Version, build.Revision, build.GoVersion,
-				runtime.GOOS, runtime.GOARCH)
+			printVersion(s, build)
 			return nil
 		},
 	}
 	cmd.Flags().BoolVar(&output.json, "json", false, "the same as -o json")
 	output.register(cmd)
 	return cmd
+}
+
+func printVersion(s *streams, build app.Build) {
+	s.printf("coordsvc %s\nrevision %s\n%s %s/%s\n", build.Version, build.Revision, build.GoVersion,
+		runtime.GOOS, runtime.GOARCH)
 }

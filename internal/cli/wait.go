@@ -39,6 +39,9 @@ func (w *effectWait) await(cmd *cobra.Command, client *clientFlags, look func(co
 	if !w.wanted && !cmd.Flags().Changed("wait-timeout") {
 		return nil
 	}
+	if cmd.Flags().Changed("timeout") && !cmd.Flags().Changed("wait-timeout") {
+		client.streams.warnf("--timeout limits only one request; --wait-timeout limits the wait")
+	}
 	return await(cmd.Context(), client, w.limit, look)
 }
 

@@ -29,7 +29,7 @@ func workloadCommand(s *streams) *cobra.Command {
 	}
 	cmd.AddCommand(workloadApplyCommand(s), workloadShowCommand(s), workloadDeleteCommand(s),
 		workloadHistoryCommand(s), workloadWaitCommand(s), workloadAddCommand(s), workloadRemoveCommand(s))
-	cmd.AddCommand(workloadExplainCommand(s))
+	cmd.AddCommand(workloadExplainCommand(s), workloadGetCommand(s), workloadSyncCommand(s))
 	cmd.AddCommand(remedyCommands(s)...)
 	return cmd
 }
@@ -65,7 +65,7 @@ func workloadShowCommand(s *streams) *cobra.Command {
 		},
 	}
 	parse.ListVar(cmd.Flags(), &conditions, "condition", "only these: "+conditionWords)
-	client.registerReading(cmd)
+	client.registerInGroup(cmd)
 	return cmd
 }
 
@@ -154,6 +154,7 @@ func workloadDeleteCommand(s *streams) *cobra.Command {
 		},
 	}
 	client.register(cmd)
+	client.takeGroup(cmd)
 	return cmd
 }
 
@@ -172,7 +173,7 @@ func workloadHistoryCommand(s *streams) *cobra.Command {
 			return client.printJSON(p)
 		},
 	}
-	client.registerReading(cmd)
+	client.registerInGroup(cmd)
 	return cmd
 }
 

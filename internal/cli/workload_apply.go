@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -19,6 +20,7 @@ import (
 func workloadApplyCommand(s *streams) *cobra.Command {
 	client := &clientFlags{streams: s}
 	var files repeated
+	var group string
 	dryRun := false
 	cmd := &cobra.Command{
 		Use: "apply -f FILE", Short: "Declare the workloads of YAML or JSON files",
@@ -36,20 +38,47 @@ The service checks all of them before the first is declared.
 
 Only group and subscriptions are required. An omitted setting gets its default.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			declared, err := readWorkloadFiles(files, cmd.InOrStdin())
+			declared, err := readWorkloadFiles(files, group, cmd.InOrStdin())
 			if err != nil {
 				return err
 			}
-			for _, w := range declared {
+			if group != "" {
+				declared = slices.DeleteFunc(declared, func(w declaration) bool { return w.group != group })
+			}
+			if len(declared) == 0 {
+				return usageError("--group: the files have no workload of %q", group)
+			}
+			for i := range declared {
+				w := &declared[i]
+				w.splitLists(cmd.Context(), client)
 				s.warnOfLiterals(w.request.Subscriptions...)
+				s.warnOfOddNames(w.request.Subscriptions...)
 			}
 			return apply(cmd.Context(), client, declared, dryRun)
 		},
 	}
 	cmd.Flags().VarP(&files, "file", "f", "a file, or - for standard input (required); repeat for more")
+	cmd.Flags().StringVar(&group, "group", "", "only this group; it is also that of a workload that names none")
 	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "change nothing, and list the changed settings and subscriptions")
 	client.registerReading(cmd)
 	return cmd
+}
+
+// splitLists reads an item such as `- stock, mail` as two names, unless the group has declared that exact item.
+func (w *declaration) splitLists(ctx context.Context, client *clientFlags) {
+	if len(w.lists) == 0 {
+		return
+	}
+	current, err := get[rest.Workload](ctx, client, workloadPath(w.group))
+	unknown := err != nil && !notFound(err)
+	w.request.Subscriptions = splitNames(w.request.Subscriptions, func(item string) bool {
+		return unknown || !slices.Contains(w.lists, item) || slices.Contains(current.Subscriptions, item)
+	})
+	for _, item := range w.lists {
+		if !slices.Contains(w.request.Subscriptions, item) {
+			client.streams.warnf("%q is read as a list; put it in quotes if it is one name", item)
+		}
+	}
 }
 
 // repeated collects the values of a flag that was released with the type string.

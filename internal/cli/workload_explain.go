@@ -30,7 +30,7 @@ Without a subscription, say why balancing waits, and until when.`,
 			return client.printJSON(e)
 		},
 	}
-	client.registerReading(cmd)
+	client.registerInGroup(cmd)
 	return cmd
 }
 

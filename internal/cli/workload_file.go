@@ -1,10 +1,10 @@
 package cli
 
 import (
-	"bytes"
+	"cmp"
+	"encoding/json"
 	"errors"
 	"io"
-	"os"
 	"reflect"
 	"regexp"
 	"strings"
@@ -20,17 +20,31 @@ import (
 type declaration struct {
 	group   string
 	request rest.WorkloadRequest
+	// lists has the subscriptions that have a comma and no quotes, such as `- stock, mail`.
+	lists []string
 }
 
 type workloadDocument struct {
 	Group         string           `yaml:"group"`
-	Subscriptions []string         `yaml:"subscriptions"`
+	Subscriptions []fileName       `yaml:"subscriptions"`
 	AlertAfter    *fileDuration    `yaml:"alert_after"`
 	StartWithin   *fileDuration    `yaml:"start_within"`
 	ReturnWithin  *fileDuration    `yaml:"return_within"`
 	ReportWithin  *fileDuration    `yaml:"report_within"`
 	Place         *bool            `yaml:"place"`
 	WhenCutOff    *rest.WhenCutOff `yaml:"when_cut_off"`
+}
+
+// fileName is an item of subscriptions.
+type fileName struct {
+	text   string
+	quoted bool
+}
+
+// UnmarshalYAML implements yaml.Unmarshaler.
+func (n *fileName) UnmarshalYAML(node *yaml.Node) error {
+	n.quoted = node.Style != 0
+	return node.Decode(&n.text)
 }
 
 // fileDuration is written as in the settings file, and kept in seconds.
@@ -49,14 +63,15 @@ func (d *fileDuration) UnmarshalYAML(node *yaml.Node) error {
 // bareRange finds a range in a list in brackets, where YAML takes its brace for a mapping.
 var bareRange = regexp.MustCompile(`[\[,]\s*[\w./-]*\{\d+\.\.\d+\}`)
 
-// readWorkloadFiles reads all files first, so that a mistake in any of them changes nothing.
-func readWorkloadFiles(files []string, stdin io.Reader) (all []declaration, _ error) {
+// readWorkloadFiles reads all files first, so that a mistake in any of them changes nothing. group is for the
+// documents that name none.
+func readWorkloadFiles(files []string, group string, stdin io.Reader) (all []declaration, _ error) {
 	if len(files) == 0 {
 		return nil, usageError("--file is missing; give a file, or - for standard input")
 	}
 	seen := map[string]bool{}
 	for _, file := range files {
-		declared, err := readWorkloads(file, stdin)
+		declared, err := readWorkloads(file, group, stdin)
 		if err != nil {
 			return nil, err
 		}
@@ -86,22 +101,20 @@ func explainYAML(err error) string {
 		}
 		return "field " + key + " not found"
 	})
-	return strings.NewReplacer("into []string", "into a list: [a, b]",
+	return strings.NewReplacer("into []cli.fileName", "into a list: [a, b]",
 		"cannot unmarshal !!seq into cli.workloadDocument", "this is a list; separate workloads with a line ---",
 		"cli.workloadDocument", "a workload").Replace(text)
 }
 
-func readWorkloads(file string, stdin io.Reader) (all []declaration, err error) {
-	var text []byte
-	if file == "-" {
-		text, err = io.ReadAll(stdin)
-	} else {
-		text, err = os.ReadFile(file)
-	}
+func readWorkloads(file, group string, stdin io.Reader) (all []declaration, err error) {
+	text, err := readText(file, stdin)
 	if err != nil {
-		return nil, usageError("--file: %w", err)
+		return nil, err
 	}
-	decoder := yaml.NewDecoder(bytes.NewReader(text))
+	if w, is := answeredWorkload(text); is {
+		return []declaration{w}, nil
+	}
+	decoder := yaml.NewDecoder(strings.NewReader(text))
 	decoder.KnownFields(true)
 	for {
 		var doc *workloadDocument
@@ -110,25 +123,47 @@ func readWorkloads(file string, stdin io.Reader) (all []declaration, err error) 
 			return nil, usageError("%s declares no workload", file)
 		case errors.Is(err, io.EOF):
 			return all, nil
-		case err != nil && bareRange.Match(text):
+		case err != nil && bareRange.MatchString(text):
 			return nil, usageError(`%s: %w. Inside [ ], put a range in quotes: ["a-{0..3}"]`, file, err)
 		case err != nil:
 			return nil, usageError("%s: %s; see `coordsvc workload apply --help`", file, explainYAML(err))
 		case doc == nil: // an empty document
 			continue
 		}
-		doc.Group = strings.TrimSpace(doc.Group)
+		doc.Group = cmp.Or(strings.TrimSpace(doc.Group), group)
 		if doc.Group == "" || doc.Subscriptions == nil {
 			return nil, usageError("%s: each workload needs group and subscriptions", file)
 		}
-		for i, name := range doc.Subscriptions {
-			doc.Subscriptions[i] = strings.TrimSpace(name)
-		}
-		all = append(all, declaration{doc.Group, rest.WorkloadRequest{
-			Subscriptions: doc.Subscriptions, Place: doc.Place, WhenCutOff: doc.WhenCutOff,
-			AlertAfterSeconds: (*float64)(doc.AlertAfter), StartWithinSeconds: (*float64)(doc.StartWithin),
-			ReturnWithinSeconds: (*float64)(doc.ReturnWithin),
-			ReportWithinSeconds: (*float64)(doc.ReportWithin),
-		}})
+		all = append(all, doc.declaration())
 	}
+}
+
+func (doc *workloadDocument) declaration() declaration {
+	w := declaration{group: doc.Group, request: rest.WorkloadRequest{
+		Subscriptions: []string{}, Place: doc.Place, WhenCutOff: doc.WhenCutOff,
+		AlertAfterSeconds: (*float64)(doc.AlertAfter), StartWithinSeconds: (*float64)(doc.StartWithin),
+		ReturnWithinSeconds: (*float64)(doc.ReturnWithin), ReportWithinSeconds: (*float64)(doc.ReportWithin),
+	}}
+	for _, item := range doc.Subscriptions {
+		name := strings.TrimSpace(item.text)
+		w.request.Subscriptions = append(w.request.Subscriptions, name)
+		if !item.quoted && strings.Contains(name, ",") {
+			w.lists = append(w.lists, name)
+		}
+	}
+	return w
+}
+
+// answeredWorkload reads the API's own JSON, which `workload get -o json` prints.
+func answeredWorkload(text string) (w declaration, is bool) {
+	var marks struct {
+		Group  string
+		Counts *rest.WorkloadCounts
+	}
+	if json.Unmarshal([]byte(text), &marks) != nil || marks.Counts == nil {
+		return w, false
+	}
+	w.group = marks.Group
+	is = json.Unmarshal([]byte(text), &w.request) == nil
+	return w, is
 }

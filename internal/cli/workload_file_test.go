@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"encoding/json"
 	"strings"
 	"testing"
 	"unicode/utf16"
@@ -22,9 +23,9 @@ func TestReadWorkloads_GivesTheSameHoweverTheFileWasSaved(t *testing.T) {
 		clean, "\ufeff" + clean, strings.ReplaceAll(clean, "\n", " \r\n"), string(wide), "---\n" + clean + "---\n",
 		`{"group": "orders", "subscriptions": [" p-{0..3}", "007"], "alert_after": "60s", "place": false}`,
 	} {
-		got, err := readWorkloads("-", strings.NewReader(text))
+		got, err := readWorkloads("-", "", strings.NewReader(text))
 		require.NoError(t, err, "%q", text)
-		assert.Equal(t, []declaration{{"orders", rest.WorkloadRequest{
+		assert.Equal(t, []declaration{{group: "orders", request: rest.WorkloadRequest{
 			Subscriptions: []string{"p-{0..3}", "007"}, AlertAfterSeconds: new(60.0), Place: new(false),
 		}}}, got, "%q", text)
 	}
@@ -43,7 +44,27 @@ func TestReadWorkloads_NamesTheMistake(t *testing.T) {
 		"- group: g\n":                          "separate workloads with a line ---",
 		group + "---\n" + group:                 "appears twice",
 	} {
-		_, err := readWorkloadFiles([]string{"-"}, strings.NewReader(text))
+		_, err := readWorkloadFiles([]string{"-"}, "", strings.NewReader(text))
 		assert.ErrorContains(t, err, want)
+	}
+}
+
+func TestWorkloadFile_IsReadBackAsItWas(t *testing.T) {
+	t.Parallel()
+	w := rest.Workload{
+		Group: "no", Subscriptions: []string{"a,b", "007", "p-{0..3}", `q: "x" # y`}, AlertAfterSeconds: 1.5,
+		StartWithinSeconds: 86400, ReturnWithinSeconds: 90, ReportWithinSeconds: new(0.0), WhenCutOff: rest.CutOffStop,
+	}
+	asYAML, err := workloadFile(&w)
+	require.NoError(t, err)
+	asJSON, err := json.Marshal(w)
+	require.NoError(t, err)
+	for _, text := range []string{asYAML, string(asJSON)} {
+		got, err := readWorkloads("-", "", strings.NewReader(text))
+		require.NoError(t, err, text)
+		assert.Equal(t, []declaration{{group: "no", request: rest.WorkloadRequest{
+			Subscriptions: w.Subscriptions, AlertAfterSeconds: new(1.5), StartWithinSeconds: new(86400.0),
+			ReturnWithinSeconds: new(90.0), ReportWithinSeconds: new(0.0), Place: new(false), WhenCutOff: &w.WhenCutOff,
+		}}}, got, text)
 	}
 }

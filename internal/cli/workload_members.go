@@ -20,27 +20,36 @@ func workloadAddCommand(s *streams) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "add GROUP SUBSCRIPTION...", Short: "Add members, or replace their config", Args: cobra.MinimumNArgs(2),
 		Long: `Add members: subscriptions that come and go at run time. Workers offer them with an open range such as 'tenant-{..}'.
-Another config restarts a member. Without --config, it has none afterwards.`,
+Another config restarts a member. Without --config, it has none afterwards. With -, the names are the lines of
+standard input.`,
 		Example: `  coordsvc workload add pollers tenant-acme --config '{"plan": "gold"}'`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			var value *json.RawMessage
 			if cmd.Flags().Changed("config") {
-				if err := json.Unmarshal([]byte(strings.TrimPrefix(config, "\ufeff")), &value); err != nil {
+				if err := json.Unmarshal([]byte(strings.TrimPrefix(config, byteOrderMark)), &value); err != nil {
 					return usageError(`--config is not JSON such as '{"plan": "gold"}': %w`, err)
 				}
 			}
-			_, err := editMembers(cmd.Context(), client, args[0], args[1:], func(names []string) rest.MemberEdit {
+			names, err := typedMembers(cmd, client, args[0], args[1:])
+			if err != nil {
+				return err
+			}
+			client.warnOfUnknownGroups(cmd.Context(), args[0])
+			_, err = editMembers(cmd.Context(), client, args[0], names, func(names []string) rest.MemberEdit {
 				var put []rest.Member
 				for _, name := range names {
 					put = append(put, rest.Member{Subscription: name, Config: value})
 				}
 				return rest.MemberEdit{Put: &put}
 			})
+			if err == nil {
+				client.warnOfUnoffered(cmd.Context(), args[0], names)
+			}
 			return err
 		},
 	}
 	cmd.Flags().StringVar(&config, "config", "", "JSON of up to 1 KiB, which the owner receives")
-	client.registerReading(cmd)
+	client.registerInGroup(cmd)
 	return cmd
 }
 
@@ -49,16 +58,21 @@ func workloadRemoveCommand(s *streams) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "remove GROUP SUBSCRIPTION...", Short: "Remove members, which stops them", Args: cobra.MinimumNArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			total, err := editMembers(cmd.Context(), client, args[0], args[1:], func(names []string) rest.MemberEdit {
+			names, err := typedMembers(cmd, client, args[0], args[1:])
+			if err != nil {
+				return err
+			}
+			total, err := editMembers(cmd.Context(), client, args[0], names, func(names []string) rest.MemberEdit {
 				return rest.MemberEdit{Remove: &names}
 			})
 			if err == nil && total.Removed == 0 {
 				s.warnf("none of them is a member of %q; a name of its workload is removed with `workload apply`", args[0])
+				client.warnOfUnknownGroups(cmd.Context(), args[0])
 			}
 			return err
 		},
 	}
-	client.registerReading(cmd)
+	client.registerInGroup(cmd)
 	return cmd
 }
 
@@ -66,12 +80,8 @@ func workloadRemoveCommand(s *streams) *cobra.Command {
 const editedAtOnce = 200
 
 func editMembers(
-	ctx context.Context, client *clientFlags, group string, patterns []string, edit func([]string) rest.MemberEdit,
+	ctx context.Context, client *clientFlags, group string, names []string, edit func([]string) rest.MemberEdit,
 ) (total rest.MemberCounts, _ error) {
-	names, err := expandTyped(client.streams, patterns)
-	if err != nil {
-		return total, err
-	}
 	for part := range slices.Chunk(names, editedAtOnce) {
 		got, err := callFor[rest.MemberCounts](ctx, client,
 			request{method: http.MethodPatch, path: workloadPath(group) + "/subscriptions", body: edit(part)})
@@ -82,23 +92,43 @@ func editMembers(
 		total.Changed += got.Changed
 		total.Removed += got.Removed
 	}
-	client.printf("%d added, %d changed, %d removed\n", total.Added, total.Changed, total.Removed)
-	return total, client.printJSON(total)
+	return total, client.printCounts(total)
 }
 
-func expandTyped(s *streams, patterns []string) ([]string, error) {
-	for i := range patterns {
-		patterns[i] = strings.TrimSpace(patterns[i])
-		if _, err := ranges.Parse(patterns[i]); err != nil {
-			return nil, usageError("%q %w", patterns[i], err)
+func (f *clientFlags) printCounts(total rest.MemberCounts) error {
+	f.printf("%d added, %d changed, %d removed\n", total.Added, total.Changed, total.Removed)
+	return f.printJSON(total)
+}
+
+// typedMembers expands the lists and ranges in a command's arguments. "-" stands for the lines of standard input.
+func typedMembers(cmd *cobra.Command, client *clientFlags, group string, args []string) ([]string, error) {
+	if i := slices.Index(args, "-"); i >= 0 {
+		text, err := readText("-", cmd.InOrStdin())
+		if err != nil {
+			return nil, err
 		}
-		if strings.Contains(patterns[i], ",") {
-			s.warnf("%q is one name; separate names with spaces", patterns[i])
+		args = slices.Concat(args[:i], nameLines(text), args[i+1:])
+	}
+	patterns := client.subscriptionsIn(cmd.Context(), group, args)
+	for _, pattern := range patterns {
+		if _, err := ranges.Parse(pattern); err != nil {
+			return nil, usageError("%q %w", pattern, err)
 		}
 	}
 	if n := ranges.Count(patterns); n > ranges.MaxNames {
 		return nil, usageError("these are %d names; give at most %d at once", n, ranges.MaxNames)
 	}
-	s.warnOfLiterals(patterns...)
+	client.streams.warnOfLiterals(patterns...)
 	return ranges.Expand(patterns), nil
+}
+
+// warnOfUnoffered looks at the first few of the new members, because each costs a request.
+func (f *clientFlags) warnOfUnoffered(ctx context.Context, group string, names []string) {
+	for _, name := range names[:min(len(names), 5)] {
+		p, err := get[rest.Placement](ctx, f, placementPath(group, name))
+		if err == nil && textOr(p.Reason, "") == "no_worker" {
+			f.streams.warnf("no worker of %q offers %q, so it does not run yet", group, name)
+			return
+		}
+	}
 }

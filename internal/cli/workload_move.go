@@ -26,8 +26,11 @@ Balancing then leaves it there, until it next loses its owner or you resume it.`
 				body.To = new(strings.TrimSpace(to))
 			}
 			path := placementPath(args[0], args[1])
-			p, err := callFor[decoded[rest.Placement]](cmd.Context(), client,
-				request{method: http.MethodPost, path: path + "/move", body: body, once: body.To == nil})
+			r := request{method: http.MethodPost, path: path + "/move", body: body}
+			if body.To == nil {
+				r.checkWith = "workload history"
+			}
+			p, err := callFor[decoded[rest.Placement]](cmd.Context(), client, r)
 			if err != nil {
 				return err
 			}
@@ -47,7 +50,7 @@ Balancing then leaves it there, until it next loses its owner or you resume it.`
 	}
 	cmd.Flags().StringVar(&to, "to", "", "the id of the next owner (default: the service chooses another worker)")
 	wait.register(cmd, "the new owner serves it")
-	client.registerReading(cmd)
+	client.registerInGroup(cmd)
 	return cmd
 }
 

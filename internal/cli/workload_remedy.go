@@ -43,7 +43,7 @@ func (r *remedy) command(s *streams, short string) *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error { return r.run(cmd.Context(), args[0], args[1:]) },
 	}
 	cmd.Flags().BoolVar(&r.all, "all", false, "every subscription of the group")
-	r.client.registerReading(cmd)
+	r.client.registerInGroup(cmd)
 	return cmd
 }
 
@@ -54,7 +54,7 @@ func (r *remedy) run(ctx context.Context, group string, names []string) error {
 	if r.all == (len(names) > 0) {
 		return usageError("give subscriptions, or --all for the whole group")
 	}
-	body := map[string]any{"subscriptions": names}
+	body := map[string]any{"subscriptions": r.client.subscriptionsIn(ctx, group, names)}
 	if r.all {
 		body = map[string]any{"all": true}
 	}
@@ -63,9 +63,11 @@ func (r *remedy) run(ctx context.Context, group string, names []string) error {
 			return err
 		}
 	}
-	got, err := callFor[decoded[rest.Remedied]](ctx, r.client, request{
-		method: http.MethodPost, path: workloadPath(group) + "/" + r.name, body: body, once: r.name == "restart",
-	})
+	call := request{method: http.MethodPost, path: workloadPath(group) + "/" + r.name, body: body}
+	if r.name == "restart" {
+		call.checkWith = "workload history"
+	}
+	got, err := callFor[decoded[rest.Remedied]](ctx, r.client, call)
 	if err != nil {
 		return err
 	}
@@ -129,6 +131,6 @@ func forceCommand(s *streams) *cobra.Command {
 			return client.printJSON(p)
 		},
 	}
-	client.registerReading(cmd)
+	client.registerInGroup(cmd)
 	return cmd
 }

@@ -24,14 +24,19 @@ func workloadWaitCommand(s *streams) *cobra.Command {
 		Args:  cobra.ExactArgs(1),
 		Long: `Wait until only workers with the label version=V have or can get work, and no work moves.
 The exit code is 0 then, 6 as soon as that version is failing, and 5 when --wait-timeout runs out.
-With -o json, the command prints the last verdict.`,
-		Example: `  coordsvc workload wait orders --version "$TAG" --wait-timeout 15m || kubectl rollout undo deploy/orders`,
+Without --wait-timeout, --timeout limits the wait. With -o json, the command prints the last verdict.`,
+		Example: `  coordsvc workload wait orders --version "$TAG" --wait-timeout 15m`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			w.group = args[0]
 			w.version = strings.TrimSpace(w.version)
 			if w.version == "" {
 				return usageError("--version is missing or empty; give the label version of the new workers")
 			}
+			if cmd.Flags().Changed("timeout") && !cmd.Flags().Changed("wait-timeout") { // as in kubectl
+				limit = w.client.timeout
+				w.client.timeout = min(limit, callTimeout)
+			}
+			w.client.warnOfUnknownGroups(cmd.Context(), w.group)
 			err := await(cmd.Context(), w.client, limit, w.look)
 			if w.last.text != nil {
 				err = cmp.Or(err, w.client.printJSON(w.last))
@@ -41,7 +46,7 @@ With -o json, the command prints the last verdict.`,
 	}
 	cmd.Flags().StringVar(&w.version, "version", "", "the label version of the new workers (required)")
 	parse.LengthVar(cmd.Flags(), &limit, "wait-timeout", 10*time.Minute, "longest time to wait")
-	w.client.registerReading(cmd)
+	w.client.registerInGroup(cmd)
 	return cmd
 }
 

@@ -74,12 +74,15 @@ func (rd *Reader) Summary() Summary {
 	return rd.summary(v, slices.Collect(groupNames(v)))
 }
 
-// Groups returns one page of the groups' summaries, sorted by name.
-func (rd *Reader) Groups(p model.Page) (model.List[GroupSummary], error) {
+// Groups returns one page of the groups' summaries, sorted by name. If only is set, it has just that group.
+func (rd *Reader) Groups(only string, p model.Page) (model.List[GroupSummary], error) {
 	v := rd.view()
 	list := listing[string, GroupSummary]{
 		kind: "g", of: v.Groups(),
 		show: func(group string) GroupSummary { return rd.groupSummary(v, group) },
+	}
+	if only != "" {
+		list.matches = func(group string) bool { return group == only }
 	}
 	return list.page(p)
 }

@@ -6,8 +6,6 @@ import (
 	"encoding/json"
 	"net"
 	"net/http"
-	"os"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"sync"
@@ -120,11 +118,7 @@ func TestReadingCommandsPassDeadReplicasAndPrintTextOrJSON(t *testing.T) {
 func TestWorkloadApplyChecksAllFilesFirstAndListsChangedSettings(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
-	file := func(text string) string {
-		path := filepath.Join(t.TempDir(), "workload.yaml")
-		require.NoError(t, os.WriteFile(path, []byte(text), 0o600))
-		return "--file=" + path
-	}
+	file := func(text string) string { return savedAs(t, text) }
 	guarded := file("group: a\nsubscriptions: ['p-{1..3}']\nwhen_cut_off: stop")
 	refused := operate(t, s.url, "workload", "apply", guarded, file("group: b\nsubscriptions: ['p-{5..1}']"))
 	assert.Equal(t, 3, refused.code)

@@ -45,3 +45,15 @@ func TestListVar_AddsUpRepeatsAndKeepsEmptyItems(t *testing.T) {
 	require.NoError(t, flags.Parse([]string{"--each", "a, b", "--each", "c,"}))
 	assert.Equal(t, []string{"a", "b", "c", ""}, got)
 }
+
+func TestSize(t *testing.T) {
+	for text, want := range map[string]int64{"512Mi": 512 << 20, " 2 GiB\r": 2 << 30, "16Ki": 16 << 10, "7": 7} {
+		got, err := Size(text)
+		require.NoError(t, err)
+		assert.Equal(t, want, got, text)
+	}
+	for _, text := range []string{"512M", "512MB", "Mi", "1i", "-1Ki"} {
+		_, err := Size(text)
+		assert.ErrorContains(t, err, "is not a size", text)
+	}
+}

@@ -17,10 +17,14 @@ type sizeUnit struct {
 	bytes  int64
 }
 
-// Size reads a number of bytes, such as 65536 or 16KiB.
+// Size reads a number of bytes, such as 65536, 16KiB, or 512Mi as Kubernetes writes it.
 func Size(s string) (int64, error) {
+	text := strings.TrimSpace(s)
+	if strings.HasSuffix(text, "i") {
+		text += "B"
+	}
 	for _, unit := range sizeUnits() {
-		digits, found := strings.CutSuffix(s, unit.suffix)
+		digits, found := strings.CutSuffix(text, unit.suffix)
 		if !found {
 			continue
 		}

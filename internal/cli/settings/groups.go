@@ -8,6 +8,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/app"
 	"github.com/coordsvc/coordsvc/internal/cli/parse"
+	"github.com/coordsvc/coordsvc/internal/model/spelling"
 )
 
 // groupSetting is one key under groups.NAME.
@@ -90,7 +91,7 @@ func (l *loader) fromGroups(groups map[string]map[string]given, result *Config) 
 			if !known {
 				l.faults = append(l.faults,
 					fmt.Sprintf("%s: there is no such setting of a group%s", g,
-						didYouMean(key, slices.Collect(maps.Keys(all)))))
+						spelling.DidYouMean(key, slices.Collect(maps.Keys(all)))))
 				continue
 			}
 			if err := setting.set(&group, g.text); err != nil {

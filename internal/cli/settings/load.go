@@ -16,7 +16,9 @@ import (
 // Config has the effective options, and the origin of each value.
 type Config struct {
 	Options app.Options
-	origins map[string]given // by the setting's name; absent: default
+	// Warnings name the variables that are ignored.
+	Warnings []string
+	origins  map[string]given // by the setting's name; absent: default
 }
 
 // InvalidError lists all faults of a configuration, so that the operator can mend them at once.
@@ -32,8 +34,8 @@ type loader struct {
 	flags   map[string]string // by name, those given
 	environ []string
 	// unvalidated checks only the form of each value.
-	unvalidated bool
-	faults      []string
+	unvalidated      bool
+	faults, warnings []string
 }
 
 func (l *loader) load() (Config, error) {
@@ -63,6 +65,7 @@ func (l *loader) load() (Config, error) {
 	if len(l.faults) > 0 {
 		return Config{}, &InvalidError{l.faults}
 	}
+	result.Warnings = l.warnings
 	return result, nil
 }
 
@@ -96,14 +99,26 @@ func (l *loader) environment() map[string]given {
 		}
 		name, known := names[variable]
 		if !known {
-			l.faults = append(l.faults,
-				fmt.Sprintf("%s: there is no such setting%s", variable,
-					didYouMean(variable, slices.Collect(maps.Keys(names)))))
+			l.unknownVariable(variable, slices.Sorted(maps.Keys(names)))
 			continue
 		}
 		values[name] = given{text: text, from: fromEnvironment, as: variable}
 	}
 	return values
+}
+
+// unknownVariable refuses only a likely typo. A pod may have other variables with our prefix, such as COORDSVC_VERSION.
+func (l *loader) unknownVariable(variable string, known []string) {
+	stems := make([]string, len(known))
+	for i, name := range known {
+		stems[i] = strings.TrimPrefix(name, EnvPrefix)
+	}
+	if meant := spelling.NearMiss(strings.TrimPrefix(variable, EnvPrefix), stems); meant != "" {
+		l.faults = append(l.faults, variable+": there is no such setting; did you mean "+EnvPrefix+meant+"?")
+		return
+	}
+	hint := spelling.DidYouMean(variable, known)
+	l.warnings = append(l.warnings, variable+" is ignored: there is no such setting"+hint)
 }
 
 // clientVariables are reserved for workers, which often share an environment with the service.
@@ -138,8 +153,8 @@ func (l *loader) fromFile(path string, result *Config) {
 		g := file.values[key]
 		name, known := keys[key]
 		if !known {
-			l.faults = append(l.faults,
-				fmt.Sprintf("%s: there is no such setting%s", g, didYouMean(key, slices.Collect(maps.Keys(keys)))))
+			hint := spelling.DidYouMean(key, slices.Collect(maps.Keys(keys)))
+			l.faults = append(l.faults, fmt.Sprintf("%s: there is no such setting%s", g, hint))
 			continue
 		}
 		values[name] = g
@@ -166,12 +181,4 @@ func explain(faults []app.Fault, origins map[string]given) []string {
 		lines[i] = place + ": " + f.Detail
 	}
 	return lines
-}
-
-// didYouMean suggests the nearest of the known names, when one is near.
-func didYouMean(name string, known []string) string {
-	if best := spelling.Nearest(name, known); best != "" {
-		return "; did you mean " + best + "?"
-	}
-	return ""
 }

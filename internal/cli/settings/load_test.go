@@ -78,6 +78,12 @@ func TestLoad_TheFileMayBeNamedByTheEnvironment(t *testing.T) {
 	assert.Equal(t, "blue", got.Options.Cluster)
 }
 
+func TestLoad_AVariableThatIsNoTypoOnlyGetsAWarning(t *testing.T) {
+	config, err := load(t, "", []string{"COORDSVC_VERSION=1.2"}, nil)
+	require.NoError(t, err)
+	assert.Equal(t, []string{"COORDSVC_VERSION is ignored: there is no such setting"}, config.Warnings)
+}
+
 func TestLoad_EveryKindOfValueIsRead(t *testing.T) {
 	got, err := load(t, `
 listen: 127.0.0.1:9090

@@ -13,12 +13,20 @@ import (
 func Nearest(name string, known []string) (best string) {
 	least := 4
 	for _, candidate := range slices.Sorted(slices.Values(known)) {
-		if d := distance(strings.ReplaceAll(name, "-", "_"), candidate); d < least {
+		if d := distance(strings.ReplaceAll(name, "-", "_"), strings.ReplaceAll(candidate, "-", "_")); d < least {
 			best = candidate
 			least = d
 		}
 	}
 	return best
+}
+
+// DidYouMean continues a message with the nearest known name, if there is one.
+func DidYouMean(name string, known []string) string {
+	if best := Nearest(name, known); best != "" {
+		return "; did you mean " + best + "?"
+	}
+	return ""
 }
 
 // longestKey bounds the work for one key. No known one is nearly as long.

@@ -1,0 +1,85 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/coordsvc/coordsvc/client/rest"
+	"github.com/coordsvc/coordsvc/internal/model/spelling"
+)
+
+// takeGroup lets --group stand for a command's first argument. If the service finds nothing, the command then looks
+// for a mistyped group.
+func (f *clientFlags) takeGroup(cmd *cobra.Command) {
+	var group string
+	cmd.Flags().StringVar(&group, "group", "", "the group, in place of the first argument")
+	check, run := cmd.Args, cmd.RunE
+	withGroup := func(args []string) []string {
+		if group == "" || len(args) > 0 && args[0] == group && check(cmd, args) == nil {
+			return args
+		}
+		return slices.Concat([]string{group}, args)
+	}
+	cmd.Args = func(cmd *cobra.Command, args []string) error { return check(cmd, withGroup(args)) }
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		args = withGroup(args)
+		err := run(cmd, args)
+		if notFound(err) {
+			f.warnOfUnknownGroups(cmd.Context(), args[0])
+		}
+		return err
+	}
+}
+
+// registerInGroup registers the flags of a command whose first argument is a group.
+func (f *clientFlags) registerInGroup(cmd *cobra.Command) {
+	f.registerReading(cmd)
+	f.takeGroup(cmd)
+}
+
+// lacksGroup is true only if the service says that the token can see no such group.
+func (f *clientFlags) lacksGroup(ctx context.Context, group string) bool {
+	peers, err := get[page[rest.Peer]](ctx, f, "/v1/peers?limit=1&group="+url.QueryEscape(group))
+	if refused, is := errors.AsType[*refusal](err); is {
+		return refused.status == http.StatusForbidden
+	}
+	if err != nil || len(peers.Items) > 0 {
+		return false
+	}
+	_, err = get[rest.Workload](ctx, f, workloadPath(group))
+	return notFound(err)
+}
+
+// groupsIn reads the value of a --group that filters. It returns nil for all groups.
+func (f *clientFlags) groupsIn(ctx context.Context, typed string) []string {
+	if strings.TrimSpace(typed) == "" {
+		return nil
+	}
+	return splitNames([]string{typed}, func(group string) bool { return !f.lacksGroup(ctx, group) })
+}
+
+func (f *clientFlags) warnOfUnknownGroups(ctx context.Context, groups ...string) {
+	for _, group := range groups {
+		if !f.lacksGroup(ctx, group) {
+			continue
+		}
+		all, _ := getAll[rest.GroupSummary](ctx, f, "/v1/groups", url.Values{}) // a team's token gets no list
+		known := make([]string, len(all))
+		for i := range all {
+			known[i] = all[i].value.Group
+		}
+		f.streams.warnf("the group %q has no worker and no workload%s", group, spelling.DidYouMean(group, known))
+	}
+}
+
+// overlap reports whether two lists share a group. An empty list stands for all groups.
+func overlap(a, b []string) bool {
+	inB := func(group string) bool { return slices.Contains(b, group) }
+	return len(a) == 0 || len(b) == 0 || slices.ContainsFunc(a, inB)
+}

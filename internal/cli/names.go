@@ -1,0 +1,74 @@
+package cli
+
+import (
+	"context"
+	"regexp"
+	"strings"
+
+	"github.com/coordsvc/coordsvc/client/rest"
+)
+
+// Any printable text is a name. So the commands refuse none, but read lists, and warn of likely mistakes.
+
+const byteOrderMark = "\ufeff"
+
+// splitNames reads "a,b" as two names, unless that exact name exists. A comma between brackets separates nothing.
+func splitNames(typed []string, exists func(name string) bool) (names []string) {
+	for _, text := range typed {
+		text = strings.TrimSpace(text)
+		parts := listItem.FindAllString(text, -1)
+		if len(parts) == 0 || parts[0] == text || exists(text) {
+			names = append(names, text)
+			continue
+		}
+		for _, part := range parts {
+			if part = strings.TrimSpace(part); part != "" {
+				names = append(names, part)
+			}
+		}
+	}
+	return names
+}
+
+var listItem = regexp.MustCompile(`(\{[^{}]*\}|\[[^][]*\]|[^,])+`)
+
+// subscriptionsIn reads the subscriptions that are a command's arguments.
+func (f *clientFlags) subscriptionsIn(ctx context.Context, group string, args []string) []string {
+	names := splitNames(args, func(name string) bool {
+		_, err := get[rest.Placement](ctx, f, placementPath(group, name))
+		return !notFound(err)
+	})
+	f.streams.warnOfOddNames(names...)
+	return names
+}
+
+// oddNames has what a name seldom has on purpose. The first match counts.
+//
+//nolint:gochecknoglobals // it never changes
+var oddNames = []struct {
+	looks *regexp.Regexp
+	words string
+}{
+	{regexp.MustCompile(byteOrderMark), "has a byte order mark, which is part of the name"},
+	{regexp.MustCompile("[\"'`\u201c\u201d\u201e\u2018\u2019]"), "has a quote, which is part of the name"},
+	{
+		regexp.MustCompile(`(?i)\.(txt|csv|tsv|json|ya?ml)$`),
+		"is a name, and no file is read; `coordsvc workload sync -f` reads one",
+	},
+	{regexp.MustCompile(`\*`), "is one name, because * is no wildcard; a range has two numbers, as in a-{0..15}"},
+	{regexp.MustCompile(` - `), "is one name; indent the items of a list equally"},
+}
+
+func (s *streams) warnOfOddNames(names ...string) {
+	const mostWarnings = 5
+	warnings := 0
+	for _, name := range names {
+		for _, odd := range oddNames {
+			if warnings < mostWarnings && odd.looks.MatchString(name) {
+				s.warnf("%q %s", name, odd.words)
+				warnings++
+				break
+			}
+		}
+	}
+}

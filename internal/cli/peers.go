@@ -1,0 +1,74 @@
+package cli
+
+import (
+	"cmp"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/coordsvc/coordsvc/client/rest"
+	"github.com/coordsvc/coordsvc/internal/cli/parse"
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/model/ranges"
+)
+
+func peersCommand(s *streams) *cobra.Command {
+	client := &clientFlags{streams: s}
+	var group string
+	var statuses, labels []string
+	cmd := &cobra.Command{
+		Use: "peers", Short: "List the workers",
+		Example: "  coordsvc peers --group orders --label version=v2 --status healthy,draining",
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			s.warnOfJoinedLabels(labels)
+			groups := client.groupsIn(cmd.Context(), group)
+			query := withoutEmpty(url.Values{"status": statuses, "label": labels})
+			peers, err := getAllOf[rest.Peer](cmd.Context(), client, "/v1/peers", query, groups)
+			if err != nil {
+				return err
+			}
+			client.warnOfUnknownGroups(cmd.Context(), groups...)
+			slices.SortFunc(peers, func(a, b decoded[rest.Peer]) int {
+				return cmp.Or(
+					cmp.Compare(a.value.Group, b.value.Group),
+					ranges.Compare(a.value.InstanceID, b.value.InstanceID),
+				)
+			})
+			rows := table{{"GROUP", "ID", "STATUS", "VERSION", "SUBSCRIPTIONS", "LAST SEEN", "NOTE"}}
+			for i := range peers {
+				p := &peers[i].value
+				rows = append(rows, []any{
+					p.Group, p.InstanceID, p.Status, p.Labels[model.VersionLabel], len(p.Subscriptions),
+					timestamp(p.LastSeen), peerNote(p),
+				})
+			}
+			client.printf("%s", rows)
+			return client.printJSON(map[string]any{"items": peers})
+		},
+	}
+	cmd.Flags().StringVar(&group, "group", "", "only these groups, as in a,b")
+	parse.ListVar(cmd.Flags(), &statuses, "status", "only these: healthy, draining, stale, terminated")
+	cmd.Flags().StringArrayVar(&labels, "label", nil, "only workers with this label, as KEY=VALUE; repeat for more")
+	client.registerReading(cmd)
+	return cmd
+}
+
+func peerNote(p *rest.Peer) string {
+	var notes []string
+	for note, applies := range map[string]bool{
+		"overdue": p.Overdue, "stuck": p.Stuck, "flapping": p.Flapping, "asked to drain": len(p.Directives) > 0,
+		"cordoned": p.Cordon != nil,
+	} {
+		if applies {
+			notes = append(notes, note)
+		}
+	}
+	slices.Sort(notes)
+	if left := p.TimeRemainingSeconds; left != nil && *left > 0 {
+		notes = append(notes, time.Duration(*left*float64(time.Second)).Round(time.Second).String()+" left")
+	}
+	return strings.Join(notes, ", ")
+}

@@ -1,0 +1,126 @@
+package cli
+
+import (
+	"context"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/coordsvc/coordsvc/client/rest"
+	"github.com/coordsvc/coordsvc/internal/cli/parse"
+)
+
+const webhooksPath = "/v1/webhooks"
+
+func webhookCommand(s *streams) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "webhook", Short: "Add, list and remove webhooks",
+		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+	}
+	cmd.AddCommand(webhookAddCommand(s), webhookListCommand(s),
+		deleteCommand(s, "remove ID", "Remove a webhook and its deliveries", webhooksPath))
+	return cmd
+}
+
+// webhookFlags describe a new webhook.
+type webhookFlags struct {
+	format, routingKey, group, description string
+	types, headers                         []string
+}
+
+func webhookAddCommand(s *streams) *cobra.Command {
+	client := &clientFlags{streams: s}
+	var f webhookFlags
+	cmd := &cobra.Command{
+		Use: "add URL", Short: "Add a webhook; the token needs the scope admin", Args: cobra.ExactArgs(1),
+		Long: "Add a webhook, and print its id. Without --format, it also prints the secret that signs the events, once.",
+		Example: `  coordsvc webhook add https://hooks.slack.com/services/… --format slack --group orders
+  coordsvc webhook add https://automation.example/hooks --type 'orphan.*,peer.stale'`,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			body, err := f.request(cmd.Context(), client, args[0])
+			if err != nil {
+				return err
+			}
+			added, err := callFor[decoded[rest.Webhook]](cmd.Context(), client,
+				request{method: http.MethodPost, path: webhooksPath, body: body, checkWith: "webhook list"})
+			if err != nil {
+				return err
+			}
+			client.printf("%s", webhookTable(added))
+			if added.value.Format == nil {
+				client.printf("\nsecret, shown this once: %s\n", textOr(added.value.Secret, ""))
+			}
+			return client.printJSON(added)
+		},
+	}
+	cmd.Flags().StringVar(&f.format, "format", "", "slack, teams or pagerduty (default: the events as JSON)")
+	cmd.Flags().StringVar(&f.routingKey, "routing-key", "", "PagerDuty's integration key")
+	parse.ListVar(cmd.Flags(), &f.types, "type", "the event types or families (default: orphan.*, or alarms with --format)")
+	cmd.Flags().StringVar(&f.group, "group", "", "only events of these groups, as in a,b")
+	cmd.Flags().StringArrayVar(&f.headers, "header", nil, "a header as NAME=VALUE; repeat for more")
+	cmd.Flags().StringVar(&f.description, "description", "", "a note for people")
+	client.registerReading(cmd)
+	return cmd
+}
+
+func (f *webhookFlags) request(ctx context.Context, client *clientFlags, to string) (rest.WebhookRequest, error) {
+	body := rest.WebhookRequest{
+		URL: strings.TrimSpace(to), Format: given(strings.ToLower(f.format)), RoutingKey: given(f.routingKey),
+		Description: given(f.description),
+	}
+	headers, err := keyValues("header", f.headers)
+	if len(headers) > 0 {
+		body.Headers = &headers
+	}
+	if len(f.types) > 0 {
+		client.streams.warnOfUnknownTypes(f.types)
+		body.EventTypes = &f.types
+	}
+	if groups := client.groupsIn(ctx, f.group); groups != nil {
+		client.warnOfUnknownGroups(ctx, groups...)
+		body.Groups = &groups
+	}
+	return body, err
+}
+
+func webhookListCommand(s *streams) *cobra.Command {
+	client := &clientFlags{streams: s}
+	var group string
+	cmd := &cobra.Command{
+		Use: "list", Short: "List the webhooks, and how their deliveries fare",
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			all, err := getAll[rest.Webhook](cmd.Context(), client, webhooksPath, url.Values{})
+			if err != nil {
+				return err
+			}
+			groups := client.groupsIn(cmd.Context(), group)
+			all = slices.DeleteFunc(all, func(w decoded[rest.Webhook]) bool { return !overlap(groups, w.value.Groups) })
+			client.printf("%s", webhookTable(all...))
+			return client.printJSON(map[string]any{"items": all})
+		},
+	}
+	cmd.Flags().StringVar(&group, "group", "", "only those that get events of these groups, as in a,b")
+	client.registerReading(cmd)
+	return cmd
+}
+
+func webhookTable(all ...decoded[rest.Webhook]) table {
+	rows := table{{"ID", "URL", "FORMAT", "TYPES", "GROUPS", "PENDING", "DEAD", "NOTE"}}
+	for i := range all {
+		w := &all[i].value
+		note := w.Description
+		if !w.Enabled {
+			note = "disabled: " + textOr(w.DisabledReason, "")
+		} else if w.Counts.FailingSince != nil {
+			note = "failing since " + timestamp(w.Counts.FailingSince)
+		}
+		rows = append(rows, []any{
+			w.ID, w.URL, textOr(w.Format, ""), strings.Join(w.EventTypes, ","), orAll(w.Groups), w.Counts.Pending,
+			w.Counts.Dead, note,
+		})
+	}
+	return rows
+}
