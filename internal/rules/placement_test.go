@@ -141,6 +141,19 @@ func TestPlace_AppliesEachDeadlineOnTime(t *testing.T) {
 			c.declare(nil, "s")
 			return c
 		}, time.Minute, unserved},
+		"alert_after, in an announced stop": {func(t testing.TB) *crew {
+			c := serving2(t, nil)
+			c.leave("a")
+			return c
+		}, drainWindow + 30*time.Second, unserved},
+		"alert_after, after a slow stop": {func(t testing.TB) *crew {
+			c := serving2(t, nil)
+			c.finish("b")
+			c.leave("a")
+			c.wait(10 * time.Minute)
+			c.obey("a")
+			return c
+		}, 30 * time.Second, unserved},
 		"start_within": {func(t testing.TB) *crew {
 			c := serving2(t, nil)
 			c.send("a", func(hb *model.Heartbeat) { hb.Subscriptions, hb.Pending = nil, []string{"s"} })

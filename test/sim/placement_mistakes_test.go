@@ -95,7 +95,7 @@ var placementMistakes = []mistake{
 	{"a preparation outlasts the drain", prepare, ", o.mustLeave(owner):", ":"},
 	{
 		"a failed preparation is repeated at once", prepare,
-		"now.Add(choice.RetryWait(o.Placement, len(o.Attempts()), 0))", "time.Time{}",
+		"now.Add(choice.RetryWait(o.Placement, len(o.Attempts()), 0))", "now.Add(0 * choice.CalmAfter)",
 	},
 	{
 		"a failed preparation is no mark", prepare,

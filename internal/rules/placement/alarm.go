@@ -42,7 +42,7 @@ func (o *ownership) updateAlarm(events *batch) {
 
 // alarmAt returns when a subscription that is down raises its alarm.
 func (o *ownership) alarmAt(starting bool) time.Time {
-	soonest := o.DownSince.Add(o.workload.AlertAfter)
+	soonest := model.Later(o.DownSince, o.stopDeadline()).Add(o.workload.AlertAfter)
 	// A slow start may delay the alarm until start_within after the subscription went down. If each new start reset
 	// that limit, a series of unfinished starts would never raise the alarm.
 	latest := model.Later(soonest, o.DownSince.Add(o.workload.StartWithin))
@@ -55,6 +55,26 @@ func (o *ownership) alarmAt(starting bool) time.Time {
 	// A drain or a lost node may have interrupted a slow start. Allow alert_after from then for the next start to
 	// begin.
 	return model.Earlier(model.Later(soonest, o.StartEndedAt.Add(o.workload.AlertAfter)), latest)
+}
+
+// stopDeadline returns the deadline that a draining owner has announced for the stop of a healthy run, or zero. Such a
+// stop is late only after it.
+func (o *ownership) stopDeadline() time.Time {
+	wasDown := o.Failing() || o.DownSince.Before(o.Since)
+	if o.Phase != model.PhaseStopping || wasDown {
+		return time.Time{}
+	}
+	if p := o.peer(o.Owner.ID); p != nil && p.Process() == o.Owner && p.Drain != nil {
+		return p.Drain.Deadline
+	}
+	return time.Time{}
+}
+
+// excuseStop takes the time for which a stop was not late out of the subscription's downtime. The stop has just ended.
+func (o *ownership) excuseStop() {
+	if deadline := o.stopDeadline(); !deadline.IsZero() && !o.Unserved {
+		o.DownSince = model.Later(o.DownSince, model.Earlier(deadline, o.d.Now)).UTC()
+	}
 }
 
 func (o *ownership) endAlarm(events *batch, reason string) {

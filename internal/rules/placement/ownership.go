@@ -272,6 +272,7 @@ func (o *ownership) revoke(next string, end model.RunEnd, detail string) {
 
 // makeFree removes the subscription's owner. The owner has stopped, or the rules no longer wait for it.
 func (o *ownership) makeFree() {
+	o.excuseStop()
 	o.enter(model.PhaseFree)
 	o.closeRun()
 	o.Owner = state.Process{}
