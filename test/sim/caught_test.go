@@ -31,7 +31,11 @@ func suitesFor(m mistake) []suite {
 	seeds := "SIM_SEEDS=" + cmp.Or(os.Getenv("SIM_SEEDS"), "1000")
 	switch {
 	case slices.Contains(gateMistakes, m):
-		return []suite{{path.Join("../../internal", path.Dir(m.file)), ".", gateSeeds}, {".", ".", gateSeeds}}
+		own := path.Join("../../internal", path.Dir(m.file))
+		if strings.HasPrefix(own, rules) { // the subjects' tests are in their parent
+			own = rules
+		}
+		return []suite{{own, ".", gateSeeds}, {".", ".", gateSeeds}}
 	case slices.Contains(runMistakes, m):
 		return []suite{{"../../internal/choice", ".", seeds}, {rules, ".", seeds}, {".", "Trouble", gateSeeds}}
 	case slices.Contains(placementMistakes, m):
