@@ -195,6 +195,7 @@ func (f *agentFlags) fill(s *streams, args []string) error {
 	}
 	s.warnOfJoinedLabels(f.labels)
 	s.warnOfLiterals(o.Each...)
+	s.warnOfOddNames(slices.Concat(o.Each, o.Worker.Subscriptions)...)
 	s.warnOfEmptyIndex(o.Each, args)
 	s.warnOfRanges("subscriptions", o.Worker.Subscriptions)
 	o.Worker.CAFile = cmp.Or(o.Worker.CAFile, s.getenv(envCAFile))

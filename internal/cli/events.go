@@ -83,7 +83,7 @@ func filterEvents(groups []string, query url.Values) eventFilter {
 	return eventFilter{withoutEmpty(query), groups}
 }
 
-func (f eventFilter) drops(e decoded[model.Event]) bool { //nolint:gocritic // slices.DeleteFunc passes values
+func (f eventFilter) drops(e decoded[model.Event]) bool {
 	return f.groups != nil && !slices.Contains(f.groups, e.value.Data.Group)
 }
 

@@ -50,6 +50,7 @@ func (p *peerFlags) fields(cmd *cobra.Command, s *streams) (map[string]any, erro
 		}
 	}
 	s.warnOfRanges("subscription", p.subscriptions)
+	s.warnOfOddNames(p.subscriptions...)
 	fields := map[string]any{"instance_id": p.instanceID}
 	if p.group != "" {
 		fields["group"] = p.group

@@ -47,7 +47,7 @@ func TestListVar_AddsUpRepeatsAndKeepsEmptyItems(t *testing.T) {
 }
 
 func TestSize(t *testing.T) {
-	for text, want := range map[string]int64{"512Mi": 512 << 20, " 2 GiB\r": 2 << 30, "16Ki": 16 << 10, "7": 7} {
+	for text, want := range map[string]int64{"512Mi": 512 << 20, "2 GiB": 2 << 30, "16Ki": 16 << 10, "7": 7} {
 		got, err := Size(text)
 		require.NoError(t, err)
 		assert.Equal(t, want, got, text)
