@@ -26,7 +26,8 @@ import (
 
 func eventsCommand(s *streams) *cobra.Command {
 	client := &clientFlags{streams: s}
-	var group, id, subscription, since string
+	var group repeated
+	var id, subscription, since string
 	var types []string
 	follow := false
 	limit := 20
@@ -57,7 +58,7 @@ With -f, the command goes on until it is interrupted. It misses no event when th
 		},
 	}
 	cmd.Flags().BoolVarP(&follow, "follow", "f", false, "print further events as they happen")
-	cmd.Flags().StringVar(&group, "group", "", "only these groups, as in a,b; a team's token may name only one")
+	cmd.Flags().Var(&group, "group", "only these groups, as in a,b; a team's token may name only one")
 	cmd.Flags().StringVar(&id, "instance-id", "", "only events about this worker")
 	cmd.Flags().StringVar(&subscription, "subscription", "", "only events that name this subscription")
 	parse.ListVar(cmd.Flags(), &types, "type", "only these types or families, such as 'subscription.*'")

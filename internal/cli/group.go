@@ -21,13 +21,16 @@ func (f *clientFlags) takeGroup(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&group, "group", "", "the group, in place of the first argument")
 	check, run := cmd.Args, cmd.RunE
 	withGroup := func(args []string) []string {
-		if group == "" || len(args) > 0 && args[0] == group && check(cmd, args) == nil {
+		if group == "" {
 			return args
 		}
 		return slices.Concat([]string{group}, args)
 	}
 	cmd.Args = func(cmd *cobra.Command, args []string) error { return check(cmd, withGroup(args)) }
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if group != "" && len(args) > 0 && f.hasGroup(cmd.Context(), args[0]) {
+			return usageError("%q is a group too; give the group as the first argument, and leave --group out", args[0])
+		}
 		args = withGroup(args)
 		err := run(cmd, args)
 		if notFound(err) {
@@ -43,6 +46,11 @@ func (f *clientFlags) registerInGroup(cmd *cobra.Command) {
 	f.takeGroup(cmd)
 }
 
+func (f *clientFlags) hasGroup(ctx context.Context, group string) bool {
+	_, err := get[rest.Workload](ctx, f, workloadPath(group))
+	return err == nil
+}
+
 // lacksGroup is true only if the service says that the token can see no such group.
 func (f *clientFlags) lacksGroup(ctx context.Context, group string) bool {
 	peers, err := get[page[rest.Peer]](ctx, f, "/v1/peers?limit=1&group="+url.QueryEscape(group))
@@ -56,12 +64,10 @@ func (f *clientFlags) lacksGroup(ctx context.Context, group string) bool {
 	return notFound(err)
 }
 
-// groupsIn reads the value of a --group that filters. It returns nil for all groups.
-func (f *clientFlags) groupsIn(ctx context.Context, typed string) []string {
-	if strings.TrimSpace(typed) == "" {
-		return nil
-	}
-	return splitNames([]string{typed}, func(group string) bool { return !f.lacksGroup(ctx, group) })
+// groupsIn reads the values of a --group that filters. It returns nil for all groups.
+func (f *clientFlags) groupsIn(ctx context.Context, typed repeated) []string {
+	typed = slices.DeleteFunc(typed, func(text string) bool { return strings.TrimSpace(text) == "" })
+	return splitNames(typed, func(group string) bool { return !f.lacksGroup(ctx, group) })
 }
 
 func (f *clientFlags) warnOfUnknownGroups(ctx context.Context, groups ...string) {

@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -37,10 +38,15 @@ func readText(file string, stdin io.Reader) (string, error) {
 	return strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(string(text)), nil
 }
 
+var (
+	comment         = regexp.MustCompile(`(^|\s)#.*`)
+	leadingComments = regexp.MustCompile(`^(\s*#.*\n)*`)
+)
+
 // nameLines leaves out empty lines and comments.
 func nameLines(text string) (names []string) {
 	for line := range strings.Lines(text) {
-		if line = strings.TrimSpace(line); line != "" && line[0] != '#' {
+		if line = strings.TrimSpace(comment.ReplaceAllString(line, "")); line != "" {
 			names = append(names, line)
 		}
 	}
@@ -69,7 +75,7 @@ func parseMembers(text string) (memberTable, error) {
 	case strings.ContainsAny(lines[0][:1], "[{"):
 		return t, t.addJSON([]byte(text))
 	case strings.ContainsAny(lines[0], separators+`"`), isNameColumn(lines[0]):
-		return t, t.addCSV(text, lines[0])
+		return t, t.addCSV(leadingComments.ReplaceAllString(text, ""), lines[0])
 	}
 	for _, name := range lines {
 		t[name] = nil
@@ -87,6 +93,9 @@ func (t memberTable) addJSON(text []byte) error {
 	var byName map[string]json.RawMessage
 	if json.Unmarshal(whole, &byName) == nil {
 		for name, config := range byName {
+			if wrapsAList := config[0] == '[' && (len(byName) == 1 || name == "items"); wrapsAList {
+				return errJSONForm
+			}
 			t[name] = config
 		}
 		return nil
@@ -122,7 +131,6 @@ func isNameColumn(heading string) bool {
 // addCSV makes a config of the other columns. Several columns need a heading, or the first member could be lost as one.
 func (t memberTable) addCSV(text, firstLine string) error {
 	reader := csv.NewReader(strings.NewReader(text))
-	reader.Comment = '#'
 	if i := strings.IndexAny(firstLine, separators); i >= 0 {
 		reader.Comma = rune(firstLine[i])
 	}
@@ -152,6 +160,9 @@ func (t memberTable) addRow(heading, row []string) error {
 		return fmt.Errorf("the row %q has %d columns, but the heading has %d", row, len(row), len(heading))
 	}
 	nameColumn := slices.IndexFunc(heading, isNameColumn)
+	if slices.ContainsFunc(heading[nameColumn+1:], isNameColumn) {
+		return errors.New("the heading has both name and subscription; rename the column that is part of the config")
+	}
 	config := map[string]string{}
 	for i, cell := range row {
 		if key := strings.TrimSpace(heading[i]); i != nameColumn && key != "" {

@@ -26,11 +26,11 @@ func TestParseMembers_GivesTheSameHoweverTheFileWasSaved(t *testing.T) {
 	t.Parallel()
 	for want, forms := range map[string][]string{
 		`{"a": null, "b": null}`: {
-			"a\nb", "\ufeffa \r\n\r\n# c\r\nb\r\na\r\n", "a\rb\r", "\xff\xfea\x00\n\x00b\x00", "Name\na\nb\n",
+			"a # big\nb", "\ufeffa \r\n\r\n# c\r\nb\r\na\r\n", "a\rb\r", "\xff\xfea\x00\n\x00b\x00", "Name\na\nb\n",
 			"\"a\"\n\"b\"\n", `["a", "b"]`, `{"a": null, "b": null}`, `[{"subscription": "a"}, {"subscription": "b"}]`,
 		},
 		`{"a": {"plan": "gold, 1"}, "b": {"plan": ""}}`: {
-			"name,plan\na,\"gold, 1\"\nb,\n", "\ufeffplan;Subscription;\r\ngold, 1;a;\r\n;b;\r\n;;\r\n",
+			"# c\nname,plan\na,\"gold, 1\"\nb,\n", "\ufeffplan;Subscription;\r\ngold, 1;a;\r\n;b;\r\n;;\r\n",
 			"plan\tname\ngold, 1\ta\n\tb", "name, plan\na, \"gold, 1\"\n \nb, \n",
 			`[{"subscription": "a", "config": {"plan": "gold, 1"}}, {"subscription": "b", "config": {"plan": ""}}]`,
 		},
@@ -53,6 +53,8 @@ func TestParseMembers_NamesTheMistake(t *testing.T) {
 		"name\n\"a":                    "not CSV",
 		`["a",]`:                       "not JSON",
 		`[{"subscription":"a","x":1}]`: "JSON must be",
+		`{"tenants":["a","b"]}`:        "JSON must be",
+		"name,subscription\nAcme,a":    "has both",
 		"m\xfcller":                    "UTF-8",
 		"a\x00\n\x00":                  "UTF-8",
 	} {

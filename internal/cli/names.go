@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/coordsvc/coordsvc/client/rest"
@@ -70,5 +71,13 @@ func (s *streams) warnOfOddNames(names ...string) {
 				break
 			}
 		}
+	}
+}
+
+// warnOfOddLines is for the names of a file, which may be a table or a list in a format that the command does not read.
+func (s *streams) warnOfOddLines(names []string) {
+	s.warnOfOddNames(names...)
+	if i := slices.IndexFunc(names, func(name string) bool { return strings.ContainsAny(name, " ,;\t") }); i >= 0 {
+		s.warnf("%q is one name; check the format of the input", names[i])
 	}
 }

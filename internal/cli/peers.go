@@ -17,7 +17,7 @@ import (
 
 func peersCommand(s *streams) *cobra.Command {
 	client := &clientFlags{streams: s}
-	var group string
+	var group repeated
 	var statuses, labels []string
 	cmd := &cobra.Command{
 		Use: "peers", Short: "List the workers",
@@ -49,7 +49,7 @@ func peersCommand(s *streams) *cobra.Command {
 			return client.printJSON(map[string]any{"items": peers})
 		},
 	}
-	cmd.Flags().StringVar(&group, "group", "", "only these groups, as in a,b")
+	cmd.Flags().Var(&group, "group", "only these groups, as in a,b")
 	parse.ListVar(cmd.Flags(), &statuses, "status", "only these: healthy, draining, stale, terminated")
 	cmd.Flags().StringArrayVar(&labels, "label", nil, "only workers with this label, as KEY=VALUE; repeat for more")
 	client.registerReading(cmd)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -26,7 +27,8 @@ func silenceCommand(s *streams) *cobra.Command {
 
 func silenceAddCommand(s *streams) *cobra.Command {
 	client := &clientFlags{streams: s}
-	var group, id, subscription, reason string
+	var group repeated
+	var id, subscription, reason string
 	var lasts time.Duration
 	cmd := &cobra.Command{
 		Use: "add", Short: "Hold the webhook calls about a group, workers or subscriptions back",
@@ -36,6 +38,11 @@ At the end, the service sends the alarms that still last.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if given(reason) == nil || lasts == 0 {
 				return usageError("give --for and --reason, as in --for 1h --reason 'new kernel'")
+			}
+			for _, pattern := range []string{id, subscription} {
+				if strings.ContainsAny(pattern, ",{") {
+					s.warnf("%q is one pattern, in which only * and ? are special; it is no list and no range", pattern)
+				}
 			}
 			body := rest.SilenceRequest{
 				InstanceID: given(id), Subscription: given(subscription), Reason: reason,
@@ -61,7 +68,7 @@ At the end, the service sends the alarms that still last.`,
 			return printSilences(client, added)
 		},
 	}
-	cmd.Flags().StringVar(&group, "group", "", "only these groups, as in a,b; each gets a silence")
+	cmd.Flags().Var(&group, "group", "only these groups, as in a,b; each gets a silence")
 	cmd.Flags().StringVar(&id, "instance-id", "", "only workers that fit this pattern, such as 'worker-eu-*'")
 	cmd.Flags().StringVar(&subscription, "subscription", "", "only subscriptions that fit this pattern")
 	parse.LengthVar(cmd.Flags(), &lasts, "for", 0, "how long it lasts, such as 1h or 2d (required)")
@@ -72,7 +79,7 @@ At the end, the service sends the alarms that still last.`,
 
 func silenceListCommand(s *streams) *cobra.Command {
 	client := &clientFlags{streams: s}
-	var group string
+	var group repeated
 	cmd := &cobra.Command{
 		Use: "list", Short: "List the silences, and those that have ended within a day",
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -86,7 +93,7 @@ func silenceListCommand(s *streams) *cobra.Command {
 			}))
 		},
 	}
-	cmd.Flags().StringVar(&group, "group", "", "only those that apply to these groups, as in a,b")
+	cmd.Flags().Var(&group, "group", "only those that apply to these groups, as in a,b")
 	client.registerReading(cmd)
 	return cmd
 }

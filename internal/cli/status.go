@@ -14,7 +14,7 @@ import (
 
 func statusCommand(s *streams) *cobra.Command {
 	client := &clientFlags{streams: s}
-	var group string
+	var group repeated
 	cmd := &cobra.Command{
 		Use: "status", Short: "Show the service's health, and how much of each group runs",
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -29,7 +29,7 @@ func statusCommand(s *streams) *cobra.Command {
 			return client.printJSON(sum)
 		},
 	}
-	cmd.Flags().StringVar(&group, "group", "", "only these groups, as in a,b; a team's token needs it")
+	cmd.Flags().Var(&group, "group", "only these groups, as in a,b; a team's token needs it")
 	client.registerReading(cmd)
 	return cmd
 }

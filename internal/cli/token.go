@@ -136,7 +136,7 @@ func limitToken(e *auth.Entry, expires, rateLimit string) (err error) {
 func tokenListCommand(s *streams) *cobra.Command {
 	file := &authFileFlag{streams: s}
 	var output outputFormat
-	var group string
+	var groups []string
 	cmd := &cobra.Command{
 		Use:   "list",
 		Short: "List the entries of the token file, without their secrets",
@@ -152,20 +152,20 @@ func tokenListCommand(s *streams) *cobra.Command {
 			for _, warning := range tokens.Warnings() {
 				_, _ = fmt.Fprintln(s.err, "coordsvc: warning:", warning)
 			}
-			return listTokens(s, tokens, group, output)
+			return listTokens(s, tokens, splitNames(groups, namesInTokenFile(path)), output)
 		},
 	}
-	cmd.Flags().StringVar(&group, "group", "", "only the tokens that may access this group")
+	cmd.Flags().StringArrayVar(&groups, "group", nil, "only the tokens that may access these groups, as in a,b")
 	output.register(cmd)
 	file.register(cmd)
 	return cmd
 }
 
-func listTokens(s *streams, tokens *auth.Tokens, group string, output outputFormat) error {
+func listTokens(s *streams, tokens *auth.Tokens, groups []string, output outputFormat) error {
 	rows := table{{"NAME", "SCOPE", "GROUPS", "INSTANCES", "CREATED", "EXPIRES", "RATE LIMIT"}}
 	items := []map[string]any{}
 	for _, e := range tokens.Entries() {
-		if group != "" && !e.CoversGroup(group) {
+		if !overlap(groups, e.Groups) {
 			continue
 		}
 		item := map[string]any{
@@ -188,7 +188,7 @@ func listTokens(s *streams, tokens *auth.Tokens, group string, output outputForm
 	answer := map[string]any{"items": items}
 	var accounts []map[string]any
 	for _, a := range tokens.Accounts() {
-		if group != "" && !a.CoversGroup(group) {
+		if !overlap(groups, a.Groups) {
 			continue
 		}
 		instances := orAll(nil)

@@ -27,8 +27,9 @@ func webhookCommand(s *streams) *cobra.Command {
 
 // webhookFlags describe a new webhook.
 type webhookFlags struct {
-	format, routingKey, group, description string
-	types, headers                         []string
+	format, routingKey, description string
+	group                           repeated
+	types, headers                  []string
 }
 
 func webhookAddCommand(s *streams) *cobra.Command {
@@ -59,7 +60,7 @@ func webhookAddCommand(s *streams) *cobra.Command {
 	cmd.Flags().StringVar(&f.format, "format", "", "slack, teams or pagerduty (default: the events as JSON)")
 	cmd.Flags().StringVar(&f.routingKey, "routing-key", "", "PagerDuty's integration key")
 	parse.ListVar(cmd.Flags(), &f.types, "type", "the event types or families (default: orphan.*, or alarms with --format)")
-	cmd.Flags().StringVar(&f.group, "group", "", "only events of these groups, as in a,b")
+	cmd.Flags().Var(&f.group, "group", "only events of these groups, as in a,b")
 	cmd.Flags().StringArrayVar(&f.headers, "header", nil, "a header as NAME=VALUE; repeat for more")
 	cmd.Flags().StringVar(&f.description, "description", "", "a note for people")
 	client.registerReading(cmd)
@@ -88,7 +89,7 @@ func (f *webhookFlags) request(ctx context.Context, client *clientFlags, to stri
 
 func webhookListCommand(s *streams) *cobra.Command {
 	client := &clientFlags{streams: s}
-	var group string
+	var group repeated
 	cmd := &cobra.Command{
 		Use: "list", Short: "List the webhooks, and how their deliveries fare",
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -102,7 +103,7 @@ func webhookListCommand(s *streams) *cobra.Command {
 			return client.printJSON(map[string]any{"items": all})
 		},
 	}
-	cmd.Flags().StringVar(&group, "group", "", "only those that get events of these groups, as in a,b")
+	cmd.Flags().Var(&group, "group", "only those that get events of these groups, as in a,b")
 	client.registerReading(cmd)
 	return cmd
 }

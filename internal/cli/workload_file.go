@@ -111,8 +111,8 @@ func readWorkloads(file, group string, stdin io.Reader) (all []declaration, err 
 	if err != nil {
 		return nil, err
 	}
-	if w, is := answeredWorkload(text); is {
-		return []declaration{w}, nil
+	if isAnswer(text) {
+		return readAnswer(file, text)
 	}
 	decoder := yaml.NewDecoder(strings.NewReader(text))
 	decoder.KnownFields(true)
@@ -154,16 +154,19 @@ func (doc *workloadDocument) declaration() declaration {
 	return w
 }
 
-// answeredWorkload reads the API's own JSON, which `workload get -o json` prints.
-func answeredWorkload(text string) (w declaration, is bool) {
-	var marks struct {
-		Group  string
-		Counts *rest.WorkloadCounts
+// isAnswer reports whether a text is the API's own JSON, which `workload get -o json` prints.
+func isAnswer(text string) bool {
+	var marks struct{ Counts *rest.WorkloadCounts }
+	return json.Unmarshal([]byte(text), &marks) == nil && marks.Counts != nil
+}
+
+func readAnswer(file, text string) ([]declaration, error) {
+	var answer rest.Workload
+	var request rest.WorkloadRequest
+	strict := json.NewDecoder(strings.NewReader(text))
+	strict.DisallowUnknownFields()
+	if err := cmp.Or(strict.Decode(&answer), json.Unmarshal([]byte(text), &request)); err != nil {
+		return nil, usageError("%s: %w", file, err)
 	}
-	if json.Unmarshal([]byte(text), &marks) != nil || marks.Counts == nil {
-		return w, false
-	}
-	w.group = marks.Group
-	is = json.Unmarshal([]byte(text), &w.request) == nil
-	return w, is
+	return []declaration{{group: answer.Group, request: request}}, nil
 }

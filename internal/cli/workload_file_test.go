@@ -41,6 +41,7 @@ func TestReadWorkloads_NamesTheMistake(t *testing.T) {
 		group + "alert_after: 30\n":             `line 3: "30" is not a duration`,
 		group + "alertafter: 30s\n":             "line 3: field alertafter not found (did you mean alert_after?)",
 		group + "alert_after_seconds: 30\n":     "did you mean alert_after?",
+		`{"group":"g","counts":{},"alert":1}`:   `unknown field "alert"`,
 		"- group: g\n":                          "separate workloads with a line ---",
 		group + "---\n" + group:                 "appears twice",
 	} {

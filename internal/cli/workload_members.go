@@ -102,14 +102,20 @@ func (f *clientFlags) printCounts(total rest.MemberCounts) error {
 
 // typedMembers expands the lists and ranges in a command's arguments. "-" stands for the lines of standard input.
 func typedMembers(cmd *cobra.Command, client *clientFlags, group string, args []string) ([]string, error) {
-	if i := slices.Index(args, "-"); i >= 0 {
+	typed := slices.DeleteFunc(slices.Clone(args), func(arg string) bool { return arg == "-" })
+	patterns := client.subscriptionsIn(cmd.Context(), group, typed)
+	if len(patterns) > len(typed) {
+		client.streams.warnf("commas separate names; to give a name that has one, pass it to - on standard input")
+	}
+	if len(typed) < len(args) {
 		text, err := readText("-", cmd.InOrStdin())
 		if err != nil {
 			return nil, err
 		}
-		args = slices.Concat(args[:i], nameLines(text), args[i+1:])
+		lines := nameLines(text)
+		client.streams.warnOfOddLines(lines)
+		patterns = append(patterns, lines...)
 	}
-	patterns := client.subscriptionsIn(cmd.Context(), group, args)
 	for _, pattern := range patterns {
 		if _, err := ranges.Parse(pattern); err != nil {
 			return nil, usageError("%q %w", pattern, err)
@@ -122,13 +128,18 @@ func typedMembers(cmd *cobra.Command, client *clientFlags, group string, args []
 	return ranges.Expand(patterns), nil
 }
 
-// warnOfUnoffered looks at the first few of the new members, because each costs a request.
+// warnOfUnoffered looks at one page of the subscriptions that do not run.
 func (f *clientFlags) warnOfUnoffered(ctx context.Context, group string, names []string) {
-	for _, name := range names[:min(len(names), 5)] {
-		p, err := get[rest.Placement](ctx, f, placementPath(group, name))
-		if err == nil && textOr(p.Reason, "") == "no_worker" {
-			f.streams.warnf("no worker of %q offers %q, so it does not run yet", group, name)
-			return
+	path := workloadPath(group) + "/subscriptions?condition=missing&condition=unserved&limit=1000"
+	missing, _ := get[page[rest.Placement]](ctx, f, path) // the change stands without the warning
+	var unoffered []string
+	for i := range missing.Items {
+		p := &missing.Items[i].value
+		if textOr(p.Reason, "") == "no_worker" && slices.Contains(names, p.Subscription) {
+			unoffered = append(unoffered, p.Subscription)
 		}
+	}
+	if len(unoffered) > 0 {
+		f.streams.warnf("no worker of %q offers %q, so that does not run yet", group, firstNames(unoffered))
 	}
 }

@@ -73,7 +73,7 @@ func syncMembers(ctx context.Context, f *clientFlags, group, pattern string, wan
 	if len(names) > 0 && !slices.ContainsFunc(names, inRange) {
 		return usageError("no name of the file is in %s, so nothing was changed", pattern)
 	}
-	f.streams.warnOfOddNames(names...)
+	f.streams.warnOfOddLines(names)
 	f.streams.warnOfRanges("file", names[:min(len(names), 5)])
 	f.warnOfUnknownGroups(ctx, group)
 	changes, err := members.Sync(ctx, pattern, wanted, force)

@@ -161,7 +161,8 @@ type Membership struct {
 // Alarm says since when a subscription is not served, and whether that was announced.
 type Alarm struct {
 	// DownSince is when the subscription stopped being served. It is zero while the subscription is served or paused.
-	// A subscription that is Failing is not served, even while it runs.
+	// A subscription that is Failing is not served, even while it runs. When an announced stop ends, the time that it
+	// took within its deadline is left out.
 	DownSince time.Time `json:"down_since,omitzero"`
 	// StartEndedAt is when the subscription last left PhaseStarting since DownSince, or zero.
 	StartEndedAt time.Time `json:"start_ended_at,omitzero"`

@@ -33,6 +33,8 @@ func TestCommandsWarnOfWhatIsLikelyMistyped(t *testing.T) {
 		{"workload show shopp", "did you mean shop?"},
 		{"workload wait shopp --version v --timeout 3s", "after 3s"},
 		{"workload add shop tennant-a", `no worker of "shop" offers "tennant-a"`},
+		{"workload remove shop tenant-a --group mail", `"shop" is a group too`},
+		{"silence add --subscription a,b --for 1h --reason x", "no list"},
 		{"workload add shpo tenant-a", "did you mean shop?"},
 	} {
 		assert.Contains(t, operate(t, s.url, strings.Fields(c[0])...).err, c[1], c[0])
@@ -47,7 +49,7 @@ func TestCommandsReadAListUnlessThatNameExists(t *testing.T) {
 		s.beat("in-"+group, object{"group": group})
 	}
 	assert.Regexp(t, `NOTE a in-a [^,]* b in-b [^c]*$`, s.prints("peers", "--group", "a,b"))
-	assert.Regexp(t, `LOSE a [^c]* b [^c]*$`, s.prints("status", "--group", "a, b"))
+	assert.Regexp(t, `LOSE a [^c]* b [^c]*$`, s.prints("status", "--group", "a", "--group", "b"))
 	assert.Regexp(t, `^\S+ peer.joined group=a \S+ \S+ peer.joined group=b \S+$`, s.prints("events", "--group", "a,b"))
 	assert.Contains(t, s.prints("peers", "--group", "x,y"), "in-x,y")
 

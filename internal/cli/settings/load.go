@@ -1,6 +1,7 @@
 package settings
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -107,18 +108,23 @@ func (l *loader) environment() map[string]given {
 	return values
 }
 
-// unknownVariable refuses only a likely typo. A pod may have other variables with our prefix, such as COORDSVC_VERSION.
+// unknownVariable refuses only a near miss: a typo, or a name that begins like a setting, such as POSTGRES_DSN. A pod
+// may have other variables with our prefix, such as COORDSVC_VERSION.
 func (l *loader) unknownVariable(variable string, known []string) {
 	stems := make([]string, len(known))
 	for i, name := range known {
 		stems[i] = strings.TrimPrefix(name, EnvPrefix)
 	}
-	if meant := spelling.NearMiss(strings.TrimPrefix(variable, EnvPrefix), stems); meant != "" {
-		l.faults = append(l.faults, variable+": there is no such setting; did you mean "+EnvPrefix+meant+"?")
+	stem := strings.TrimPrefix(variable, EnvPrefix)
+	family, _, _ := strings.Cut(stem, "_")
+	hint := spelling.DidYouMean(variable, known)
+	if meant := cmp.Or(spelling.NearMiss(stem, stems), spelling.Respelt(stem+"_FILE", stems)); meant != "" {
+		hint = "; did you mean " + EnvPrefix + meant + "?"
+	} else if !slices.ContainsFunc(stems, func(s string) bool { return strings.HasPrefix(s, family+"_") }) {
+		l.warnings = append(l.warnings, variable+" is ignored: there is no such setting"+hint)
 		return
 	}
-	hint := spelling.DidYouMean(variable, known)
-	l.warnings = append(l.warnings, variable+" is ignored: there is no such setting"+hint)
+	l.faults = append(l.faults, variable+": there is no such setting"+hint)
 }
 
 // clientVariables are reserved for workers, which often share an environment with the service.

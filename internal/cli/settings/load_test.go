@@ -152,6 +152,10 @@ func TestLoad_WhatIsWrongIsNamedWithItsPlaceAndWhatWouldBeRight(t *testing.T) {
 			environ: []string{"COORDSVC_LISTN=x"},
 			want:    []string{"COORDSVC_LISTN: there is no such setting; did you mean COORDSVC_LISTEN?"},
 		},
+		"variables that begin like a setting": {
+			environ: []string{"COORDSVC_TLS_CERT=x", "COORDSVC_POSTGRES_DSN=x"},
+			want:    []string{"did you mean COORDSVC_TLS_CERT_FILE?", "COORDSVC_POSTGRES_DSN: there is no such setting"},
+		},
 		"duration without unit": {
 			flags: map[string]string{"heartbeat-timeout": "15"},
 			want:  []string{`--heartbeat-timeout: "15" is not a duration with a unit, such as`},
