@@ -10,14 +10,6 @@ import (
 // a worker that joins in an outage would get everything.
 const recentAttempts = 3
 
-func wasTriedLast(c *Choice, p *state.Peer) bool { return anyOn(newest(c.attempts, 1), p) }
-
-func anyOn(runs []state.BadRun, p *state.Peer) bool {
-	return slices.ContainsFunc(runs, func(run state.BadRun) bool { return run.ID == p.ID })
-}
-
-func newest(runs []state.BadRun, n int) []state.BadRun { return runs[max(0, len(runs)-n):] }
-
 // doubtsForRetry counts two doubts of equal rank. In an outage each worker has one, so the load decides. They add up,
 // because in a new group every worker has just started.
 func doubtsForRetry(c *Choice, p *state.Peer) (doubts int) {
@@ -25,7 +17,8 @@ func doubtsForRetry(c *Choice, p *state.Peer) (doubts int) {
 	if c.now.Before(settled) {
 		doubts++
 	}
-	if c.now.Before(recovered) || anyOn(newest(c.attempts, recentAttempts), p) {
+	recent := c.attempts[max(0, len(c.attempts)-recentAttempts):]
+	if c.now.Before(recovered) || slices.ContainsFunc(recent, func(run state.BadRun) bool { return run.ID == p.ID }) {
 		doubts++
 	}
 	return doubts

@@ -66,17 +66,12 @@ func (c *Choice) setbacks(p *state.Peer) (count int) {
 // CalmAt returns the time from which balancing may give work to a worker, if nothing happens until then.
 func (c *Choice) CalmAt(p *state.Peer) time.Time { return model.Later(c.calmTimes(p)) }
 
-// calmTimes returns when a worker has waited long enough after its start, and after its bad runs.
+// calmTimes returns when a worker has waited long enough after its start, and after its last setback.
 func (c *Choice) calmTimes(p *state.Peer) (settled, recovered time.Time) {
 	wait := doubled(CalmAfter, c.setbacks(p), longestCalm)
 	settled = model.Later(model.Later(p.StartedAt, p.Since), p.UncordonedAt).Add(wait)
-	// Only the start of a streak counts. The retries of a few broken subscriptions would keep an empty worker empty.
-	recovered = c.Placements.LastOnsetOn(p.Group, p.ID).Add(wait)
-	if works, found := c.worksAt(p); found && works.Before(recovered) {
-		recovered = works
-	}
 	if p.Setback != nil {
-		recovered = model.Later(recovered, p.Setback.At.Add(wait))
+		recovered = p.Setback.At.Add(wait)
 	}
 	return settled, recovered
 }

@@ -91,7 +91,7 @@ func (g group) failed(sub string, ids ...string) *state.Placement {
 	for _, id := range ids {
 		p := g.worker(id)
 		x.BadRuns = append(x.BadRuns, state.BadRun{
-			Process: p.Process(), Version: p.Version(), At: now.Add(-time.Minute), Failed: true, First: x.Streak == 0,
+			Process: p.Process(), Version: p.Version(), At: now.Add(-time.Minute), Failed: true,
 		})
 		x.Streak++
 	}
@@ -122,11 +122,6 @@ func TestBest_FollowsThePreferencesInOrder(t *testing.T) {
 		"but the one before them": {
 			func(g group) *state.Placement { return g.failed("s1", "a", "b", "b", "b") }, "a",
 		},
-		"not the last, at equal load": {func(g group) *state.Placement {
-			g.serve("a", "s9")
-			g.edit("b", young)
-			return g.failed("s1", "d", "c", "a")
-		}, "b"},
 		"an untried version": {func(g group) *state.Placement {
 			g.label("d", "v2")
 			g.edit("d", young)

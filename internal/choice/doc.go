@@ -30,7 +30,6 @@
 //  6. outside a streak: is waiting out a setback
 //  7. outside a streak: runs an old version; or the new one, for 10 min after a new worker drained last
 //  8. has more load
-//  9. had its last bad run
 //
 // Failed preparations count like a streak.
 //
@@ -45,8 +44,7 @@
 // # Balancing
 //
 // Balancing sees only the runs that are not failing. It moves them only to calm workers. A worker is calm 30 s after
-// the latest of its start, its uncordoning and its last setback. If nothing works on it, the start of a streak there
-// counts too.
+// the latest of its start, its uncordoning and its last setback.
 //
 // A setback is a move for balance or for room whose run ends badly within ten minutes. One round counts once. Each
 // doubles the worker's 30 s, up to 10 min, and the worker then gets one subscription before the others. The count

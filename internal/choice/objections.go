@@ -93,7 +93,7 @@ var objections = []objection{
 		forbids: elective, ranks: placing | ToTry, cost: when(waitsOutSetback), ends: (*Choice).CalmAt,
 	},
 	{
-		words: "has just started, or a run has just failed on it", ofWorker: true,
+		words: "has just started", ofWorker: true,
 		forbids: ToBalance, cost: when(isNotCalm), ends: (*Choice).CalmAt,
 	},
 	{
@@ -104,7 +104,6 @@ var objections = []objection{
 	// The usual day.
 	{words: "runs the version that is being replaced", shared: byVersion, ranks: placing, cost: when(isBeingReplaced)},
 	{words: "has more load", shared: byLoad, ofWorker: true, ranks: always, cost: load},
-	{words: "had its last bad run", ranks: placing, cost: when(wasTriedLast)},
 }
 
 func (o *objection) say(c *Choice, p *state.Peer) string {

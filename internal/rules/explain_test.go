@@ -87,7 +87,7 @@ func TestExplainBalance_SaysWhyItWaitsAndUntilWhen(t *testing.T) {
 	c.joinAs("v1", "b", "s{1..40}")
 	assert.Equal(t, []string{
 		"Balancing waits, because the least loaded worker cannot get work yet.",
-		"a: ", "b: has just started, or a run has just failed on it [30s]", "Balancing looks again. [30s]",
+		"a: ", "b: has just started [30s]", "Balancing looks again. [30s]",
 	}, c.explained(""))
 	c.wait(choice.CalmAfter)
 	assert.Equal(t, "Balancing waits, because a tenth of the subscriptions are starting or stopping.", c.explained("")[0])

@@ -21,8 +21,6 @@ type BadRun struct {
 	StartedAt time.Time `json:"started_at,omitzero"`
 	// Failed is true if the handler failed, and false if the worker crashed.
 	Failed bool `json:"failed,omitempty"`
-	// First is true if the run began a streak.
-	First bool `json:"first,omitempty"`
 	// Preparing is true if the handler failed while it only prepared the subscription. That is no part of a streak.
 	Preparing bool `json:"preparing,omitempty"`
 	// Lasted is how long the subscription ran after its start.
@@ -128,8 +126,8 @@ func (x *Placement) OnTrial() bool { return x.Blame() > 0 && x.Proof() <= longes
 // streakIndexes are the indexes and tallies of Placements that derive from bad runs. A subscription without any has no
 // key in them.
 type streakIndexes struct {
-	unproved, backingOff, awaitingTrial, byOnset, byCrashTime, byFirstBadRun, byDoubt table.Index
-	trialCounts, suspectCounts                                                        table.Tally
+	unproved, backingOff, awaitingTrial, byOnset, byCrashTime, byDoubt table.Index
+	trialCounts, suspectCounts                                         table.Tally
 }
 
 func (t *Placements) addStreakIndexes() {
@@ -157,13 +155,6 @@ func (t *Placements) addStreakIndexes() {
 		for _, run := range x.BadRuns {
 			if !run.Failed {
 				keys.Add(x.Group, timeKey(run.At))
-			}
-		}
-	})
-	t.byFirstBadRun = t.AddIndex(func(x *Placement, keys *table.Keys) {
-		for _, run := range x.BadRuns {
-			if run.First {
-				keys.Add(x.Group, run.ID, descending(unixNano(run.At)))
 			}
 		}
 	})
@@ -274,14 +265,4 @@ func (t *Placements) RetryingFrom(group string, from, to time.Time) iter.Seq[*Pl
 func (t *Placements) FirstCrashAfter(group string, after time.Time) (at time.Time, found bool) {
 	key, found := t.Span(t.byCrashTime, group).First(table.After(timeKey(after)))
 	return timeOfKey(key), found
-}
-
-// LastOnsetOn returns when a streak last began on a worker, or zero.
-func (t *Placements) LastOnsetOn(group, id string) time.Time {
-	key, found := t.FirstUnder(t.byFirstBadRun, group, id, "")
-	if !found {
-		return time.Time{}
-	}
-	at, _ := SplitName(key)
-	return time.Unix(0, 0).Add(time.Duration(fromDescending(at))).UTC()
 }

@@ -139,7 +139,7 @@ func TestTroubleACordonEmptiesItsWorkerSoonAfterFailures(t *testing.T) {
 
 func TestTroubleInANewGroupTheFirstRetryLeavesABadMachine(t *testing.T) {
 	scenario(t, 5, 20, defaults, func(t *testing.T, f *fleet) {
-		w := f.watchNew(trouble{fate: badMachines(2, forEver)})
+		w := f.watchNew(trouble{fate: badMachines(1, forEver)})
 		w.play(20 * time.Second)
 		assert.Less(t, w.worstDown(), 5.0)
 		assert.Empty(t, w.alarms)

@@ -27,7 +27,7 @@ const maxBadRuns = 16
 func (o *ownership) addBadRun(run *state.Run) *state.BadRun {
 	bad := state.BadRun{
 		Process: run.Process, At: o.d.Now.UTC(), Version: run.Version, StartedAt: run.StartedAt, Token: run.Token,
-		Failed: run.End == model.RunFailed, First: o.Streak == 0,
+		Failed: run.End == model.RunFailed,
 	}
 	if !run.ReadyAt.IsZero() {
 		bad.Lasted = run.EndedAt.Sub(run.ReadyAt)
