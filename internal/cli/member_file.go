@@ -46,7 +46,8 @@ var (
 // nameLines leaves out empty lines and comments.
 func nameLines(text string) (names []string) {
 	for line := range strings.Lines(text) {
-		if line = strings.TrimSpace(comment.ReplaceAllString(line, "")); line != "" {
+		line = strings.TrimSpace(comment.ReplaceAllString(line, ""))
+		if line != "" {
 			names = append(names, line)
 		}
 	}

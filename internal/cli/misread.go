@@ -108,7 +108,8 @@ func (s *streams) warnOfIgnoredVariables(cmd *cobra.Command) {
 		flag := cmd.Flags().Lookup(v.flag)
 		unset := flag != nil && !flag.Changed && (v.instead == "" || s.getenv(v.instead) == "")
 		hasArgument := v.flag == "group" && cmd.HasParent() && cmd.Parent().Name() == "workload"
-		if unset && !hasArgument && cmd.Flags().Lookup("server") != nil && s.getenv(settings.EnvPrefix+v.variable) != "" {
+		isClient := cmd.Flags().Lookup("server") != nil
+		if unset && !hasArgument && isClient && s.getenv(settings.EnvPrefix+v.variable) != "" {
 			s.warnf("%s%s is ignored; use --%s", settings.EnvPrefix, v.variable, v.flag)
 		}
 	}

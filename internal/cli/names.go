@@ -23,7 +23,8 @@ func splitNames(typed []string, exists func(name string) bool) (names []string) 
 			continue
 		}
 		for _, part := range parts {
-			if part = strings.TrimSpace(part); part != "" {
+			part = strings.TrimSpace(part)
+			if part != "" {
 				names = append(names, part)
 			}
 		}

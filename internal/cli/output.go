@@ -73,7 +73,8 @@ func textOr(text *string, otherwise string) string {
 
 // given returns nil for a flag that is unset or blank.
 func given(text string) *string {
-	if text = strings.TrimSpace(text); text != "" {
+	text = strings.TrimSpace(text)
+	if text != "" {
 		return &text
 	}
 	return nil

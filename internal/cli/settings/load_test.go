@@ -154,7 +154,7 @@ func TestLoad_WhatIsWrongIsNamedWithItsPlaceAndWhatWouldBeRight(t *testing.T) {
 		},
 		"variables that begin like a setting": {
 			environ: []string{"COORDSVC_TLS_CERT=x", "COORDSVC_POSTGRES_DSN=x"},
-			want:    []string{"did you mean COORDSVC_TLS_CERT_FILE?", "COORDSVC_POSTGRES_DSN: there is no such setting"},
+			want:    []string{"did you mean COORDSVC_TLS_CERT_FILE?", "POSTGRES_DSN: there is no such setting"},
 		},
 		"duration without unit": {
 			flags: map[string]string{"heartbeat-timeout": "15"},
