@@ -124,11 +124,16 @@ func dataOutlastsAnUpgradeAndAMove(c *cluster, commands map[string]string) {
 	token := c.token()
 	c.refuses("helm upgrade coordsvc deploy/helm/coordsvc -n coordsvc --set image.tag=v2", "--reuse-values")
 	c.run(commands[upgrade])
+	assert.Equal(c.t, processes, c.processes(), "no other program has restarted")
 	c.run(commands[dashboard], commands[move])
 	assert.Equal(c.t, token, c.token(), "an upgrade keeps the token")
 	assert.Contains(c.t, c.run("kubectl -n coordsvc get lease"), "coordsvc-coordsvc.coordsvc-leader")
 	assert.Contains(c.t, c.run(commands[dashboard], "coordsvc workload show orders"), "before the move")
-	assert.Equal(c.t, processes, c.processes(), "no other program has restarted")
+	c.eventually("each program runs under a new token", func() bool {
+		running := c.processes()
+		maps.DeleteFunc(running, func(name string, pid int) bool { return pid == processes[name] })
+		return len(running) == len(processes)
+	})
 }
 
 // The released chart names every cluster "kubernetes".
