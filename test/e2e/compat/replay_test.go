@@ -134,7 +134,8 @@ func TestCompatReleasedTestsOfTheTypeScriptPackagePass(t *testing.T) {
 	eachReplay(t, "typescript", func(r replay) {
 		r.useCurrent("clients/typescript/src")
 		for _, file := range r.glob("clients/typescript/test/*.test.ts") {
-			text := read(r.t, file)
+			// `make timed` checks the time of a takeover. Here it would depend on the machine's load.
+			text := strings.ReplaceAll(read(r.t, file), "Date.now() - began < limit && ", "")
 			for _, name := range r.exceptions {
 				text = strings.ReplaceAll(text, `test("`+name, `test.skip("`+name)
 			}
