@@ -17,19 +17,24 @@ const byteOrderMark = "\ufeff"
 func splitNames(typed []string, exists func(name string) bool) (names []string) {
 	for _, text := range typed {
 		text = strings.TrimSpace(text)
-		parts := listItem.FindAllString(text, -1)
+		parts := listItems(text)
+		// A text without items stays one name. An empty list of groups would mean all of them.
 		if len(parts) == 0 || parts[0] == text || exists(text) {
-			names = append(names, text)
-			continue
+			parts = []string{text}
 		}
-		for _, part := range parts {
-			part = strings.TrimSpace(part)
-			if part != "" {
-				names = append(names, part)
-			}
-		}
+		names = append(names, parts...)
 	}
 	return names
+}
+
+func listItems(text string) (items []string) {
+	for _, item := range listItem.FindAllString(text, -1) {
+		item = strings.TrimSpace(item)
+		if item != "" {
+			items = append(items, item)
+		}
+	}
+	return items
 }
 
 var listItem = regexp.MustCompile(`(\{[^{}]*\}|\[[^][]*\]|[^,])+`)

@@ -10,6 +10,7 @@ import (
 func TestSplitNames_ReadsAListUnlessThatNameExists(t *testing.T) {
 	for typed, want := range map[string][]string{
 		"a": {"a"}, "a , b,": {"a", "b"}, "x,y": {"x,y"}, "p-{eu,us},q-{0..3}": {"p-{eu,us}", "q-{0..3}"}, "": {""},
+		", ,": {", ,"},
 	} {
 		assert.Equal(t, want, splitNames([]string{typed}, func(name string) bool { return name == "x,y" }), typed)
 	}
