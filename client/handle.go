@@ -5,8 +5,11 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
+	"path"
+	"runtime"
 	"runtime/debug"
 	"slices"
+	"strings"
 
 	"github.com/coordsvc/coordsvc/client/rest"
 )
@@ -237,10 +240,24 @@ func (w *Worker) callback(name string, call func()) {
 func (w *Worker) contained(name string, call func() error) (err error) {
 	defer func() {
 		if p := recover(); p != nil {
-			err = fmt.Errorf("%s: panic: %v", name, p)
+			err = fmt.Errorf("%s: panic: %.120s%s", name, fmt.Sprint(p), placeOfPanic())
 			w.opts.Logger.Error("a handler panicked", "handler", name, "panic", fmt.Sprint(p),
 				"stack", string(debug.Stack()))
 		}
 	}()
 	return call()
+}
+
+// placeOfPanic returns the file and line of the running panic in brackets. Only a deferred function may call it.
+func placeOfPanic() string {
+	var callers [16]uintptr
+	frames := runtime.CallersFrames(callers[:runtime.Callers(3, callers[:])])
+	for more := true; more; {
+		var frame runtime.Frame
+		frame, more = frames.Next()
+		if !strings.HasPrefix(frame.Function, "runtime.") && !strings.HasPrefix(frame.Function, "internal/") {
+			return fmt.Sprintf(" (%s:%d)", path.Base(frame.File), frame.Line)
+		}
+	}
+	return ""
 }

@@ -131,10 +131,8 @@ func TestRun_RefusesWhatFailsUntilItIsOffTheList(t *testing.T) {
 			"panics":  func(context.Context, *client.Share) error { panic("nil map") },
 		})()
 		p.give(2, "continue", tokens{"fails": 2, "returns": 2, "panics": 2})
-		assert.Equal(t, object{
-			"fails": "no table", "returns": "the handler returned before its context ended",
-			"panics": "panics: panic: nil map",
-		}, p.newest()["cannot"])
+		assert.Regexp(t, `^map\[fails:no table panics:panics: panic: nil map \(run_test.go:\d+\) `+
+			`returns:the handler returned before its context ended\]$`, p.newest()["cannot"])
 		p.give(3, "continue", nil)
 		assert.Empty(t, p.newest()["cannot"])
 	})

@@ -3,6 +3,7 @@ package agent
 import (
 	"cmp"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"sync/atomic"
@@ -58,6 +59,8 @@ type child struct {
 	stoppedWith atomic.Int32
 	// exited receives a value when its last process has ended.
 	exited chan exit
+	// stderr is empty unless Options.ReportStderr is set.
+	stderr tail
 }
 
 // afterAgent is how long a managed child may outlive a killed agent. Its next owner starts after 3 s.
@@ -81,11 +84,14 @@ func startChild(o *Options, environ []string) (*child, error) {
 			spec.AfterAgent = -1
 		}
 	}
-	program, err := keeper.Start(spec, keeper.Streams{In: o.Stdin, Out: o.Stdout, Err: o.Stderr}, o.Logger)
-	if err != nil {
+	c := &child{stopSignal: o.StopSignal, exited: make(chan exit, 1)}
+	streams := keeper.Streams{In: o.Stdin, Out: o.Stdout, Err: o.Stderr}
+	if o.ReportStderr {
+		streams.Err = io.MultiWriter(&c.stderr, o.Stderr)
+	}
+	if c.program, err = keeper.Start(spec, streams, o.Logger); err != nil {
 		return nil, err
 	}
-	c := &child{program: program, stopSignal: o.StopSignal, exited: make(chan exit, 1)}
 	go func() { c.exited <- c.wait(o.terminate) }()
 	return c, nil
 }

@@ -53,6 +53,8 @@ type Options struct {
 	// Prepare starts each program of Each before it has a token, which it gets from the endpoint. It implies
 	// Worker.Staged.
 	Prepare bool
+	// ReportStderr adds the last lines of standard error to each failure of a program of Each.
+	ReportStderr bool
 	// ProbeListen is the address of the readiness probe; empty: none.
 	ProbeListen string
 	// Elect names an election. The command runs only while this agent leads it. For Once see client.Candidacy.
@@ -89,6 +91,8 @@ func (o *Options) validateManaged() error {
 		return errors.New("--once and --recycle are both set; give one of them")
 	case o.Worker.Capacity != 0 && len(o.Each) == 0:
 		return errors.New("--capacity needs --each")
+	case o.ReportStderr && len(o.Each) == 0:
+		return errors.New("--report-stderr needs --each")
 	case (o.Worker.Staged || o.ReadyAfter != 0 || o.Prepare) && len(o.Each) == 0:
 		return errors.New("--staged, --prepare and --ready-after need --each")
 	case o.Prepare && (o.ReadyAfter != 0 || o.Endpoint == ""):

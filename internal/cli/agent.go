@@ -103,6 +103,8 @@ It exits with 2 for wrong flags, 126 if it cannot run the program, and 127 if it
 	flags.BoolVar(&o.Worker.Staged, "staged", false,
 		"with --each, count a program as starting until it posts to /ready or /progress")
 	parse.DurationVar(flags, &o.ReadyAfter, "ready-after", 0, "with --each, count a program as starting for at most this time")
+	flags.BoolVar(&o.ReportStderr, "report-stderr", false,
+		"with --each, report the last lines of standard error with a failure; every viewer can read them")
 	flags.StringVar(&o.ProbeListen, "probe-listen", "",
 		"an address such as :8081 for GET /readyz, which answers 503 while this version is failing")
 	flags.StringVar(&o.Elect, "elect", "", "run the program only while this agent leads the election of that name")

@@ -1,5 +1,6 @@
 import asyncio
 import contextlib
+import re
 import signal
 import threading
 
@@ -124,7 +125,7 @@ async def test_serve_gives_a_failed_subscription_to_another_worker(service, flee
     await fleet.start("a", fail)
     await fleet.start("b")
     await fleet.runs("b")
-    assert service.placement("s")["failure"].startswith("OSError: no table éé")
+    assert re.fullmatch(r"OSError: no table é+ \(test_run.py:\d+\)", service.placement("s")["failure"])
     assert [record.exc_info[0] for record in caplog.records] == [OSError]
 
 

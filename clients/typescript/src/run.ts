@@ -1,4 +1,5 @@
 import { type Grant, listOf, Member, type MemberOptions, type Reply } from "./member.js";
+import { reasonOf } from "./reason.js";
 import { clock } from "./service.js";
 import { type Handler, isStop, Share } from "./share.js";
 
@@ -226,9 +227,9 @@ class Placed extends Member {
       error = thrown;
     }
     if (!share.signal.aborted && this.leavingSince === undefined) {
-      const reason = String(error ?? "the handler returned before it was stopped");
+      const reason = reasonOf(error ?? "the handler returned before it was stopped");
       this.service.logger.warn(`the handler of ${name} failed:`, error ?? reason);
-      this.#failed.set(name, { token: share.granted, reason: Buffer.from(reason).toString("utf8", 0, 200) });
+      this.#failed.set(name, { token: share.granted, reason });
     } else if (error !== undefined && !isStop(error)) {
       this.service.logger.warn(`the handler of ${name} stopped with an error:`, error);
     }

@@ -70,7 +70,7 @@ describe("run", { concurrency: true }, () => {
     await f.start("a", () => Promise.reject(new Error(`no table ${"é".repeat(500)}`)));
     await f.start("b");
     await f.runs("b");
-    assert.match((await f.placement()).failure, /^Error: no table éé/);
+    assert.match((await f.placement()).failure, /^Error: no table é+ \(run\.test\.[jt]s:\d+\)$/);
     assert.deepEqual(f.logger.lines, ["the handler of s failed:"]);
   });
 

@@ -5,18 +5,18 @@ import copy
 import json
 import math
 import re
-import traceback
 from collections.abc import Callable, Sequence
 from concurrent.futures import Future
 
 from ._errors import Lost
 from ._member import Member, log
+from ._reason import reason_of
 from ._service import Json, Service
 from ._share import Handler, Share, start_handler
 from ._threads import call_soon, clock, outlast_cancellation
 
 # The service takes 16 KiB of refusals in a heartbeat. The rest follows when those are answered.
-MAX_REASON, MAX_REFUSALS = 200, 16 << 10
+MAX_REFUSALS = 16 << 10
 
 # A poison message that arrives long after a rollout must not take all workers out of service.
 READY_FOR_GOOD = 600
@@ -224,11 +224,9 @@ class Placed(Member):
         del self._running[name]
         run.share.lost.set()
         if not run.stopping and self.leaving_since is None:
-            reason = "the handler returned before it was stopped"
-            if error is not None:
-                reason = "".join(traceback.format_exception_only(error)).strip()
+            reason = "the handler returned before it was stopped" if error is None else reason_of(error)
             log.error("the handler of %s failed: %s", name, reason, exc_info=None if expected else error)
-            self._failed[name] = run.share._token, reason.encode(errors="replace")[:MAX_REASON].decode(errors="ignore")
+            self._failed[name] = run.share._token, reason
         elif expected:
             log.info("stopped %s", name)
         else:

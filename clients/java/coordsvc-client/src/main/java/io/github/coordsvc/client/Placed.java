@@ -21,8 +21,6 @@ final class Placed implements Work {
   private static final int MAX_REFUSALS = 16 << 10;
 
   /** So a reason has at most 240 bytes. */
-  private static final int MAX_REASON = 240;
-
   /** The token is 0 for a subscription that is only to be prepared. config may be null. */
   private record Grant(long token, String config) {}
 
@@ -249,16 +247,13 @@ final class Placed implements Work {
     member.heartbeats.hurry();
     if (!outcome.wasStopped() && !member.departure.hasBegun()) {
       String reason =
-          Objects.toString(outcome.failure(), "the handler returned before it was stopped");
-      failed.put(name, new Failure(share.grantedToken(), shortened(reason)));
+          outcome.failure() == null
+              ? "the handler returned before it was stopped"
+              : Reason.of(outcome.failure());
+      failed.put(name, new Failure(share.grantedToken(), reason));
       Background.warn("the handler of " + name + " failed: " + reason, outcome.failure());
     } else if (outcome.failedWhileStopping()) {
       Background.warn("the handler of " + name + " stopped with an error", outcome.failure());
     }
-  }
-
-  private static String shortened(String reason) {
-    byte[] bytes = reason.getBytes(StandardCharsets.UTF_8);
-    return new String(bytes, 0, Math.min(bytes.length, MAX_REASON), StandardCharsets.UTF_8);
   }
 }

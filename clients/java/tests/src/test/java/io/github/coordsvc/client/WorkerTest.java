@@ -106,7 +106,7 @@ class WorkerTest {
         group.worker().serve("s", broken).serve("other", Share::awaitEnd).start()) {
       until(
           "the reason is shown",
-          () -> SERVICE.placement(group, "s").all().toString().contains("org/postgresql/Driver"));
+          () -> SERVICE.placement(group, "s").all().toString().contains("Driver (WorkerTest.java"));
       until("the other one runs", () -> worker.serving().equals(List.of("other")));
     }
   }

@@ -1,0 +1,19 @@
+const MAX_REASON = 200;
+
+/** What the service is told about a handler's error: the type, the message and the place. Only the message is shortened. */
+export function reasonOf(error: unknown): string {
+  const place = error instanceof Error ? placeOf(error) : "";
+  return cut(String(error), MAX_REASON - Buffer.byteLength(place)) + place;
+}
+
+/** Prefers the innermost frame that is in no library. */
+function placeOf(error: Error): string {
+  const frames = String(error.stack).split("\n").filter((line) => /^\s+at .*:\d+:\d+\)?$/.test(line));
+  const frame = frames.find((line) => !/node_modules|[ (]node:/.test(line)) ?? frames[0];
+  const found = /([^\s(/\\]{1,60}:\d+):\d+\)?$/.exec(frame ?? "");
+  return found ? ` (${found[1] ?? ""})` : "";
+}
+
+function cut(text: string, bytes: number): string {
+  return text.slice(0, new TextEncoder().encodeInto(text, new Uint8Array(bytes)).read);
+}

@@ -1,0 +1,52 @@
+package agent
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"unicode"
+)
+
+const (
+	// tailBytes is how much of a program's standard error is kept.
+	tailBytes = 16 << 10
+	// The words of a failure are its last lines, as far as the service keeps them beside the exit code.
+	wordLines, wordBytes = 3, 150
+)
+
+// tail keeps the end of a program's standard error. Read it only after the program has ended.
+type tail struct{ kept []byte }
+
+func (t *tail) Write(p []byte) (int, error) {
+	t.kept = append(t.kept, p...)
+	if len(t.kept) > 2*tailBytes {
+		t.kept = slices.Clone(t.kept[len(t.kept)-tailBytes:])
+	}
+	return len(p), nil
+}
+
+var colours = regexp.MustCompile(`\x1b\[[0-9;]*[a-zA-Z]`)
+
+// lastWords joins the last lines. It skips indented ones, which are usually the frames of a stack trace.
+func (t *tail) lastWords() string {
+	lines := strings.FieldsFunc(colours.ReplaceAllString(string(t.kept), ""), func(r rune) bool {
+		return r == '\n' || r == '\r'
+	})
+	flush := slices.DeleteFunc(slices.Clone(lines), func(line string) bool { return line[0] == ' ' || line[0] == '\t' })
+	if len(flush) > 0 {
+		lines = flush
+	}
+	var words []string
+	for _, line := range slices.Backward(lines) {
+		line = strings.Join(strings.FieldsFunc(line, isBlank), " ")
+		if len(words) == wordLines || len(words) > 0 && len(line+" | "+strings.Join(words, " | ")) > wordBytes {
+			break
+		}
+		if line != "" {
+			words = slices.Insert(words, 0, strings.ToValidUTF8(line[:min(len(line), wordBytes)], ""))
+		}
+	}
+	return strings.Join(words, " | ")
+}
+
+func isBlank(r rune) bool { return r == ' ' || !unicode.IsGraphic(r) }
