@@ -85,13 +85,13 @@ linters:
           deny: &ours [{pkg: github.com/coordsvc/coordsvc, desc: see depguard in .golangci.yml}]
           files:
             - "!$test"
-            - "!**/internal/{model,model/wire,state,ports,choice,rules,query,elector,consulelector}/*.go"
+            - "!**/internal/{model,model/wire,state,ports,choice,rules,health,query,elector,consulelector}/*.go"
             - "!**/internal/rules/{peers,takeover,placement,elections,notify,audit}/*.go"
             - "!**/internal/{ledger,ledger/keyfile,ledger/file,ledger/consul,ledger/postgres,ledger/kubernetes,transport/kube}/*.go"
             - "!**/internal/{monitor,monitor/presence,coordinator,coordinator/outbox,cluster,webhook,telemetry}/*.go"
             - "!**/internal/{auth,auth/pods,auth/author,auth/ratelimit,bus,amqpbus,redisbus,kafkabus}/*.go"
             - "!**/internal/{api,api/contract,web/views,web,agent,app,app/memory}/*.go"
-            - "!**/internal/{cli,cli/settings,cli/workercheck,cli/demo}/*.go"
+            - "!**/internal/{cli,cli/parse,cli/settings,cli/workercheck,cli/demo}/*.go"
             - "!**/{client,test/engine,test/conformance,deploy/examples/projection,cmd/coordsvc}/*.go"
         model:
           <<: &only {list-mode: lax, deny: *ours}
@@ -171,6 +171,10 @@ linters:
           <<: *only
           files: ["**/internal/rules/*.go", "!$test"]
           allow: [*model, *state, &rules github.com/coordsvc/coordsvc/internal/rules] # with all subjects
+        health:
+          <<: *only
+          files: ["**/internal/health/*.go", "!$test"]
+          allow: [*model, *state, *rules, &spelling github.com/coordsvc/coordsvc/internal/model/spelling$]
         ledger:
           <<: *only
           files: ["**/internal/ledger/*.go", "!$test"]
@@ -196,7 +200,8 @@ linters:
         query:
           <<: *only
           files: ["**/internal/query/*.go", "!$test"]
-          allow: [*model, *state, *rules, *presence, &monitor github.com/coordsvc/coordsvc/internal/monitor$, *ranges]
+          allow: [*model, *state, *rules, *presence, &monitor github.com/coordsvc/coordsvc/internal/monitor$, *ranges,
+            &health github.com/coordsvc/coordsvc/internal/health$]
         outbox:
           <<: *only
           files: ["**/internal/coordinator/outbox/*.go", "!$test"]
@@ -247,7 +252,7 @@ linters:
         webhook:
           <<: *only
           files: ["**/internal/webhook/*.go", "!$test"]
-          allow: [*model, *state, *rules]
+          allow: [*model, *state, *rules, *health, *ranges]
         cluster:
           <<: *only
           files: ["**/internal/cluster/*.go", "!$test"]
@@ -256,13 +261,13 @@ linters:
         telemetry:
           <<: *only
           files: ["**/internal/telemetry/*.go", "!$test"]
-          allow: [*model, *ports, *query]
+          allow: [*model, *ports, *query, *health]
         api:
           <<: *only
           files: ["**/internal/api/*.go", "!$test"]
           allow: [*model, *state, *coordinator, *query, &webhook github.com/coordsvc/coordsvc/internal/webhook$,
             *auth, *wire, *contract, &cluster github.com/coordsvc/coordsvc/internal/cluster$,
-            &spelling github.com/coordsvc/coordsvc/internal/model/spelling$, *author,
+            *spelling, *author, *health,
             &ratelimit github.com/coordsvc/coordsvc/internal/auth/ratelimit$,
             &api-apigen github.com/coordsvc/coordsvc/internal/api/apigen$]
         web-views:
@@ -273,6 +278,7 @@ linters:
           <<: *only
           files: ["**/internal/web/*.go", "!$test"]
           allow: [*model, *state, *coordinator, *query, *webhook, *auth, *author, *ratelimit, *wire, *ranges,
+            *health, *spelling,
             &web-views github.com/coordsvc/coordsvc/internal/web/views$,
             &web-static github.com/coordsvc/coordsvc/web/static$]
         client:
@@ -308,6 +314,10 @@ linters:
             &agent github.com/coordsvc/coordsvc/internal/agent$,
             &parse github.com/coordsvc/coordsvc/internal/cli/parse$,
             &ledger-postgres github.com/coordsvc/coordsvc/internal/ledger/postgres$]
+        cli-parse:
+          <<: *only
+          files: ["**/internal/cli/parse/*.go", "!$test"]
+          allow: [*spelling]
         cli:
           <<: *only
           files: ["**/internal/cli/*.go", "!$test"]

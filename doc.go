@@ -10,6 +10,7 @@
 //     table of its tests
 //   - internal/coordinator: the commands, a file each, on the ledger that one replica writes
 //   - internal/monitor: the timeouts that the leader keeps in memory; internal/query: the reads
+//   - internal/health: whether a subscription works, and how its group is
 //   - internal/api: the HTTP entrance, generated from openapi.yaml, with thin handlers
 //   - internal/app: how the parts are put together, run and stopped
 //   - docs/architecture.md and docs/decisions.md: the rest, and the reasons

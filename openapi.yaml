@@ -4200,6 +4200,12 @@ components:
           description: >-
             Whether the service gives work to senders of `can_serve`. With false, it only watches. The default is true.
         when_cut_off: {$ref: '#/components/schemas/WhenCutOff'}
+        logs_url:
+          type: string
+          maxLength: 2048
+          description: >-
+            A template for the link from each run to its logs. It may have `{group}`, `{subscription}`, `{instance_id}`
+            and `{version}`. `{from}` and `{to}` are times in RFC 3339, and `{from_ms}` and `{to_ms}` Unix milliseconds.
     Workload:
       type: object
       required: [group, subscriptions, alert_after_seconds, start_within_seconds, return_within_seconds, place, when_cut_off, updated_at, counts]
@@ -4214,10 +4220,25 @@ components:
         report_within_seconds: {type: number, format: double}
         place: {type: boolean}
         when_cut_off: {$ref: '#/components/schemas/WhenCutOff'}
+        logs_url: {type: string}
         updated_at: {type: string, format: date-time, nullable: true, description: 'Null if the group declares nothing.'}
+        health: {$ref: '#/components/schemas/GroupHealth'}
         counts: {$ref: '#/components/schemas/WorkloadCounts'}
         capacity: {$ref: '#/components/schemas/Capacity'}
         changes: {$ref: '#/components/schemas/WorkloadChanges'}
+    GroupHealth:
+      type: object
+      required: [state, reason, since, working, total]
+      properties:
+        state:
+          type: string
+          description: >-
+            `fine`; `changing` while work moves or has just gone down; `degraded` while a person is needed; or `down`
+            if in addition nothing works. More may be added.
+        reason: {type: string, description: 'Words for people.'}
+        since: {type: string, format: date-time, nullable: true, description: 'When the oldest trouble began; null unless a person is needed.'}
+        working: {type: integer, minimum: 0, description: 'The subscriptions that are served and not stalled.'}
+        total: {type: integer, minimum: 0, description: 'The declared and offered subscriptions. Without any, those that peers report.'}
     Rollout:
       type: object
       required: [group, verdict, version, versions, longest_gap_seconds, counts]
@@ -4363,8 +4384,10 @@ components:
         state:
           type: string
           description: >-
-            One word for people: `served`, `starting`, `stopping`, `waiting`, `failing`, `resting`, `stalled` or `paused`.
-            More may be added.
+            One word for people: `served`, `starting`, `stopping`, `waiting`, `failing`, `resting`, `stalled`, `conflict`
+            or `paused`. More may be added.
+        state_since: {type: string, format: date-time, description: 'When it last worked. If it is served or paused, when that began. Absent if no record tells.'}
+        cause: {type: string, description: 'Why it does not work, in words for people: the handler''s error, for example. Absent while it is served.'}
         condition: {$ref: '#/components/schemas/PlacementCondition'}
         phase:
           type: string
@@ -4429,6 +4452,7 @@ components:
             `removed`, `restarted`, `forced` and `cut_off`. If a process that seemed to have crashed returns, `cut_off`
             replaces `crashed`. More may be added.
         detail: {type: string, nullable: true, description: 'The handler''s error, or the cause of the move; at most 200 bytes.'}
+        logs_url: {type: string, description: 'The address of its logs, if the workload has a `logs_url`.'}
     PlacementList:
       type: object
       required: [items, next_cursor, total]
@@ -5279,6 +5303,7 @@ components:
             The service holds further orphans until then, because at least half of four or more healthy peers turned
             stale together. Otherwise null.
         shared_subscriptions: {type: boolean, description: 'Whether several peers may report one subscription without a conflict.'}
+        health: {$ref: '#/components/schemas/GroupHealth'}
         subscriptions: {$ref: '#/components/schemas/WorkloadCounts'}
         can_lose: {type: integer, minimum: 0, description: 'How many workers the group can lose, as in a workload''s `capacity`.'}
     Part:
@@ -5356,7 +5381,8 @@ components:
         `peer.removed`, `peer.id_conflict`, `peer.stuck`, `peer.stuck_ended`, `peer.flapping`, `peer.flapping_ended`,
         `peer.drain_requested`, `peer.drain_request_ended`, `orphan.detected`, `orphan.escalated`, `orphan.claimed`, `orphan.resolved`, `subscription.conflict`, `subscription.conflict_resolved`,
         `subscription.unserved`, `subscription.served`, `subscription.stalled`, `subscription.stall_ended`,
-        `subscription.paused`, `subscription.resumed`, `run.failed`,
+        `subscription.paused`, `subscription.resumed`, `subscription.rollout_failing`,
+        `subscription.rollout_failing_ended`, `run.failed`,
         `assignment.created`, `assignment.delivered`, `assignment.acknowledged`, `assignment.expired`,
         `group.mass_staleness`, `group.mass_staleness_ended`, `leader.changed`, `store.rolled_back`, `webhook.disabled`, and in a test send
         `webhook.test`. More may be added.

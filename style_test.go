@@ -39,7 +39,9 @@ func eachNode(t *testing.T, dir string, visit func(token.Position, ast.Node)) {
 
 func TestTheCoreStartsNoGoroutine(t *testing.T) {
 	t.Parallel()
-	for _, dir := range []string{"internal/model", "internal/state", "internal/choice", "internal/rules"} {
+	for _, dir := range []string{
+		"internal/model", "internal/state", "internal/choice", "internal/rules", "internal/health",
+	} {
 		eachNode(t, dir, func(pos token.Position, n ast.Node) {
 			_, starts := n.(*ast.GoStmt)
 			loads := pos.Filename == "internal/state/state.go" // Load decodes tables in parallel

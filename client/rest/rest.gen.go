@@ -1024,7 +1024,8 @@ type EventList struct {
 // `peer.removed`, `peer.id_conflict`, `peer.stuck`, `peer.stuck_ended`, `peer.flapping`, `peer.flapping_ended`,
 // `peer.drain_requested`, `peer.drain_request_ended`, `orphan.detected`, `orphan.escalated`, `orphan.claimed`, `orphan.resolved`, `subscription.conflict`, `subscription.conflict_resolved`,
 // `subscription.unserved`, `subscription.served`, `subscription.stalled`, `subscription.stall_ended`,
-// `subscription.paused`, `subscription.resumed`, `run.failed`,
+// `subscription.paused`, `subscription.resumed`, `subscription.rollout_failing`,
+// `subscription.rollout_failing_ended`, `run.failed`,
 // `assignment.created`, `assignment.delivered`, `assignment.acknowledged`, `assignment.expired`,
 // `group.mass_staleness`, `group.mass_staleness_ended`, `leader.changed`, `store.rolled_back`, `webhook.disabled`, and in a test send
 // `webhook.test`. More may be added.
@@ -1094,6 +1095,24 @@ type Grant struct {
 	Subscription string `json:"subscription"`
 }
 
+// GroupHealth defines model for GroupHealth.
+type GroupHealth struct {
+	// Reason Words for people.
+	Reason string `json:"reason"`
+
+	// Since When the oldest trouble began; null unless a person is needed.
+	Since *time.Time `json:"since"`
+
+	// State `fine`; `changing` while work moves or has just gone down; `degraded` while a person is needed; or `down` if in addition nothing works. More may be added.
+	State string `json:"state"`
+
+	// Total The declared and offered subscriptions. Without any, those that peers report.
+	Total int `json:"total"`
+
+	// Working The subscriptions that are served and not stalled.
+	Working int `json:"working"`
+}
+
 // GroupList defines model for GroupList.
 type GroupList struct {
 	// Items The groups of this page.
@@ -1115,7 +1134,8 @@ type GroupSummary struct {
 	Conflicts int `json:"conflicts"`
 
 	// Group The group's name.
-	Group string `json:"group"`
+	Group  string       `json:"group"`
+	Health *GroupHealth `json:"health,omitempty"`
 
 	// HeartbeatTimeoutSeconds A peer turns stale after this time without a heartbeat.
 	HeartbeatTimeoutSeconds float64 `json:"heartbeat_timeout_seconds"`
@@ -1685,6 +1705,9 @@ type PeerStatus string
 
 // Placement defines model for Placement.
 type Placement struct {
+	// Cause Why it does not work, in words for people: the handler's error, for example. Absent while it is served.
+	Cause *string `json:"cause,omitempty"`
+
 	// Condition `unserved` is `missing` after `subscription.unserved` was emitted.
 	Condition PlacementCondition `json:"condition"`
 
@@ -1739,9 +1762,12 @@ type Placement struct {
 	// Stalled It is behind and its position does not move, or its handler has stopped reporting.
 	Stalled bool `json:"stalled"`
 
-	// State One word for people: `served`, `starting`, `stopping`, `waiting`, `failing`, `resting`, `stalled` or `paused`. More may be added.
-	State        *string `json:"state,omitempty"`
-	Subscription string  `json:"subscription"`
+	// State One word for people: `served`, `starting`, `stopping`, `waiting`, `failing`, `resting`, `stalled`, `conflict` or `paused`. More may be added.
+	State *string `json:"state,omitempty"`
+
+	// StateSince When it last worked. If it is served or paused, when that began. Absent if no record tells.
+	StateSince   *time.Time `json:"state_since,omitempty"`
+	Subscription string     `json:"subscription"`
 
 	// Weight Its load over the last minutes, where 1 is the group's average. Absent unless it reports `load`.
 	Weight *float64 `json:"weight,omitempty"`
@@ -2009,6 +2035,9 @@ type Run struct {
 	// GrantedAt When the worker got the subscription.
 	GrantedAt  time.Time `json:"granted_at"`
 	InstanceID string    `json:"instance_id"`
+
+	// LogsURL The address of its logs, if the workload has a `logs_url`.
+	LogsURL *string `json:"logs_url,omitempty"`
 
 	// ReadyAt Null if it has not started.
 	ReadyAt *time.Time `json:"ready_at"`
@@ -2387,6 +2416,8 @@ type Workload struct {
 	Changes             *WorkloadChanges `json:"changes,omitempty"`
 	Counts              WorkloadCounts   `json:"counts"`
 	Group               string           `json:"group"`
+	Health              *GroupHealth     `json:"health,omitempty"`
+	LogsURL             *string          `json:"logs_url,omitempty"`
 	Place               bool             `json:"place"`
 	ReportWithinSeconds *float64         `json:"report_within_seconds,omitempty"`
 	ReturnWithinSeconds float64          `json:"return_within_seconds"`
@@ -2436,6 +2467,9 @@ type WorkloadCounts struct {
 type WorkloadRequest struct {
 	// AlertAfterSeconds How long a subscription may be free or stopping before `subscription.unserved`. The default is 30.
 	AlertAfterSeconds *float64 `json:"alert_after_seconds,omitempty"`
+
+	// LogsURL A template for the link from each run to its logs. It may have `{group}`, `{subscription}`, `{instance_id}` and `{version}`. `{from}` and `{to}` are times in RFC 3339, and `{from_ms}` and `{to_ms}` Unix milliseconds.
+	LogsURL *string `json:"logs_url,omitempty"`
 
 	// Place Whether the service gives work to senders of `can_serve`. With false, it only watches. The default is true.
 	Place *bool `json:"place,omitempty"`

@@ -24,7 +24,7 @@ func sample(t *testing.T, schema *openapi3.Schema, n int) any {
 	case schema.Type.Is("number"), schema.Type.Is("integer"):
 		return float64(100 + n)
 	case schema.Type.Is("string"):
-		return fmt.Sprint("text-", n)
+		return fmt.Sprint("https://text.example/", n)
 	case schema.Type.Is("array"):
 		return []any{sample(t, schema.Items.Value, n)}
 	}

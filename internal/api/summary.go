@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
+	"github.com/coordsvc/coordsvc/internal/health"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/wire"
 	"github.com/coordsvc/coordsvc/internal/query"
@@ -56,6 +57,13 @@ func groupSummary(g query.GroupSummary) apigen.GroupSummary {
 		SharedSubscriptions:     g.Shared,
 		Subscriptions:           new(workloadCounts(g.Subscriptions)),
 		CanLose:                 g.CanLose,
+		Health:                  groupHealth(&g.Health),
+	}
+}
+
+func groupHealth(g *health.Group) *apigen.GroupHealth {
+	return &apigen.GroupHealth{
+		State: g.Level.String(), Reason: g.Reason, Since: timeOrNull(g.Since), Working: g.Working, Total: g.Total,
 	}
 }
 

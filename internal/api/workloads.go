@@ -3,9 +3,11 @@ package api
 import (
 	"cmp"
 	"context"
+	"strings"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
+	"github.com/coordsvc/coordsvc/internal/health"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/wire"
 	"github.com/coordsvc/coordsvc/internal/query"
@@ -35,6 +37,7 @@ func (h *handlers) PutWorkload(
 	w.ReturnWithin = given(b.ReturnWithinSeconds, 0)
 	w.ReportWithin = given(b.ReportWithinSeconds, 0)
 	w.StopWhenCutOff = wire.Value(b.WhenCutOff) == apigen.CutOffStop
+	w.LogsURL = strings.TrimSpace(wire.Value(b.LogsURL))
 	change, err := h.service.Declare(ctx, w, wire.Value(r.Params.DryRun))
 	out := workload(&change.Workload)
 	out.Changes = &apigen.WorkloadChanges{
@@ -89,7 +92,7 @@ func workload(w *query.Workload) apigen.Workload {
 		ReturnWithinSeconds: w.ReturnWithin.Seconds(), ReportWithinSeconds: new(w.ReportWithin.Seconds()),
 		WhenCutOff: apigen.WhenCutOff(model.WhenCutOff(w.StopWhenCutOff)),
 		UpdatedAt:  timeOrNull(w.UpdatedAt), Counts: workloadCounts(w.Counts),
-		Capacity: capacity(w.Capacity),
+		Capacity: capacity(w.Capacity), Health: groupHealth(&w.Health), LogsURL: orNull(w.LogsURL),
 	}
 }
 
@@ -104,7 +107,9 @@ func placement(p query.Placement) apigen.Placement {
 		Group: p.Group, Subscription: p.Subscription, Condition: apigen.PlacementCondition(p.Condition()),
 		Phase: string(p.Phase), Since: shown(p.Since), Owner: orNull(p.Owner.ID), FencingToken: signed(p.Token),
 		NextOwner: orNull(p.Next), ServedBy: orEmpty(p.ServedBy), MissingSince: timeOrNull(p.DownSince),
-		State: new(string(p.State)), Reason: orNull(p.Obstacle), RetryAt: timeOrNull(cmp.Or(p.StoppedBy, p.NotBefore)),
+		State: new(string(p.Status.State)), StateSince: timeOrNull(p.Status.Since), Cause: orNull(p.Status.Cause),
+		Reason: orNull(p.Status.Obstacle), Stalled: p.Status.State == health.Stalled,
+		RetryAt: timeOrNull(cmp.Or(p.StoppedBy, p.NotBefore)),
 	}
 	if p.Member != nil {
 		out.Member = new(true)
@@ -122,7 +127,6 @@ func placement(p query.Placement) apigen.Placement {
 	}
 	if lag := p.Lag; lag != nil {
 		out.Work = &apigen.Work{BehindSeconds: &lag.BehindSeconds, InFlight: &lag.InFlight}
-		out.Stalled = lag.Stalled
 		if lag.HasPosition {
 			out.Work.Position = &lag.Position
 		}
@@ -130,11 +134,11 @@ func placement(p query.Placement) apigen.Placement {
 	return out
 }
 
-func runBody(r state.Run) apigen.Run {
+func runBody(r query.Run) apigen.Run {
 	return apigen.Run{
 		InstanceID: r.ID, Version: orNull(r.Version), FencingToken: signed(r.GivenToken()),
 		GrantedAt: shown(r.GrantedAt), ReadyAt: timeOrNull(r.ReadyAt), EndedAt: timeOrNull(r.EndedAt),
-		End: orNull(string(r.End)), Detail: orNull(r.Detail),
+		End: orNull(string(r.End)), Detail: orNull(r.Detail), LogsURL: orNull(r.LogsURL),
 	}
 }
 

@@ -185,8 +185,8 @@ func TestRun_GroupsHaveTheirOwnTimeout(t *testing.T) {
 	_, summary := s.call(http.MethodGet, "/v1/summary", nil)
 	groups, ok := summary["groups"].([]any)
 	require.True(t, ok)
-	assert.Contains(t, fmt.Sprint(groups...),
-		"group:shared heartbeat_timeout_seconds:3600 mass_staleness_until:<nil> open_orphans:0")
+	assert.Regexp(t, "group:shared .* heartbeat_timeout_seconds:3600 mass_staleness_until:<nil> open_orphans:0",
+		fmt.Sprint(groups...))
 	assert.Contains(t, fmt.Sprint(groups...), "shared_subscriptions:true")
 	s.end()
 }

@@ -22,6 +22,8 @@ const (
 	exitWaitEnded
 	// exitRolloutFails means that the version is failing for which `workload wait` waited.
 	exitRolloutFails
+	// exitUnwell means that `status --check` has found something for which a person is needed.
+	exitUnwell
 )
 
 // exitError has an exit code. If err is nil, the command prints no message.

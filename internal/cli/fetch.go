@@ -90,14 +90,42 @@ func getAllOf[T any](
 // deleteCommand deletes an item of a collection by its id.
 func deleteCommand(s *streams, use, short, collection string) *cobra.Command {
 	client := &clientFlags{streams: s}
+	var group repeated
 	cmd := &cobra.Command{
 		Use: use, Short: short, Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			path := collection + "/" + url.PathEscape(strings.TrimSpace(args[0]))
+			if err := checkGroupsOf(cmd.Context(), client, path, client.groupsIn(cmd.Context(), group)); err != nil {
+				return err
+			}
 			_, err := client.call(cmd.Context(), http.MethodDelete, path, nil)
 			return err
 		},
 	}
+	cmd.Flags().Var(&group, "group", "only if it applies to no other groups than these, as in a,b")
 	client.register(cmd)
 	return cmd
+}
+
+// checkGroupsOf refuses a silence or a webhook that applies to more than the allowed groups, unless those are nil.
+func checkGroupsOf(ctx context.Context, client *clientFlags, path string, allowed []string) error {
+	if allowed == nil {
+		return nil
+	}
+	item, err := get[struct {
+		Group  string   `json:"group"`
+		Groups []string `json:"groups"`
+	}](ctx, client, path)
+	if err != nil {
+		return err
+	}
+	if item.Group != "" {
+		item.Groups = []string{item.Group}
+	}
+	other := func(group string) bool { return !slices.Contains(allowed, group) }
+	if len(item.Groups) == 0 || slices.ContainsFunc(item.Groups, other) {
+		return usageError("nothing was changed, because its groups are %s; leave out --group to go on",
+			printable(orAll(item.Groups)))
+	}
+	return nil
 }

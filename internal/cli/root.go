@@ -55,7 +55,8 @@ A subscription is a named unit of work. A peer is a worker process. To drain is 
                                       waits until a rollout is complete, or fails
 
 Exit codes: 0 done · 1 failed · 2 wrong flags or configuration · 3 the service refused ·
-4 the service cannot be reached or cannot take the request now · 5 the wait ran out · 6 the rollout fails.
+4 the service cannot be reached or cannot take the request now · 5 the wait ran out · 6 the rollout fails ·
+7 status --check has found trouble.
 The agent exits with its program's code instead.`,
 		SilenceErrors: true, SilenceUsage: true,
 		Args:             cobra.NoArgs,

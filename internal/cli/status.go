@@ -1,9 +1,12 @@
 package cli
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -15,42 +18,83 @@ import (
 func statusCommand(s *streams) *cobra.Command {
 	client := &clientFlags{streams: s}
 	var group repeated
+	check := false
 	cmd := &cobra.Command{
-		Use: "status", Short: "Show the service's health, and how much of each group runs",
+		Use: "status", Short: "Show the health of the service and of each group",
+		Long: `Show the health of the service and of each group. A group is fine, changing, degraded or down.
+It is degraded while a person is needed, and down if in addition nothing works.`,
+		Example: "  coordsvc status --group orders --check",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if groups := client.groupsIn(cmd.Context(), group); groups != nil {
-				return printGroups(cmd.Context(), client, groups)
+			groups := client.groupsIn(cmd.Context(), group)
+			show := printStatus
+			if groups != nil {
+				show = func(ctx context.Context, client *clientFlags) (*rest.Summary, error) {
+					return printGroups(ctx, client, groups)
+				}
 			}
-			sum, err := get[decoded[rest.Summary]](cmd.Context(), client, "/v1/summary")
-			if err != nil {
+			sum, err := show(cmd.Context(), client)
+			if err != nil || !check {
 				return err
 			}
-			printStatus(client, &sum.value)
-			return client.printJSON(sum)
+			return checkStatus(sum, groups)
 		},
 	}
 	cmd.Flags().Var(&group, "group", "only these groups, as in a,b; a team's token needs it")
+	cmd.Flags().BoolVar(&check, "check", false, "exit with 7 unless each group is fine or changing, and each part ready")
 	client.registerReading(cmd)
 	return cmd
 }
 
-func printStatus(client *clientFlags, sum *rest.Summary) {
+// checkStatus fails for a wanted group that does not exist too. It may have lost all its workers.
+func checkStatus(sum *rest.Summary, wanted []string) error {
+	var findings []string
+	for _, part := range sum.Parts {
+		if !part.Ready {
+			findings = append(findings, "the "+part.Name+" is unavailable")
+		}
+	}
+	for i := range sum.Groups {
+		g := &sum.Groups[i]
+		wanted = slices.DeleteFunc(wanted, func(name string) bool { return name == g.Group })
+		switch {
+		case g.Health == nil:
+			return errors.New("the service is too old to report the health of groups; upgrade it")
+		case g.Health.State != "fine" && g.Health.State != "changing":
+			findings = append(findings, printable(g.Group)+" is "+g.Health.State)
+		}
+	}
+	for _, name := range wanted {
+		findings = append(findings, printable(name)+" does not exist")
+	}
+	if findings == nil {
+		return nil
+	}
+	return &exitError{exitUnwell, errors.New(strings.Join(findings, ", "))}
+}
+
+func printStatus(ctx context.Context, client *clientFlags) (*rest.Summary, error) {
+	answer, err := get[decoded[rest.Summary]](ctx, client, "/v1/summary")
+	if err != nil {
+		return nil, err
+	}
+	sum := &answer.value
 	client.printf("leader: %s, epoch %d\n", printable(textOr(sum.Leader.Identity, "none")), sum.Leader.Epoch)
 	for _, part := range sum.Parts {
-		health := "ready"
+		readiness := "ready"
 		if !part.Ready {
-			health = "unavailable: " + printable(textOr(part.Reason, "no reason given"))
+			readiness = "unavailable: " + printable(textOr(part.Reason, "no reason given"))
 		}
-		client.printf("%s (%s): %s\n", part.Name, part.Kind, health)
+		client.printf("%s (%s): %s\n", part.Name, part.Kind, readiness)
 	}
 	client.printf("\n%s", groupTable(sum.Groups))
+	return sum, client.printJSON(answer)
 }
 
 // printGroups leaves out the service's own health, which a team's token may not read.
-func printGroups(ctx context.Context, client *clientFlags, names []string) error {
+func printGroups(ctx context.Context, client *clientFlags, names []string) (*rest.Summary, error) {
 	all, err := getAllOf[rest.GroupSummary](ctx, client, "/v1/groups", url.Values{}, names)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	client.warnOfUnknownGroups(ctx, names...)
 	groups := make([]rest.GroupSummary, len(all))
@@ -58,25 +102,29 @@ func printGroups(ctx context.Context, client *clientFlags, names []string) error
 		groups[i] = all[i].value
 	}
 	client.printf("%s", groupTable(groups))
-	return client.printJSON(map[string]any{"groups": all})
+	return &rest.Summary{Groups: groups}, client.printJSON(map[string]any{"groups": all})
 }
 
+// groupTable adds columns only at the end, because scripts count them.
 func groupTable(all []rest.GroupSummary) table {
-	groups := table{
-		{"GROUP", "HEALTHY", "DRAINING", "STALE", "SERVED", "MISSING", "UNSERVED", "PAUSED", "ORPHANS", "CAN LOSE"},
-	}
+	groups := table{{
+		"GROUP", "HEALTHY", "DRAINING", "STALE", "SERVED", "MISSING", "UNSERVED", "PAUSED", "ORPHANS", "CAN LOSE",
+		"HEALTH", "REASON",
+	}}
 	for i := range all {
 		g := &all[i]
+		c := cmp.Or(g.Subscriptions, &rest.WorkloadCounts{})
+		h := cmp.Or(g.Health, &rest.GroupHealth{Working: c.Served}) // an older service sends none
 		work := []any{"", "", "", ""}
-		if c := g.Subscriptions; c != nil && c.Declared > 0 {
-			work = []any{c.Served, c.Missing, c.Unserved, c.Paused}
+		if c.Declared > 0 {
+			work = []any{h.Working, c.Missing, c.Unserved, c.Paused}
 		}
-		last := []any{g.OpenOrphans, ""}
+		canLose := ""
 		if g.CanLose != nil {
-			last = []any{g.OpenOrphans, *g.CanLose}
+			canLose = strconv.Itoa(*g.CanLose)
 		}
 		peers := []any{g.Group, g.Peers.Healthy, g.Peers.Draining, g.Peers.Stale}
-		groups = append(groups, slices.Concat(peers, work, last))
+		groups = append(groups, slices.Concat(peers, work, []any{g.OpenOrphans, canLose, h.State, h.Reason}))
 	}
 	return groups
 }

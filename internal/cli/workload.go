@@ -58,9 +58,7 @@ func workloadShowCommand(s *streams) *cobra.Command {
 			slices.SortFunc(all, func(a, b decoded[rest.Placement]) int {
 				return ranges.Compare(a.value.Subscription, b.value.Subscription)
 			})
-			c := w.value.Counts
-			client.printf("%s: %d declared, %d served, %d missing, %d paused\n%s\n%s", w.value.Group, c.Declared,
-				c.Served, c.Missing, c.Paused, shortage(&w.value), placementTable(all...))
+			client.printf("%s%s\n%s", heading(&w.value), shortage(&w.value), placementTable(all...))
 			return client.printJSON(map[string]any{"workload": w, "items": all})
 		},
 	}
@@ -69,7 +67,8 @@ func workloadShowCommand(s *streams) *cobra.Command {
 	return cmd
 }
 
-const conditionWords = "missing, unserved, served, starting, stopping, waiting, failing, resting, stalled, paused"
+const conditionWords = "missing, unserved, served, starting, stopping, waiting, failing, resting, stalled, " +
+	"conflict, paused"
 
 // inAnyOf returns a filter for conditions and states. Without words, it passes all.
 func inAnyOf(words []string) (func(*rest.Placement) bool, error) {
@@ -86,6 +85,19 @@ func inAnyOf(words []string) (func(*rest.Placement) bool, error) {
 	}, nil
 }
 
+func heading(w *rest.Workload) string {
+	c := w.Counts
+	counts := func(served int) string {
+		return fmt.Sprintf("%s: %d declared, %d served, %d missing, %d paused\n", w.Group, c.Declared, served,
+			c.Missing,
+			c.Paused)
+	}
+	if w.Health == nil { // an older service
+		return counts(c.Served)
+	}
+	return counts(min(w.Health.Working, c.Served)) + w.Health.State + ": " + printable(w.Health.Reason) + "\n"
+}
+
 // shortage returns a line about a group whose workers are full, or "".
 func shortage(w *rest.Workload) string {
 	c := w.Capacity
@@ -100,7 +112,7 @@ func shortage(w *rest.Workload) string {
 }
 
 func placementTable(all ...decoded[rest.Placement]) table {
-	rows := table{{"SUBSCRIPTION", "CONDITION", "WORKER", "BEHIND", "NOTE"}}
+	rows := table{{"SUBSCRIPTION", "STATE", "WORKER", "BEHIND", "SINCE", "NOTE"}}
 	for i := range all {
 		p := &all[i].value
 		behind := ""
@@ -108,39 +120,35 @@ func placementTable(all ...decoded[rest.Placement]) table {
 			behind = fmt.Sprintf("%.1fs", *p.Work.BehindSeconds)
 		}
 		worker := textOr(p.Owner, strings.Join(p.ServedBy, ","))
-		rows = append(rows, []any{p.Subscription, p.Condition, worker, behind, placementNote(p)})
+		rows = append(rows, []any{
+			p.Subscription, textOr(p.State, string(p.Condition)), worker, behind, timestamp(p.StateSince),
+			placementNote(p),
+		})
 	}
 	return rows
 }
 
 func placementNote(p *rest.Placement) string {
-	note := textOr(p.Reason, "")
-	until := p.RetryAt
-	switch {
-	case p.Pause != nil:
-		note = fmt.Sprintf("%q", p.Pause.Reason)
-		until = p.Pause.Until
-	case p.Stalled:
-		note = "stalled"
-	case p.Phase == "serving" && p.NextOwner != nil:
-		note = *p.NextOwner + " prepares it"
+	cause := textOr(p.Cause, textOr(p.Reason, ""))
+	notes := []string{printable(cause)}
+	note := func(holds bool, text string) {
+		if holds {
+			notes = append(notes, text)
+		}
 	}
-	if until != nil {
-		note += " until " + timestamp(until)
+	note(p.Condition == rest.ConditionUnserved, "unserved")
+	note(p.RetryAt != nil, "waits until "+timestamp(p.RetryAt))
+	if p.Pause != nil {
+		note(p.Pause.Reason != cause, fmt.Sprintf("paused: %q", p.Pause.Reason))
+		note(p.Pause.Until != nil, "until "+timestamp(p.Pause.Until))
 	}
-	if p.Pause != nil && p.Owner != nil {
-		note += "; still stopping"
-	}
-	if p.PinnedTo != nil {
-		note += "; pinned to " + *p.PinnedTo
-	}
+	note(p.Phase == "serving" && p.NextOwner != nil, textOr(p.NextOwner, "")+" prepares it")
+	note(p.PinnedTo != nil, "pinned to "+textOr(p.PinnedTo, ""))
 	if p.Weight != nil {
-		note += fmt.Sprintf("; weight %g", *p.Weight)
+		notes = append(notes, fmt.Sprintf("weight %g", *p.Weight))
 	}
-	if p.Failure != nil {
-		note += fmt.Sprintf("; last failure: %q", *p.Failure)
-	}
-	return strings.TrimPrefix(note, "; ")
+	note(p.Failure != nil && *p.Failure != cause, fmt.Sprintf("last failure: %q", textOr(p.Failure, "")))
+	return strings.TrimPrefix(strings.Join(notes, "; "), "; ")
 }
 
 func workloadDeleteCommand(s *streams) *cobra.Command {

@@ -35,6 +35,7 @@ The service checks all of them before the first is declared.
   report_within: 0s        # how long a handler may go without a report; 0s: any time
   place: true              # false: only watch
   when_cut_off: continue   # or stop
+  logs_url: ""             # links each run to its logs: https://logs.example/?pod={instance_id}&from={from_ms}
 
 Only group and subscriptions are required. An omitted setting gets its default.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -157,6 +158,7 @@ func settingsOf(w *rest.Workload) []workloadSetting {
 		{"report_within", written(*cmp.Or(w.ReportWithinSeconds, new(0.0)))},
 		{"place", strconv.FormatBool(w.Place)},
 		{"when_cut_off", string(w.WhenCutOff)},
+		{"logs_url", strconv.Quote(textOr(w.LogsURL, ""))},
 	}
 }
 

@@ -33,6 +33,7 @@ type workloadDocument struct {
 	ReportWithin  *fileDuration    `yaml:"report_within"`
 	Place         *bool            `yaml:"place"`
 	WhenCutOff    *rest.WhenCutOff `yaml:"when_cut_off"`
+	LogsURL       *string          `yaml:"logs_url"`
 }
 
 // fileName is an item of subscriptions.
@@ -140,7 +141,7 @@ func readWorkloads(file, group string, stdin io.Reader) (all []declaration, err 
 
 func (doc *workloadDocument) declaration() declaration {
 	w := declaration{group: doc.Group, request: rest.WorkloadRequest{
-		Subscriptions: []string{}, Place: doc.Place, WhenCutOff: doc.WhenCutOff,
+		Subscriptions: []string{}, Place: doc.Place, WhenCutOff: doc.WhenCutOff, LogsURL: doc.LogsURL,
 		AlertAfterSeconds: (*float64)(doc.AlertAfter), StartWithinSeconds: (*float64)(doc.StartWithin),
 		ReturnWithinSeconds: (*float64)(doc.ReturnWithin), ReportWithinSeconds: (*float64)(doc.ReportWithin),
 	}}

@@ -55,6 +55,7 @@ func TestWorkloadFile_IsReadBackAsItWas(t *testing.T) {
 	w := rest.Workload{
 		Group: "no", Subscriptions: []string{"a,b", "007", "p-{0..3}", `q: "x" # y`}, AlertAfterSeconds: 1.5,
 		StartWithinSeconds: 86400, ReturnWithinSeconds: 90, ReportWithinSeconds: new(0.0), WhenCutOff: rest.CutOffStop,
+		LogsURL: new(`https://logs.example/?q={pod="{instance_id}"}#x`),
 	}
 	asYAML, err := workloadFile(&w)
 	require.NoError(t, err)
@@ -64,6 +65,7 @@ func TestWorkloadFile_IsReadBackAsItWas(t *testing.T) {
 		got, err := readWorkloads("-", "", strings.NewReader(text))
 		require.NoError(t, err, text)
 		assert.Equal(t, []declaration{{group: "no", request: rest.WorkloadRequest{
+			LogsURL:       w.LogsURL,
 			Subscriptions: w.Subscriptions, AlertAfterSeconds: new(1.5), StartWithinSeconds: new(86400.0),
 			ReturnWithinSeconds: new(90.0), ReportWithinSeconds: new(0.0), Place: new(false), WhenCutOff: &w.WhenCutOff,
 		}}}, got, text)

@@ -49,6 +49,10 @@ const (
 	EventSubscriptionPaused           EventType = "subscription.paused"
 	EventSubscriptionResumed          EventType = "subscription.resumed"
 
+	// The alarm of a rollout is in the family "subscription", which webhooks for people get by default.
+	EventRolloutFailing      EventType = "subscription.rollout_failing"
+	EventRolloutFailingEnded EventType = "subscription.rollout_failing_ended"
+
 	// EventRunFailed reports the bad runs of one worker.
 	EventRunFailed EventType = "run.failed"
 
@@ -79,7 +83,7 @@ func EventTypes() []EventType {
 		EventOrphanDetected, EventOrphanEscalated, EventOrphanClaimed, EventOrphanResolved,
 		EventSubscriptionConflict, EventSubscriptionConflictResolved, EventSubscriptionUnserved,
 		EventSubscriptionServed, EventSubscriptionStalled, EventSubscriptionStallEnded, EventSubscriptionPaused,
-		EventSubscriptionResumed, EventRunFailed,
+		EventSubscriptionResumed, EventRolloutFailing, EventRolloutFailingEnded, EventRunFailed,
 		EventAssignmentCreated, EventAssignmentDelivered, EventAssignmentAcknowledged, EventAssignmentExpired,
 		EventGroupMassStaleness, EventGroupMassStalenessEnded, EventLeaderChanged, EventStoreRolledBack,
 		EventWebhookDisabled,
@@ -158,7 +162,7 @@ type EventData struct {
 	Position      *int64  `json:"position,omitempty"`
 	BehindSeconds float64 `json:"behind_seconds,omitempty"`
 
-	// Version, End and Detail are set in run.failed.
+	// Version, End and Detail are set in run.failed. Version is also set in subscription.rollout_failing*.
 	Version string `json:"version,omitempty"`
 	End     RunEnd `json:"end,omitempty"`
 	Detail  string `json:"detail,omitempty"`

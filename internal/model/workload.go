@@ -26,6 +26,8 @@ type Workload struct {
 	WatchOnly bool `json:"watch_only,omitempty"`
 	// StopWhenCutOff: a worker stops by itself when its heartbeats get no answer, and its successor waits for that.
 	StopWhenCutOff bool `json:"stop_when_cut_off,omitempty"`
+	// LogsURL is the template for a link to the logs of a run, or "": see LogsOf.
+	LogsURL string `json:"logs_url,omitempty"`
 }
 
 // DefaultWorkload applies to a group that declares none.
@@ -111,6 +113,9 @@ func (l Limits) CheckWorkload(w *Workload) error {
 	between("/start_within_seconds", w.StartWithin, time.Second)
 	between("/return_within_seconds", w.ReturnWithin, 0)
 	between("/report_within_seconds", w.ReportWithin, 0)
+	if fault := logsURLFault(w.LogsURL); fault != "" {
+		wrong.Add("/logs_url", fault)
+	}
 	return wrong.Err()
 }
 

@@ -5,21 +5,21 @@ import (
 	"slices"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/health"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/ranges"
-	"github.com/coordsvc/coordsvc/internal/rules/placement"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 // Board is all that a group's page shows, from one view. Its cost grows with the group's workers and subscriptions.
 type Board struct {
-	Counts   Counts
-	Capacity Capacity
+	// Workload has the group's settings, counts and health.
+	Workload
 	// Versions and Verdict are those of JudgeRollout. FailedRuns has the newest bad run of some of the subscriptions
 	// that make the judged version failing.
 	Versions   []VersionReport
 	Verdict    Verdict
-	FailedRuns []state.Run
+	FailedRuns []Run
 	Rollouts   []RolloutRecord
 	// Troubles are sorted by urgency.
 	Troubles []Trouble
@@ -32,7 +32,7 @@ type Board struct {
 // Square is a subscription in its state.
 type Square struct {
 	Name  string
-	State WorkState
+	State health.State
 	// Weight is 0 unless it was measured: see state.AverageWeight.
 	Weight int
 }
@@ -59,29 +59,11 @@ type Seat struct {
 	FailedHere []string
 }
 
-// TroubleKey tells troubles apart. Only waiting subscriptions have an Obstacle here.
-type TroubleKey struct {
-	State    WorkState
-	Obstacle string
-}
-
-// Trouble lists the subscriptions that need attention for the same reason.
-type Trouble struct {
-	TroubleKey
-
-	// Names are in numeric order. First describes the first few of them.
-	Names []string
-	First []Placement
-}
-
-// Described is how many subscriptions of one Trouble are in its First, and how many FailedRuns a Board has.
-const Described = 3
-
 // staleShownFor is how long a stale worker without subscriptions keeps its seat.
 const staleShownFor = 10 * time.Minute
 
-// Board returns a group's board, or ErrNotFound.
-func (rd *Reader) Board(group string) (Board, error) {
+// Board returns a group's board, or ErrNotFound. Only its Timeline depends on the period.
+func (rd *Reader) Board(group string, period Period) (Board, error) {
 	v := rd.view()
 	now := rd.now()
 	if !v.HasGroup(group) && v.Workloads.Get(group) == nil {
@@ -89,108 +71,81 @@ func (rd *Reader) Board(group string) (Board, error) {
 	}
 	report := judge(v, group, "", now)
 	b := Board{
-		Counts: report.Counts, Capacity: rd.capacityOf(v, group), Versions: report.Versions, Verdict: report.Verdict,
-		Troubles: rd.troubles(v, group, now), Timeline: timelineOf(v, group, now), Rollouts: rolloutRecords(v, group),
+		Workload: rd.DescribeWorkload(v, group), Versions: report.Versions, Verdict: report.Verdict,
+		Troubles: rd.troubles(v, group, now), Rollouts: rolloutRecords(v, group),
 	}
 	if b.Verdict == VerdictFailing {
-		b.FailedRuns = failedRuns(v, group, &b.Versions[len(b.Versions)-1])
+		b.FailedRuns = failedRuns(v, now, group, &b.Versions[len(b.Versions)-1])
 	}
-	b.Seats, b.Unowned = rd.seats(v, group, now)
+	// Reading the records takes most of the time, so one pass serves both the seats and the timeline.
+	ranked := period.bounded(now)
+	downtimes := make([]downtime, 0, b.Declared)
+	work := seating{bySeat: make(map[string]*Seat, b.Capacity.Workers)}
+	for _, x := range v.Placements.All(group) {
+		work.add(x, health.OfPlacement(v, now, x).State)
+		downtimes = append(downtimes, downtimeOf(v, x, ranked, now))
+	}
+	b.Seats = rd.seats(v, group, now, &work)
+	b.Unowned = work.unowned
+	b.Timeline = drawTimeline(v, longestDown(v, group, downtimes, ranked), period, now)
 	return b, nil
 }
 
-// Troubles returns those of a group's Board.
-func (rd *Reader) Troubles(group string) []Trouble { return rd.troubles(rd.view(), group, rd.now()) }
-
-func stalledIn(v *state.State, group string) map[string]bool {
-	stalled := map[string]bool{}
-	for _, s := range v.Stalls.All(group) {
-		stalled[s.Subscription] = true
-	}
-	return stalled
-}
-
-func (rd *Reader) troubles(v *state.State, group string, now time.Time) (all []Trouble) {
-	stalled := stalledIn(v, group)
-	names := map[TroubleKey][]string{}
-	for _, x := range v.Placements.All(group) {
-		key := TroubleKey{State: stateOf(x, stalled[x.Subscription], now)}
-		if x.Retired || !needsAttention(x, key.State, now) {
-			continue
-		}
-		if key.State == StateWaiting {
-			key.Obstacle = placement.Obstacle(v, x)
-		}
-		names[key] = append(names[key], x.Subscription)
-	}
-	for key, list := range names {
-		slices.SortFunc(list, ranges.Compare)
-		t := Trouble{TroubleKey: key, Names: list}
-		for _, name := range list[:min(len(list), Described)] {
-			t.First = append(t.First, rd.DescribePlacement(v, v.Placements.Get(state.Name(group, name))))
-		}
-		all = append(all, t)
-	}
-	urgency := func(t Trouble) int { return slices.Index(WorkStates(), t.State) }
-	slices.SortFunc(all, func(a, b Trouble) int {
-		return cmp.Or(cmp.Compare(urgency(a), urgency(b)), cmp.Compare(a.Obstacle, b.Obstacle))
-	})
-	return all
-}
-
-// needsAttention is false for a subscription that is served, or in an ordinary handover.
-func needsAttention(x *state.Placement, is WorkState, now time.Time) bool {
-	if is == StateStarting || is == StateStopping {
-		return x.Unserved || stopsSlowly(x, now)
-	}
-	return is != StateServed
-}
-
-func failedRuns(v *state.State, group string, judged *VersionReport) (runs []state.Run) {
+func failedRuns(v *state.State, now time.Time, group string, judged *VersionReport) (runs []Run) {
 	for _, name := range judged.Failing[:min(len(judged.Failing), Described)] {
-		for run := range v.Runs.Newest(group, name) {
-			if run.End.Bad() && run.Version == judged.Name {
-				runs = append(runs, run)
-				break
-			}
+		if run, found := health.BadRunOn(v, model.SubscriptionKey{Group: group, Subscription: name},
+			judged.Name); found {
+			runs = append(runs, withLogs(v, now, &run))
 		}
 	}
 	return runs
 }
 
-func (rd *Reader) seats(v *state.State, group string, now time.Time) (seats []Seat, unowned []Square) {
-	stalled := stalledIn(v, group)
-	owned := map[string][]Square{}
-	failed := map[string][]string{}
-	preparing := map[string][]string{}
-	pinned := map[string][]string{}
-	for _, x := range v.Placements.All(group) {
-		square := Square{x.Subscription, stateOf(x, stalled[x.Subscription], now), x.StoredWeight}
-		if x.Owned() {
-			owned[x.Owner.ID] = append(owned[x.Owner.ID], square)
-		} else if square.State != StateServed && square.State != StateStalled {
-			unowned = append(unowned, square)
-		}
-		if id := x.Preparer(); id != "" {
-			preparing[id] = append(preparing[id], x.Subscription)
-		}
-		if x.PinnedTo != "" {
-			pinned[x.PinnedTo] = append(pinned[x.PinnedTo], x.Subscription)
-		}
-		if x.FailedOn != "" {
-			failed[x.FailedOn] = append(failed[x.FailedOn], x.Subscription)
-		}
+// seating sorts a group's subscriptions by the workers that they name.
+type seating struct {
+	bySeat  map[string]*Seat
+	unowned []Square
+}
+
+func (s *seating) of(id string) *Seat {
+	seat := s.bySeat[id]
+	if seat == nil {
+		seat = &Seat{ID: id}
+		s.bySeat[id] = seat
 	}
+	return seat
+}
+
+func (s *seating) add(x *state.Placement, is health.State) {
+	square := Square{x.Subscription, is, x.StoredWeight}
+	if x.Owned() {
+		seat := s.of(x.Owner.ID)
+		seat.Squares = append(seat.Squares, square)
+	} else if x.Condition() != state.Served {
+		s.unowned = append(s.unowned, square)
+	}
+	if id := x.Preparer(); id != "" {
+		s.of(id).Preparing = append(s.of(id).Preparing, x.Subscription)
+	}
+	if id := x.PinnedTo; id != "" {
+		s.of(id).Pinned = append(s.of(id).Pinned, x.Subscription)
+	}
+	if id := x.FailedOn; id != "" {
+		s.of(id).FailedHere = append(s.of(id).FailedHere, x.Subscription)
+	}
+}
+
+func (rd *Reader) seats(v *state.State, group string, now time.Time, work *seating) (seats []Seat) {
 	watchOnly := v.Workloads.Of(group).WatchOnly
 	seats = slices.Grow(seats, v.Peers.CountWithStatus(group, model.StatusHealthy))
 	for _, p := range v.Peers.All(group) {
-		seat := Seat{ID: p.ID, Version: p.Version(), Status: p.Status, Squares: owned[p.ID], FailedHere: failed[p.ID]}
-		seat.Preparing = preparing[p.ID]
-		seat.Pinned = pinned[p.ID]
+		seat := work.of(p.ID)
+		seat.Version = p.Version()
+		seat.Status = p.Status
 		seat.Cordoned = p.Cordoned()
 		works := !p.Gone() || p.Leaving()
 		if works && (p.Worker == nil || watchOnly) {
-			seat.Squares = reportedSquares(p, stalled)
+			seat.Squares = reportedSquares(v, now, p)
 		}
 		if p.Leaving() {
 			seat.Status = model.StatusDraining
@@ -199,13 +154,13 @@ func (rd *Reader) seats(v *state.State, group string, now time.Time) (seats []Se
 		seat.Capacity = rd.limitOf(p)
 		seat.weigh(v, group)
 		if works || len(seat.Squares) > 0 || p.Status == model.StatusStale && now.Sub(p.Since) < staleShownFor {
-			seats = append(seats, seat)
+			seats = append(seats, *seat)
 		}
 	}
 	slices.SortFunc(seats, func(a, b Seat) int {
 		return cmp.Or(cmp.Compare(a.Version, b.Version), ranges.Compare(a.ID, b.ID))
 	})
-	return seats, unowned
+	return seats
 }
 
 func (s *Seat) weigh(v *state.State, group string) {
@@ -233,13 +188,10 @@ func (rd *Reader) limitOf(p *state.Peer) int {
 }
 
 // reportedSquares returns the subscriptions of a peer that chooses its own work.
-func reportedSquares(p *state.Peer, stalled map[string]bool) (squares []Square) {
+func reportedSquares(v *state.State, now time.Time, p *state.Peer) (squares []Square) {
 	for _, name := range p.Reported {
-		square := Square{Name: name, State: StateServed}
-		if stalled[name] {
-			square.State = StateStalled
-		}
-		squares = append(squares, square)
+		status := health.Of(v, now, model.SubscriptionKey{Group: p.Group, Subscription: name})
+		squares = append(squares, Square{Name: name, State: status.State})
 	}
 	return squares
 }

@@ -63,8 +63,8 @@ type EventQuery struct {
 	Q string
 	// Subscription keeps only the events that name this subscription. Matches ignores it: see SubscriptionFilter.
 	Subscription string
-	// Since keeps only the events from this time on, unless it is zero. Only Reader.Events applies it.
-	Since time.Time
+	// Since is inclusive, and Until exclusive. Either may be zero. Only Reader.Events applies them.
+	Since, Until time.Time
 	// OldestFirst reverses the default order, which is newest first.
 	OldestFirst bool
 }
@@ -101,7 +101,7 @@ func (rd *Reader) Events(q EventQuery) (model.List[JournalEntry], error) {
 			return list, model.Invalid("/cursor", err.Error())
 		}
 	}
-	selected := rd.view().Events.Select(q.Group, q.InstanceID, q.MatchesType).Since(q.Since)
+	selected := rd.view().Events.Select(q.Group, q.InstanceID, q.MatchesType).Between(q.Since, q.Until)
 	searches := q.Q+q.Subscription != ""
 	found := eventSearch(q.Q)
 	if q.Subscription != "" {

@@ -24,9 +24,13 @@ const (
 )
 
 // sorted reads all matching peers, and sorts them in the query's order.
-func (rd *Reader) sorted(q *PeerQuery, peers state.List[*state.Peer]) state.List[*state.Peer] {
+func (rd *Reader) sorted(v *state.State, q *PeerQuery, peers state.List[*state.Peer]) state.List[*state.Peer] {
+	candidates := peers.From("")
+	if 2*peers.Len > v.Peers.Len() { // an index needs a lookup for each record
+		candidates = v.Peers.All()
+	}
 	matching := make([]state.Keyed[*state.Peer], 0, peers.Len)
-	for name, r := range peers.From("") {
+	for name, r := range candidates {
 		if q.Matches(r) {
 			matching = append(matching, state.Keyed[*state.Peer]{SortKey: rd.sortKey(q, name, r) + name, Record: r})
 		}

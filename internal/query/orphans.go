@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/health"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -40,6 +41,8 @@ type Orphan struct {
 	StoppedAt time.Time
 	// EndUncertain and Overdue describe the former owner while it may still work: see Peer.
 	EndUncertain, Overdue bool
+	// Status is that of the subscription. It is zero once the orphan is resolved.
+	Status health.Status
 	// DismissReason is the text that the operator gave when dismissing the orphan.
 	DismissReason string
 }
@@ -63,6 +66,9 @@ type OrphanQuery struct {
 	// Unattended keeps only the dismissed orphans whose subscriptions no peer serves. It can be combined only with
 	// filters by name.
 	Unattended bool
+	// Unplaced leaves out the orphans of subscriptions that the service places. It can be combined only with Group,
+	// State and MostUrgent.
+	Unplaced bool
 	// MostUrgent lists the orphans on which no peer works first, oldest first.
 	MostUrgent bool
 	// Version is the VersionOf a page that the caller already has. AwaitOrphans keeps waiting while the page is
@@ -105,6 +111,9 @@ func (rd *Reader) DescribeOrphan(v *state.State, o state.OrphanRef) Orphan {
 	if p := o.Peer; p != nil { // the peer may still send heartbeats
 		view.LastSeen = model.Later(a.LastSeen, rd.monitor.Presence.LastSeen(p.Name()).UTC())
 	}
+	if o.State != model.OrphanResolved {
+		view.Status = health.Of(v, rd.now(), model.SubscriptionKey{Group: o.Group, Subscription: o.Subscription})
+	}
 	if o.State == model.OrphanDelayed {
 		view.DelayedUntil = a.DelayedUntil
 	}
@@ -116,7 +125,7 @@ func (rd *Reader) DescribeOrphan(v *state.State, o state.OrphanRef) Orphan {
 		view.EndUncertain = o.Peer.EndUncertain()
 		view.Overdue = o.Peer.Overdue
 	} else {
-		view.StoppedAt = stoppedAt(o)
+		view.StoppedAt = o.StoppedAt()
 	}
 	if asked := rd.rules.Takeover().AwaitedAssignment(v, rd.now(), o.Group, o.Subscription); asked != nil {
 		view.Assignment = asked
@@ -142,6 +151,14 @@ func (rd *Reader) Orphans(q OrphanQuery) (model.List[Orphan], error) {
 		kind: "o", show: func(o state.OrphanRef) Orphan { return rd.DescribeOrphan(v, o) },
 	}
 	switch {
+	case q.Unplaced && v.Placements.CountIn(q.Group, "") > 0:
+		list.kind = "o/unplaced"
+		list.of = orphansOfChoosers(v, q.Group, inClass)
+		list.bounded = true
+		list.matches = func(o state.OrphanRef) bool {
+			x := v.Placements.Get(state.Name(o.Group, o.Subscription))
+			return x == nil || !isPlaced(v, x)
+		}
 	case q.InstanceID != "":
 		list.of = v.OrphansOfInstance(q.Group, q.InstanceID)
 	case q.Unattended:
@@ -167,6 +184,17 @@ func (rd *Reader) Orphans(q OrphanQuery) (model.List[Orphan], error) {
 		}
 	}
 	return list.page(q.Page)
+}
+
+// orphansOfChoosers is mostUrgentOrphans without the groups in which the service places everything.
+func orphansOfChoosers(v *state.State, only string, keep func(state.OrphanRef) bool) state.List[state.OrphanRef] {
+	var lists []state.List[state.OrphanRef]
+	for group := range groupsOf(v, only) {
+		if v.UsesClaims(group) {
+			lists = append(lists, mostUrgentOrphans(v, group, keep))
+		}
+	}
+	return state.Union(slices.DeleteFunc(lists, func(l state.List[state.OrphanRef]) bool { return l.Len == 0 })...)
 }
 
 // mostUrgentOrphans lists orphans by urgency. First come those on which no peer works, then those of peers past their

@@ -87,20 +87,6 @@ func containsFold(text, part string) bool {
 	return part == "" || strings.Contains(strings.ToLower(text), strings.ToLower(part))
 }
 
-// first returns the first n records of a list.
-func first[R any](l state.List[R], n int) (records []R) {
-	if l.Len == 0 {
-		return nil
-	}
-	for _, r := range l.From("") {
-		records = append(records, r)
-		if len(records) == n {
-			break
-		}
-	}
-	return records
-}
-
 func take(names iter.Seq[string], n int) (first []string) {
 	for name := range names {
 		first = append(first, name)

@@ -50,7 +50,7 @@ func (rd *Reader) Peers(q PeerQuery) (model.List[Peer], error) {
 		list.of = v.Peers.MostUrgent(q.Group, inClass)
 	case q.Order != "" && list.of.Len <= MaxExamined:
 		list.kind = "p/" + string(q.Order)
-		list.of = rd.sorted(&q, list.of)
+		list.of = rd.sorted(v, &q, list.of)
 	case !indexed:
 		list.matches = q.Matches
 		if q.Q != "" && list.of.Len > MaxExamined {

@@ -30,6 +30,18 @@ type Version struct {
 
 const maxVersions = 20
 
+// sampled bounds each list that Rollout and LastDeadline read, so that they stay cheap during a mass failure.
+const sampled = 1000
+
+// LastDeadline returns the latest deadline of a group's draining peers, or zero if none drains.
+func (rd *Reader) LastDeadline(group string) (last time.Time) {
+	draining := func(p *state.Peer) bool { return p.Status == model.StatusDraining }
+	for _, p := range rd.view().Peers.Select(group, "", "", draining).First(sampled) {
+		last = model.Later(last, p.Drain.Deadline)
+	}
+	return last
+}
+
 // Rollout returns a group's versions and their peer counts.
 func (rd *Reader) Rollout(group string) (r Rollout) {
 	v := rd.view()
@@ -59,9 +71,9 @@ func (rd *Reader) Rollout(group string) (r Rollout) {
 	resolved := v.Orphans(group, func(o state.OrphanRef) bool {
 		return o.State == model.OrphanResolved && o.Episode.CauseOf(o.Orphan) != model.StatusDraining
 	})
-	for _, o := range first(resolved, sampled) {
+	for _, o := range resolved.First(sampled) {
 		if o.Resolution == model.ResolvedTakenOver && !o.ResolvedAt.Before(began) {
-			r.LongestGap = max(r.LongestGap, o.ResolvedAt.Sub(stoppedAt(o)))
+			r.LongestGap = max(r.LongestGap, o.ResolvedAt.Sub(o.StoppedAt()))
 		}
 	}
 	return r
@@ -73,7 +85,7 @@ func (version *Version) read(v *state.State, group string) {
 	var ended []*state.Peer
 	started := func(p *state.Peer) time.Time { return model.Later(p.FirstSeen, p.StartedAt) }
 	for like, class := range v.Peers.Classes(group, model.VersionLabel, version.Name) {
-		sample := first(class, sampled)
+		sample := class.First(sampled)
 		works := like.Status == model.StatusHealthy || like.Leaving()
 		subscriptions := 0
 		if !works && like.Status != model.StatusStale {

@@ -2,8 +2,8 @@ package query
 
 import (
 	"cmp"
-	"time"
 
+	"github.com/coordsvc/coordsvc/internal/health"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/ranges"
 	"github.com/coordsvc/coordsvc/internal/state"
@@ -11,16 +11,15 @@ import (
 
 // Subscription is a named unit of work, with the peers that report it.
 type Subscription struct {
-	Group string
-	Name  string
+	Group  string
+	Name   string
+	Status health.Status
 	// ServedBy names up to 20 healthy peers that report the subscription, and Serving counts them all. OtherBy and
 	// Other do the same for the peers that had it when they left, or dropped it.
 	ServedBy, OtherBy []string
 	Serving, Other    int
 	// Leaving is a peer that announced its shutdown and may still work on the subscription, or nil.
 	Leaving *Peer
-	// ConflictSince is set while several healthy peers serve the subscription in a group that does not allow that.
-	ConflictSince time.Time
 	// Claim is the active claim, Orphan the newest unresolved orphan.
 	Claim  *Claim
 	Orphan *Orphan
@@ -38,18 +37,18 @@ type SubscriptionQuery struct {
 	Numeric bool
 }
 
-// Subscription returns a subscription with its peers, or ErrNotFound if no peer lists it.
+// Subscription returns a subscription with its peers. If no peer lists it, it also returns ErrNotFound.
 func (rd *Reader) Subscription(k model.SubscriptionKey) (Subscription, error) {
 	v := rd.view()
 	sub := rd.describeSubscription(v, k)
 	if sub.Serving+sub.Other == 0 {
-		return Subscription{}, model.NotFound("subscription", k.Group+"/"+k.Subscription)
+		return sub, model.NotFound("subscription", k.Group+"/"+k.Subscription)
 	}
 	return sub, nil
 }
 
 func (rd *Reader) describeSubscription(v *state.State, k model.SubscriptionKey) Subscription {
-	sub := Subscription{Group: k.Group, Name: k.Subscription}
+	sub := Subscription{Group: k.Group, Name: k.Subscription, Status: health.Of(v, rd.now(), k)}
 	name := state.Name(k.Group, k.Subscription)
 	sub.ServedBy, sub.Serving = named(v.Peers.Serving(k.Group, k.Subscription))
 	sub.OtherBy, sub.Other = named(v.Peers.FormerlyServing(k.Group, k.Subscription))
@@ -59,9 +58,6 @@ func (rd *Reader) describeSubscription(v *state.State, k model.SubscriptionKey) 
 	if p := cmp.Or(v.Peers.LastToLeave(k.Group, k.Subscription, model.StatusTerminated),
 		v.Peers.LastToLeave(k.Group, k.Subscription, model.StatusDraining)); p != nil {
 		sub.Leaving = new(rd.describePeer(v, p))
-	}
-	if conflict := v.Conflicts.Get(name); conflict != nil && conflict.Announced {
-		sub.ConflictSince = conflict.Since
 	}
 	if r := v.Claims.Get(name); r.Active() {
 		claim := rd.DescribeClaim(v, r)
@@ -106,14 +102,6 @@ func (rd *Reader) Subscriptions(q SubscriptionQuery) (model.List[Subscription], 
 	return list.page(q.Page)
 }
 
-// Conflict is one subscription that more than one healthy peer reports for longer than a timeout.
-type Conflict struct {
-	Group        string
-	Subscription string
-	Peers        []string
-	Since        time.Time
-}
-
 // OrphanedSubscriptions maps each draining, terminated or stale peer of a group to the subscriptions that it had. It
 // includes those that were taken over.
 func (rd *Reader) OrphanedSubscriptions(group string) map[string][]string {
@@ -124,17 +112,4 @@ func (rd *Reader) OrphanedSubscriptions(group string) map[string][]string {
 		}
 	}
 	return gone
-}
-
-// Conflicts returns up to limit subscriptions that several healthy peers have served for longer than a timeout.
-func (rd *Reader) Conflicts(group string, limit int) (list []Conflict) {
-	v := rd.view()
-	for _, r := range v.Conflicts.Announced(group).From("") {
-		if len(list) == limit {
-			break
-		}
-		by, _ := named(v.Peers.Serving(r.Group, r.Subscription))
-		list = append(list, Conflict{Group: r.Group, Subscription: r.Subscription, Peers: by, Since: r.Since})
-	}
-	return list
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/health"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/monitor"
 	"github.com/coordsvc/coordsvc/internal/state"
@@ -26,7 +27,11 @@ const MaxGroups = 200
 // GroupSummary has the counts of one group's peers, orphans and subscriptions.
 type GroupSummary struct {
 	Group string
-	Peers map[model.Status]int
+	// Health is zero in the sum of all groups.
+	Health health.Group
+	// UsesClaims is true if peers choose their own subscriptions, so that their orphans need a claim.
+	UsesClaims bool
+	Peers      map[model.Status]int
 	// EndUncertain and Overdue count the terminated peers that may still work: see Peer.
 	EndUncertain, Overdue int
 	// Stuck and Flapping count the peers that are stuck, or flapping. Peers counts them too, by their status.
@@ -54,11 +59,12 @@ type Summary struct {
 	// GroupSummary counts all groups together.
 	GroupSummary
 
-	Now        time.Time
-	Groups     []GroupSummary
-	TotalPeers int
-	Leader     Leader
-	Parts      []model.PartHealth
+	Now    time.Time
+	Groups []GroupSummary
+	// TotalGroups also counts those that Groups leaves out.
+	TotalGroups, TotalPeers int
+	Leader                  Leader
+	Parts                   []model.PartHealth
 	// Replicas are the registered replicas, including this one. It is empty if the store allows only one.
 	Replicas []model.ReplicaView
 	// CrashDetectionSuspended is true while the bus is down. Peers that send heartbeats over it do not turn stale then.
@@ -87,8 +93,7 @@ func (rd *Reader) Groups(only string, p model.Page) (model.List[GroupSummary], e
 	return list.page(p)
 }
 
-// troubledGroups is how many groups with conflicts Glance includes beyond MaxGroups, and also how many in mass
-// staleness.
+// troubledGroups is how many of the worst groups Glance includes beyond MaxGroups, and also how many in mass staleness.
 const troubledGroups = 20
 
 // Glance is like Summary, but lists a bounded number of groups: the first MaxGroups, the given one, and some with
@@ -96,7 +101,7 @@ const troubledGroups = 20
 func (rd *Reader) Glance(group string) Summary {
 	v := rd.view()
 	groups := slices.Concat(take(groupNames(v), MaxGroups+1), []string{group},
-		take(v.Conflicts.Groups(), troubledGroups), take(v.StaleGroups.InMassStaleness(), troubledGroups))
+		rd.history.worstGroups(), take(v.StaleGroups.InMassStaleness(), troubledGroups))
 	groups = slices.DeleteFunc(groups, func(g string) bool { return !v.HasGroup(g) })
 	slices.Sort(groups)
 	return rd.summary(v, slices.Compact(groups))
@@ -109,6 +114,7 @@ func (rd *Reader) SummaryOf(groups []string) Summary {
 	groups = slices.DeleteFunc(groups, func(g string) bool { return !v.HasGroup(g) })
 	sum := rd.summary(v, groups)
 	sum.GroupSummary = GroupSummary{}
+	sum.TotalGroups = len(groups)
 	sum.TotalPeers = 0
 	for _, group := range groups {
 		sum.TotalPeers += v.Peers.CountIn(group)
@@ -122,7 +128,7 @@ func (rd *Reader) summary(v *state.State, groups []string) Summary {
 	sum := Summary{
 		Now: now, GraceUntil: rd.monitor.GraceUntil(now), CrashDetectionSuspended: rd.monitor.IsBusDown(),
 		Leader: rd.replica.Leader(), Parts: rd.replica.Health(), Replicas: rd.replica.Replicas(), GroupSummary: all,
-		TotalPeers: v.Peers.Len(),
+		TotalGroups: v.Groups().Len, TotalPeers: v.Peers.Len(),
 	}
 	for _, group := range groups {
 		sum.Groups = append(sum.Groups, rd.groupSummary(v, group))
@@ -139,6 +145,10 @@ func (rd *Reader) groupSummary(v *state.State, group string) GroupSummary {
 		HeartbeatTimeout: rd.rules.Timeout(group), Shared: rd.rules.Shared(group),
 		Subscriptions: countsOf(v, group), Stalled: v.Stalls.CountIn(group), CanLose: canLose(v, group),
 		PlacesUsed: v.Placements.Owned(group), PlacesOffered: v.Peers.Places(group), BadRuns: rd.monitor.BadRuns(group),
+	}
+	g.UsesClaims = v.UsesClaims(group)
+	if group != "" {
+		g.Health = health.OfGroup(v, rd.now(), group)
 	}
 	if w := v.StaleGroups.Get(group); w != nil {
 		g.MassStaleUntil = w.DelayedUntil

@@ -17,12 +17,15 @@ type Timeline struct {
 	Tracks []Track
 }
 
+// Period is a stretch of time that a reader has chosen. Either end may be zero.
+type Period struct{ From, To time.Time }
+
 // Track is the history of one subscription.
 type Track struct {
 	Subscription string
 	// Spans are sorted by time, and lie within the timeline.
 	Spans []Span
-	// Down adds up the gaps.
+	// Down adds up the gaps, and a stall that lasts.
 	Down time.Duration
 }
 
@@ -45,7 +48,7 @@ type Span struct {
 }
 
 const (
-	// lookBack is the longest time that a timeline covers.
+	// lookBack is the longest time that a timeline covers, unless its period has a beginning.
 	lookBack = 24 * time.Hour
 	// tracksShown is how many subscriptions a group's timeline has.
 	tracksShown = 8
@@ -56,62 +59,72 @@ const (
 )
 
 // Timeline returns the timeline of one subscription.
-func (rd *Reader) Timeline(k model.SubscriptionKey) Timeline {
+func (rd *Reader) Timeline(k model.SubscriptionKey, period Period) Timeline {
 	v := rd.view()
 	x := v.Placements.Get(state.Name(k.Group, k.Subscription))
 	if x == nil {
 		return Timeline{}
 	}
-	return drawTimeline(v, []*state.Placement{x}, rd.now())
+	return drawTimeline(v, []*state.Placement{x}, period, rd.now())
 }
 
-func timelineOf(v *state.State, group string, now time.Time) Timeline {
-	return drawTimeline(v, longestDown(v, group, now), now)
+// bounded fills in the ends that a period lacks.
+func (p Period) bounded(now time.Time) Period {
+	end := model.Earlier(cmp.Or(p.To, now), now)
+	return Period{cmp.Or(p.From, end.Add(-lookBack)), end}
+}
+
+// overlap returns how much of the time between two instants lies in the period.
+func (p Period) overlap(from, to time.Time) time.Duration {
+	return max(model.Earlier(to, p.To).Sub(model.Later(from, p.From)), 0)
 }
 
 // downtime estimates for how long a subscription was down. It reads the runs from the newest to the oldest.
 type downtime struct {
 	placement *state.Placement
-	total     time.Duration
+	// name saves a read of the placement, which is seldom in the processor's cache.
+	name  string
+	total time.Duration
 	// resumed is when the run began that was read last.
 	resumed time.Time
 }
 
-func (d *downtime) add(run *state.Run) {
+func (d *downtime) add(run *state.Run, in Period) {
 	if run.ReadyAt.IsZero() || !run.ReadyAt.Before(d.resumed) { // it never ran, or a correction repeats it
 		return
 	}
 	if run.LeavesGap() {
-		d.total += max(d.resumed.Sub(run.EndedAt), 0)
+		d.total += in.overlap(run.EndedAt, d.resumed)
 	}
 	d.resumed = run.ReadyAt
 }
 
+// downtimeOf returns what a subscription's record alone says.
+func downtimeOf(v *state.State, x *state.Placement, in Period, now time.Time) downtime {
+	d := downtime{placement: x, name: x.Subscription, resumed: now}
+	switch {
+	case x.Owned() && !x.Run.ReadyAt.IsZero():
+		d.resumed = x.Run.ReadyAt
+	case x.Pause != nil:
+		d.resumed = x.Pause.Since
+	case x.Last == "" && !x.DownSince.IsZero():
+		d.total = in.overlap(x.DownSince, now)
+	}
+	if s := stallOf(v, x); s != nil {
+		d.total += in.overlap(s.Since, now)
+	}
+	return d
+}
+
 // longestDown chooses the subscriptions for a group's timeline. One pass over the newest history is much faster than a
 // lookup for each subscription.
-func longestDown(v *state.State, group string, now time.Time) (chosen []*state.Placement) {
-	all := make([]downtime, 0, v.Placements.CountIn(group, ""))
-	for _, x := range v.Placements.All(group) {
-		d := downtime{placement: x, resumed: now}
-		switch {
-		case x.Owned() && !x.Run.ReadyAt.IsZero():
-			d.resumed = x.Run.ReadyAt
-		case x.Pause != nil:
-			d.resumed = x.Pause.Since
-		case x.Last == "" && !x.DownSince.IsZero():
-			d.total = now.Sub(x.DownSince)
-		}
-		if s := stallOf(v, x); s != nil {
-			d.total += now.Sub(s.Since)
-		}
-		all = append(all, d)
-	}
-	addHistory(v, group, all, now.Add(-lookBack))
+func longestDown(v *state.State, group string, all []downtime, in Period) (chosen []*state.Placement) {
+	addHistory(v, group, all, in)
 	longer := func(a, b *downtime) int {
 		if order := cmp.Compare(b.total.Truncate(time.Second), a.total.Truncate(time.Second)); order != 0 {
 			return order
 		}
-		return ranges.Compare(a.placement.Subscription, b.placement.Subscription)
+		return ranges.Compare(a.name, b.name)
 	}
 	var top []*downtime
 	for i := range all {
@@ -127,10 +140,10 @@ func longestDown(v *state.State, group string, now time.Time) (chosen []*state.P
 	return chosen
 }
 
-func addHistory(v *state.State, group string, all []downtime, since time.Time) {
+func addHistory(v *state.State, group string, all []downtime, in Period) {
 	byName := make(map[string]*downtime, len(all))
 	for i := range all {
-		byName[all[i].placement.Subscription] = &all[i]
+		byName[all[i].name] = &all[i]
 	}
 	read := 0
 	for _, entry := range v.Runs.Backward() {
@@ -140,8 +153,8 @@ func addHistory(v *state.State, group string, all []downtime, since time.Time) {
 				continue
 			}
 			read++
-			if d := byName[run.Subscription]; d != nil && run.EndedAt.After(since) {
-				d.add(run)
+			if d := byName[run.Subscription]; d != nil {
+				d.add(run, in)
 			}
 		}
 		if read >= rankedRuns {
@@ -158,7 +171,7 @@ func stallOf(v *state.State, x *state.Placement) *state.Stall {
 	return v.Stalls.Get(state.Name(x.Group, x.Owner.ID, x.Subscription))
 }
 
-func drawTimeline(v *state.State, placements []*state.Placement, now time.Time) (t Timeline) {
+func drawTimeline(v *state.State, placements []*state.Placement, period Period, now time.Time) (t Timeline) {
 	first := now
 	for _, x := range placements {
 		if spans := spansOf(v, x, now); len(spans) > 0 {
@@ -166,9 +179,16 @@ func drawTimeline(v *state.State, placements []*state.Placement, now time.Time) 
 			first = model.Earlier(first, spans[0].From)
 		}
 	}
-	length := windowFor(now.Sub(first))
-	step := length / axisSteps
-	t.To = now.Truncate(step).Add(step)
+	end := period.bounded(now).To
+	length := windowFor(end.Sub(first))
+	if !period.From.IsZero() {
+		length = max(end.Sub(period.From).Round(time.Second), time.Second)
+	}
+	t.To = end
+	if end.Equal(now) {
+		step := length / axisSteps
+		t.To = now.Truncate(step).Add(step)
+	}
 	t.From = t.To.Add(-length)
 	for i := range t.Tracks {
 		t.Tracks[i].clip(t.From, now, t.To)
@@ -186,13 +206,14 @@ func windowFor(history time.Duration) time.Duration {
 	return lookBack
 }
 
-// clip drops what precedes the timeline, adds up the gaps, and extends the open spans to the timeline's end.
+// clip drops what lies outside the timeline, adds up the gaps, and extends the open spans to the timeline's end.
 func (t *Track) clip(from, now, to time.Time) {
-	t.Spans = slices.DeleteFunc(t.Spans, func(s Span) bool { return !s.To.After(from) })
+	t.Spans = slices.DeleteFunc(t.Spans, func(s Span) bool { return !s.To.After(from) || !s.From.Before(to) })
 	for i := range t.Spans {
 		s := &t.Spans[i]
 		s.From = model.Later(s.From, from)
-		if s.Kind == SpanGap {
+		s.To = model.Earlier(s.To, to)
+		if s.Kind == SpanGap || s.Kind == SpanStalled {
 			t.Down += s.To.Sub(s.From)
 		}
 		if s.To.Equal(now) {

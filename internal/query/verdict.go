@@ -37,15 +37,13 @@ type VersionReport struct {
 	Workers, Subscriptions, Stalled int
 	// BadRuns counts those of the last hour.
 	BadRuns int
-	// Failing names up to maxFailing subscriptions that make the version failing.
+	// Failing names up to 20 subscriptions that make the version failing.
 	Failing []string
 	// Began is when the oldest of its workers started.
 	Began time.Time
 	// open is true if one of its workers can get work.
 	open bool
 }
-
-const maxFailing = 20
 
 // JudgeRollout returns the verdict on a version of a group, or on its newest if the version is "". The cost grows with
 // the group's workers and subscriptions.
@@ -160,7 +158,7 @@ func versionReports(v *state.State, group, judged string) []VersionReport {
 		r := *byName[name]
 		if current != nil && current.Version == name {
 			r.Began = cmp.Or(r.Began, current.BeganAt)
-			r.Failing = failingNames(v, current)
+			r.Failing = v.Placements.FailingIn(current)
 		}
 		reports = append(reports, r)
 	}
@@ -177,16 +175,6 @@ func versionReports(v *state.State, group, judged string) []VersionReport {
 		return cmp.Or(cmp.Compare(rank(a), rank(b)), a.Began.Compare(b.Began))
 	})
 	return reports
-}
-
-func failingNames(v *state.State, r *state.Rollout) (names []string) {
-	for x := range v.Placements.Doubting(r, state.Damning, time.Time{}) {
-		names = append(names, x.Subscription)
-		if len(names) == maxFailing {
-			break
-		}
-	}
-	return names
 }
 
 func (r *VersionReport) addWorker(v *state.State, p *state.Peer) {

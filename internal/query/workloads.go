@@ -3,7 +3,9 @@ package query
 import (
 	"cmp"
 	"slices"
+	"time"
 
+	"github.com/coordsvc/coordsvc/internal/health"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/ranges"
 	"github.com/coordsvc/coordsvc/internal/rules/placement"
@@ -17,6 +19,7 @@ type Workload struct {
 	Counts
 
 	Capacity Capacity
+	Health   health.Group
 }
 
 // Counts counts a group's declared and offered subscriptions by condition. Missing includes Unserved, whose alarm has
@@ -38,13 +41,9 @@ type Move = placement.Handover
 type Placement struct {
 	state.Placement
 
-	State WorkState
-	// StopsSlowly is true if the owner was told to stop some seconds ago, and has not.
-	StopsSlowly bool
+	Status health.Status
 	// Placed is true if the service chooses the subscription's owner. Otherwise it only watches.
 	Placed bool
-	// Obstacle is the reason why the subscription is not served, or "".
-	Obstacle string
 	// ServedBy names up to 20 healthy peers that report the subscription. Lag is the largest lag among them and the
 	// owner.
 	ServedBy []string
@@ -66,28 +65,27 @@ func (rd *Reader) Workload(group string) (Workload, error) {
 func (rd *Reader) DescribeWorkload(v *state.State, group string) Workload {
 	return Workload{
 		*cmp.Or(v.Workloads.Get(group), &state.Workload{Workload: model.DefaultWorkload(group)}), countsOf(v, group),
-		rd.capacityOf(v, group),
+		rd.capacityOf(v, group), health.OfGroup(v, rd.now(), group),
 	}
 }
 
-// DescribePlacement adds the obstacle, the serving peers and the lag to a stored placement.
+// DescribePlacement adds the status, the serving peers and the lag to a stored placement.
 func (rd *Reader) DescribePlacement(v *state.State, x *state.Placement) Placement {
-	p := Placement{Placement: *x, Obstacle: placement.Obstacle(v, x), Member: v.Members.Get(x.Name())}
+	p := Placement{Placement: *x, Status: health.OfPlacement(v, rd.now(), x), Member: v.Members.Get(x.Name())}
 	p.ServedBy, _ = named(v.Peers.Serving(x.Group, x.Subscription))
-	offered := x.Last != "" || v.AnyOffer(x.Group, x.Subscription)
-	p.Placed = offered && !v.Workloads.Of(x.Group).WatchOnly
-	stalled := false
+	p.Placed = isPlaced(v, x)
 	for _, id := range append([]string{x.Owner.ID}, p.ServedBy...) {
-		stalled = stalled || v.Stalls.Get(state.Name(x.Group, id, x.Subscription)) != nil
 		lag, known := rd.monitor.Lags.Of(model.PeerKey{Group: x.Group, InstanceID: id}, x.Subscription)
 		if known && (p.Lag == nil || lag.BehindSeconds > p.Lag.BehindSeconds) {
 			p.Lag = new(lagIn(v, &lag))
 		}
 	}
-	now := rd.now()
-	p.State = stateOf(x, stalled, now)
-	p.StopsSlowly = stopsSlowly(x, now)
 	return p
+}
+
+func isPlaced(v *state.State, x *state.Placement) bool {
+	offered := x.Last != "" || v.AnyOffer(x.Group, x.Subscription)
+	return offered && !v.Workloads.Of(x.Group).WatchOnly
 }
 
 // Names returns a group's declared and offered subscriptions in numeric order, or ErrNotFound.
@@ -124,8 +122,31 @@ func (rd *Reader) Placement(k model.SubscriptionKey) (Placement, error) {
 	return rd.DescribePlacement(v, x), nil
 }
 
+// Run is a run with the address of its logs. LogsURL is "" if the workload has no template for it.
+type Run struct {
+	state.Run
+
+	LogsURL string
+}
+
+func withLogs(v *state.State, now time.Time, run *state.Run) Run {
+	// A crash may be noticed late. An open run's end is a round time, so that a page changes seldom.
+	end := cmp.Or(run.EndedAt, now.Truncate(time.Hour).Add(time.Hour)).Add(time.Minute)
+	w := v.Workloads.Of(run.Group)
+	return Run{*run, w.LogsOf(&model.LoggedRun{
+		Group: run.Group, Subscription: run.Subscription, InstanceID: run.ID, Version: run.Version,
+		From: run.GrantedAt, To: end,
+	})}
+}
+
 // Runs returns a subscription's runs, the newest first. The first may be still open.
-func (rd *Reader) Runs(k model.SubscriptionKey) []state.Run { return runsOf(rd.view(), k) }
+func (rd *Reader) Runs(k model.SubscriptionKey) (runs []Run) {
+	v := rd.view()
+	for _, run := range runsOf(v, k) {
+		runs = append(runs, withLogs(v, rd.now(), &run))
+	}
+	return runs
+}
 
 func runsOf(v *state.State, k model.SubscriptionKey) []state.Run {
 	runs := v.Runs.Of(k.Group, k.Subscription)

@@ -1,6 +1,8 @@
 package rules
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -320,5 +322,39 @@ func TestPutPlacement_StoresMarksWhereAReleasedLeaderReadsThem(t *testing.T) {
 	c.finish("new")
 	for _, run := range c.record("s").BadRuns {
 		assert.True(t, !run.Convicts && run.Redeemed)
+	}
+}
+
+func TestUpdateRolloutAlarm_IsOpenWhileTheVerdictIsFailing(t *testing.T) {
+	t.Parallel()
+	for reason, end := range map[string]func(*crew){
+		"ended": func(c *crew) { c.finish("new") },
+		"cleared": func(c *crew) {
+			c.wait(time.Minute)
+			c.settle()
+			c.wait(c.record("s").Marks.Proof)
+			c.obey("new")
+		},
+	} {
+		c := canary(t)
+		alarms := func() (lines []string) {
+			for _, entry := range c.draft.Events.All() {
+				for i := range entry.Events {
+					if e := entry.Events[i].Decode(); strings.HasPrefix(string(e.Type), "subscription.rollout") {
+						lines = append(lines, fmt.Sprint(e.Type, " ", e.Data.Version, e.Data.Subscriptions,
+							e.Data.Reason))
+					}
+				}
+			}
+			return lines
+		}
+		c.failOnNew()
+		c.failOnNew()
+		require.Empty(t, alarms(), "a paused rollout needs no person yet")
+		c.failOnNew()
+		end(c)
+		assert.Equal(t, []string{
+			"subscription.rollout_failing v2[s]", "subscription.rollout_failing_ended v2[]" + reason,
+		}, alarms())
 	}
 }

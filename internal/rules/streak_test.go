@@ -74,7 +74,13 @@ func TestPlace_ACrashLoopRaisesOneAlarm(t *testing.T) {
 	}
 	for range 10 {
 		run(61)
-		c.failAndRetry()
+		c.refuse("a", "no database", "s")
+		events = append(events, c.events()...)
+		c.fail("a")
+		events = append(events, c.events()...)
+		for !c.record("s").Owned() {
+			run(1)
+		}
 	}
 	assert.Equal(t, []string{"subscription.unserved [s] failing"}, events)
 	run(122)
@@ -245,4 +251,22 @@ func TestPutPlacement_StoresOnlyCrashesWhereTheReleasedVersionReadsThem(t *testi
 	c.join("a", "s")
 	require.Len(t, c.record("s").BadRuns, 2)
 	assert.Len(t, c.record("s").Losses, 1)
+}
+
+func TestUpdateAlarm_ARetryThatRunsDelaysTheAlarmUntilItFails(t *testing.T) {
+	t.Parallel()
+	for _, fails := range []bool{false, true} {
+		c := alone(t, "")
+		c.failAndRetry()
+		c.wait(25 * time.Second)
+		c.failAndRetry()
+		c.failAndRetry()
+		c.wait(time.Minute)
+		require.Equal(t, state.Missing, c.record("s").Condition(), "no heartbeat has proved the run yet")
+		if fails {
+			c.fail("a", "s")
+		}
+		c.obey("a")
+		assert.Equal(t, fails, c.record("s").Unserved)
+	}
 }

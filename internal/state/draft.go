@@ -53,6 +53,8 @@ type sideEffects struct {
 	decoded []*model.Event
 	// recipients[i] has the ids of the webhooks that must receive emitted[i].
 	recipients [][]string
+	// topics[i] is zero unless emitted[i] stands for a topic.
+	topics []Topic
 	// writtenPeers and writtenElections name the records that the ledger entry wrote or deleted.
 	writtenPeers, writtenElections []string
 	// assigned are the assignments that the ledger entry created.

@@ -158,12 +158,13 @@ func (d *Draft) Emit(t model.EventType, data model.EventData) {
 		JSON: text, ID: e.ID, Type: t, Group: data.Group, InstanceID: data.InstanceID, Timestamp: e.Timestamp,
 	})
 	d.decoded = append(d.decoded, &e)
+	d.topics = append(d.topics, Topic{})
 	var to []string
 	if d.Recipients != nil {
 		to = d.Recipients(d, &e, text, eventKey)
 	}
 	d.recipients = append(d.recipients, to)
-	d.eventBytes += len(text) + 32*len(to)
+	d.eventBytes += len(text) + 32*len(to) + 2*len(d.topics[len(d.topics)-1].Group)
 }
 
 // recordEvents adds the emitted events to the journal.

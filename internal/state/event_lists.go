@@ -2,6 +2,7 @@ package state
 
 import (
 	"iter"
+	"math"
 	"slices"
 	"sort"
 	"time"
@@ -31,13 +32,13 @@ type EventSelection struct {
 	table *Events
 	types []table.Span
 	keep  func(e *Event) bool
-	// first is the number of the oldest ledger entry in the selection.
-	first uint64
+	// The selection has the ledger entries from the number first on, and below end.
+	first, end uint64
 }
 
 // Select returns the events that match a group, an instance id and a type filter. An empty group or id matches any.
 func (e *Events) Select(group, id string, keep func(model.EventType) bool) EventSelection {
-	s := EventSelection{table: e}
+	s := EventSelection{table: e, end: math.MaxUint64}
 	s.keep = func(e *Event) bool {
 		return (group == "" || e.Group == group) && (id == "" || e.InstanceID == id) && keep(e.Type)
 	}
@@ -50,22 +51,28 @@ func (e *Events) Select(group, id string, keep func(model.EventType) bool) Event
 	return s
 }
 
-// Since narrows the selection to the events from a time on. The zero time changes nothing.
-func (s EventSelection) Since(at time.Time) EventSelection {
-	if at.IsZero() {
-		return s
-	}
-	older := sort.Search(s.table.Len(), func(i int) bool {
-		_, entry := s.table.At(i)
+// firstFrom returns the number of the oldest ledger entry with events from a time on, or else the highest number.
+func (e *Events) firstFrom(at time.Time) uint64 {
+	older := sort.Search(e.Len(), func(i int) bool {
+		_, entry := e.At(i)
 		return !entry.Events[0].Timestamp.Before(at)
 	})
-	s.Len = 0
-	name, entry := s.table.At(older)
-	if entry == nil {
-		s.types = nil
+	if name, entry := e.At(older); entry != nil {
+		return EventNumber(name)
+	}
+	return math.MaxUint64
+}
+
+// Between narrows the selection to the events from one time on, and before another. A zero time sets no limit.
+func (s EventSelection) Between(since, until time.Time) EventSelection {
+	if since.IsZero() && until.IsZero() {
 		return s
 	}
-	s.first = EventNumber(name)
+	s.first = s.table.firstFrom(since)
+	if !until.IsZero() {
+		s.end = s.table.firstFrom(until)
+	}
+	s.Len = 0
 	for _, events := range s.Entries(s.first, true) {
 		for i := range events {
 			if s.keep(&events[i]) {
@@ -82,7 +89,9 @@ func (s EventSelection) Entries(from uint64, oldestFirst bool) iter.Seq2[uint64,
 	seek := table.Span.Last
 	nearest := slices.Max[[]string]
 	step := -1
-	if oldestFirst {
+	if !oldestFirst {
+		from = min(from, s.end-1)
+	} else {
 		seek = table.Span.First
 		nearest = slices.Min[[]string]
 		step = 1
@@ -101,7 +110,7 @@ func (s EventSelection) Entries(from uint64, oldestFirst bool) iter.Seq2[uint64,
 			}
 			name := nearest(next)
 			number = EventNumber(name)
-			if number < s.first || !yield(number, s.table.Get(name).Events) {
+			if number < s.first || number >= s.end || !yield(number, s.table.Get(name).Events) {
 				return
 			}
 		}

@@ -36,6 +36,20 @@ func (l List[T]) Ranked(rank string) List[T] {
 	}}
 }
 
+// First returns the first n records.
+func (l List[T]) First(n int) (records []T) {
+	if l.Len == 0 {
+		return nil
+	}
+	for _, r := range l.From("") {
+		records = append(records, r)
+		if len(records) == n {
+			break
+		}
+	}
+	return records
+}
+
 // Union merges sorted lists into one. No sort key may occur in two of them.
 func Union[T any](lists ...List[T]) List[T] {
 	switch len(lists) {

@@ -17,14 +17,16 @@ type Unsent struct {
 	// To lists, for each event of the ledger entry, the ids of the webhooks that have yet to receive it. The key is the
 	// event's index.
 	To map[int][]string `json:"to"`
+	// Topics has the same keys, for the events that stand for a topic.
+	Topics map[int]Topic `json:"topics,omitempty"`
 }
 
 // UnsentEvents is the table of events that wait for a first delivery attempt, keyed by ledger entry number.
 type UnsentEvents struct {
 	Table[Unsent]
 
-	byWebhook table.Index
-	counts    table.Tally
+	byWebhook, byTopic table.Index
+	counts             table.Tally
 }
 
 func newUnsentEvents() UnsentEvents {
@@ -36,6 +38,7 @@ func newUnsentEvents() UnsentEvents {
 			}
 		}
 	})
+	t.byTopic = t.AddIndex((*Unsent).topicKeys)
 	t.counts = t.AddTally(func(r *Unsent, keys *table.Keys) {
 		for _, to := range r.To {
 			keys.Count(len(to))
@@ -106,7 +109,7 @@ func (d *Draft) RemoveUnsent(eventKey, webhook string) {
 	if old == nil || !slices.Contains(old.To[at], webhook) {
 		return
 	}
-	r := &Unsent{Number: old.Number, To: maps.Clone(old.To)}
+	r := &Unsent{Number: old.Number, To: maps.Clone(old.To), Topics: old.Topics}
 	r.To[at] = slices.DeleteFunc(slices.Clone(r.To[at]), func(id string) bool { return id == webhook })
 	if len(r.To[at]) == 0 {
 		delete(r.To, at)
@@ -124,7 +127,7 @@ func (d *Draft) RemoveUnsent(eventKey, webhook string) {
 			d.entry.Reserve(table.PackAbove)
 		}
 	}
-	pair := &Unsent{Number: old.Number, To: map[int][]string{at: {webhook}}}
+	pair := &Unsent{Number: old.Number, To: map[int][]string{at: {webhook}}, Topics: old.Topics}
 	table.Patch(&t.Rows, number, r, pair, nil)
 	d.entry.OnRollback(func() { table.Patch(&t.Rows, number, old, nil, pair) })
 }
@@ -134,11 +137,17 @@ func (d *Draft) recordUnsent() {
 	for _, number := range d.changedUnsent {
 		write(d, &d.Unsent.Table, number, d.Unsent.Get(number))
 	}
-	unsent := Unsent{Number: d.Number, To: map[int][]string{}}
+	unsent := Unsent{Number: d.Number, To: map[int][]string{}, Topics: map[int]Topic{}}
 	for i, to := range d.recipients {
 		if len(to) > 0 {
 			unsent.To[i] = to
 		}
+		if len(to) > 0 && !d.topics[i].IsZero() {
+			unsent.Topics[i] = d.topics[i]
+		}
+	}
+	if len(unsent.Topics) == 0 {
+		unsent.Topics = nil // as after a load
 	}
 	if len(unsent.To) > 0 {
 		put(d, &d.Unsent.Table, EventName(d.Number), &unsent)

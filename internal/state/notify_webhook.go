@@ -99,6 +99,10 @@ type Delivery struct {
 	FailuresInARow int       `json:"series,omitempty"`
 	AttemptCount   int       `json:"attempt_count,omitempty"`
 	Attempts       []Attempt `json:"attempts,omitempty"`
+	// Topic is set for an alarm to a webhook with a format. Such a message is worded when it is sent, and Told is how
+	// many alarms were open then.
+	Topic Topic `json:"topic,omitzero"`
+	Told  int   `json:"told,omitempty"`
 	// Event is the request body. It is compact JSON, so storing it again does not change the bytes that are signed.
 	Event json.RawMessage `json:"event"`
 }
@@ -120,8 +124,8 @@ func (r *Delivery) Pending() bool { return r.FinishedAt.IsZero() }
 type Deliveries struct {
 	Table[Delivery]
 
-	byTurn, byAge table.Index
-	counts        table.Tally
+	byTurn, byAge, byTopic table.Index
+	counts                 table.Tally
 }
 
 // A retry that an operator asked for is sent before the scheduled retries.
@@ -145,6 +149,7 @@ func newDeliveries() Deliveries {
 	t.byAge = t.AddIndex(func(r *Delivery, keys *table.Keys) {
 		keys.Add(r.WebhookID, r.Status(), r.ageKey())
 	})
+	t.byTopic = t.AddIndex((*Delivery).topicKeys)
 	t.counts = t.AddTally(func(r *Delivery, keys *table.Keys) {
 		keys.Count(1, r.WebhookID, r.Status())
 		keys.Count(1, r.Status())

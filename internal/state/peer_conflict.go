@@ -56,9 +56,6 @@ func (t *Conflicts) Announced(group string) List[*Conflict] {
 	return listOf(t.Span(t.announced).InGroup(group), t.ReadName)
 }
 
-// Groups yields the groups with a conflict for which an event was emitted.
-func (t *Conflicts) Groups() iter.Seq[string] { return t.Span(t.announced).Parts() }
-
 // PutConflict writes a conflict's record.
 func (d *Draft) PutConflict(c *Conflict) { put(d, &d.Conflicts.Table, c.Name(), c) }
 

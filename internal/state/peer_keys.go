@@ -156,6 +156,9 @@ func (p *Peer) countConditions(keys *table.Keys) {
 		keys.Count(1, p.Group, dismissed)
 	}
 	for _, group := range []string{p.Group, ""} {
+		if p.Worker == nil {
+			keys.Count(1, group, choosing)
+		}
 		if p.Overdue {
 			keys.Count(1, group, overdue)
 		}
@@ -182,6 +185,7 @@ const (
 	stuck        = "stuck"
 	orphaned     = "orphaned"
 	dismissed    = "dismissed"
+	choosing     = "choosing"
 )
 
 // The names of the counters in Peers.workerCounts.

@@ -6,6 +6,7 @@ import (
 	"math"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state/table"
@@ -52,6 +53,19 @@ func (o OrphanRef) withOrphan(i int) OrphanRef {
 
 // Running reports whether the orphan's former owner is still shutting down, and so may still work on the subscription.
 func (o OrphanRef) Running() bool { return o.Peer != nil && o.Peer.Leaving() && !o.Dropped }
+
+// StoppedAt returns when an orphan's former owner last worked on it. For a drain, that is later than the orphan's
+// opening.
+func (o OrphanRef) StoppedAt() time.Time {
+	if o.Dropped {
+		return o.OpenedAt
+	}
+	stopped := model.Later(o.OpenedAt, o.Episode.LastSeen)
+	if p := o.Peer; p != nil && p.Drain != nil {
+		return cmp.Or(p.Drain.FinishedAt, model.Later(stopped, model.Later(p.Since, p.LastSeen)))
+	}
+	return stopped
+}
 
 // IsClaimed reports whether an unresolved orphan has an active claim.
 func (s *State) IsClaimed(o OrphanRef) bool {

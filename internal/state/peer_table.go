@@ -73,6 +73,11 @@ func (t *Peers) Stuck(group string) int { return t.Counted(t.conditionCounts, gr
 // Orphaned counts a group's unresolved orphans.
 func (t *Peers) Orphaned(group string) int { return t.Counted(t.conditionCounts, group, orphaned) }
 
+// UsesClaims reports whether a group has, or recently had, peers that choose their own subscriptions.
+func (s *State) UsesClaims(group string) bool {
+	return s.Peers.Counted(s.Peers.conditionCounts, group, choosing) > 0 || s.Workloads.Of(group).WatchOnly
+}
+
 // ServedBy yields the names of the healthy peers that serve a subscription.
 func (t *Peers) ServedBy(group, subscription string) iter.Seq[string] {
 	return t.Span(t.byServed, subscription, serving).InGroup(group).From("")

@@ -74,6 +74,18 @@ func (t *Placements) Doubting(r *Rollout, doubt Doubt, from time.Time) iter.Seq[
 	}
 }
 
+// FailingIn names up to 20 subscriptions that make a rollout failing.
+func (t *Placements) FailingIn(r *Rollout) (names []string) {
+	const most = 20
+	for x := range t.Doubting(r, Damning, time.Time{}) {
+		names = append(names, x.Subscription)
+		if len(names) == most {
+			break
+		}
+	}
+	return names
+}
+
 // MarkedIn counts the subscriptions with marks.
 func (t *Placements) MarkedIn(r *Rollout) int {
 	return t.Span(t.byDoubt, r.Group, EventName(r.Number), string(Marked)).Count()

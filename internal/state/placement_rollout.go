@@ -39,6 +39,8 @@ type Rollout struct {
 	LostAt time.Time `json:"lost_at,omitzero"`
 	// OutageAt is when a retry on an old version last showed an outage.
 	OutageAt time.Time `json:"outage_at,omitzero"`
+	// FailingSince is when subscription.rollout_failing was emitted. It is zero while that alarm is not open.
+	FailingSince time.Time `json:"failing_since,omitzero"`
 	// Moves counts the grants of subscriptions that had an owner before.
 	Moves int `json:"moves,omitempty"`
 	// LongestGap is the longest time for which a subscription did not run, until a start in this rollout.
@@ -88,6 +90,14 @@ func newRollouts() Rollouts {
 
 // Current returns a group's rollout that has not ended, or nil.
 func (t *Rollouts) Current(group string) *Rollout { return t.Get(group) }
+
+// Failing returns a group's current rollout if its alarm is open, and otherwise nil.
+func (t *Rollouts) Failing(group string) *Rollout {
+	if r := t.Current(group); r != nil && !r.FailingSince.IsZero() {
+		return r
+	}
+	return nil
+}
 
 // Of yields a group's rollouts, the newest first.
 func (t *Rollouts) Of(group string) iter.Seq[*Rollout] {

@@ -13,8 +13,8 @@ type Placements struct {
 	Table[Placement]
 	streakIndexes
 
-	byOwner, byServing, byReservation, byUnconfirmed, waiting, byDue, byCondition table.Index
-	conditionCounts, loadCounts                                                   table.Tally
+	byOwner, byServing, byReservation, byUnconfirmed, waiting, byDue, byCondition, byAlarm table.Index
+	conditionCounts, loadCounts                                                            table.Tally
 }
 
 // These are the names of the counters that the table keeps.
@@ -65,6 +65,7 @@ func newPlacements() Placements {
 	t.byCondition = t.AddIndex(func(x *Placement, keys *table.Keys) {
 		keys.Add(string(x.Condition()))
 	})
+	t.byAlarm = t.AddIndex((*Placement).alarmKeys)
 	t.conditionCounts = t.AddTally(func(x *Placement, keys *table.Keys) {
 		for _, group := range []string{x.Group, ""} {
 			keys.Count(1, group, "")

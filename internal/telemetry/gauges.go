@@ -11,6 +11,7 @@ import (
 	"go.opentelemetry.io/otel/attribute"
 	"go.opentelemetry.io/otel/metric"
 
+	"github.com/coordsvc/coordsvc/internal/health"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/query"
 )
@@ -65,6 +66,8 @@ func (f *groupFolder) fold(groups []query.GroupSummary) []query.GroupSummary {
 			continue
 		}
 		overflow = true
+		rest.Health.Level = max(rest.Health.Level, g.Health.Level)
+		rest.Health.Troubles = append(rest.Health.Troubles, g.Health.Troubles...)
 		rest.OpenOrphans += g.OpenOrphans
 		rest.Stuck += g.Stuck
 		rest.Flapping += g.Flapping
@@ -130,6 +133,8 @@ func readings() []reading {
 		}
 	}
 	return []reading{
+		{"coordsvc_group_health", "1 for the health that a group has, and 0 for the others.", showHealth},
+		{"coordsvc_rollouts_failing", "Rollouts whose version is failing, by group.", byGroup(failingRollouts)},
 		{"coordsvc_peers", "Peers, by group and status.", func(s *State, show series) {
 			for _, g := range s.Groups {
 				for status, n := range g.Peers {
@@ -231,6 +236,23 @@ func readings() []reading {
 			one(func(s *State) int { return s.Streams }),
 		},
 	}
+}
+
+func showHealth(s *State, show series) {
+	for i := range s.Groups {
+		g := &s.Groups[i]
+		for _, level := range health.Levels() {
+			show(int64(truth(level == g.Health.Level)),
+				attribute.String("group", g.Group), attribute.String("health", level.String()))
+		}
+	}
+}
+
+func failingRollouts(g *query.GroupSummary) (n int) {
+	for _, t := range g.Health.Troubles {
+		n += truth(t.Event == model.EventRolloutFailing)
+	}
+	return n
 }
 
 func truth(b bool) int {

@@ -22,29 +22,30 @@ func (f *form) askAssign() (*question, error) {
 		return nil, missing(err, "orphan")
 	}
 	peers, err := f.candidates(o.Group, candidatesRead)
-	q := f.aboutOrphan(asking("Assign", say("Assign {} to a peer?", o.Subscription)), &o)
+	q := f.aboutOrphan(asking("Assign", say("Assign {} to a worker?", o.Subscription)), &o)
 	others := f.leftBesides(&o)
 	q.Fields = []views.Field{targetField(peers)}
 	q.Effects = nodes(
-		"The peer is asked in the answers to its heartbeats, and decides by itself.",
-		"The orphan resolves when a healthy peer reports the subscription.",
-		say("{} holds the claim on it. Both peers may start.", cmp.Or(o.Claim, &query.Claim{}).Holder),
+		"The worker is asked in the answers to its heartbeats, and decides by itself.",
+		"The orphan resolves when a healthy worker reports the subscription.",
+		say("{} holds the claim on it. Both workers may start.", cmp.Or(o.Claim, &query.Claim{}).Holder),
 		when(
 			o.Claim == nil && o.StoppedAt.IsZero(),
 			say("{} is still draining, and may be working on it.", o.InstanceID),
 		),
 	)
 	q.Warnings = nodes(
-		say("{} was already asked to take it. Both peers may start.", cmp.Or(o.Assignment, &state.Assignment{}).Target),
+		say("{} was already asked to take it. Both workers may start.",
+			cmp.Or(o.Assignment, &state.Assignment{}).Target),
 	)
 	if len(others) > 0 {
 		q.Fields = append(q.Fields, views.Field{
 			Name: paramWith, Checkbox: true, Hint: some(others, namesShown),
-			Label: fmt.Sprintf("Also %s of the same peer", counted(len(others), "other orphan", "other orphans")),
+			Label: fmt.Sprintf("Also %s of the same worker", counted(len(others), "other orphan", "other orphans")),
 		})
 	}
 	if len(peers) == 0 && q.already == "" {
-		q.Blocked = "No healthy peer is in this group. Start one, then come back."
+		q.Blocked = "No healthy worker is in this group. Start one, then come back."
 	} else if len(peers) > 0 && reservations(&peers[0]) == 0 {
 		q.Suggestion = block("suggestion", say("Least loaded: {}, {}.", peers[0].InstanceID, peerLoad(&peers[0])))
 	}
@@ -89,7 +90,7 @@ func peerLoad(x *query.Peer) string {
 func reservations(x *query.Peer) int { return len(x.Directives) + pick(x.Stuck, 1, 0) }
 
 func targetField(peers []query.Peer) views.Field {
-	f := field(paramTarget, "Peer", "", "Choose a peer")
+	f := field(paramTarget, "Worker", "", "Choose a worker")
 	for i := range peers {
 		x := &peers[i]
 		f.Choices = append(f.Choices, views.Choice{Value: x.InstanceID, Label: x.InstanceID + " · " + peerLoad(x) +
@@ -118,11 +119,11 @@ func (p *screen) assign(ctx context.Context, o *query.Orphan, target string, sub
 	x, err := p.Reader.Peer(model.PeerKey{Group: o.Group, InstanceID: target})
 	switch {
 	case target == "":
-		return outcome{}, model.Invalid("/peer", "must be chosen")
+		return outcome{}, model.Invalid("/worker", "must be chosen")
 	case err != nil:
-		return outcome{}, missing(err, "peer")
+		return outcome{}, missing(err, "worker")
 	case x.Status != model.StatusHealthy:
-		return outcome{}, model.Invalid("/peer", "is "+string(x.Status)+" meanwhile; choose another one")
+		return outcome{}, model.Invalid("/worker", "is "+string(x.Status)+" meanwhile; choose another one")
 	}
 	work := pick(len(subs) == 1, short(subs[0]), counted(len(subs), "", "subscriptions"))
 	p.assigning.Lock()

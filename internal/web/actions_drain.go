@@ -16,13 +16,13 @@ import (
 func (f *form) askDrain() (*question, error) {
 	c, err := f.choosePeers()
 	if err != nil || len(c.list) == 0 {
-		return nil, cmp.Or(err, noSuch("peer"))
+		return nil, cmp.Or(err, noSuch("worker"))
 	}
 	q := c.question("Ask to drain", "Ask {} to drain?")
 	q.Fields = []views.Field{{Name: paramReason, Label: "Reason", Hint: "Optional; sent to the worker.", Max: "1024"}}
 	q.Effects = nodes(
 		"The answer to its next heartbeat asks a worker to announce its shutdown, finish its work and leave.",
-		"Its subscriptions become orphans, unless a healthy peer serves them too.",
+		"Its subscriptions become orphans, unless a healthy worker serves them too.",
 		say("A worker may ignore the request, which expires after {}.", length(f.DirectiveTTL)),
 	)
 	emptied := f.emptiedGroups(c.list)
@@ -66,7 +66,7 @@ func (f *form) emptiedGroups(list []query.Peer) (warnings []node) {
 		f.now = f.sum.Now
 		if g, _ := f.counts(group); peers[group] >= g.Peers[model.StatusHealthy] {
 			n := len(slices.Compact(slices.Sorted(slices.Values(subs[group]))))
-			warnings = append(warnings, all(say("No healthy peer would be left in {}.", group),
+			warnings = append(warnings, all(say("No healthy worker would be left in {}.", group),
 				plural(n, "1 subscription stops.", "{} subscriptions stop.")))
 		}
 	}
@@ -97,7 +97,7 @@ func (f *form) askWithdraw() (*question, error) {
 	q.do = func(ctx context.Context) (outcome, error) {
 		return done(sayOf("%s is no longer asked to drain", x.InstanceID)), f.Service.WithdrawDrain(ctx, keyOf(&x))
 	}
-	return q, missing(err, "peer")
+	return q, missing(err, "worker")
 }
 
 // askCancelDrain takes a shutdown notification back.
@@ -125,5 +125,5 @@ func (f *form) askCancelDrain() (*question, error) {
 		_, err := f.Service.CancelDrain(ctx, keyOf(&x))
 		return done(sayOf("The drain of %s is cancelled", x.InstanceID)), err
 	}
-	return q, missing(err, "peer")
+	return q, missing(err, "worker")
 }

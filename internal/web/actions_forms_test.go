@@ -56,7 +56,7 @@ func TestDecide_ALargeNumberMustBeTyped(t *testing.T) {
 	}
 	assert.Empty(t, s.deeds.all())
 	w := do(t, h, "/actions/forget?all=1", "typed", " 24 ")
-	assert.Equal(t, "24 peers forgotten", resultOf(t, h, w))
+	assert.Equal(t, "24 workers forgotten", resultOf(t, h, w))
 	assert.Len(t, s.deeds.all(), 24, "the one that runs is left")
 	assert.NotContains(t, get(t, h, "/actions/forget?all=1&q=alive").Body.String(), `name="typed"`)
 }
@@ -68,7 +68,7 @@ func TestChoosePeers_ABulkActionThatIsTooLargeIsRefused(t *testing.T) {
 	}
 	w := get(t, site1(t, s.settle()), "/actions/drain?all=1")
 	assert.Equal(t, http.StatusUnprocessableEntity, w.Code)
-	assert.Contains(t, w.Body.String(), "1,001 peers match; one step takes at most 1,000")
+	assert.Contains(t, w.Body.String(), "1,001 workers match; one step takes at most 1,000")
 }
 
 func TestLocalPath_FormsLeadNowhereElse(t *testing.T) {

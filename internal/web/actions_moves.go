@@ -45,7 +45,7 @@ func (f *form) askMove() (*question, error) {
 	q := asking("Move", say("Move {} to another worker?", name(sub)), group, sub, x.Owner.ID)
 	q.Group = group
 	q.Facts = []views.Fact{
-		fact("Status", views.Badge(stateStatus(&x))), fact("Runs on", f.peerLink(group, x.Owner.ID)),
+		fact("Status", views.Badge(stateStatus(&x.Status))), fact("Runs on", f.peerLink(group, x.Owner.ID)),
 	}
 	q.Effects = nodes(
 		"Its owner stops it, and the chosen worker starts it. A staged worker loads it first.",
@@ -113,7 +113,7 @@ func (f *form) askCordon() (*question, error) {
 		_, err := f.Service.Cordon(ctx, keyOf(&x), f.values.Get(paramReason))
 		return done(sayOf("%s is cordoned", x.InstanceID)), err
 	}
-	return q, missing(err, "peer")
+	return q, missing(err, "worker")
 }
 
 func (f *form) askUncordon() (*question, error) {
@@ -127,7 +127,7 @@ func (f *form) askUncordon() (*question, error) {
 	q.do = func(ctx context.Context) (outcome, error) {
 		return done(sayOf("%s is no longer cordoned", x.InstanceID)), f.Service.Uncordon(ctx, keyOf(&x))
 	}
-	return q, missing(err, "peer")
+	return q, missing(err, "worker")
 }
 
 func (m moment) cordonFact(x *query.Peer) views.Fact {

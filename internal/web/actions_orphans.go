@@ -66,14 +66,14 @@ func (f *form) askDismiss() (*question, error) {
 	}
 	q.Danger = true
 	q.Effects = nodes(
-		"A dismissed orphan counts as resolved, and no peer is asked to take it over. You cannot undo this.",
+		"A dismissed orphan counts as resolved, and no worker is asked to take it over. You cannot undo this.",
 		plural(
 			len(holders),
 			"1 claim is revoked, so {} must stop.",
 			"{} claims are revoked, so {} must stop.",
 			some(holders, namesShown),
 		),
-		"A new orphan opens when a peer that serves the subscription leaves or drops it.",
+		"A new orphan opens when a worker that serves the subscription leaves or drops it.",
 	)
 	q.Fields = []views.Field{{Name: paramReason, Label: "Reason", Hint: "Optional; kept with the record.", Max: "1024"}}
 	if o := c.single(); o != nil {

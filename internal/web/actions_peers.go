@@ -26,7 +26,7 @@ func (f *form) peerNamed(value string) (query.Peer, error) {
 }
 
 func (f *form) choosePeers() (*chosenPeers, error) {
-	c := &chosenPeers{noun: "peer", nouns: "peers", names: func(x *query.Peer) (string, string, node) {
+	c := &chosenPeers{noun: "worker", nouns: "workers", names: func(x *query.Peer) (string, string, node) {
 		return x.Group, x.InstanceID, all(views.Badge(peerStatus(x)), f.peerLink(x.Group, x.InstanceID))
 	}}
 	if !f.has(paramAll) {
@@ -61,13 +61,13 @@ func hasEnded(x *query.Peer) bool {
 func (f *form) askForget() (*question, error) {
 	c, err := f.choosePeers()
 	if err != nil || len(c.list) == 0 {
-		return &question{already: "Forgotten already"}, cmp.Or(err, pick(f.posted, nil, noSuch("peer")))
+		return &question{already: "Forgotten already"}, cmp.Or(err, pick(f.posted, nil, noSuch("worker")))
 	}
 	chosen := len(c.list)
 	ended := slices.DeleteFunc(slices.Clone(c.list), func(x query.Peer) bool { return !hasEnded(&x) })
 	if len(ended) == 0 {
 		q := c.question("Forget", "Forget {}?")
-		q.Blocked = "Only a peer that has ended can be forgotten. To make a running one leave, ask it to drain."
+		q.Blocked = "Only a worker that has ended can be forgotten. To make a running one leave, ask it to drain."
 		return q, nil
 	}
 	c.list = ended
@@ -79,12 +79,13 @@ func (f *form) askForget() (*question, error) {
 	q.Danger = true
 	q.Effects = nodes(
 		"Status, heartbeats and labels are deleted on every replica. You cannot undo this.",
-		plural(orphans, "1 open orphan resolves as removed, and no peer is asked to take it over.",
-			"{} open orphans resolve as removed, and no peer is asked to take them over."),
-		"A peer that sends another heartbeat is registered again.",
+		plural(orphans, "1 open orphan resolves as removed, and no worker is asked to take it over.",
+			"{} open orphans resolve as removed, and no worker is asked to take them over."),
+		"A worker that sends another heartbeat is registered again.",
 	)
 	q.Warnings = append(q.Warnings, nodes(plural(chosen-len(ended),
-		"1 more peer is running, and is left as it is.", "{} more peers are running, and are left as they are."))...)
+		"1 more worker is running, and is left as it is.",
+		"{} more workers are running, and are left as they are."))...)
 	if x := c.single(); x != nil {
 		f.aboutPeer(q, x, string(x.Status), strconv.Itoa(x.OpenOrphans))
 	}

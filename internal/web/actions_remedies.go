@@ -6,7 +6,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/coordsvc/coordsvc/internal/health"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/model/ranges"
 	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
@@ -67,15 +69,17 @@ func wordsOf(kind model.RemedyKind) remedyWords {
 // remediesFor returns what helps a subscription in its state, the likeliest first.
 func remediesFor(x *query.Placement) []model.RemedyKind {
 	switch {
-	case x.StopsSlowly && x.Pause != nil:
+	case x.Phase == "": // it is not declared
+		return nil
+	case x.Status.StopsLate && x.Pause != nil:
 		return []model.RemedyKind{model.RemedyForce, model.RemedyResume}
 	case x.Pause != nil:
 		return []model.RemedyKind{model.RemedyResume}
 	case !x.Placed:
 		return []model.RemedyKind{model.RemedyPause}
-	case x.StopsSlowly:
+	case x.Status.StopsLate:
 		return []model.RemedyKind{model.RemedyForce, model.RemedyPause}
-	case x.State == query.StateFailing, x.Resting, !x.NotBefore.IsZero():
+	case x.Status.State == health.Failing, x.Resting, !x.NotBefore.IsZero():
 		return []model.RemedyKind{model.RemedyRetry, model.RemedyPause}
 	case x.Owned() && x.Phase != model.PhaseStopping:
 		return []model.RemedyKind{model.RemedyRestart, model.RemedyPause}
@@ -115,7 +119,9 @@ func askRemedy(kind model.RemedyKind) func(*form) (*question, error) {
 		q.Effects = nodes(words.effects...)
 		q.once = kind == model.RemedyRestart // a second restart would look like the first
 		if len(names) == 1 {
-			q.Facts = []views.Fact{fact("Status", views.Badge(stateStatus(&first))), fact("Cause", f.cause(&first))}
+			q.Facts = []views.Fact{
+				fact("Status", views.Badge(stateStatus(&first.Status))), fact("Cause", f.cause(&first)),
+			}
 			q.already = pointless(kind, &first)
 		} else {
 			q.Facts = []views.Fact{fact("Subscriptions", few(names, len(names), namedInList, name))}
@@ -150,10 +156,10 @@ func (f *form) chosenSubscriptions() (group string, names []string, err error) {
 		}
 		return group, names, nil
 	}
-	key := query.TroubleKey{State: query.WorkState(f.values.Get(paramState)), Obstacle: f.values.Get(paramCause)}
+	key := query.TroubleKey{State: health.State(f.values.Get(paramState)), Kind: f.values.Get(paramCause)}
 	troubles := f.Reader.Troubles(group)
 	if i := slices.IndexFunc(troubles, func(t query.Trouble) bool { return t.TroubleKey == key }); i >= 0 {
-		return group, troubles[i].Names, nil
+		return group, slices.SortedFunc(slices.Values(troubles[i].Names), ranges.Compare), nil
 	}
 	return group, nil, unprocessable("Nothing matches", "No subscription is in that state now. Go back to see.")
 }

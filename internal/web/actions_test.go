@@ -36,13 +36,13 @@ func TestAct_EveryActionIsAskedThenDoneThenTold(t *testing.T) {
 			nil,
 			[]string{"drain billing-consumer-2 ", "drain orders-worker-85c6d-kf8ww "},
 			"/",
-			"2 peers asked to drain 1 needed no change.",
+			"2 workers asked to drain 1 needed no change.",
 		},
 		"drain all": {
 			requested, "/actions/drain?all=1&group=orders&status=healthy&back=%2Fpeers", nil,
 			[]string{"drain orders-worker-85c6d-kf8ww ", "drain orders-worker-85c6d-q7t2c "},
 			"/peers",
-			"2 peers asked to drain 1 needed no change.",
+			"2 workers asked to drain 1 needed no change.",
 		},
 		"withdraw": {
 			requested, "/actions/withdraw?peer=orders%2Forders-worker-85c6d-4mmzz", nil,
@@ -117,7 +117,7 @@ func TestAct_EveryActionIsAskedThenDoneThenTold(t *testing.T) {
 		"apply": {
 			planned, "/actions/apply-plan?plan=pln_new&back=%2Fplans%2Fpln_new", nil,
 			[]string{"apply pln_new"},
-			"/plans/pln_new", "The plan is applied 3 subscriptions to 3 peers",
+			"/plans/pln_new", "The plan is applied 3 subscriptions to 3 workers",
 		},
 		"hand over": {
 			leading, "/actions/hand-over?back=%2Fsystem", nil,
@@ -142,7 +142,7 @@ func TestAct_EveryActionIsAskedThenDoneThenTold(t *testing.T) {
 			[]string{"in", "orders", "peers", "w-*", "reason", "disks"},
 			[]string{"silence orders/w-*/ for 1h0m0s: disks"},
 			"/webhooks",
-			"Deliveries are silenced for group orders, peers w-*",
+			"Deliveries are silenced for group orders, workers w-*",
 		},
 		"end silence": {
 			silencing, "/actions/end-silence?silence=sil_1&back=%2Fwebhooks", nil,
@@ -268,7 +268,7 @@ func TestInWords_WhatFailsIsToldInPlainWords(t *testing.T) {
 		s := silencing()
 		w := do(t, site1(t, s), "/actions/silence", "reason", "disks")
 		assert.Equal(t, http.StatusUnprocessableEntity, w.Code)
-		assert.Contains(t, w.Body.String(), "Group or peers or subscriptions must be set.")
+		assert.Contains(t, w.Body.String(), "Group or workers or subscriptions must be set.")
 		assert.Contains(t, w.Body.String(), `value="disks"`, "what was typed stays")
 		assert.Empty(t, s.deeds.all())
 	})
@@ -278,7 +278,7 @@ func TestInWords_WhatFailsIsToldInPlainWords(t *testing.T) {
 		s.deeds.fail("forget orders-worker-04", model.ErrNotFound)
 		h := site1(t, s)
 		said := resultOf(t, h, do(t, h, "/actions/forget?all=1", "typed", "24"))
-		assert.Contains(t, said, "22 peers forgotten 1 needed no change. 1 failed, the first orders-worker-03: The store")
+		assert.Contains(t, said, "22 workers forgotten 1 needed no change. 1 failed, the first orders-worker-03: The store")
 	})
 	t.Run("all of many", func(t *testing.T) {
 		s := crowded()
@@ -287,11 +287,11 @@ func TestInWords_WhatFailsIsToldInPlainWords(t *testing.T) {
 		assert.Equal(t, http.StatusServiceUnavailable, w.Code)
 		assert.Equal(t, "5", w.Header().Get("Retry-After"))
 	})
-	t.Run("a peer that must be chosen", func(t *testing.T) {
+	t.Run("a worker that must be chosen", func(t *testing.T) {
 		s := draining()
 		w := do(t, site1(t, s), "/actions/assign?orphan=w2")
 		assert.Equal(t, http.StatusUnprocessableEntity, w.Code)
-		assert.Contains(t, w.Body.String(), "Peer must be chosen.")
+		assert.Contains(t, w.Body.String(), "Worker must be chosen.")
 		w = do(t, site1(t, s), "/actions/assign?orphan=w2", "target", "orders-worker-7d9f4-2xkqp")
 		assert.Contains(t, w.Body.String(), "is terminated meanwhile; choose another one")
 		assert.Empty(t, s.deeds.all())

@@ -41,10 +41,10 @@ func inWords(err error) (status int, text string) {
 		return http.StatusConflict, "It has announced its shutdown already."
 	case errors.Is(err, model.ErrNotDraining):
 		return http.StatusConflict,
-			"It is not draining any more: the drain was cancelled, or the peer came back. Nothing is left to do."
+			"It is not draining any more: the drain was cancelled, or the worker came back. Nothing is left to do."
 	case errors.Is(err, model.ErrPeerTerminated):
 		return http.StatusConflict,
-			"Its drain has ended, so it cannot be cancelled. Start the worker again, or forget the peer."
+			"Its drain has ended, so it cannot be cancelled. Start the worker again, or forget the worker."
 	case errors.Is(err, model.ErrPlanChanged):
 		return http.StatusConflict, capital(err.Error()) + ". Nothing was assigned. Go back, and make another plan."
 	case errors.Is(err, model.ErrUnmovable), errors.Is(err, model.ErrNotPlaced):

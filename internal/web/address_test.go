@@ -114,7 +114,7 @@ func TestParseView_WrongAddressesNameTheParameter(t *testing.T) {
 		{"/icon.svg?n=0", http.StatusNotFound, "no such picture"},
 		{"/icon.svg?n=%3Cb%3E", http.StatusNotFound, "no such picture"},
 		{"/?cursor=nonsense", http.StatusBadRequest, "/cursor"},
-		{"/peers/x", http.StatusNotFound, "No such peer"},
+		{"/peers/x", http.StatusNotFound, "No such worker"},
 		{"/peers/", http.StatusNotFound, "no such page"},
 		{"/static/nothing.js", http.StatusNotFound, "no such page"},
 		{"/static/../options.go", http.StatusNotFound, "no such page"},

@@ -120,7 +120,7 @@ func (f *form) askRelease() (*question, error) {
 		fact("Claimed", f.ago(c.ClaimedAt)),
 		fact("Fencing token", c.Token),
 	}
-	q.Effects = nodes("Any peer can then claim the subscription, and gets a larger fencing token.")
+	q.Effects = nodes("Any worker can then claim the subscription, and gets a larger fencing token.")
 	q.Warnings = nodes(when(c.Ready, say("{} may have started without reporting it. This does not stop it.", c.Holder)))
 	if !c.Active() {
 		q.already = sayOf("The claim on %s has ended already", c.Subscription)

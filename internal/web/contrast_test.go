@@ -17,7 +17,7 @@ func TestColoursHaveEnoughContrastInBothThemes(t *testing.T) {
 	css, err := static.Files().ReadFile("app.css")
 	require.NoError(t, err)
 	colours := map[string][2]string{}
-	for _, m := range regexp.MustCompile(`--([a-z-]+): light-dark\((#[0-9a-f]{6}), (#[0-9a-f]{6})\)`).FindAllStringSubmatch(string(css),
+	for _, m := range regexp.MustCompile(`--([a-z0-9-]+): light-dark\((#[0-9a-f]{6}), (#[0-9a-f]{6})\)`).FindAllStringSubmatch(string(css),
 		-1) {
 		colours[m[1]] = [2]string{m[2], m[3]}
 	}
@@ -27,6 +27,12 @@ func TestColoursHaveEnoughContrastInBothThemes(t *testing.T) {
 	}{
 		{"line-strong", "surface", 3},
 		{"line-strong", "paper", 3},
+		{"ink", "by-1", 4.5},
+		{"ink", "by-2", 4.5},
+		{"ink", "by-3", 4.5},
+		{"ink", "by-4", 4.5},
+		{"ink", "by-5", 4.5},
+		{"ink", "by-6", 4.5},
 	}
 	for _, on := range []string{"paper", "surface", "sunken"} {
 		for _, text := range []string{

@@ -2,13 +2,13 @@
 //
 // # Files
 //
-//	routes.go, handler.go   which page answers          view.go, filter.go   what an address says
-//	screen.go               the frame, and tables       kit.go, text.go      sentences, names and times
-//	headline.go             the line above everything   share.go             one rendering for many readers
-//	actions.go              asking before acting        actions_*.go         what each action asks and does
-//	group.go                a group's verdict           seats.go, timeline.go   its squares, and its history
-//	reader.go               what a token may do         team.go              reads of a token bound to groups
-//	result.go               the outcome of an action    live.go              the stream
+//	routes.go, navigation.go   pages and tabs           view.go, filter.go, period.go   what an address says
+//	screen.go, panel.go        the frame, and tables    kit.go, text.go                 sentences, names and times
+//	headline.go, banners.go    above every page         states.go, troubles.go          what package health says
+//	actions.go                 asking before acting     actions_*.go                    what each action asks and does
+//	group.go                   a group's page           seats.go, timeline.go           its squares, and its history
+//	reader.go                  what a token may do      team.go                         reads of a bound token
+//	result.go                  an action's outcome      live.go, share.go               the stream, and shared updates
 //
 // # Pages
 //
@@ -21,7 +21,7 @@
 //     carries a digest of their state.
 //   - The address holds everything that a view depends on. Cookies hold only the theme and, for a minute, a result.
 //   - Equal states give equal bytes. The server's clock travels in a header and in the stream.
-//   - Red says that work stands still, and nothing else.
+//   - A page judges nothing: states, causes and health come from package health. Red says that a person is needed.
 //   - The Content-Security-Policy allows this server's files and nothing inline.
 //
 // Beyond MaxStreams, readers of the stream get 503, and their pages poll.

@@ -18,17 +18,17 @@ func (p *screen) drains() []node {
 	})
 	p.failed(err)
 	t := table(p, "drains", "Draining", drainColumns(), list, p.drainRow).
-		or(p.unmatched("No draining peer matches.", "No peer is draining."))
+		or(p.unmatched("No draining worker matches.", "No worker is draining."))
 	if g, _ := p.counts(p.group()); g.Overdue > 0 && !p.has(paramQ) {
 		t.links(p.to(grouped(g.Overdue)+" overdue", p.beside("/peers", paramFlag, flagOverdue)))
 	}
-	return columns([]node{p.filter("Search peers"), t},
+	return columns([]node{p.filter("Search workers"), t},
 		p.events(eventsOf{types: "peer.terminated peer.rejoined", title: "Deadlines and returns"}))
 }
 
 func drainColumns() []views.Column {
 	return []views.Column{
-		{Name: "Peer"},
+		{Name: "Worker"},
 		{Name: "Left", Width: views.WidthLeft},
 		{Name: "In flight", Width: views.WidthInFlight},
 		{Name: "Subscriptions", Width: views.WidthWork, Wide: true},

@@ -14,14 +14,22 @@ const journalPerPage = 50
 
 // journal lists what happened, newest first.
 func (p *screen) journal() []node {
+	period, fault := p.period()
 	list, err := p.Reader.Events(query.EventQuery{
 		Page: p.page(journalPerPage), Group: p.group(), Q: p.get(paramQ), InstanceID: p.get(paramInstance),
-		Types: strings.Fields(p.get(paramType)),
+		Types: strings.Fields(p.get(paramType)), Since: period.From, Until: period.To,
 	})
 	p.failed(err)
 	t := table(p, "events", "Events", nil, list, p.eventRow)
-	return []node{p.filter(searchPeers, paramType), t.or(p.unmatched("No event matches.", "No events in the journal."))}
+	t.Title = all(t.Title, dim(say("from {}", p.clock(period.From)), say("to {}", p.clock(period.To))))
+	return []node{
+		p.filter(searchPeers, paramType, paramFrom, paramTo), periodFault(fault),
+		t.or(p.unmatched("No event matches.", "No events in the journal.")),
+	}
 }
+
+// withoutOrphans are the types of events for work that the service places. Each of its retries leaves an orphan.
+const withoutOrphans = "peer.* subscription.* run.*"
 
 // eventsOf narrows an extract of the journal.
 type eventsOf struct {
@@ -84,14 +92,14 @@ func tone(e *model.Event) string {
 	switch e.Type {
 	case model.EventPeerJoined, model.EventPeerRecovered, model.EventPeerRejoined,
 		model.EventOrphanResolved, model.EventPeerStuckEnded, model.EventPeerFlappingEnded,
-		model.EventSubscriptionServed, model.EventSubscriptionStallEnded:
+		model.EventSubscriptionServed, model.EventSubscriptionStallEnded, model.EventRolloutFailingEnded:
 		return green
 	case model.EventPeerDraining, model.EventPeerDrainRequested:
 		return blue
 	case model.EventPeerStale, model.EventGroupMassStaleness, model.EventPeerIDConflict,
 		model.EventSubscriptionConflict, model.EventPeerStuck, model.EventPeerFlapping, model.EventSubscriptionStalled,
 		model.EventOrphanDetected, model.EventOrphanEscalated, model.EventWebhookDisabled,
-		model.EventSubscriptionUnserved, model.EventStoreRolledBack, model.EventRunFailed:
+		model.EventSubscriptionUnserved, model.EventStoreRolledBack, model.EventRunFailed, model.EventRolloutFailing:
 		return pick(e.Data.Cause == model.StatusDraining, blue, amber)
 	default:
 		return ""
@@ -108,7 +116,7 @@ func (p *screen) eventText(e *model.Event) node {
 	case model.EventPeerDraining, model.EventPeerTerminated, model.EventPeerStale, model.EventPeerRemoved:
 		subs = nil // the events of its orphans name them
 	case model.EventGroupMassStaleness, model.EventGroupMassStalenessEnded:
-		return say("{} of {} peers", d.StaleCount, d.PeerCount)
+		return say("{} of {} workers", d.StaleCount, d.PeerCount)
 	case model.EventLeaderChanged:
 		return say("{} leads epoch {}", d.Identity, d.Epoch)
 	case model.EventStoreRolledBack:

@@ -43,7 +43,11 @@ func (v view) control(name string) views.Field {
 	case paramCause:
 		return f("Cause", "", "Any cause", "draining", "", "terminated", "", "stale", "", "dropped", "")
 	case paramWork:
-		return f("Work", "", "Running or not", workStill, "Standing still", workMoving, "Being handed over")
+		return f("Work", "", "Running or not", workStill, "Stopped", workMoving, "Still running")
+	case paramFrom:
+		return views.Field{Name: name, Label: "From", Max: "40", Placeholder: "From: 2h, or 03:00 UTC"}
+	case paramTo:
+		return views.Field{Name: name, Label: "To", Max: "40", Placeholder: "To: now"}
 	case paramType:
 		return f("Type", typeOptions()...)
 	case paramState:
@@ -62,7 +66,7 @@ func typeOptions() []string {
 	for _, t := range model.EventTypes() {
 		if name, _, _ := strings.Cut(string(t), "."); name != family {
 			family = name
-			list = append(list, name+".*", capital(name)+": all")
+			list = append(list, name+".*", name+".*")
 		}
 		list = append(list, string(t), string(t))
 	}
@@ -80,26 +84,26 @@ func (v view) allowed(name string) []string {
 // chosenIn keeps a value that the select does not offer.
 func chosenIn(f views.Field, value string) views.Field {
 	f.Value = value
-	if !slices.ContainsFunc(f.Choices, func(c views.Choice) bool { return c.Value == value }) {
+	if f.Choices != nil && !slices.ContainsFunc(f.Choices, func(c views.Choice) bool { return c.Value == value }) {
 		f.Choices = append(f.Choices, views.Choice{Value: value, Label: value})
 	}
 	return f
 }
 
-const searchPeers = "Search peers, or name a subscription"
+const searchPeers = "Search workers, or name a subscription"
 
 // filter is the form above a list. A label or a peer in the address shows as a chip.
 func (p *screen) filter(placeholder string, controls ...string) node {
 	f := views.Filter{Action: p.BasePath + p.route, Q: p.get(paramQ), Placeholder: placeholder}
 	keep := p.with(paramQ, "")
 	for _, name := range controls {
-		f.Selects = append(f.Selects, chosenIn(p.control(name), p.get(name)))
+		f.Fields = append(f.Fields, chosenIn(p.control(name), p.get(name)))
 		keep = keep.set(name, "")
 	}
 	f.Keep = keep.hidden()
 	f.Clear = pick(p.filtered(), p.url(p.unfiltered()), "")
 	chip := pick(p.has(paramLabel), paramLabel, paramInstance)
-	f.Chip = say(pick(p.has(paramLabel), "Label {}", "Peer {}"), p.get(chip))
+	f.Chip = say(pick(p.has(paramLabel), "Label {}", "Worker {}"), p.get(chip))
 	f.Without = p.url(p.with(chip, ""))
 	return views.FilterForm(f)
 }

@@ -2,23 +2,49 @@ package web
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/health"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-func (s *stage) Board(group string) (query.Board, error) {
+func (s *stage) Board(group string, _ query.Period) (query.Board, error) {
 	if s.board == nil || group != "orders" {
 		return query.Board{}, model.ErrNotFound
 	}
-	return *s.board, nil
+	b := *s.board
+	b.Health, b.Troubles = *s.health(group), s.troubles
+	return b, nil
 }
 
-func (s *stage) Troubles(string) []query.Trouble               { return s.board.Troubles }
-func (s *stage) Runs(model.SubscriptionKey) []state.Run        { return nil }
-func (s *stage) Timeline(model.SubscriptionKey) query.Timeline { return query.Timeline{} }
+func (s *stage) Troubles(group string) []query.Trouble {
+	return slices.DeleteFunc(slices.Clone(s.troubles), func(t query.Trouble) bool { return t.First[0].Group != group })
+}
+
+func (s *stage) Runs(k model.SubscriptionKey) []query.Run {
+	if s.board == nil || k.Subscription != "stock" {
+		return nil
+	}
+	return s.board.FailedRuns
+}
+
+func (s *stage) Timeline(model.SubscriptionKey, query.Period) query.Timeline { return query.Timeline{} }
+
+func (s *stage) LastDeadline(string) time.Time { return now.Add(23 * time.Second) }
+
+// LastHour has no record of its first minutes, and ends with the group's health of now.
+func (s *stage) LastHour(group string) (hour query.Hour) {
+	for i := 5; i < len(hour); i++ {
+		hour[i].Level = pick(i/3 == 7, health.Changing, health.Fine)
+		if i >= 50 {
+			hour[i] = query.Minute{Level: s.health(group).Level, BehindSeconds: float32(len(s.lags) * (i - 50) * 18)}
+		}
+	}
+	return hour
+}
 
 func (s *stage) Names(string) (names []string, _ error) {
 	return each(s.placed, func(x query.Placement) string { return x.Subscription }), nil
@@ -29,21 +55,27 @@ func calmGroup(subscriptions, workers int) func() *stage {
 	return func() *stage {
 		s := newStage()
 		s.board = &query.Board{
-			Counts:   query.Counts{Declared: subscriptions, Served: subscriptions},
-			Capacity: query.Capacity{Workers: workers, Places: workers * 1000, Used: subscriptions},
+			Workload: query.Workload{
+				Workload: state.Workload{Workload: model.DefaultWorkload("orders")},
+				Counts:   query.Counts{Declared: subscriptions, Served: subscriptions},
+				Capacity: query.Capacity{Workers: workers, Places: workers * 1000, Used: subscriptions},
+			},
 		}
 		for i := range workers {
 			seat := query.Seat{ID: fmt.Sprint("orders-", i), Version: "2.14.3", Status: model.StatusHealthy}
 			for n := i; n < subscriptions; n += workers {
 				seat.Squares = append(
 					seat.Squares,
-					query.Square{Name: fmt.Sprint("invoices-", n), State: query.StateServed},
+					query.Square{Name: fmt.Sprint("invoices-", n), State: health.Served},
 				)
 			}
 			s.board.Seats = append(s.board.Seats, seat)
 			s.peers = append(s.peers, peer("orders", seat.ID, model.StatusHealthy, time.Second))
 		}
-		return s.settle()
+		s.settle().summary.Groups[0].UsesClaims = false
+		h := s.health("orders")
+		h.Working, h.Total = subscriptions, subscriptions
+		return s
 	}
 }
 
@@ -54,10 +86,10 @@ func failingCanary() *stage {
 	for i := range b.Seats {
 		b.Seats[i].Capacity = 16
 	}
-	b.Seats[0].Squares[2].State = query.StateStalled
-	b.Seats[1].Squares[0].State = query.StateStopping
+	b.Seats[0].Squares[2].State = health.Stalled
+	b.Seats[1].Squares[0].State = health.Stopping
 	b.Seats[1].Status, b.Seats[1].Deadline, b.Seats[1].Capacity = model.StatusDraining, now.Add(31*time.Second), 0
-	b.Seats[3].Squares[11].State = query.StateStarting
+	b.Seats[3].Squares[11].State = health.Starting
 	b.Seats[3].Version, b.Seats[3].FailedHere = "2.15.0", []string{"stock"}
 	b.Verdict = query.VerdictFailing
 	b.Versions = []query.VersionReport{{Name: "2.14.3"}, {Name: "2.15.0", Workers: 1, Failing: []string{"stock"}}}
@@ -73,28 +105,19 @@ func failingCanary() *stage {
 			Moves: 48, LongestGap: time.Second / 5,
 		}},
 	}
-	b.FailedRuns = []state.Run{failed}
-	s.trouble(query.Placement{State: query.StateResting, Obstacle: "resting", Placement: state.Placement{
-		Alarm:   state.Alarm{Unserved: true},
-		Trouble: state.Trouble{Resting: true},
-		Waits:   state.Waits{NotBefore: now.Add(4 * time.Minute)},
-	}}, "poison")
-	s.trouble(query.Placement{State: query.StateFailing, Obstacle: "failing", Placement: state.Placement{
-		Trouble: state.Trouble{FailedOn: failed.ID, Failure: failed.Detail},
-		Waits:   state.Waits{NotBefore: now.Add(time.Minute)},
-	}}, "stock")
-	s.trouble(
-		query.Placement{State: query.StateWaiting, Obstacle: "no_room"},
-		"mail-1",
-		"mail-2",
-		"mail-3",
-		"mail-9",
-		"mail-10",
-	)
-	s.trouble(query.Placement{State: query.StatePaused, Placement: state.Placement{
-		Waits: state.Waits{Pause: &state.Pause{Reason: "new tax table"}},
-	}}, "tax")
-	b.Counts.Declared += len(b.Unowned)
+	b.FailedRuns = []query.Run{{Run: failed, LogsURL: "https://logs.example/?q=stock"}}
+	s.degrade("orders", health.Trouble{
+		Event: model.EventRolloutFailing, Count: 1, Since: ago(8 * time.Minute), What: "version 2.15.0 is failing",
+		Cause: failed.Detail,
+	})
+	s.trouble(down(health.Resting, "resting", "the workers keep crashing", 4*time.Minute), "poison")
+	s.trouble(down(health.Failing, "failing", failed.Detail, 9*time.Minute), "stock")
+	s.trouble(down(health.Waiting, "no_room", "all workers are full", 5*time.Second),
+		"mail-1", "mail-2", "mail-3", "mail-9", "mail-10")
+	s.trouble(paused(), "tax")
+	s.lags = lags()
+	s.health("orders").Total += len(b.Unowned)
+	b.Declared += len(b.Unowned)
 	steady := runOn("orders-0", "2.14.3", "", "")
 	b.Timeline = query.Timeline{From: ago(time.Hour), To: now, Tracks: []query.Track{
 		{Subscription: "stock", Down: 9 * time.Minute, Spans: []query.Span{
@@ -117,17 +140,38 @@ func runOn(id, version string, end model.RunEnd, detail string) state.Run {
 	}
 }
 
+// down is a subscription without an owner. It needs a person after a minute.
+func down(is health.State, obstacle, cause string, since time.Duration) query.Placement {
+	x := query.Placement{Status: health.Status{
+		State: is, Obstacle: obstacle, Cause: cause, Since: ago(since), NeedsPerson: since > time.Minute,
+	}}
+	x.NotBefore = pick(is == health.Waiting, time.Time{}, now.Add(time.Minute))
+	return x
+}
+
+func paused() query.Placement {
+	x := query.Placement{Status: health.Status{State: health.Paused, Since: ago(time.Hour), Cause: "new tax table"}}
+	x.Pause = &state.Pause{Reason: x.Status.Cause, Since: x.Status.Since}
+	return x
+}
+
 // trouble adds subscriptions without an owner that are all like x.
 func (s *stage) trouble(x query.Placement, names ...string) {
-	t := query.Trouble{TroubleKey: query.TroubleKey{State: x.State}, Names: names}
-	t.Obstacle = pick(x.State == query.StateWaiting, x.Obstacle, "")
+	t := query.Trouble{
+		TroubleKey: query.TroubleKey{State: x.Status.State, Kind: x.Status.Obstacle}, Names: names,
+		Since:       x.Status.Since,
+		NeedsPerson: x.Status.NeedsPerson,
+	}
 	for _, name := range names {
 		x.Group, x.Subscription, x.Phase, x.Placed = "orders", name, model.PhaseFree, true
 		s.placed = append(s.placed, x)
-		s.board.Unowned = append(s.board.Unowned, query.Square{Name: name, State: x.State})
+		if s.board != nil {
+			s.board.Unowned = append(s.board.Unowned, query.Square{Name: name, State: t.State})
+		}
 		t.First = append(t.First, x)
 	}
-	s.board.Troubles = append(s.board.Troubles, t)
+	t.First = t.First[:min(len(t.First), query.Described)]
+	s.troubles = append(s.troubles, t)
 }
 
 func hostileGroup() *stage {
@@ -135,7 +179,8 @@ func hostileGroup() *stage {
 	s := failingCanary()
 	b := s.board
 	b.Seats[0].ID, b.Seats[0].Squares[0].Name, b.Seats[3].Version, b.Versions[1].Name = markup, markup, markup, markup
-	b.FailedRuns[0].Detail, b.Troubles[1].First[0].Failure = markup, markup
+	b.FailedRuns[0].Detail, s.troubles[1].First[0].Status.Cause = markup, markup
+	b.FailedRuns[0].LogsURL, b.LogsURL, s.health("orders").Reason = "javascript:alert(1)", markup, markup
 	b.Timeline.Tracks[0].Subscription, b.Timeline.Tracks[0].Spans[0].Run.ID = markup, markup
 	return s
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/health"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/state"
@@ -148,13 +149,13 @@ func troubled() *stage {
 	}
 	s.summary.GraceUntil = now.Add(11 * time.Second)
 	s.summary.Groups[0].MassStaleUntil = now.Add(14 * time.Second)
-	s.summary.Groups[1].Conflicts = 1
-	s.clashes = []query.Conflict{
-		{
-			Group: "orders", Subscription: "orders.search",
-			Peers: []string{"orders-worker-85c6d-4mmzz", "orders-worker-85c6d-kf8ww"}, Since: ago(time.Minute),
-		},
-	}
+	clash := down(health.Conflict, "", "several workers report the same work", 2*time.Minute)
+	clash.ServedBy = []string{"orders-worker-85c6d-4mmzz", "orders-worker-85c6d-kf8ww"}
+	s.trouble(clash, "orders.search")
+	s.degrade("orders", health.Trouble{
+		Event: model.EventSubscriptionConflict, Count: 1, Since: clash.Status.Since, Cause: clash.Status.Cause,
+		What: "1 subscription is in conflict",
+	})
 	for i := range s.orphans {
 		if s.orphans[i].Group == "billing" {
 			s.orphans[i].State, s.orphans[i].DelayedUntil, s.orphans[i].Claim = model.OrphanDelayed,

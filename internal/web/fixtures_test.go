@@ -2,7 +2,6 @@ package web
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -15,65 +14,6 @@ import (
 var now = time.Date(2026, 3, 14, 12, 3, 11, 0, time.UTC)
 
 func ago(d time.Duration) time.Time { return now.Add(-d) }
-
-// settle counts what the peers and orphans of the stage come to.
-func (s *stage) settle() *stage {
-	groups := map[string]*query.GroupSummary{}
-	order := []string{}
-	group := func(name string) *query.GroupSummary {
-		if groups[name] == nil {
-			groups[name] = &query.GroupSummary{
-				Group: name, Peers: map[model.Status]int{}, HeartbeatTimeout: 15 * time.Second,
-			}
-			order = append(order, name)
-		}
-		return groups[name]
-	}
-	for _, g := range s.summary.Groups {
-		kept := g
-		kept.Peers = map[model.Status]int{}
-		groups[g.Group] = &kept
-		order = append(order, g.Group)
-	}
-	for i := range s.orphans {
-		if o := &s.orphans[i]; o.Cause != model.StatusDraining && !o.Overdue {
-			o.StoppedAt = o.OpenedAt
-		}
-	}
-	s.summary.Peers = map[model.Status]int{}
-	for _, p := range s.peers {
-		group(p.Group).Peers[p.Status]++
-		s.summary.Peers[p.Status]++
-		s.summary.TotalPeers++
-		if p.Overdue {
-			group(p.Group).Overdue++
-			s.summary.Overdue++
-		}
-		if p.Stuck {
-			group(p.Group).Stuck++
-			s.summary.Stuck++
-		}
-		if p.Flapping {
-			group(p.Group).Flapping++
-			s.summary.Flapping++
-		}
-	}
-	for _, o := range s.orphans {
-		if o.State != model.OrphanResolved {
-			group(o.Group).OpenOrphans++
-			s.summary.OpenOrphans++
-			if o.Claim != nil {
-				s.summary.OpenClaims++
-			}
-		}
-	}
-	slices.Sort(order)
-	s.summary.Groups = nil
-	for _, name := range order {
-		s.summary.Groups = append(s.summary.Groups, *groups[name])
-	}
-	return s
-}
 
 func newStage() *stage {
 	s := &stage{
@@ -192,6 +132,7 @@ func draining() *stage {
 	} {
 		o.ID, o.Group, o.InstanceID, o.Cause, o.OpenedAt = fmt.Sprintf("w%d", i), "orders", peer,
 			model.StatusDraining, at
+		settleOrphan(&o)
 		s.orphans = append(s.orphans, o)
 	}
 	return s

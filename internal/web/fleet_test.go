@@ -108,6 +108,17 @@ func (f *fleet) reads(path string) string {
 	return strings.NewReplacer(" .", ".", " ,", ",").Replace(strings.Join(all, " "))
 }
 
+// link is the address of a page's first link with that text, or "".
+func (f *fleet) link(path, label string) (href string) {
+	f.t.Helper()
+	walk(f.t, get(f.t, f.site, path).Body.String(), func(n *html.Node) {
+		if href == "" && n.Data == "a" && strings.TrimSpace(text(n)) == label {
+			href = attr(n, "href")
+		}
+	})
+	return href
+}
+
 func (f *fleet) shows(path string, texts ...string) {
 	f.t.Helper()
 	for _, text := range texts {
@@ -126,29 +137,30 @@ func TestOverview_PagesShowCrashedWorkFirstAndThenWhoEndsNext(t *testing.T) {
 		for _, path := range []string{"/#orphans", "/orphans", "/subscriptions"} {
 			assert.Equal(t, "work-z", regexp.MustCompile(`work-\w+`).FindString(f.reads(path)), path)
 		}
-		f.shows("/", "1 Standing still 70 Handing over")
+		f.shows("/", "default is changing. 70 workers are draining; 1 subscription is waiting for a new owner",
+			"70 drain until 01:40:16")
 	})
 }
 
 func TestPeerStatus_PagesDoNotCallALateWorkerDead(t *testing.T) {
 	withFleet(t, func(_ *testing.T, f *fleet) {
 		f.drain("a", 5*time.Second)
-		f.shows("/subscriptions", "work-a Draining under a minute a until 00:00:05")
+		f.shows("/subscriptions", "work-a Stopping for under a minute a until 00:00:05")
 		time.Sleep(6 * time.Second)
 		f.shows("/drains", "due now", "may still be working")
-		f.shows("/?status=draining", "1 Draining Groups", "a Due", "due now 10 in flight")
+		f.shows("/?status=draining", "1 Draining Search", "a Due", "due now 10 in flight")
 		f.shows("/orphans", "a Due")
 		f.shows("/subscriptions", "a due now")
 		f.beat("a", "work-a")
 		f.shows("/drains", "since 00:00:05 Overdue")
-		f.shows("/?flag=overdue", "1 Peers 1 Overdue Groups", "a Overdue")
-		f.shows("/peers?status=terminated", "No peer matches")
+		f.shows("/?flag=overdue", "1 Workers 1 Overdue Search", "a Overdue")
+		f.shows("/peers?status=terminated", "No worker matches")
 		f.shows("/orphans", "a Overdue")
-		f.shows("/subscriptions", "work-a Overdue under a minute a since 00:00:05")
+		f.shows("/subscriptions", "work-a Stopping for under a minute a since 00:00:05")
 		time.Sleep(16 * time.Second)
-		f.shows("/drains", "No peer is draining")
-		f.shows("/", "0 Peers +1 ended", "ended 00:00:06")
-		f.shows("/subscriptions", "work-a Standing still under a minute none")
+		f.shows("/drains", "No worker is draining")
+		f.shows("/", "0 Workers +1 ended", "ended 00:00:06")
+		f.shows("/subscriptions", "work-a Waiting for under a minute none")
 	})
 }
 
@@ -159,7 +171,7 @@ func TestPeers_ListsFoldEndedPeersIntoOneRow(t *testing.T) {
 				InstanceID: fmt.Sprint("old", i), Intent: model.IntentGraceful, Finished: true,
 			}))
 		}
-		f.shows("/", "No peer is running. 12 ended peers")
+		f.shows("/", "No worker is running. 12 ended workers")
 		f.beat("new")
 		assert.Equal(t, []string{"new"}, names(t, f.site, "/"))
 		assert.Len(t, names(t, f.site, "/?status=terminated"), 12)
@@ -173,8 +185,8 @@ func TestUnserved_PagesShowDismissedWorkUntilItIsServed(t *testing.T) {
 		f.beat("a", "work-a")
 		f.shows("/", "No open orphans. 1 dismissed, not served")
 		f.shows("/orphans", "No open orphans. 1 dismissed, not served")
-		f.shows("/subscriptions", "work-z Unserved none z work-a")
-		f.shows("/peers/a", "This peer has no open orphans. Recent")
+		f.shows("/subscriptions", "work-z Waiting none no worker reports this work work-a")
+		f.shows("/peers/a", "This worker has no open orphans. Recent")
 		f.beat("a", "work-z")
 		assert.NotContains(t, f.reads("/"), "dismissed, not served")
 	})
@@ -211,7 +223,7 @@ func TestAskReleaseEndsAClaimWhoseHolderDoesNotStart(t *testing.T) {
 		claim, _, err := f.Claim(t.Context(), coordinator.ClaimRequest{Subscription: "work-z", InstanceID: "a"})
 		require.NoError(t, err)
 		for range 3 {
-			f.shows("/?group=default", "claimed by a ready", "1 claimed")
+			f.shows("/?group=default", "claimed by a ready")
 			f.beat("a")
 			time.Sleep(10 * time.Second)
 		}
@@ -228,8 +240,8 @@ func TestAskDrainWarnsOfAGroupWithoutSurvivors(t *testing.T) {
 	withFleet(t, func(t *testing.T, f *fleet) {
 		f.beat("a", "s")
 		f.beat("b", "u")
-		f.shows("/actions/drain?all=1", "No healthy peer would be left in default. 2 subscriptions stop.")
-		assert.NotContains(t, f.reads("/actions/drain?peer=default/a"), "No healthy peer would")
+		f.shows("/actions/drain?all=1", "No healthy worker would be left in default. 2 subscriptions stop.")
+		assert.NotContains(t, f.reads("/actions/drain?peer=default/a"), "No healthy worker would")
 	})
 }
 

@@ -98,16 +98,16 @@ func TestFleet_ACrashAmong340WorkersIsNotHiddenByARollout(t *testing.T) {
 			f.leave(fmt.Sprint("orders", i), 5*time.Minute+time.Duration(i)*time.Second)
 		}
 		for _, path := range everyList() {
-			f.shows(path, "15 subscriptions stand still. The oldest is in billing, for 1 min. "+
-				"210 subscriptions are being handed over, the last by 00:07:43. billing.", "12 more")
+			f.shows(path, "billing is degraded. 15 subscriptions are orphaned: no worker has taken over (for 1 min")
 			assert.Contains(t, get(t, f.site, path).Body.String(), `href="/icon.svg?n=15"`, path)
 		}
-		f.shows("/", "(15) coordsvc", "15 Standing still 210 Handing over 340 Peers 250 Healthy 84 Draining 6 Stale")
-		f.shows("/#fleet", "Last drain ends billing 135 of 150 54 1 15 orders 225 of 225 90 1 until 00:07:43 mail")
+		f.shows("/", "(15) coordsvc", "340 Workers 250 Healthy 84 Draining 6 Stale")
+		assert.Regexp(t, "billing .* Degraded .* 135 of 150 54 6 stale 1 orders .* 225 of 225 90 84 drain until 00:07:43 1 mail",
+			f.reads("/#fleet"))
 		assert.Len(t, names(t, f.site, "/orphans?work=still"), 15)
 		f.shows("/orphans?work=moving", "Orphans 50 of 210")
 		f.shows("/actions/dismiss?all=1&work=still", "Dismiss 15 orphans ?")
-		f.shows("/?group=orders", "Nothing stands still. 210", "15 stand still in other groups")
+		f.shows("/?group=orders", "orders is changing. 84 workers are draining", "1 other group needs a person")
 	})
 }
 
@@ -133,7 +133,7 @@ func TestFleet_AnOrderlyRolloutOfTwelvePodsIsNeverRed(t *testing.T) {
 			f.live(pick(i == 3, 2*time.Second, time.Second))
 			f.start("orders", fmt.Sprint("new", i), "1.9", sub)
 		}
-		f.shows("/", "Nothing stands still.", "12 Peers +12 ended", "12 ended peers")
+		f.shows("/", "orders is fine.", "12 Workers +12 ended", "12 ended workers")
 		assert.NotContains(t, f.reads("/"), "Rollouts")
 		f.shows(
 			"/subscriptions/p3?group=orders",
@@ -154,8 +154,7 @@ func TestFleet_ARolloutThatDoesNotFinishNamesWhatItWaitsFor(t *testing.T) {
 		f.shows("/#rollouts", "1 → 2 1 of 2 workers", "No new worker has started for 3 min.")
 		f.leave("a", 5*time.Second)
 		f.live(6 * time.Second)
-		f.shows("/", "Nothing stands still. 1 subscription waits for a worker that is past its deadline.",
-			"1 is past its deadline: a", "1 worker is overdue")
+		f.shows("/", "default is changing. 1 worker is draining", "1 is past its deadline: a", "1 overdue")
 		assert.Zero(t, f.red("/"))
 	})
 }
@@ -231,7 +230,7 @@ func TestSubscription_ShowsItsOwnerAndSuccessorAndCanBePaused(t *testing.T) {
 			"Paused x/y",
 			resultOf(t, f.site, do(t, f.site, "/actions/pause"+object, "reason", "new schema")),
 		)
-		f.shows(page, "new schema until 01:00:10 Resume", "subscription.paused", "paused, but still running")
+		f.shows(page, "Resume", "Paused new schema until 01:00:10", "subscription.paused", "paused, but still running")
 		assert.Equal(t, "Resumed x/y", resultOf(t, f.site, do(t, f.site, "/actions/resume"+object)))
 		f.shows("/actions/resume"+object, "is not paused")
 	})

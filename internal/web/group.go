@@ -2,7 +2,7 @@ package web
 
 import (
 	"slices"
-	"strings"
+	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/query"
@@ -15,32 +15,32 @@ func (p *screen) groupPage() []node {
 	if group == "" {
 		return p.overview()
 	}
-	p.about(group, "All groups", p.at("/"))
+	p.title = group
 	p.look(p.set(paramGroup, group))
-	b, err := p.Reader.Board(group)
+	period, _ := p.period()
+	b, err := p.Reader.Board(group, period)
 	if p.failed(missing(err, "group")) {
 		return nil
 	}
-	choosers := slices.ContainsFunc(b.Seats, func(s query.Seat) bool { return s.Status == model.StatusHealthy })
-	choosers = choosers && b.Capacity.Workers == 0
 	return []node{
-		views.Title(name(group), p.groupTotals(&b), p.groupActions(&b)),
+		views.Title(name(group), groupTotals(&b), p.groupActions(&b)),
 		p.verdict(&b),
 		p.seats(&b),
-		p.timeline("Who ran what", group, &b.Timeline, b.Counts.Declared),
+		p.behind(p.lagPlot(group)),
+		p.timeline("Who ran what", group, &b.Timeline, b.Declared),
 		p.rolloutHistory(b.Rollouts),
-		when(choosers || b.Counts.Declared == 0, p.orphans("")),
+		p.unplacedOrphans(),
+		p.groupSettings(&b.Workload),
 	}
 }
 
-func (p *screen) groupTotals(b *query.Board) node {
-	served, total := p.running(p.group(), b.Counts, &p.standing)
+func groupTotals(b *query.Board) node {
 	room := 0
 	for i := range b.Seats {
 		room += roomOf(&b.Seats[i])
 	}
 	return join(" · ", nodes(
-		say("{} of {} served on {}", served, total, counted(working(b.Seats), "worker", "workers")),
+		say("{} of {} working on {}", b.Health.Working, b.Health.Total, counted(working(b.Seats), "worker", "workers")),
 		when(hasLimits(b), pick(room > 0, say("room for {} more", room), say("no room for more"))),
 		spareWorkers(b.Capacity.CanLose),
 	))
@@ -65,97 +65,32 @@ func hasLimits(b *query.Board) bool {
 }
 
 func (p *screen) groupActions(b *query.Board) []views.Link {
-	if b.Counts.Declared == b.Counts.Paused {
+	if b.Declared == b.Paused {
 		return nil
 	}
 	return p.action("Pause the group", string(model.RemedyPause), paramGroup, p.group(), paramAll, "1")
-}
-
-// verdict lists what needs attention, each with its cause and its remedies.
-func (p *screen) verdict(b *query.Board) node {
-	key, sentence := p.judgement(b)
-	t := &panel{views.Panel{ID: "verdict", Key: key, Title: sentence, Columns: verdictColumns()}}
-	if failingRollout(b) {
-		t.Rows = append(t.Rows, p.versionRow(b))
-	}
-	for i := range b.Troubles {
-		t.Rows = append(t.Rows, p.troubleRows(b, &b.Troubles[i])...)
-	}
-	return t
-}
-
-func verdictColumns() []views.Column {
-	return []views.Column{
-		{Name: "What", Width: views.WidthEvents},
-		{Name: "Status", Width: views.WidthStatus},
-		{Name: "Cause", Wide: true},
-		{Name: "Remedies", Width: views.WidthEvents, Wide: true},
-	}
-}
-
-func failingRollout(b *query.Board) bool {
-	return b.Verdict == query.VerdictFailing && len(b.Versions) > 1
 }
 
 func judgedVersion(b *query.Board) *query.VersionReport { return &b.Versions[len(b.Versions)-1] }
 
 func versionName(version string) node { return pick(version == "", say("no version"), name(version)) }
 
-// judgement sums up a group in a sentence or two.
-func (p *screen) judgement(b *query.Board) (key string, sentence node) {
-	key = green
-	counts := map[query.WorkState]int{}
-	for _, t := range b.Troubles {
-		counts[t.State] += len(t.Names)
-		key = worse(key, stateKey(&t.First[0]))
+// verdict lists all that needs attention in a group.
+func (p *screen) verdict(b *query.Board) node {
+	var rows []views.Row
+	if b.Verdict == query.VerdictFailing {
+		rows = append(rows, p.versionRow(b))
 	}
-	var parts []string
-	for _, s := range query.WorkStates() {
-		if n := counts[s]; n > 0 {
-			subject := pick(
-				parts == nil,
-				counted(n, "subscription is ", "subscriptions are "),
-				counted(n, "is ", "are "),
-			)
-			parts = append(parts, subject+string(s))
+	for i := range b.Troubles {
+		rows = append(rows, p.troubleRow(&b.Troubles[i], shortage(b.Capacity, &b.Troubles[i])))
+	}
+	for _, t := range b.Health.Troubles {
+		if flag := workerFlag(&t); flag != "" {
+			rows = append(rows, row("t-"+flag, p.linkTo(p.troubleView(b.Group, &t), counted(t.Count, "worker", "workers")),
+				all(views.Badge(status(red, capital(flag))), below(say("for {}", p.age(t.Since)))), t.Cause, nil))
 		}
 	}
-	trouble := when(parts != nil, strings.Join(parts, ", ")+".")
-	switch {
-	case failingRollout(b):
-		key = worse(key, amber)
-		return key, all(mark(key, say("Do not go on with {}.", versionName(judgedVersion(b).Name))), trouble)
-	case p.standing.Still > 0 && trouble == nil:
-		return red, mark(red, plural(p.standing.Still, "1 orphan needs a worker.", "{} orphans need a worker."))
-	case trouble != nil:
-		return key, mark(key, trouble)
-	case len(b.Rollouts) > 0 && b.Rollouts[0].Verdict == query.VerdictPaused:
-		return amber, all(mark(amber, say("The rollout of {} is paused.", versionName(b.Rollouts[0].Version))),
-			"Runs have failed there, and are tried again.")
-	case len(b.Versions) > 1 && b.Verdict != query.VerdictComplete:
-		judged := judgedVersion(b)
-		return blue, all(mark(blue, say("{} is rolling out.", versionName(judged.Name))),
-			say("It has {} of {} subscriptions, and nothing fails.", judged.Subscriptions, b.Capacity.Used))
-	}
-	if large := tooLarge(b); large != nil {
-		return amber, all(mark(amber, "The load stays uneven."),
-			say("Consider splitting {}", p.subscriptionLinks(p.group(), large, 2)))
-	}
-	return key, mark(key, "Nothing needs attention.")
-}
-
-// tooLarge names the subscriptions that outweigh a worker's fair share.
-func tooLarge(b *query.Board) (names []string) {
-	for i := range b.Seats {
-		names = append(names, b.Seats[i].TooLarge...)
-	}
-	return names
-}
-
-// worse returns the more urgent of two keys.
-func worse(a, b string) string {
-	order := []string{green, grey, blue, amber, red}
-	return order[max(slices.Index(order, a), slices.Index(order, b))]
+	return attention(rows)
 }
 
 func (p *screen) versionRow(b *query.Board) views.Row {
@@ -163,66 +98,27 @@ func (p *screen) versionRow(b *query.Board) views.Row {
 	var causes []any
 	for i := range b.FailedRuns {
 		run := &b.FailedRuns[i]
-		causes = append(causes, block("", all(p.subscriptionLink(run.Group, run.Subscription), p.runEnd(run))))
+		line := all(p.subscriptionLink(run.Group, run.Subscription), p.runEnd(&run.Run), logsLink(run))
+		causes = append(causes, block("", line))
 	}
 	more := len(judged.Failing) - len(b.FailedRuns)
 	causes = append(causes, below(plural(more, "1 more fails there.", "At least {} more fail there."),
-		"Roll it back. A drain moves its work to the other version now."))
+		"Do not go on, and roll it back. A drain moves its work to the other version now."))
 	drain := p.action("Drain its workers", "drain", paramGroup, p.group(), paramAll, "1",
 		paramStatus, string(model.StatusHealthy), paramLabel, model.VersionLabel+"="+judged.Name)
 	workers := p.at("/peers", paramGroup, p.group(), paramLabel, model.VersionLabel+"="+judged.Name)
-	return row("version", p.linkTo(workers, "version", versionName(judged.Name)), views.Badge(status(amber, "Failing")),
+	return row("version", p.linkTo(workers, "version", versionName(judged.Name)), views.Badge(status(red, "Failing")),
 		all(causes...), when(judged.Workers > 0 && judged.Name != "", rowActions(drain, judged.Name)))
 }
 
-// troubleRows gives each of a few subscriptions its own row. More of them share one, and its remedies act on them all.
-func (p *screen) troubleRows(b *query.Board, t *query.Trouble) (rows []views.Row) {
-	describe := func(id string, names node, x *query.Placement, cause, remedies node) views.Row {
-		return row(id, names, views.Badge(stateStatus(x)), all(cause, p.shortage(b, t)), remedies)
-	}
-	if len(t.Names) > query.Described {
-		x := &t.First[0]
-		remedies := p.remedies(x, paramGroup, x.Group, paramState, string(t.State), paramCause, t.Obstacle)
-		names := span("names", p.subscriptionLinks(x.Group, t.Names, query.Described))
-		return []views.Row{describe(elementID("t", string(t.State), t.Obstacle), names, x, p.sharedCause(t),
-			rowActions(remedies, counted(len(t.Names), "subscription", "subscriptions")))}
-	}
-	for i := range t.First {
-		x := &t.First[i]
-		rows = append(rows, describe(elementID("t", x.Subscription), p.subscriptionLink(x.Group, x.Subscription), x,
-			p.cause(x), rowActions(p.remediesOf(x), x.Subscription)))
-	}
-	return rows
-}
-
-// sharedCause is one cause if the described subscriptions agree on it. Otherwise it names each with its own.
-func (p *screen) sharedCause(t *query.Trouble) node {
-	reason := func(x *query.Placement) string {
-		if x.Pause != nil {
-			return x.Pause.Reason
-		}
-		return x.Failure
-	}
-	differs := func(x query.Placement) bool { return reason(&x) != reason(&t.First[0]) }
-	if !slices.ContainsFunc(t.First, differs) {
-		return p.cause(&t.First[0])
-	}
-	var causes []any
-	for i := range t.First {
-		causes = append(causes, block("", say("{}: {}", name(t.First[i].Subscription), p.cause(&t.First[i]))))
-	}
-	return all(causes...)
-}
-
 // shortage says how many workers are lacking.
-func (p *screen) shortage(b *query.Board, t *query.Trouble) node {
-	c := b.Capacity
-	switch {
-	case t.Obstacle == "no_worker" && t.First[0].Member != nil:
+func shortage(c query.Capacity, t *query.Trouble) node {
+	switch obstacle := t.First[0].Status.Obstacle; {
+	case obstacle == "no_worker" && t.First[0].Member != nil:
 		return below("Start a worker whose open range covers it, or remove the member.")
-	case t.Obstacle == "no_worker":
+	case obstacle == "no_worker":
 		return below("Start a worker that serves it, or remove it from the workload.")
-	case t.Obstacle != "no_room" || c.Used < c.Places || c.Places == 0:
+	case obstacle != "no_room" || c.Used < c.Places || c.Places == 0:
 		return nil
 	}
 	limit := say("their capacity")
@@ -233,4 +129,24 @@ func (p *screen) shortage(b *query.Board, t *query.Trouble) node {
 	return block("", all(counted(c.Workers, "worker,", "workers,"), say("{} of {} places used,", c.Used, c.Places),
 		counted(len(t.Names), "waits.", "wait."),
 		span("name", say("Start {}, or raise {}.", counted(lacking, "more worker", "more workers"), limit))))
+}
+
+// groupSettings names each setting as a workload's file does.
+func (p *screen) groupSettings(w *query.Workload) node {
+	g, _ := p.counts(w.Group)
+	off := func(d time.Duration) string { return pick(d == 0, "off", length(d)) }
+	return block("panel detail", section("Settings",
+		when(w.UpdatedAt.IsZero(), block("text dim", "No workload is declared, so these are the defaults.")),
+		views.Facts(
+			fact("subscriptions", span("long", few(w.Subscriptions, len(w.Subscriptions), namedInList, name))),
+			fact("alert_after", length(w.AlertAfter)),
+			fact("start_within", length(w.StartWithin)),
+			fact("return_within", off(w.ReturnWithin)),
+			fact("report_within", off(w.ReportWithin)),
+			fact("place", !w.WatchOnly),
+			fact("when_cut_off", pick(w.StopWhenCutOff, "stop", "continue")),
+			fact("Heartbeat timeout", when(g.HeartbeatTimeout > 0, length(g.HeartbeatTimeout))),
+			fact("Changed", p.clock(w.UpdatedAt)),
+			fact("logs_url", span("long", name(w.LogsURL))),
+		)))
 }

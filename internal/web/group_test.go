@@ -58,7 +58,7 @@ func TestTimeline_ACrashIsAGapAndAPauseIsNot(t *testing.T) {
 		do(t, c.site, "/actions/resume?subscription=default%2Fs")
 		c.work(time.Minute)
 
-		track := c.Reader().Timeline(model.SubscriptionKey{Group: "default", Subscription: "s"}).Tracks[0]
+		track := c.Reader().Timeline(model.SubscriptionKey{Group: "default", Subscription: "s"}, query.Period{}).Tracks[0]
 		spans := slices.DeleteFunc(track.Spans, func(s query.Span) bool { return s.To.Sub(s.From) < 2*time.Second })
 		assert.Equal(t, []string{"run a", "gap a", "run b", "pause b", "run b"},
 			each(spans, func(s query.Span) string { return string(s.Kind) + " " + s.Run.ID }))
@@ -90,7 +90,7 @@ func TestTimeline_AnOutageBeforeAndAfterAPauseIsAGap(t *testing.T) {
 		c.join("b", "s")
 		c.work(time.Minute)
 
-		track := c.Reader().Timeline(model.SubscriptionKey{Group: "default", Subscription: "s"}).Tracks[0]
+		track := c.Reader().Timeline(model.SubscriptionKey{Group: "default", Subscription: "s"}, query.Period{}).Tracks[0]
 		spans := slices.DeleteFunc(track.Spans, func(s query.Span) bool { return s.To.Sub(s.From) < 2*time.Second })
 		assert.Equal(t, strings.Fields("run gap pause gap run"),
 			each(spans, func(s query.Span) string { return string(s.Kind) }))
@@ -98,14 +98,15 @@ func TestTimeline_AnOutageBeforeAndAfterAPauseIsAGap(t *testing.T) {
 	})
 }
 
-func TestSharedCause_NamesEachSubscriptionIfTheirCausesDiffer(t *testing.T) {
+func TestTroubleRow_NamesShareARowOnlyIfTheyShareACause(t *testing.T) {
 	withCrew(t, func(t *testing.T, c *crew) {
 		c.join("a", "p-{1..4}")
 		c.work(10 * time.Second)
 		do(t, c.site, "/actions/pause?subscription=default%2Fp-2", "reason", "poison")
 		do(t, c.site, "/actions/pause?group=default&all=1", "reason", "migration")
 		c.work(2 * time.Second)
-		c.shows("/groups/default#verdict", "p-1 : migration", "p-2 : poison")
+		c.shows("/groups/default#verdict", "3 subscriptions p-1, p-3, p-4 Paused for under a minute migration",
+			"p-2 Paused for under a minute poison")
 	})
 }
 
@@ -117,7 +118,7 @@ func TestTimeline_TheSubscriptionsThatWereDownLongestComeFirst(t *testing.T) {
 		c.workers = c.workers[:1]
 		c.join("heir", "z")
 		c.work(time.Minute)
-		b, err := c.Reader().Board("default")
+		b, err := c.Reader().Board("default", query.Period{})
 		require.NoError(t, err)
 		assert.Equal(t, strings.Fields("z p-1 p-2 p-3 p-4 p-5 p-6 p-7"),
 			each(b.Timeline.Tracks, func(t query.Track) string { return t.Subscription }))
@@ -131,13 +132,13 @@ func TestOrphanList_PlacedWorkShowsItsObstacleAndNoAssignment(t *testing.T) {
 		c.work(10 * time.Second)
 		c.workers = c.workers[:1]
 		c.work(time.Minute)
-		c.shows("/orphans", "Every worker that offers it is full", "Pause")
+		c.shows("/orphans", "all workers are full", "Pause")
 		for _, useless := range []string{"unclaimed", "Assign p-", "Plan takeovers"} {
 			assert.NotContains(t, c.reads("/orphans#orphans"), useless)
 		}
 		c.shows("/peers#peers", "1/1")
 		c.shows("/#fleet", "1 of 2 1 ")
-		c.shows("/groups/default", "1 of 2 served on 1 worker", "1 worker, 1 of 1 places used, 1 waits.")
+		c.shows("/groups/default", "1 of 2 working on 1 worker", "1 worker, 1 of 1 places used, 1 waits.")
 	})
 }
 
@@ -153,10 +154,10 @@ func TestAskRemedy_PausesARangeOrAWholeGroup(t *testing.T) {
 			resultOf(t, c.site, do(t, c.site, pause, "reason", "x", "subscriptions", "p-{1..10}, p-99,")))
 		assert.Equal(t, "Paused 109 subscriptions", resultOf(t, c.site, do(t, c.site, pause, "reason", "x")))
 		c.work(2 * time.Second)
-		c.shows("/groups/default", "0 of 120 served", "120 subscriptions are paused.")
-		do(t, c.site, "/actions/resume?group=default&state=paused")
+		c.shows("/groups/default", "0 of 120 working", "default is fine. 120 subscriptions are paused")
+		do(t, c.site, c.link("/groups/default", "Resume 120 subscriptions"))
 		c.work(2 * time.Second)
-		c.shows("/groups/default", "120 of 120 served", "Nothing needs attention.")
+		c.shows("/groups/default", "120 of 120 working")
 	})
 }
 
@@ -164,7 +165,8 @@ func TestGroupPage_ShowsWorkersThatChooseTheirOwnWork(t *testing.T) {
 	withFleet(t, func(_ *testing.T, f *fleet) {
 		f.crash("gone")
 		f.beat("a", "x", "y")
-		f.shows("/groups/default", "2 of 3 served on 1 worker", "1 orphan needs a worker.", "a 2 served", "work-gone")
+		f.shows("/groups/default", "2 of 3 working on 1 worker", "1 subscription is waiting for a new owner",
+			"a 2 served", "work-gone")
 	})
 }
 

@@ -9,7 +9,7 @@ import (
 // mostInIcon is the largest number that can be read in a tab's icon.
 const mostInIcon = 99
 
-// icon draws the tab's icon with the number of subscriptions that stand still.
+// icon draws the tab's icon with the number of things that need a person.
 func (s *site) icon(w http.ResponseWriter, r *http.Request) {
 	n, err := strconv.Atoi(r.URL.Query().Get("n"))
 	if err != nil || n < 1 {

@@ -174,7 +174,7 @@ func code(raw []byte) node {
 	return pick(len(raw) > 0 && string(raw) != "{}", views.Code(string(raw)), nil)
 }
 
-// The keys of a status choose its icon and colour. Only red is red.
+// The keys of a status choose its icon and colour. Red is only for what needs a person.
 const (
 	green, blue, amber, grey = "healthy", "draining", "stale", "terminated"
 	red, warning             = "orphan", "overdue"

@@ -16,12 +16,7 @@ func (p *screen) orphanList() []node {
 	list, err := p.Reader.Orphans(p.orphanQuery())
 	p.failed(err)
 	t := table(p, "orphans", "Orphans", orphanColumns(), list, p.orphanRow).
-		or(p.unmatched("No orphan matches.", "No open orphans.")).note(p.dismissedNote(p.get(paramInstance))).
-		note(p.linkTo(p.beside("/subscriptions"), plural(
-			p.standing.Still-p.standing.Stopped,
-			"1 more subscription stands still without an orphan",
-			"{} more subscriptions stand still without an orphan",
-		)))
+		or(p.unmatched("No orphan matches.", "No open orphans.")).note(p.dismissedNote(p.get(paramInstance)))
 	if p.get(paramState) != string(model.OrphanResolved) && list.Total > 0 {
 		t.Bulk = p.bulk(paramOrphan, list.Total, "dismiss", "Dismiss")
 	}
@@ -54,10 +49,18 @@ func (p *screen) placed(o *query.Orphan) *query.Placement {
 	return &x
 }
 
-// orphans is the extract for one peer, or for all if the id is "".
+// unplacedOrphans is the extract for the view's groups, if they use claims.
+func (p *screen) unplacedOrphans() node {
+	if !p.usesClaims() {
+		return nil
+	}
+	return p.orphans("")
+}
+
+// orphans is the extract for one peer. If the id is "", it is for all subscriptions that the service does not place.
 func (p *screen) orphans(id string) node {
 	list, err := p.Reader.Orphans(query.OrphanQuery{
-		Page: model.Page{Limit: orphansPerPage}, Group: p.group(), InstanceID: id, MostUrgent: true,
+		Page: model.Page{Limit: orphansPerPage}, Group: p.group(), InstanceID: id, MostUrgent: true, Unplaced: id == "",
 		State: pick(p.has(paramOrphans), nil, unresolved()),
 	})
 	p.failed(err)
@@ -75,7 +78,7 @@ func (p *screen) orphans(id string) node {
 	})
 	more := p.beside("/orphans", paramInstance, id, paramState, p.get(paramOrphans))
 	return t.links(p.toggle(paramOrphans, "with resolved", "open only")).
-		or(pick(id == "", "No open orphans.", "This peer has no open orphans.")).note(p.dismissedNote(id)).
+		or(pick(id == "", "No open orphans.", "This worker has no open orphans.")).note(p.dismissedNote(id)).
 		note(p.linkTo(more, plural(list.Total-len(list.Items), "and 1 more", "and {} more")))
 }
 
@@ -84,33 +87,24 @@ func unresolved() []model.OrphanState {
 }
 
 // dismissed counts the subscriptions whose orphans were dismissed, and that no peer serves.
-func (p *screen) dismissed(instance string) int { return p.dismissedIn(p.group(), instance) }
-
-func (p *screen) dismissedIn(group, instance string) int {
+func (p *screen) dismissed(instance string) int {
 	list, _ := p.Reader.Orphans(query.OrphanQuery{ // only a cursor can be refused
-		Page: model.Page{Limit: 1}, Group: group, InstanceID: instance, Unattended: true,
+		Page: model.Page{Limit: 1}, Group: p.group(), InstanceID: instance, Unattended: true,
 	})
 	return list.Total
 }
 
 func (p *screen) dismissedNote(instance string) node {
 	return p.linkTo(p.beside("/subscriptions"),
-		mark(amber, plural(p.dismissed(instance), "1 dismissed, not served", "{} dismissed, not served")))
+		mark(grey, plural(p.dismissed(instance), "1 dismissed, not served", "{} dismissed, not served")))
 }
 
 func causeOf(o *query.Orphan) views.Status {
 	return leavingStatus(o.Cause, o.EndUncertain, o.Overdue)
 }
 
-// orphanStatus is red only if the work has stopped.
 func orphanStatus(o *query.Orphan) views.Status {
-	switch {
-	case o.State == model.OrphanResolved:
-		return status(green, "Resolved")
-	case o.StoppedAt.IsZero():
-		return status(pick(o.Overdue, warning, blue), "Handing over")
-	}
-	return status(red, pick(o.State == model.OrphanDelayed, "Held", "Standing still"))
+	return pick(o.State == model.OrphanResolved, status(green, "Resolved"), stateStatus(&o.Status))
 }
 
 func orphanLook(o *query.Orphan, r views.Row) views.Row {
@@ -122,10 +116,7 @@ func orphanLook(o *query.Orphan, r views.Row) views.Row {
 	return r
 }
 
-// orphanAge counts from the stop of the work, like the headline.
-func (m moment) orphanAge(o *query.Orphan) node {
-	return m.age(pick(o.State == model.OrphanResolved, o.OpenedAt, cmp.Or(o.StoppedAt, o.OpenedAt)))
-}
+func (m moment) orphanAge(o *query.Orphan) node { return m.age(cmp.Or(o.Status.Since, o.OpenedAt)) }
 
 func (m moment) orphanDeadline(o *query.Orphan) node {
 	running := o.State != model.OrphanResolved && (o.Cause == model.StatusDraining || o.Overdue)

@@ -14,20 +14,24 @@ import (
 // Page sizes keep a first paint, everything included, below 150 KiB.
 const peersPerPage, orphansPerPage, eventsPerPage, groupsShown = 40, 12, 15, 12
 
+// peersInOverview leaves most of the overview to the groups.
+const peersInOverview = 12
+
+// overview names a placed subscription only among what needs attention, so its events are those of the workers.
 func (p *screen) overview() []node {
-	return p.withPeers(func() []node {
-		groups := p.groupFigures()
-		return append([]node{p.groupTable(groups), p.rollouts(groups)},
-			columns([]node{p.filter(searchPeers, paramStatus), p.peers()}, p.orphans(""), p.events(eventsOf{}))...)
-	})
+	if p.sum.TotalGroups == 0 && !p.has(narrowing()...) {
+		return p.firstSteps()
+	}
+	groups := p.groupFigures()
+	return slices.Concat(
+		[]node{p.groupTable(groups), p.worstTroubles(p.groupsListed(), false), p.rollouts(groups), p.tiles()},
+		columns([]node{p.filter(searchPeers, paramStatus), p.peers(peersInOverview)},
+			p.unplacedOrphans(), p.events(eventsOf{types: "peer.* group.* leader.* store.*"})))
 }
 
-// withPeers shows the tiles and the parts, or how to begin while there is no peer.
-func (p *screen) withPeers(parts func() []node) []node {
-	if p.sum.TotalPeers > 0 || p.has(narrowing()...) {
-		return append([]node{p.tiles()}, parts()...)
-	}
-	return []node{p.tiles(), block("empty", section("No heartbeats yet",
+// firstSteps stands in place of a page while there is nothing to show.
+func (p *screen) firstSteps() []node {
+	return []node{block("empty", section("No heartbeats yet",
 		block("text", "A worker appears here with its first heartbeat. Send one by hand:"),
 		p.curlPost("/v1/heartbeats", `{"instance_id": "worker-1", "subscriptions": ["orders"]}`),
 		block("text dim", "It turns stale unless you repeat that within the heartbeat timeout.")))}
@@ -59,28 +63,21 @@ func statuses() []model.Status {
 func (p *screen) tiles() node {
 	g, total := p.counts(p.group())
 	var tiles []views.Tile
-	add := func(key, label string, n int, to view, note string, noted int) {
+	add := func(key, label string, n int, to view, ended int) {
 		filter := p.get(paramStatus) + p.get(paramFlag)
-		active := to.route == p.route && to.get(paramStatus)+to.get(paramFlag) == filter
-		if n+noted > 0 || active && filter != "" {
+		active := to.get(paramStatus)+to.get(paramFlag) == filter
+		if n+ended > 0 || active && filter != "" {
 			tiles = append(tiles, views.Tile{
 				Status: status(key, label), Count: grouped(n), Href: p.url(to), Active: active,
-				Note: pick(noted > 0, fmt.Sprintf(note, grouped(noted)), ""),
+				Note: pick(ended > 0, "+"+grouped(ended)+" ended", ""),
 			})
 		}
 	}
 	only := func(param, value string, n int) {
-		add(value, capital(value), n, p.beside(p.route, param, value), "%s", 0)
+		add(value, capital(value), n, p.beside(p.route, param, value), 0)
 	}
-	if len(p.sum.Groups) <= query.MaxGroups || p.has(paramGroup) { // otherwise the sums lack some groups
-		served, known := p.runningInAll()
-		add("served", "Served", served, p.beside("/subscriptions"), "of %s", known)
-	}
-	claimed := pick(p.standing.Moving > 0 || p.standing.Still == 0, 0, g.OpenClaims) // they may belong to either
-	add(red, "Standing still", p.standing.Still, p.stillList(p.standing), "%s claimed", claimed)
-	add("moving", "Handing over", p.standing.Moving, p.beside("/orphans", paramWork, workMoving), "%s", 0)
 	ended := g.Peers[model.StatusTerminated]
-	add("all", "Peers", total-ended, p.beside(p.route), "+%s ended", ended)
+	add("all", "Workers", total-ended, p.beside(p.route), ended)
 	for _, st := range statuses() {
 		only(paramStatus, string(st), g.Peers[st])
 	}
@@ -88,29 +85,6 @@ func (p *screen) tiles() node {
 	only(paramFlag, flagStuck, g.Stuck)
 	only(paramFlag, flagFlapping, g.Flapping)
 	return when(tiles != nil, views.Tiles(tiles))
-}
-
-// running counts a group's subscriptions that are served, and all that should be. It reads s only if the group has
-// no declared or offered subscriptions.
-func (p *screen) running(group string, c query.Counts, s *query.Standing) (served, total int) {
-	if c.Declared > 0 {
-		return c.Served, c.Declared
-	}
-	return max(s.Reported-s.Stopped-p.dismissedIn(group, ""), 0), s.Reported
-}
-
-// runningInAll adds up running for the groups that the view covers.
-func (p *screen) runningInAll() (served, total int) {
-	for _, g := range p.groups() {
-		var s query.Standing
-		if g.Subscriptions.Declared == 0 {
-			s = p.Reader.Standing(g.Group)
-		}
-		n, of := p.running(g.Group, g.Subscriptions, &s)
-		served += n
-		total += of
-	}
-	return served, total
 }
 
 // plainHost matches what may stand in a command that a reader pastes into a shell.

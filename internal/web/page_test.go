@@ -60,8 +60,8 @@ func TestShow_NoPageHasInlineScriptStyleOrHandler(t *testing.T) {
 				}
 				for _, name := range []string{"href", "src", "action", "formaction"} {
 					if v := attr(n, name); v != "" {
-						if attr(n, "class") == "replica" {
-							assert.Regexp(t, `^https?://`, v, "another replica's address")
+						if attr(n, "class") == "away" {
+							assert.Regexp(t, `^https?://`, v, "a replica, or the logs of a run")
 							continue
 						}
 						assert.Regexp(t, `^(/[^/]|/$|#)`, v, "%s of <%s> leaves this server", name, n.Data)
@@ -256,7 +256,7 @@ func TestDrain_ADrainReadsAsWhatItIs(t *testing.T) {
 	}
 }
 
-func TestSubscriptionTable_WhatIsOrphanedOrServedTwiceStandsAboveTheFirstPage(t *testing.T) {
+func TestSubscriptionTable_WhatIsOrphanedStandsAboveTheFirstPage(t *testing.T) {
 	s := troubled()
 	s.pageSize = 3
 	h := site1(t, s)
@@ -270,9 +270,9 @@ func TestSubscriptionTable_WhatIsOrphanedOrServedTwiceStandsAboveTheFirstPage(t 
 	}
 	first := rows("/subscriptions")
 	assert.Equal(t, []string{
-		"orders.invoices", "orders.projection", "billing.dunning", "orders.search", "billing.ledger", "orders.audit",
-	}, first[:6])
-	assert.NotContains(t, first[6:], "billing.dunning", "none stands there twice")
+		"orders.invoices", "orders.projection", "billing.dunning", "orders.audit", "billing.ledger",
+	}, first[:5])
+	assert.NotContains(t, first[5:], "billing.dunning", "none stands there twice")
 	assert.Contains(t, rows("/subscriptions?cursor=page2"), "orders.audit",
 		"the pages by name are complete but for the first")
 	assert.Equal(t, http.StatusBadRequest, get(t, h, "/subscriptions?cursor=nonsense").Code)
@@ -307,9 +307,9 @@ func TestIsWeb_OnlyTheWebBecomesALink(t *testing.T) {
 	}
 }
 
-func TestIcon_TheIconShowsTheNumberThatStandsStill(t *testing.T) {
+func TestIcon_TheIconShowsTheNumberThatNeedsAPerson(t *testing.T) {
 	h := site1(t, rollout())
-	assert.Contains(t, get(t, h, "/").Body.String(), `href="/icon.svg?n=3"`)
+	assert.Contains(t, get(t, h, "/").Body.String(), `href="/icon.svg?n=2"`)
 	for query, text := range map[string]string{"1": ">1<", "42": ">42<", "100": ">99+<", "9999999": ">99+<"} {
 		w := get(t, h, "/icon.svg?n="+query)
 		assert.Equal(t, "image/svg+xml", w.Header().Get("Content-Type"))

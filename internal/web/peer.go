@@ -15,7 +15,7 @@ import (
 // peer is the page of one peer.
 func (p *screen) peer() []node {
 	key := model.PeerKey{Group: cmp.Or(p.group(), model.DefaultGroup), InstanceID: p.id}
-	p.about(p.id, "All peers", p.at("/peers"))
+	p.about(p.id, "All workers", p.at("/peers"))
 	p.look(p.set(paramGroup, key.Group))
 	x, err := p.Reader.Peer(key)
 	if errors.Is(err, model.ErrNotFound) {
@@ -39,6 +39,9 @@ func (p *screen) peer() []node {
 		section("Pinned here", p.subscriptionLinks(x.Group, p.Reader.Pinned(key), namedInList)),
 		section("If it leaves", p.successors(key)), section("Labels", pairs(x.Labels)),
 		section("Shutdown metadata", code(n.Metadata)))
+	if x.Placed {
+		return columns([]node{detail}, p.events(eventsOf{instance: p.id, types: withoutOrphans}))
+	}
 	return columns([]node{detail}, p.orphans(p.id), p.events(eventsOf{instance: p.id}))
 }
 
@@ -52,7 +55,7 @@ func (m moment) peerFacts(x *query.Peer) []views.Fact {
 		list = append(
 			list,
 			fact("In flight", hb.InFlightCount),
-			fact("Load factor", loadText(x)),
+			fact("Load factor", when(hasLoad(x), loadText(x))),
 			fact("Progress", given(hb.Progress)),
 		)
 	}
@@ -108,7 +111,7 @@ func (p *screen) formerPeer(key model.PeerKey) []node {
 	only := eventsOf{instance: key.InstanceID}
 	events := p.newestEvents(only, journalPerPage)
 	if len(events) == 0 {
-		p.failed(noSuch("peer"))
+		p.failed(noSuch("worker"))
 		return nil
 	}
 	var subs []string
@@ -130,5 +133,5 @@ func (p *screen) formerPeer(key model.PeerKey) []node {
 				return p.subscriptionLink(key.Group, s)
 			})))),
 		p.eventPanel(only, events),
-	}, p.orphans(p.id))
+	}, when(p.usesClaims(), p.orphans(p.id)))
 }

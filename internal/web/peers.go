@@ -19,34 +19,37 @@ const (
 )
 
 func (p *screen) peerList() []node {
-	return p.withPeers(func() []node {
-		if p.has(paramBy) {
-			return []node{p.filter(searchPeers, paramStatus, paramFlag, paramBy), p.labelTable(), p.peers()}
-		}
-		return []node{p.filter(searchPeers, paramStatus, paramFlag, paramBy, paramSort), p.peers()}
-	})
+	switch {
+	case p.sum.TotalPeers == 0 && !p.has(narrowing()...):
+		return p.firstSteps()
+	case p.has(paramBy):
+		filter := p.filter(searchPeers, paramStatus, paramFlag, paramBy)
+		return []node{p.tiles(), filter, p.labelTable(), p.peers(peersPerPage)}
+	}
+	return []node{p.tiles(), p.filter(searchPeers, paramStatus, paramFlag, paramBy, paramSort), p.peers(peersPerPage)}
 }
 
-func (p *screen) peers() node {
+func (p *screen) peers(most int) node {
 	q := p.peerQuery()
+	q.Limit = most
 	list, err := p.Reader.Peers(q)
 	p.failed(err)
-	t := table(p, "peers", "Peers", peerColumns(), list, p.peerRow)
+	t := table(p, "peers", "Workers", peerColumns(), list, p.peerRow)
 	t.Bulk = p.bulk(paramPeer, list.Total, "drain", "Ask to drain", "forget", "Forget")
 	_, total := p.counts(p.group())
 	ended := pick(q.HideEnded, max(total-list.Total, 0), 0)
-	return t.or(pick(ended > 0, say("No peer is running."), p.unmatched("No peer matches.", "No peer matches."))).
+	return t.or(pick(ended > 0, say("No worker is running."), p.unmatched("No worker matches.", "No worker matches."))).
 		note(
 			p.linkTo(
 				p.with(paramStatus, string(model.StatusTerminated)),
-				plural(ended, "1 ended peer", "{} ended peers"),
+				plural(ended, "1 ended worker", "{} ended workers"),
 			),
 		)
 }
 
 func peerColumns() []views.Column {
 	return []views.Column{
-		{Name: "Peer"},
+		{Name: "Worker"},
 		{Name: "Status", Width: views.WidthStatus},
 		{Name: "Heartbeat", Width: views.WidthSeen},
 		{Name: "Drain", Width: views.WidthDrain},
@@ -59,20 +62,24 @@ func peerColumns() []views.Column {
 
 func (p *screen) peerRow(x *query.Peer) views.Row {
 	var load node
-	if hb := x.LastHeartbeat; hb != nil && x.Status != model.StatusTerminated {
+	if hb := x.LastHeartbeat; hasLoad(x) && x.Status != model.StatusTerminated {
 		share := hb.LoadFactor
 		if x.Capacity > 0 && share == 0 {
 			share = float64(len(x.Subscriptions)) / float64(x.Capacity)
 		}
 		load = all(loadText(x), bar(share, 1, share >= loadHigh))
 	}
+	subs, orphans := x.Subscriptions, x.OpenOrphans
+	if x.Placed { // the service has placed its work anew, or says why not
+		subs = pick(hasEnded(x), nil, subs)
+		orphans = 0
+	}
 	st := peerStatus(x)
 	r := row(elementID("p", x.Group, x.InstanceID),
 		all(p.peerLink(x.Group, x.InstanceID), p.inGroup(x.Group), flags(x)),
-		all(views.Badge(st), below(mark(pick(isLeaving(x), blue, pick(x.Status == model.StatusHealthy, amber, red)),
-			plural(x.OpenOrphans, "1 orphan", "{} orphans")))),
+		all(views.Badge(st), below(mark(pick(isLeaving(x), blue, amber), plural(orphans, "1 orphan", "{} orphans")))),
 		cmp.Or(p.age(x.LastSeen), dim("never")), all(p.drainTime(x), below(inFlightText(x))),
-		span("subs", cmp.Or(p.subscriptionLinks(x.Group, x.Subscriptions, 2), dim("none"))),
+		span("subs", p.subscriptionLinks(x.Group, subs, 2)),
 		load, span("ver", name(x.Labels["version"])), drawing(sparkline(x.Intervals, x.HeartbeatTimeout)))
 	r.Key = st.Key
 	r.Pick = pairValue(x.Group, x.InstanceID)
@@ -152,6 +159,10 @@ func loadFactor(x *query.Peer) float64 {
 	return cmp.Or(x.LastHeartbeat, &query.HeartbeatView{}).LoadFactor
 }
 
+func hasLoad(x *query.Peer) bool {
+	return x.LastHeartbeat != nil && (x.Capacity > 0 || loadFactor(x) != 0)
+}
+
 // loadText shows the places of a worker that has set a capacity, unless it reports a load of its own.
 func loadText(x *query.Peer) string {
 	if x.Capacity > 0 && loadFactor(x) == 0 {
@@ -177,14 +188,14 @@ func (p *screen) labelTable() node {
 	})
 	t.Title = say("By {}", by)
 	t.Count = ""
-	return t.or("There are no peers to compare.").
-		note(plural(others, "1 peer has another value", "{} peers have other values"))
+	return t.or("There are no workers to compare.").
+		note(plural(others, "1 worker has another value", "{} workers have other values"))
 }
 
 func labelColumns() []views.Column {
 	return []views.Column{
 		{Name: "Value"},
-		{Name: "Peers", Width: views.WidthShare},
+		{Name: "Workers", Width: views.WidthShare},
 		{Name: "Healthy", Width: views.WidthCount},
 		{Name: "Draining", Width: views.WidthCount},
 		{Name: "Stale", Width: views.WidthCount},

@@ -50,7 +50,7 @@ func (p *screen) plan() []node {
 					p.peerLink(plan.Group, c.TargetInstanceID), name(c.Reason))
 			},
 		).or(
-			"There is no orphan to assign, or no peer to take one.",
+			"There is no orphan to assign, or no worker to take one.",
 		),
 	}
 }
@@ -126,7 +126,7 @@ func planContent(plan *state.Plan) string {
 			"subscription",
 			"subscriptions",
 		),
-		counted(len(slices.Compact(targets)), "peer", "peers"),
+		counted(len(slices.Compact(targets)), "worker", "workers"),
 	))
 }
 
@@ -140,11 +140,11 @@ func (f *form) askPlan() (*question, error) {
 	group.Value = f.values.Get(paramGroup)
 	q.once = true
 	q.Effects = nodes("A plan is a proposal. Nothing is assigned until you apply it.",
-		"It gives a group's unclaimed, unassigned orphans to healthy peers that are neither stuck nor asked to drain.")
+		"It gives a group's unclaimed, unassigned orphans to healthy workers that are neither stuck nor asked to drain.")
 	q.Fields = []views.Field{group, field(paramStrategy, "Strategy",
-		string(model.StrategyLeastLoaded), "Least loaded: the peer with the fewest subscriptions",
-		string(model.StrategySticky), "Sticky: the peer that claimed it last, else the least loaded",
-		string(model.StrategyRendezvous), "Rendezvous: by hash, so that few move when peers join or leave")}
+		string(model.StrategyLeastLoaded), "Least loaded: the worker with the fewest subscriptions",
+		string(model.StrategySticky), "Sticky: the worker that claimed it last, else the least loaded",
+		string(model.StrategyRendezvous), "Rendezvous: by hash, so that few move when workers join or leave")}
 	if len(f.sum.Groups) == 0 {
 		q.Blocked = "No group is known yet, so there is nothing to plan for."
 	}
@@ -167,8 +167,8 @@ func (f *form) askApply() (*question, error) {
 	q.Group = plan.Group
 	q.Facts = f.planFacts(&plan)
 	q.count = len(plan.Choices)
-	q.Effects = nodes("Each peer is asked in the answers to its heartbeats, and decides by itself.",
-		"If the orphans or the peers have changed since the plan was made, nothing is assigned.")
+	q.Effects = nodes("Each worker is asked in the answers to its heartbeats, and decides by itself.",
+		"If the orphans or the workers have changed since the plan was made, nothing is assigned.")
 	switch {
 	case !plan.AppliedAt.IsZero():
 		q.already = "The plan is applied already"

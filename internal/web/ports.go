@@ -2,6 +2,7 @@ package web
 
 import (
 	"context"
+	"time"
 
 	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -33,21 +34,20 @@ type Commands interface {
 type Reader interface {
 	Peer(key model.PeerKey) (query.Peer, error)
 	Peers(q query.PeerQuery) (model.List[query.Peer], error)
-	Conflicts(group string, limit int) []query.Conflict
 	LabelCounts(group, label string, limit int) (counts []query.LabelCount, others int)
 	Subscription(key model.SubscriptionKey) (query.Subscription, error)
 	Subscriptions(q query.SubscriptionQuery) (model.List[query.Subscription], error)
 	Orphan(id string) (query.Orphan, error)
-	Placements(group string, p model.Page, in ...state.Condition) (model.List[query.Placement], error)
 	Lags(group string, most int) []query.Lag
 	Lag(peer model.PeerKey, subscription string) *query.Lag
 	Placement(k model.SubscriptionKey) (query.Placement, error)
 	Names(group string) ([]string, error)
-	Runs(k model.SubscriptionKey) []state.Run
-	Timeline(k model.SubscriptionKey) query.Timeline
-	Board(group string) (query.Board, error)
+	Runs(k model.SubscriptionKey) []query.Run
+	Timeline(k model.SubscriptionKey, period query.Period) query.Timeline
+	Board(group string, period query.Period) (query.Board, error)
 	Troubles(group string) []query.Trouble
-	Standing(group string) query.Standing
+	LastHour(group string) query.Hour
+	LastDeadline(group string) time.Time
 	Rollout(group string) query.Rollout
 	Successors(key model.PeerKey) []query.Move
 	Explain(k model.SubscriptionKey) (query.Explanation, error)

@@ -10,33 +10,37 @@ import (
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
-// route is a page. One without a label shows a single record, whose id follows the path.
+// route is a page under a tab. One without a label shows a single record, whose id follows the path.
 type route struct {
-	path, label string
-	parts       func(*screen) []node
+	tab, path, label string
+	parts            func(*screen) []node
 }
 
-// routes are the pages in the order of the navigation.
+// The tabs.
+const tabGroups, tabWorkers, tabEvents, tabAlarms, tabSystem = "Groups", "Workers", "Events", "Alarms", "System"
+
+// routes are the pages in the order of the navigation. A tab leads to the first of its pages.
 func routes() []route {
 	return []route{
-		{"/", "Overview", (*screen).overview},
-		{"/groups", "Group", (*screen).groupPage},
-		{"/peers", "Peers", (*screen).peerList},
-		{"/subscriptions", "Subscriptions", (*screen).subscriptions},
-		{"/drains", "Drains", (*screen).drains},
-		{"/orphans", "Orphans", (*screen).orphanList},
-		{"/assignments", "Assignments", (*screen).assignments},
-		{"/elections", "Elections", (*screen).elections},
-		{"/events", "Events", (*screen).journal},
-		{"/audit", "Audit", (*screen).audit},
-		{"/webhooks", "Webhooks", (*screen).webhooks},
-		{"/system", "System", (*screen).system},
-		{"/groups/", "", (*screen).groupPage},
-		{"/peers/", "", (*screen).peer},
-		{"/subscriptions/", "", (*screen).subscription},
-		{"/plans/", "", (*screen).plan},
-		{"/webhooks/deliveries/", "", (*screen).delivery},
-		{"/webhooks/", "", (*screen).endpoint},
+		{tabGroups, "/", "Overview", (*screen).overview},
+		{tabGroups, "/groups", "Group", (*screen).groupPage},
+		{tabGroups, "/subscriptions", "Subscriptions", (*screen).subscriptions},
+		{tabGroups, "/orphans", "Orphans", (*screen).orphanList},
+		{tabGroups, "/assignments", "Claims", (*screen).assignments},
+		{tabGroups, "/elections", "Elections", (*screen).elections},
+		{tabWorkers, "/peers", "All workers", (*screen).peerList},
+		{tabWorkers, "/drains", "Drains", (*screen).drains},
+		{tabEvents, "/events", "Journal", (*screen).journal},
+		{tabEvents, "/audit", "Audit", (*screen).audit},
+		{tabAlarms, "/alarms", "Open alarms", (*screen).alarms},
+		{tabAlarms, "/webhooks", "Webhooks", (*screen).webhooks},
+		{tabSystem, "/system", "System", (*screen).system},
+		{tabGroups, "/groups/", "", (*screen).groupPage},
+		{tabGroups, "/subscriptions/", "", (*screen).subscription},
+		{tabGroups, "/plans/", "", (*screen).plan},
+		{tabWorkers, "/peers/", "", (*screen).peer},
+		{tabAlarms, "/webhooks/deliveries/", "", (*screen).delivery},
+		{tabAlarms, "/webhooks/", "", (*screen).endpoint},
 	}
 }
 
@@ -84,12 +88,13 @@ func (s *site) show(w http.ResponseWriter, r *http.Request, page route, id strin
 			p.look(v.set(paramGroup, p.firstGroup()))
 		}
 		p.id = id
-		p.title = pick(page.path == "/", "", p.label(page))
+		p.tab = page.tab
+		p.title = pick(page.path == "/", "", page.label)
 		parts := page.parts(p)
 		if p.err != nil {
 			return picture{err: p.err}
 		}
-		return draw(ctx, p.frame(append([]node{pick(id == "", views.Heading(p.label(page)), p.crumb)}, parts...)...))
+		return draw(ctx, p.frame(append([]node{pick(id == "", views.Heading(page.label), p.crumb)}, parts...)...))
 	}
 	var p picture
 	if isUpdate(r) {
@@ -103,22 +108,4 @@ func (s *site) show(w http.ResponseWriter, r *http.Request, page route, id strin
 	} else if r.Context().Err() == nil {
 		s.failWith(w, r, p.err)
 	}
-}
-
-func (p *screen) label(page route) string {
-	return pick(page.path == "/webhooks" && p.reader.bound(), "Silences", page.label)
-}
-
-// navigation carries the group along, unless it does not exist.
-func (p *screen) navigation() (links []views.Link) {
-	group := pick(len(p.groups()) > 0, p.group(), "")
-	for _, page := range routes() {
-		to := pick(page.path == "/groups", p.groupView(group), p.at(page.path, paramGroup, group))
-		if page.label != "" && (page.path != "/groups" || group != "") && !p.reader.refusesPage(page, "") {
-			l := p.to(p.label(page), to)
-			l.Current = p.under(page.path)
-			links = append(links, l)
-		}
-	}
-	return links
 }

@@ -2,9 +2,7 @@ package web
 
 import (
 	"cmp"
-	"context"
 	"fmt"
-	"io"
 	"net/http"
 	"slices"
 	"strings"
@@ -28,8 +26,8 @@ type screen struct {
 	r      *http.Request
 	reader reader
 	sum    query.Summary
-	// standing covers the view's group.
-	standing query.Standing
+	// tab is the one that the page is under, or "".
+	tab string
 	// id names the record of a page that shows one, and crumb leads to its list.
 	id, title string
 	crumb     node
@@ -48,7 +46,6 @@ func (s *site) screen(r *http.Request, v view) *screen {
 
 func (p *screen) readCounts(group string) {
 	p.sum = p.Reader.Glance(group)
-	p.standing = p.Reader.Standing(group)
 	p.now = p.sum.Now
 }
 
@@ -94,19 +91,18 @@ func (p *screen) frame(parts ...node) node {
 	frozen := p.r.URL.Query().Get(paramRefresh) == "off" && !p.fixed
 	told := result(p.r)
 	title := strings.TrimPrefix(p.title+" · coordsvc", " · ")
+	n := p.countTroubled()
+	tabs, pages := p.navigation()
 	page := views.Page{
-		Title: pick(p.standing.Still > 0, fmt.Sprintf("(%d) %s", p.standing.Still, title), title),
-		Icon: pick(
-			p.standing.Still > 0,
-			fmt.Sprintf("%s/icon.svg?n=%d", p.BasePath, p.standing.Still),
-			p.assets.url("icon.svg"),
-		),
+		Title: pick(n > 0, fmt.Sprintf("(%d) %s", n, title), title),
+		Icon:  pick(n > 0, fmt.Sprintf("%s/icon.svg?n=%d", p.BasePath, n), p.assets.url("icon.svg")),
 		Theme: theme(p.r),
 		Zone:  cmp.Or(p.get(paramTime), "utc"),
 		Base:  p.BasePath,
 		Home:  p.url(p.at("/")),
 		Asset: p.assets.url,
-		Nav:   p.navigation(),
+		Tabs:  tabs,
+		Pages: pages,
 		Zones: p.choices(field(paramTime, "", "", "UTC", "local", ""), p.get(paramTime)),
 		Themes: p.choices(
 			field(paramTheme, "", "system", "", "light", "", "dark", ""),
@@ -161,11 +157,7 @@ func (p *screen) groupSwitch() node {
 		to = p.at(p.route[:strings.LastIndex(p.route, "/")])
 	}
 	f := p.groupField(paramGroup, "All groups", func(query.GroupSummary) string { return "" })
-	f.Value = p.group()
-	if f.Choices != nil {
-		f = chosenIn(f, f.Value)
-	}
-	return views.GroupSwitch(p.BasePath+to.route, to.hidden(), f)
+	return views.GroupSwitch(p.BasePath+to.route, to.hidden(), chosenIn(f, p.group()))
 }
 
 // groupField offers the groups, after a choice for none if that has a label and the token is not bound. With too
@@ -212,76 +204,4 @@ func (p *screen) peerLinks(group string, ids []string, total int) node {
 
 func (p *screen) subscriptionLinks(group string, ids []string, most int) node {
 	return few(ranges.First(ids, most), len(ids), most, func(id string) node { return p.subscriptionLink(group, id) })
-}
-
-// panel is a views.Panel that is a node.
-type panel struct{ views.Panel }
-
-// Render implements node.
-func (t *panel) Render(ctx context.Context, w io.Writer) error {
-	return views.Draw(&t.Panel).Render(ctx, w)
-}
-
-// table shows a page of records. Without columns it is a list.
-func table[R any](
-	p *screen, id, title string, columns []views.Column, list model.List[R], row func(*R) views.Row,
-) *panel {
-	t := &panel{views.Panel{ID: id, Title: nodeOf(title), Count: grouped(list.Total), Columns: columns}}
-	if len(list.Items) != list.Total {
-		t.Count = grouped(len(list.Items)) + " of " + t.Count
-	}
-	for i := range list.Items {
-		t.Rows = append(t.Rows, row(&list.Items[i]))
-	}
-	t.note(when(list.Partial, "This search has read only a part of the records. The next page continues it."))
-	cursor := pick(id == paramClaims, paramClaims, paramCursor) // the claims stand beside another list
-	if p.has(cursor) {
-		t.Pages = append(t.Pages, p.to("First page", p.set(cursor, "")))
-	}
-	if list.NextCursor != "" {
-		t.Pages = append(t.Pages, p.to("Next page", p.set(cursor, list.NextCursor)))
-	}
-	return t
-}
-
-// extract is a table without further pages.
-func extract[R any](
-	p *screen, id, title string, columns []views.Column, list model.List[R], row func(*R) views.Row,
-) *panel {
-	t := table(p, id, title, columns, list, row)
-	t.Pages = nil
-	return t
-}
-
-func listOf[R any](records []R, most int) model.List[R] {
-	return model.List[R]{Items: records[:min(len(records), most)], Total: len(records)}
-}
-
-// row has cells of texts, numbers or nodes.
-func row(id string, cells ...any) views.Row { return views.Row{ID: id, Cells: each(cells, nodeOf)} }
-
-// or says what stands in place of no rows.
-func (t *panel) or(parts ...any) *panel {
-	t.None = all(parts...)
-	return t
-}
-
-func (t *panel) note(n node) *panel {
-	t.Notes = append(t.Notes, n)
-	return t
-}
-
-func (t *panel) links(links ...views.Link) *panel {
-	t.Links = append(t.Links, links...)
-	return t
-}
-
-// unmatched tells an empty list from a filter without a match.
-func (p *screen) unmatched(noMatch string, empty ...any) node {
-	return pick(p.filtered(), all(noMatch, p.linkTo(p.unfiltered(), "Show all")), all(empty...))
-}
-
-// columns has a wide part, and narrow ones beside it.
-func columns(lead []node, side ...node) []node {
-	return []node{views.Block("cols", views.Block("lead", lead...), views.Block("side", side...))}
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/coordsvc/coordsvc/internal/health"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/ranges"
 	"github.com/coordsvc/coordsvc/internal/query"
@@ -46,6 +47,10 @@ func (p *screen) seats(b *query.Board) node {
 	if slices.ContainsFunc(b.Seats, func(s query.Seat) bool { return s.Load > 0 }) {
 		m.Scale = all(m.Scale, "The workers' mean load is 1×.")
 	}
+	if large := tooLarge(b); large != nil {
+		names := p.subscriptionLinks(p.group(), large, 2)
+		m.Scale = all(m.Scale, span("", "The load stays uneven. Consider splitting", names))
+	}
 	for _, seats := range byVersion(b) {
 		m.Sections = append(m.Sections, p.seatSection(seats, sc))
 	}
@@ -62,12 +67,20 @@ func (p *screen) seats(b *query.Board) node {
 			}
 		}
 	}
-	for _, kind := range append(each(query.WorkStates(), func(s query.WorkState) string { return string(s) }), room) {
+	for _, kind := range append(each(health.States(), func(s health.State) string { return string(s) }), room) {
 		if drawn[kind] {
 			m.Legend = append(m.Legend, kind)
 		}
 	}
 	return when(m.Sections != nil, views.DrawMap(&m))
+}
+
+// tooLarge names the subscriptions that outweigh a worker's fair share.
+func tooLarge(b *query.Board) (names []string) {
+	for i := range b.Seats {
+		names = append(names, b.Seats[i].TooLarge...)
+	}
+	return names
 }
 
 // byVersion splits the seats. The version that began last comes last.
@@ -137,7 +150,7 @@ func working(seats []query.Seat) (n int) {
 
 // eventfulFirst moves the workers on which nothing happens to the end.
 func eventfulFirst(seats []query.Seat) []query.Seat {
-	unusual := func(q query.Square) bool { return q.State != query.StateServed }
+	unusual := func(q query.Square) bool { return q.State != health.Served }
 	var eventful []query.Seat
 	calm := make([]query.Seat, 0, len(seats))
 	for _, s := range seats {
@@ -167,8 +180,8 @@ func (p *screen) seatNote(s *query.Seat) node {
 	))
 }
 
-func countStates(squares []query.Square) map[query.WorkState]int {
-	counts := map[query.WorkState]int{}
+func countStates(squares []query.Square) map[health.State]int {
+	counts := map[health.State]int{}
 	for _, s := range squares {
 		counts[s.State]++
 	}
@@ -178,9 +191,9 @@ func countStates(squares []query.Square) map[query.WorkState]int {
 func stateCounts(squares []query.Square) node {
 	counts := countStates(squares)
 	var parts []node
-	for _, s := range slices.Backward(query.WorkStates()) {
+	for _, s := range slices.Backward(health.States()) {
 		if n := counts[s]; n > 0 {
-			parts = append(parts, span(pick(s == query.StateServed, "dim", "name"), n, s))
+			parts = append(parts, span(pick(s == health.Served, "dim", "name"), n, s))
 		}
 	}
 	return join(", ", parts)
@@ -196,7 +209,7 @@ func (sc scale) squares(list []query.Square, free int) (squares []views.Squares)
 		}
 	} else {
 		counts := countStates(list)
-		for _, s := range query.WorkStates() {
+		for _, s := range health.States() {
 			squares = sc.add(squares, string(s), counts[s])
 		}
 	}

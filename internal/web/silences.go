@@ -16,7 +16,7 @@ import (
 func silenceScope(one *state.Silence) string {
 	var parts []string
 	for _, p := range []struct{ noun, text string }{
-		{"group", one.Group}, {"peers", one.InstanceID}, {"subscriptions", one.Subscription},
+		{"group", one.Group}, {"workers", one.InstanceID}, {"subscriptions", one.Subscription},
 	} {
 		if p.text != "" {
 			parts = append(parts, p.noun+" "+short(p.text))
@@ -48,14 +48,14 @@ const afterSilence = "When the silence ends, each silenced alarm or orphan that 
 func (f *form) askSilence() (*question, error) {
 	q := asking("Silence deliveries", say("Silence deliveries for maintenance?"))
 	q.once = true
-	q.Effects = nodes("Choose a group, peers or subscriptions. To silence everything, enter * for peers.",
+	q.Effects = nodes("Choose a group, workers or subscriptions. To silence everything, enter * for workers.",
 		"No webhook is called about them. Orphans are still detected, shown and claimed.", afterSilence)
 	q.Fields = []views.Field{
 		f.groupField(paramIn, "Any group", func(g query.GroupSummary) string {
 			_, total := f.counts(g.Group)
-			return " · " + counted(total, "peer", "peers")
+			return " · " + counted(total, "worker", "workers")
 		}),
-		{Name: paramPeers, Label: "Peers", Hint: "A pattern of instance ids with * and ?; empty for any", Max: "255"},
+		{Name: paramPeers, Label: "Workers", Hint: "A pattern of instance ids with * and ?; empty for any", Max: "255"},
 		{Name: paramSubs, Label: "Subscriptions", Hint: "A pattern; empty for any", Max: "512"},
 		field(
 			paramFor,
@@ -80,7 +80,7 @@ func (f *form) askSilence() (*question, error) {
 			Duration: &length, Reason: f.values.Get(paramReason),
 		}
 		if err != nil || s.Group+s.InstanceID+s.Subscription == "" {
-			return outcome{}, cmp.Or[error](err, model.Invalid("/group", "or peers or subscriptions must be set"))
+			return outcome{}, cmp.Or[error](err, model.Invalid("/group", "or workers or subscriptions must be set"))
 		}
 		made, err := f.Webhooks.CreateSilence(ctx, s)
 		out := done("Deliveries are silenced")

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"fmt"
 	"math"
 	"slices"
 	"strconv"
@@ -75,21 +76,31 @@ func sparkText(intervals []time.Duration) string {
 	return "median " + length(sorted[len(sorted)/2]) + ", longest " + length(sorted[len(sorted)-1])
 }
 
+// unknownValue leaves a gap in a curve.
+const unknownValue = -1
+
 // curve draws values from 0 to their largest, the newest at the right.
 func curve(values []float32) *views.Spark {
-	if len(values) < 2 {
+	known := slices.DeleteFunc(slices.Clone(values), func(v float32) bool { return v == unknownValue })
+	if len(values) < 2 || len(known) == 0 {
 		return nil
 	}
-	top := max(slices.Max(values), 0.001)
-	path := make([]string, len(values))
+	top := max(slices.Max(known), 0.001)
+	var path strings.Builder
 	for i, value := range values {
-		x := sparkWidth * i / (len(values) - 1)
-		y := sparkHeight - 1 - int(value/top*(sparkHeight-2))
-		path[i] = strconv.Itoa(x) + " " + strconv.Itoa(y)
+		x := float32(sparkWidth*i) / float32(len(values)-1)
+		y := sparkHeight - 1 - value/top*(sparkHeight-2)
+		switch {
+		case value == unknownValue:
+		case i == 0 || values[i-1] == unknownValue:
+			fmt.Fprintf(&path, "M%.1f %.1fh0", x, y)
+		default:
+			fmt.Fprintf(&path, "L%.1f %.1f", x, y)
+		}
 	}
 	return &views.Spark{
-		Path: "M" + strings.Join(path, "L"), Width: strconv.Itoa(sparkWidth),
-		Label: "from " + behindText(float64(values[0])) + " to " + behindText(float64(values[len(values)-1])),
+		Path: path.String(), Width: strconv.Itoa(sparkWidth),
+		Label: "from " + behindText(float64(known[0])) + " to " + behindText(float64(known[len(known)-1])),
 	}
 }
 

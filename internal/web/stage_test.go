@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/coordsvc/coordsvc/internal/health"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/state"
@@ -24,15 +25,16 @@ type stage struct {
 	orphans []query.Orphan
 	events  []query.JournalEntry
 	audit   []state.AuditRecord
-	clashes []query.Conflict
-	asked   []state.Assignment
-	claimed []query.Claim
-	terms   []query.Election
-	plans   []state.Plan
-	placed  []query.Placement
-	lags    []query.Lag
-	moves   []query.Move
-	board   *query.Board
+	// troubles are those of the group orders.
+	troubles []query.Trouble
+	asked    []state.Assignment
+	claimed  []query.Claim
+	terms    []query.Election
+	plans    []state.Plan
+	placed   []query.Placement
+	lags     []query.Lag
+	moves    []query.Move
+	board    *query.Board
 	// pageSize cuts pages short, so that paging shows with few peers.
 	pageSize int
 	notices  chan query.Invalidation
@@ -59,7 +61,7 @@ func (s *stage) Peer(key model.PeerKey) (query.Peer, error) {
 			return s.withTimeout(p), nil
 		}
 	}
-	return query.Peer{}, fmt.Errorf("peer: %w", model.ErrNotFound)
+	return query.Peer{}, fmt.Errorf("worker: %w", model.ErrNotFound)
 }
 
 func (s *stage) Peers(q query.PeerQuery) (model.List[query.Peer], error) {
@@ -223,16 +225,6 @@ func (s *stage) Events(q query.EventQuery) (model.List[query.JournalEntry], erro
 	return paged(s, q.Cursor, l)
 }
 
-func (s *stage) Conflicts(group string, limit int) []query.Conflict {
-	var list []query.Conflict
-	for _, c := range s.clashes {
-		if (group == "" || c.Group == group) && len(list) < limit {
-			list = append(list, c)
-		}
-	}
-	return list
-}
-
 func (s *stage) Assignments(q query.AssignmentQuery) (model.List[state.Assignment], error) {
 	var l model.List[state.Assignment]
 	for _, a := range s.asked {
@@ -296,15 +288,14 @@ func (s *stage) Subscription(key model.SubscriptionKey) (query.Subscription, err
 	slices.Sort(sub.ServedBy)
 	slices.Sort(sub.OtherBy)
 	sub.Serving, sub.Other = len(sub.ServedBy), len(sub.OtherBy)
+	sub.Status.State = pick(sub.Serving > 0, health.Served, health.Waiting)
 	for i, o := range s.orphans {
 		if o.Group == key.Group && o.Subscription == key.Subscription && o.State != model.OrphanResolved {
-			sub.Orphan, sub.Claim = &s.orphans[i], o.Claim
+			sub.Orphan, sub.Claim, sub.Status = &s.orphans[i], o.Claim, o.Status
 		}
 	}
-	for _, c := range s.clashes {
-		if c.Group == key.Group && c.Subscription == key.Subscription {
-			sub.ConflictSince = c.Since
-		}
+	if x, err := s.Placement(key); err == nil {
+		sub.Placement, sub.Status = &x, x.Status
 	}
 	if sub.Serving+sub.Other == 0 && sub.Orphan == nil {
 		return sub, model.ErrNotFound

@@ -1,79 +1,78 @@
 package web
 
 import (
-	"cmp"
-
+	"github.com/coordsvc/coordsvc/internal/health"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
-// stateKey is red only if the subscription stands still: its alarm is raised, or it keeps failing.
-func stateKey(x *query.Placement) string {
-	switch {
-	case x.Unserved, x.State == query.StateFailing, x.State == query.StateResting:
-		return red
-	case x.State == query.StateServed:
-		return green
-	case x.State == query.StatePaused:
-		return grey
-	case x.State == query.StateStarting, x.State == query.StateStopping && !x.StopsSlowly, x.Obstacle == "gathering":
-		return blue
+func levelStatus(l health.Level) views.Status {
+	keys := map[health.Level]string{
+		health.Fine: green, health.Changing: "moving", health.Degraded: warning, health.Down: red,
 	}
-	return amber
+	return status(keys[l], capital(l.String()))
 }
 
-func stateStatus(x *query.Placement) views.Status {
-	return status(stateKey(x), capital(string(x.State)))
-}
-
-// stateAge is for how long a subscription has not been served.
-func (m moment) stateAge(x *query.Placement) node {
+// stateStatus is red only if a person is needed.
+func stateStatus(s *health.Status) views.Status {
+	key := blue
 	switch {
-	case x.Pause != nil:
-		return m.age(x.Pause.Since)
-	case x.State == query.StateStalled && x.Lag != nil:
-		return m.age(x.Lag.AdvancedAt)
+	case s.NeedsPerson:
+		key = red
+	case s.State == health.Served:
+		key = green
+	case s.State == health.Paused:
+		key = grey
+	case s.State == health.Failing, s.State == health.Resting, s.StopsLate:
+		key = amber
 	}
-	return m.age(x.DownSince)
+	return status(key, capital(string(s.State)))
 }
 
-// cause says why a subscription is not served.
+// state is a subscription's badge, and for how long it has not been served.
+func (m moment) state(s *health.Status) node {
+	return all(views.Badge(stateStatus(s)), when(s.State != health.Served, below(say("for {}", m.age(s.Since)))))
+}
+
+// cause says why a subscription does not work, and below that where.
 func (p *screen) cause(x *query.Placement) node {
-	owner := p.peerLink(x.Group, x.Owner.ID)
-	switch {
-	case x.StopsSlowly:
-		return say("{} was told to stop it {}, and has not.", owner, p.ago(x.Since))
-	case x.Pause != nil:
-		return all(name(x.Pause.Reason), below(say("until {}", p.clock(x.Pause.Until))))
-	case x.State == query.StateStalled:
-		return p.stall(x)
-	}
-	var trial node
-	if x.State == query.StateFailing && x.Phase == model.PhaseServing {
-		trial = below(say("It runs on {} now, and counts as served once this run has lasted.", owner))
-	}
-	failure := cmp.Or(x.Failure, "no reason given")
-	failedOn := p.peerLink(x.Group, x.FailedOn)
-	return all(map[string]node{
-		"no_worker": say("No healthy worker serves or offers it."),
-		"no_room":   say("Every worker that offers it is full, stuck or cordoned, or refuses it."),
-		"gathering": say("The first workers have joined. Placement waits a few seconds for more."),
-		"starting":  say("It has been starting on {} for {}.", owner, p.age(x.Since)),
-		"stopping":  say("{} is stopping it.", owner),
-		"failed":    say("It failed on {}: {}", failedOn, failure),
-		"failing": pick(x.FailedOn == "", say("Its owners keep crashing."),
-			say("It keeps failing, last on {}: {}", failedOn, failure)),
-		"resting":         say("Its owners crashed repeatedly."),
-		"awaiting_return": say("It waits for {} to come back.", x.Last),
-		"claimed":         say("A worker has claimed it, and has not started."),
-	}[x.Obstacle], when(x.Obstacle != "", below(say("next try at {}", p.clock(x.NotBefore)))), trial)
+	return all(name(x.Status.Cause), below(p.circumstances(x)))
 }
 
-func (p *screen) stall(x *query.Placement) node {
-	if x.Lag == nil || x.Lag.BehindSeconds <= 0 {
-		return say("Its handler has stopped reporting.")
+// circumstances names the worker and the times that belong to a subscription's cause.
+func (p *screen) circumstances(x *query.Placement) node {
+	owner := p.peerLink(x.Group, x.Owner.ID)
+	nextTry := say("next try at {}", p.clock(x.NotBefore))
+	switch s := &x.Status; {
+	case s.StopsLate:
+		return say("{} was told {}", owner, p.ago(x.Since))
+	case s.State == health.Paused:
+		return say("until {}", p.clock(x.Pause.Until))
+	case s.State == health.Stalled && x.Lag != nil && x.Lag.BehindSeconds > 0:
+		return say("{} behind on {}", behindText(x.Lag.BehindSeconds), p.peerLink(x.Group, x.Lag.InstanceID))
+	case s.State == health.Stalled, s.State == health.Conflict:
+		return say("on {}", p.peerLinks(x.Group, x.ServedBy, len(x.ServedBy)))
+	case s.State == health.Served:
+		return nil
+	case s.Obstacle == "awaiting_return":
+		return join(" · ", nodes(say("it ran on {}", p.peerLink(x.Group, x.Last)), nextTry))
+	case s.State == health.Failing, s.State == health.Resting, s.Obstacle == "failed":
+		trial := when(x.Phase == model.PhaseServing, say("now on trial on {}", owner))
+		return join(" · ", nodes(p.lastBadRun(x), nextTry, trial))
 	}
-	return say("It is {} behind on {}, and has not moved for {}.", nodeOf(behindText(x.Lag.BehindSeconds)),
-		p.peerLink(x.Group, x.Lag.InstanceID), p.age(x.Lag.AdvancedAt))
+	return join(" · ", nodes(say("on {}", owner), nextTry))
+}
+
+func (p *screen) lastBadRun(x *query.Placement) node {
+	for _, run := range p.Reader.Runs(model.SubscriptionKey{Group: x.Group, Subscription: x.Subscription}) {
+		if run.End.Bad() {
+			return join(" · ", nodes(say("last on {}", p.peerLink(x.Group, run.ID)), logsLink(&run)))
+		}
+	}
+	return say("last on {}", p.peerLink(x.Group, x.FailedOn))
+}
+
+func logsLink(run *query.Run) node {
+	return when(isWeb(run.LogsURL), views.Away(run.LogsURL, say("logs")))
 }

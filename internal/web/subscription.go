@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/health"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/web/views"
@@ -19,20 +20,19 @@ func (p *screen) subscription() []node {
 		Page: model.Page{Limit: orphansPerPage}, Group: key.Group, Subscription: p.id,
 	})
 	p.failed(err)
-	only := eventsOf{subscription: p.id}
-	events := p.newestEvents(only, journalPerPage)
-	x, unplaced := p.Reader.Placement(key)
 	s, err := p.Reader.Subscription(key)
-	if err != nil && unplaced != nil && former.Total+len(events) == 0 {
+	x := cmp.Or(s.Placement, &query.Placement{})
+	only := eventsOf{subscription: p.id, types: pick(x.Placed, withoutOrphans, "")}
+	events := p.newestEvents(only, journalPerPage)
+	if err != nil && s.Placement == nil && former.Total+len(events) == 0 {
 		p.failed(missing(err, "subscription"))
 		return nil
 	}
-	s.Group = key.Group
-	s.Name = p.id
-	s.Placement = pick(unplaced == nil, &x, nil)
-	st, since := p.subscriptionStatus(&s)
-	if st.Key == amber && len(former.Items) > 0 && former.Items[0].Resolution == model.ResolvedRetired {
+	st := stateStatus(&s.Status)
+	why := p.whyNotServed(&s)
+	if s.Placement == nil && s.Serving == 0 && former.Total > 0 && former.Items[0].Resolution == model.ResolvedRetired {
 		st = status(grey, "Retired")
+		why = nil
 	}
 	owner := ownerOf(&s)
 	detail := views.Detail(
@@ -42,10 +42,10 @@ func (p *screen) subscription() []node {
 			"state",
 			views.Badge(st),
 			when(x.Pause != nil && s.Serving > 0, span("flag late", "paused, but still running")),
-			span("", say("for {}", since)),
-			when(unplaced == nil, span("", p.cause(&x))),
+			span("", when(s.Status.State != health.Served, say("for {}", p.age(s.Status.Since)))),
+			span("", why),
 		),
-		when(unplaced == nil, views.Buttons(append(p.remediesOf(&x), p.moveActions(&x)...))),
+		views.Buttons(append(p.remediesOf(x), p.moveActions(x)...)),
 		views.Facts(
 			fact("Runs on", p.servedBy(&s)),
 			fact("Since", p.clock(ownedSince(&s, events))),
@@ -53,12 +53,13 @@ func (p *screen) subscription() []node {
 				"Last owner",
 				when(owner == "", p.peerLink(s.Group, x.Last)),
 			),
+			fact("Paused", when(s.Status.State != health.Paused, p.pauseOf(x))),
 			fact("Prepared by", p.peerLink(s.Group, x.Preparer())),
 			fact("Pinned to", p.peerLink(s.Group, x.PinnedTo)),
 			fact("Weight", when(x.StoredWeight != 0, weightText(x.StoredWeight)+"× the average")),
 			fact("Fencing token", when(x.Token > 0 && x.Owned(), x.Token)),
 		),
-		configOf(&x),
+		configOf(x),
 		section("Behind", p.lagOf(model.PeerKey{Group: s.Group, InstanceID: owner})),
 		p.outlook(&s),
 	)
@@ -70,8 +71,9 @@ func (p *screen) subscription() []node {
 					views.Badge(orphanStatus(o)), p.clock(o.OpenedAt), all(p.fate(o), p.orphanActions(o))),
 			)
 		})
-	history := cmp.Or(p.runs(key), node(owners.or("No worker has left it as an orphan.")))
-	timeline := p.Reader.Timeline(key)
+	history := cmp.Or(p.runs(key), when(!x.Placed, owners.or("No worker has left it as an orphan.")))
+	period, _ := p.period()
+	timeline := p.Reader.Timeline(key, period)
 	return columns(
 		[]node{detail, p.timeline("Who ran it", key.Group, &timeline, 1), history},
 		p.eventPanel(only, events),
@@ -161,11 +163,18 @@ func (p *screen) standIns(s *query.Subscription) node {
 	p.failed(err)
 	peers = slices.DeleteFunc(peers, func(x query.Peer) bool { return slices.Contains(s.ServedBy, x.InstanceID) })
 	if len(peers) == 0 {
-		return span("late", "No other peer of its group is healthy.")
+		return span("late", "No other worker of its group is healthy.")
 	}
 	return all(items("named", each(peers[:min(len(peers), namesShown)], func(x query.Peer) node {
 		return all(p.peerLink(x.Group, x.InstanceID), dim(peerLoad(&x)))
 	})), block("text dim", "These are healthy and lightly loaded. They have not offered to run it."))
+}
+
+func (m moment) pauseOf(x *query.Placement) node {
+	if x.Pause == nil {
+		return nil
+	}
+	return all(name(x.Pause.Reason), below(say("until {}", m.clock(x.Pause.Until))))
 }
 
 func configOf(x *query.Placement) node {

@@ -4,12 +4,13 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/coordsvc/coordsvc/internal/health"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
-// urgentShown bounds the orphaned and contested ones that stand above the first page.
+// urgentShown bounds the orphaned ones that stand above the first page.
 const subscriptionsPerPage, urgentShown = 50, 25
 
 // subscriptions lists who runs what, by name. Trouble stands above the first page, and first in a search.
@@ -30,34 +31,29 @@ func (p *screen) subscriptions() []node {
 			)
 		}))
 		list.Total = max(list.Total, len(list.Items))
-		parts = append(parts, p.declared(), p.notRunning(), p.behind())
+		parts = append(parts, p.worstTroubles(p.groups(), true), p.behind(nil))
 	}
 	t := table(p, "subscriptions", "Subscriptions", subscriptionColumns(), list,
 		func(s *query.Subscription) views.Row {
-			st, since := p.subscriptionStatus(s)
-			left := p.peerLinks(s.Group, s.OtherBy, s.Other)
-			if o := s.Orphan; o != nil {
-				left = all(p.peerLink(o.Group, o.InstanceID), dim(causeOf(o).Label), p.fate(o))
-			}
 			r := row(elementID("s", s.Group, s.Name), all(p.subscriptionLink(s.Group, s.Name), p.inGroup(s.Group)),
-				all(views.Badge(st), below(since)), p.servedBy(s), left)
-			r.Key = st.Key
-			r.Urgent = st.Key != green && st.Key != grey
+				p.state(&s.Status), p.servedBy(s), p.whyNotServed(s))
+			r.Key = stateStatus(&s.Status).Key
+			r.Urgent = r.Key != green && r.Key != grey
 			return r
 		})
-	return append(parts, t.or(p.unmatched("No subscription matches.", "No peer reports a subscription.")))
+	return append(parts, t.or(p.unmatched("No subscription matches.", "No worker reports a subscription.")))
 }
 
 func subscriptionColumns() []views.Column {
 	return []views.Column{
 		{Name: "Subscription"},
 		{Name: "Status", Width: views.WidthState},
-		{Name: "Served by", Width: views.WidthFate, Wide: true},
-		{Name: "Left by", Width: views.WidthOwner, Wide: true},
+		{Name: "Runs on", Width: views.WidthFate, Wide: true},
+		{Name: "Cause", Width: views.WidthOwner, Wide: true},
 	}
 }
 
-// urgentSubscriptions have an unresolved orphan or a dismissed one, or are served twice.
+// urgentSubscriptions are not placed, and have an unresolved orphan or a dismissed one.
 func (p *screen) urgentSubscriptions() (list []query.Subscription) {
 	seen := map[model.SubscriptionKey]bool{}
 	add := func(group, name string) {
@@ -67,7 +63,7 @@ func (p *screen) urgentSubscriptions() (list []query.Subscription) {
 			seen[key] = true
 		}
 	}
-	for _, q := range []query.OrphanQuery{{State: unresolved(), MostUrgent: true}, {Unattended: true}} {
+	for _, q := range []query.OrphanQuery{{State: unresolved(), MostUrgent: true, Unplaced: true}, {Unattended: true}} {
 		q.Limit = urgentShown
 		q.Group = p.group()
 		orphans, err := p.Reader.Orphans(q)
@@ -76,55 +72,27 @@ func (p *screen) urgentSubscriptions() (list []query.Subscription) {
 			add(orphans.Items[i].Group, orphans.Items[i].Subscription)
 		}
 	}
-	for _, c := range p.Reader.Conflicts(p.group(), urgentShown) {
-		add(c.Group, c.Subscription)
-	}
 	slices.SortStableFunc(list, byUrgency)
 	return list
 }
 
-// The conditions of a subscription, the most urgent first.
-const (
-	isOrphaned = iota
-	isContested
-	isUnserved
-	isHandedOver
-	isServed
-)
-
-func conditionOf(s *query.Subscription) int {
-	switch {
-	case s.Orphan != nil && !s.Orphan.StoppedAt.IsZero():
-		return isOrphaned
-	case s.Serving == 0 && s.Leaving != nil:
-		return isHandedOver
-	case !s.ConflictSince.IsZero():
-		return isContested
+// byUrgency sorts by state. Within a state, those that need a person come first.
+func byUrgency(a, b query.Subscription) int {
+	rank := func(s *health.Status) int {
+		return 2*slices.Index(health.States(), s.State) + pick(s.NeedsPerson, 0, 1)
 	}
-	troubled := s.Placement != nil && s.Placement.State != query.StateServed && s.Placement.State != query.StatePaused
-	return pick(s.Serving == 0 || troubled, isUnserved, isServed)
+	return rank(&a.Status) - rank(&b.Status)
 }
 
-func byUrgency(a, b query.Subscription) int { return conditionOf(&a) - conditionOf(&b) }
-
-func (m moment) subscriptionStatus(s *query.Subscription) (st views.Status, since node) {
-	if x := s.Placement; x != nil && conditionOf(s) != isContested && (x.Placed || conditionOf(s) == isUnserved) {
-		return stateStatus(x), m.stateAge(x)
+// whyNotServed adds to the cause who has left a subscription, unless the service places it.
+func (p *screen) whyNotServed(s *query.Subscription) node {
+	switch o := s.Orphan; {
+	case o != nil && (s.Placement == nil || !s.Placement.Placed):
+		return all(s.Status.Cause, below(say("left by {}", p.peerLink(o.Group, o.InstanceID)), "·", p.fate(o)))
+	case s.Placement != nil:
+		return p.cause(s.Placement)
 	}
-	if s.Orphan != nil {
-		since = m.orphanAge(s.Orphan)
-	}
-	switch conditionOf(s) {
-	case isOrphaned:
-		return status(red, "Standing still"), since
-	case isContested:
-		return status("conflict", "Conflict"), m.age(s.ConflictSince)
-	case isUnserved:
-		return status(amber, "Unserved"), nil
-	case isHandedOver:
-		return peerStatus(s.Leaving), since
-	}
-	return status(green, "Served"), nil
+	return all(s.Status.Cause)
 }
 
 func (p *screen) servedBy(s *query.Subscription) node {

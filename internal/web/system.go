@@ -88,7 +88,7 @@ func (m moment) replicaRow(r *model.ReplicaView) views.Row {
 	reasons := each(r.Parts, func(h model.PartHealth) node { return when(!h.Ready, below(name(h.Reason))) })
 	return row(elementID("r", r.Identity),
 		all(span("name", name(r.Identity)), span("flag", when(r.Self, "answered")),
-			below(pick(isWeb(r.URL), views.Away(r.URL), name(r.URL)))),
+			below(pick(isWeb(r.URL), views.Away(r.URL, name(r.URL)), name(r.URL)))),
 		views.Badge(pick(r.Leading, status(green, "Leads"), status("follows", "Follows"))),
 		all(partsOf(r.Parts), join("", reasons)), span("ver", name(r.Version)),
 		all(say("last seen {}", m.ago(r.SeenAt)), below(say("started {}", m.clock(r.StartedAt)))))

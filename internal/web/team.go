@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/query"
@@ -52,21 +53,6 @@ func (t team) SummaryOf(groups []string) query.Summary {
 	sum := t.all.SummaryOf(each(groups, t.own))
 	sum.Replicas = nil
 	sum.Parts = model.WithoutReasons(sum.Parts)
-	return sum
-}
-
-// Standing has only the count of subscriptions that stand still, if it is asked for all groups.
-func (t team) Standing(group string) (sum query.Standing) {
-	if group != "" {
-		return t.all.Standing(t.own(group))
-	}
-	for _, g := range t.groups {
-		s := t.all.Standing(g)
-		sum.Still += s.Still
-		sum.Oldest = append(sum.Oldest, s.Oldest...)
-	}
-	slices.SortStableFunc(sum.Oldest, func(a, b query.Standstill) int { return a.Since.Compare(b.Since) })
-	sum.Oldest = sum.Oldest[:min(len(sum.Oldest), namesShown)]
 	return sum
 }
 
@@ -125,21 +111,14 @@ func (t team) PlanByID(id string) (state.Plan, error) {
 	return ifOwn(t, p.Group, p, err)
 }
 
-func (t team) Conflicts(group string, limit int) []query.Conflict {
-	return t.all.Conflicts(t.own(group), limit)
-}
-
 func (t team) LabelCounts(group, label string, limit int) ([]query.LabelCount, int) {
 	return t.all.LabelCounts(t.own(group), label, limit)
 }
 
-func (t team) Placements(group string, p model.Page, in ...state.Condition) (model.List[query.Placement], error) {
-	return t.all.Placements(t.own(group), p, in...)
-}
-
 func (t team) Lags(group string, most int) []query.Lag { return t.all.Lags(t.own(group), most) }
 func (t team) Names(group string) ([]string, error)    { return t.all.Names(t.own(group)) }
-func (t team) Board(group string) (query.Board, error) { return t.all.Board(t.own(group)) }
+func (t team) LastHour(group string) query.Hour        { return t.all.LastHour(t.own(group)) }
+func (t team) LastDeadline(group string) time.Time     { return t.all.LastDeadline(t.own(group)) }
 func (t team) Troubles(group string) []query.Trouble   { return t.all.Troubles(t.own(group)) }
 func (t team) Rollout(group string) query.Rollout      { return t.all.Rollout(t.own(group)) }
 func (t team) Plans(group string) []state.Plan         { return t.all.Plans(t.own(group)) }
@@ -165,10 +144,14 @@ func (t team) Explain(k model.SubscriptionKey) (query.Explanation, error) {
 	return t.all.Explain(t.subscription(k))
 }
 
-func (t team) Runs(k model.SubscriptionKey) []state.Run { return t.all.Runs(t.subscription(k)) }
+func (t team) Runs(k model.SubscriptionKey) []query.Run { return t.all.Runs(t.subscription(k)) }
 
-func (t team) Timeline(k model.SubscriptionKey) query.Timeline {
-	return t.all.Timeline(t.subscription(k))
+func (t team) Board(group string, period query.Period) (query.Board, error) {
+	return t.all.Board(t.own(group), period)
+}
+
+func (t team) Timeline(k model.SubscriptionKey, period query.Period) query.Timeline {
+	return t.all.Timeline(t.subscription(k), period)
 }
 
 func (t team) MoveTargets(k model.SubscriptionKey, most int) []string {

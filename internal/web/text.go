@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model/spelling"
 )
 
 func coarseAge(d time.Duration) string {
@@ -57,15 +59,6 @@ func signed(d time.Duration) string {
 	return "+" + length(max(d, 0))
 }
 
-// grouped is a count with thousands separators.
-func grouped(n int) string {
-	s := strconv.Itoa(n)
-	for i := len(s) - 3; i > 0; i -= 3 {
-		s = s[:i] + "," + s[i:]
-	}
-	return s
-}
-
 // capital begins with a capital letter; for words of our own, which are ASCII.
 func capital(s string) string { return strings.ToUpper(s[:min(1, len(s))]) + s[min(1, len(s)):] }
 
@@ -110,3 +103,5 @@ func short(name string) string {
 	}
 	return isolate + name + popIsolate
 }
+
+func grouped(n int) string { return spelling.Grouped(n) }

@@ -3,6 +3,9 @@ package web
 import (
 	"cmp"
 	"fmt"
+	"hash/crc32"
+	"maps"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -27,12 +30,16 @@ func (p *screen) timeline(title, group string, t *query.Timeline, total int) nod
 	if len(t.Tracks) == 0 {
 		return nil
 	}
+	colours := workerColours(t)
 	tracks := extract(p, "timeline", title, timelineColumns(), listOf(t.Tracks, len(t.Tracks)),
 		func(track *query.Track) views.Row {
 			return row(elementID("k", track.Subscription), p.subscriptionLink(group, track.Subscription),
-				all(views.DrawTrack(drawTrack(t, track)), below(p.lastGap(track))), trackTotals(track))
+				all(views.DrawTrack(drawTrack(t, track, colours)), below(p.lastGap(track))), trackTotals(track))
 		})
-	tracks.Count = "last " + length(t.To.Sub(t.From)) + pick(len(t.Tracks) > 1, ", the longest down first", "")
+	tracks.Form = p.periodForm()
+	tracks.links(p.to("events", p.beside("/events", paramFrom, p.get(paramFrom), paramTo, p.get(paramTo))))
+	tracks.Count = pick(p.has(paramTo), "", "last ") + length(t.To.Sub(t.From)) +
+		pick(len(t.Tracks) > 1, ", the longest down first", "")
 	var ticks []any
 	for at := t.From; !at.After(t.To); at = at.Add(t.To.Sub(t.From) / axisTicks) {
 		ticks = append(ticks, p.clock(at))
@@ -50,9 +57,38 @@ func timelineColumns() []views.Column {
 	}
 }
 
-func drawTrack(t *query.Timeline, track *query.Track) (drawn views.Track) {
+// palette is the number of colours that the style sheet has for workers.
+const palette = 6
+
+// workerColours gives each worker of a timeline the colour of its id's hash, or the next one that is still free.
+func workerColours(t *query.Timeline) map[string]int {
+	colours := map[string]int{}
+	for _, track := range t.Tracks {
+		for i := range track.Spans {
+			if s := &track.Spans[i]; s.Kind == query.SpanRun {
+				colours[s.Run.ID] = 0
+			}
+		}
+	}
+	var taken [palette]bool
+	for n, id := range slices.Sorted(maps.Keys(colours)) {
+		if n%palette == 0 {
+			taken = [palette]bool{}
+		}
+		c := int(crc32.ChecksumIEEE([]byte(id)) % palette)
+		for taken[c] {
+			c = (c + 1) % palette
+		}
+		taken[c] = true
+		colours[id] = c + 1
+	}
+	return colours
+}
+
+func percentText(percent float64) string { return strconv.FormatFloat(percent, 'f', 2, 64) + "%" }
+
+func drawTrack(t *query.Timeline, track *query.Track, colours map[string]int) (drawn views.Track) {
 	percent := func(d time.Duration) float64 { return 100 * float64(d) / float64(t.To.Sub(t.From)) }
-	text := func(percent float64) string { return strconv.FormatFloat(percent, 'f', 2, 64) + "%" }
 	var above []views.Stretch
 	var words []string
 	for _, s := range track.Spans {
@@ -64,12 +100,14 @@ func drawTrack(t *query.Timeline, track *query.Track) (drawn views.Track) {
 			query.SpanRun: s.Run.ID, query.SpanGap: "down", query.SpanPause: "paused", query.SpanStalled: "stalled",
 		}[s.Kind]
 		stretch := views.Stretch{
-			Kind: string(s.Kind), X: text(min(percent(s.From.Sub(t.From)), 100-width)), Width: text(width),
+			Kind: string(s.Kind), X: percentText(min(percent(s.From.Sub(t.From)), 100-width)),
+			Width: percentText(width),
 			Label: pick(width >= labelPercent, lastOf(label, labelLetters), ""),
 			Title: fmt.Sprintf("%s for %s", strings.TrimSpace(label+" "+versionOf(&s)), length(s.To.Sub(s.From))),
 		}
 		words = append(words, stretch.Title)
 		if s.Kind == query.SpanRun {
+			stretch.Colour = colours[s.Run.ID]
 			drawn.Stretches = append(drawn.Stretches, stretch)
 		} else {
 			above = append(above, stretch)
@@ -116,10 +154,10 @@ func (p *screen) runEnd(run *state.Run) node {
 func (p *screen) runs(key model.SubscriptionKey) node {
 	runs := p.Reader.Runs(key)
 	return when(len(runs) > 0, extract(p, "runs", "Runs", runColumns(), listOf(runs, len(runs)),
-		func(run *state.Run) views.Row {
+		func(run *query.Run) views.Row {
 			ended := all(mark(pick(run.End.Bad(), amber, ""), spaced(run.End)), below(name(run.Detail)))
 			return row("run-"+decimal(run.Token), all(p.peerLink(run.Group, run.ID), below(name(run.Version))),
-				p.clock(run.GrantedAt), p.clock(run.EndedAt), cmp.Or(ended, dim("open")))
+				p.clock(run.GrantedAt), p.clock(run.EndedAt), cmp.Or(ended, dim("open")), logsLink(run))
 		}))
 }
 
@@ -129,5 +167,6 @@ func runColumns() []views.Column {
 		{Name: "From", Width: views.WidthShare},
 		{Name: "Until", Width: views.WidthShare},
 		{Name: "End", Width: views.WidthOwner, Wide: true},
+		{Name: "Logs", Width: views.WidthLoad},
 	}
 }

@@ -18,7 +18,7 @@ const (
 	paramStatus, paramFlag, paramSort, paramBy    = "status", "flag", "sort", "by"
 	paramLabel, paramType, paramInstance          = "label", "type", "instance"
 	paramState, paramClaim, paramCause, paramWork = "state", "claim", "cause", "work"
-	paramOrphans, paramShow                       = "orphans", "show"
+	paramOrphans, paramShow, paramFrom, paramTo   = "orphans", "show", "from", "to"
 	paramTime, paramRefresh, paramTheme           = "time", "refresh", "theme"
 )
 
@@ -34,7 +34,7 @@ type view struct {
 func narrowing() []string {
 	return []string{
 		paramGroup, paramQ, paramStatus, paramFlag, paramLabel, paramType, paramInstance, paramState, paramClaim,
-		paramCause, paramWork,
+		paramCause, paramWork, paramFrom, paramTo,
 	}
 }
 

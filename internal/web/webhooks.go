@@ -19,7 +19,7 @@ const endpointsPerPage, deliveriesPerPage = 50, 20
 // webhooks lists the endpoints, and how their deliveries do.
 func (p *screen) webhooks() []node {
 	if p.reader.bound() {
-		return []node{p.silences()}
+		return p.alarms()
 	}
 	list, err := p.Webhooks.List(p.page(endpointsPerPage))
 	p.failed(err)
@@ -44,9 +44,9 @@ func (p *screen) webhooks() []node {
 					rowActions(p.retryAllAction(w), w.URL),
 				),
 			)
-		}).or(block("text", "No webhooks yet. Register one to send alarms to Slack, Teams or PagerDuty:"),
-		p.curlPost("/v1/webhooks", `{"format": "slack", "url": "https://hooks.slack.com/services/…"}`))
-	return columns([]node{t, p.silences()},
+		}).or(block("text", "No webhooks yet. Add one to send alarms to Slack, Teams or PagerDuty:"),
+		views.Snippet("command", "coordsvc webhook add https://hooks.slack.com/services/… --format slack"))
+	return columns([]node{t},
 		p.events(eventsOf{types: "webhook.*", none: "No endpoint was disabled recently.", allGroups: true}))
 }
 

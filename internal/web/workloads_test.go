@@ -1,29 +1,16 @@
 package web
 
 import (
-	"cmp"
-	"slices"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/assert"
 
+	"github.com/coordsvc/coordsvc/internal/health"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/monitor/presence"
 	"github.com/coordsvc/coordsvc/internal/query"
-	"github.com/coordsvc/coordsvc/internal/state"
 )
-
-func (s *stage) Placements(
-	group string, _ model.Page, in ...state.Condition,
-) (l model.List[query.Placement], _ error) {
-	for _, x := range s.placed {
-		if (group == "" || group == x.Group) && slices.Contains(in, x.Condition()) {
-			l.Items, l.Total = append(l.Items, x), l.Total+1
-		}
-	}
-	return l, nil
-}
 
 func (s *stage) Placement(k model.SubscriptionKey) (query.Placement, error) {
 	for _, x := range s.placed {
@@ -41,23 +28,6 @@ func (s *stage) Lag(_ model.PeerKey, subscription string) *query.Lag {
 		}
 	}
 	return nil
-}
-
-func (s *stage) Standing(group string) (st query.Standing) {
-	list, _ := s.Orphans(query.OrphanQuery{Group: group, State: unresolved()})
-	for _, o := range list.Items {
-		if o.StoppedAt.IsZero() {
-			st.Moving, st.LastDeadline = st.Moving+1, o.Deadline
-			continue
-		}
-		key := model.SubscriptionKey{Group: o.Group, Subscription: o.Subscription}
-		st.Still, st.Oldest = st.Still+1, append(
-			st.Oldest,
-			query.Standstill{SubscriptionKey: key, Since: o.StoppedAt},
-		)
-	}
-	st.Stopped, st.Oldest = st.Still, st.Oldest[:min(st.Still, namesShown)]
-	return st
 }
 
 func (s *stage) Rollout(string) query.Rollout { return query.Rollout{} }
@@ -90,45 +60,29 @@ func (s *stage) Explain(model.SubscriptionKey) (query.Explanation, error) {
 
 // declaring is a rollout in which declared work is missing for every reason, and some is behind.
 func declaring() *stage {
-	s, worker := rollout(), "orders-worker-85c6d-4mmzz"
-	add := func(name, obstacle string, x state.Placement) {
-		x.Group, x.Subscription, x.Phase = "orders", name, pick(x.Phase == "", model.PhaseFree, x.Phase)
-		x.DownSince = ago(pick(x.Unserved, 4*time.Minute, 2*time.Second))
-		is := cmp.Or(map[string]query.WorkState{
-			"resting": query.StateResting, "starting": query.StateStarting, "": query.StatePaused,
-		}[obstacle], query.StateWaiting)
-		s.placed = append(s.placed, query.Placement{Placement: x, Obstacle: obstacle, State: is, Placed: true})
-	}
-	add("orders.returns", "no_worker", state.Placement{Alarm: state.Alarm{Unserved: true}})
-	add("orders.poison", "resting", state.Placement{
-		Alarm: state.Alarm{Unserved: true},
-		Waits: state.Waits{NotBefore: now.Add(time.Minute)},
-	})
-	add("orders.export", "failed", state.Placement{
-		Trouble: state.Trouble{FailedOn: worker, Failure: "<b>table</b> is locked"},
-	})
-	add("orders.stock", "starting", state.Placement{
-		Phase:     model.PhaseStarting,
-		Ownership: state.Ownership{Owner: state.Process{ID: worker}},
-	})
-	add("orders.tax", "", state.Placement{
-		Waits: state.Waits{Pause: &state.Pause{Reason: "new tax table", Since: ago(time.Hour)}},
-	})
-	g := &s.summary.Groups[1]
-	g.Subscriptions, g.Stalled = query.Counts{Declared: 9, Served: 4, Missing: 4, Unserved: 2, Paused: 1}, 1
-	for i, curve := range [][]float32{{280, 290, 300, 310, 320, 330, 340}, {90, 80, 60, 45, 30, 20, 12.5}} {
-		s.lags = append(s.lags, query.Lag{Stalled: i == 0, Lag: presence.Lag{
-			PeerKey: model.PeerKey{Group: "orders", InstanceID: worker}, AdvancedAt: ago(6 * time.Minute), Curve: curve,
-			Subscription: []string{"orders.search", "orders.mail"}[i],
-			Work:         model.Work{Position: 1042, HasPosition: true, BehindSeconds: float64(curve[6])},
-		}})
-	}
+	s := rollout()
+	s.trouble(down(health.Resting, "resting", "the workers keep crashing", 4*time.Minute), "orders.poison")
+	s.trouble(down(health.Waiting, "no_worker", "no healthy worker offers this work", 4*time.Minute), "orders.returns")
+	s.trouble(down(health.Waiting, "failed", "<b>table</b> is locked", 2*time.Second), "orders.export", "orders.stock")
+	s.trouble(paused(), "orders.tax")
+	s.lags = lags()
 	s.moves = []query.Move{
 		{Subscription: "orders.audit", To: "orders-worker-85c6d-kf8ww"},
 		{Subscription: "orders.mail", To: "orders-worker-85c6d-kf8ww"},
 		{Subscription: "orders.search"},
 	}
 	return s
+}
+
+func lags() (list []query.Lag) {
+	for i, curve := range [][]float32{{280, 290, 300, 310, 320, 330, 340}, {90, 80, 60, 45, 30, 20, 12.5}} {
+		list = append(list, query.Lag{Stalled: i == 0, Lag: presence.Lag{
+			PeerKey:    model.PeerKey{Group: "orders", InstanceID: "orders-worker-85c6d-4mmzz"},
+			AdvancedAt: ago(6 * time.Minute), Curve: curve, Subscription: []string{"orders.search", "orders.mail"}[i],
+			Work: model.Work{Position: 1042, HasPosition: true, BehindSeconds: float64(curve[6])},
+		}})
+	}
+	return list
 }
 
 func TestWorkloads_PagesShowWhatIsDeclaredMissingAndBehind(t *testing.T) {
@@ -143,8 +97,10 @@ func TestWorkloads_PagesShowWhatIsDeclaredMissingAndBehind(t *testing.T) {
 			}))
 			time.Sleep(4 * time.Second)
 		}
-		f.shows("/", "1 subscription stands still in default, for under a minute. p2", "default 2 of 3 1 1 1 min 30 s p1")
-		f.shows("/subscriptions", "default 3 2 1", "p2 Waiting under a minute No healthy worker")
+		f.shows("/", "default is degraded. 1 subscription is not served", "2 of 3 1 1 min 30 s")
+		f.shows("/subscriptions", "p2 Waiting for under a minute no healthy worker offers this work")
+		f.shows("/groups/default#behind", "at most 1 min 30 s behind", "p1 1 min 30 s a p0 3")
+		f.shows("/groups/default", "Settings subscriptions p{0..2} alert_after 30 s", "when_cut_off continue")
 		assert.Regexp(t, "Furthest behind .* p1 1 min 30 s a p0 3", f.reads("/subscriptions"))
 	})
 }

@@ -14,6 +14,7 @@
 //     attempt of every leader.
 //   - An attempt is started only while this replica leads, and recorded only while it still does.
 //   - The body that is signed is the body that is sent. Without a format, it is the same on every attempt.
+//   - With a format, a message about an alarm has the state at the time of its attempt: see alarm.go.
 //   - No endpoint holds another up: each has a slot of its own, and only further ones come from a shared pool.
 //   - No attempt reaches a refused address: the dialler checks what DNS answered, for wrapped IPv4 addresses too.
 //

@@ -18,40 +18,58 @@ type object = map[string]any
 
 const linkLabel = "Open the dashboard"
 
-// bodies returns what one attempt sends, in order. It is the event itself, unless the webhook has a format.
-func bodies(
-	v *state.State, w *state.Webhook, d *state.Delivery, dashboard string, now time.Time,
-) (all [][]byte, _ error) {
+// composed is what one attempt sends, in order.
+type composed struct {
+	bodies [][]byte
+	// told and isUpdate are set for a message about an alarm: see alarmState.
+	told     int
+	isUpdate bool
+	err      error
+}
+
+// compose returns the event itself, unless the webhook has a format.
+func compose(v *state.State, w *state.Webhook, d *state.Delivery, dashboard string, now time.Time) (c composed) {
 	if w.Format == "" {
-		return [][]byte{d.Event}, nil
+		return composed{bodies: [][]byte{d.Event}}
 	}
 	var e model.Event
 	if err := json.Unmarshal(d.Event, &e); err != nil {
-		return nil, fmt.Errorf("read the event: %w", err)
+		return composed{err: fmt.Errorf("read the event: %w", err)}
 	}
-	// A retry can follow a later message. In a channel, the last message must be true.
-	if w.Format != state.FormatPagerDuty && d.AttemptCount > 0 && notify.IsOutdated(v, &e, now) {
-		return nil, nil
+	var alarm *alarmState
+	m := message{link: linkTo(dashboard, e.Data.Group)}
+	if topic := notify.TopicOf(w, e.Type, e.Data.Group); topic.IsZero() {
+		m.lines = eventLines(&e)
+	} else {
+		alarm = alarmStateOf(v, w.ID, topic, now)
+		c = composed{told: alarm.trouble.Count, isUpdate: alarm.isUpdate()}
+		if alarm.isNeedless(w, d) {
+			return c
+		}
+		m.lines = alarm.lines(v)
 	}
-	var payloads []object
-	switch m := messageOf(v, &e, dashboard); w.Format {
+	m.lines = slices.DeleteFunc(m.lines, func(line string) bool { return line == "" })
+	switch w.Format {
 	case state.FormatSlack:
-		payloads = []object{slack(m)}
+		c.add(slack(m))
 	case state.FormatTeams:
-		payloads = []object{teams(m)}
+		c.add(teams(m))
 	case state.FormatPagerDuty:
-		payloads = pagerDuty(v, w, &e, m)
+		c.add(pagerDuty(w, &e, alarm, m)...)
 	default:
-		return nil, fmt.Errorf("this version cannot send the format %q", w.Format)
+		c.err = fmt.Errorf("this version cannot send the format %q", w.Format)
 	}
+	return c
+}
+
+func (c *composed) add(payloads ...object) {
 	for _, payload := range payloads {
 		body, err := json.Marshal(payload)
 		if err != nil {
-			return nil, fmt.Errorf("encode the message: %w", err)
+			c.err = fmt.Errorf("encode the message: %w", err)
 		}
-		all = append(all, body)
+		c.bodies = append(c.bodies, body)
 	}
-	return all, nil
 }
 
 // pauseAfter returns how long a webhook waits after an answer, so that it keeps to its service's rate limit.
@@ -74,26 +92,22 @@ func pauseAfter(format state.Format, status int) time.Duration {
 func slack(m message) object {
 	escaped := strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;").Replace
 	var blocks []object
-	for _, text := range m.lines() {
+	for _, text := range m.lines {
 		blocks = append(blocks, object{
 			"type": "section", "text": object{"type": "plain_text", "text": escaped(text), "emoji": false},
 		})
 	}
 	link := object{"type": "mrkdwn", "text": "<" + escaped(m.link) + "|" + linkLabel + ">", "verbatim": true}
 	return object{
-		"text": escaped(m.sentence), "mrkdwn": false, "unfurl_links": false, "unfurl_media": false,
+		"text": escaped(m.lines[0]), "mrkdwn": false, "unfurl_links": false, "unfurl_media": false,
 		"blocks": append(blocks, object{"type": "section", "text": link}),
 	}
-}
-
-func (m message) lines() []string {
-	return slices.DeleteFunc([]string{m.sentence, m.cause}, func(line string) bool { return line == "" })
 }
 
 // teams returns an Adaptive Card for a workflow's webhook. A TextRun has no Markdown, unlike a TextBlock.
 func teams(m message) object {
 	var body []object
-	for i, text := range m.lines() {
+	for i, text := range m.lines {
 		run := object{"type": "TextRun", "text": strings.ReplaceAll(text, "{", "{\u200b")} // {{DATE()}} is a function
 		if i == 0 {
 			run["weight"] = "bolder"
@@ -112,30 +126,32 @@ func teams(m message) object {
 
 // pagerDuty returns events for the Events API v2. A group has one alert for each kind of alarm, so that an outage pages
 // once. The present state decides what is sent. So a late retry neither reopens an alert nor resolves a later one.
-func pagerDuty(v *state.State, w *state.Webhook, e *model.Event, m message) []object {
-	alarm := notify.AlarmOf(e.Type)
+func pagerDuty(w *state.Webhook, e *model.Event, alarm *alarmState, m message) []object {
 	if alarm == nil { // a test
 		key := "coordsvc/" + e.ID
-		return []object{trigger(w, key, e, m, "info"), resolve(w, key)}
+		payload := object{"severity": "info", "class": e.Type, "custom_details": e.Data}
+		return []object{trigger(w, key, e, m, payload), resolve(w, key)}
 	}
-	key := fmt.Sprintf("coordsvc/%s/%s/%x", w.ID, alarm.Raised, sha256.Sum256([]byte(e.Data.Group)))
-	switch {
-	case len(notify.StillAlarmed(v, e)) > 0:
-		return []object{trigger(w, key, e, m, "critical")}
-	case alarm.Open(v, e.Data.Group) == 0:
+	key := fmt.Sprintf("coordsvc/%s/%s/%x", w.ID, alarm.Raised, sha256.Sum256([]byte(alarm.group)))
+	if alarm.trouble.Count == 0 {
 		return []object{resolve(w, key)}
 	}
-	return nil
+	details := struct {
+		model.EventData
+
+		Count int `json:"count"`
+	}{e.Data, alarm.trouble.Count}
+	if e.Type != alarm.Raised {
+		details.EventData = model.EventData{Group: alarm.group, Epoch: e.Data.Epoch}
+	}
+	payload := object{"severity": "critical", "class": alarm.Raised, "group": alarm.group, "custom_details": details}
+	return []object{trigger(w, key, e, m, payload)}
 }
 
-func trigger(w *state.Webhook, key string, e *model.Event, m message, severity string) object {
-	payload := object{
-		"summary": strings.Join(m.lines(), " "), "source": "coordsvc", "severity": severity, "class": e.Type,
-		"timestamp": e.Timestamp.UTC().Format(time.RFC3339), "custom_details": e.Data,
-	}
-	if e.Data.Group != "" {
-		payload["group"] = e.Data.Group
-	}
+func trigger(w *state.Webhook, key string, e *model.Event, m message, payload object) object {
+	payload["summary"] = strings.Join(m.lines, " ")
+	payload["source"] = "coordsvc"
+	payload["timestamp"] = e.Timestamp.UTC().Format(time.RFC3339)
 	return object{
 		"routing_key": w.RoutingKey, "event_action": "trigger", "dedup_key": key, "payload": payload,
 		"client": "coordsvc", "client_url": m.link, "links": []object{{"href": m.link, "text": linkLabel}},
@@ -165,6 +181,7 @@ func checkFormat(w *state.Webhook, f *fields) {
 	case pages && len(w.RoutingKey) != routingKeyLength:
 		f.add("/routing_key", "must be the %d characters of an integration key for the Events API v2", routingKeyLength)
 	case pages && !slices.ContainsFunc(w.EventTypes, raisesAlarm):
-		f.add("/event_types", "has no alarm; PagerDuty gets only subscription.unserved, .stalled and .conflict")
+		f.add("/event_types", "has no alarm; PagerDuty gets only subscription.unserved, .stalled, .conflict and "+
+			".rollout_failing")
 	}
 }

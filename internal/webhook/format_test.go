@@ -27,9 +27,26 @@ func schemaOf(t *testing.T, format state.Format) *jsonschema.Schema {
 	return schema
 }
 
-func TestBodies_EveryEventFitsEachServiceAndUsersTextStaysText(t *testing.T) {
+// withAllAlarms returns a state in which a group has each kind of alarm. All names and errors have the given text.
+func withAllAlarms(text string) *state.State {
+	d := &state.Draft{State: state.New()}
+	d.Open(time.Now())
+	d.PutRollout(&state.Rollout{Group: text, NewVersion: state.NewVersion{Version: text}, FailingSince: d.Now})
+	for _, suffix := range []string{"1", "2", "3", "4"} {
+		x := &state.Placement{Group: text, Subscription: text + suffix, Phase: model.PhaseFree}
+		x.Alarm = state.Alarm{Unserved: true, DownSince: d.Now}
+		x.Trouble = state.Trouble{FailedOn: text, Failure: text + text}
+		x.NotBefore = d.Now
+		d.PutPlacement(x.Name(), x)
+		stall := &state.Stall{Group: text, InstanceID: text, Subscription: text + suffix}
+		d.PutStall(stall.Name(), stall)
+		d.PutConflict(&state.Conflict{Group: text, Subscription: text + suffix, Announced: true})
+	}
+	return &d.State
+}
+
+func TestCompose_EveryEventFitsEachServiceAndUsersTextStaysText(t *testing.T) {
 	t.Parallel()
-	v := state.New()
 	for format, mostBytes := range map[state.Format]int{
 		state.FormatSlack: 40_000, state.FormatTeams: 28_000, state.FormatPagerDuty: 512_000,
 	} {
@@ -38,6 +55,7 @@ func TestBodies_EveryEventFitsEachServiceAndUsersTextStaysText(t *testing.T) {
 			"x", "<!channel> <@U1> <http://a|b> @here\n[a](http://b) {{{DATE(1)}}", strings.Repeat("&", 255),
 			strings.Repeat("\x01", 255), strings.Repeat("🙂", 63),
 		} {
+			v := withAllAlarms(text)
 			for _, kind := range append(model.EventTypes(), model.EventWebhookTest) {
 				all := []string{text, text, text, text, text}
 				e := model.Event{ID: "evt_1", Type: kind, Timestamp: time.Now(), Data: model.EventData{
@@ -47,11 +65,11 @@ func TestBodies_EveryEventFitsEachServiceAndUsersTextStaysText(t *testing.T) {
 				var err error
 				d.Event, err = json.Marshal(e)
 				require.NoError(t, err)
-				sent, err := bodies(&v, &state.Webhook{Format: format, RoutingKey: routingKey}, d,
-					"https://c.example/", e.Timestamp)
-				require.NoError(t, err)
-				require.NotEmpty(t, sent)
-				for _, body := range sent {
+				w := &state.Webhook{Format: format, RoutingKey: routingKey, EventTypes: []string{"*"}}
+				sent := compose(v, w, d, "https://c.example/", e.Timestamp)
+				require.NoError(t, sent.err)
+				require.NotEmpty(t, sent.bodies)
+				for _, body := range sent.bodies {
 					var payload any
 					require.NoError(t, json.Unmarshal(body, &payload))
 					require.NoError(t, schema.Validate(payload), "%s %s", format, body)
@@ -84,20 +102,30 @@ func (r *rig) silence() (end func()) {
 	return func() { require.NoError(r.t, r.w.EndSilence(r.t.Context(), s.ID)) }
 }
 
-func TestMessageOf_AnAlarmHasASentenceItsCauseAndALink(t *testing.T) {
+func TestLines_AnAlarmHasItsCountItsCauseAndALink(t *testing.T) {
 	t.Parallel()
 	rc := newReceiver(t, nil)
 	r := newRig(t, func(o *Options) { o.DashboardURL = "https://c.example/base/?group=x" })
 	r.create(Registration{URL: rc.URL, Format: "Slack"})
 	r.declare("eu/orders", "p-{1..5}")
+	assert.Equal(t, []string{
+		"eu/orders is down: 5 subscriptions are not served.",
+		"Cause: no healthy worker offers this work.",
+		"Subscriptions: p-1, p-2, p-3 and 2 more.",
+		"<https://c.example/base/groups?group=eu%2Forders|Open the dashboard>",
+	}, slackLines(t, rc.next(t).body))
+}
+
+func slackLines(t *testing.T, body []byte) (lines []string) {
+	t.Helper()
 	var got struct {
 		Blocks []struct{ Text struct{ Text string } }
 	}
-	require.NoError(t, json.Unmarshal(rc.next(t).body, &got))
-	require.Len(t, got.Blocks, 3)
-	assert.Equal(t, "p-1, p-2, p-3 and 2 more in eu/orders are not served.", got.Blocks[0].Text.Text)
-	assert.Equal(t, "No healthy worker serves or offers it.", got.Blocks[1].Text.Text)
-	assert.Equal(t, "<https://c.example/base/groups?group=eu%2Forders|Open the dashboard>", got.Blocks[2].Text.Text)
+	require.NoError(t, json.Unmarshal(body, &got))
+	for _, block := range got.Blocks {
+		lines = append(lines, block.Text.Text)
+	}
+	return lines
 }
 
 func TestPauseAfter_SlackGetsOneMessageASecond(t *testing.T) {
@@ -134,14 +162,14 @@ func TestPagerDuty_ResolvesWhatItTriggeredWhenTheLastAlarmEndsEvenInASilence(t *
 	t.Parallel()
 	rc := newReceiver(t, nil)
 	r := newRig(t, nil)
-	hook := r.create(Registration{
+	r.create(Registration{
 		URL: rc.URL, Format: "pagerduty", RoutingKey: routingKey, EventTypes: []string{"subscription.unserved"},
 	})
 	r.declare("orders", "a", "b")
 	triggered := rc.nextPage(t)
 	assert.Equal(t, "trigger", triggered.Action)
 	r.serves("orders", "a")
-	r.await("the first end", func() bool { return r.webhook(hook.ID).Counts.Delivered == 2 })
+	r.await("the first end", func() bool { return len(r.events(model.EventSubscriptionServed)) == 1 })
 	assert.Empty(t, rc.requests, "b is still unserved")
 	r.silence()
 	r.serves("orders", "a", "b")
@@ -150,14 +178,14 @@ func TestPagerDuty_ResolvesWhatItTriggeredWhenTheLastAlarmEndsEvenInASilence(t *
 
 func TestPagerDuty_ALateRetryDoesNotReopenAnAlert(t *testing.T) {
 	t.Parallel()
-	rc := newReceiver(t, statuses(http.StatusInternalServerError, http.StatusAccepted))
-	r := newRig(t, func(o *Options) { o.RetrySchedule = []time.Duration{time.Hour} })
+	rc := newReceiver(t, nil)
+	r := newRig(t, nil)
 	hook := r.create(Registration{URL: rc.URL, Format: "pagerduty", RoutingKey: routingKey})
 	r.declare("orders", "a")
-	failed := rc.next(t).header.Get("webhook-id")
+	trigger := rc.next(t).header.Get("webhook-id")
 	r.serves("orders", "a")
 	assert.Equal(t, "resolve", rc.nextPage(t).Action)
-	_, err := r.w.Retry(t.Context(), failed)
+	_, err := r.w.Retry(t.Context(), trigger)
 	require.NoError(t, err)
 	assert.Equal(t, "resolve", rc.nextPage(t).Action)
 
@@ -181,21 +209,6 @@ func TestPagerDuty_ResolvesWhenItIsEnabledAgain(t *testing.T) {
 	_, err = r.w.Patch(t.Context(), hook.ID, Patch{Enabled: new(true)})
 	require.NoError(t, err)
 	assert.Equal(t, page{"resolve", triggered.Key}, rc.nextPage(t))
-}
-
-func TestBodies_ALateRetryDoesNotContradictALaterMessage(t *testing.T) {
-	t.Parallel()
-	rc := newReceiver(t, statuses(http.StatusInternalServerError, http.StatusOK))
-	r := newRig(t, func(o *Options) { o.RetrySchedule = []time.Duration{time.Hour} })
-	r.create(Registration{URL: rc.URL, Format: "slack"})
-	r.declare("orders", "a")
-	failed := rc.next(t).header.Get("webhook-id")
-	r.serves("orders", "a")
-	assert.Contains(t, string(rc.next(t).body), "served again")
-	_, err := r.w.Retry(t.Context(), failed)
-	require.NoError(t, err)
-	assert.Contains(t, r.awaitDelivery(failed, "delivered").Attempts[1].Response, "outdated")
-	assert.Empty(t, rc.requests)
 }
 
 func TestWithoutSecrets(t *testing.T) {

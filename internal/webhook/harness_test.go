@@ -2,6 +2,7 @@ package webhook
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -48,6 +49,8 @@ type rig struct {
 	w       *Webhooks
 	logs    *lockedBuffer
 	stop    func()
+	// timeout is the heartbeat timeout from the next start on; 0 for the default.
+	timeout time.Duration
 }
 
 type lockedBuffer struct {
@@ -91,9 +94,11 @@ func (r *rig) start() {
 	r.t.Helper()
 	store, err := file.Open(context.Background(), file.Options{Dir: r.dir})
 	require.NoError(r.t, err)
+	config := model.DefaultConfig()
+	config.Default.HeartbeatTimeout = cmp.Or(r.timeout, config.Default.HeartbeatTimeout)
 	r.c = coordinator.New(coordinator.Options{
 		Store: store, Elector: r.elector,
-		Rules:  rules.Rules{Config: model.DefaultConfig(), Sending: r.opts.Sending()},
+		Rules:  rules.Rules{Config: config, Sending: r.opts.Sending()},
 		Limits: model.DefaultLimits(), Now: r.opts.Now, Logger: r.opts.Logger, Patience: time.Minute,
 	})
 	r.w = New(r.c, r.opts)

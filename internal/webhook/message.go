@@ -5,14 +5,17 @@ import (
 	"fmt"
 	"net/url"
 	"strings"
-	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/model/ranges"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// message is an event for people, as plain text. Cause may be empty.
-type message struct{ sentence, cause, link string }
+// message is plain text for people.
+type message struct {
+	lines []string
+	link  string
+}
 
 // These limits, in bytes, keep a message within the limits of every format, even after escaping.
 const (
@@ -21,36 +24,68 @@ const (
 	namesInMessage   = 3
 )
 
-// messageOf words an event. The state adds the newest failure, which the event does not have.
-func messageOf(v *state.State, e *model.Event, dashboard string) message {
+func linkTo(dashboard, group string) string {
 	base, _, _ := strings.Cut(dashboard, "?") // people copy the URL from a browser
-	m := message{link: strings.TrimSuffix(base, "/") + "/"}
-	if e.Data.Group != "" {
-		m.link += "groups?group=" + url.QueryEscape(e.Data.Group)
+	link := strings.TrimSuffix(base, "/") + "/"
+	if group == "" {
+		return link
 	}
-	m.sentence, m.cause = words(v, e)
-	return m
+	return link + "groups?group=" + url.QueryEscape(group)
 }
 
-func words(v *state.State, e *model.Event) (sentence, cause string) {
+// lines says how the group is, with the count, the commonest cause and a few names.
+func (a *alarmState) lines(v *state.State) []string {
+	group := clip(a.group, maxMessageName)
+	t := &a.trouble
+	if t.Count == 0 {
+		return []string{
+			fmt.Sprintf("The alarm %s has ended in %s.", a.Raised, group),
+			fmt.Sprintf("The group is %s: %s.", a.health.Level, clip(a.health.Reason, maxMessageDetail)),
+		}
+	}
+	names, total := a.names(v)
+	return []string{
+		fmt.Sprintf("%s is %s: %s.", group, a.health.Level, clip(t.What, 2*maxMessageName)),
+		"Cause: " + clip(t.Cause, maxMessageDetail) + ".",
+		"Subscriptions: " + some(names, total) + ".",
+	}
+}
+
+// names returns the first of the subscriptions that have the alarm, and their number.
+func (a *alarmState) names(v *state.State) (names []string, total int) {
+	const read = 100
+	switch a.Raised { //nolint:exhaustive // the others are no alarms
+	case model.EventSubscriptionUnserved:
+		for _, x := range v.Placements.Select(a.group, state.Unserved).First(read) {
+			names = append(names, x.Subscription)
+		}
+	case model.EventSubscriptionStalled:
+		for _, s := range v.Stalls.All(a.group) {
+			names = append(names, s.Subscription)
+			if len(names) == read {
+				break
+			}
+		}
+	case model.EventSubscriptionConflict:
+		for _, c := range v.Conflicts.Announced(a.group).First(read) {
+			names = append(names, c.Subscription)
+		}
+	default:
+		names = v.Placements.FailingIn(v.Rollouts.Failing(a.group))
+	}
+	return ranges.First(names, namesInMessage), max(a.trouble.Count, len(names))
+}
+
+// eventLines words an event that neither raises nor ends an alarm. The second line may be empty.
+func eventLines(e *model.Event) []string {
+	sentence, cause := words(e)
+	return []string{sentence, cause}
+}
+
+func words(e *model.Event) (sentence, cause string) {
 	d := &e.Data
 	peer := clip(d.InstanceID, maxMessageName)
 	switch e.Type { //nolint:exhaustive // the others are named by their type
-	case model.EventSubscriptionUnserved:
-		return subject(d, "is not served.", "are not served."), obstacle(v, d)
-	case model.EventSubscriptionServed:
-		if how := clip(d.Reason, maxMessageName); how != "served" {
-			return subject(d, "is "+how+", so its alarm has ended.", "are "+how+", so their alarm has ended."), ""
-		}
-		return subject(d, "is served again.", "are served again."), ""
-	case model.EventSubscriptionStalled:
-		return subject(d, "is stalled on "+peer+".", ""), stallCause(d)
-	case model.EventSubscriptionStallEnded:
-		return subject(d, "is no longer stalled on "+peer+".", ""), ""
-	case model.EventSubscriptionConflict:
-		return subject(d, "runs on several workers.", ""), "It is reported by " + some(d.Peers) + "."
-	case model.EventSubscriptionConflictResolved:
-		return subject(d, "no longer runs on several workers.", ""), ""
 	case model.EventSubscriptionPaused:
 		return subject(d, "is paused.", "are paused."), clip(d.Reason, maxMessageDetail)
 	case model.EventSubscriptionResumed:
@@ -62,7 +97,8 @@ func words(v *state.State, e *model.Event) (sentence, cause string) {
 	case model.EventWebhookTest:
 		return "This is a test from coordsvc.", ""
 	}
-	about := strings.Join(strings.Fields(strings.Join([]string{peer, some(d.About()), inGroup(d)}, " ")), " ")
+	names := d.About()
+	about := strings.Join(strings.Fields(strings.Join([]string{peer, some(names, len(names)), inGroup(d)}, " ")), " ")
 	return strings.TrimSuffix(string(e.Type)+": "+about, ": ") + ".", clip(d.Reason, maxMessageDetail)
 }
 
@@ -72,7 +108,7 @@ func subject(d *model.EventData, one, many string) string {
 	if len(names) > 1 {
 		one = cmp.Or(many, one)
 	}
-	return some(names) + " " + inGroup(d) + " " + one
+	return some(names, len(names)) + " " + inGroup(d) + " " + one
 }
 
 func inGroup(d *model.EventData) string {
@@ -82,12 +118,12 @@ func inGroup(d *model.EventData) string {
 	return "in " + clip(d.Group, maxMessageName)
 }
 
-func some(names []string) string {
+func some(names []string, total int) string {
 	var shown []string
 	for _, name := range names[:min(len(names), namesInMessage)] {
 		shown = append(shown, clip(name, maxMessageName))
 	}
-	if more := len(names) - len(shown); more > 0 {
+	if more := total - len(shown); more > 0 {
 		return fmt.Sprintf("%s and %d more", strings.Join(shown, ", "), more)
 	}
 	return strings.Join(shown, ", ")
@@ -100,35 +136,4 @@ func clip(text string, most int) string {
 		return text
 	}
 	return cutText(text, most-len("…")) + "…"
-}
-
-func obstacle(v *state.State, d *model.EventData) string {
-	cause := cmp.Or(map[string]string{
-		"no_worker": "No healthy worker serves or offers it.",
-		"no_room": "Every worker that offers it is full, stuck or cordoned, or refuses it. " +
-			"A worker is full at its capacity, or at the service's --max-subscriptions.",
-		"gathering":       "Placement waits for more workers to join.",
-		"starting":        "Its start has not finished.",
-		"stopping":        "Its owner has not stopped it.",
-		"failed":          "Its handler has failed.",
-		"failing":         "It keeps failing, or its owners keep crashing.",
-		"resting":         "Its owners crashed repeatedly, so it rests.",
-		"awaiting_return": "It waits for its last owner to come back.",
-		"claimed":         "A worker has claimed it, and has not started.",
-	}[d.Reason], clip(d.Reason, maxMessageName))
-	for _, name := range d.Subscriptions {
-		if x := v.Placements.Get(state.Name(d.Group, name)); x != nil && x.Failure != "" {
-			return fmt.Sprintf("%s %s last failed on %s: %s", cause, clip(name, maxMessageName),
-				clip(x.FailedOn, maxMessageName), clip(x.Failure, maxMessageDetail))
-		}
-	}
-	return cause
-}
-
-func stallCause(d *model.EventData) string {
-	if d.Reason == "not_reporting" {
-		return "Its handler has stopped reporting."
-	}
-	behind := time.Duration(min(d.BehindSeconds, 9e9) * float64(time.Second))
-	return fmt.Sprintf("It is %s behind, and its position does not move.", behind.Round(time.Second))
 }

@@ -94,23 +94,14 @@ func (s *sender) room(w *state.Webhook) bool {
 	return n == 0 || w.Format == "" && n < s.e.opts.AttemptsPerEndpoint && s.shared < s.e.opts.SharedAttempts
 }
 
-// next is the delivery to an endpoint whose turn it is: what a person waits for, then what is due for longest. Where
-// there is none, it says after what time there may be.
+// next is the delivery to an endpoint whose turn it is: what a person waits for, then the alarms for people, then what
+// is due for longest. Where there is none, it says after what time there may be.
 func (s *sender) next(v *state.State, w *state.Webhook) (d *state.Delivery, wait time.Duration) {
 	now := s.e.opts.Now()
 	if w.Deleted {
 		return nil, longestNap
 	}
-	var again *state.Delivery
-	for one := range v.Deliveries.Waiting(w.ID) {
-		if !w.Enabled && !one.Manual { // only tests are sent, and they come first
-			break
-		}
-		if !s.busy[w.ID][one.ID] && (w.Enabled || one.Test) {
-			again = one
-			break
-		}
-	}
+	again := s.nextRetry(v, w)
 	if again != nil && again.Manual {
 		return again, 0
 	}
@@ -120,23 +111,49 @@ func (s *sender) next(v *state.State, w *state.Webhook) (d *state.Delivery, wait
 	if paused := s.paused[w.ID].Sub(now); paused > 0 {
 		return nil, paused
 	}
-	for place := range v.Unsent.ForWebhook(w.ID) {
-		first := notify.FirstDelivery(v, w.ID, place)
-		if s.busy[w.ID][first.ID] {
-			continue
-		}
-		if again == nil || first.NextAttemptAt.Before(again.NextAttemptAt) {
-			return first, 0
-		}
-		break
+	wait = longestNap
+	if w.Format != "" {
+		d, wait = nextAlarm(v, w, now)
 	}
-	if again == nil {
-		return nil, longestNap
+	if d != nil {
+		return d, 0
 	}
-	if wait := again.NextAttemptAt.Sub(now); wait > 0 {
+	if first := s.nextUnsent(v, w); first != nil && (again == nil || first.NextAttemptAt.Before(again.NextAttemptAt)) {
+		return first, 0
+	}
+	switch {
+	case again == nil:
 		return nil, wait
+	case again.NextAttemptAt.After(now):
+		return nil, min(wait, again.NextAttemptAt.Sub(now))
 	}
 	return again, 0
+}
+
+// nextRetry leaves the scheduled messages about alarms to nextAlarm.
+func (s *sender) nextRetry(v *state.State, w *state.Webhook) *state.Delivery {
+	for one := range v.Deliveries.Waiting(w.ID) {
+		if !w.Enabled && !one.Manual { // only tests are sent, and they come first
+			break
+		}
+		if !s.busy[w.ID][one.ID] && (w.Enabled || one.Test) && (one.Manual || one.Topic.IsZero()) {
+			return one
+		}
+	}
+	return nil
+}
+
+// nextUnsent leaves the messages about alarms to nextAlarm.
+func (s *sender) nextUnsent(v *state.State, w *state.Webhook) *state.Delivery {
+	for place := range v.Unsent.ForWebhook(w.ID) {
+		if w.Format != "" && v.Unsent.HasTopic(place) {
+			continue
+		}
+		if first := notify.FirstDelivery(v, w.ID, place); !s.busy[w.ID][first.ID] {
+			return first
+		}
+	}
+	return nil
 }
 
 func (s *sender) attempt(ctx context.Context, chosenIn *state.State, w *state.Webhook, d *state.Delivery) {
@@ -176,17 +193,18 @@ func (s *sender) end(e ended) {
 // attempt makes one attempt, and records it.
 func (e *Webhooks) attempt(ctx context.Context, w *state.Webhook, d *state.Delivery) ended {
 	end := ended{webhook: w.ID, id: d.ID}
-	if d.AttemptCount == 0 && !d.Test {
-		e.opts.Metrics.FirstAttempt(e.opts.Now().Sub(d.EventTimestamp))
+	c := compose(e.ledger.View(), w, d, e.opts.DashboardURL, e.opts.Now())
+	if d.AttemptCount == 0 && !d.Test && !c.isUpdate { // an update is late on purpose
+		e.opts.Metrics.FirstAttempt(e.opts.Now().Sub(d.CreatedAt))
 	}
-	a, v, err := e.send(ctx, w, d)
+	a, v, err := e.send(ctx, w, d, &c)
 	e.opts.Metrics.Attempt(v.outcome, a.Duration)
 	if err != nil {
 		return end // it was not made
 	}
 	e.record(ctx, &notify.AttemptResult{
 		Webhook: w.ID, ID: d.ID, EventKey: d.At, Due: d.NextAttemptAt, Attempt: a, Success: v.success, Gone: v.gone,
-		Jitter: e.opts.Random(),
+		Told: c.told, Jitter: e.opts.Random(),
 	})
 	if v.retryAfter > 0 {
 		end.pausedUntil = e.opts.Now().Add(v.retryAfter)
@@ -195,15 +213,16 @@ func (e *Webhooks) attempt(ctx context.Context, w *state.Webhook, d *state.Deliv
 }
 
 // send posts the bodies of one attempt until one fails, and returns the last answer.
-func (e *Webhooks) send(ctx context.Context, w *state.Webhook, d *state.Delivery) (state.Attempt, verdict, error) {
-	all, err := bodies(e.ledger.View(), w, d, e.opts.DashboardURL, e.opts.Now())
-	if err != nil {
-		failed := state.Attempt{At: e.opts.Now(), Error: err.Error()}
-		return failed, verdict{outcome: OutcomeError}, nil //nolint:nilerr // the attempt has the error
+func (e *Webhooks) send(
+	ctx context.Context, w *state.Webhook, d *state.Delivery, c *composed,
+) (a state.Attempt, v verdict, err error) {
+	if c.err != nil {
+		a = state.Attempt{At: e.opts.Now(), Error: c.err.Error()}
+		return a, verdict{outcome: OutcomeError}, nil //nolint:nilerr // the attempt has it
 	}
-	a := state.Attempt{At: e.opts.Now(), Response: "nothing was sent: it is outdated, or other alarms keep the alert open"}
-	v := verdict{outcome: OutcomeSuccess, success: true}
-	for _, body := range all {
+	a = state.Attempt{At: e.opts.Now(), Response: "nothing was sent: it is outdated, or the last message still holds"}
+	v = verdict{outcome: OutcomeSuccess, success: true}
+	for _, body := range c.bodies {
 		a, v, err = e.client.send(ctx, w, d, body)
 		v.retryAfter = cmp.Or(v.retryAfter, pauseAfter(w.Format, a.Status))
 		if !v.success {

@@ -101,7 +101,7 @@ func TestReadingCommandsPassDeadReplicasAndPrintTextOrJSON(t *testing.T) {
 		"peers --group orders":         `(?s)w-9 +healthy.*w-10 +healthy +v1`,
 		"events --type peer.joined":    `peer.joined group=orders worker=w-9`,
 		"workload show orders":         `(?s)p-9 .*p-10 `,
-		"workload history orders p-10": `p-10 +missing`,
+		"workload history orders p-10": `p-10 +waiting`,
 		"healthcheck":                  `status`,
 	} {
 		text := operate(t, servers, strings.Fields(line)...)
@@ -131,7 +131,7 @@ func TestWorkloadApplyChecksAllFilesFirstAndListsChangedSettings(t *testing.T) {
 		s.prints("workload", "apply", "--dry-run", file("group: a\nsubscriptions: ['p-{1..3}']")))
 	assert.Regexp(t, "p-1 paused .* p-2 paused",
 		s.prints("workload", "pause", "a", "p-{1..2}", "--reason", "x", "--for", "1d"))
-	assert.Contains(t, s.prints("workload", "resume", "a", "--all"), "p-2 missing")
+	assert.Contains(t, s.prints("workload", "resume", "a", "--all"), "p-2 waiting")
 	assert.Contains(t, operate(t, s.url, "workload", "retry", "a", "--all").err, "nothing was done")
 }
 
@@ -168,6 +168,6 @@ func TestMoveAndCordonWaitForTheirEffect(t *testing.T) {
 	assert.Regexp(t, `a healthy .* cordoned`, s.prints("peers"))
 	assert.Contains(t, operate(t, s.url, "workload", "move", "default", "s", "--to", "a").err, `"a" is cordoned`)
 	assert.Equal(t, "a is not cordoned", s.prints("uncordon", "a"))
-	assert.Contains(t, s.prints("workload", "move", "default", "s", "--wait"), "s served a - pinned to a")
+	assert.Regexp(t, `s served a - \S+ pinned to a`, s.prints("workload", "move", "default", "s", "--wait"))
 	assert.Contains(t, operate(t, s.url, "uncordon", "typo").err, "check --group")
 }

@@ -49,7 +49,7 @@ func TestCommandsReadAListUnlessThatNameExists(t *testing.T) {
 		s.beat("in-"+group, object{"group": group})
 	}
 	assert.Regexp(t, `NOTE a in-a [^,]* b in-b [^c]*$`, s.prints("peers", "--group", "a,b"))
-	assert.Regexp(t, `LOSE a [^c]* b [^c]*$`, s.prints("status", "--group", "a", "--group", "b"))
+	assert.Regexp(t, `REASON a 1 [^1]* b 1 [^1]*$`, s.prints("status", "--group", "a", "--group", "b"))
 	assert.Regexp(t, `^\S+ peer.joined group=a \S+ \S+ peer.joined group=b \S+$`, s.prints("events", "--group", "a,b"))
 	assert.Contains(t, s.prints("peers", "--group", "x,y"), "in-x,y")
 
@@ -92,6 +92,7 @@ func TestWebhookAndSilenceCommands(t *testing.T) {
 
 	silence := s.prints("silence", "add", "--group", "a", "--instance-id", "w-*", "--for", "2d", "--reason", "kernel")
 	assert.Regexp(t, `a w-\* \(all\) \d+-\S+ 0 kernel`, silence)
-	s.prints("silence", "end", firstID(silence))
+	assert.Contains(t, operate(t, s.url, "silence", "end", firstID(silence), "--group", "b").err, "its groups are a")
+	s.prints("silence", "end", firstID(silence), "--group", "a")
 	assert.Contains(t, s.prints("silence", "list"), "(ended) 0 kernel")
 }

@@ -145,9 +145,10 @@ func TestWorkloadCommandsDeclareShowAndPauseAndAWebhookHearsOfWhatIsUnserved(t *
 	eventually(t, "the webhook is called", func() bool { return len(r.deliveries("subscription.unserved")) > 0 })
 	timed.Within(t, "from the declaration to the webhook", time.Since(began), 2*time.Second)
 	run("pause", "orders", "p1", "--reason", "migration")
-	assert.Equal(t, "orders: 2 declared, 0 served, 1 missing, 1 paused SUBSCRIPTION CONDITION WORKER BEHIND NOTE "+
-		`p0 unserved - - no_worker p1 paused - - "migration"`, run("show", "orders"))
-	assert.Contains(t, run("resume", "orders", "p1"), "p1 missing")
+	assert.Regexp(t, `^orders: 2 declared, 0 served, 1 missing, 1 paused down: 1 subscription is not served: .* `+
+		`SUBSCRIPTION STATE WORKER BEHIND SINCE NOTE p0 waiting - - \S+ no healthy worker offers this work; unserved `+
+		`p1 paused - - \S+ migration$`, run("show", "orders"))
+	assert.Contains(t, run("resume", "orders", "p1"), "p1 waiting")
 	run("delete", "orders")
 	s.call(http.StatusNotFound, http.MethodGet, "/v1/workloads/orders", nil)
 }

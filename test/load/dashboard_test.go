@@ -152,7 +152,9 @@ func BenchmarkGroupPage(b *testing.B) {
 				post(b, service.address, "/v1/workloads/g/restart", `{"all": true}`)
 			}
 			await(b, service.address, "/v1/workloads/g/subscriptions?condition=served", subscriptions)
-			measurePage(b, service.address, "/groups/g")
+			for _, path := range []string{"/groups/g", "/", "/subscriptions", "/peers?sort=load"} {
+				b.Run(path, func(b *testing.B) { measurePage(b, service.address, path) })
+			}
 		})
 	}
 }

@@ -179,7 +179,9 @@ groups:
     rules:
       # Orphans, for longer than survivors should need.
       - alert: CoordsvcOrphansOpen
-        expr: max by (job, namespace, group) (coordsvc_orphans_open) > 0
+        expr: >-
+          max by (job, namespace, group) (coordsvc_orphans_open) > 0
+          unless max by (job, namespace, group) (coordsvc_group_health{health=~"fine|changing"}) == 1
         for: 5m
         labels: { severity: critical }
         annotations:
@@ -209,12 +211,21 @@ groups:
 
       - alert: CoordsvcSubscriptionsStalled
         expr: max by (job, namespace, group) (coordsvc_subscriptions_stalled) > 0
-        labels: { severity: warning }
+        labels: { severity: critical }
         annotations:
           summary: "{{ $value }} subscriptions of {{ $labels.group }} are stalled."
           description: "{{ $value }} subscriptions of the group {{ $labels.group }} are behind, and their positions do not move."
           runbook_url: docs/runbooks.md#coordsvcsubscriptionsstalled
           dashboard_path: /subscriptions?group={{ $labels.group | urlquery }}
+
+      - alert: CoordsvcRolloutFailing
+        expr: max by (job, namespace, group) (coordsvc_rollouts_failing) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "The new version of {{ $labels.group }} is failing."
+          description: "Subscriptions of the group {{ $labels.group }} keep failing on its new version, and worked on the old one. Undo the rollout."
+          runbook_url: docs/runbooks.md#coordsvcrolloutfailing
+          dashboard_path: /groups?group={{ $labels.group | urlquery }}
 
       - alert: CoordsvcSubscriptionBehind
         expr: max by (job, namespace, group, subscription) (coordsvc_subscription_behind_seconds) > 900

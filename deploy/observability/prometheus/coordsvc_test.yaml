@@ -519,6 +519,28 @@ tests:
           - { labels: '{alertname="CoordsvcSubscriptionsStalled"}', value: 1 }
       - { expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 80m, exp_samples: [] }
 
+  - name: A version is failing.
+    interval: 15s
+    input_series:
+      - { series: 'up{job="coordsvc", instance="coordsvc-1:8080"}', values: '1x320' }
+      - { series: 'coordsvc_rollouts_failing{job="coordsvc", instance="coordsvc-1:8080", group="orders"}', values: '0x80 1x120 0x120' }
+    promql_expr_test:
+      - { expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 20m, exp_samples: [] }
+      - expr: 'count by (alertname) (ALERTS{alertstate="firing"})'
+        eval_time: 21m
+        exp_samples:
+          - { labels: '{alertname="CoordsvcRolloutFailing"}', value: 1 }
+      - { expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 80m, exp_samples: [] }
+
+  - name: A long and clean rollout always has orphans.
+    interval: 15s
+    input_series:
+      - { series: 'up{job="coordsvc", instance="coordsvc-1:8080"}', values: '1x320' }
+      - { series: 'coordsvc_orphans_open{job="coordsvc", instance="coordsvc-1:8080", group="orders"}', values: '3x320' }
+      - { series: 'coordsvc_group_health{job="coordsvc", instance="coordsvc-1:8080", group="orders", health="changing"}', values: '1x320' }
+    promql_expr_test:
+      - { expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 30m, exp_samples: [] }
+
   - name: A subscription is far behind.
     interval: 15s
     input_series:

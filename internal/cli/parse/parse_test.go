@@ -7,6 +7,8 @@ import (
 	"github.com/spf13/pflag"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/model/spelling"
 )
 
 func TestDuration(t *testing.T) {
@@ -14,12 +16,12 @@ func TestDuration(t *testing.T) {
 		"90s": 90 * time.Second, "1d": 24 * time.Hour, "1.5d": 36 * time.Hour, "1d 2h": 26 * time.Hour, "0": 0,
 		" 15 s\r\n": 15 * time.Second, "-1h": -time.Hour,
 	} {
-		got, err := Duration(text)
+		got, err := spelling.Duration(text)
 		require.NoError(t, err)
 		assert.Equal(t, want, got, text)
 	}
 	for _, text := range []string{"", "5", "1w", "d", "99999d", "1d-2h", "9999d2562047h"} {
-		_, err := Duration(text)
+		_, err := spelling.Duration(text)
 		assert.ErrorContains(t, err, "is not a duration", text)
 	}
 }

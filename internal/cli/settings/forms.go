@@ -13,6 +13,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/app"
 	"github.com/coordsvc/coordsvc/internal/auth"
 	"github.com/coordsvc/coordsvc/internal/cli/parse"
+	"github.com/coordsvc/coordsvc/internal/model/spelling"
 )
 
 // typed makes a setting of a field, its parser and its printer.
@@ -53,7 +54,7 @@ func secretURL(name, usage string, field func(*app.Options) *string) *setting {
 }
 
 func duration(name, usage string, field func(*app.Options) *time.Duration) *setting {
-	return typed(name, "<duration>", usage, field, parse.Duration, app.ShortDuration)
+	return typed(name, "<duration>", usage, field, spelling.Duration, app.ShortDuration)
 }
 
 // durationOrOff is a duration that can be switched off: then it is 0.
@@ -65,7 +66,7 @@ func parseDurationOrOff(s string) (time.Duration, error) {
 	if offWord(s) == "off" {
 		return 0, nil
 	}
-	d, err := parse.Duration(s)
+	d, err := spelling.Duration(s)
 	if err != nil || d == 0 {
 		return 0, fmt.Errorf("%q is neither off nor a duration with a unit, such as 90s, 5m or 2h", s)
 	}
@@ -178,7 +179,7 @@ func redactURL(s string) string {
 
 func parseRetrySchedule(s string) (schedule []time.Duration, _ error) {
 	for _, part := range parse.List(strings.ReplaceAll(s, " ", ",")) { // or "1s 5s" would be one wait of 6 s
-		d, err := parse.Duration(part)
+		d, err := spelling.Duration(part)
 		if err != nil {
 			return nil, fmt.Errorf("retry schedule: %w", err)
 		}

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/app"
-	"github.com/coordsvc/coordsvc/internal/cli/parse"
 	"github.com/coordsvc/coordsvc/internal/model/spelling"
 )
 
@@ -24,7 +23,7 @@ func groupSettings() map[string]groupSetting {
 		"heartbeat_timeout": {
 			"<duration>", "As `--heartbeat-timeout`.",
 			func(g *app.GroupOptions, s string) error {
-				d, err := parse.Duration(s)
+				d, err := spelling.Duration(s)
 				g.HeartbeatTimeout = d
 				return err
 			},
@@ -48,7 +47,7 @@ func groupSettings() map[string]groupSetting {
 		"auto_assign_after": {
 			"<duration>", "Wait before `auto_assign` acts. Default: 30s.",
 			func(g *app.GroupOptions, s string) error {
-				d, err := parse.Duration(s)
+				d, err := spelling.Duration(s)
 				g.AutoAssignAfter = d
 				return err
 			},

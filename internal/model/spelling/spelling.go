@@ -1,4 +1,4 @@
-// Package spelling finds the known name that is nearest to a mistyped one.
+// Package spelling knows how people write: mistyped names, durations with days, and numbers with separators.
 package spelling
 
 import (

@@ -11,7 +11,7 @@ import (
 // Alarm is a trouble of subscriptions. One type of event raises it, and another ends it.
 type Alarm struct {
 	Raised, Ended model.EventType
-	// Open counts the subscriptions of a group that have the alarm.
+	// Open counts the subscriptions of a group that have the alarm. A failing rollout counts as one.
 	Open func(s *state.State, group string) int
 	// lasts reports whether a subscription still has the alarm that e raised. It is false for a later alarm.
 	lasts func(s *state.State, e *model.Event, sub string) bool
@@ -40,6 +40,18 @@ func Alarms() []Alarm {
 			c := s.Conflicts.Get(state.Name(e.Data.Group, sub))
 			return c != nil && c.Announced && !c.Since.After(e.Timestamp)
 		},
+	}, {
+		Raised: model.EventRolloutFailing, Ended: model.EventRolloutFailingEnded,
+		Open: func(s *state.State, group string) int {
+			if s.Rollouts.Failing(group) == nil {
+				return 0
+			}
+			return 1
+		},
+		lasts: func(s *state.State, e *model.Event, _ string) bool {
+			r := s.Rollouts.Failing(e.Data.Group)
+			return r != nil && !r.FailingSince.Truncate(time.Microsecond).After(e.Timestamp)
+		},
 	}}
 }
 
@@ -58,25 +70,11 @@ func raisesAlarm(t model.EventType) bool {
 	return a != nil && t == a.Raised
 }
 
-// StillAlarmed returns the subscriptions for which an event has raised an alarm that has not ended.
-func StillAlarmed(s *state.State, e *model.Event) []string {
+// stillAlarmed returns the subscriptions for which an event has raised an alarm that has not ended.
+func stillAlarmed(s *state.State, e *model.Event) []string {
 	if !raisesAlarm(e.Type) {
 		return nil
 	}
 	lasts := AlarmOf(e.Type).lasts
 	return slices.DeleteFunc(e.Data.About(), func(sub string) bool { return !lasts(s, e, sub) })
-}
-
-// IsOutdated reports whether an event has raised alarms that have all ended, or has ended alarms that are all open
-// again.
-func IsOutdated(s *state.State, e *model.Event, now time.Time) bool {
-	a := AlarmOf(e.Type)
-	if a == nil {
-		return false
-	}
-	if e.Type == a.Raised {
-		return len(StillAlarmed(s, e)) == 0
-	}
-	raisedNow := model.Event{Type: a.Raised, Timestamp: now, Data: e.Data}
-	return len(StillAlarmed(s, &raisedNow)) == len(e.Data.About())
 }

@@ -20,6 +20,8 @@ type AttemptResult struct {
 	Attempt state.Attempt
 	// Success is true for a 2xx response. Gone is true for 410, which disables the webhook.
 	Success, Gone bool
+	// Told is as in state.Delivery.
+	Told int
 	// Jitter is a random number in [0, 1). The caller supplies it, because the rules are pure.
 	Jitter float64
 }
@@ -38,6 +40,7 @@ func (r Rules) RecordAttempt(d *state.Draft, s *AttemptResult) *state.Delivery {
 	one.Attempts = one.Attempts[max(0, len(one.Attempts)-maxAttempts):]
 	switch {
 	case s.Success:
+		one.Told = s.Told
 		finish(d, one, "")
 	case superseded: // keep the retry that the operator asked for
 	case s.Gone:
@@ -47,6 +50,9 @@ func (r Rules) RecordAttempt(d *state.Draft, s *AttemptResult) *state.Delivery {
 		r.scheduleRetry(d, one, s)
 	}
 	d.PutDelivery(one)
+	if s.Success {
+		followUp(d, one)
+	}
 	r.updateEndpoint(d, w, one, s)
 	r.trimLog(d, w.ID)
 	return one

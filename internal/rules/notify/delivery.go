@@ -34,8 +34,8 @@ const (
 )
 
 // Recipients returns the ids of the webhooks that must receive an event. It applies their filters and the active
-// silences. A webhook with a full queue is left out. If the ledger entry has room, that refusal is recorded as a dead
-// delivery.
+// silences. A webhook is left out if a message about the event's topic waits, or if its queue is full. If the ledger
+// entry has room, the latter is recorded as a dead delivery.
 func (r Rules) Recipients(d *state.Draft, e *model.Event, text json.RawMessage, eventKey string) (to []string) {
 	for id, w := range d.Webhooks.All() {
 		if wants(w, e) {
@@ -48,12 +48,21 @@ func (r Rules) Recipients(d *state.Draft, e *model.Event, text json.RawMessage, 
 	if s := matchingSilence(d, e); s != nil {
 		wanted := len(to)
 		// A silence must not keep an alert open that was triggered before it.
+		alarm := AlarmOf(e.Type)
+		resolves := alarm != nil && e.Type == alarm.Ended && alarm.Open(&d.State, e.Data.Group) == 0
 		to = slices.DeleteFunc(to, func(id string) bool {
-			return d.Webhooks.Get(id).Format != state.FormatPagerDuty || raisesAlarm(e.Type)
+			return d.Webhooks.Get(id).Format != state.FormatPagerDuty || !resolves
 		})
 		withhold(d, s, e, text, eventKey, wanted-len(to))
 	}
 	return slices.DeleteFunc(to, func(id string) bool {
+		topic := TopicOf(d.Webhooks.Get(id), e.Type, e.Data.Group)
+		if joinWaiting(d, id, topic) {
+			return true
+		}
+		if !topic.IsZero() {
+			d.SetTopic(topic)
+		}
 		full := CountPending(&d.State, id) >= r.Queue ||
 			d.Deliveries.Bytes(id, state.DeliveryPending) >= byteBudget(r.Queue)
 		if full && !d.Full() {
@@ -89,7 +98,12 @@ func wants(w *state.Webhook, e *model.Event) bool {
 	if !w.Enabled && !resolves {
 		return false
 	}
-	return slices.ContainsFunc(w.EventTypes, func(pattern string) bool { return model.MatchEventType(pattern, kind) })
+	return Subscribes(w, kind)
+}
+
+// Subscribes reports whether a type of event passes a webhook's filter.
+func Subscribes(w *state.Webhook, t model.EventType) bool {
+	return slices.ContainsFunc(w.EventTypes, func(pattern string) bool { return model.MatchEventType(pattern, t) })
 }
 
 // DeliveryID returns the id of an event's delivery to a webhook. It is the same for every attempt and every leader, so
@@ -129,7 +143,9 @@ func (r Rules) trimLog(d *state.Draft, id string) {
 func FirstDelivery(s *state.State, webhook, eventKey string) *state.Delivery {
 	emitted := s.Event(eventKey)
 	e := model.Event{ID: emitted.ID, Type: emitted.Type, Timestamp: emitted.Timestamp}
-	return NewDelivery(e.Timestamp, webhook, &e, emitted.JSON, eventKey)
+	first := NewDelivery(e.Timestamp, webhook, &e, emitted.JSON, eventKey)
+	first.Topic = TopicOf(s.Webhooks.Get(webhook), emitted.Type, emitted.Group)
+	return first
 }
 
 // PublicURL returns a webhook's URL without credentials and query, so that it is safe in events and logs. With a

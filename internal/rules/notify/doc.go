@@ -5,6 +5,7 @@
 //
 //   - A delivery has the same id in every attempt, under every leader.
 //   - An event stays stored while a webhook waits for it.
+//   - For a webhook with a format, at most one message waits for each group and kind of alarm: see topic.go.
 //   - If a silence ends while its trouble lasts, the suppressed alarm is sent.
 //   - A webhook's queue and its log have limits, in deliveries and in bytes.
 //
@@ -14,6 +15,7 @@
 //	--------  ----------  -----------------------------------------------------------------
 //	(none)    pending     an event passes the webhook's filters, and no silence matches it
 //	(none)    pending     a silence ends, and the trouble of a suppressed event lasts
+//	(none)    pending     an alarm has changed while a message about it was under way
 //	(none)    dead        the webhook's queue is full
 //	pending   (same)      an attempt fails, and the schedule has another wait
 //	pending   delivered   the receiver answers with 2xx

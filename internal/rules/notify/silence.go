@@ -63,12 +63,12 @@ func obsolete(d *state.Draft, earlier, newer *model.Event) bool {
 		return slices.Equal(earlier.Data.OrphanIDs, newer.Data.OrphanIDs)
 	}
 	// An alarm of this ledger entry may be emitted before its record is written.
-	return earlier.Timestamp.Before(newer.Timestamp) && len(StillAlarmed(&d.State, earlier)) == 0
+	return earlier.Timestamp.Before(newer.Timestamp) && len(stillAlarmed(&d.State, earlier)) == 0
 }
 
 // troubleLasts reports whether the trouble of a suppressed event is still there.
 func troubleLasts(d *state.Draft, e *model.Event, isOpen func(orphan string) bool) bool {
-	return slices.ContainsFunc(e.Data.OrphanIDs, isOpen) || len(StillAlarmed(&d.State, e)) > 0
+	return slices.ContainsFunc(e.Data.OrphanIDs, isOpen) || len(stillAlarmed(&d.State, e)) > 0
 }
 
 // ForgetWithheld deletes a peer's suppressed events whose trouble is over.
@@ -138,7 +138,11 @@ func sendWithheld(d *state.Draft, w *state.Withheld) {
 	}
 	text := withoutEnded(d, w)
 	for i, id := range to {
-		d.PutDelivery(NewDelivery(d.Now, id, &e, text, w.At))
+		late := NewDelivery(d.Now, id, &e, text, w.At)
+		late.Topic = TopicOf(d.Webhooks.Get(id), e.Type, e.Data.Group)
+		if !joinWaiting(d, id, late.Topic) {
+			d.PutDelivery(late)
+		}
 		if d.Full() && i+1 < len(to) {
 			rest.PendingWebhooks = to[i+1:]
 			d.PutWithheld(&rest)
@@ -151,7 +155,7 @@ func sendWithheld(d *state.Draft, w *state.Withheld) {
 // events that said so.
 func withoutEnded(d *state.Draft, w *state.Withheld) json.RawMessage {
 	e := w.Parsed
-	open := StillAlarmed(&d.State, &e)
+	open := stillAlarmed(&d.State, &e)
 	if len(open) == 0 || len(open) >= len(e.Data.Subscriptions) {
 		return w.Event
 	}

@@ -33,7 +33,9 @@ func (o *ownership) updateAlarm(events *batch) {
 	case !o.Unserved:
 		o.DownSince = cmp.Or(o.DownSince, o.d.Now.UTC())
 		due := model.Later(o.alarmAt(starting), o.d.QuietUntil)
-		if !o.waitsUntil(due, "The alarm subscription.unserved is raised, unless it is served.") {
+		// A retry that runs may be the end of an outage. If it is not, its failure raises the alarm.
+		runsAgain := o.Phase == model.PhaseServing
+		if !runsAgain && !o.waitsUntil(due, "The alarm subscription.unserved is raised, unless it is served.") {
 			o.Unserved = true
 			events.add(o.Placement, model.EventSubscriptionUnserved, Obstacle(&o.d.State, o.Placement))
 		}
@@ -42,7 +44,7 @@ func (o *ownership) updateAlarm(events *batch) {
 
 // alarmAt returns when a subscription that is down raises its alarm.
 func (o *ownership) alarmAt(starting bool) time.Time {
-	soonest := model.Later(o.DownSince, o.stopDeadline()).Add(o.workload.AlertAfter)
+	soonest := model.Later(o.DownSince, StopDeadline(&o.d.State, o.Placement)).Add(o.workload.AlertAfter)
 	// A slow start may delay the alarm until start_within after the subscription went down. If each new start reset
 	// that limit, a series of unfinished starts would never raise the alarm.
 	latest := model.Later(soonest, o.DownSince.Add(o.workload.StartWithin))
@@ -57,14 +59,14 @@ func (o *ownership) alarmAt(starting bool) time.Time {
 	return model.Earlier(model.Later(soonest, o.StartEndedAt.Add(o.workload.AlertAfter)), latest)
 }
 
-// stopDeadline returns the deadline that a draining owner has announced for the stop of a healthy run, or zero. Such a
+// StopDeadline returns the deadline that a draining owner has announced for the stop of a healthy run, or zero. Such a
 // stop is late only after it.
-func (o *ownership) stopDeadline() time.Time {
-	wasDown := o.Failing() || o.DownSince.Before(o.Since)
-	if o.Phase != model.PhaseStopping || wasDown {
+func StopDeadline(s *state.State, x *state.Placement) time.Time {
+	wasDown := x.Failing() || x.DownSince.Before(x.Since)
+	if x.Phase != model.PhaseStopping || wasDown {
 		return time.Time{}
 	}
-	if p := o.peer(o.Owner.ID); p != nil && p.Process() == o.Owner && p.Drain != nil {
+	if p := s.Peers.Get(state.Name(x.Group, x.Owner.ID)); p != nil && p.Process() == x.Owner && p.Drain != nil {
 		return p.Drain.Deadline
 	}
 	return time.Time{}
@@ -72,7 +74,7 @@ func (o *ownership) stopDeadline() time.Time {
 
 // excuseStop takes the time for which a stop was not late out of the subscription's downtime. The stop has just ended.
 func (o *ownership) excuseStop() {
-	if deadline := o.stopDeadline(); !deadline.IsZero() && !o.Unserved {
+	if deadline := StopDeadline(&o.d.State, o.Placement); !deadline.IsZero() && !o.Unserved {
 		o.DownSince = model.Later(o.DownSince, model.Earlier(deadline, o.d.Now)).UTC()
 	}
 }
@@ -91,7 +93,7 @@ func Obstacle(s *state.State, x *state.Placement) string {
 	switch {
 	case x.DownSince.IsZero():
 		return ""
-	case x.Failing() && x.Running():
+	case x.Failing() && (x.Running() || x.Owned() && x.Run.End.Bad()): // also during the brief stop after a failure
 		return "failing"
 	case x.Owned():
 		return string(x.Phase)

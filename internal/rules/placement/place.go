@@ -65,6 +65,7 @@ func (r Rules) Place(d *state.Draft) {
 	crowded := map[string]bool{}
 	for group := range d.DirtyBalance() {
 		followRollout(d, group)
+		updateRolloutAlarm(d, group)
 		if !makeRoom(d, group, crowded) {
 			balance(d, group, immovable)
 		}

@@ -161,7 +161,8 @@ func beginRollout(d *state.Draft, r *state.Rollout) {
 }
 
 func endRollout(d *state.Draft, current *state.Rollout, end state.RolloutEnd) {
-	r := *current
+	endRolloutAlarm(d, current.Group, "ended")
+	r := *d.Rollouts.Current(current.Group)
 	r.End = end
 	if d.Placements.Doubts(current, state.Damning) {
 		r.End = state.RolloutFailing

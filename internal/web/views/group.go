@@ -56,4 +56,8 @@ type Track struct {
 }
 
 // Stretch is a part of a Track. X and Width are percentages.
-type Stretch struct{ Kind, X, Width, Label, Title string }
+type Stretch struct {
+	Kind, X, Width, Label, Title string
+	// Colour is the number of a worker's colour, or 0.
+	Colour int
+}

@@ -17,10 +17,12 @@ type Page struct {
 	// Base is the base path, and Asset returns the address of a static file.
 	Base, Home          string
 	Asset               func(name string) string
-	Nav, Zones, Themes  []Link
+	Zones, Themes       []Link
 	Vitals, Groups      Node
 	Version, Replica    string
 	ReadOnly, HasResult bool
+	// Pages are those under the current one of the Tabs.
+	Tabs, Pages []Link
 	// Account is nil without authentication.
 	Account *Account
 }
@@ -51,7 +53,7 @@ type Tile struct {
 	Active            bool
 }
 
-// The tones of a banner. Red is not among them: it says only that work stands still.
+// The tones of a banner. Red is not among them: it is only for work that needs a person.
 const (
 	ToneInfo = "info"
 	ToneWarn = "warn"
@@ -67,12 +69,12 @@ type Result struct {
 // Panel is a heading over a table or a list. Its element has the id part-ID.
 type Panel struct {
 	ID, Count string
-	// Key colours its edge like a Status.
-	Key   string
-	Title Node
+	Title     Node
 	// Links stand beside the heading.
 	Links []Link
-	Bulk  *Bulk
+	// Form stands below the heading.
+	Form Node
+	Bulk *Bulk
 	// Without Columns, the rows are the items of a list.
 	Columns []Column
 	Rows    []Row
@@ -110,10 +112,11 @@ type Fact struct {
 // Spark is a small drawing. Late draws what is above the line at the height Limit.
 type Spark struct{ Path, Late, Limit, Label, Width string }
 
-// Filter is the form above a list. Keep are values of the address that it does not show.
+// Filter is the form above a list. Keep are values of the address that it does not show. Without a Placeholder, it
+// has no search.
 type Filter struct {
 	Action, Q, Placeholder, Clear string
-	Selects                       []Field
+	Fields                        []Field
 	Keep                          []Hidden
 	// Chip is a filter without a control, and Without the address without it.
 	Chip    Node
@@ -125,9 +128,9 @@ type Hidden struct{ Name, Value string }
 
 // Field is a line of text, a select if it has Choices, or a checkbox.
 type Field struct {
-	Name, Label, Hint, Value, Max string
-	Choices                       []Choice
-	Required, Checkbox            bool
+	Name, Label, Hint, Value, Max, Placeholder string
+	Choices                                    []Choice
+	Required, Checkbox                         bool
 }
 
 // Choice is one option of a select.

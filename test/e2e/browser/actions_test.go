@@ -137,7 +137,7 @@ func TestADrainIsCancelled(t *testing.T) {
 		b.click(`#part-drains a[href*="/actions/cancel-drain"]`)
 		b.confirm("Cancel the drain of worker-1?")
 		b.says("#result", "The drain of worker-1 is cancelled")
-		b.says("#part-drains", "No peer is draining")
+		b.says("#part-drains", "No worker is draining")
 		assert.Equal(t, "healthy", s.peer("worker-1").Status)
 	})
 }
@@ -151,8 +151,8 @@ func TestTickedPeersAreAskedAndForgotten(t *testing.T) {
 		b.click(`input.pick[value="default/worker-3"]`)
 		b.click(`.bulk button[formaction="/actions/drain"]`)
 		b.says(".named", "worker-1")
-		b.confirm("Ask 2 peers to drain?")
-		b.says("#result", "2 peers asked to drain")
+		b.confirm("Ask 2 workers to drain?")
+		b.says("#result", "2 workers asked to drain")
 		b.says("#part-peers", "worker-2")
 		assert.Len(t, s.peer("worker-3").Directives, 1)
 		assert.Empty(t, s.peer("worker-2").Directives)
@@ -160,17 +160,17 @@ func TestTickedPeersAreAskedAndForgotten(t *testing.T) {
 		b.open(s.url("/?q=worker")) // the overview has boxes too
 		b.click("#bulk-peers-all")
 		b.click(`.bulk button[formaction="/actions/drain"]`)
-		b.confirm("Ask 3 peers to drain?")
-		b.says("#result", "1 peer asked to drain 2 needed no change")
+		b.confirm("Ask 3 workers to drain?")
+		b.says("#result", "1 worker asked to drain 2 needed no change")
 
 		s.beat("silent", nil)
 		s.leave("silent")
 		b.open(s.url("/peers?status=terminated"))
 		b.click("#bulk-peers-all")
 		b.click(`.bulk button[formaction="/actions/forget"]`)
-		b.confirm("Forget 1 peer?")
-		b.says("#result", "1 peer forgotten")
-		b.says("#part-peers", "No peer matches")
+		b.confirm("Forget 1 worker?")
+		b.says("#result", "1 worker forgotten")
+		b.says("#part-peers", "No worker matches")
 	})
 }
 
@@ -188,11 +188,11 @@ func TestALargeBulkActionWantsItsNumber(t *testing.T) {
 		b.click(`.bulk button[formaction="/actions/drain"]`)
 		b.says("form.asked", "Type 22 to confirm")
 		b.do(chromedp.SendKeys(chromedp.CSS("#f-typed"), "21"))
-		b.confirm("Ask 22 peers to drain?")
+		b.confirm("Ask 22 workers to drain?")
 		b.says(".confirm .banner", "The count does not match")
 		b.do(chromedp.SendKeys(chromedp.CSS("#f-typed"), "22"))
-		b.confirm("Ask 22 peers to drain?")
-		b.says("#result", "22 peers asked to drain")
+		b.confirm("Ask 22 workers to drain?")
+		b.says("#result", "22 workers asked to drain")
 	})
 }
 
@@ -260,7 +260,7 @@ func TestTicksOutliveUpdatesAndTheDocumentStays(t *testing.T) {
 	s.keepAlive("worker-4", nil)
 	b.until(row("worker-4"))
 	b.says("#result", "worker-2 is asked to drain")
-	b.follow("Orphans")
+	b.follow("Drains")
 	b.until(`!document.getElementById("result")`)
 	b.narrow()
 }
@@ -328,7 +328,7 @@ func TestHostileNamesStayTextInConfirmations(t *testing.T) {
 	b.open(s.url("/peers"))
 	b.click("#bulk-peers-all")
 	b.click(`.bulk button[formaction="/actions/drain"]`)
-	b.says("#h-confirm", "Ask 9 peers to drain?")
+	b.says("#h-confirm", "Ask 9 workers to drain?")
 	b.narrow()
 	assert.True(t, eval[bool](b,
 		`window.hit === undefined && document.querySelectorAll("#page img, #page script").length === 0`))

@@ -75,7 +75,7 @@ func TestTheGroupSwitchKnowsNewGroupsAndStaysInTheAddress(t *testing.T) {
 	b.choose("group", "billing")
 	b.until(`location.search === "?group=billing&status=healthy" || location.search === "?status=healthy&group=billing"`)
 	b.until(row("invoices") + ` && !` + row("steady"))
-	b.follow("Orphans")
+	b.follow("Drains")
 	assert.Equal(t, "?group=billing", eval[string](b, `location.search`), "the group goes along")
 }
 
@@ -123,6 +123,8 @@ func TestAnOrphanAppearsIsClaimedAndGoes(t *testing.T) {
 	t.Parallel()
 	s, b := startService(t), openTab(t)
 	b.open(s.url("/"))
+	s.send(http.MethodPut, "/v1/workloads/default", map[string]any{"subscriptions": []string{},
+		"alert_after_seconds": 1})
 	s.beat("old-owner", map[string]any{"subscriptions": []string{"orders.eu"}})
 	s.leave("old-owner")
 	s.beat("survivor", map[string]any{"subscriptions": []string{"orders.us"}})
@@ -133,7 +135,6 @@ func TestAnOrphanAppearsIsClaimedAndGoes(t *testing.T) {
 	s.post("/v1/claims", map[string]any{"subscription": "orders.eu", "instance_id": "survivor"})
 	b.until(`document.querySelector("#part-orphans li").textContent.includes("survivor")`)
 	b.until(`document.querySelector('#part-orphans .claim[data-k="healthy"]')?.textContent === "ready"`)
-	b.until(`[...document.querySelectorAll(".event > .claim")].some(e => e.textContent === "orphan.claimed")`)
 
 	s.beat("second", map[string]any{"subscriptions": []string{"orders.eu"}})
 	b.until(`document.querySelectorAll("#part-orphans li").length === 0`)
@@ -184,7 +185,7 @@ func TestWhatDidNotChangeIsNotSentAgain(t *testing.T) {
 	})()`)
 	b.until(`window.updates.filter(u => u.status === 200).length >= 3`)
 	gaps := eval[[]float64](b, `window.updates.slice(1).map((u, i) => u.at - window.updates[i].at)`)
-	b.do(chromedp.Click(chromedp.CSS(`.nav a[href="/elections"]`))) // heartbeats do not change this one
+	b.do(chromedp.Click(chromedp.CSS(`.nav a[href="/events"]`))) // heartbeats do not change this one
 	b.until(`window.updates.filter(u => u.status === 304).length >= 2`)
 	if timed.On() {
 		assert.Greater(t, slices.Min(gaps), 700.0, "more often than once a second")
@@ -199,7 +200,7 @@ func TestFocusTypingAndScrollSurviveUpdates(t *testing.T) {
 		ids = append(ids, "worker-"+strconv.Itoa(100+i))
 	}
 	s.keepAllAlive(ids, nil)
-	b.open(s.url("/"))
+	b.open(s.url("/peers"))
 	b.until(`document.getElementById("conn").textContent === "Live"`)
 	b.do(chromedp.Focus(chromedp.CSS(`#part-peers tbody tr:nth-child(20) a`)))
 	eval[bool](b, `(() => {

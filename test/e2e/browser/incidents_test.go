@@ -104,7 +104,7 @@ func (i *incident) choose(action, title string) {
 
 func (i *incident) submit() { i.click("form.asked button") }
 
-func (i *incident) isOver() { i.says("#h-verdict", "Nothing needs attention.") }
+func (i *incident) isOver() { i.says("#summary", "orders is fine.") }
 
 func TestGroupPageShowsTheCauseOfEachIncidentAndItsRemedyWorks(t *testing.T) {
 	t.Parallel()
@@ -143,18 +143,18 @@ func tooLittleCapacity(i *incident) {
 	i.choose("pause", "Pause 4 subscriptions?")
 	i.do(chromedp.SendKeys(chromedp.CSS(`[name="reason"]`), "no room"))
 	i.submit()
-	i.says("#h-verdict", "4 subscriptions are paused.")
+	i.says("#summary", "4 subscriptions are paused")
 	i.agent("c", "", flags...)
 	i.choose("resume", "Resume 4 subscriptions?")
 	i.submit()
+	i.says("#totals", "12 of 12 working on 3 workers")
 	i.isOver()
-	i.says("#totals", "12 of 12 served on 3 workers")
 }
 
 func handlerFails(i *incident) {
 	i.agent("a", `test -e "$BROKEN" && exit 3`, "--each", "stock")
 	i.awaitState("stock", "failing")
-	i.showsCause("#part-verdict", "It keeps failing, last on a")
+	i.showsCause("#part-verdict", "exit code 3")
 	i.choose("try-now", "Try stock now?")
 	i.mend()
 	i.submit()
@@ -177,7 +177,7 @@ func poisonSubscription(i *incident) {
 			kill()
 		}
 	}
-	i.showsCause("#part-verdict", "Its owners crashed repeatedly.")
+	i.showsCause("#part-verdict", "the workers keep crashing")
 	i.choose("try-now", "Try stock now?")
 	i.submit()
 	i.says("main", "Ended the wait of stock")
@@ -203,7 +203,7 @@ func handlerDoesNotStop(i *incident) {
 	require.Eventually(i.t, trapped, patience, 50*time.Millisecond)
 	i.agent("b", "", "--each", "stock")
 	i.s.post("/v1/workloads/orders/restart", map[string]any{"all": true})
-	i.showsCause("#part-verdict", "a was told to stop it")
+	i.showsCause("#part-verdict", "a was told")
 	i.choose("force-handover", "Force the handover of stock?")
 	i.submit()
 	i.isOver()
@@ -216,12 +216,12 @@ func failingCanary(i *incident) {
 	i.awaitState("stock", "served")
 	i.agent("canary", `test "$COORDSVC_SUBSCRIPTION" = stock && exit 3`, append(flags, "version=v2")...)
 	i.open(i.s.url("/groups/orders"))
-	i.says("#h-verdict", "v2 is rolling out.")
+	i.says("#summary", "2 is rolling out")
 	i.s.post("/v1/workloads/orders/restart", map[string]any{"all": true})
 	i.open(i.s.url("/"))
-	i.says("#headline", "v2 is failing in orders")
+	i.says("#headline", "v2 is failing")
 	i.showsCause("#part-verdict", "stock failed on canary (v2)")
-	i.says("#h-verdict", "Do not go on with v2.")
+	i.says("#part-verdict", "Do not go on")
 	i.choose("drain", "drain?")
 	i.submit()
 	i.isOver()

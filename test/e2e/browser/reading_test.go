@@ -135,7 +135,8 @@ func TestItWorksWithoutScript(t *testing.T) {
 	for path, says := range map[string]string{
 		"/peers?by=version": "without version", "/subscriptions": "Subscriptions", "/drains": "may still be working",
 		"/orphans": "No open orphans", "/assignments": "No assignment waits",
-		"/elections": "No election has a leader", "/events": "peer.terminated", "/webhooks": "/v1/webhooks",
+		"/elections": "No election has a leader", "/events": "peer.terminated", "/webhooks": "webhook add",
+		"/alarms": "Nothing is silenced",
 		"/system": "heartbeat-timeout",
 	} {
 		b.open(s.url(path))

@@ -29,7 +29,7 @@ func TestARefusedClickShowsItsReason(t *testing.T) {
 	b.do(chromedp.Click(chromedp.CSS(`a[href="/peers/forgotten"]`)))
 	b.until(`document.body.innerText.includes("Gone")`)
 	eval[string](b, `(a => (a.href = "/peers/never", htmx.process(a), a.click(), ""))(document.querySelector(".crumb a"))`)
-	b.until(`document.body.innerText.includes("No such peer")`)
+	b.until(`document.body.innerText.includes("No such worker")`)
 }
 
 // Without Consul a follower refuses every request, and the former leader's stream through it stays open.

@@ -210,7 +210,7 @@ func TestEveryRealPageIsAccessible(t *testing.T) {
 	})
 	for _, path := range []string{
 		"/", "/peers", "/peers/leaving", "/peers?by=version", "/subscriptions", "/subscriptions/mail", "/drains",
-		"/orphans", "/assignments", "/elections", "/events", "/webhooks", "/system", "/docs",
+		"/orphans", "/assignments", "/elections", "/events", "/alarms", "/webhooks", "/system", "/docs",
 	} {
 		b.open(s.url(path))
 		// All calls of the reference are made alike, and so are all schemas: a few stand for them.

@@ -265,7 +265,7 @@ func TestScreenReadersAreToldAtMostEveryTenSeconds(t *testing.T) {
 		s.post("/v1/shutdowns", map[string]any{"instance_id": id, "intent": "graceful", "drain_timeout_seconds": 600})
 		b.until(status(id) + ` === "Draining"`)
 	}
-	b.until(`window.said.at(-1)?.[1].includes("3 subscriptions are being handed over")`)
+	b.until(`window.said.at(-1)?.[1].includes("3 workers are draining")`)
 	if timed.On() {
 		require.Equal(t, 2, eval[int](b, `window.said.length`))
 		assert.GreaterOrEqual(t, eval[float64](b, `window.said[1][0] - window.said[0][0]`), 9500.0)

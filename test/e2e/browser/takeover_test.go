@@ -27,7 +27,7 @@ func TestOrphansAreAssignedAndDismissed(t *testing.T) {
 		b.click(`#part-orphans a[href*="/actions/assign"]`)
 		b.says(".suggestion", "Least loaded: idle, load 0.10")
 		b.do(chromedp.SetValue(chromedp.CSS("#f-target"), "idle"), chromedp.Click(chromedp.CSS(`input[name="with"]`)))
-		b.confirm("Assign orders.a to a peer?")
+		b.confirm("Assign orders.a to a worker?")
 		b.says("#result", "idle is asked to take 3 subscriptions")
 		var made struct {
 			Items []struct {
@@ -79,13 +79,13 @@ func TestAPlanIsMadeLookedAtAndApplied(t *testing.T) {
 		s.get("/v1/assignments", &made)
 		require.Zero(t, made.Total)
 		b.click(`#part-plan a[href*="/actions/apply-plan"]`)
-		b.confirm("Assign 3 subscriptions to 1 peer?")
+		b.confirm("Assign 3 subscriptions to 1 worker?")
 		b.says("#result", "The plan is applied")
 		b.says("#part-plan .state", "Applied")
 		s.get("/v1/assignments", &made)
 		require.Equal(t, 1, made.Total)
 		b.open(s.url("/assignments"))
-		b.says("#part-plans tbody", "3 subscriptions to 1 peer")
+		b.says("#part-plans tbody", "3 subscriptions to 1 worker")
 	})
 }
 
@@ -105,7 +105,7 @@ func TestStuckPeersAreFoundByTheirTile(t *testing.T) {
 		b.click("#tile-stuck")
 		b.says("#part-peers tbody", "hangs")
 		b.says("#part-peers .badge", "Stuck")
-		b.says("#part-peers h2", "Peers 1")
+		b.says("#part-peers h2", "Workers 1")
 		b.click("#part-peers tbody a")
 		b.says("#part-peer", "Last progress")
 	}, "--stuck-after", "1s")

@@ -1,0 +1,75 @@
+package health
+
+import (
+	"cmp"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// Each cause fits one subscription as well as many.
+const (
+	drains       = "the owner is draining"
+	crashes      = "the workers keep crashing"
+	noReason     = "the handler failed without a reason"
+	notTakenOver = "no worker has taken over"
+	runsTwice    = "several workers report the same work"
+)
+
+func causeOf(s *state.State, x *state.Placement, status *Status) string {
+	switch obstacle := status.Obstacle; {
+	case status.StopsLate:
+		return "the owner was told to stop, and has not"
+	case x.Failed() && (obstacle == "failing" || obstacle == "failed" || obstacle == "stopping"):
+		return cmp.Or(x.Failure, noReason)
+	case status.State == Stopping:
+		return "the owner is stopping"
+	case obstacle == "no_room" && s.Peers.Places(x.Group) > 0 && s.Placements.Owned(x.Group) >= s.Peers.Places(x.Group):
+		return "all workers are full, at their capacity or at the service's --max-subscriptions"
+	}
+	return causeOfObstacle(status.Obstacle)
+}
+
+func causeOfObstacle(obstacle string) string {
+	switch obstacle {
+	case "no_worker":
+		return "no healthy worker offers this work"
+	case "no_room":
+		return "the workers that offer this work are full, stuck or cordoned, or refuse it"
+	case "gathering":
+		return "placement waits a few seconds for more workers"
+	case "starting":
+		return "the start has not finished"
+	case "awaiting_return":
+		return "the last owner is expected back"
+	case "claimed":
+		return "a worker has claimed this work, and has not started"
+	case "failed":
+		return "the next try is not due yet"
+	}
+	return crashes
+}
+
+func causeOfStall(stall *state.Stall) string {
+	if stall.Reports != 0 {
+		return "the handler has stopped reporting"
+	}
+	return "there is a backlog, and the position does not move"
+}
+
+// BadRunOn returns a subscription's newest bad run on a version.
+func BadRunOn(s *state.State, k model.SubscriptionKey, version string) (_ state.Run, found bool) {
+	for run := range s.Runs.Newest(k.Group, k.Subscription) {
+		if run.End.Bad() && run.Version == version {
+			return run, true
+		}
+	}
+	return state.Run{}, false
+}
+
+func causeOfRun(run *state.Run) string {
+	if run.End == model.RunCrashed {
+		return crashes
+	}
+	return cmp.Or(run.Detail, noReason)
+}

@@ -1,0 +1,127 @@
+package health
+
+import (
+	"strings"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// Level is a group's health. A higher one is worse.
+type Level uint8
+
+// The levels. Unknown is only for a time of which there is no record.
+const (
+	Unknown Level = iota
+	// Fine means that all works that should.
+	Fine
+	// Changing means that work moves, or has just gone down. The service still deals with that by itself.
+	Changing
+	// Degraded means that the group has a Trouble, and some of its subscriptions work.
+	Degraded
+	// Down means that it has a Trouble, and none works.
+	Down
+)
+
+// Levels returns the levels that a group can have, the best first.
+func Levels() []Level { return []Level{Fine, Changing, Degraded, Down} }
+
+func (l Level) String() string {
+	return [...]string{Unknown: "unknown", Fine: "fine", Changing: "changing", Degraded: "degraded", Down: "down"}[l]
+}
+
+// NeedsPerson reports whether the level is Degraded or Down.
+func (l Level) NeedsPerson() bool { return l >= Degraded }
+
+// Group is the health of a group.
+type Group struct {
+	Level Level
+	// Reason is a phrase. It never begins with a user's text, but may include one.
+	Reason string
+	// Since is when the oldest Trouble began, or zero.
+	Since time.Time
+	// Working counts the subscriptions that are served and not stalled. Total counts all, even the paused ones.
+	Working, Total int
+	Troubles       []Trouble
+}
+
+// OfGroup returns a group's health.
+func OfGroup(s *state.State, now time.Time, group string) Group {
+	g := Group{Troubles: troublesOf(s, now, group)}
+	g.Working, g.Total = countWork(s, group)
+	if len(g.Troubles) > 0 {
+		g.judgeTroubles()
+		return g
+	}
+	g.Level = Changing
+	g.Reason = strings.Join(changesOf(s, now, group), "; ")
+	if g.Reason == "" {
+		g.Level = Fine
+		g.Reason = calmOf(&g, s.Placements.CountIn(group, state.Paused))
+	}
+	return g
+}
+
+func (g *Group) judgeTroubles() {
+	g.Level = Degraded
+	if g.Working == 0 && g.Total > 0 {
+		g.Level = Down
+	}
+	g.Since = g.Troubles[0].Since
+	reasons := []string{g.Troubles[0].String()}
+	for _, t := range g.Troubles[1:] {
+		g.Since = model.Earlier(g.Since, t.Since)
+		reasons = append(reasons, t.What)
+	}
+	g.Reason = strings.Join(reasons, "; ")
+}
+
+// countWork counts the declared and offered subscriptions. In a group without any, it counts those that peers report.
+func countWork(s *state.State, group string) (working, total int) {
+	total = s.Placements.CountIn(group, "")
+	working = s.Placements.CountIn(group, state.Served)
+	if total == 0 {
+		total = max(s.Peers.Subscriptions(group).Len-s.UnattendedOrphans(group).Len, 0)
+		working = total - stoppedOrphans(s, group).Len
+	}
+	return max(working-s.Stalls.CountIn(group), 0), total
+}
+
+// changesOf returns the phrases for what goes on in a group without a Trouble.
+func changesOf(s *state.State, now time.Time, group string) (changes []string) {
+	if r := s.Rollouts.Current(group); s.Placements.Doubts(r, state.Pausing) {
+		changes = append(changes, "runs fail on "+versionOf(r)+", so its rollout is paused")
+	} else if r != nil {
+		changes = append(changes, versionOf(r)+" is rolling out")
+	}
+	leaving := s.Peers.CountWithStatus(group, model.StatusDraining) + s.Peers.EndUncertain(group) +
+		s.Peers.Overdue(group)
+	if leaving > 0 {
+		changes = append(changes, count(leaving, "worker")+" draining")
+	}
+	missing := s.Placements.Select(group, state.Missing)
+	for _, x := range missing.From("") {
+		if first := OfPlacement(s, now, x); first.State != Stopping || first.StopsLate {
+			return append(changes, count(missing.Len, "subscription")+" not served: "+first.Cause)
+		}
+		return append(changes, count(missing.Len, "subscription")+" moving")
+	}
+	if n := stoppedOrphans(s, group).Len; n > 0 {
+		changes = append(changes, count(n, "subscription")+" waiting for a new owner")
+	}
+	if n := s.Placements.InTransition(group); n > 0 {
+		changes = append(changes, count(n, "subscription")+" moving")
+	}
+	return changes
+}
+
+func calmOf(g *Group, paused int) string {
+	switch {
+	case paused > 0:
+		return count(paused, "subscription") + " paused"
+	case g.Total == 0:
+		return "it has no subscriptions"
+	}
+	return count(g.Working, "subscription") + " working"
+}

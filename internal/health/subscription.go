@@ -1,0 +1,167 @@
+package health
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/placement"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// State is the one word that says what a subscription does now.
+type State string
+
+// The states of a subscription.
+const (
+	Resting  State = "resting"
+	Failing  State = "failing"
+	Waiting  State = "waiting"
+	Stopping State = "stopping"
+	Stalled  State = "stalled"
+	Conflict State = "conflict"
+	Starting State = "starting"
+	Paused   State = "paused"
+	Served   State = "served"
+)
+
+// States returns all states, the most urgent first.
+func States() []State {
+	return []State{Resting, Failing, Waiting, Stopping, Stalled, Conflict, Starting, Paused, Served}
+}
+
+// Status says whether a subscription works.
+type Status struct {
+	State State
+	// Since is when it last worked. If it is served or paused, Since is when that began, or zero if no record tells.
+	Since time.Time
+	// Cause says why it does not work, as a phrase that names no worker. It may be a user's text.
+	Cause string
+	// Obstacle is the rules' word for the cause, or "".
+	Obstacle string
+	// StopsLate is true if its owner should have stopped it by now.
+	StopsLate bool
+	// NeedsPerson is true if it counts towards a Trouble of its group.
+	NeedsPerson bool
+}
+
+// Of returns the status of any subscription.
+func Of(s *state.State, now time.Time, k model.SubscriptionKey) Status {
+	if x := s.Placements.Get(state.Name(k.Group, k.Subscription)); x != nil && !x.Retired {
+		return OfPlacement(s, now, x)
+	}
+	if status, found := ofOrphan(s, now, k); found {
+		return status
+	}
+	if status, found := ofRun(s, k, ""); found {
+		return status
+	}
+	switch {
+	case s.Peers.Served(k.Group, k.Subscription, ""):
+		return Status{State: Served}
+	case s.Peers.LastToLeave(k.Group, k.Subscription, model.StatusDraining) != nil:
+		return Status{State: Stopping, Cause: drains}
+	}
+	return Status{State: Waiting, Cause: "no worker reports this work"}
+}
+
+// OfPlacement is Of for a subscription that is declared or offered.
+func OfPlacement(s *state.State, now time.Time, x *state.Placement) Status {
+	down := !x.DownSince.IsZero()
+	status := Status{
+		Since: x.DownSince, Obstacle: placement.Obstacle(s, x), StopsLate: stopsLate(s, now, x),
+		NeedsPerson: x.Unserved,
+	}
+	switch {
+	case status.StopsLate:
+		status.State = Stopping
+	case down && x.Resting:
+		status.State = Resting
+	case down && x.Failing(): // also during the brief stop after each failure
+		status.State = Failing
+	case x.Phase == model.PhaseStopping:
+		status.State = Stopping
+	case x.Pause != nil:
+		return Status{State: Paused, Since: x.Pause.Since, Cause: x.Pause.Reason}
+	case x.Phase == model.PhaseStarting:
+		status.State = Starting
+	case down:
+		status.State = Waiting
+	default:
+		return ofServed(s, x)
+	}
+	status.Since = cmp.Or(status.Since, x.Since)
+	status.Cause = causeOf(s, x, &status)
+	return status
+}
+
+// usualStop is how long a stop may take without a deadline that says otherwise.
+const usualStop = 5 * time.Second
+
+func stopsLate(s *state.State, now time.Time, x *state.Placement) bool {
+	return x.Phase == model.PhaseStopping &&
+		!now.Before(model.Later(x.Since.Add(usualStop), placement.StopDeadline(s, x)))
+}
+
+func ofServed(s *state.State, x *state.Placement) Status {
+	k := model.SubscriptionKey{Group: x.Group, Subscription: x.Subscription}
+	if status, found := ofRun(s, k, x.Owner.ID); found {
+		return status
+	}
+	if x.Owned() {
+		return Status{State: Served, Since: x.Since}
+	}
+	return Status{State: Served}
+}
+
+// ofRun finds the trouble of a subscription that runs. owner may be "".
+func ofRun(s *state.State, k model.SubscriptionKey, owner string) (_ Status, found bool) {
+	if stall := stallOf(s, k, owner); stall != nil {
+		return Status{State: Stalled, Since: stall.Since, Cause: causeOfStall(stall), NeedsPerson: true}, true
+	}
+	if s.Conflicts.Len() > 0 {
+		if c := s.Conflicts.Get(state.Name(k.Group, k.Subscription)); c != nil && c.Announced {
+			return Status{State: Conflict, Since: c.Since, Cause: runsTwice, NeedsPerson: true}, true
+		}
+	}
+	return Status{}, false
+}
+
+func stallOf(s *state.State, k model.SubscriptionKey, owner string) *state.Stall {
+	switch {
+	case s.Stalls.Len() == 0:
+		return nil
+	case owner != "":
+		return s.Stalls.Get(state.Name(k.Group, owner, k.Subscription))
+	}
+	for _, p := range s.Peers.Runners(k.Group, k.Subscription, sampled) {
+		if stall := s.Stalls.Get(state.Name(k.Group, p.ID, k.Subscription)); stall != nil {
+			return stall
+		}
+	}
+	return nil
+}
+
+// ofOrphan finds the unresolved orphan of a subscription that no workload declares.
+func ofOrphan(s *state.State, now time.Time, k model.SubscriptionKey) (_ Status, found bool) {
+	p := s.Peers.OrphanOwner(k.Group, k.Subscription)
+	if p == nil {
+		return Status{}, false
+	}
+	switch o := p.RefTo(p.Episode.Find(k.Subscription)); {
+	case o.State == model.OrphanResolved:
+		return Status{}, false
+	case o.Running():
+		return Status{State: Stopping, Since: o.OpenedAt, Cause: drains, StopsLate: p.Overdue}, true
+	default:
+		return Status{
+			State: Waiting, Since: o.StoppedAt(), Cause: notTakenOver,
+			NeedsPerson: isLate(s, now, k.Group, o.StoppedAt()),
+		}, true
+	}
+}
+
+// isLate gives a trouble without an event of its own as long as the rules give an unserved subscription.
+func isLate(s *state.State, now time.Time, group string, since time.Time) bool {
+	return now.Sub(since) >= s.Workloads.Of(group).AlertAfter
+}

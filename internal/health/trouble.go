@@ -1,0 +1,194 @@
+package health
+
+import (
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/model/spelling"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// Trouble is one kind of thing in a group for which a person is needed.
+type Trouble struct {
+	// Event is the type that reports it.
+	Event model.EventType
+	// Count is the number of subscriptions or workers. For a rollout it is 1.
+	Count int
+	Since time.Time
+	// What has the count in words. Cause is the commonest one, or "".
+	What, Cause string
+}
+
+func (t *Trouble) String() string {
+	if t.Cause == "" {
+		return t.What
+	}
+	return t.What + ": " + t.Cause
+}
+
+// sampled limits the records that are read for one trouble. With more, its Since and its Cause are estimates.
+const sampled = 200
+
+// troublesOf returns a group's troubles, the most urgent first.
+func troublesOf(s *state.State, now time.Time, group string) (all []Trouble) {
+	for _, find := range []func(*state.State, time.Time, string) Trouble{
+		unserved, orphaned, failingRollout, stalled, conflicting, stuck, overdue,
+	} {
+		if t := find(s, now, group); t.Count > 0 {
+			all = append(all, t)
+		}
+	}
+	return all
+}
+
+func unserved(s *state.State, now time.Time, group string) Trouble {
+	n := s.Placements.CountIn(group, state.Unserved)
+	if n == 0 {
+		return Trouble{}
+	}
+	example, alike := s.Placements.CommonestUnserved(group)
+	return Trouble{
+		Event: model.EventSubscriptionUnserved, Count: n, Since: s.Placements.LongestUnserved(group).DownSince,
+		What: count(n, "subscription") + " not served", Cause: partly(OfPlacement(s, now, example).Cause, alike, n),
+	}
+}
+
+// orphaned leaves the declared subscriptions to unserved.
+func orphaned(s *state.State, now time.Time, group string) Trouble {
+	t := Trouble{Event: model.EventOrphanDetected, Cause: notTakenOver}
+	if !s.UsesClaims(group) {
+		return t
+	}
+	orphans := stoppedOrphans(s, group)
+	for _, o := range orphans.First(sampled) {
+		declared := s.Placements.Get(state.Name(group, o.Subscription)) != nil
+		if !declared && isLate(s, now, group, o.StoppedAt()) {
+			t.add(o.StoppedAt())
+		}
+	}
+	if t.Count == sampled {
+		t.Count = orphans.Len
+	}
+	t.What = count(t.Count, "subscription") + " orphaned"
+	return t
+}
+
+// stoppedOrphans lists the unresolved orphans whose former owners have stopped, the oldest first.
+func stoppedOrphans(s *state.State, group string) state.List[state.OrphanRef] {
+	if s.Peers.Orphaned(group) == 0 {
+		return state.Union[state.OrphanRef]()
+	}
+	stopped := func(o state.OrphanRef) bool { return o.State != model.OrphanResolved && !o.Running() }
+	return s.OldestOrphans(group, stopped)
+}
+
+func failingRollout(s *state.State, _ time.Time, group string) Trouble {
+	r := s.Rollouts.Failing(group)
+	if r == nil {
+		return Trouble{}
+	}
+	t := Trouble{Event: model.EventRolloutFailing, Count: 1, Since: r.FailingSince, What: versionOf(r) + " is failing"}
+	for x := range s.Placements.Doubting(r, state.Damning, time.Time{}) {
+		k := model.SubscriptionKey{Group: group, Subscription: x.Subscription}
+		if run, found := BadRunOn(s, k, r.Version); found {
+			t.Cause = causeOfRun(&run)
+		}
+		break
+	}
+	return t
+}
+
+func stalled(s *state.State, _ time.Time, group string) Trouble {
+	t := Trouble{Event: model.EventSubscriptionStalled}
+	n := s.Stalls.CountIn(group)
+	if n == 0 {
+		return t
+	}
+	alike := map[string]int{}
+	for _, stall := range s.Stalls.All(group) {
+		cause := causeOfStall(stall)
+		alike[cause]++
+		if alike[cause] > alike[t.Cause] {
+			t.Cause = cause
+		}
+		t.add(stall.Since)
+		if t.Count == sampled {
+			break
+		}
+	}
+	t.Count = n
+	t.What = count(n, "subscription") + " stalled"
+	return t
+}
+
+func conflicting(s *state.State, _ time.Time, group string) Trouble {
+	t := Trouble{Event: model.EventSubscriptionConflict, Cause: runsTwice}
+	if s.Conflicts.Len() == 0 {
+		return t
+	}
+	conflicts := s.Conflicts.Announced(group)
+	for _, c := range conflicts.First(sampled) {
+		t.add(c.Since)
+	}
+	t.Count = conflicts.Len
+	t.What = count(t.Count, "subscription") + " in conflict"
+	return t
+}
+
+func stuck(s *state.State, _ time.Time, group string) Trouble {
+	t := Trouble{Event: model.EventPeerStuck, Cause: "work is in flight, and makes no progress"}
+	n := s.Peers.Stuck(group)
+	if n == 0 {
+		return t
+	}
+	for _, p := range s.Peers.Select(group, "", "", func(p *state.Peer) bool { return p.Stuck != nil }).First(sampled) {
+		t.add(p.Stuck.Since)
+	}
+	t.Count = n
+	t.What = count(n, "worker") + " stuck"
+	return t
+}
+
+func overdue(s *state.State, now time.Time, group string) Trouble {
+	t := Trouble{Event: model.EventPeerTerminated, Cause: "work is still in flight after the drain's deadline"}
+	if s.Peers.Overdue(group) == 0 {
+		return t
+	}
+	for _, p := range s.Peers.Select(group, "", "", func(p *state.Peer) bool { return p.Overdue }).First(sampled) {
+		if isLate(s, now, group, p.Drain.Deadline) {
+			t.add(p.Drain.Deadline)
+		}
+	}
+	t.What = count(t.Count, "worker") + " overdue"
+	return t
+}
+
+func (t *Trouble) add(since time.Time) {
+	if t.Count == 0 || since.Before(t.Since) {
+		t.Since = since
+	}
+	t.Count++
+}
+
+// count begins a phrase, as in "1 worker is" or "1,200 workers are".
+func count(n int, noun string) string {
+	if n == 1 {
+		return "1 " + noun + " is"
+	}
+	return spelling.Grouped(n) + " " + noun + "s are"
+}
+
+// partly says so if only some have a cause.
+func partly(cause string, alike, all int) string {
+	if alike == all {
+		return cause
+	}
+	return cause + " (" + spelling.Grouped(alike) + " of them)"
+}
+
+func versionOf(r *state.Rollout) string {
+	if r.Version == "" {
+		return "the new version"
+	}
+	return "version " + r.Version
+}

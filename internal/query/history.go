@@ -1,0 +1,125 @@
+package query
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/health"
+)
+
+// Minute has the worst of a group's samples in one minute. Level is health.Unknown if there was none.
+type Minute struct {
+	Level health.Level
+	// BehindSeconds is the largest lag.
+	BehindSeconds float32
+}
+
+// Hour has a group's last minutes, the current one last.
+type Hour [60]Minute
+
+// history has the last hour of each group. It is only in the memory of the leader.
+type history struct {
+	mu      sync.Mutex
+	byGroup map[string][]stretch
+	// worst names a few groups that need a person, the worst first.
+	worst []string
+}
+
+// stretch is a series of equal minutes, so that a calm group needs little memory.
+type stretch struct {
+	Minute
+
+	first, last int64
+}
+
+func minuteOf(t time.Time) int64 { return t.Unix() / 60 }
+
+// KeepHistory samples all groups until ctx ends. It does so each second, and less often beyond 200 groups.
+func (rd *Reader) KeepHistory(ctx context.Context) {
+	const perGroup = 5 * time.Millisecond
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(max(time.Second, time.Duration(rd.view().Groups().Len)*perGroup)):
+			rd.sampleGroups()
+		}
+	}
+}
+
+func (rd *Reader) sampleGroups() {
+	v := rd.view()
+	now := rd.now()
+	samples := map[string]Minute{}
+	var worst []string
+	for group := range groupNames(v) {
+		m := Minute{Level: health.OfGroup(v, now, group).Level}
+		for _, lag := range rd.monitor.Lags.Furthest(group, 1) {
+			m.BehindSeconds = float32(lag.BehindSeconds)
+		}
+		samples[group] = m
+		if m.Level.NeedsPerson() {
+			worst = append(worst, group)
+		}
+	}
+	slices.SortStableFunc(worst, func(a, b string) int { return cmp.Compare(samples[b].Level, samples[a].Level) })
+	rd.history.add(minuteOf(now), samples, worst[:min(len(worst), troubledGroups)])
+}
+
+// add keeps the past of a group without a sample for its hour, because it may get workers again.
+func (h *history) add(now int64, samples map[string]Minute, worst []string) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.worst = worst
+	if h.byGroup == nil {
+		h.byGroup = map[string][]stretch{}
+	}
+	for group, m := range samples {
+		h.byGroup[group] = withSample(h.byGroup[group], now, m)
+	}
+	for group, past := range h.byGroup {
+		past = slices.DeleteFunc(past, func(s stretch) bool { return s.last <= now-int64(len(Hour{})) })
+		h.byGroup[group] = past
+		if len(past) == 0 {
+			delete(h.byGroup, group)
+		}
+	}
+}
+
+// withSample keeps the current minute in a stretch of its own, because it may still get worse.
+func withSample(past []stretch, now int64, m Minute) []stretch {
+	n := len(past)
+	if n > 0 && past[n-1].last >= now {
+		current := &past[n-1].Minute
+		*current = Minute{max(current.Level, m.Level), max(current.BehindSeconds, m.BehindSeconds)}
+		return past
+	}
+	if n > 1 && past[n-2].Minute == past[n-1].Minute && past[n-2].last+1 == past[n-1].first {
+		past[n-2].last = past[n-1].last
+		past = past[:n-1]
+	}
+	return append(past, stretch{m, now, now})
+}
+
+func (h *history) worstGroups() []string {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.worst
+}
+
+// LastHour returns a group's health and lag by the minute, for as long as this replica has led.
+func (rd *Reader) LastHour(group string) (hour Hour) {
+	now := minuteOf(rd.now())
+	oldest := now - int64(len(hour)) + 1
+	rd.history.mu.Lock()
+	defer rd.history.mu.Unlock()
+	for _, s := range rd.history.byGroup[group] {
+		for minute := max(s.first, oldest); minute <= min(s.last, now); minute++ {
+			hour[minute-oldest] = s.Minute
+		}
+	}
+	return hour
+}

@@ -1,0 +1,132 @@
+package query
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/health"
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/model/ranges"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// TroubleKey tells troubles apart. Kind is equal for equal causes: see state.TextKind.
+type TroubleKey struct {
+	State health.State
+	Kind  string
+}
+
+// OtherCauses is the Kind of a Trouble whose subscriptions have many rare causes.
+const OtherCauses = "other"
+
+// Trouble lists the subscriptions that need attention for the same reason.
+type Trouble struct {
+	TroubleKey
+
+	Names []string
+	// First describes the first few names in numeric order. One that is not declared has only a Status and ServedBy.
+	First []Placement
+	// Since is the earliest of the names, and NeedsPerson is true if that holds for any.
+	Since       time.Time
+	NeedsPerson bool
+}
+
+const (
+	// Described is how many subscriptions of one Trouble are in its First, and how many FailedRuns a Board has.
+	Described = 3
+	// causesShown is how many causes of one state have a Trouble of their own.
+	causesShown = 8
+)
+
+// Troubles returns a group's subscriptions that are neither served nor in an ordinary handover, the most urgent first.
+// Its cost grows with their number.
+func (rd *Reader) Troubles(group string) []Trouble { return rd.troubles(rd.view(), group, rd.now()) }
+
+func (rd *Reader) troubles(v *state.State, group string, now time.Time) []Trouble {
+	byKey := troubleSet{}
+	for _, x := range v.Placements.Select(group, state.Unserved, state.Missing, state.Paused).From("") {
+		if status := health.OfPlacement(v, now, x); !x.Retired && needsAttention(&status) {
+			byKey.add(x.Subscription, &status)
+		}
+	}
+	for name := range troubledRuns(v, group) {
+		status := health.Of(v, now, model.SubscriptionKey{Group: group, Subscription: name})
+		if status.State == health.Stalled || status.State == health.Conflict {
+			byKey.add(name, &status)
+		}
+	}
+	all := byKey.sorted()
+	for i := range all {
+		for _, name := range ranges.First(all[i].Names, Described) {
+			k := model.SubscriptionKey{Group: group, Subscription: name}
+			all[i].First = append(all[i].First, rd.describeAny(v, now, k))
+		}
+	}
+	return all
+}
+
+func needsAttention(s *health.Status) bool {
+	handover := s.State == health.Starting || s.State == health.Stopping
+	return !handover || s.NeedsPerson || s.StopsLate
+}
+
+// troubledRuns names a group's subscriptions with a stall or a conflict.
+func troubledRuns(v *state.State, group string) map[string]bool {
+	names := map[string]bool{}
+	for _, s := range v.Stalls.All(group) {
+		names[s.Subscription] = true
+	}
+	for _, c := range v.Conflicts.Announced(group).From("") {
+		names[c.Subscription] = true
+	}
+	return names
+}
+
+func (rd *Reader) describeAny(v *state.State, now time.Time, k model.SubscriptionKey) Placement {
+	if x := v.Placements.Get(state.Name(k.Group, k.Subscription)); x != nil {
+		return rd.DescribePlacement(v, x)
+	}
+	p := Placement{Status: health.Of(v, now, k)}
+	p.Group = k.Group
+	p.Subscription = k.Subscription
+	p.ServedBy, _ = named(v.Peers.Serving(k.Group, k.Subscription))
+	return p
+}
+
+type troubleSet map[TroubleKey]*Trouble
+
+func (set troubleSet) add(name string, s *health.Status) {
+	key := TroubleKey{s.State, state.TextKind(s.Cause, name)}
+	if set[key] == nil {
+		set[key] = &Trouble{TroubleKey: key, Since: s.Since}
+	}
+	set[key].join(&Trouble{Names: []string{name}, Since: s.Since, NeedsPerson: s.NeedsPerson})
+}
+
+func (t *Trouble) join(other *Trouble) {
+	t.Names = append(t.Names, other.Names...)
+	t.Since = model.Earlier(t.Since, other.Since)
+	t.NeedsPerson = t.NeedsPerson || other.NeedsPerson
+}
+
+// sorted returns the troubles by state, and then the largest first. It joins the smallest of a state with too many.
+func (set troubleSet) sorted() (all []Trouble) {
+	for _, is := range health.States() {
+		var alike []Trouble
+		for key, t := range set {
+			if key.State == is {
+				alike = append(alike, *t)
+			}
+		}
+		slices.SortFunc(alike, func(a, b Trouble) int {
+			return cmp.Or(cmp.Compare(len(b.Names), len(a.Names)), cmp.Compare(a.Kind, b.Kind))
+		})
+		for i := causesShown; i < len(alike); i++ {
+			alike[causesShown-1].Kind = OtherCauses
+			alike[causesShown-1].join(&alike[i])
+		}
+		all = append(all, alike[:min(len(alike), causesShown)]...)
+	}
+	return all
+}

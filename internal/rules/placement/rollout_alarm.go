@@ -1,0 +1,33 @@
+package placement
+
+import (
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// updateRolloutAlarm keeps the alarm open for as long as the verdict of a group's rollout is "failing".
+func updateRolloutAlarm(d *state.Draft, group string) {
+	old := d.Rollouts.Current(group)
+	switch {
+	case !d.Placements.Doubts(old, state.Damning):
+		endRolloutAlarm(d, group, "cleared")
+	case old.FailingSince.IsZero():
+		r := *old
+		r.FailingSince = d.Now.UTC()
+		d.PutRollout(&r)
+		d.Emit(model.EventRolloutFailing, model.EventData{
+			Group: group, Version: r.Version, Subscriptions: d.Placements.FailingIn(&r),
+		})
+	}
+}
+
+func endRolloutAlarm(d *state.Draft, group, reason string) {
+	if old := d.Rollouts.Failing(group); old != nil {
+		r := *old
+		r.FailingSince = time.Time{}
+		d.PutRollout(&r)
+		d.Emit(model.EventRolloutFailingEnded, model.EventData{Group: group, Version: r.Version, Reason: reason})
+	}
+}

@@ -1,0 +1,88 @@
+package state
+
+import (
+	"iter"
+	"slices"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state/table"
+)
+
+// Topic is one kind of alarm in one group. A webhook with a format has at most one waiting message for each.
+type Topic struct {
+	// Alarm is the type of event that raises it.
+	Alarm model.EventType `json:"alarm"`
+	Group string          `json:"group"`
+}
+
+// IsZero is true for an event that is sent by itself.
+func (t Topic) IsZero() bool { return t == Topic{} }
+
+func (r *Unsent) topicKeys(keys *table.Keys) {
+	for i, topic := range r.Topics {
+		for _, webhook := range r.To[i] {
+			keys.Add(webhook, topic.Group, string(topic.Alarm), EventKey(r.Number, i))
+		}
+	}
+}
+
+// topicKeys sorts the delivered messages of a topic, the newest first.
+func (r *Delivery) topicKeys(keys *table.Keys) {
+	switch {
+	case r.Topic.IsZero():
+	case r.Pending():
+		keys.Add(r.WebhookID, DeliveryPending, r.Topic.Group, string(r.Topic.Alarm), "")
+	case r.Dead == "":
+		newest := descending(uint64(r.FinishedAt.UnixNano()))
+		keys.Add(r.WebhookID, DeliveryDelivered, r.Topic.Group, string(r.Topic.Alarm), newest)
+	}
+}
+
+// WithTopic yields the keys of a webhook's unsent events that stand for a topic.
+func (t *UnsentEvents) WithTopic(webhook string) iter.Seq[string] {
+	return func(yield func(string) bool) {
+		for key := range t.KeysUnder(t.byTopic, webhook) {
+			const eventKey = 2 // after the group and the alarm
+			if !yield(Parts(key)[eventKey]) {
+				return
+			}
+		}
+	}
+}
+
+// HasTopic reports whether WithTopic yields an event.
+func (t *UnsentEvents) HasTopic(eventKey string) bool {
+	number, at := parseEventKey(eventKey)
+	r := t.Get(number)
+	return r != nil && !r.Topics[at].IsZero()
+}
+
+// WithTopic yields a webhook's pending deliveries that stand for a topic.
+func (t *Deliveries) WithTopic(webhook string) iter.Seq[*Delivery] {
+	return func(yield func(*Delivery) bool) {
+		for key := range t.KeysUnder(t.byTopic, webhook, DeliveryPending) {
+			if !yield(t.Get(LastPart(key))) {
+				return
+			}
+		}
+	}
+}
+
+// About returns a webhook's pending or newest delivered message about a topic, or nil.
+func (t *Deliveries) About(webhook string, topic Topic, status string) *Delivery {
+	return firstRecord(&t.Table, t.byTopic, webhook, status, topic.Group, string(topic.Alarm))
+}
+
+// HasUnsent reports whether an event of a topic waits for its first attempt. It includes the open ledger entry.
+func (d *Draft) HasUnsent(webhook string, topic Topic) bool {
+	for i, to := range d.recipients {
+		if d.topics[i] == topic && slices.Contains(to, webhook) {
+			return true
+		}
+	}
+	_, found := d.Unsent.FirstUnder(d.Unsent.byTopic, webhook, topic.Group, string(topic.Alarm), "")
+	return found
+}
+
+// SetTopic makes the event that is being emitted stand for a topic. Only Recipients may call it.
+func (d *Draft) SetTopic(topic Topic) { d.topics[len(d.topics)-1] = topic }

@@ -1,0 +1,64 @@
+package web
+
+import (
+	"github.com/coordsvc/coordsvc/internal/health"
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/web/views"
+)
+
+const alarmsShown = 100
+
+// alarm is a trouble of a group.
+type alarm struct {
+	health.Trouble
+
+	group string
+	level health.Level
+}
+
+// alarms lists what needs a person now, and what keeps people from being told.
+func (p *screen) alarms() []node {
+	var open []alarm
+	for _, g := range worstFirst(p.groupsListed()) {
+		for _, t := range g.Health.Troubles {
+			open = append(open, alarm{t, g.Group, g.Health.Level})
+		}
+	}
+	layout := []views.Column{
+		{Name: "Alarm"},
+		{Name: "Health", Width: views.WidthStatus},
+		{Name: "Cause", Width: views.WidthOwner, Wide: true},
+		{Name: "For", Width: views.WidthShare},
+	}
+	t := extract(p, "alarms", "Open alarms", layout, listOf(open, alarmsShown), func(a *alarm) views.Row {
+		what := all(p.linkTo(p.troubleView(a.group, &a.Trouble), name(capital(a.What))), below(name(a.group)))
+		return row(elementID("al", a.group, string(a.Event)), what, views.Badge(levelStatus(a.level)), name(a.Cause),
+			p.age(a.Since))
+	})
+	return columns([]node{t.or("Nothing needs a person.").note(p.unheard()), p.silences()}, p.events(eventsOf{
+		types: "subscription.* peer.stuck peer.stuck_ended group.*", none: "No alarm was raised recently.",
+	}))
+}
+
+// troubleView is the page with the details of a trouble.
+func (v view) troubleView(group string, t *health.Trouble) view {
+	if flag := workerFlag(t); flag != "" {
+		return v.at("/peers", paramGroup, group, paramFlag, flag)
+	}
+	return v.groupView(group)
+}
+
+// workerFlag returns the flag of the workers that a trouble counts, or "" if it is not about workers.
+func workerFlag(t *health.Trouble) string {
+	return map[model.EventType]string{model.EventPeerStuck: flagStuck, model.EventPeerTerminated: flagOverdue}[t.Event]
+}
+
+// unheard says so if no webhook exists.
+func (p *screen) unheard() node {
+	if p.reader.bound() {
+		return nil
+	}
+	list, err := p.Webhooks.List(model.Page{Limit: 1})
+	return when(err == nil && list.Total == 0,
+		say("No webhook passes alarms on. {}", p.linkTo(p.at("/webhooks"), "Add one")))
+}

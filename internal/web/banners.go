@@ -1,0 +1,65 @@
+package web
+
+import (
+	"cmp"
+
+	"github.com/coordsvc/coordsvc/internal/web/views"
+)
+
+func banner(id, tone string, title, text node) node { return views.Banner("b-"+id, tone, title, text) }
+
+// whileDown says what goes on and what waits while a part is unavailable.
+func whileDown(part string) string {
+	return map[string]string{ //nolint:gosec // sentences, not credentials
+		"bus":         "HTTP still works. Workers that send heartbeats over the bus do not turn stale until it is back.",
+		"store":       "Changes such as shutdowns and claims get 503 until it is back.",
+		"elector":     "No leader can be elected until it is back.",
+		"certificate": "The TLS certificate is invalid or has expired. The last valid one stays in use.",
+		"keys":        "The last valid keys stay in use. Repair the file before a replica restarts.",
+		"tokens":      "The last valid file stays in force, with the entries that were removed since.",
+	}[part]
+}
+
+// banners are what a reader must know before the numbers.
+func (p *screen) banners() (list []node) {
+	add := func(id string, title, text node) { list = append(list, banner(id, views.ToneWarn, title, text)) }
+	if p.sum.Leader.Identity == "" {
+		add(
+			"leader",
+			say("No leader"),
+			say("Workers keep working, and their requests wait. This is the state at {}.",
+				p.clock(cmp.Or(p.AsOf(), p.sum.Now))),
+		)
+	}
+	for _, part := range p.sum.Parts {
+		if !part.Ready {
+			title := capital(part.Name) + pick(part.Name == "bus", " ("+part.Kind+")", "")
+			add(part.Name, say("{} unavailable", title), all(whileDown(part.Name), dim(name(part.Reason))))
+		}
+	}
+	for _, g := range p.groups() {
+		if !g.MassStaleUntil.IsZero() {
+			add(
+				elementID("mass", g.Group),
+				say("Mass staleness in {}", g.Group),
+				say(
+					"At least half of its workers timed out together, so check the network. Orphan events wait until {}.",
+					p.clock(g.MassStaleUntil),
+				),
+			)
+		}
+	}
+	silences := p.Webhooks.ActiveSilences()
+	for _, s := range silences[:min(len(silences), namesShown)] {
+		add(elementID("silence", s.ID), say("Deliveries are silenced"),
+			all(say("for {} until {}", silenceScope(&s), p.clock(s.Until)), dim(name(s.Reason))))
+	}
+	if more := len(silences) - namesShown; more > 0 {
+		add("silences", plural(more, "1 more silence", "{} more silences"), p.linkTo(p.at("/alarms"), "Show all"))
+	}
+	if p.sum.GraceUntil.After(p.sum.Now) {
+		list = append(list, banner("grace", views.ToneInfo, say("The service was interrupted"),
+			say("Workers that could not reach it do not turn stale before {}.", p.clock(p.sum.GraceUntil))))
+	}
+	return list
+}

@@ -1,0 +1,96 @@
+package web
+
+import (
+	"context"
+	"io"
+	"slices"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/web/views"
+)
+
+// panel is a views.Panel that is a node.
+type panel struct{ views.Panel }
+
+// Render implements node.
+func (t *panel) Render(ctx context.Context, w io.Writer) error {
+	t.dropEmptyColumns()
+	return views.Draw(&t.Panel).Render(ctx, w)
+}
+
+// dropEmptyColumns keeps the first column, which names the rows.
+func (t *panel) dropEmptyColumns() {
+	for c := len(t.Columns) - 1; c > 0; c-- {
+		if slices.ContainsFunc(t.Rows, func(r views.Row) bool { return r.Cells[c] != nil }) {
+			continue
+		}
+		t.Columns = slices.Delete(t.Columns, c, c+1)
+		for i := range t.Rows {
+			t.Rows[i].Cells = slices.Delete(t.Rows[i].Cells, c, c+1)
+		}
+	}
+}
+
+// table shows a page of records. Without columns it is a list.
+func table[R any](
+	p *screen, id, title string, columns []views.Column, list model.List[R], row func(*R) views.Row,
+) *panel {
+	t := &panel{views.Panel{ID: id, Title: nodeOf(title), Count: grouped(list.Total), Columns: columns}}
+	if len(list.Items) != list.Total {
+		t.Count = grouped(len(list.Items)) + " of " + t.Count
+	}
+	for i := range list.Items {
+		t.Rows = append(t.Rows, row(&list.Items[i]))
+	}
+	t.note(when(list.Partial, "This search has read only a part of the records. The next page continues it."))
+	cursor := pick(id == paramClaims, paramClaims, paramCursor) // the claims stand beside another list
+	if p.has(cursor) {
+		t.Pages = append(t.Pages, p.to("First page", p.set(cursor, "")))
+	}
+	if list.NextCursor != "" {
+		t.Pages = append(t.Pages, p.to("Next page", p.set(cursor, list.NextCursor)))
+	}
+	return t
+}
+
+// extract is a table without further pages.
+func extract[R any](
+	p *screen, id, title string, columns []views.Column, list model.List[R], row func(*R) views.Row,
+) *panel {
+	t := table(p, id, title, columns, list, row)
+	t.Pages = nil
+	return t
+}
+
+func listOf[R any](records []R, most int) model.List[R] {
+	return model.List[R]{Items: records[:min(len(records), most)], Total: len(records)}
+}
+
+// row has cells of texts, numbers or nodes.
+func row(id string, cells ...any) views.Row { return views.Row{ID: id, Cells: each(cells, nodeOf)} }
+
+// or says what stands in place of no rows.
+func (t *panel) or(parts ...any) *panel {
+	t.None = all(parts...)
+	return t
+}
+
+func (t *panel) note(n node) *panel {
+	t.Notes = append(t.Notes, n)
+	return t
+}
+
+func (t *panel) links(links ...views.Link) *panel {
+	t.Links = append(t.Links, links...)
+	return t
+}
+
+// unmatched tells an empty list from a filter without a match.
+func (p *screen) unmatched(noMatch string, empty ...any) node {
+	return pick(p.filtered(), all(noMatch, p.linkTo(p.unfiltered(), "Show all")), all(empty...))
+}
+
+// columns has a wide part, and narrow ones beside it.
+func columns(lead []node, side ...node) []node {
+	return []node{views.Block("cols", views.Block("lead", lead...), views.Block("side", side...))}
+}

@@ -1,0 +1,86 @@
+package web
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model/spelling"
+	"github.com/coordsvc/coordsvc/internal/query"
+	"github.com/coordsvc/coordsvc/internal/web/views"
+)
+
+// period returns the time range of the address. It is zero if that cannot be read.
+func (p *screen) period() (query.Period, error) {
+	return parsePeriod(p.get(paramFrom), p.get(paramTo), p.now)
+}
+
+func parsePeriod(from, to string, now time.Time) (period query.Period, err error) {
+	const day = 24 * time.Hour
+	if period.From, err = parseMoment(from, now, now.Add(-day)); err != nil {
+		return query.Period{}, err
+	}
+	if period.To, err = parseMoment(to, now, cmp.Or(period.From, now.Add(-day))); err != nil {
+		return query.Period{}, err
+	}
+	if !period.To.IsZero() && !period.From.Before(period.To) {
+		return query.Period{}, errors.New("the end must be after the beginning")
+	}
+	return period, nil
+}
+
+// parseMoment reads an age, a time of day or a date. A time of day means the first one after the given moment. Without
+// an offset, times are in UTC.
+func parseMoment(text string, now, after time.Time) (time.Time, error) {
+	plain := strings.ToUpper(strings.TrimSpace(text))
+	plain = strings.TrimSpace(strings.TrimSuffix(strings.TrimSuffix(plain, "UTC"), "AGO"))
+	if plain == "" || plain == "NOW" {
+		return time.Time{}, nil
+	}
+	if age, err := spelling.Duration(strings.ToLower(strings.TrimPrefix(plain, "-"))); err == nil {
+		return now.Add(-age), nil
+	}
+	plain = strings.Replace(plain, " ", "T", 1)
+	for _, clock := range []string{"15:04", "15:04:05", "15:04Z07:00", "15:04:05Z07:00"} {
+		if t, err := time.Parse(time.DateOnly+"T"+clock, plain); err == nil {
+			return t, nil
+		}
+		if t, err := time.Parse(clock, plain); err == nil {
+			return nextTimeOfDay(t, after), nil
+		}
+	}
+	if t, err := time.Parse(time.DateOnly, plain); err == nil {
+		return t, nil
+	}
+	return time.Time{}, fmt.Errorf("%s is no time; write 2h, 7d, 03:00 or 2026-03-14 03:00", short(text))
+}
+
+func nextTimeOfDay(clock, after time.Time) time.Time {
+	year, month, day := after.In(clock.Location()).Date()
+	t := time.Date(year, month, day, clock.Hour(), clock.Minute(), clock.Second(), 0, clock.Location())
+	if !t.After(after) {
+		t = t.AddDate(0, 0, 1)
+	}
+	return t
+}
+
+func periodFault(err error) node {
+	if err == nil {
+		return nil
+	}
+	return banner("period", views.ToneWarn, say("The time range is ignored"), all(err.Error()+"."))
+}
+
+// periodForm chooses the time range of a page that has no other filter.
+func (p *screen) periodForm() node {
+	_, fault := p.period()
+	whole := p.with(paramFrom, "", paramTo, "")
+	return block("period", views.FilterForm(views.Filter{
+		Action: p.BasePath + p.route, Keep: whole.hidden(), Clear: pick(p.has(paramFrom, paramTo), p.url(whole), ""),
+		Fields: []views.Field{
+			chosenIn(p.control(paramFrom), p.get(paramFrom)), chosenIn(p.control(paramTo), p.get(paramTo)),
+		},
+	}), periodFault(fault))
+}

@@ -1,0 +1,81 @@
+package web
+
+import (
+	"slices"
+
+	"github.com/coordsvc/coordsvc/internal/health"
+	"github.com/coordsvc/coordsvc/internal/query"
+	"github.com/coordsvc/coordsvc/internal/web/views"
+)
+
+// troubledShown bounds the groups whose troubles one page lists, and troublesShown the rows of each.
+const troubledShown, troublesShown = 5, 6
+
+// attention is the table of what does not work, with causes and remedies. It is nil without rows.
+func attention(rows []views.Row, notes ...node) node {
+	return when(len(rows) > 0, &panel{views.Panel{
+		ID: "verdict", Title: say("Needs attention"), Rows: rows, Notes: notes,
+		Columns: []views.Column{
+			{Name: "What", Width: views.WidthEvents},
+			{Name: "Status", Width: views.WidthStatus},
+			{Name: "Cause", Wide: true},
+			{Name: "Remedies", Width: views.WidthEvents, Wide: true},
+		},
+	}})
+}
+
+// worstTroubles is attention for the first of some groups.
+func (p *screen) worstTroubles(groups []query.GroupSummary, withPaused bool) node {
+	groups = slices.DeleteFunc(worstFirst(groups), func(g query.GroupSummary) bool {
+		return g.Health.Level == health.Fine && (!withPaused || g.Subscriptions.Paused == 0)
+	})
+	var rows []views.Row
+	var notes []node
+	for _, g := range listOf(groups, troubledShown).Items {
+		troubles := slices.DeleteFunc(p.Reader.Troubles(g.Group), func(t query.Trouble) bool {
+			return !withPaused && t.State == health.Paused
+		})
+		for _, t := range listOf(troubles, troublesShown).Items {
+			rows = append(rows, p.troubleRow(&t, nil))
+		}
+		notes = append(notes, p.linkTo(p.groupView(g.Group),
+			plural(max(len(troubles)-troublesShown, 0), "1 more cause in {}", "{} more causes in {}", g.Group)))
+	}
+	return attention(rows, append(notes,
+		plural(max(len(groups)-troubledShown, 0), "1 more group is left out.", "{} more groups are left out."))...)
+}
+
+// troubleRow is one row for all subscriptions with one cause. Its remedies act on them all.
+func (p *screen) troubleRow(t *query.Trouble, advice node) views.Row {
+	x := &t.First[0]
+	subject := x.Subscription
+	what := p.subscriptionLink(x.Group, x.Subscription)
+	cause := p.cause(x)
+	remedies := p.remediesOf(x)
+	if len(t.Names) > 1 {
+		subject = counted(len(t.Names), "", "subscriptions")
+		first := each(t.First, func(x query.Placement) string { return x.Subscription })
+		what = all(span("name", subject),
+			below(few(first, len(t.Names), len(first), func(id string) node { return p.subscriptionLink(x.Group, id) })))
+		cause = p.sharedCause(t)
+		remedies = p.remedies(x, paramGroup, x.Group, paramState, string(t.State), paramCause, t.Kind)
+	}
+	s := x.Status
+	s.Since = t.Since
+	s.NeedsPerson = t.NeedsPerson
+	r := row(elementID("t", x.Group, string(t.State), t.Kind), all(what, p.inGroup(x.Group)), p.state(&s),
+		all(cause, advice), rowActions(remedies, subject))
+	r.Key = stateStatus(&s).Key
+	r.Urgent = t.NeedsPerson
+	return r
+}
+
+// sharedCause is that of the first subscription. If the row has many rare causes, it names a few.
+func (p *screen) sharedCause(t *query.Trouble) node {
+	if x := &t.First[0]; t.Kind != query.OtherCauses {
+		return all(name(x.Status.Cause), below(say("{}: {}", x.Subscription, p.circumstances(x))))
+	}
+	return all("Other causes, such as:", join("", each(t.First, func(x query.Placement) node {
+		return below(say("{}: {}", x.Subscription, x.Status.Cause))
+	})))
+}

@@ -1,0 +1,229 @@
+package webhook
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/peers"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// channel is a service for people, in virtual time.
+type channel struct {
+	*rig
+
+	hook  Webhook
+	began time.Time
+
+	mu sync.Mutex
+	// status is the answer, 200 unless set. It takes slowness to arrive.
+	status   int
+	slowness time.Duration
+	lines    []string
+}
+
+func withChannel(t *testing.T, format state.Format, story func(*testing.T, *channel)) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) {
+		c := &channel{}
+		c.rig = newRig(t, func(o *Options) {
+			o.Transport = c
+			o.RetrySchedule = []time.Duration{time.Hour}
+		})
+		req := Registration{URL: "http://127.0.0.1:9/", Format: string(format)}
+		if format == state.FormatPagerDuty {
+			req.RoutingKey = routingKey
+		}
+		c.hook = c.create(req)
+		c.began = time.Now()
+		story(t, c)
+	})
+}
+
+// RoundTrip notes the second of each message that it accepts, and the message's first sentence.
+func (c *channel) RoundTrip(r *http.Request) (*http.Response, error) {
+	var m struct {
+		Text        string
+		Action      string `json:"event_action"`
+		Payload     struct{ Summary string }
+		Attachments []struct {
+			Content struct {
+				Body []struct{ Inlines []struct{ Text string } }
+			}
+		}
+	}
+	err := json.NewDecoder(r.Body).Decode(&m)
+	for _, card := range m.Attachments {
+		m.Text = card.Content.Body[0].Inlines[0].Text
+	}
+	sentence, _, _ := strings.Cut(cmp.Or(m.Text, m.Payload.Summary, m.Action), " Cause:")
+	c.mu.Lock()
+	status, slowness := cmp.Or(c.status, http.StatusOK), c.slowness
+	if status == http.StatusOK {
+		c.lines = append(c.lines, fmt.Sprintf("%ds %s", time.Since(c.began)/time.Second, sentence))
+	}
+	c.mu.Unlock()
+	time.Sleep(slowness)
+	return &http.Response{StatusCode: status, Body: io.NopCloser(strings.NewReader(""))}, err
+}
+
+func (c *channel) answer(status int, slowness time.Duration) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.status = status
+	c.slowness = slowness
+}
+
+// after lets time pass, and returns all messages.
+func (c *channel) after(d time.Duration) []string {
+	time.Sleep(d)
+	synctest.Wait()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.lines
+}
+
+// alarms makes so many subscriptions of a group unserved, a second from now.
+func (c *channel) alarms(group string, n int) {
+	if n == 0 {
+		c.declare(group)
+		return
+	}
+	c.declare(group, fmt.Sprintf("p-{1..%d}", n))
+}
+
+func TestNextAlarm_AThousandStallsDelayAnotherGroupByAtMostOnePause(t *testing.T) {
+	t.Parallel()
+	for _, format := range []state.Format{state.FormatSlack, state.FormatTeams, state.FormatPagerDuty} {
+		withChannel(t, format, func(t *testing.T, c *channel) {
+			c.timeout = time.Hour // the stalled workers send only one heartbeat
+			c.restart()
+			plain := c.create(Registration{URL: "http://127.0.0.1:9/", EventTypes: []string{"subscription.stalled"}})
+			for i := range 20 {
+				c.stall("noisy", 50*i, 50)
+				assert.LessOrEqual(t, c.webhook(c.hook.ID).Counts.Pending, 1)
+				c.after(10 * time.Millisecond)
+			}
+			c.alarms("quiet", 1)
+			lines := c.after(time.Second + 100*time.Millisecond + pauseAfter(format, http.StatusOK))
+			assert.Contains(t, strings.Join(lines, "\n"), "quiet is down: 1 subscription is not served.", format)
+
+			all := strings.Join(c.after(2*time.Minute), "\n")
+			assert.Contains(t, all, "noisy is down: 1,000 subscriptions are stalled.", format)
+			assert.Equal(t, 2, strings.Count(all, "noisy"), format)
+			assert.Equal(t, 1000, c.webhook(plain.ID).Counts.Delivered, "a plain webhook gets every event")
+		})
+	}
+}
+
+func TestAlarmState_PeopleGetTheStateAndNotTheLog(t *testing.T) {
+	t.Parallel()
+	const ended = "The alarm subscription.unserved has ended in g."
+	down := func(n int) string { return fmt.Sprintf("g is down: %d subscriptions are not served.", n) }
+	for name, tc := range map[string]struct {
+		format state.Format
+		// counts are the alarms in each ten seconds.
+		counts []int
+		want   []string
+	}{
+		"a recovery is one message": {state.FormatSlack, []int{9, 6, 3, 0}, []string{"1s " + down(9), "30s " + ended}},
+		"what stays is told after a minute": {
+			state.FormatSlack, []int{9, 6, 3}, []string{"1s " + down(9), "70s " + down(3)},
+		},
+		"twice as many are told at once": {
+			state.FormatSlack, []int{2, 3, 4}, []string{"1s " + down(2), "21s " + down(4)},
+		},
+		"an equal count is not told again": {state.FormatSlack, []int{4, 5, 4}, []string{"1s " + down(4)}},
+		"a new alarm is news": {
+			state.FormatSlack, []int{2, 0, 2}, []string{"1s " + down(2), "10s " + ended, "21s " + down(2)},
+		},
+		"fewer do not page again": {state.FormatPagerDuty, []int{9, 3}, []string{"1s " + down(9)}},
+		"the last one resolves":   {state.FormatPagerDuty, []int{9, 3, 0}, []string{"1s " + down(9), "20s resolve"}},
+	} {
+		withChannel(t, tc.format, func(t *testing.T, c *channel) {
+			for _, n := range tc.counts {
+				c.alarms("g", n)
+				c.after(10 * time.Second)
+			}
+			assert.Equal(t, tc.want, c.after(2*time.Minute), name)
+			assert.Zero(t, c.webhook(c.hook.ID).Counts.Pending, name)
+		})
+	}
+}
+
+func TestFollowUp_AnAlarmThatEndsWhileItsMessageIsUnderWayIsResolved(t *testing.T) {
+	t.Parallel()
+	withChannel(t, state.FormatPagerDuty, func(t *testing.T, c *channel) {
+		c.answer(http.StatusOK, 5*time.Second)
+		c.alarms("g", 1)
+		c.after(2 * time.Second)
+		c.alarms("g", 0)
+		assert.Equal(t, []string{"1s g is down: 1 subscription is not served.", "6s resolve"}, c.after(time.Minute))
+	})
+}
+
+func TestJoinWaiting_AFailedMessageIsRetriedAtTheNextChange(t *testing.T) {
+	t.Parallel()
+	for n, want := range map[int][]string{3: {"11s g is down: 3 subscriptions are not served."}, 0: nil} {
+		withChannel(t, state.FormatSlack, func(t *testing.T, c *channel) {
+			c.answer(http.StatusInternalServerError, 0)
+			c.alarms("g", 2)
+			c.after(10 * time.Second)
+			c.answer(http.StatusOK, 0)
+			c.alarms("g", n)
+			assert.Equal(t, want, c.after(time.Minute))
+			assert.Equal(t, []int{0, 1}, []int{c.webhook(c.hook.ID).Counts.Pending, len(c.deliveries(c.hook.ID))})
+		})
+	}
+}
+
+func TestDue_ASilenceHoldsAnUpdateBackAndItsEndSendsOneMessage(t *testing.T) {
+	t.Parallel()
+	withChannel(t, state.FormatSlack, func(t *testing.T, c *channel) {
+		c.alarms("g", 4)
+		c.after(10 * time.Second)
+		c.alarms("g", 5)
+		c.after(10 * time.Second)
+		_, err := c.w.CreateSilence(t.Context(), SilenceCreate{Group: "g", Duration: new(3 * time.Minute), Reason: "x"})
+		require.NoError(t, err)
+		for n := 6; n < 10; n++ {
+			c.alarms("g", n)
+			c.after(10 * time.Second)
+		}
+		c.restart()
+		assert.Equal(t, []string{
+			"1s g is down: 4 subscriptions are not served.", "200s g is down: 9 subscriptions are not served.",
+		}, c.after(5*time.Minute))
+	})
+}
+
+// stall has a worker run so many subscriptions that stall.
+func (c *channel) stall(group string, first, n int) {
+	hb := model.Heartbeat{Group: group, InstanceID: fmt.Sprint("w", first)}
+	for i := range n {
+		hb.Subscriptions = append(hb.Subscriptions, fmt.Sprint("s-", first+i))
+	}
+	_, err := c.c.Heartbeat(c.t.Context(), hb)
+	require.NoError(c.t, err)
+	require.NoError(c.t, c.c.Change(c.t.Context(), func(d *state.Draft) error {
+		for _, name := range hb.Subscriptions {
+			stall := &state.Stall{
+				Group: group, InstanceID: hb.InstanceID, Subscription: name, Since: c.began.Add(-time.Hour),
+			}
+			peers.MarkStalled(d, stall, 60)
+		}
+		return nil
+	}))
+}
