@@ -252,7 +252,7 @@ linters:
         webhook:
           <<: *only
           files: ["**/internal/webhook/*.go", "!$test"]
-          allow: [*model, *state, *rules, *health, *ranges]
+          allow: [*model, *state, *rules, *health, *ranges, *spelling]
         cluster:
           <<: *only
           files: ["**/internal/cluster/*.go", "!$test"]

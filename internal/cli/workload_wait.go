@@ -82,7 +82,7 @@ func (w *rolloutWait) look(ctx context.Context) error {
 			r.LongestGapSeconds,
 		)
 		if r.Counts.Missing > 0 {
-			w.client.streams.warnf("%d subscriptions are not served; see `coordsvc workload show`", r.Counts.Missing)
+			w.client.streams.warnf("subscriptions that are not served: %d; see `coordsvc workload show`", r.Counts.Missing)
 		}
 		return nil
 	case "failing":

@@ -67,6 +67,10 @@ func (rd *Reader) Rollout(group string) (r Rollout) {
 	slices.SortStableFunc(r.Versions, func(a, b Version) int { return a.Began.Compare(b.Began) })
 	newest := r.Versions[len(r.Versions)-1].Name
 	r.Versions = slices.DeleteFunc(r.Versions, func(x Version) bool { return x.Peers == 0 && x.Name != newest })
+	if current := v.Rollouts.Current(group); current != nil {
+		r.LongestGap = current.LongestGap
+		return r
+	}
 	began := r.Versions[len(r.Versions)-1].Began
 	resolved := v.Orphans(group, func(o state.OrphanRef) bool {
 		return o.State == model.OrphanResolved && o.Episode.CauseOf(o.Orphan) != model.StatusDraining

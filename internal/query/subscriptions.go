@@ -33,8 +33,9 @@ type SubscriptionQuery struct {
 	Group string
 	// Q matches a substring of the name, case-insensitively.
 	Q string
-	// Numeric puts a-2 before a-10, unless the list is longer than MaxExamined.
-	Numeric bool
+	// Dashboard puts a-2 before a-10, and adds the declared subscriptions that do not run, unless the list is longer
+	// than MaxExamined.
+	Dashboard bool
 }
 
 // Subscription returns a subscription with its peers. If no peer lists it, it also returns ErrNotFound.
@@ -81,9 +82,13 @@ func (rd *Reader) Subscriptions(q SubscriptionQuery) (model.List[Subscription], 
 		kind: "s", of: v.Peers.Subscriptions(q.Group), bounded: true,
 		show: func(k model.SubscriptionKey) Subscription { return rd.describeSubscription(v, k) },
 	}
-	if q.Numeric && list.of.Len <= MaxExamined {
+	if q.Dashboard && list.of.Len <= MaxExamined {
 		byKey := make(map[string]model.SubscriptionKey, list.of.Len)
 		for _, k := range list.of.From("") {
+			byKey[state.Name(k.Group, ranges.SortKey(k.Subscription))] = k
+		}
+		for _, x := range v.Placements.Select(q.Group, state.Unserved, state.Missing, state.Paused).First(MaxExamined) {
+			k := model.SubscriptionKey{Group: x.Group, Subscription: x.Subscription}
 			byKey[state.Name(k.Group, ranges.SortKey(k.Subscription))] = k
 		}
 		list.of = state.Sorted(byKey)

@@ -41,6 +41,10 @@ func (c *crew) work(d time.Duration) {
 	}
 }
 
+func (c *crew) track(name string) query.Track {
+	return c.Reader().Timeline(model.SubscriptionKey{Group: "default", Subscription: name}, query.Period{}).Tracks[0]
+}
+
 func withCrew(t *testing.T, test func(*testing.T, *crew)) {
 	t.Helper()
 	withFleet(t, func(t *testing.T, f *fleet) { test(t, &crew{fleet: f}) })
@@ -58,7 +62,7 @@ func TestTimeline_ACrashIsAGapAndAPauseIsNot(t *testing.T) {
 		do(t, c.site, "/actions/resume?subscription=default%2Fs")
 		c.work(time.Minute)
 
-		track := c.Reader().Timeline(model.SubscriptionKey{Group: "default", Subscription: "s"}, query.Period{}).Tracks[0]
+		track := c.track("s")
 		spans := slices.DeleteFunc(track.Spans, func(s query.Span) bool { return s.To.Sub(s.From) < 2*time.Second })
 		assert.Equal(t, []string{"run a", "gap a", "run b", "pause b", "run b"},
 			each(spans, func(s query.Span) string { return string(s.Kind) + " " + s.Run.ID }))
@@ -90,7 +94,7 @@ func TestTimeline_AnOutageBeforeAndAfterAPauseIsAGap(t *testing.T) {
 		c.join("b", "s")
 		c.work(time.Minute)
 
-		track := c.Reader().Timeline(model.SubscriptionKey{Group: "default", Subscription: "s"}, query.Period{}).Tracks[0]
+		track := c.track("s")
 		spans := slices.DeleteFunc(track.Spans, func(s query.Span) bool { return s.To.Sub(s.From) < 2*time.Second })
 		assert.Equal(t, strings.Fields("run gap pause gap run"),
 			each(spans, func(s query.Span) string { return string(s.Kind) }))

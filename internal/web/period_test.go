@@ -26,7 +26,9 @@ func TestParsePeriod(t *testing.T) {
 		require.NoError(t, err, c)
 		assert.Equal(t, []string{c.wantFrom, c.wantTo}, []string{text(period.From), text(period.To)}, c)
 	}
-	for _, c := range [][3]string{{"90", "", "is no time"}, {"", "25:00", "is no time"}, {"1h", "2h", "must be after"}} {
+	for _, c := range [][3]string{
+		{"90", "", "is no time"}, {"", "25:00", "is no time"}, {"1h", "2h", "must be after"},
+	} {
 		period, err := parsePeriod(c[0], c[1], now)
 		require.ErrorContains(t, err, c[2])
 		assert.Zero(t, period)
@@ -45,7 +47,8 @@ func TestPeriod_NarrowsTheJournalAndTheTimeline(t *testing.T) {
 			assert.Contains(t, timeline, want[0]+" for ")
 			assert.NotContains(t, timeline, want[1]+" for ")
 		}
-		c.shows("/events?type=peer.joined&from=00:01&to=00:03#events", "from 00:01:00 to 00:03:00 1 ", "peer.joined late")
+		c.shows("/events?type=peer.joined&from=00:01&to=00:03#events",
+			"from 00:01:00 to 00:03:00 1 ", "peer.joined late")
 		c.shows("/events?type=peer.joined&to=3m#events", " 1 ", "peer.joined early")
 		c.shows("/events?type=peer.joined&from=soon", "The time range is ignored", "peer.joined early")
 	})

@@ -16,7 +16,7 @@ const subscriptionsPerPage, urgentShown = 50, 25
 // subscriptions lists who runs what, by name. Trouble stands above the first page, and first in a search.
 func (p *screen) subscriptions() []node {
 	list, err := p.Reader.Subscriptions(query.SubscriptionQuery{
-		Page: p.page(subscriptionsPerPage), Group: p.group(), Q: p.get(paramQ), Numeric: true,
+		Page: p.page(subscriptionsPerPage), Group: p.group(), Q: p.get(paramQ), Dashboard: true,
 	})
 	p.failed(err)
 	parts := []node{p.filter("Search subscriptions")}

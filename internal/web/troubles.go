@@ -26,6 +26,7 @@ func attention(rows []views.Row, notes ...node) node {
 
 // worstTroubles is attention for the first of some groups.
 func (p *screen) worstTroubles(groups []query.GroupSummary, withPaused bool) node {
+	several := len(groups) > 1
 	groups = slices.DeleteFunc(worstFirst(groups), func(g query.GroupSummary) bool {
 		return g.Health.Level == health.Fine && (!withPaused || g.Subscriptions.Paused == 0)
 	})
@@ -36,7 +37,9 @@ func (p *screen) worstTroubles(groups []query.GroupSummary, withPaused bool) nod
 			return !withPaused && t.State == health.Paused
 		})
 		for _, t := range listOf(troubles, troublesShown).Items {
-			rows = append(rows, p.troubleRow(&t, nil))
+			r := p.troubleRow(&t, nil)
+			r.Cells[0] = all(r.Cells[0], when(several, below(name(g.Group))))
+			rows = append(rows, r)
 		}
 		notes = append(notes, p.linkTo(p.groupView(g.Group),
 			plural(max(len(troubles)-troublesShown, 0), "1 more cause in {}", "{} more causes in {}", g.Group)))
@@ -55,15 +58,15 @@ func (p *screen) troubleRow(t *query.Trouble, advice node) views.Row {
 	if len(t.Names) > 1 {
 		subject = counted(len(t.Names), "", "subscriptions")
 		first := each(t.First, func(x query.Placement) string { return x.Subscription })
-		what = all(span("name", subject),
-			below(few(first, len(t.Names), len(first), func(id string) node { return p.subscriptionLink(x.Group, id) })))
+		linked := func(id string) node { return p.subscriptionLink(x.Group, id) }
+		what = all(span("name", subject), below(few(first, len(t.Names), len(first), linked)))
 		cause = p.sharedCause(t)
 		remedies = p.remedies(x, paramGroup, x.Group, paramState, string(t.State), paramCause, t.Kind)
 	}
 	s := x.Status
 	s.Since = t.Since
 	s.NeedsPerson = t.NeedsPerson
-	r := row(elementID("t", x.Group, string(t.State), t.Kind), all(what, p.inGroup(x.Group)), p.state(&s),
+	r := row(elementID("t", x.Group, string(t.State), t.Kind), what, p.state(&s),
 		all(cause, advice), rowActions(remedies, subject))
 	r.Key = stateStatus(&s).Key
 	r.Urgent = t.NeedsPerson

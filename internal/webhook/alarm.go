@@ -22,6 +22,9 @@ import (
 // updateAfter lets an outage spread or heal before the next message.
 const updateAfter = time.Minute
 
+// afterRestore lets the workers report before a message describes their group. A restore forgets them.
+const afterRestore = 15 * time.Second
+
 // alarmState is what a message about an alarm would say now.
 type alarmState struct {
 	*notify.Alarm
@@ -35,7 +38,8 @@ type alarmState struct {
 }
 
 func alarmStateOf(v *state.State, webhook string, topic state.Topic, now time.Time) *alarmState {
-	a := &alarmState{Alarm: notify.AlarmOf(topic.Alarm), group: topic.Group, health: health.OfGroup(v, now, topic.Group)}
+	a := &alarmState{Alarm: notify.AlarmOf(topic.Alarm), group: topic.Group}
+	a.health = health.OfGroup(v, now, topic.Group)
 	if i := slices.IndexFunc(a.health.Troubles, func(t health.Trouble) bool { return t.Event == a.Raised }); i >= 0 {
 		a.trouble = a.health.Troubles[i]
 	}
@@ -52,6 +56,9 @@ func (a *alarmState) isUpdate() bool { return a.trouble.Count > 0 && a.told > 0 
 // due returns when a waiting message may be sent.
 func (a *alarmState) due(v *state.State, d *state.Delivery) time.Time {
 	due := d.NextAttemptAt
+	if v.Terms.FollowsRestore() {
+		due = model.Later(due, v.Terms.BeganAt().Add(afterRestore))
+	}
 	if !a.isUpdate() {
 		return due
 	}

@@ -111,7 +111,8 @@ func TestLines_AnAlarmHasItsCountItsCauseAndALink(t *testing.T) {
 	assert.Equal(t, []string{
 		"eu/orders is down: 5 subscriptions are not served.",
 		"Cause: no healthy worker offers this work.",
-		"Subscriptions: p-1, p-2, p-3 and 2 more.",
+		"Subscriptions: p-1, p-2, p-3 and 2 more.", "Working: 0 of 5.",
+
 		"<https://c.example/base/groups?group=eu%2Forders|Open the dashboard>",
 	}, slackLines(t, rc.next(t).body))
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/ranges"
+	"github.com/coordsvc/coordsvc/internal/model/spelling"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -48,6 +49,8 @@ func (a *alarmState) lines(v *state.State) []string {
 		fmt.Sprintf("%s is %s: %s.", group, a.health.Level, clip(t.What, 2*maxMessageName)),
 		"Cause: " + clip(t.Cause, maxMessageDetail) + ".",
 		"Subscriptions: " + some(names, total) + ".",
+		// The alarms of one outage are raised one by one, so the first message may count only a few.
+		fmt.Sprintf("Working: %s of %s.", spelling.Grouped(a.health.Working), spelling.Grouped(a.health.Total)),
 	}
 }
 

@@ -134,7 +134,9 @@ func exampleEvents() []model.Event {
 			Group: "orders", Epoch: 3, InstanceID: "worker-7", Subscription: "orders.eu",
 		},
 
-		model.EventRolloutFailing:      {Group: "orders", Epoch: 3, Subscriptions: []string{"orders.eu"}, Version: "v2"},
+		model.EventRolloutFailing: {
+			Group: "orders", Epoch: 3, Subscriptions: []string{"orders.eu"}, Version: "v2",
+		},
 		model.EventRolloutFailingEnded: {Group: "orders", Epoch: 3, Version: "v2", Reason: "ended"},
 
 		model.EventRunFailed: with(peer, func(d *model.EventData) {

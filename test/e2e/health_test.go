@@ -56,7 +56,8 @@ func troubles() map[string]trouble {
 			"there is a backlog, and the position does not move", true,
 		},
 		"a slow stop within its deadline": {
-			stopsSlowly, "changing", "version 2 is rolling out; 1 worker is draining", "stopping", "the owner is stopping", false,
+			stopsSlowly, "changing", "version 2 is rolling out; 1 worker is draining",
+			"stopping", "the owner is stopping", false,
 		},
 		"a failing version": {failsOnNewVersion, "degraded", "version 2 is failing", "", "", true},
 		"a conflict": {

@@ -123,8 +123,8 @@ func TestAnOrphanAppearsIsClaimedAndGoes(t *testing.T) {
 	t.Parallel()
 	s, b := startService(t), openTab(t)
 	b.open(s.url("/"))
-	s.send(http.MethodPut, "/v1/workloads/default", map[string]any{"subscriptions": []string{},
-		"alert_after_seconds": 1})
+	s.send(http.MethodPut, "/v1/workloads/default",
+		map[string]any{"subscriptions": []string{}, "alert_after_seconds": 1})
 	s.beat("old-owner", map[string]any{"subscriptions": []string{"orders.eu"}})
 	s.leave("old-owner")
 	s.beat("survivor", map[string]any{"subscriptions": []string{"orders.us"}})

@@ -121,6 +121,6 @@ func TestAFailedRenderIsNamed(t *testing.T) {
 	b.until(`document.body.innerText.includes("The service failed to render this page")`)
 	g.meet.Store(nil)
 	b.until(live + " && " + elected("first"))
-	b.do(chromedp.Click(chromedp.CSS(`nav a[href="/drains"]`)))
-	b.until(`location.pathname === "/drains" && ` + live)
+	b.do(chromedp.Click(chromedp.CSS(`nav a[href="/peers"]`)))
+	b.until(`location.pathname === "/peers" && ` + live)
 }
