@@ -209,6 +209,21 @@ func TestDue_ASilenceHoldsAnUpdateBackAndItsEndSendsOneMessage(t *testing.T) {
 	})
 }
 
+func TestDue_AfterARestoreAMessageWaitsForTheWorkers(t *testing.T) {
+	t.Parallel()
+	now := time.Unix(1000, 0)
+	for restored, want := range map[bool]time.Duration{false: 0, true: afterRestore} {
+		records := map[string][]byte{}
+		require.NoError(t, state.AddGap(records, state.Gap{LastSkipped: 10}, restored))
+		d := state.Draft{State: state.New()}
+		require.NoError(t, d.Load(records))
+		d.BeginTerm(state.Gap{LastSkipped: 20})
+		d.Open(now)
+		d.RecordTerm()
+		assert.Equal(t, want, new(alarmState).due(&d.State, &state.Delivery{NextAttemptAt: now}).Sub(now))
+	}
+}
+
 // stall has a worker run so many subscriptions that stall.
 func (c *channel) stall(group string, first, n int) {
 	hb := model.Heartbeat{Group: group, InstanceID: fmt.Sprint("w", first)}
