@@ -37,6 +37,8 @@ var ofTheMachine = []string{"CoordsvcPauses", "CoordsvcSlowCommits", "CoordsvcSl
 func TestAlertsFireAboutARealServiceInARealPrometheus(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
+	s.call(http.StatusOK, http.MethodPut, "/v1/workloads/orders",
+		object{"subscriptions": []string{}, "alert_after_seconds": 1})
 	for i := range 4 {
 		s.keepBeating(fmt.Sprintf("worker-%d", i),
 			always(object{"group": "orders", "subscriptions": []string{fmt.Sprintf("orders-%d", i)}}))

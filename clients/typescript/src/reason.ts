@@ -8,7 +8,9 @@ export function reasonOf(error: unknown): string {
 
 /** Prefers the innermost frame that is in no library. */
 function placeOf(error: Error): string {
-  const frames = String(error.stack).split("\n").filter((line) => /^\s+at .*:\d+:\d+\)?$/.test(line));
+  const frames = String(error.stack)
+    .split("\n")
+    .filter((line) => /^\s+at .*:\d+:\d+\)?$/.test(line));
   const frame = frames.find((line) => !/node_modules|[ (]node:/.test(line)) ?? frames[0];
   const found = /([^\s(/\\]{1,60}:\d+):\d+\)?$/.exec(frame ?? "");
   return found ? ` (${found[1] ?? ""})` : "";

@@ -20,7 +20,6 @@ final class Placed implements Work {
    */
   private static final int MAX_REFUSALS = 16 << 10;
 
-  /** So a reason has at most 240 bytes. */
   /** The token is 0 for a subscription that is only to be prepared. config may be null. */
   private record Grant(long token, String config) {}
 
