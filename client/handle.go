@@ -240,7 +240,10 @@ func (w *Worker) callback(name string, call func()) {
 func (w *Worker) contained(name string, call func() error) (err error) {
 	defer func() {
 		if p := recover(); p != nil {
-			err = fmt.Errorf("%s: panic: %.120s%s", name, fmt.Sprint(p), placeOfPanic())
+			err = fmt.Errorf("%s: panic: %v", name, p)
+			if _, worded := p.(string); !worded { // a text can be searched for
+				err = fmt.Errorf("%s: panic: %.120s%s", name, fmt.Sprint(p), placeOfPanic())
+			}
 			w.opts.Logger.Error("a handler panicked", "handler", name, "panic", fmt.Sprint(p),
 				"stack", string(debug.Stack()))
 		}

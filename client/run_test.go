@@ -131,10 +131,23 @@ func TestRun_RefusesWhatFailsUntilItIsOffTheList(t *testing.T) {
 			"panics":  func(context.Context, *client.Share) error { panic("nil map") },
 		})()
 		p.give(2, "continue", tokens{"fails": 2, "returns": 2, "panics": 2})
-		assert.Regexp(t, `^map\[fails:no table panics:panics: panic: nil map \(run_test.go:\d+\) `+
-			`returns:the handler returned before its context ended\]$`, p.newest()["cannot"])
+		assert.Equal(t, object{
+			"fails": "no table", "returns": "the handler returned before its context ended",
+			"panics": "panics: panic: nil map",
+		}, p.newest()["cannot"])
 		p.give(3, "continue", nil)
 		assert.Empty(t, p.newest()["cannot"])
+	})
+}
+
+func TestRun_ReportsThePlaceOfARuntimeError(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newPlacer()
+		defer p.run(t, map[string]client.Handler{"s": func(_ context.Context, share *client.Share) error {
+			return errors.New(share.Subscription[5:])
+		}})()
+		p.give(2, "continue", tokens{"s": 2})
+		assert.Regexp(t, `s: panic: runtime error: slice bounds .* \(run_test.go:\d+\)`, p.newest()["cannot"])
 	})
 }
 
