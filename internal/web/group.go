@@ -144,7 +144,7 @@ func (p *screen) groupSettings(w *query.Workload) node {
 			fact("return_within", off(w.ReturnWithin)),
 			fact("report_within", off(w.ReportWithin)),
 			fact("place", !w.WatchOnly),
-			fact("when_cut_off", pick(w.StopWhenCutOff, "stop", "continue")),
+			fact("when_cut_off", model.WhenCutOff(w.StopWhenCutOff)),
 			fact("Heartbeat timeout", when(g.HeartbeatTimeout > 0, length(g.HeartbeatTimeout))),
 			fact("Changed", p.clock(w.UpdatedAt)),
 			fact("logs_url", span("long", name(w.LogsURL))),

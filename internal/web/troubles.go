@@ -51,11 +51,15 @@ func (p *screen) worstTroubles(groups []query.GroupSummary, withPaused bool) nod
 // troubleRow is one row for all subscriptions with one cause. Its remedies act on them all.
 func (p *screen) troubleRow(t *query.Trouble, advice node) views.Row {
 	x := &t.First[0]
-	subject := x.Subscription
-	what := p.subscriptionLink(x.Group, x.Subscription)
-	cause := p.cause(x)
-	remedies := p.remediesOf(x)
-	if len(t.Names) > 1 {
+	var subject string
+	var what, cause node
+	var remedies []views.Link
+	if len(t.Names) <= 1 {
+		subject = x.Subscription
+		what = p.subscriptionLink(x.Group, x.Subscription)
+		cause = p.cause(x)
+		remedies = p.remediesOf(x)
+	} else {
 		subject = counted(len(t.Names), "", "subscriptions")
 		first := each(t.First, func(x query.Placement) string { return x.Subscription })
 		linked := func(id string) node { return p.subscriptionLink(x.Group, id) }
