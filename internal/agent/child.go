@@ -3,7 +3,6 @@ package agent
 import (
 	"cmp"
 	"fmt"
-	"io"
 	"os"
 	"os/exec"
 	"sync/atomic"
@@ -17,6 +16,8 @@ import (
 type exit struct {
 	code   int
 	signal syscall.Signal // 0: it ended by itself
+	// words are its last lines of standard error, if Options.ReportStderr is set.
+	words string
 }
 
 // passed is the exit code that tells the same: shells' own convention for signals.
@@ -59,8 +60,6 @@ type child struct {
 	stoppedWith atomic.Int32
 	// exited receives a value when its last process has ended.
 	exited chan exit
-	// stderr is empty unless Options.ReportStderr is set.
-	stderr tail
 }
 
 // afterAgent is how long a managed child may outlive a killed agent. Its next owner starts after 3 s.
@@ -76,6 +75,7 @@ func startChild(o *Options, environ []string) (*child, error) {
 		StopSignal: cmp.Or(o.StopSignal, syscall.SIGTERM), DrainTimeout: o.Worker.DrainTimeout, AfterAgent: afterAgent,
 	}
 	spec.MayDetach = o.Once
+	spec.KeepStderr = o.ReportStderr
 	spec.AfterKeeper = syscall.SIGKILL
 	if !o.Managed() {
 		spec.AfterKeeper = spec.StopSignal
@@ -86,9 +86,6 @@ func startChild(o *Options, environ []string) (*child, error) {
 	}
 	c := &child{stopSignal: o.StopSignal, exited: make(chan exit, 1)}
 	streams := keeper.Streams{In: o.Stdin, Out: o.Stdout, Err: o.Stderr}
-	if o.ReportStderr {
-		streams.Err = io.MultiWriter(&c.stderr, o.Stderr)
-	}
 	if c.program, err = keeper.Start(spec, streams, o.Logger); err != nil {
 		return nil, err
 	}
@@ -103,7 +100,7 @@ func (c *child) wait(terminate func()) exit {
 	if stops(end.Signal) && c.stoppedWith.Load() == 0 {
 		<-time.After(signalLag)
 	}
-	return exit{code: end.Code, signal: end.Signal}
+	return exit{code: end.Code, signal: end.Signal, words: lastWords(end.Stderr)}
 }
 
 // stops reports whether a signal to the agent asks it to leave.

@@ -201,8 +201,8 @@ func (m *managed) serve(ctx context.Context, share *client.Share) error {
 		return !cutOff || time.Until(deadline) > 5*every
 	}
 	if end := m.await(ctx, c, mayRun, every); ctx.Err() == nil {
-		if words := c.stderr.lastWords(); words != "" {
-			return fmt.Errorf("%s (%s)", words, end)
+		if end.words != "" {
+			return fmt.Errorf("%s (%s)", end.words, end)
 		}
 		return failedError{end}
 	}

@@ -7,29 +7,14 @@ import (
 	"unicode"
 )
 
-const (
-	// tailBytes is how much of a program's standard error is kept.
-	tailBytes = 16 << 10
-	// The words of a failure are its last lines, as far as the service keeps them beside the exit code.
-	wordLines, wordBytes = 3, 150
-)
-
-// tail keeps the end of a program's standard error. Read it only after the program has ended.
-type tail struct{ kept []byte }
-
-func (t *tail) Write(p []byte) (int, error) {
-	t.kept = append(t.kept, p...)
-	if len(t.kept) > 2*tailBytes {
-		t.kept = slices.Clone(t.kept[len(t.kept)-tailBytes:])
-	}
-	return len(p), nil
-}
+// The words of a failure are its last lines, as far as the service keeps them beside the exit code.
+const wordLines, wordBytes = 3, 150
 
 var colours = regexp.MustCompile(`\x1b\[[0-9;]*[a-zA-Z]`)
 
 // lastWords joins the last lines. It skips indented ones, which are usually the frames of a stack trace.
-func (t *tail) lastWords() string {
-	lines := strings.FieldsFunc(colours.ReplaceAllString(string(t.kept), ""), func(r rune) bool {
+func lastWords(stderr string) string {
+	lines := strings.FieldsFunc(colours.ReplaceAllString(stderr, ""), func(r rune) bool {
 		return r == '\n' || r == '\r'
 	})
 	flush := slices.DeleteFunc(slices.Clone(lines), func(line string) bool { return line[0] == ' ' || line[0] == '\t' })

@@ -17,9 +17,6 @@ func TestLastWords(t *testing.T) {
 		strings.Repeat("x", 1<<20) + "\nthe end\n":                 "the end",
 		"before\nx" + strings.Repeat("é", 200):                     "x" + strings.Repeat("é", 74),
 	} {
-		var kept tail
-		_, _ = kept.Write([]byte(written))
-		assert.Equal(t, want, kept.lastWords())
-		assert.LessOrEqual(t, len(kept.kept), 2*tailBytes)
+		assert.Equal(t, want, lastWords(written))
 	}
 }

@@ -84,6 +84,19 @@ func TestNoProcessOutlivesItsAgent(t *testing.T) {
 	}
 }
 
+func TestAProgramWritesToStderrWhileItsAgentIsPausedOrKilled(t *testing.T) {
+	t.Parallel()
+	for _, signal := range []string{"STOP", "KILL"} {
+		t.Run(signal, func(t *testing.T) {
+			t.Parallel()
+			job := `trap "" TERM; read -r _ _ _ agent _ < /proc/$PPID/stat; kill -` + signal + ` $agent; ` +
+				`head -c 200000 /dev/zero >&2 && echo written; kill -KILL $agent`
+			w := wrap(t, serve(t, t.TempDir()).url, "a", job, "--each", "s", "--report-stderr")
+			w.awaitLine("written")
+		})
+	}
+}
+
 func TestNoProcessOutlivesAKilledKeeper(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct{ first, victims string }{

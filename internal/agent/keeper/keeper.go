@@ -51,6 +51,8 @@ type keeper struct {
 	orders              chan order
 	exits, terminations chan os.Signal
 	fuse                fuse
+	// stderr is nil without Spec.KeepStderr.
+	stderr *tee
 
 	// pid is that of the program's first process. exit is nil until that has ended.
 	pid  int
@@ -88,6 +90,9 @@ func (k *keeper) run() {
 		last = k.runOnce(terminal)
 	}
 	terminal.giveBack()
+	if k.stderr != nil && last.Ended != nil {
+		last.Ended.Stderr = k.stderr.finish()
+	}
 	k.report(last)
 }
 
@@ -127,9 +132,18 @@ func (k *keeper) start(t terminal) (err error) {
 	k.sent = 0
 	k.stopAt = time.Time{}
 	k.killAt = time.Time{}
+	files := []uintptr{0, 1, 2}
+	if k.spec.KeepStderr && k.stderr == nil {
+		if k.stderr, err = startTee(); err != nil {
+			return err
+		}
+	}
+	if k.stderr != nil {
+		files[syscall.Stderr] = k.stderr.in.Fd()
+	}
 	attributes := &syscall.SysProcAttr{Setpgid: true, Foreground: t.owned}
 	k.pid, err = syscall.ForkExec(k.spec.Path, k.spec.Args, //nolint:gosec // what it is for
-		&syscall.ProcAttr{Env: k.spec.Environ, Files: []uintptr{0, 1, 2}, Sys: attributes})
+		&syscall.ProcAttr{Env: k.spec.Environ, Files: files, Sys: attributes})
 	if err == nil {
 		k.fuse.arm(k.pid, k.spec.AfterKeeper)
 	}

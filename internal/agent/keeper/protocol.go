@@ -24,6 +24,8 @@ type Spec struct {
 	Recycle bool
 	// MayDetach ends the program with its first process, if that exits by itself. The others are left running.
 	MayDetach bool
+	// KeepStderr asks for the end of the program's standard error in Exit.
+	KeepStderr bool
 }
 
 // Exit is how a program's first process ended.
@@ -31,6 +33,8 @@ type Exit struct {
 	Code int
 	// Signal is 0 if the process exited by itself.
 	Signal syscall.Signal
+	// Stderr is empty without Spec.KeepStderr.
+	Stderr string
 }
 
 // order is a later message of the agent.
