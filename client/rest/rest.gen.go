@@ -1024,7 +1024,9 @@ type EventList struct {
 // `peer.removed`, `peer.id_conflict`, `peer.stuck`, `peer.stuck_ended`, `peer.flapping`, `peer.flapping_ended`,
 // `peer.drain_requested`, `peer.drain_request_ended`, `orphan.detected`, `orphan.escalated`, `orphan.claimed`, `orphan.resolved`, `subscription.conflict`, `subscription.conflict_resolved`,
 // `subscription.unserved`, `subscription.served`, `subscription.stalled`, `subscription.stall_ended`,
-// `subscription.paused`, `subscription.resumed`, `subscription.rollout_failing`,
+// `subscription.paused`, `subscription.resumed`, `subscription.orphaned`,
+// `subscription.orphaned_ended`, `subscription.overdue`, `subscription.overdue_ended`,
+// `subscription.stuck`, `subscription.stuck_ended`, `subscription.rollout_failing`,
 // `subscription.rollout_failing_ended`, `run.failed`,
 // `assignment.created`, `assignment.delivered`, `assignment.acknowledged`, `assignment.expired`,
 // `group.mass_staleness`, `group.mass_staleness_ended`, `leader.changed`, `store.rolled_back`, `webhook.disabled`, and in a test send

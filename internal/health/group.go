@@ -85,6 +85,11 @@ func countWork(s *state.State, group string) (working, total int) {
 		total = max(s.Peers.Subscriptions(group).Len-s.UnattendedOrphans(group).Len, 0)
 		working = total - stoppedOrphans(s, group).Len
 	}
+	for stall := range s.Stalls.AllLingering(group) {
+		if x := s.Placements.Get(state.Name(group, stall.Subscription)); x != nil && x.Condition() != state.Served {
+			working++ // it is between two runs, so it was not counted as served
+		}
+	}
 	return max(working-s.Stalls.CountIn(group), 0), total
 }
 

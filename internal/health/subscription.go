@@ -50,7 +50,7 @@ func Of(s *state.State, now time.Time, k model.SubscriptionKey) Status {
 	if x := s.Placements.Get(state.Name(k.Group, k.Subscription)); x != nil && !x.Retired {
 		return OfPlacement(s, now, x)
 	}
-	if status, found := ofOrphan(s, now, k); found {
+	if status, found := ofOrphan(s, k); found {
 		return status
 	}
 	if status, found := ofRun(s, k, ""); found {
@@ -132,10 +132,10 @@ func stallOf(s *state.State, k model.SubscriptionKey, owner string) *state.Stall
 	case s.Stalls.Len() == 0:
 		return nil
 	case owner != "":
-		return s.Stalls.Get(state.Name(k.Group, owner, k.Subscription))
+		return s.Stalls.On(k.Group, owner, k.Subscription)
 	}
 	for _, p := range s.Peers.Runners(k.Group, k.Subscription, sampled) {
-		if stall := s.Stalls.Get(state.Name(k.Group, p.ID, k.Subscription)); stall != nil {
+		if stall := s.Stalls.On(k.Group, p.ID, k.Subscription); stall != nil {
 			return stall
 		}
 	}
@@ -143,7 +143,7 @@ func stallOf(s *state.State, k model.SubscriptionKey, owner string) *state.Stall
 }
 
 // ofOrphan finds the unresolved orphan of a subscription that no workload declares.
-func ofOrphan(s *state.State, now time.Time, k model.SubscriptionKey) (_ Status, found bool) {
+func ofOrphan(s *state.State, k model.SubscriptionKey) (_ Status, found bool) {
 	p := s.Peers.OrphanOwner(k.Group, k.Subscription)
 	if p == nil {
 		return Status{}, false
@@ -156,12 +156,7 @@ func ofOrphan(s *state.State, now time.Time, k model.SubscriptionKey) (_ Status,
 	default:
 		return Status{
 			State: Waiting, Since: o.StoppedAt(), Cause: notTakenOver,
-			NeedsPerson: isLate(s, now, k.Group, o.StoppedAt()),
+			NeedsPerson: s.PeerAlarms.Of(k.Group, p.ID, model.EventSubscriptionOrphaned).Names(k.Subscription),
 		}, true
 	}
-}
-
-// isLate gives a trouble without an event of its own as long as the rules give an unserved subscription.
-func isLate(s *state.State, now time.Time, group string, since time.Time) bool {
-	return now.Sub(since) >= s.Workloads.Of(group).AlertAfter
 }

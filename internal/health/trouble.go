@@ -53,24 +53,27 @@ func unserved(s *state.State, now time.Time, group string) Trouble {
 	}
 }
 
-// orphaned leaves the declared subscriptions to unserved.
-func orphaned(s *state.State, now time.Time, group string) Trouble {
-	t := Trouble{Event: model.EventOrphanDetected, Cause: notTakenOver}
-	if !s.UsesClaims(group) {
-		return t
+func orphaned(s *state.State, _ time.Time, group string) Trouble {
+	return ofPeers(s, group, model.EventSubscriptionOrphaned, "subscription", " orphaned", notTakenOver)
+}
+
+func stuck(s *state.State, _ time.Time, group string) Trouble {
+	return ofPeers(s, group, model.EventSubscriptionStuck, "worker", " stuck",
+		"work is in flight, and makes no progress")
+}
+
+func overdue(s *state.State, _ time.Time, group string) Trouble {
+	return ofPeers(s, group, model.EventSubscriptionOverdue, "worker", " overdue",
+		"work is still in flight after the drain's deadline")
+}
+
+func ofPeers(s *state.State, group string, alarm model.EventType, noun, adjective, cause string) Trouble {
+	n := s.PeerAlarms.CountIn(group, alarm)
+	if n == 0 {
+		return Trouble{}
 	}
-	orphans := stoppedOrphans(s, group)
-	for _, o := range orphans.First(sampled) {
-		declared := s.Placements.Get(state.Name(group, o.Subscription)) != nil
-		if !declared && isLate(s, now, group, o.StoppedAt()) {
-			t.add(o.StoppedAt())
-		}
-	}
-	if t.Count == sampled {
-		t.Count = orphans.Len
-	}
-	t.What = count(t.Count, "subscription") + " orphaned"
-	return t
+	oldest := s.PeerAlarms.RaisedIn(group, alarm).First(1)[0]
+	return Trouble{Event: alarm, Count: n, Since: oldest.Since, What: count(n, noun) + adjective, Cause: cause}
 }
 
 // stoppedOrphans lists the unresolved orphans whose former owners have stopped, the oldest first.
@@ -132,34 +135,6 @@ func conflicting(s *state.State, _ time.Time, group string) Trouble {
 	}
 	t.Count = conflicts.Len
 	t.What = count(t.Count, "subscription") + " in conflict"
-	return t
-}
-
-func stuck(s *state.State, _ time.Time, group string) Trouble {
-	t := Trouble{Event: model.EventPeerStuck, Cause: "work is in flight, and makes no progress"}
-	n := s.Peers.Stuck(group)
-	if n == 0 {
-		return t
-	}
-	for _, p := range s.Peers.Select(group, "", "", func(p *state.Peer) bool { return p.Stuck != nil }).First(sampled) {
-		t.add(p.Stuck.Since)
-	}
-	t.Count = n
-	t.What = count(n, "worker") + " stuck"
-	return t
-}
-
-func overdue(s *state.State, now time.Time, group string) Trouble {
-	t := Trouble{Event: model.EventPeerTerminated, Cause: "work is still in flight after the drain's deadline"}
-	if s.Peers.Overdue(group) == 0 {
-		return t
-	}
-	for _, p := range s.Peers.Select(group, "", "", func(p *state.Peer) bool { return p.Overdue }).First(sampled) {
-		if isLate(s, now, group, p.Drain.Deadline) {
-			t.add(p.Drain.Deadline)
-		}
-	}
-	t.What = count(t.Count, "worker") + " overdue"
 	return t
 }
 

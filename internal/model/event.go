@@ -49,9 +49,15 @@ const (
 	EventSubscriptionPaused           EventType = "subscription.paused"
 	EventSubscriptionResumed          EventType = "subscription.resumed"
 
-	// The alarm of a rollout is in the family "subscription", which webhooks for people get by default.
-	EventRolloutFailing      EventType = "subscription.rollout_failing"
-	EventRolloutFailingEnded EventType = "subscription.rollout_failing_ended"
+	// The alarms of peers and of rollouts are in the family "subscription", which webhooks for people get by default.
+	EventSubscriptionOrphaned      EventType = "subscription.orphaned"
+	EventSubscriptionOrphanedEnded EventType = "subscription.orphaned_ended"
+	EventSubscriptionOverdue       EventType = "subscription.overdue"
+	EventSubscriptionOverdueEnded  EventType = "subscription.overdue_ended"
+	EventSubscriptionStuck         EventType = "subscription.stuck"
+	EventSubscriptionStuckEnded    EventType = "subscription.stuck_ended"
+	EventRolloutFailing            EventType = "subscription.rollout_failing"
+	EventRolloutFailingEnded       EventType = "subscription.rollout_failing_ended"
 
 	// EventRunFailed reports the bad runs of one worker.
 	EventRunFailed EventType = "run.failed"
@@ -83,7 +89,9 @@ func EventTypes() []EventType {
 		EventOrphanDetected, EventOrphanEscalated, EventOrphanClaimed, EventOrphanResolved,
 		EventSubscriptionConflict, EventSubscriptionConflictResolved, EventSubscriptionUnserved,
 		EventSubscriptionServed, EventSubscriptionStalled, EventSubscriptionStallEnded, EventSubscriptionPaused,
-		EventSubscriptionResumed, EventRolloutFailing, EventRolloutFailingEnded, EventRunFailed,
+		EventSubscriptionResumed, EventSubscriptionOrphaned, EventSubscriptionOrphanedEnded, EventSubscriptionOverdue,
+		EventSubscriptionOverdueEnded, EventSubscriptionStuck, EventSubscriptionStuckEnded,
+		EventRolloutFailing, EventRolloutFailingEnded, EventRunFailed,
 		EventAssignmentCreated, EventAssignmentDelivered, EventAssignmentAcknowledged, EventAssignmentExpired,
 		EventGroupMassStaleness, EventGroupMassStalenessEnded, EventLeaderChanged, EventStoreRolledBack,
 		EventWebhookDisabled,

@@ -85,6 +85,9 @@ type Work struct {
 	Reports int64
 }
 
+// NoReport stands in Work.Reports for a handler that should report, and has not yet.
+const NoReport = -1
+
 // VersionLabel is the label by which placement recognises a rollout.
 const VersionLabel = "version"
 

@@ -1,6 +1,7 @@
 package monitor
 
 import (
+	"slices"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -17,17 +18,25 @@ func (m *Monitor) recordWork(v *state.State, now time.Time, hb *model.Heartbeat)
 	if within > 0 {
 		m.findSilent(v, hb.Key(), within)
 	}
-	if stalls := &v.Stalls; stalls.Len() > 0 {
-		for name, s := range stalls.All(hb.Group, hb.InstanceID) {
-			if !peers.StallLasts(s, work[s.Subscription]) {
-				m.endedStalls.add(name)
+	if v.Stalls.CountIn(hb.Group) == 0 {
+		return
+	}
+	for name, s := range v.Stalls.All(hb.Group, hb.InstanceID) {
+		runs := !s.RunEnded && slices.Contains(hb.Subscriptions, s.Subscription)
+		if runs && !peers.StallLasts(s, work[s.Subscription]) {
+			m.endedStalls.add(name)
+		}
+	}
+	for _, sub := range hb.Subscriptions {
+		if s := v.Stalls.Lingering(hb.Group, sub); s != nil {
+			x := v.Placements.Get(state.Name(hb.Group, sub))
+			young := x != nil && now.Sub(x.Since) < m.rules.StuckAfter(hb.Group)
+			if !peers.StallLingers(s, work[sub], young) {
+				m.endedStalls.add(s.Name())
 			}
 		}
 	}
 }
-
-// noReport is the count of reports of a handler that has yet to make its first. 0 means that a worker does not count.
-const noReport = -1
 
 // workOf returns the reports for the subscriptions that a heartbeat lists. If reports are expected, each has one.
 func workOf(hb *model.Heartbeat, expected bool) map[string]model.Work {
@@ -40,7 +49,7 @@ func workOf(hb *model.Heartbeat, expected bool) map[string]model.Work {
 			w.BehindSeconds = max(w.BehindSeconds, 0) // the clocks of a producer and a consumer may differ
 			work[sub] = w
 		} else if expected {
-			work[sub] = model.Work{Reports: noReport}
+			work[sub] = model.Work{Reports: model.NoReport}
 		}
 	}
 	return work

@@ -92,7 +92,7 @@ func changed(v *state.State, known, now *progress) (scopes []string) {
 		changed bool
 	}{
 		{"peers", now.heartbeats != known.heartbeats || v.Peers.Changed() > known.entry},
-		{"workloads", max(v.Placements.Changed(), v.Stalls.Changed()) > known.entry},
+		{"workloads", max(v.Placements.Changed(), v.Stalls.Changed(), v.PeerAlarms.Changed()) > known.entry},
 		{"orphans", v.Peers.Changed() > known.entry || v.Past.Changed() > known.entry},
 		{"claims", v.Claims.Changed() > known.entry},
 		{"assignments", v.Assignments.Changed() > known.entry || v.Plans.Changed() > known.entry},

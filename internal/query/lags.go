@@ -13,7 +13,7 @@ type Lag struct {
 }
 
 func lagIn(v *state.State, lag *presence.Lag) Lag {
-	return Lag{*lag, v.Stalls.Get(state.Name(lag.Group, lag.InstanceID, lag.Subscription)) != nil}
+	return Lag{*lag, v.Stalls.On(lag.Group, lag.InstanceID, lag.Subscription) != nil}
 }
 
 // Lags returns the lags of a group ("" for all), the furthest behind first. most limits their number.

@@ -110,7 +110,7 @@ func downtimeOf(v *state.State, x *state.Placement, in Period, now time.Time) do
 	case x.Last == "" && !x.DownSince.IsZero():
 		d.total = in.overlap(x.DownSince, now)
 	}
-	if s := stallOf(v, x); s != nil {
+	if s := v.Stalls.On(x.Group, x.Owner.ID, x.Subscription); s != nil {
 		d.total += in.overlap(s.Since, now)
 	}
 	return d
@@ -161,14 +161,6 @@ func addHistory(v *state.State, group string, all []downtime, in Period) {
 			return
 		}
 	}
-}
-
-// stallOf returns the stall of a subscription's owner, or nil.
-func stallOf(v *state.State, x *state.Placement) *state.Stall {
-	if v.Stalls.Len() == 0 {
-		return nil
-	}
-	return v.Stalls.Get(state.Name(x.Group, x.Owner.ID, x.Subscription))
 }
 
 func drawTimeline(v *state.State, placements []*state.Placement, period Period, now time.Time) (t Timeline) {
@@ -251,7 +243,7 @@ func spansOf(v *state.State, x *state.Placement, now time.Time) (spans []Span) {
 	if x.Pause != nil || !x.DownSince.IsZero() { // otherwise a peer that chooses its own work may serve it
 		endIdle(now)
 	}
-	if s := stallOf(v, x); s != nil {
+	if s := v.Stalls.On(x.Group, x.Owner.ID, x.Subscription); s != nil {
 		spans = append(spans, Span{Kind: SpanStalled, From: s.Since, To: now, Run: x.CurrentRun()})
 	}
 	return spans

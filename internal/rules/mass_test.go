@@ -129,7 +129,7 @@ func TestMarkStuck_LastsUntilProgressOrDeparture(t *testing.T) {
 		w := newWorld(t, start, timeout)
 		beat(w, 0, 7, 2)
 		stick(w)
-		assert.Equal(t, []string{"peer.stuck a"}, w.says())
+		assert.Equal(t, []string{"peer.stuck a", "subscription.stuck a"}, w.says())
 		stick(w)
 		assert.Empty(t, w.says())
 		beat(w, time.Second, 7, 2)
@@ -137,6 +137,7 @@ func TestMarkStuck_LastsUntilProgressOrDeparture(t *testing.T) {
 		end(w)
 		assert.Nil(t, w.peer("a").Stuck, what)
 		assert.Contains(t, w.says(), "peer.stuck_ended a", what)
+		assert.Contains(t, w.says(), "subscription.stuck_ended a", what)
 	}
 }
 

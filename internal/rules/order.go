@@ -48,6 +48,7 @@ func (r *Rules) Reconcile(d *state.Draft) {
 		takeover.ExpireAssignments,
 		peers.ExpireDirectives,
 		peers.AnnounceConflicts,
+		peers.RaiseDueAlarms,
 		peers.EndMassStaleness,
 		peers.OpenDelayed,
 		peers.EndFlapping,
@@ -76,9 +77,10 @@ func (r *Rules) reconcilePeers(d *state.Draft) {
 			takeover.CompleteAssignments(d, p)
 		}
 		takeover.ExpirePlanned(d, m.Name, p)
+		peers.UpdateAlarms(d, m.Name, p)
 		notify.ForgetWithheld(d, m.Name)
 		peers.EndAnsweredDirectives(d, m.Name, p)
-		peers.EndLeftStalls(d, m.Name, p)
+		peers.UpdateStalls(d, m.Name, p)
 		if p == nil || !p.Gone() || d.Conflicts.Len() > 0 { // a peer that is gone can only end a conflict
 			r.Peers().UpdateConflicts(d, state.GroupOf(m.Name), m.Changed)
 		}

@@ -110,6 +110,7 @@ func (d *Draft) MarkAllDirty() {
 			d.dirtyClaims.Insert(name)
 		}
 	}
+	d.markAlarmedPeers()
 	restored := d.Terms.FollowsRestore()
 	for name, p := range d.Peers.All() {
 		if restored {
@@ -117,6 +118,9 @@ func (d *Draft) MarkAllDirty() {
 		}
 		if p.Episode != nil || len(p.Drops) > 0 {
 			d.dirtyOrphans.Insert(name)
+		}
+		if p.HasOrphans() || p.Overdue || p.Stuck != nil { // a released leader has stored no alarm for it
+			d.MarkPeer(name, nil)
 		}
 	}
 }

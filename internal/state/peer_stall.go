@@ -1,6 +1,9 @@
 package state
 
 import (
+	"cmp"
+	"iter"
+	"strings"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/state/table"
@@ -16,6 +19,8 @@ type Stall struct {
 	Since        time.Time `json:"since"`
 	// Reports is the handler's last count of reports if it has stopped reporting, and otherwise 0.
 	Reports int64 `json:"reports,omitempty"`
+	// RunEnded is true if the stall has outlasted its run. It then waits for the next run to disprove it.
+	RunEnded bool `json:"run_ended,omitempty"`
 }
 
 // Name returns the key of the record in its table.
@@ -25,7 +30,8 @@ func (s *Stall) Name() string { return Name(s.Group, s.InstanceID, s.Subscriptio
 type Stalls struct {
 	Table[Stall]
 
-	counts table.Tally
+	counts    table.Tally
+	lingering table.Index
 }
 
 func newStalls() Stalls {
@@ -34,7 +40,36 @@ func newStalls() Stalls {
 		keys.Count(1, s.Group)
 		keys.Count(1, "")
 	})
+	t.lingering = t.AddIndex(func(s *Stall, keys *table.Keys) {
+		if s.RunEnded {
+			keys.Add(s.Group, s.Subscription, "")
+		}
+	})
 	return t
+}
+
+// Lingering returns a subscription's stall that has outlasted its run, or nil.
+func (t *Stalls) Lingering(group, sub string) *Stall {
+	return firstRecord(&t.Table, t.lingering, group, sub)
+}
+
+// AllLingering yields a group's stalls that have outlasted their runs.
+func (t *Stalls) AllLingering(group string) iter.Seq[*Stall] {
+	return func(yield func(*Stall) bool) {
+		for key := range t.KeysUnder(t.lingering, group) {
+			if sub, _, _ := strings.Cut(key, sep); !yield(t.Lingering(group, sub)) {
+				return
+			}
+		}
+	}
+}
+
+// On returns the stall of a subscription that a peer runs, or nil. It may be from an earlier run.
+func (t *Stalls) On(group, id, sub string) *Stall {
+	if t.Len() == 0 {
+		return nil
+	}
+	return cmp.Or(t.Get(Name(group, id, sub)), t.Lingering(group, sub))
 }
 
 // CountIn counts the stalls of a group ("" for all).

@@ -164,6 +164,7 @@ func (d *Draft) markAllPlacements() {
 	}
 	for _, s := range d.Stalls.All() {
 		d.MarkPeer(Name(s.Group, s.InstanceID), nil)
+		d.dirtyPlacements.Insert(Name(s.Group, s.Subscription))
 	}
 }
 

@@ -76,6 +76,7 @@ func (d *Draft) PutWorkload(group string, w *Workload) {
 		d.markNames(group, w.Subscriptions)
 	}
 	d.redeclared = append(d.redeclared, group)
+	d.markAlarmedPeers(group)
 }
 
 func (d *Draft) markNames(group string, patterns []string) {

@@ -21,6 +21,7 @@ type State struct {
 	Peers       Peers
 	Past        PastEpisodes
 	StaleGroups StaleGroups
+	PeerAlarms  PeerAlarms
 	ClaimTables
 	Events Events
 	WebhookTables
@@ -87,7 +88,7 @@ func New() State {
 		Peers: newPeers(), Past: newPastEpisodes(), StaleGroups: newStaleGroups(), Events: newEvents(),
 		Secrets: newSecrets(), orphans: new(btree.Set[string]), codec: table.NewCodec(),
 		unattended: new(btree.Set[string]), workersByLoad: new(btree.Set[string]), groups: new(btree.Set[string]),
-		Terms: newTermLog(), Audit: newAudit(), Logouts: newLogoutLog(),
+		Terms: newTermLog(), Audit: newAudit(), Logouts: newLogoutLog(), PeerAlarms: newPeerAlarms(),
 		Credentials: newCredentials(), keysInUse: map[string]bool{}, Features: newFeatureLog(), featuresChanged: true,
 		PlacementTables: PlacementTables{
 			Workloads: newWorkloads(), Offers: newOffers(), Placements: newPlacements(), Fleets: newFleets(),
@@ -122,7 +123,7 @@ func (s *State) tables() []anyTable {
 		&s.Peers, &s.Past, &s.StaleGroups, &s.Claims, &s.Assignments, &s.Plans, &s.Conflicts, &s.Elections,
 		&s.Directives, &s.Events, &s.Webhooks, &s.Unsent, &s.Deliveries, &s.Silences, &s.Withheld, &s.Secrets,
 		&s.Workloads, &s.Offers, &s.Placements, &s.Fleets, &s.Stalls, &s.Runs, &s.Terms, &s.Members, &s.Audit,
-		&s.Logouts, &s.Credentials, &s.Rollouts, &s.Features,
+		&s.Logouts, &s.Credentials, &s.Rollouts, &s.Features, &s.PeerAlarms,
 	}
 }
 

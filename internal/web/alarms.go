@@ -36,7 +36,7 @@ func (p *screen) alarms() []node {
 			p.age(a.Since))
 	})
 	return columns([]node{t.or("Nothing needs a person.").note(p.unheard()), p.silences()}, p.events(eventsOf{
-		types: "subscription.* peer.stuck peer.stuck_ended group.*", none: "No alarm was raised recently.",
+		types: "subscription.* group.*", none: "No alarm was raised recently.",
 	}))
 }
 
@@ -50,7 +50,9 @@ func (v view) troubleView(group string, t *health.Trouble) view {
 
 // workerFlag returns the flag of the workers that a trouble counts, or "" if it is not about workers.
 func workerFlag(t *health.Trouble) string {
-	return map[model.EventType]string{model.EventPeerStuck: flagStuck, model.EventPeerTerminated: flagOverdue}[t.Event]
+	return map[model.EventType]string{
+		model.EventSubscriptionStuck: flagStuck, model.EventSubscriptionOverdue: flagOverdue,
+	}[t.Event]
 }
 
 // unheard says so if no webhook exists.

@@ -92,14 +92,16 @@ func tone(e *model.Event) string {
 	switch e.Type {
 	case model.EventPeerJoined, model.EventPeerRecovered, model.EventPeerRejoined,
 		model.EventOrphanResolved, model.EventPeerStuckEnded, model.EventPeerFlappingEnded,
-		model.EventSubscriptionServed, model.EventSubscriptionStallEnded, model.EventRolloutFailingEnded:
+		model.EventSubscriptionServed, model.EventSubscriptionStallEnded, model.EventRolloutFailingEnded,
+		model.EventSubscriptionOrphanedEnded, model.EventSubscriptionOverdueEnded, model.EventSubscriptionStuckEnded:
 		return green
 	case model.EventPeerDraining, model.EventPeerDrainRequested:
 		return blue
 	case model.EventPeerStale, model.EventGroupMassStaleness, model.EventPeerIDConflict,
 		model.EventSubscriptionConflict, model.EventPeerStuck, model.EventPeerFlapping, model.EventSubscriptionStalled,
 		model.EventOrphanDetected, model.EventOrphanEscalated, model.EventWebhookDisabled,
-		model.EventSubscriptionUnserved, model.EventStoreRolledBack, model.EventRunFailed, model.EventRolloutFailing:
+		model.EventSubscriptionUnserved, model.EventStoreRolledBack, model.EventRunFailed, model.EventRolloutFailing,
+		model.EventSubscriptionOrphaned, model.EventSubscriptionOverdue, model.EventSubscriptionStuck:
 		return pick(e.Data.Cause == model.StatusDraining, blue, amber)
 	default:
 		return ""

@@ -71,7 +71,8 @@ func (s *stage) settle() *stage {
 	for _, o := range s.orphans {
 		if o.Status.NeedsPerson && len(s.health(o.Group).Troubles) == 0 {
 			s.degrade(o.Group, health.Trouble{
-				Event: model.EventOrphanDetected, Count: 2, Since: o.OpenedAt, What: "2 subscriptions are orphaned",
+				Event: model.EventSubscriptionOrphaned, Count: 2, Since: o.OpenedAt,
+				What:  "2 subscriptions are orphaned",
 				Cause: o.Status.Cause,
 			})
 		}

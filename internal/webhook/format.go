@@ -181,7 +181,6 @@ func checkFormat(w *state.Webhook, f *fields) {
 	case pages && len(w.RoutingKey) != routingKeyLength:
 		f.add("/routing_key", "must be the %d characters of an integration key for the Events API v2", routingKeyLength)
 	case pages && !slices.ContainsFunc(w.EventTypes, raisesAlarm):
-		f.add("/event_types", "has no alarm; PagerDuty gets only subscription.unserved, .stalled, .conflict and "+
-			".rollout_failing")
+		f.add("/event_types", "has no alarm; PagerDuty gets only those of subscription.*, such as subscription.unserved")
 	}
 }

@@ -44,17 +44,21 @@ func (a *alarmState) lines(v *state.State) []string {
 			fmt.Sprintf("The group is %s: %s.", a.health.Level, clip(a.health.Reason, maxMessageDetail)),
 		}
 	}
+	label := "Subscriptions: "
+	if a.Raised == model.EventSubscriptionStuck || a.Raised == model.EventSubscriptionOverdue {
+		label = "Workers: "
+	}
 	names, total := a.names(v)
 	return []string{
 		fmt.Sprintf("%s is %s: %s.", group, a.health.Level, clip(t.What, 2*maxMessageName)),
 		"Cause: " + clip(t.Cause, maxMessageDetail) + ".",
-		"Subscriptions: " + some(names, total) + ".",
+		label + some(names, total) + ".",
 		// The alarms of one outage are raised one by one, so the first message may count only a few.
 		fmt.Sprintf("Working: %s of %s.", spelling.Grouped(a.health.Working), spelling.Grouped(a.health.Total)),
 	}
 }
 
-// names returns the first of the subscriptions that have the alarm, and their number.
+// names returns the first of the subscriptions or workers that have the alarm, and their number.
 func (a *alarmState) names(v *state.State) (names []string, total int) {
 	const read = 100
 	switch a.Raised { //nolint:exhaustive // the others are no alarms
@@ -72,6 +76,14 @@ func (a *alarmState) names(v *state.State) (names []string, total int) {
 	case model.EventSubscriptionConflict:
 		for _, c := range v.Conflicts.Announced(a.group).First(read) {
 			names = append(names, c.Subscription)
+		}
+	case model.EventSubscriptionOrphaned:
+		for _, of := range v.PeerAlarms.RaisedIn(a.group, a.Raised).First(namesInMessage) {
+			names = append(names, of.Subscriptions...)
+		}
+	case model.EventSubscriptionStuck, model.EventSubscriptionOverdue:
+		for _, of := range v.PeerAlarms.RaisedIn(a.group, a.Raised).First(namesInMessage) {
+			names = append(names, of.InstanceID)
 		}
 	default:
 		names = v.Placements.FailingIn(v.Rollouts.Failing(a.group))

@@ -72,6 +72,7 @@ func exampleEvents() []model.Event {
 	about := func(reason string) model.EventData {
 		return model.EventData{Group: "orders", Epoch: 3, Subscriptions: []string{"orders.eu"}, Reason: reason}
 	}
+	heldUp := model.EventData{Group: "orders", Epoch: 3, InstanceID: "worker-7", Subscriptions: []string{"orders.eu"}}
 	data := map[model.EventType]model.EventData{
 		model.EventPeerJoined:     status(model.StatusHealthy, ""),
 		model.EventPeerDraining:   leaving,
@@ -133,6 +134,13 @@ func exampleEvents() []model.Event {
 		model.EventSubscriptionStallEnded: {
 			Group: "orders", Epoch: 3, InstanceID: "worker-7", Subscription: "orders.eu",
 		},
+
+		model.EventSubscriptionOrphaned:      heldUp,
+		model.EventSubscriptionOrphanedEnded: heldUp,
+		model.EventSubscriptionOverdue:       heldUp,
+		model.EventSubscriptionOverdueEnded:  heldUp,
+		model.EventSubscriptionStuck:         heldUp,
+		model.EventSubscriptionStuckEnded:    heldUp,
 
 		model.EventRolloutFailing: {
 			Group: "orders", Epoch: 3, Subscriptions: []string{"orders.eu"}, Version: "v2",

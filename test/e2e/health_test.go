@@ -60,6 +60,22 @@ func troubles() map[string]trouble {
 			"stopping", "the owner is stopping", false,
 		},
 		"a failing version": {failsOnNewVersion, "degraded", "version 2 is failing", "", "", true},
+		"an orphan that no workload declares": {
+			func(_ *testing.T, s *service) {
+				s.keepBeating("a", always(object{"subscriptions": []string{"s", "u"}}))
+				s.beat("b", object{"subscriptions": []string{"x"}})
+			},
+			"degraded", "1 subscription is orphaned", "", "", true,
+		},
+		"a stuck worker": {
+			func(_ *testing.T, s *service) {
+				s.keepBeating("a", always(object{
+					"subscriptions": []string{"s", "u"}, "in_flight_count": 1, "progress": 7,
+				}))
+			},
+			"degraded", "1 worker is stuck", "", "", true,
+		},
+		"an overdue worker": {overstays, "degraded", "1 worker is overdue", "", "", true},
 		"a conflict": {
 			func(_ *testing.T, s *service) {
 				s.keepBeating("a", always(object{"subscriptions": []string{"s", "u"}}))
@@ -79,6 +95,15 @@ func stopsSlowly(t *testing.T, s *service) {
 	wrap(t, s.url, "b", forEver, "--each", "s,u", "--label", "version=2")
 	awaitJoin(s, "b")
 	old.signal(syscall.SIGTERM)
+}
+
+func overstays(t *testing.T, s *service) {
+	t.Helper()
+	s.keepBeating("a", always(object{"subscriptions": []string{"s", "u"}}))
+	s.keepBeating("b", always(object{"in_flight_count": 1}))
+	awaitJoin(s, "b")
+	s.post(http.StatusAccepted, "/v1/shutdowns",
+		object{"instance_id": "b", "intent": "graceful", "drain_timeout_seconds": 1})
 }
 
 func failsOnNewVersion(t *testing.T, s *service) {

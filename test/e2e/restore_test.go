@@ -17,6 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/client"
+	"github.com/coordsvc/coordsvc/test/program"
 )
 
 // restorable is a service with a way to back its store up, as the manual has it. backUp returns the restore.
@@ -120,4 +121,30 @@ func TestAClaimFromBeforeARestoreGetsANewTokenForItsStart(t *testing.T) {
 	}}, s.service)
 	eventually(t, "it starts", func() bool { return len(tokens) > 0 })
 	assert.Greater(t, float64(<-tokens), second["fencing_token"])
+}
+
+func TestAStallOutlastsARestoreUntilTheNewRunReports(t *testing.T) {
+	t.Parallel()
+	program.Need(t, "curl")
+	s := serve(t, t.TempDir())
+	s.call(http.StatusOK, http.MethodPut, "/v1/workloads/default",
+		object{"subscriptions": []string{"stock"}, "report_within_seconds": 2})
+	mended := filepath.Join(t.TempDir(), "mended")
+	w := wrap(t, s.url, "a", `echo $COORDSVC_FENCING_TOKEN; while sleep 0.1; do [ ! -e `+mended+` ] || `+
+		`curl -sS "$COORDSVC_AGENT/progress" -d '{"position": 7}'; done`, "--each", "stock")
+	w.nextToken()
+	events := func(kind string) int { return len(asList(s.get("/v1/events?type=subscription." + kind)["items"])) }
+	eventually(t, "it stalls", func() bool { return events("stalled") > 0 })
+	backup, dir := filepath.Join(t.TempDir(), "backup"), t.TempDir()
+	s.prints("store", "backup", backup)
+	s.terminate()
+	s.prints("store", "restore", backup, "--data-dir", dir)
+	s = serve(t, dir, "--listen", strings.TrimPrefix(s.url, "http://"))
+	w.nextToken()
+	eventually(t, "the new run is stalled", func() bool {
+		return strings.Contains(s.prints("workload", "show", "default"), " stock stalled")
+	})
+	assert.Zero(t, events("stall_ended"))
+	require.NoError(t, os.WriteFile(mended, nil, 0o600))
+	eventually(t, "the stall ends", func() bool { return events("stall_ended") == 1 })
 }

@@ -11,7 +11,8 @@ import (
 // Alarm is a trouble of subscriptions. One type of event raises it, and another ends it.
 type Alarm struct {
 	Raised, Ended model.EventType
-	// Open counts the subscriptions of a group that have the alarm. A failing rollout counts as one.
+	// Open counts the subscriptions of a group that have the alarm. A failing rollout counts as one, and so does a
+	// stuck or overdue peer.
 	Open func(s *state.State, group string) int
 	// lasts reports whether a subscription still has the alarm that e raised. It is false for a later alarm.
 	lasts func(s *state.State, e *model.Event, sub string) bool
@@ -19,7 +20,7 @@ type Alarm struct {
 
 // Alarms returns all kinds of alarms.
 func Alarms() []Alarm {
-	return []Alarm{{
+	return append([]Alarm{{
 		Raised: model.EventSubscriptionUnserved, Ended: model.EventSubscriptionServed,
 		Open: func(s *state.State, group string) int { return s.Placements.CountIn(group, state.Unserved) },
 		lasts: func(s *state.State, e *model.Event, sub string) bool {
@@ -52,7 +53,23 @@ func Alarms() []Alarm {
 			r := s.Rollouts.Failing(e.Data.Group)
 			return r != nil && !r.FailingSince.Truncate(time.Microsecond).After(e.Timestamp)
 		},
-	}}
+	}},
+		peerAlarm(model.EventSubscriptionOrphaned, model.EventSubscriptionOrphanedEnded),
+		peerAlarm(model.EventSubscriptionOverdue, model.EventSubscriptionOverdueEnded),
+		peerAlarm(model.EventSubscriptionStuck, model.EventSubscriptionStuckEnded),
+	)
+}
+
+func peerAlarm(raised, ended model.EventType) Alarm {
+	return Alarm{
+		Raised: raised, Ended: ended,
+		Open: func(s *state.State, group string) int { return s.PeerAlarms.CountIn(group, raised) },
+		lasts: func(s *state.State, e *model.Event, sub string) bool {
+			a := s.PeerAlarms.Of(e.Data.Group, e.Data.InstanceID, raised)
+			stillNamed := raised != model.EventSubscriptionOrphaned || a.Names(sub)
+			return a.Raised() && !a.Since.After(e.Timestamp) && stillNamed
+		},
+	}
 }
 
 // AlarmOf returns the alarm that a type of event raises or ends, or nil.
@@ -76,5 +93,13 @@ func stillAlarmed(s *state.State, e *model.Event) []string {
 		return nil
 	}
 	lasts := AlarmOf(e.Type).lasts
-	return slices.DeleteFunc(e.Data.About(), func(sub string) bool { return !lasts(s, e, sub) })
+	return slices.DeleteFunc(namesOf(e), func(sub string) bool { return !lasts(s, e, sub) })
+}
+
+// namesOf returns the subscriptions of an event, or one empty name if it has none.
+func namesOf(e *model.Event) []string {
+	if about := e.Data.About(); len(about) > 0 {
+		return about
+	}
+	return []string{""}
 }

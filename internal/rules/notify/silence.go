@@ -27,12 +27,8 @@ func silenceMatches(s *state.Silence, e *model.Event) bool {
 		s.InstanceID != "" && !glob.MatchPlain(s.InstanceID, e.Data.InstanceID) {
 		return false
 	}
-	about := e.Data.About()
-	if len(about) == 0 {
-		about = []string{""}
-	}
 	return s.Subscription == "" ||
-		!slices.ContainsFunc(about, func(name string) bool { return !glob.MatchPlain(s.Subscription, name) })
+		!slices.ContainsFunc(namesOf(e), func(name string) bool { return !glob.MatchPlain(s.Subscription, name) })
 }
 
 // withhold counts an event that a silence has suppressed. It also stores alarms and orphan.detected events, so that

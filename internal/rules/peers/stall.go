@@ -7,6 +7,9 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
+// A stall ends when a report disproves it, and a restart proves nothing. So the stall of a subscription that should
+// run outlasts its run, until the next run advances or stalls, or the subscription is paused, removed or unserved.
+
 // StandsStill reports whether a subscription has a backlog, and has not advanced from the given position.
 func StandsStill(w model.Work, position int64) bool {
 	return w.HasPosition && w.Position == position && w.BehindSeconds > 0
@@ -20,6 +23,29 @@ func StallLasts(s *state.Stall, w model.Work) bool {
 	return StandsStill(w, s.Position)
 }
 
+// StallLingers is StallLasts for a stall of an earlier run. young is true until the present run has had the time to
+// report a position.
+func StallLingers(s *state.Stall, w model.Work, young bool) bool {
+	if s.Reports != 0 && w.Reports == model.NoReport || s.Reports == 0 && !w.HasPosition && young {
+		return true
+	}
+	return StallLasts(s, w)
+}
+
+func expectsRun(x *state.Placement) bool {
+	return x != nil && !x.Retired && x.Pause == nil && !x.Unserved
+}
+
+// EndLingeringStall ends a subscription's stall if no run is expected that could disprove it.
+func EndLingeringStall(d *state.Draft, group, sub string) {
+	if d.Stalls.Len() == 0 {
+		return
+	}
+	if s := d.Stalls.Lingering(group, sub); s != nil && !expectsRun(d.Placements.Get(state.Name(group, sub))) {
+		endStall(d, s)
+	}
+}
+
 func mayStall(p *state.Peer, sub string) bool {
 	return p != nil && (!p.Gone() || p.Leaving()) && slices.Contains(p.Reported, sub)
 }
@@ -31,6 +57,10 @@ func MarkStalled(d *state.Draft, s *state.Stall, behindSeconds float64) {
 	}
 	if x := d.Placements.Get(state.Name(s.Group, s.Subscription)); x != nil && x.Pause != nil {
 		return // a worker that chose the subscription itself runs it during a pause
+	}
+	if earlier := d.Stalls.Lingering(s.Group, s.Subscription); earlier != nil {
+		endStall(d, earlier)
+		s.Since = earlier.Since
 	}
 	d.PutStall(s.Name(), s)
 	reason := "not_moving"
@@ -59,25 +89,40 @@ func EndStalls(d *state.Draft, names []string) (rest []string) {
 			return names[i:]
 		}
 		if s := d.Stalls.Get(name); s != nil {
-			d.PutStall(name, nil)
-			d.Emit(model.EventSubscriptionStallEnded, model.EventData{
-				Group: s.Group, InstanceID: s.InstanceID, Subscription: s.Subscription,
-			})
+			endStall(d, s)
 		}
 	}
 	return nil
 }
 
-// EndLeftStalls clears the "stalled" mark of each subscription that the peer no longer runs. p is nil if the peer was
-// removed.
-func EndLeftStalls(d *state.Draft, name string, p *state.Peer) {
-	var over []string
-	for key, s := range d.Stalls.All(name) {
-		if !mayStall(p, s.Subscription) {
-			over = append(over, key)
+func endStall(d *state.Draft, s *state.Stall) {
+	d.PutStall(s.Name(), nil)
+	d.Emit(model.EventSubscriptionStallEnded, model.EventData{
+		Group: s.Group, InstanceID: s.InstanceID, Subscription: s.Subscription,
+	})
+}
+
+// UpdateStalls ends the stalls of the subscriptions that a peer no longer runs, or lets them linger. p is nil if the
+// peer was removed.
+func UpdateStalls(d *state.Draft, name string, p *state.Peer) {
+	var left []*state.Stall
+	for _, s := range d.Stalls.All(name) {
+		if !s.RunEnded && !mayStall(p, s.Subscription) {
+			left = append(left, s)
 		}
 	}
-	if len(EndStalls(d, over)) > 0 {
-		d.MarkPeer(name, nil) // continue in the next entry
+	for _, s := range left {
+		if d.Full() {
+			d.MarkPeer(name, nil) // continue in the next entry
+			return
+		}
+		x := d.Placements.Get(state.Name(s.Group, s.Subscription))
+		if !expectsRun(x) || d.Stalls.Lingering(s.Group, s.Subscription) != nil {
+			endStall(d, s)
+			continue
+		}
+		lingering := *s
+		lingering.RunEnded = true
+		d.PutStall(s.Name(), &lingering)
 	}
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/choice"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/peers"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -34,6 +35,7 @@ func (r Rules) Place(d *state.Draft) {
 					evaluated += retryCost - 1
 				}
 			}
+			peers.EndLingeringStall(d, group, sub)
 			events.emit(d, 1)
 			evaluated++
 			if evaluated >= maxEvaluations || d.Full() {

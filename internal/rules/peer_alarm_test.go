@@ -1,0 +1,136 @@
+package rules
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/peers"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+const alertAfter = 30 * time.Second
+
+// alarms returns the newest entry's events for people.
+func (w *world) alarms() (lines []string) {
+	for _, e := range w.emitted {
+		if model.MatchEventType("subscription.*", e.Type) {
+			lines = append(lines, fmt.Sprint(e.Type, " ", e.Data.InstanceID, " ", e.Data.About()))
+		}
+	}
+	return lines
+}
+
+func TestUpdateAlarms_AnUndeclaredOrphanRaisesItsAlarmAfterAlertAfter(t *testing.T) {
+	t.Parallel()
+	raised := []string{"subscription.orphaned a [s u]"}
+	around(t, timeout+1+alertAfter, [3][]string{nil, raised, raised}, func(w *world, at time.Duration) []string {
+		w.beats(0, "a", 0, "u", "s")
+		w.status(timeout+1, "a")
+		w.status(at, "a")
+		return w.alarms()
+	})
+}
+
+func TestUpdateAlarms_TheAlarmOfOrphansEndsWithTheLastOne(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, start, timeout)
+	w.beats(0, "a", 0, "s", "u")
+	w.status(timeout+1, "a")
+	w.status(time.Minute, "a")
+	w.beats(time.Minute, "b", 0, "s")
+	assert.Empty(t, w.alarms())
+	assert.Equal(t, 1, w.draft.PeerAlarms.CountIn(model.DefaultGroup, model.EventSubscriptionOrphaned))
+	w.beats(time.Minute, "b", 0, "s", "u")
+	assert.Equal(t, []string{"subscription.orphaned_ended a [u]"}, w.alarms())
+	assert.Zero(t, w.draft.PeerAlarms.Len())
+}
+
+func TestUpdateAlarms_ADeclaredOrphanIsLeftToUnserved(t *testing.T) {
+	t.Parallel()
+	c := newCrew(t)
+	c.beats(0, "a", 0, "s")
+	c.status(timeout+1, "a")
+	c.status(time.Minute, "a")
+	c.declare(nil, "s")
+	assert.Equal(t, []string{"subscription.orphaned_ended a [s]"}, c.alarms())
+}
+
+func TestUpdateAlarms_AnOverdueWorkerRaisesItsAlarmAfterAlertAfter(t *testing.T) {
+	t.Parallel()
+	const deadline = 5 * time.Second
+	raised := []string{"subscription.overdue a [s]"}
+	around(t, deadline+alertAfter, [3][]string{nil, raised, raised}, func(w *world, at time.Duration) []string {
+		w.beats(0, "a", 1, "s")
+		w.leaves(0, "a", deadline)
+		for after := deadline; after < at; after += 7 * time.Second {
+			w.beats(after, "a", 1, "s")
+		}
+		w.status(at, "a")
+		return w.alarms()
+	})
+}
+
+func TestUpdateStalls_AStallOutlastsItsRunWhileAnotherIsExpected(t *testing.T) {
+	t.Parallel()
+	stall := func(c *crew, id string) {
+		require.NoError(t, c.entry(func(d *state.Draft) error {
+			peers.MarkStalled(d, &state.Stall{
+				Group: model.DefaultGroup, InstanceID: id, Subscription: "s", Since: c.now,
+			}, 1)
+			return nil
+		}))
+	}
+	for name, c := range map[string]struct {
+		then func(*crew)
+		want []string
+	}{
+		"the next run starts":  {func(c *crew) { c.obey("b") }, []string{"a"}},
+		"that stalls too":      {func(c *crew) { c.obey("b"); stall(c, "b") }, []string{"b"}},
+		"it is paused":         {func(c *crew) { c.pause("s", time.Time{}) }, nil},
+		"it becomes unserved":  {func(c *crew) { c.wait(6 * time.Minute) }, nil},
+		"it is wanted no more": {func(c *crew) { c.finish("b"); c.declare(nil) }, nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			crew := serving2(t, nil)
+			stall(crew, "a")
+			crew.finish("a")
+			c.then(crew)
+			var on []string
+			for _, s := range crew.draft.Stalls.All() {
+				on = append(on, s.InstanceID)
+			}
+			assert.Equal(t, c.want, on)
+		})
+	}
+}
+
+func TestStallLingers(t *testing.T) {
+	t.Parallel()
+	silent, still := &state.Stall{Reports: 3}, &state.Stall{Position: 7}
+	at := func(position int64, behind float64) model.Work {
+		return model.Work{Position: position, HasPosition: true, BehindSeconds: behind}
+	}
+	for name, c := range map[string]struct {
+		stall       *state.Stall
+		work        model.Work
+		young, want bool
+	}{
+		"no report yet":                {silent, model.Work{Reports: model.NoReport}, false, true},
+		"the old run's report":         {silent, model.Work{Reports: 3}, true, true},
+		"a report":                     {silent, model.Work{Reports: 1}, true, false},
+		"reports are expected no more": {silent, model.Work{}, true, false},
+		"no position yet":              {still, model.Work{}, true, true},
+		"a version without positions":  {still, model.Work{}, false, false},
+		"the same position":            {still, at(7, 60), false, true},
+		"another position":             {still, at(8, 60), true, false},
+		"caught up":                    {still, at(7, 0), true, false},
+	} {
+		assert.Equal(t, c.want, peers.StallLingers(c.stall, c.work, c.young), name)
+	}
+}

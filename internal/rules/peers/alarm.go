@@ -1,0 +1,124 @@
+package peers
+
+import (
+	"reflect"
+	"slices"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// A peer can cause three alarms. Each ends with its cause.
+//
+//	alarm                   raised
+//	----------------------  -------------------------------------------------------------------------------
+//	subscription.orphaned   alert_after after the peer stopped work that no workload declares
+//	subscription.overdue    alert_after after its drain's deadline, if it still reports work
+//	subscription.stuck      with peer.stuck
+
+// UpdateAlarms raises and ends a peer's alarms. p is nil if the peer was removed.
+func UpdateAlarms(d *state.Draft, name string, p *state.Peer) {
+	if d.PeerAlarms.Len() == 0 && (p == nil || p.Stuck == nil && !p.Overdue && p.Episode == nil) {
+		return
+	}
+	group, id := state.SplitName(name)
+	for _, kind := range []struct {
+		raised, ended model.EventType
+		find          func(*alarm, *state.Peer)
+	}{
+		{model.EventSubscriptionOrphaned, model.EventSubscriptionOrphanedEnded, (*alarm).findOrphans},
+		{model.EventSubscriptionOverdue, model.EventSubscriptionOverdueEnded, (*alarm).findOverdue},
+		{model.EventSubscriptionStuck, model.EventSubscriptionStuckEnded, (*alarm).findStuck},
+	} {
+		a := alarm{d: d, old: d.PeerAlarms.Of(group, id, kind.raised)}
+		a.PeerAlarm = state.PeerAlarm{Group: group, InstanceID: id, Kind: kind.raised}
+		if p != nil {
+			kind.find(&a, p)
+		}
+		a.store(kind.ended)
+	}
+}
+
+// RaiseDueAlarms raises the alarms whose causes have lasted for alert_after.
+func RaiseDueAlarms(d *state.Draft) {
+	for a := range state.WhileRoom(d, d.PeerAlarms.Due(d.Now)) {
+		name := state.Name(a.Group, a.InstanceID)
+		UpdateAlarms(d, name, d.Peers.Get(name))
+	}
+}
+
+// alarm is the record that a peer should have now.
+type alarm struct {
+	state.PeerAlarm
+
+	d   *state.Draft
+	old *state.PeerAlarm
+}
+
+func (a *alarm) findOrphans(p *state.Peer) {
+	if !a.d.UsesClaims(p.Group) {
+		return
+	}
+	for o := range p.Episode.Open() {
+		if a.d.Wanted(p.Group, o.Subscription) || a.d.Placements.Get(state.Name(p.Group, o.Subscription)) != nil {
+			continue // subscription.unserved covers it
+		}
+		if ref := p.RefTo(o); !ref.Running() && a.isLate(ref.StoppedAt(), a.old.Names(o.Subscription)) {
+			a.raise(ref.StoppedAt(), o.Subscription)
+		}
+	}
+}
+
+func (a *alarm) findOverdue(p *state.Peer) {
+	if p.Overdue && a.isLate(p.Drain.Deadline, a.old.Raised()) {
+		a.raise(p.Drain.Deadline, p.Reported...)
+	}
+}
+
+func (a *alarm) findStuck(p *state.Peer) {
+	if p.Stuck != nil {
+		a.raise(p.Stuck.Since, p.Reported...)
+	}
+}
+
+// isLate reports whether a cause has lasted long enough. If not, it notes when it will have.
+func (a *alarm) isLate(since time.Time, raised bool) bool {
+	due := model.Later(since.Add(a.d.Workloads.Of(a.Group).AlertAfter), a.d.QuietUntil).UTC()
+	if raised || !a.d.Now.Before(due) {
+		return true
+	}
+	if a.Due.IsZero() || due.Before(a.Due) {
+		a.Due = due
+	}
+	return false
+}
+
+func (a *alarm) raise(since time.Time, subs ...string) {
+	if a.Since.IsZero() || since.Before(a.Since) {
+		a.Since = since
+	}
+	a.Subscriptions = append(a.Subscriptions, subs...)
+}
+
+func (a *alarm) store(ended model.EventType) {
+	slices.Sort(a.Subscriptions)
+	var record *state.PeerAlarm
+	if a.Raised() || !a.Due.IsZero() {
+		record = new(a.PeerAlarm)
+	}
+	if reflect.DeepEqual(record, a.old) {
+		return
+	}
+	a.d.PutPeerAlarm(a.Name(), record)
+	data := model.EventData{Group: a.Group, InstanceID: a.InstanceID}
+	isNew := func(sub string) bool { return !a.old.Names(sub) }
+	switch {
+	case a.Raised() && (!a.old.Raised() || slices.ContainsFunc(a.Subscriptions, isNew)):
+		data.Subscriptions = a.Subscriptions
+		a.d.Emit(a.Kind, data)
+	case a.old.Raised() && !a.Raised():
+		data.Subscriptions = a.old.Subscriptions
+		a.d.Emit(ended, data)
+	}
+}

@@ -1,0 +1,99 @@
+package state
+
+import (
+	"iter"
+	"slices"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state/table"
+)
+
+// PeerAlarm is an alarm about work that one peer holds up, or has left behind. It is raised, or will be.
+type PeerAlarm struct {
+	Group      string `json:"group"`
+	InstanceID string `json:"instance_id"`
+	// Kind is the type of event that raises it.
+	Kind model.EventType `json:"kind"`
+	// Since is when the trouble began. It is zero until the alarm is raised.
+	Since time.Time `json:"since,omitzero"`
+	// Subscriptions are sorted. A stuck or overdue peer may have none.
+	Subscriptions []string `json:"subscriptions,omitempty"`
+	// Due is when time alone raises the alarm or adds to it, or zero.
+	Due time.Time `json:"due,omitzero"`
+}
+
+// Name returns the key of the record in its table.
+func (a *PeerAlarm) Name() string { return Name(a.Group, a.InstanceID, string(a.Kind)) }
+
+// Raised is false for nil.
+func (a *PeerAlarm) Raised() bool { return a != nil && !a.Since.IsZero() }
+
+// Names reports whether the alarm is raised for a subscription.
+func (a *PeerAlarm) Names(sub string) bool {
+	if !a.Raised() {
+		return false
+	}
+	_, found := slices.BinarySearch(a.Subscriptions, sub)
+	return found
+}
+
+// PeerAlarms is the table of those alarms, keyed by group, instance id and kind.
+type PeerAlarms struct {
+	Table[PeerAlarm]
+
+	byDue, bySince table.Index
+	counts         table.Tally
+}
+
+func newPeerAlarms() PeerAlarms {
+	t := PeerAlarms{Table: newTable[PeerAlarm](extension + "peer-alarm")}
+	t.byDue = t.AddIndex(func(a *PeerAlarm, keys *table.Keys) {
+		if !a.Due.IsZero() {
+			keys.Add(timeKey(a.Due))
+		}
+	})
+	t.bySince = t.AddIndex(func(a *PeerAlarm, keys *table.Keys) {
+		if a.Raised() {
+			keys.Add(a.Group, string(a.Kind), timeKey(a.Since))
+		}
+	})
+	t.counts = t.AddTally(func(a *PeerAlarm, keys *table.Keys) {
+		switch {
+		case !a.Raised():
+		case a.Kind == model.EventSubscriptionOrphaned:
+			keys.Count(len(a.Subscriptions), a.Group, string(a.Kind))
+		default:
+			keys.Count(1, a.Group, string(a.Kind))
+		}
+	})
+	return t
+}
+
+// Of returns a peer's alarm of one kind, or nil.
+func (t *PeerAlarms) Of(group, id string, kind model.EventType) *PeerAlarm {
+	return t.Get(Name(group, id, string(kind)))
+}
+
+// CountIn counts a group's orphaned subscriptions, or its peers that have another kind of alarm.
+func (t *PeerAlarms) CountIn(group string, kind model.EventType) int {
+	return t.Counted(t.counts, group, string(kind))
+}
+
+// RaisedIn lists a group's raised alarms of one kind, the oldest first.
+func (t *PeerAlarms) RaisedIn(group string, kind model.EventType) List[*PeerAlarm] {
+	return listOf(t.Span(t.bySince, group, string(kind)), t.ReadSortKey)
+}
+
+// Due yields the alarms whose time has come.
+func (t *PeerAlarms) Due(now time.Time) iter.Seq[*PeerAlarm] { return due(&t.Table, t.byDue, now) }
+
+// PutPeerAlarm writes an alarm's record; nil removes it.
+func (d *Draft) PutPeerAlarm(name string, a *PeerAlarm) { put(d, &d.PeerAlarms.Table, name, a) }
+
+// markAlarmedPeers queues the peers that have an alarm's record, in one group or in all.
+func (d *Draft) markAlarmedPeers(group ...string) {
+	for _, a := range d.PeerAlarms.All(group...) {
+		d.MarkPeer(Name(a.Group, a.InstanceID), nil)
+	}
+}
