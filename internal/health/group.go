@@ -77,11 +77,12 @@ func (g *Group) judgeTroubles() {
 	g.Reason = strings.Join(reasons, "; ")
 }
 
-// countWork counts the declared and offered subscriptions. In a group without any, it counts those that peers report.
+// countWork counts the declared and offered subscriptions. In a group without any, it counts those that peers
+// have chosen.
 func countWork(s *state.State, group string) (working, total int) {
 	total = s.Placements.CountIn(group, "")
 	working = s.Placements.CountIn(group, state.Served)
-	if total == 0 {
+	if total == 0 && s.UsesClaims(group) {
 		total = max(s.Peers.Subscriptions(group).Len-s.UnattendedOrphans(group).Len, 0)
 		working = total - stoppedOrphans(s, group).Len
 	}

@@ -128,6 +128,7 @@ func TestStallLingers(t *testing.T) {
 		"no position yet":              {still, model.Work{}, true, true},
 		"a version without positions":  {still, model.Work{}, false, false},
 		"the same position":            {still, at(7, 60), false, true},
+		"nothing handled yet":          {still, at(0, 60), false, true},
 		"another position":             {still, at(8, 60), true, false},
 		"caught up":                    {still, at(7, 0), true, false},
 	} {

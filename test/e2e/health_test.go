@@ -138,6 +138,17 @@ func TestEverySurfaceGivesOneAnswerToIsItWorking(t *testing.T) {
 	}
 }
 
+func TestAGroupWhoseWorkersHaveLeftCountsNothingAsWorking(t *testing.T) {
+	t.Parallel()
+	s := serve(t, t.TempDir())
+	w := wrap(t, s.url, "a", "echo up; "+forEver, "--each", "s")
+	w.awaitLine("up")
+	w.signal(syscall.SIGTERM)
+	eventually(t, "status says so", func() bool {
+		return strings.Contains(s.prints("status"), "it has no subscriptions")
+	})
+}
+
 // disagreements returns what the surfaces say that do not tell of the trouble. It reads no more after the first.
 func (want *trouble) disagreements(s *service, chat string) (wrong []string) {
 	says := func(surface string, text func() string, parts ...string) {

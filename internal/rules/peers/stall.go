@@ -26,10 +26,10 @@ func StallLasts(s *state.Stall, w model.Work) bool {
 // StallLingers is StallLasts for a stall of an earlier run. young is true until the present run has had the time to
 // report a position.
 func StallLingers(s *state.Stall, w model.Work, young bool) bool {
-	if s.Reports != 0 && w.Reports == model.NoReport || s.Reports == 0 && !w.HasPosition && young {
-		return true
+	if s.Reports != 0 {
+		return w.Reports == model.NoReport || StallLasts(s, w)
 	}
-	return StallLasts(s, w)
+	return !w.HasPosition && young || StallLasts(s, w) || StandsStill(w, 0) // a count of messages starts again at 0
 }
 
 func expectsRun(x *state.Placement) bool {
