@@ -925,6 +925,124 @@ paths:
         '429': {$ref: '#/components/responses/Limited'}
         '500': {$ref: '#/components/responses/Internal'}
         '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/workloads/{group}/checkpoints:
+    parameters:
+      - {$ref: '#/components/parameters/GroupPath'}
+    get:
+      tags: [workloads]
+      operationId: listCheckpoints
+      x-coordsvc-strict: true
+      x-coordsvc-scopes: [viewer, worker]
+      x-coordsvc-binding: {covers: peers, group: path.group}
+      summary: List a group's checkpoints
+      description: Sorted by name. It includes those of subscriptions that no worker offers now.
+      parameters:
+        - {$ref: '#/components/parameters/Limit'}
+        - {$ref: '#/components/parameters/Cursor'}
+      responses:
+        '200':
+          description: One page.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/CheckpointList'}
+              examples:
+                one:
+                  value:
+                    items: [{subscription: tenant-acme, value: 1042, saved_at: '2026-12-01T12:00:00Z', saved_by: worker-7}]
+                    next_cursor: null
+                    total: 1
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '422': {$ref: '#/components/responses/Invalid'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/workloads/{group}/checkpoints/{name}:
+    parameters:
+      - {$ref: '#/components/parameters/GroupPath'}
+      - {$ref: '#/components/parameters/SubscriptionPath'}
+    get:
+      tags: [workloads]
+      operationId: getCheckpoint
+      x-coordsvc-strict: true
+      x-coordsvc-scopes: [viewer, worker]
+      x-coordsvc-binding: {covers: peers, group: path.group}
+      summary: Read a subscription's checkpoint
+      description: Its owner may have a newer value that it has not sent yet.
+      responses:
+        '200':
+          description: The stored checkpoint.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Checkpoint'}
+              examples:
+                one:
+                  value: {subscription: tenant-acme, value: 1042, saved_at: '2026-12-01T12:00:00Z', saved_by: worker-7}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+    put:
+      tags: [workloads]
+      operationId: setCheckpoint
+      x-coordsvc-strict: true
+      x-coordsvc-scopes: [operator]
+      x-coordsvc-binding: {covers: group, group: path.group}
+      x-coordsvc-audit: checkpoint.set
+      summary: Replace a checkpoint, and restart its handler
+      description: |
+        The service refuses the running handler's later saves, and starts it again with this value. You can set the
+        checkpoint of a name before it is declared.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/CheckpointRequest'}
+            examples:
+              replay:
+                value: {value: 1042}
+      responses:
+        '200':
+          description: The value is stored.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Checkpoint'}
+              examples:
+                one:
+                  value: {subscription: tenant-acme, value: 1042, saved_at: '2026-12-01T12:00:00Z', saved_by: worker-7}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '415': {$ref: '#/components/responses/UnsupportedMediaType'}
+        '422': {$ref: '#/components/responses/Invalid'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+    delete:
+      tags: [workloads]
+      operationId: clearCheckpoint
+      x-coordsvc-strict: true
+      x-coordsvc-scopes: [operator]
+      x-coordsvc-binding: {covers: group, group: path.group}
+      x-coordsvc-audit: checkpoint.clear
+      summary: Clear a checkpoint, and restart its handler
+      description: The next run starts without a value. A periodic step keeps its schedule.
+      responses:
+        '204':
+          description: The value is cleared.
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '422': {$ref: '#/components/responses/Invalid'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
   /v1/workloads/{group}/subscriptions/{name}:
     parameters:
       - {$ref: '#/components/parameters/GroupPath'}
@@ -997,7 +1115,7 @@ paths:
       x-coordsvc-binding: {covers: group, group: path.group}
       x-coordsvc-audit: member.delete
       summary: Remove a member
-      description: Its owner stops it, unless the workload or a worker lists it by name too.
+      description: Its owner stops it, and its checkpoint is deleted, unless the workload or a worker lists it by name too.
       responses:
         '204':
           description: The member is removed. Its handler has stopped when the subscription answers 404.
@@ -3973,6 +4091,25 @@ components:
           maxProperties: 1000
           additionalProperties: {$ref: '#/components/schemas/Work'}
           description: The worker's progress, by subscription. The service ignores names that are not in `subscriptions`.
+        unproved:
+          type: array
+          nullable: true
+          maxItems: 1000
+          description: |
+            With `can_serve`, the running subscriptions whose first step is under way. After bad runs, the service does
+            not take the time that passes as proof that they work again.
+          items: {type: string, minLength: 1, maxLength: 255}
+        checkpoints:
+          type: array
+          nullable: true
+          description: |
+            With `can_serve`, the checkpoints that no answer has confirmed yet, in at most 256 KiB. The service stores
+            them before it applies the rest of the heartbeat. One that it cannot store does not fail the heartbeat.
+          items: {$ref: '#/components/schemas/CheckpointSave'}
+        flush:
+          type: boolean
+          nullable: true
+          description: In a held heartbeat with `checkpoints`, asks for the answer as soon as they are stored.
     Work:
       type: object
       properties:
@@ -4057,6 +4194,22 @@ components:
             Beside `serve`, the subscriptions to load for a planned move. They have no token, so they must not write or
             serve yet. Each stays here until it is in `serve`. Cancel one that is in neither list, or whose config differs.
           items: {$ref: '#/components/schemas/Member'}
+        stop:
+          type: array
+          description: |
+            Beside `serve`, the subscriptions that the worker still owns and is asked to stop. Their next owners wait, so
+            their handlers may finish what they have begun. A subscription that is in neither list is lost: stop it at once.
+          items: {$ref: '#/components/schemas/Stop'}
+        saved:
+          type: array
+          description: |
+            The answer to `checkpoints`. Send again those that it lacks. If the key is absent although the heartbeat had
+            checkpoints, this version of the service keeps none.
+          items: {$ref: '#/components/schemas/CheckpointReceipt'}
+        checkpoint_wait_seconds:
+          type: number
+          format: double
+          description: Beside `saved`, if the store limits its writes. For this time, send only the checkpoints of stopped handlers.
         revision:
           type: integer
           format: int64
@@ -4088,6 +4241,91 @@ components:
         config:
           x-go-type: json.RawMessage
           description: A member's config. It is left out once the subscription runs, so keep it with the token.
+        checkpoint: {$ref: '#/components/schemas/GrantedCheckpoint'}
+
+    GrantedCheckpoint:
+      type: object
+      description: |
+        What earlier owners have saved; empty if none has. It is left out once the subscription runs. If it is absent
+        before that, this version of the service keeps no checkpoints.
+      properties:
+        json: {type: string, description: 'The value, as JSON text.'}
+        step_age_seconds:
+          type: number
+          format: double
+          description: How long ago the last periodic step began, by the service's clock.
+
+    Stop:
+      type: object
+      required: [subscription, fencing_token, reason]
+      properties:
+        subscription: {type: string}
+        fencing_token: {type: integer, format: int64, minimum: 1}
+        reason:
+          type: string
+          description: '`moved`, `drained`, `paused`, `removed`, `restarted` or `failed`. More may be added.'
+        last:
+          type: boolean
+          description: True in a drain if no other worker offers the subscription. Stop within 7 s of the drain's start then.
+
+    CheckpointSave:
+      type: object
+      required: [subscription, fencing_token, sequence]
+      properties:
+        subscription: {type: string}
+        fencing_token: {type: integer, format: int64, description: 'The token of the grant.'}
+        sequence:
+          type: integer
+          format: int64
+          description: At least 1, and larger with each save under a token. So a late heartbeat cannot bring back an older value.
+        json:
+          type: string
+          nullable: true
+          description: The value, as JSON text of up to 1 KiB. The text `null` clears it. Without this key, the value stays.
+        step_age_seconds:
+          type: number
+          format: double
+          nullable: true
+          description: How long ago the last successful periodic step began. Without this key, the stored time stays.
+
+    CheckpointReceipt:
+      type: object
+      required: [subscription, fencing_token, sequence]
+      properties:
+        subscription: {type: string}
+        fencing_token: {type: integer, format: int64}
+        sequence: {type: integer, format: int64}
+        refused: {type: string, description: 'Why the save was not stored. Do not send it again. Absent if it was stored.'}
+
+    Checkpoint:
+      type: object
+      required: [subscription, saved_at]
+      properties:
+        subscription: {type: string}
+        value:
+          x-go-type: json.RawMessage
+          description: Any JSON. Absent if there is none.
+        saved_at: {type: string, format: date-time}
+        saved_by: {type: string, description: 'The worker. Absent if an operator has set or cleared the value.'}
+        stepped_at: {type: string, format: date-time, description: 'When the period of a periodic step last began.'}
+
+    CheckpointRequest:
+      type: object
+      required: [value]
+      properties:
+        value:
+          x-go-type: json.RawMessage
+          description: Any JSON but null, of up to 1 KiB. Workers and viewers can read it.
+
+    CheckpointList:
+      type: object
+      required: [items, next_cursor, total]
+      properties:
+        items:
+          type: array
+          items: {$ref: '#/components/schemas/Checkpoint'}
+        next_cursor: {type: string, nullable: true}
+        total: {type: integer, minimum: 0}
     Member:
       type: object
       required: [subscription]

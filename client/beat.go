@@ -32,8 +32,10 @@ type exchange struct {
 	seen string
 	// vacated is true if the worker knew that it was replaced, and reported that no handler runs.
 	vacated bool
-	reply   *rest.HeartbeatReply
-	err     error
+	// saves is true if the heartbeat had checkpoints.
+	saves bool
+	reply *rest.HeartbeatReply
+	err   error
 }
 
 // beater sends a worker's heartbeats. Only its own goroutine uses it. A worker with handlers sends held heartbeats.
@@ -133,6 +135,7 @@ func (b *beater) next() func(context.Context) exchange {
 	}
 	m := b.w.message()
 	x := exchange{sent: time.Now(), seen: b.seen, vacated: b.replaced && reportsNothing(m)}
+	x.saves = m.Checkpoints != nil
 	if b.held && x.seen == "" {
 		m.UnansweredSeconds = new(x.sent.Sub(b.w.Snapshot().AnsweredAt).Seconds())
 	}
@@ -314,6 +317,9 @@ func (w *Worker) note(x exchange) {
 	w.state.seen.Status = x.reply.Status
 	w.state.seen.AnsweredAt = x.sent
 	w.state.seen.Server = w.replicas.answering()
+	if x.saves {
+		w.shares.outbox.settle(w, x.reply)
+	}
 	if w.shares != nil {
 		w.applyList(x.reply)
 	}

@@ -61,6 +61,11 @@ type Options struct {
 	// Staged is for handlers that are slow to start. Each loads its state, calls Share.Own for its token, and later
 	// Share.Ready. In a planned move, it loads while the previous owner still serves.
 	Staged bool
+	// Grace is how long a handler may go on after Share.Stopping, until its context ends. The drain's deadline cuts it
+	// short. The default is none, and DefaultStepGrace for a Step.
+	Grace time.Duration
+	// AtOnce is the most steps that run at a time, and the most staged handlers that load. 0 is no limit.
+	AtOnce int
 	// JoinLater makes the worker send no heartbeat and no notification until Join is called. It can campaign meanwhile,
 	// so a candidate that never leads is no peer.
 	JoinLater bool
@@ -156,6 +161,7 @@ func (o Options) withDefaults() (Options, error) {
 	}
 	for name, d := range map[string]*time.Duration{
 		"RequestTimeout": &o.RequestTimeout, "DrainTimeout": &o.DrainTimeout, "FarewellTimeout": &o.FarewellTimeout,
+		"Grace": &o.Grace,
 	} {
 		if *d < 0 {
 			return o, fmt.Errorf("client: Options.%s is %s; give a positive duration, or 0 for the default", name, *d)
@@ -195,8 +201,10 @@ func (o Options) checkHandlers() error {
 		return errors.New("client: with handlers the service chooses the work; leave out Options.Subscriptions, TakeOver, OnClaim, OnClaimLost and OnAssignment")
 	case o.Capacity < 0:
 		return fmt.Errorf("client: Options.Capacity is %d; give 0 or more", o.Capacity)
+	case o.AtOnce < 0:
+		return fmt.Errorf("client: Options.AtOnce is %d; give 0 or more", o.AtOnce)
 	}
-	_, err := newShares(o.Handlers)
+	_, err := newOffer(o.Handlers)
 	return err
 }
 

@@ -9,7 +9,7 @@ import (
 	"github.com/coordsvc/coordsvc/client/rest"
 )
 
-// Handler serves one subscription until its context ends, and returns when it has stopped: the next owner waits for
+// Handler serves one subscription until it is asked to stop, and returns when it has stopped: the next owner waits for
 // that. If it returns earlier or panics, the service gives the subscription to another worker after a growing wait.
 type Handler func(ctx context.Context, share *Share) error
 
@@ -35,6 +35,14 @@ type Share struct {
 	reports  int64
 	work     rest.Work
 	deadline time.Time
+	// checkpoint is nil while the share is being prepared, and if the service keeps none.
+	checkpoint *checkpoint
+	// asked is closed when the handler should stop, and cancelled when its context ends. That is at most grace later.
+	asked, cancelled <-chan struct{}
+	grace            time.Duration
+	why              Stop
+	// idle is true while a step is not due. unproved is true until a step that was due at the start has succeeded.
+	idle, unproved bool
 }
 
 // Own says that a staged handler has loaded what it can, and returns the fencing token once the previous owner has
@@ -47,7 +55,12 @@ func (s *Share) Own(ctx context.Context) (token int64, err error) {
 	if s.w == nil || !s.w.opts.Staged {
 		return s.Token, nil
 	}
-	s.w.edit(func(*state) { s.awaited = true })
+	s.w.edit(func(*state) {
+		s.awaited = true
+		if s.granted == 0 && s.w.opts.AtOnce > 0 { // it has loaded, so another may
+			s.w.followList()
+		}
+	})
 	s.w.hurry()
 	select {
 	case <-ctx.Done():
@@ -100,12 +113,17 @@ func (s *Share) Report(position int64, behind time.Duration) {
 		return
 	}
 	s.w.edit(func(*state) {
-		s.reports++
+		s.countReport()
 		s.work.Position = &position
 		s.work.BehindSeconds = new(behind.Seconds())
-		s.work.Reports = new(s.reports)
 		s.endStart()
 	})
+}
+
+// countReport needs the lock.
+func (s *Share) countReport() {
+	s.reports++
+	s.work.Reports = new(s.reports)
 }
 
 // maxLoad is the largest load that the service accepts.

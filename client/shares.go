@@ -29,7 +29,12 @@ type shares struct {
 	follows int64
 	// prepare has the config of each subscription that the same list asks to load. Its token counts as 0.
 	prepare map[string]string
+	// stops has the orders of the same list.
+	stops   map[string]rest.Stop
 	running map[string]*running
+	outbox  outbox
+	// slots limits the steps that run at a time. It is nil for no limit.
+	slots chan struct{}
 	// failed stays until the service takes the subscription off the list.
 	failed map[string]failure
 	// stopWhenCutOff: at cutOff, everything stops.
@@ -48,8 +53,9 @@ type grantedConfig struct {
 
 type running struct {
 	*Share
-	stop     context.CancelFunc
-	stopping bool
+	ask, cancel context.CancelFunc
+	stopping    bool
+	graceTimer  *time.Timer
 }
 
 type failure struct {
@@ -57,10 +63,11 @@ type failure struct {
 	reason string
 }
 
-func newShares(handlers map[string]Handler) (*shares, error) {
-	offer, err := newOffer(handlers)
+func newShares(o *Options) (*shares, error) {
+	offer, err := newOffer(o.Handlers)
 	return &shares{
 		offer: offer, running: map[string]*running{}, failed: map[string]failure{}, changed: make(chan struct{}, 1),
+		outbox: outbox{byName: map[string]*checkpoint{}}, slots: newSlots(o.AtOnce),
 	}, err
 }
 
@@ -78,7 +85,8 @@ func (s *shares) keepConfigs(grants []rest.Grant) {
 
 // describe fills in the keys of placement.
 func (s *shares) describe(m *rest.HeartbeatRequest, o *Options) {
-	pending := []string{}
+	pending := append([]string{}, s.outbox.holding(s)...)
+	var unproved []string
 	prepared := []string{}
 	work := map[string]rest.Work{}
 	cannot := map[string]string{}
@@ -91,10 +99,22 @@ func (s *shares) describe(m *rest.HeartbeatRequest, o *Options) {
 			}
 		case r.stopping || r.starting:
 			pending = append(pending, name)
-		case r.work != rest.Work{}:
-			work[name] = r.work
+		default:
+			if r.idle { // a step that is not due does not hang
+				r.countReport()
+			}
+			if r.work != (rest.Work{}) {
+				work[name] = r.work
+			}
+			if r.unproved {
+				unproved = append(unproved, name)
+			}
 		}
 	}
+	if unproved != nil {
+		m.Unproved = &unproved
+	}
+	s.outbox.describe(m, s)
 	if o.Staged {
 		m.Prepared = &prepared
 	}
@@ -122,7 +142,13 @@ func (w *Worker) applyList(reply *rest.HeartbeatReply) {
 		for _, g := range *reply.Serve {
 			s.listed[g.Subscription] = g.FencingToken
 		}
+		s.stops = map[string]rest.Stop{}
+		for _, order := range *cmp.Or(reply.Stop, new([]rest.Stop)) {
+			s.stops[order.Subscription] = order
+		}
 		s.keepConfigs(*reply.Serve)
+		s.outbox.adopt(*reply.Serve)
+		s.outbox.forget(s)
 		s.prepare = configsOf(reply.Prepare)
 		maps.DeleteFunc(s.failed, func(name string, f failure) bool { return !s.wants(name, f.token) })
 	}
@@ -164,6 +190,9 @@ func (s *shares) follow(r *running) (goesOn bool) {
 		close(r.ownable)
 		r.w.hurry()
 	}
+	if r.checkpoint == nil {
+		r.checkpoint = s.outbox.of(name, r.granted)
+	}
 	return s.wants(name, r.granted)
 }
 
@@ -182,6 +211,7 @@ func (w *Worker) checkCutOff() {
 		w.opts.Logger.Warn("no heartbeat was answered for a timeout; stopping all subscriptions")
 		s.listed = nil
 		s.prepare = nil
+		s.stops = nil
 		for _, r := range s.running {
 			r.deadline = cmp.Or(r.deadline, time.Now().Add(left+cutOffMargin))
 		}
@@ -193,26 +223,30 @@ func (w *Worker) checkCutOff() {
 func (w *Worker) followList() {
 	s := w.shares
 	serves := []string{}
+	loading := 0
 	for _, r := range s.running {
-		if !r.stopping && (s.closed || !s.follow(r)) {
-			r.stopping = true
-			r.stop()
-			w.hurry()
+		if r.stopping || s.closed || !s.follow(r) {
+			w.askToStop(r, s.stopFor(r))
+		} else if r.starting && (r.granted != 0 || !r.awaited) {
+			loading++
 		}
 	}
 	start := func(name string, token int64) {
-		if _, failed := s.failed[name]; s.running[name] == nil && !failed && w.staying.Err() == nil {
+		_, failed := s.failed[name]
+		queued := w.opts.Staged && w.opts.AtOnce > 0 && loading >= w.opts.AtOnce
+		if s.running[name] == nil && !failed && !queued && w.staying.Err() == nil {
 			w.startHandler(name, token)
+			loading++
 		}
-	}
-	for name := range s.prepare {
-		start(name, 0)
 	}
 	for name, token := range s.listed {
 		start(name, token)
 		if r := s.running[name]; r != nil && !r.stopping && !r.starting {
 			serves = append(serves, name)
 		}
+	}
+	for name := range s.prepare {
+		start(name, 0)
 	}
 	slices.Sort(serves)
 	if !slices.Equal(serves, w.state.subscriptions) {
@@ -229,8 +263,13 @@ func (w *Worker) startHandler(name string, token int64) {
 		s.failed[name] = failure{token, "the worker has no handler for it"}
 		return
 	}
-	ctx, stop := context.WithCancel(w.beating)
-	r := &running{Share: &Share{Subscription: name, Index: index, granted: token, w: w}, stop: stop}
+	ctx, cancel := context.WithCancel(w.beating)
+	asked, ask := context.WithCancel(ctx)
+	r := &running{Share: &Share{Subscription: name, Index: index, granted: token, w: w}, ask: ask, cancel: cancel}
+	r.asked = asked.Done()
+	r.cancelled = ctx.Done()
+	r.grace = w.opts.Grace
+	r.checkpoint = s.outbox.of(name, token)
 	r.Config = s.configOf(name)
 	r.ownable = make(chan struct{})
 	if token != 0 {
@@ -243,11 +282,11 @@ func (w *Worker) startHandler(name string, token int64) {
 	s.running[name] = r
 	w.hurry()
 	w.running.Go(func() {
-		defer stop()
 		err := w.contained(name, func() error { return handler(ctx, r.Share) })
 		w.edit(func(*state) {
 			delete(s.running, name)
-			if ctx.Err() == nil && w.staying.Err() == nil {
+			r.cancelAt(time.Time{})
+			if !r.stopping && w.staying.Err() == nil {
 				reason := cmp.Or(err, errReturned).Error()
 				w.opts.Logger.Warn("handler failed", "subscription", name, "error", reason)
 				s.failed[name] = failure{r.granted, strings.ToValidUTF8(reason[:min(len(reason), maxReason)], "")}

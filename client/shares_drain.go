@@ -29,6 +29,7 @@ func (w *Worker) drainShares(within time.Duration) {
 		kept := len(w.state.subscriptions)
 		w.mu.Unlock()
 		if done {
+			w.awaitLastCheckpoints(within)
 			return
 		}
 		select {
@@ -40,6 +41,35 @@ func (w *Worker) drainShares(within time.Duration) {
 			}
 		case <-half.C:
 			w.stopShares()
+		}
+	}
+}
+
+// lastSave is the least time for which the last checkpoints are tried.
+const lastSave = 2 * time.Second
+
+// awaitLastCheckpoints keeps the final notification back, because the next owners start as soon as it arrives.
+func (w *Worker) awaitLastCheckpoints(within time.Duration) {
+	s := w.shares
+	w.mu.Lock()
+	limit := time.NewTimer(max(lastSave, time.Until(w.state.leftAt.Add(min(within, lastWorkerStop)))))
+	w.mu.Unlock()
+	defer limit.Stop()
+	for {
+		w.mu.Lock()
+		unsaved := s.outbox.holding(s)
+		w.mu.Unlock()
+		if len(unsaved) == 0 {
+			return
+		}
+		select {
+		case <-s.changed:
+		case <-w.life.Done():
+			return
+		case <-limit.C:
+			w.opts.Logger.Warn("the last checkpoints were not stored; the next owners repeat some work",
+				"subscriptions", len(unsaved))
+			return
 		}
 	}
 }

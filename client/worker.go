@@ -73,6 +73,7 @@ type leaving struct {
 	// departure is set once it does, workEnded once OnDrain has returned, with its error. acknowledged is what the
 	// service acknowledged of it.
 	departure    *Departure
+	leftAt       time.Time
 	workEnded    bool
 	failure      error
 	acknowledged *acknowledgedDeparture
@@ -126,7 +127,7 @@ func Start(ctx context.Context, o Options) (*Worker, error) {
 	w.beating, w.stopBeating = context.WithCancel(life)
 	w.staying, w.leave = context.WithCancel(w.beating)
 	if o.Handlers != nil {
-		w.shares, _ = newShares(o.Handlers) // withDefaults has checked them
+		w.shares, _ = newShares(&o) // withDefaults has checked them
 	}
 	w.id.Store(&o.InstanceID)
 	if !o.JoinLater {
@@ -159,14 +160,7 @@ func (w *Worker) Join() {
 	}
 }
 
-func (w *Worker) hasJoined() bool {
-	select {
-	case <-w.joined:
-		return true
-	default:
-		return false
-	}
-}
+func (w *Worker) hasJoined() bool { return isClosed(w.joined) }
 
 // Done is closed when the worker has ended, its last message included.
 func (w *Worker) Done() <-chan struct{} { return w.done }
@@ -194,6 +188,7 @@ func (w *Worker) Drain(d Departure) {
 	}
 	d.Intent = orElse(d.Intent, Graceful)
 	w.state.departure = &d
+	w.state.leftAt = time.Now()
 	w.state.leftWith = unique(slices.Concat(w.state.subscriptions, w.state.starting))
 	w.state.stopping = slices.Clone(w.state.leftWith)
 	w.leave()

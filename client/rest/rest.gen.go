@@ -593,6 +593,60 @@ type Capacity struct {
 	Workers int `json:"workers"`
 }
 
+// Checkpoint defines model for Checkpoint.
+type Checkpoint struct {
+	SavedAt time.Time `json:"saved_at"`
+
+	// SavedBy The worker. Absent if an operator has set or cleared the value.
+	SavedBy *string `json:"saved_by,omitempty"`
+
+	// SteppedAt When the period of a periodic step last began.
+	SteppedAt    *time.Time `json:"stepped_at,omitempty"`
+	Subscription string     `json:"subscription"`
+
+	// Value Any JSON. Absent if there is none.
+	Value *json.RawMessage `json:"value,omitempty"`
+}
+
+// CheckpointList defines model for CheckpointList.
+type CheckpointList struct {
+	Items      []Checkpoint `json:"items"`
+	NextCursor *string      `json:"next_cursor"`
+	Total      int          `json:"total"`
+}
+
+// CheckpointReceipt defines model for CheckpointReceipt.
+type CheckpointReceipt struct {
+	FencingToken int64 `json:"fencing_token"`
+
+	// Refused Why the save was not stored. Do not send it again. Absent if it was stored.
+	Refused      *string `json:"refused,omitempty"`
+	Sequence     int64   `json:"sequence"`
+	Subscription string  `json:"subscription"`
+}
+
+// CheckpointRequest defines model for CheckpointRequest.
+type CheckpointRequest struct {
+	// Value Any JSON but null, of up to 1 KiB. Workers and viewers can read it.
+	Value json.RawMessage `json:"value"`
+}
+
+// CheckpointSave defines model for CheckpointSave.
+type CheckpointSave struct {
+	// FencingToken The token of the grant.
+	FencingToken int64 `json:"fencing_token"`
+
+	// JSON The value, as JSON text of up to 1 KiB. The text `null` clears it. Without this key, the value stays.
+	JSON *string `json:"json,omitempty"`
+
+	// Sequence At least 1, and larger with each save under a token. So a late heartbeat cannot bring back an older value.
+	Sequence int64 `json:"sequence"`
+
+	// StepAgeSeconds How long ago the last successful periodic step began. Without this key, the stored time stays.
+	StepAgeSeconds *float64 `json:"step_age_seconds,omitempty"`
+	Subscription   string   `json:"subscription"`
+}
+
 // Claim defines model for Claim.
 type Claim struct {
 	// ClaimedAt When it was made.
@@ -1089,12 +1143,26 @@ type FieldError struct {
 
 // Grant defines model for Grant.
 type Grant struct {
+	// Checkpoint What earlier owners have saved; empty if none has. It is left out once the subscription runs. If it is absent
+	// before that, this version of the service keeps no checkpoints.
+	Checkpoint *GrantedCheckpoint `json:"checkpoint,omitempty"`
+
 	// Config A member's config. It is left out once the subscription runs, so keep it with the token.
 	Config *json.RawMessage `json:"config,omitempty"`
 
 	// FencingToken Larger than every earlier one. Store it before you read the subscription's position.
 	FencingToken int64  `json:"fencing_token"`
 	Subscription string `json:"subscription"`
+}
+
+// GrantedCheckpoint What earlier owners have saved; empty if none has. It is left out once the subscription runs. If it is absent
+// before that, this version of the service keeps no checkpoints.
+type GrantedCheckpoint struct {
+	// JSON The value, as JSON text.
+	JSON *string `json:"json,omitempty"`
+
+	// StepAgeSeconds How long ago the last periodic step began, by the service's clock.
+	StepAgeSeconds *float64 `json:"step_age_seconds,omitempty"`
 }
 
 // GroupHealth defines model for GroupHealth.
@@ -1199,6 +1267,9 @@ type HeartbeatReply struct {
 	// Assignments This peer's assignments that it has neither acknowledged nor reported.
 	Assignments []Assignment `json:"assignments"`
 
+	// CheckpointWaitSeconds Beside `saved`, if the store limits its writes. For this time, send only the checkpoints of stopped handlers.
+	CheckpointWaitSeconds *float64 `json:"checkpoint_wait_seconds,omitempty"`
+
 	// Claims This peer's active claims.
 	Claims []Claim `json:"claims"`
 
@@ -1241,6 +1312,10 @@ type HeartbeatReply struct {
 	// Revision Numbers the list in `serve`. Ignore a list whose revision is below your `follows`.
 	Revision *int64 `json:"revision,omitempty"`
 
+	// Saved The answer to `checkpoints`. Send again those that it lacks. If the key is absent although the heartbeat had
+	// checkpoints, this version of the service keeps none.
+	Saved *[]CheckpointReceipt `json:"saved,omitempty"`
+
 	// Serve For a sender of `can_serve`, the whole list that it should run. Start missing subscriptions, and stop
 	// unlisted ones. Restart those that run under another token. If the key is absent, change nothing.
 	Serve *[]Grant `json:"serve,omitempty"`
@@ -1250,6 +1325,10 @@ type HeartbeatReply struct {
 	// timed out in its drain. After a restart of the service, peers keep their status and get a full timeout.
 	// `unknown` appears only in the answer to an outdated shutdown notification about an unknown peer.
 	Status PeerStatus `json:"status"`
+
+	// Stop Beside `serve`, the subscriptions that the worker still owns and is asked to stop. Their next owners wait, so
+	// their handlers may finish what they have begun. A subscription that is in neither list is lost: stop it at once.
+	Stop *[]Stop `json:"stop,omitempty"`
 
 	// VersionFailing True if runs keep failing on the sender's version during its rollout, and otherwise absent. Fail a readiness probe then, so that the rollout pauses.
 	VersionFailing *bool `json:"version_failing,omitempty"`
@@ -1278,6 +1357,13 @@ type HeartbeatRequest struct {
 
 	// Capacity With `can_serve`, the most subscriptions that the worker takes. 0 or absent means 1,000.
 	Capacity *int64 `json:"capacity,omitempty"`
+
+	// Checkpoints With `can_serve`, the checkpoints that no answer has confirmed yet, in at most 256 KiB. The service stores
+	// them before it applies the rest of the heartbeat. One that it cannot store does not fail the heartbeat.
+	Checkpoints *[]CheckpointSave `json:"checkpoints,omitempty"`
+
+	// Flush In a held heartbeat with `checkpoints`, asks for the answer as soon as they are stored.
+	Flush *bool `json:"flush,omitempty"`
 
 	// Follows With `can_serve`, the `revision` of the newest list that the worker has applied.
 	Follows *int64 `json:"follows,omitempty"`
@@ -1329,6 +1415,10 @@ type HeartbeatRequest struct {
 	// UnansweredSeconds In a held heartbeat without `seen`, the time since the worker sent the last heartbeat that was answered. If it
 	// reaches the heartbeat timeout although the service has answered, the worker times out as if it were cut off.
 	UnansweredSeconds *float64 `json:"unanswered_seconds,omitempty"`
+
+	// Unproved With `can_serve`, the running subscriptions whose first step is under way. After bad runs, the service does
+	// not take the time that passes as proof that they work again.
+	Unproved *[]string `json:"unproved,omitempty"`
 
 	// Work The worker's progress, by subscription. The service ignores names that are not in `subscriptions`.
 	Work *map[string]Work `json:"work,omitempty"`
@@ -2209,6 +2299,18 @@ type SilenceRequest struct {
 	Until *string `json:"until,omitempty"`
 }
 
+// Stop defines model for Stop.
+type Stop struct {
+	FencingToken int64 `json:"fencing_token"`
+
+	// Last True in a drain if no other worker offers the subscription. Stop within 7 s of the drain's start then.
+	Last *bool `json:"last,omitempty"`
+
+	// Reason `moved`, `drained`, `paused`, `removed`, `restarted` or `failed`. More may be added.
+	Reason       string `json:"reason"`
+	Subscription string `json:"subscription"`
+}
+
 // Summary defines model for Summary.
 type Summary struct {
 	// CrashDetectionSuspended The bus is unavailable. Peers that use it do not turn stale until it is back; peers on HTTP do.
@@ -2968,6 +3070,15 @@ type PutWorkloadParams struct {
 	DryRun *bool `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 }
 
+// ListCheckpointsParams defines parameters for ListCheckpoints.
+type ListCheckpointsParams struct {
+	// Limit The most records in a page.
+	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
+
+	// Cursor `next_cursor` of the previous page.
+	Cursor *Cursor `form:"cursor,omitempty" json:"cursor,omitempty"`
+}
+
 // GetExplanationParams defines parameters for GetExplanation.
 type GetExplanationParams struct {
 	// Subscription The subscription to explain. Without it, the answer says why balancing waits.
@@ -3082,6 +3193,9 @@ type RotateWebhookSecretJSONRequestBody = RotateSecretRequest
 
 // PutWorkloadJSONRequestBody defines body for PutWorkload for application/json ContentType.
 type PutWorkloadJSONRequestBody = WorkloadRequest
+
+// SetCheckpointJSONRequestBody defines body for SetCheckpoint for application/json ContentType.
+type SetCheckpointJSONRequestBody = CheckpointRequest
 
 // PauseSubscriptionsJSONRequestBody defines body for PauseSubscriptions for application/json ContentType.
 type PauseSubscriptionsJSONRequestBody = PauseManyRequest
@@ -3976,6 +4090,47 @@ type ClientInterface interface {
 	// Corresponds with PUT /v1/workloads/{group} (the `PutWorkload` operationId).
 	PutWorkload(ctx context.Context, group GroupPath, params *PutWorkloadParams, body PutWorkloadJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// ListCheckpoints List a group's checkpoints
+	//
+	// Sorted by name. It includes those of subscriptions that no worker offers now.
+	//
+	// Corresponds with GET /v1/workloads/{group}/checkpoints (the `ListCheckpoints` operationId).
+	ListCheckpoints(ctx context.Context, group GroupPath, params *ListCheckpointsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// ClearCheckpoint Clear a checkpoint, and restart its handler
+	//
+	// The next run starts without a value. A periodic step keeps its schedule.
+	//
+	// Corresponds with DELETE /v1/workloads/{group}/checkpoints/{name} (the `ClearCheckpoint` operationId).
+	ClearCheckpoint(ctx context.Context, group GroupPath, name SubscriptionPath, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// GetCheckpoint Read a subscription's checkpoint
+	//
+	// Its owner may have a newer value that it has not sent yet.
+	//
+	// Corresponds with GET /v1/workloads/{group}/checkpoints/{name} (the `GetCheckpoint` operationId).
+	GetCheckpoint(ctx context.Context, group GroupPath, name SubscriptionPath, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// SetCheckpointWithBody Replace a checkpoint, and restart its handler
+	//
+	// The service refuses the running handler's later saves, and starts it again with this value. You can set the
+	// checkpoint of a name before it is declared.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with PUT /v1/workloads/{group}/checkpoints/{name} (the `SetCheckpoint` operationId).
+	SetCheckpointWithBody(ctx context.Context, group GroupPath, name SubscriptionPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// SetCheckpoint Replace a checkpoint, and restart its handler
+	//
+	// The service refuses the running handler's later saves, and starts it again with this value. You can set the
+	// checkpoint of a name before it is declared.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with PUT /v1/workloads/{group}/checkpoints/{name} (the `SetCheckpoint` operationId).
+	SetCheckpoint(ctx context.Context, group GroupPath, name SubscriptionPath, body SetCheckpointJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// GetExplanation Explain a placement, or balancing
 	//
 	// The service runs its rules again, and changes nothing. The texts are for people, and may change.
@@ -4119,7 +4274,7 @@ type ClientInterface interface {
 
 	// DeleteMember Remove a member
 	//
-	// Its owner stops it, unless the workload or a worker lists it by name too.
+	// Its owner stops it, and its checkpoint is deleted, unless the workload or a worker lists it by name too.
 	//
 	// Corresponds with DELETE /v1/workloads/{group}/subscriptions/{name} (the `DeleteMember` operationId).
 	DeleteMember(ctx context.Context, group GroupPath, name SubscriptionPath, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -5811,6 +5966,97 @@ func (c *Client) PutWorkload(ctx context.Context, group GroupPath, params *PutWo
 	return c.Client.Do(req)
 }
 
+// ListCheckpoints List a group's checkpoints
+//
+// Sorted by name. It includes those of subscriptions that no worker offers now.
+//
+// Corresponds with GET /v1/workloads/{group}/checkpoints (the `ListCheckpoints` operationId).
+func (c *Client) ListCheckpoints(ctx context.Context, group GroupPath, params *ListCheckpointsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewListCheckpointsRequest(c.Server, group, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ClearCheckpoint Clear a checkpoint, and restart its handler
+//
+// The next run starts without a value. A periodic step keeps its schedule.
+//
+// Corresponds with DELETE /v1/workloads/{group}/checkpoints/{name} (the `ClearCheckpoint` operationId).
+func (c *Client) ClearCheckpoint(ctx context.Context, group GroupPath, name SubscriptionPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewClearCheckpointRequest(c.Server, group, name)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// GetCheckpoint Read a subscription's checkpoint
+//
+// Its owner may have a newer value that it has not sent yet.
+//
+// Corresponds with GET /v1/workloads/{group}/checkpoints/{name} (the `GetCheckpoint` operationId).
+func (c *Client) GetCheckpoint(ctx context.Context, group GroupPath, name SubscriptionPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewGetCheckpointRequest(c.Server, group, name)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// SetCheckpointWithBody Replace a checkpoint, and restart its handler
+//
+// The service refuses the running handler's later saves, and starts it again with this value. You can set the
+// checkpoint of a name before it is declared.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with PUT /v1/workloads/{group}/checkpoints/{name} (the `SetCheckpoint` operationId).
+func (c *Client) SetCheckpointWithBody(ctx context.Context, group GroupPath, name SubscriptionPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewSetCheckpointRequestWithBody(c.Server, group, name, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// SetCheckpoint Replace a checkpoint, and restart its handler
+//
+// The service refuses the running handler's later saves, and starts it again with this value. You can set the
+// checkpoint of a name before it is declared.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with PUT /v1/workloads/{group}/checkpoints/{name} (the `SetCheckpoint` operationId).
+func (c *Client) SetCheckpoint(ctx context.Context, group GroupPath, name SubscriptionPath, body SetCheckpointJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewSetCheckpointRequest(c.Server, group, name, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
 // GetExplanation Explain a placement, or balancing
 //
 // The service runs its rules again, and changes nothing. The texts are for people, and may change.
@@ -6114,7 +6360,7 @@ func (c *Client) EditMembers(ctx context.Context, group GroupPath, body EditMemb
 
 // DeleteMember Remove a member
 //
-// Its owner stops it, unless the workload or a worker lists it by name too.
+// Its owner stops it, and its checkpoint is deleted, unless the workload or a worker lists it by name too.
 //
 // Corresponds with DELETE /v1/workloads/{group}/subscriptions/{name} (the `DeleteMember` operationId).
 func (c *Client) DeleteMember(ctx context.Context, group GroupPath, name SubscriptionPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -9888,6 +10134,215 @@ func NewPutWorkloadRequestWithBody(server string, group GroupPath, params *PutWo
 	return req, nil
 }
 
+// NewListCheckpointsRequest constructs an http.Request for the ListCheckpoints method
+func NewListCheckpointsRequest(server string, group GroupPath, params *ListCheckpointsParams) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "group", group, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/workloads/%s/checkpoints", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Limit != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "limit", *params.Limit, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Cursor != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "cursor", *params.Cursor, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewClearCheckpointRequest constructs an http.Request for the ClearCheckpoint method
+func NewClearCheckpointRequest(server string, group GroupPath, name SubscriptionPath) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "group", group, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	var pathParam1 string
+
+	pathParam1, err = runtime.StyleParamWithOptions("simple", false, "name", name, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/workloads/%s/checkpoints/%s", pathParam0, pathParam1)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodDelete, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewGetCheckpointRequest constructs an http.Request for the GetCheckpoint method
+func NewGetCheckpointRequest(server string, group GroupPath, name SubscriptionPath) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "group", group, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	var pathParam1 string
+
+	pathParam1, err = runtime.StyleParamWithOptions("simple", false, "name", name, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/workloads/%s/checkpoints/%s", pathParam0, pathParam1)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewSetCheckpointRequest calls the generic SetCheckpoint builder with application/json body
+func NewSetCheckpointRequest(server string, group GroupPath, name SubscriptionPath, body SetCheckpointJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewSetCheckpointRequestWithBody(server, group, name, "application/json", bodyReader)
+}
+
+// NewSetCheckpointRequestWithBody constructs an http.Request for the SetCheckpoint method, with any body, and a specified content type
+func NewSetCheckpointRequestWithBody(server string, group GroupPath, name SubscriptionPath, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "group", group, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	var pathParam1 string
+
+	pathParam1, err = runtime.StyleParamWithOptions("simple", false, "name", name, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/workloads/%s/checkpoints/%s", pathParam0, pathParam1)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPut, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	return req, nil
+}
+
 // NewGetExplanationRequest constructs an http.Request for the GetExplanation method
 func NewGetExplanationRequest(server string, group GroupPath, params *GetExplanationParams) (*http.Request, error) {
 	var err error
@@ -11770,6 +12225,53 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with PUT /v1/workloads/{group} (the `PutWorkload` operationId).
 	PutWorkloadWithResponse(ctx context.Context, group GroupPath, params *PutWorkloadParams, body PutWorkloadJSONRequestBody, reqEditors ...RequestEditorFn) (*PutWorkloadResponse, error)
 
+	// ListCheckpointsWithResponse List a group's checkpoints
+	//
+	// Sorted by name. It includes those of subscriptions that no worker offers now.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /v1/workloads/{group}/checkpoints (the `ListCheckpoints` operationId).
+	ListCheckpointsWithResponse(ctx context.Context, group GroupPath, params *ListCheckpointsParams, reqEditors ...RequestEditorFn) (*ListCheckpointsResponse, error)
+
+	// ClearCheckpointWithResponse Clear a checkpoint, and restart its handler
+	//
+	// The next run starts without a value. A periodic step keeps its schedule.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with DELETE /v1/workloads/{group}/checkpoints/{name} (the `ClearCheckpoint` operationId).
+	ClearCheckpointWithResponse(ctx context.Context, group GroupPath, name SubscriptionPath, reqEditors ...RequestEditorFn) (*ClearCheckpointResponse, error)
+
+	// GetCheckpointWithResponse Read a subscription's checkpoint
+	//
+	// Its owner may have a newer value that it has not sent yet.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /v1/workloads/{group}/checkpoints/{name} (the `GetCheckpoint` operationId).
+	GetCheckpointWithResponse(ctx context.Context, group GroupPath, name SubscriptionPath, reqEditors ...RequestEditorFn) (*GetCheckpointResponse, error)
+
+	// SetCheckpointWithBodyWithResponse Replace a checkpoint, and restart its handler
+	//
+	// The service refuses the running handler's later saves, and starts it again with this value. You can set the
+	// checkpoint of a name before it is declared.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with PUT /v1/workloads/{group}/checkpoints/{name} (the `SetCheckpoint` operationId).
+	SetCheckpointWithBodyWithResponse(ctx context.Context, group GroupPath, name SubscriptionPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*SetCheckpointResponse, error)
+
+	// SetCheckpointWithResponse Replace a checkpoint, and restart its handler
+	//
+	// The service refuses the running handler's later saves, and starts it again with this value. You can set the
+	// checkpoint of a name before it is declared.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with PUT /v1/workloads/{group}/checkpoints/{name} (the `SetCheckpoint` operationId).
+	SetCheckpointWithResponse(ctx context.Context, group GroupPath, name SubscriptionPath, body SetCheckpointJSONRequestBody, reqEditors ...RequestEditorFn) (*SetCheckpointResponse, error)
+
 	// GetExplanationWithResponse Explain a placement, or balancing
 	//
 	// The service runs its rules again, and changes nothing. The texts are for people, and may change.
@@ -11925,7 +12427,7 @@ type ClientWithResponsesInterface interface {
 
 	// DeleteMemberWithResponse Remove a member
 	//
-	// Its owner stops it, unless the workload or a worker lists it by name too.
+	// Its owner stops it, and its checkpoint is deleted, unless the workload or a worker lists it by name too.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -19339,6 +19841,464 @@ func (r PutWorkloadResponse) ContentType() string {
 	return ""
 }
 
+// ListCheckpointsResponse401Headers the declared response headers of an HTTP 401 response for ListCheckpoints
+type ListCheckpointsResponse401Headers struct {
+	WWWAuthenticate *string
+}
+
+// ListCheckpointsResponse429Headers the declared response headers of an HTTP 429 response for ListCheckpoints
+type ListCheckpointsResponse429Headers struct {
+	RetryAfter *int
+}
+
+// ListCheckpointsResponse503Headers the declared response headers of an HTTP 503 response for ListCheckpoints
+type ListCheckpointsResponse503Headers struct {
+	RetryAfter *int
+}
+
+type ListCheckpointsResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *CheckpointList
+	// ApplicationProblemJSON400 the response for an HTTP 400 `application/problem+json` response
+	ApplicationProblemJSON400 *BadRequest
+	// ApplicationProblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationProblemJSON401 *Unauthorized
+	// ApplicationProblemJSON403 the response for an HTTP 403 `application/problem+json` response
+	ApplicationProblemJSON403 *Forbidden
+	// ApplicationProblemJSON422 the response for an HTTP 422 `application/problem+json` response
+	ApplicationProblemJSON422 *Invalid
+	// ApplicationProblemJSON429 the response for an HTTP 429 `application/problem+json` response
+	ApplicationProblemJSON429 *Limited
+	// ApplicationProblemJSON500 the response for an HTTP 500 `application/problem+json` response
+	ApplicationProblemJSON500 *Internal
+	// ApplicationProblemJSON503 the response for an HTTP 503 `application/problem+json` response
+	ApplicationProblemJSON503 *Unavailable
+	// Headers401 the parsed response headers for an HTTP 401 response
+	Headers401 *ListCheckpointsResponse401Headers
+	// Headers429 the parsed response headers for an HTTP 429 response
+	Headers429 *ListCheckpointsResponse429Headers
+	// Headers503 the parsed response headers for an HTTP 503 response
+	Headers503 *ListCheckpointsResponse503Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r ListCheckpointsResponse) GetJSON200() *CheckpointList {
+	return r.JSON200
+}
+
+// GetApplicationProblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
+func (r ListCheckpointsResponse) GetApplicationProblemJSON400() *BadRequest {
+	return r.ApplicationProblemJSON400
+}
+
+// GetApplicationProblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r ListCheckpointsResponse) GetApplicationProblemJSON401() *Unauthorized {
+	return r.ApplicationProblemJSON401
+}
+
+// GetApplicationProblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
+func (r ListCheckpointsResponse) GetApplicationProblemJSON403() *Forbidden {
+	return r.ApplicationProblemJSON403
+}
+
+// GetApplicationProblemJSON422 returns the response for an HTTP 422 `application/problem+json` response
+func (r ListCheckpointsResponse) GetApplicationProblemJSON422() *Invalid {
+	return r.ApplicationProblemJSON422
+}
+
+// GetApplicationProblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
+func (r ListCheckpointsResponse) GetApplicationProblemJSON429() *Limited {
+	return r.ApplicationProblemJSON429
+}
+
+// GetApplicationProblemJSON500 returns the response for an HTTP 500 `application/problem+json` response
+func (r ListCheckpointsResponse) GetApplicationProblemJSON500() *Internal {
+	return r.ApplicationProblemJSON500
+}
+
+// GetApplicationProblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
+func (r ListCheckpointsResponse) GetApplicationProblemJSON503() *Unavailable {
+	return r.ApplicationProblemJSON503
+}
+
+// GetBody returns the raw response body bytes
+func (r ListCheckpointsResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r ListCheckpointsResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r ListCheckpointsResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r ListCheckpointsResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+// ClearCheckpointResponse401Headers the declared response headers of an HTTP 401 response for ClearCheckpoint
+type ClearCheckpointResponse401Headers struct {
+	WWWAuthenticate *string
+}
+
+// ClearCheckpointResponse429Headers the declared response headers of an HTTP 429 response for ClearCheckpoint
+type ClearCheckpointResponse429Headers struct {
+	RetryAfter *int
+}
+
+// ClearCheckpointResponse503Headers the declared response headers of an HTTP 503 response for ClearCheckpoint
+type ClearCheckpointResponse503Headers struct {
+	RetryAfter *int
+}
+
+type ClearCheckpointResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// ApplicationProblemJSON400 the response for an HTTP 400 `application/problem+json` response
+	ApplicationProblemJSON400 *BadRequest
+	// ApplicationProblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationProblemJSON401 *Unauthorized
+	// ApplicationProblemJSON403 the response for an HTTP 403 `application/problem+json` response
+	ApplicationProblemJSON403 *Forbidden
+	// ApplicationProblemJSON404 the response for an HTTP 404 `application/problem+json` response
+	ApplicationProblemJSON404 *NotFound
+	// ApplicationProblemJSON422 the response for an HTTP 422 `application/problem+json` response
+	ApplicationProblemJSON422 *Invalid
+	// ApplicationProblemJSON429 the response for an HTTP 429 `application/problem+json` response
+	ApplicationProblemJSON429 *Limited
+	// ApplicationProblemJSON500 the response for an HTTP 500 `application/problem+json` response
+	ApplicationProblemJSON500 *Internal
+	// ApplicationProblemJSON503 the response for an HTTP 503 `application/problem+json` response
+	ApplicationProblemJSON503 *Unavailable
+	// Headers401 the parsed response headers for an HTTP 401 response
+	Headers401 *ClearCheckpointResponse401Headers
+	// Headers429 the parsed response headers for an HTTP 429 response
+	Headers429 *ClearCheckpointResponse429Headers
+	// Headers503 the parsed response headers for an HTTP 503 response
+	Headers503 *ClearCheckpointResponse503Headers
+}
+
+// GetApplicationProblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
+func (r ClearCheckpointResponse) GetApplicationProblemJSON400() *BadRequest {
+	return r.ApplicationProblemJSON400
+}
+
+// GetApplicationProblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r ClearCheckpointResponse) GetApplicationProblemJSON401() *Unauthorized {
+	return r.ApplicationProblemJSON401
+}
+
+// GetApplicationProblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
+func (r ClearCheckpointResponse) GetApplicationProblemJSON403() *Forbidden {
+	return r.ApplicationProblemJSON403
+}
+
+// GetApplicationProblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
+func (r ClearCheckpointResponse) GetApplicationProblemJSON404() *NotFound {
+	return r.ApplicationProblemJSON404
+}
+
+// GetApplicationProblemJSON422 returns the response for an HTTP 422 `application/problem+json` response
+func (r ClearCheckpointResponse) GetApplicationProblemJSON422() *Invalid {
+	return r.ApplicationProblemJSON422
+}
+
+// GetApplicationProblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
+func (r ClearCheckpointResponse) GetApplicationProblemJSON429() *Limited {
+	return r.ApplicationProblemJSON429
+}
+
+// GetApplicationProblemJSON500 returns the response for an HTTP 500 `application/problem+json` response
+func (r ClearCheckpointResponse) GetApplicationProblemJSON500() *Internal {
+	return r.ApplicationProblemJSON500
+}
+
+// GetApplicationProblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
+func (r ClearCheckpointResponse) GetApplicationProblemJSON503() *Unavailable {
+	return r.ApplicationProblemJSON503
+}
+
+// GetBody returns the raw response body bytes
+func (r ClearCheckpointResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r ClearCheckpointResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r ClearCheckpointResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r ClearCheckpointResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+// GetCheckpointResponse401Headers the declared response headers of an HTTP 401 response for GetCheckpoint
+type GetCheckpointResponse401Headers struct {
+	WWWAuthenticate *string
+}
+
+// GetCheckpointResponse429Headers the declared response headers of an HTTP 429 response for GetCheckpoint
+type GetCheckpointResponse429Headers struct {
+	RetryAfter *int
+}
+
+// GetCheckpointResponse503Headers the declared response headers of an HTTP 503 response for GetCheckpoint
+type GetCheckpointResponse503Headers struct {
+	RetryAfter *int
+}
+
+type GetCheckpointResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Checkpoint
+	// ApplicationProblemJSON400 the response for an HTTP 400 `application/problem+json` response
+	ApplicationProblemJSON400 *BadRequest
+	// ApplicationProblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationProblemJSON401 *Unauthorized
+	// ApplicationProblemJSON403 the response for an HTTP 403 `application/problem+json` response
+	ApplicationProblemJSON403 *Forbidden
+	// ApplicationProblemJSON404 the response for an HTTP 404 `application/problem+json` response
+	ApplicationProblemJSON404 *NotFound
+	// ApplicationProblemJSON429 the response for an HTTP 429 `application/problem+json` response
+	ApplicationProblemJSON429 *Limited
+	// ApplicationProblemJSON500 the response for an HTTP 500 `application/problem+json` response
+	ApplicationProblemJSON500 *Internal
+	// ApplicationProblemJSON503 the response for an HTTP 503 `application/problem+json` response
+	ApplicationProblemJSON503 *Unavailable
+	// Headers401 the parsed response headers for an HTTP 401 response
+	Headers401 *GetCheckpointResponse401Headers
+	// Headers429 the parsed response headers for an HTTP 429 response
+	Headers429 *GetCheckpointResponse429Headers
+	// Headers503 the parsed response headers for an HTTP 503 response
+	Headers503 *GetCheckpointResponse503Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r GetCheckpointResponse) GetJSON200() *Checkpoint {
+	return r.JSON200
+}
+
+// GetApplicationProblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
+func (r GetCheckpointResponse) GetApplicationProblemJSON400() *BadRequest {
+	return r.ApplicationProblemJSON400
+}
+
+// GetApplicationProblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r GetCheckpointResponse) GetApplicationProblemJSON401() *Unauthorized {
+	return r.ApplicationProblemJSON401
+}
+
+// GetApplicationProblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
+func (r GetCheckpointResponse) GetApplicationProblemJSON403() *Forbidden {
+	return r.ApplicationProblemJSON403
+}
+
+// GetApplicationProblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
+func (r GetCheckpointResponse) GetApplicationProblemJSON404() *NotFound {
+	return r.ApplicationProblemJSON404
+}
+
+// GetApplicationProblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
+func (r GetCheckpointResponse) GetApplicationProblemJSON429() *Limited {
+	return r.ApplicationProblemJSON429
+}
+
+// GetApplicationProblemJSON500 returns the response for an HTTP 500 `application/problem+json` response
+func (r GetCheckpointResponse) GetApplicationProblemJSON500() *Internal {
+	return r.ApplicationProblemJSON500
+}
+
+// GetApplicationProblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
+func (r GetCheckpointResponse) GetApplicationProblemJSON503() *Unavailable {
+	return r.ApplicationProblemJSON503
+}
+
+// GetBody returns the raw response body bytes
+func (r GetCheckpointResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r GetCheckpointResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r GetCheckpointResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r GetCheckpointResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+// SetCheckpointResponse401Headers the declared response headers of an HTTP 401 response for SetCheckpoint
+type SetCheckpointResponse401Headers struct {
+	WWWAuthenticate *string
+}
+
+// SetCheckpointResponse429Headers the declared response headers of an HTTP 429 response for SetCheckpoint
+type SetCheckpointResponse429Headers struct {
+	RetryAfter *int
+}
+
+// SetCheckpointResponse503Headers the declared response headers of an HTTP 503 response for SetCheckpoint
+type SetCheckpointResponse503Headers struct {
+	RetryAfter *int
+}
+
+type SetCheckpointResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Checkpoint
+	// ApplicationProblemJSON400 the response for an HTTP 400 `application/problem+json` response
+	ApplicationProblemJSON400 *BadRequest
+	// ApplicationProblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationProblemJSON401 *Unauthorized
+	// ApplicationProblemJSON403 the response for an HTTP 403 `application/problem+json` response
+	ApplicationProblemJSON403 *Forbidden
+	// ApplicationProblemJSON413 the response for an HTTP 413 `application/problem+json` response
+	ApplicationProblemJSON413 *TooLarge
+	// ApplicationProblemJSON415 the response for an HTTP 415 `application/problem+json` response
+	ApplicationProblemJSON415 *UnsupportedMediaType
+	// ApplicationProblemJSON422 the response for an HTTP 422 `application/problem+json` response
+	ApplicationProblemJSON422 *Invalid
+	// ApplicationProblemJSON429 the response for an HTTP 429 `application/problem+json` response
+	ApplicationProblemJSON429 *Limited
+	// ApplicationProblemJSON500 the response for an HTTP 500 `application/problem+json` response
+	ApplicationProblemJSON500 *Internal
+	// ApplicationProblemJSON503 the response for an HTTP 503 `application/problem+json` response
+	ApplicationProblemJSON503 *Unavailable
+	// Headers401 the parsed response headers for an HTTP 401 response
+	Headers401 *SetCheckpointResponse401Headers
+	// Headers429 the parsed response headers for an HTTP 429 response
+	Headers429 *SetCheckpointResponse429Headers
+	// Headers503 the parsed response headers for an HTTP 503 response
+	Headers503 *SetCheckpointResponse503Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r SetCheckpointResponse) GetJSON200() *Checkpoint {
+	return r.JSON200
+}
+
+// GetApplicationProblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
+func (r SetCheckpointResponse) GetApplicationProblemJSON400() *BadRequest {
+	return r.ApplicationProblemJSON400
+}
+
+// GetApplicationProblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r SetCheckpointResponse) GetApplicationProblemJSON401() *Unauthorized {
+	return r.ApplicationProblemJSON401
+}
+
+// GetApplicationProblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
+func (r SetCheckpointResponse) GetApplicationProblemJSON403() *Forbidden {
+	return r.ApplicationProblemJSON403
+}
+
+// GetApplicationProblemJSON413 returns the response for an HTTP 413 `application/problem+json` response
+func (r SetCheckpointResponse) GetApplicationProblemJSON413() *TooLarge {
+	return r.ApplicationProblemJSON413
+}
+
+// GetApplicationProblemJSON415 returns the response for an HTTP 415 `application/problem+json` response
+func (r SetCheckpointResponse) GetApplicationProblemJSON415() *UnsupportedMediaType {
+	return r.ApplicationProblemJSON415
+}
+
+// GetApplicationProblemJSON422 returns the response for an HTTP 422 `application/problem+json` response
+func (r SetCheckpointResponse) GetApplicationProblemJSON422() *Invalid {
+	return r.ApplicationProblemJSON422
+}
+
+// GetApplicationProblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
+func (r SetCheckpointResponse) GetApplicationProblemJSON429() *Limited {
+	return r.ApplicationProblemJSON429
+}
+
+// GetApplicationProblemJSON500 returns the response for an HTTP 500 `application/problem+json` response
+func (r SetCheckpointResponse) GetApplicationProblemJSON500() *Internal {
+	return r.ApplicationProblemJSON500
+}
+
+// GetApplicationProblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
+func (r SetCheckpointResponse) GetApplicationProblemJSON503() *Unavailable {
+	return r.ApplicationProblemJSON503
+}
+
+// GetBody returns the raw response body bytes
+func (r SetCheckpointResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r SetCheckpointResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r SetCheckpointResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r SetCheckpointResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 // GetExplanationResponse401Headers the declared response headers of an HTTP 401 response for GetExplanation
 type GetExplanationResponse401Headers struct {
 	WWWAuthenticate *string
@@ -22897,6 +23857,83 @@ func (c *ClientWithResponses) PutWorkloadWithResponse(ctx context.Context, group
 	return ParsePutWorkloadResponse(rsp)
 }
 
+// ListCheckpointsWithResponse List a group's checkpoints
+//
+// Sorted by name. It includes those of subscriptions that no worker offers now.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /v1/workloads/{group}/checkpoints (the `ListCheckpoints` operationId).
+func (c *ClientWithResponses) ListCheckpointsWithResponse(ctx context.Context, group GroupPath, params *ListCheckpointsParams, reqEditors ...RequestEditorFn) (*ListCheckpointsResponse, error) {
+	rsp, err := c.ListCheckpoints(ctx, group, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseListCheckpointsResponse(rsp)
+}
+
+// ClearCheckpointWithResponse Clear a checkpoint, and restart its handler
+//
+// The next run starts without a value. A periodic step keeps its schedule.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with DELETE /v1/workloads/{group}/checkpoints/{name} (the `ClearCheckpoint` operationId).
+func (c *ClientWithResponses) ClearCheckpointWithResponse(ctx context.Context, group GroupPath, name SubscriptionPath, reqEditors ...RequestEditorFn) (*ClearCheckpointResponse, error) {
+	rsp, err := c.ClearCheckpoint(ctx, group, name, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseClearCheckpointResponse(rsp)
+}
+
+// GetCheckpointWithResponse Read a subscription's checkpoint
+//
+// Its owner may have a newer value that it has not sent yet.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /v1/workloads/{group}/checkpoints/{name} (the `GetCheckpoint` operationId).
+func (c *ClientWithResponses) GetCheckpointWithResponse(ctx context.Context, group GroupPath, name SubscriptionPath, reqEditors ...RequestEditorFn) (*GetCheckpointResponse, error) {
+	rsp, err := c.GetCheckpoint(ctx, group, name, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseGetCheckpointResponse(rsp)
+}
+
+// SetCheckpointWithBodyWithResponse Replace a checkpoint, and restart its handler
+//
+// The service refuses the running handler's later saves, and starts it again with this value. You can set the
+// checkpoint of a name before it is declared.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with PUT /v1/workloads/{group}/checkpoints/{name} (the `SetCheckpoint` operationId).
+func (c *ClientWithResponses) SetCheckpointWithBodyWithResponse(ctx context.Context, group GroupPath, name SubscriptionPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*SetCheckpointResponse, error) {
+	rsp, err := c.SetCheckpointWithBody(ctx, group, name, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseSetCheckpointResponse(rsp)
+}
+
+// SetCheckpointWithResponse Replace a checkpoint, and restart its handler
+//
+// The service refuses the running handler's later saves, and starts it again with this value. You can set the
+// checkpoint of a name before it is declared.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with PUT /v1/workloads/{group}/checkpoints/{name} (the `SetCheckpoint` operationId).
+func (c *ClientWithResponses) SetCheckpointWithResponse(ctx context.Context, group GroupPath, name SubscriptionPath, body SetCheckpointJSONRequestBody, reqEditors ...RequestEditorFn) (*SetCheckpointResponse, error) {
+	rsp, err := c.SetCheckpoint(ctx, group, name, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseSetCheckpointResponse(rsp)
+}
+
 // GetExplanationWithResponse Explain a placement, or balancing
 //
 // The service runs its rules again, and changes nothing. The texts are for people, and may change.
@@ -23148,7 +24185,7 @@ func (c *ClientWithResponses) EditMembersWithResponse(ctx context.Context, group
 
 // DeleteMemberWithResponse Remove a member
 //
-// Its owner stops it, unless the workload or a worker lists it by name too.
+// Its owner stops it, and its checkpoint is deleted, unless the workload or a worker lists it by name too.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -30503,6 +31540,455 @@ func ParsePutWorkloadResponse(rsp *http.Response) (*PutWorkloadResponse, error) 
 		response.Headers429 = &headers
 	case rsp.StatusCode == 503:
 		var headers PutWorkloadResponse503Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers503 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseListCheckpointsResponse parses an HTTP response from a ListCheckpointsWithResponse call
+func ParseListCheckpointsResponse(rsp *http.Response) (*ListCheckpointsResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &ListCheckpointsResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest CheckpointList
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
+		var dest BadRequest
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Unauthorized
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON401 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
+		var dest Forbidden
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON403 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 422:
+		var dest Invalid
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON422 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
+		var dest Limited
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON429 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 500:
+		var dest Internal
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON500 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
+		var dest Unavailable
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON503 = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 401:
+		var headers ListCheckpointsResponse401Headers
+		if values := rsp.Header.Values("WWW-Authenticate"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "WWW-Authenticate", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.WWWAuthenticate = &value
+		}
+		response.Headers401 = &headers
+	case rsp.StatusCode == 429:
+		var headers ListCheckpointsResponse429Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers429 = &headers
+	case rsp.StatusCode == 503:
+		var headers ListCheckpointsResponse503Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers503 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseClearCheckpointResponse parses an HTTP response from a ClearCheckpointWithResponse call
+func ParseClearCheckpointResponse(rsp *http.Response) (*ClearCheckpointResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &ClearCheckpointResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case rsp.StatusCode == 204:
+		break // No content-type
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
+		var dest BadRequest
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Unauthorized
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON401 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
+		var dest Forbidden
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON403 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
+		var dest NotFound
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON404 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 422:
+		var dest Invalid
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON422 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
+		var dest Limited
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON429 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 500:
+		var dest Internal
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON500 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
+		var dest Unavailable
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON503 = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 401:
+		var headers ClearCheckpointResponse401Headers
+		if values := rsp.Header.Values("WWW-Authenticate"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "WWW-Authenticate", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.WWWAuthenticate = &value
+		}
+		response.Headers401 = &headers
+	case rsp.StatusCode == 429:
+		var headers ClearCheckpointResponse429Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers429 = &headers
+	case rsp.StatusCode == 503:
+		var headers ClearCheckpointResponse503Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers503 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseGetCheckpointResponse parses an HTTP response from a GetCheckpointWithResponse call
+func ParseGetCheckpointResponse(rsp *http.Response) (*GetCheckpointResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &GetCheckpointResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Checkpoint
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
+		var dest BadRequest
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Unauthorized
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON401 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
+		var dest Forbidden
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON403 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
+		var dest NotFound
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON404 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
+		var dest Limited
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON429 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 500:
+		var dest Internal
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON500 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
+		var dest Unavailable
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON503 = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 401:
+		var headers GetCheckpointResponse401Headers
+		if values := rsp.Header.Values("WWW-Authenticate"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "WWW-Authenticate", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.WWWAuthenticate = &value
+		}
+		response.Headers401 = &headers
+	case rsp.StatusCode == 429:
+		var headers GetCheckpointResponse429Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers429 = &headers
+	case rsp.StatusCode == 503:
+		var headers GetCheckpointResponse503Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers503 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseSetCheckpointResponse parses an HTTP response from a SetCheckpointWithResponse call
+func ParseSetCheckpointResponse(rsp *http.Response) (*SetCheckpointResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &SetCheckpointResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Checkpoint
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
+		var dest BadRequest
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Unauthorized
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON401 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
+		var dest Forbidden
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON403 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 413:
+		var dest TooLarge
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON413 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 415:
+		var dest UnsupportedMediaType
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON415 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 422:
+		var dest Invalid
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON422 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
+		var dest Limited
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON429 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 500:
+		var dest Internal
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON500 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
+		var dest Unavailable
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON503 = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 401:
+		var headers SetCheckpointResponse401Headers
+		if values := rsp.Header.Values("WWW-Authenticate"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "WWW-Authenticate", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.WWWAuthenticate = &value
+		}
+		response.Headers401 = &headers
+	case rsp.StatusCode == 429:
+		var headers SetCheckpointResponse429Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers429 = &headers
+	case rsp.StatusCode == 503:
+		var headers SetCheckpointResponse503Headers
 		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
 			var value int
 			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {

@@ -35,6 +35,14 @@ func (e exit) String() string {
 	return fmt.Sprintf("exit code %d", e.code)
 }
 
+// asFailure is the error of a program that should have gone on.
+func (e exit) asFailure() error {
+	if e.words != "" {
+		return fmt.Errorf("%s (%s)", e.words, e)
+	}
+	return failedError{e}
+}
+
 // failedError is an end that is not one in order.
 type failedError struct{ exit }
 

@@ -1,12 +1,12 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
 	"os/exec"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -23,6 +23,8 @@ type managed struct {
 	worker *client.Worker
 	// endpoint is nil unless Options.Each and Options.Endpoint are set.
 	endpoint *shareEndpoint
+	// list is nil unless Options.List is set.
+	list *list
 
 	// signalled is true once SIGTERM or SIGINT has arrived.
 	signalled atomic.Bool
@@ -40,13 +42,7 @@ func runManaged(ctx context.Context, o Options) (int, error) {
 	}
 	m := &managed{opts: o, children: map[*child]bool{}, campaigned: make(chan struct{})}
 	if len(o.Each) > 0 {
-		// Several children cannot share a terminal.
-		m.opts.Stdin = nil
-		o.Worker.Staged = o.Worker.Staged || o.ReadyAfter > 0 || o.Prepare
-		o.Worker.Handlers = map[string]client.Handler{}
-		for _, pattern := range o.Each {
-			o.Worker.Handlers[pattern] = m.serve
-		}
+		m.offer(&o.Worker)
 	}
 	var beside sync.WaitGroup
 	defer beside.Wait()
@@ -58,7 +54,17 @@ func runManaged(ctx context.Context, o Options) (int, error) {
 		o.Worker.Transient = o.Once
 	}
 	var err error
-	if len(o.Each) > 0 && o.Endpoint != "" {
+	if m.list != nil {
+		stopProgram, err := m.list.begin(life)
+		if err != nil {
+			return 0, err
+		}
+		defer stopProgram()
+		o.Worker.OnDrain = func(context.Context, client.Departure) error {
+			stopProgram()
+			return nil
+		}
+	} else if len(o.Each) > 0 && o.Endpoint != "" {
 		if m.endpoint, err = openShareEndpoint(life, o.Endpoint, o.Worker); err != nil {
 			return 0, err
 		}
@@ -84,6 +90,21 @@ func runManaged(ctx context.Context, o Options) (int, error) {
 	}
 	<-m.worker.Done()
 	return code, err
+}
+
+// offer gives the worker its handlers.
+func (m *managed) offer(worker *client.Options) {
+	o := &m.opts
+	o.Stdin = nil // several children cannot share a terminal
+	if o.List.Path != "" {
+		o.ReadyAfter = cmp.Or(o.ReadyAfter, DefaultReload)
+		m.list = newList(m)
+	}
+	worker.Staged = worker.Staged || o.ReadyAfter > 0 || o.Prepare
+	worker.Handlers = map[string]client.Handler{}
+	for _, pattern := range o.Each {
+		worker.Handlers[pattern] = m.handler()
+	}
 }
 
 // forwardSignals hands signals to all children. The first SIGTERM or SIGINT makes the agent leave instead.
@@ -167,44 +188,4 @@ func (m *managed) await(ctx context.Context, c *child, mayRun func() bool, every
 			}
 		}
 	}
-}
-
-// serve is the handler of every subscription.
-func (m *managed) serve(ctx context.Context, share *client.Share) error {
-	values := map[string]string{"subscription": share.Subscription, "index": share.Index, "fencing_token": ""}
-	if !m.opts.Prepare {
-		token, err := share.Own(ctx)
-		if err != nil {
-			return err
-		}
-		values["fencing_token"] = strconv.FormatInt(token, 10)
-	}
-	environ := []string{"COORDSVC_SUBSCRIPTION_CONFIG=" + share.Config}
-	if m.endpoint != nil {
-		r := &shareRun{share: share, own: func() (int64, error) { return share.Own(ctx) }}
-		r.owned.Store(!m.opts.Prepare)
-		url, remove := m.endpoint.add(r)
-		defer remove()
-		environ = append(environ, EnvEndpoint+"="+url)
-	}
-	c, err := m.start(values, environ...)
-	if err != nil {
-		return err
-	}
-	if m.opts.ReadyAfter > 0 {
-		defer time.AfterFunc(m.opts.ReadyAfter, share.Ready).Stop()
-	}
-	m.opts.Logger.Info("child started", "subscription", share.Subscription, "pid", c.program.Pid())
-	const every = 100 * time.Millisecond
-	mayRun := func() bool {
-		deadline, cutOff := share.Deadline()
-		return !cutOff || time.Until(deadline) > 5*every
-	}
-	if end := m.await(ctx, c, mayRun, every); ctx.Err() == nil {
-		if end.words != "" {
-			return fmt.Errorf("%s (%s)", end.words, end)
-		}
-		return failedError{end}
-	}
-	return nil
 }

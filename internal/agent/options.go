@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -48,6 +49,10 @@ type Options struct {
 	StopOnLost bool
 	// Each has names and ranges. The command runs once for each of them that the service gives to this agent.
 	Each []string
+	// Every, if set, makes the command a step: it runs to its end, once in each such period.
+	Every time.Duration
+	// List, if it has a Path, runs the command once for all of Each.
+	List ListOptions
 	// ReadyAfter, if set, makes each program of Each ready when it has run for that time. It implies Worker.Staged.
 	ReadyAfter time.Duration
 	// Prepare starts each program of Each before it has a token, which it gets from the endpoint. It implies
@@ -111,6 +116,23 @@ func (o *Options) validateManaged() error {
 	return nil
 }
 
+func (o *Options) validateEach() error {
+	listed := o.List.Path != ""
+	switch {
+	case (o.Every != 0 || o.Worker.Grace != 0 || o.Worker.AtOnce != 0) && (len(o.Each) == 0 || listed):
+		return errors.New("--every, --grace and --at-once need --each")
+	case o.Every < 0 || o.Worker.Grace < 0 || o.Worker.AtOnce < 0:
+		return errors.New("--every, --grace and --at-once must not be negative")
+	case o.Every > 0 && (o.Recycle || o.Worker.Staged || o.Prepare || o.ReadyAfter != 0):
+		return errors.New("with --every, the program runs to its end; leave out --recycle, --staged, --prepare and --ready-after")
+	case o.Worker.AtOnce > 0 && o.Every == 0 && !o.Worker.Staged && !o.Prepare && o.ReadyAfter == 0:
+		return errors.New("--at-once limits steps and slow starts; add --every, --staged, --prepare or --ready-after")
+	case listed && (o.Worker.Staged || o.Prepare):
+		return errors.New("with --all, a name counts as started after --ready-after; leave out --staged and --prepare")
+	}
+	return o.List.validate()
+}
+
 // Validate names what is wrong.
 func (o *Options) Validate() error {
 	if len(o.Command) == 0 {
@@ -129,7 +151,7 @@ func (o *Options) Validate() error {
 	if o.StateInterval < 100*time.Millisecond {
 		return fmt.Errorf("--state-interval is %s; give at least 100ms", o.StateInterval)
 	}
-	if err := o.validateManaged(); err != nil {
+	if err := cmp.Or(o.validateManaged(), o.validateEach()); err != nil {
 		return err
 	}
 	if err := o.Preemption.Validate(); err != nil {

@@ -57,6 +57,12 @@ func openShareEndpoint(ctx context.Context, address string, worker client.Option
 	mux.HandleFunc("POST /{run}/load", e.handle(func(r *shareRun, text []byte) error {
 		return reportLoad(r.share, text)
 	}))
+	mux.HandleFunc("GET /{run}/checkpoint", e.checkpoint)
+	mux.HandleFunc("POST /{run}/checkpoint", e.handle(func(r *shareRun, text []byte) error {
+		return saveText(r.share, text)
+	}))
+	mux.HandleFunc("POST /{run}/flush", e.flush)
+	mux.HandleFunc("GET /{run}/stopping", e.stopping)
 	var err error
 	e.endpoint, err = listen(ctx, address, mux)
 	return e, err
@@ -101,6 +107,25 @@ func (e *shareEndpoint) own(w http.ResponseWriter, r *http.Request) {
 	}
 	run.owned.Store(true)
 	_, _ = fmt.Fprintln(w, token)
+}
+
+// stopping answers with nothing until the program is asked to stop.
+func (e *shareEndpoint) stopping(w http.ResponseWriter, r *http.Request) {
+	run := e.find(w, r)
+	if run == nil {
+		return
+	}
+	stop, asked := run.share.Stop()
+	if !asked {
+		w.WriteHeader(http.StatusNoContent)
+		return
+	}
+	answer := map[string]any{"reason": stop.Reason, "deadline": stop.Deadline.UTC()}
+	if stop.Intent != "" {
+		answer["intent"] = stop.Intent
+	}
+	w.Header().Set("Content-Type", "application/json")
+	_ = json.NewEncoder(w).Encode(answer) // a child that went away does not read it
 }
 
 func (e *shareEndpoint) handle(apply func(*shareRun, []byte) error) http.HandlerFunc {

@@ -110,6 +110,7 @@ func TestTourOfEveryOperation(t *testing.T) {
 	tourReads(h, orphanID, claimID)
 	tourWorkloads(h)
 	tourMembers(h)
+	tourCheckpoints(h)
 	h.want(200, "GET", pollers+"/owners?version=0&wait=1s", nil)
 	h.want(422, "GET", pollers+"/owners?wait=1s", nil)
 	tourInterventions(h)

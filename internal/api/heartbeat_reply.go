@@ -41,6 +41,7 @@ func appendHeartbeatReply(dst []byte, reply *coordinator.HeartbeatReply) ([]byte
 	}
 	dst = appendText(dst, `,"status":`, string(reply.Status))
 	if reply.List != nil {
+		dst = appendStops(dst, reply.List.Stops)
 		dst = appendText(dst, `,"when_cut_off":`, model.WhenCutOff(reply.List.StopWhenCutOff))
 	}
 	return append(dst, '}'), nil
@@ -49,11 +50,16 @@ func appendHeartbeatReply(dst []byte, reply *coordinator.HeartbeatReply) ([]byte
 // isUsual reports whether a reply has no other orders than subscriptions to serve, and no text that needs an escape.
 func isUsual(reply *coordinator.HeartbeatReply) bool {
 	orders := len(reply.Claims) + len(reply.Assignments) + len(reply.Directives) + len(reply.Lost)
-	if orders > 0 || reply.VersionFailing || !plain(reply.Leader) {
+	if orders > 0 || reply.VersionFailing || reply.Receipts != nil || !plain(reply.Leader) {
 		return false
 	}
-	unusual := func(g model.Grant) bool { return g.Config != "" || !plain(g.Subscription) }
-	return reply.List == nil || reply.List.Prepare == nil && !slices.ContainsFunc(reply.List.Grants, unusual)
+	unusualGrant := func(g model.Grant) bool {
+		return g.Config != "" || g.Checkpoint != nil && *g.Checkpoint != model.Checkpoint{} || !plain(g.Subscription)
+	}
+	unusualStop := func(s model.Stop) bool { return s.Last || !plain(s.Subscription) }
+	list := reply.List
+	return list == nil || list.Prepare == nil && !slices.ContainsFunc(list.Grants, unusualGrant) &&
+		!slices.ContainsFunc(list.Stops, unusualStop)
 }
 
 func appendAnyReply(dst []byte, reply *coordinator.HeartbeatReply) ([]byte, error) {
@@ -72,9 +78,31 @@ func appendList(dst []byte, list *model.ServeList) []byte {
 		if i > 0 {
 			dst = append(dst, ',')
 		}
-		dst = append(dst, `{"fencing_token":`...)
+		dst = append(dst, '{')
+		if g.Checkpoint != nil {
+			dst = append(dst, `"checkpoint":{},`...)
+		}
+		dst = append(dst, `"fencing_token":`...)
 		dst = strconv.AppendInt(dst, signed(g.Token), 10)
 		dst = appendText(dst, `,"subscription":`, g.Subscription)
+		dst = append(dst, '}')
+	}
+	return append(dst, ']')
+}
+
+func appendStops(dst []byte, stops []model.Stop) []byte {
+	if len(stops) == 0 {
+		return dst
+	}
+	dst = append(dst, `,"stop":[`...)
+	for i, s := range stops {
+		if i > 0 {
+			dst = append(dst, ',')
+		}
+		dst = append(dst, `{"fencing_token":`...)
+		dst = strconv.AppendInt(dst, signed(s.Token), 10)
+		dst = appendText(dst, `,"reason":`, string(s.Reason))
+		dst = appendText(dst, `,"subscription":`, s.Subscription)
 		dst = append(dst, '}')
 	}
 	return append(dst, ']')
@@ -131,14 +159,24 @@ func heartbeatReply(reply *coordinator.HeartbeatReply) apigen.HeartbeatReply {
 	if reply.VersionFailing {
 		out.VersionFailing = new(true)
 	}
+	if reply.Receipts != nil {
+		out.Saved = new(each(reply.Receipts, receipt))
+	}
+	if reply.SaveWait > 0 {
+		out.CheckpointWaitSeconds = new(reply.SaveWait.Seconds())
+	}
 	if list := reply.List; list != nil {
 		out.Serve = new(each(list.Grants, func(g model.Grant) apigen.Grant {
 			return apigen.Grant{
 				Subscription: g.Subscription,
 				FencingToken: signed(g.Token),
 				Config:       configBody(g.Config),
+				Checkpoint:   grantedCheckpoint(g.Checkpoint, reply.ListedAt),
 			}
 		}))
+		if len(list.Stops) > 0 {
+			out.Stop = new(each(list.Stops, stop))
+		}
 		if list.Prepare != nil {
 			out.Prepare = new(each(list.Prepare, func(g model.Grant) apigen.Member {
 				return apigen.Member{Subscription: g.Subscription, Config: configBody(g.Config)}
@@ -152,4 +190,29 @@ func heartbeatReply(reply *coordinator.HeartbeatReply) apigen.HeartbeatReply {
 
 func loss(l model.Loss) apigen.Loss {
 	return apigen.Loss{Subscription: l.Subscription, Holder: l.Holder, FencingToken: signed(l.FencingToken)}
+}
+
+func stop(s model.Stop) apigen.Stop {
+	out := apigen.Stop{Subscription: s.Subscription, FencingToken: signed(s.Token), Reason: string(s.Reason)}
+	if s.Last {
+		out.Last = new(true)
+	}
+	return out
+}
+
+func grantedCheckpoint(c *model.Checkpoint, now time.Time) *apigen.GrantedCheckpoint {
+	if c == nil {
+		return nil
+	}
+	out := &apigen.GrantedCheckpoint{JSON: orNull(c.Value)}
+	if !c.SteppedAt.IsZero() {
+		out.StepAgeSeconds = new(max(now.Sub(c.SteppedAt), 0).Seconds())
+	}
+	return out
+}
+
+func receipt(r model.Receipt) apigen.CheckpointReceipt {
+	return apigen.CheckpointReceipt{
+		Subscription: r.Subscription, FencingToken: r.Token, Sequence: r.Sequence, Refused: orNull(r.Refused),
+	}
 }

@@ -11,11 +11,9 @@ import (
 	"runtime/debug"
 	"slices"
 	"strconv"
-	"strings"
 	"syscall"
 
 	"github.com/spf13/cobra"
-	"golang.org/x/sys/unix"
 
 	"github.com/coordsvc/coordsvc/client"
 	"github.com/coordsvc/coordsvc/internal/agent"
@@ -42,6 +40,8 @@ type agentFlags struct {
 	server, logLevel   string
 	labels             []string
 	clouds, stopSignal string
+	all                []string
+	reload             string
 	options            agent.Options
 }
 
@@ -77,12 +77,18 @@ and COORDSVC_INDEX too. A program of --each can report that it has started, and 
   curl -X POST "$` + agent.EnvEndpoint + `/progress" -d '{"position": 17, "behind_seconds": 2.5}'
   curl -X POST "$` + agent.EnvEndpoint + `/load" -d 12.5
 
+With --every, the program is a step: it runs to its end once in each period, also across moves. It finds the last
+checkpoint in ` + agent.EnvCheckpoint + `, and may write the next, as JSON, to the file in ` + agent.EnvCheckpointFile + `.
+With --all, one program serves all names of this agent, which keeps them in the file --list.
+
 Without --each or --elect, a slow or unavailable service never delays the program.
 The agent exits with the program's code, or with 128 plus the number of the signal that ended it.
 It exits with 2 for wrong flags, 126 if it cannot run the program, and 127 if it cannot find it.`,
 		Example: `  coordsvc agent --server http://a:8080,http://b:8080 --group orders --instance-id "$HOSTNAME" \
     --subscriptions invoices,shipping --drain-timeout 30s -- ./worker --its-own-flag
   coordsvc agent --group bots --each 'bot-{0..7}' -- ./bot --shard {index}
+  coordsvc agent --group pollers --each 'tenant-{..}' --every 30s -- ./poll
+  coordsvc agent --group scrapers --all 'target-{..}' --list targets.json --reload HUP -- ./scraper
   coordsvc agent --elect nightly --once -- ./job`,
 		Args: cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error { return f.run(cmd, s, args) },
@@ -96,6 +102,7 @@ It exits with 2 for wrong flags, 126 if it cannot run the program, and 127 if it
 		"the worker's id, unique in its group (required; with --each or --elect, default host name and process id)")
 	parse.ListVar(flags, &o.Each, "each",
 		"comma-separated names or ranges such as 'bot-{0..7}' and 'tenant-{..}'; run the program once for each that this agent gets")
+	f.registerStepsAndList(flags)
 	flags.IntVar(&o.Worker.Capacity, "capacity", 0,
 		"with --each, the most programs that run here; 0: the service's --max-subscriptions")
 	flags.BoolVar(&o.Prepare, "prepare", false,
@@ -184,6 +191,9 @@ func (f *agentFlags) fill(s *streams, args []string) error {
 	if len(o.Worker.Servers) == 0 {
 		return usageError("--server has no URL; give one such as %s", defaultServer)
 	}
+	if err := f.fillList(); err != nil {
+		return err
+	}
 	if o.Managed() || o.Once || o.Worker.Capacity != 0 { // the missing mode is named later
 		o.Worker.InstanceID = cmp.Or(o.Worker.InstanceID, client.DefaultInstanceID())
 	}
@@ -207,7 +217,8 @@ func (f *agentFlags) fill(s *streams, args []string) error {
 	if err := f.fillPreemption(s); err != nil {
 		return err
 	}
-	if err := f.fillStopSignal(); err != nil {
+	var err error
+	if o.StopSignal, err = signalOf("--stop-signal", f.stopSignal); err != nil {
 		return err
 	}
 	labels, err := keyValues("label", f.labels)
@@ -226,26 +237,6 @@ func (f *agentFlags) fill(s *streams, args []string) error {
 	o.Stdin = os.Stdin
 	o.Stdout = s.out
 	o.Stderr = s.err
-	return nil
-}
-
-// fillStopSignal takes a name with or without SIG, in any case, or a number.
-func (f *agentFlags) fillStopSignal() error {
-	name := strings.ToUpper(strings.TrimSpace(f.stopSignal))
-	if name == "" {
-		return nil
-	}
-	s := unix.SignalNum("SIG" + strings.TrimPrefix(name, "SIG"))
-	if number, err := strconv.Atoi(name); err == nil {
-		s = syscall.Signal(number)
-	}
-	if unix.SignalName(s) == "" {
-		return usageError("--stop-signal: %q is not a signal; give a name such as QUIT, INT or USR1", f.stopSignal)
-	}
-	if s == syscall.SIGSTOP {
-		return usageError("--stop-signal: STOP only pauses a program; give a name such as QUIT, INT or USR1")
-	}
-	f.options.StopSignal = s
 	return nil
 }
 

@@ -16,6 +16,7 @@ type Coordinator struct {
 	opts    Options
 	rules   rules.Rules
 	ledger  *ledger.Ledger
+	pace    savePace
 	monitor *monitor.Monitor
 	reader  *query.Reader
 	outbox  *outbox.Outbox

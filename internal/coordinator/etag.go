@@ -40,6 +40,10 @@ func etag(r *HeartbeatReply) string {
 		for _, g := range list.Prepare {
 			h.text(g.Subscription, g.Config)
 		}
+		for _, s := range list.Stops {
+			h.number(s.Token)
+			h.text(s.Subscription)
+		}
 		h.flag(list.StopWhenCutOff)
 		h.number(list.Changed)
 	}

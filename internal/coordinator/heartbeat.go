@@ -27,6 +27,14 @@ func (c *Coordinator) Heartbeat(ctx context.Context, hb model.Heartbeat) (reply 
 // receiveOverHTTP handles a heartbeat, and mirrors it to the bus if that is configured. The caller must then call
 // addOrders, which adds the claims, assignments, directives and serve list.
 func (c *Coordinator) receiveOverHTTP(ctx context.Context, hb *model.Heartbeat, reply *HeartbeatReply) error {
+	if len(hb.Saves) > 0 { // first, because this heartbeat may report the stop that lets the next owner start
+		receipts := c.saveCheckpoints(ctx, hb)
+		wait := c.paceSaves(hb.Saves[:len(receipts)])
+		defer func() {
+			reply.Receipts = receipts
+			reply.SaveWait = wait
+		}()
+	}
 	if c.opts.PublishHeartbeats {
 		return c.receiveAndMirror(ctx, hb, reply)
 	}

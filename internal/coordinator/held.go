@@ -44,6 +44,7 @@ func (c *Coordinator) HeldHeartbeat(
 		}
 		return err
 	}
+	flushed := hb.Flush && len(reply.Receipts) > 0
 	keepForReply(hb)
 	name := reply.name
 	h := c.monitor.Held.Add(name, hb.Incarnation)
@@ -54,7 +55,7 @@ func (c *Coordinator) HeldHeartbeat(
 	reply.DisconnectTimeout = c.rules.DisconnectTimeout(hb.Group)
 	due := time.NewTimer(holdFor(reply))
 	defer due.Stop()
-	waiting := true
+	waiting := !flushed
 	for {
 		c.updateHeld(hb, reply)
 		if seen == "" {

@@ -33,6 +33,11 @@ type HeartbeatReply struct {
 	// If List is not nil, the worker must run exactly the subscriptions in it. If it is nil, the worker continues
 	// unchanged.
 	List *model.ServeList
+	// ListedAt is when List was read.
+	ListedAt time.Time
+	// Receipts is nil unless the heartbeat had checkpoints. SaveWait is how long the worker should send no more.
+	Receipts []model.Receipt
+	SaveWait time.Duration
 	// VersionFailing is true if the worker's version is failing. The worker should then fail its readiness probe, so
 	// that the rollout stops. It is set only for workers that send can_serve.
 	VersionFailing bool
@@ -57,6 +62,9 @@ func (c *Coordinator) newReply(hb *model.Heartbeat, received time.Time) Heartbea
 	if hb.CanServe != nil {
 		reply.term = c.View().Terms.LastSkipped()
 	}
+	if len(hb.Saves) > 0 {
+		reply.Receipts = []model.Receipt{}
+	}
 	return reply
 }
 
@@ -71,7 +79,8 @@ func (c *Coordinator) addOrders(reply *HeartbeatReply, hb *model.Heartbeat) {
 	// Send the subscription list only if the leader's term has not changed since the heartbeat arrived. In a new term,
 	// the peer's record may be outdated.
 	if v := c.View(); hb.CanServe != nil && v.Terms.LastSkipped() == reply.term {
-		reply.List = c.monitor.ServeList(v, c.opts.Now(), reply.name, hb.Incarnation)
+		reply.ListedAt = c.opts.Now()
+		reply.List = c.monitor.ServeList(v, reply.ListedAt, reply.name, hb.Incarnation)
 		p := c.monitor.Peer(reply.name)
 		reply.VersionFailing = p != nil && v.VersionFailing(p)
 	}

@@ -59,6 +59,12 @@ type EntrySize = state.EntrySize
 // LargeEntries is the size for a store without limits of its own.
 const LargeEntries = state.LargeEntries
 
+// Budgeted is a Store that limits its writes.
+type Budgeted interface {
+	// CostOf returns the time in which the budget earns one write of that size.
+	CostOf(bytes int) time.Duration
+}
+
 // Verifier is a Store that an operator can restore while the leader runs.
 type Verifier interface {
 	// Verify returns ErrDeposed if the newest entry is not this writer's. It writes nothing.

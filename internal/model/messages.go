@@ -85,6 +85,11 @@ type Heartbeat struct {
 	Cannot   map[string]string
 	// Prepared is nil unless the worker can prepare subscriptions. It names those that wait for their token.
 	Prepared []string
+	// Unproved names the running subscriptions whose first step is under way.
+	Unproved []string
+	// Saves are the checkpoints that no reply has confirmed. With Flush, their reply is not held.
+	Saves []Save
+	Flush bool
 	// Follows is the revision of the newest list that it has applied.
 	Follows int64
 	// UnansweredSeconds is the time since it sent the last heartbeat that was answered. It is 0 if it does not say.

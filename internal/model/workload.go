@@ -52,11 +52,23 @@ type Grant struct {
 	Token        uint64
 	// Config is the JSON of its member. It is set only while the worker may still have to start the subscription.
 	Config string
+	// Checkpoint is nil once the subscription runs, and for a preparation.
+	Checkpoint *Checkpoint
+}
+
+// Stop asks a worker to stop a subscription that it still owns.
+type Stop struct {
+	Subscription string
+	Token        uint64
+	Reason       RunEnd
+	// Last is true in a drain if no other worker offers the subscription.
+	Last bool
 }
 
 // ServeList is all that one worker is to serve.
 type ServeList struct {
 	Grants []Grant
+	Stops  []Stop
 	// Prepare has the subscriptions that the worker is to load while their owners still serve them. They have no token.
 	Prepare []Grant
 	// Revision is the entry that the list was read from.
@@ -160,14 +172,19 @@ func (l Limits) patternsOf(
 	}
 }
 
+func (l Limits) fewNames(wrong *FieldErrors, pointer string, names []string) {
+	if len(names) > l.Subscriptions || len(strings.Join(names, "")) > l.SubscriptionsBytes {
+		wrong.Add(pointer, fmt.Sprintf("may have %d names and %d bytes", l.Subscriptions, l.SubscriptionsBytes))
+	}
+}
+
 func (l Limits) offer(wrong *FieldErrors, h *Heartbeat) {
 	l.patternsOf(wrong, "/can_serve", h.CanServe, parseOffered)
 	if h.Incarnation == "" {
 		wrong.Add("/incarnation", "is required with can_serve; send a value that is new for every start of the process")
 	}
-	if len(h.Prepared) > l.Subscriptions || len(strings.Join(h.Prepared, "")) > l.SubscriptionsBytes {
-		wrong.Add("/prepared", fmt.Sprintf("may have %d names and %d bytes", l.Subscriptions, l.SubscriptionsBytes))
-	}
+	l.fewNames(wrong, "/prepared", h.Prepared)
+	l.fewNames(wrong, "/unproved", h.Unproved)
 	if h.Capacity < 0 {
 		wrong.Add("/capacity", "is negative; 0 means no limit")
 	}

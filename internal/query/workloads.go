@@ -50,6 +50,8 @@ type Placement struct {
 	Lag      *Lag
 	// Member is nil unless the subscription is one.
 	Member *state.Member
+	// Checkpoint may be nil.
+	Checkpoint *state.Checkpoint
 }
 
 // Workload returns a group's workload, or ErrNotFound if the group neither declares nor offers subscriptions.
@@ -72,6 +74,7 @@ func (rd *Reader) DescribeWorkload(v *state.State, group string) Workload {
 // DescribePlacement adds the status, the serving peers and the lag to a stored placement.
 func (rd *Reader) DescribePlacement(v *state.State, x *state.Placement) Placement {
 	p := Placement{Placement: *x, Status: health.OfPlacement(v, rd.now(), x), Member: v.Members.Get(x.Name())}
+	p.Checkpoint = v.Checkpoints.Get(x.Name())
 	p.ServedBy, _ = named(v.Peers.Serving(x.Group, x.Subscription))
 	p.Placed = isPlaced(v, x)
 	for _, id := range append([]string{x.Owner.ID}, p.ServedBy...) {

@@ -14,6 +14,8 @@ const (
 	Format1 Release = "4dae72d"
 	Format2 Release = "e4b7771"
 	Format3 Release = "3a8643e"
+	// Later stands for the versions after the newest release.
+	Later Release = "after 3a8643e"
 )
 
 // Releases returns the releases, the oldest first.
@@ -84,6 +86,10 @@ func (s *State) listPlacementFeatures() {
 	s.Placements.addFeature(Feature{
 		"weights", Format3, "It balances by the number of subscriptions.", "",
 	}, func(x *Placement) bool { return x.StoredWeight != 0 })
+	s.Checkpoints.addFeature(Feature{
+		"checkpoints", Later,
+		"It keeps their records, but passes none on. Steps that it places wait for the next upgrade.", "",
+	}, always)
 	s.Peers.addFeature(Feature{
 		"staged starts", Format3, "Handlers load only after the old owner has stopped.", "",
 	}, func(p *Peer) bool { return p.Placed() && p.Worker.Prepares })

@@ -24,6 +24,8 @@ type Worker struct {
 	// them that it has loaded.
 	Prepares bool     `json:"prepares,omitempty"`
 	Prepared []string `json:"prepared,omitempty"`
+	// Unproved names the subscriptions whose first step is under way. Their runs prove nothing yet.
+	Unproved []string `json:"unproved,omitempty"`
 }
 
 // SameOffer reports whether two workers can serve the same subscriptions, with the same capacity and the same refusals.

@@ -52,14 +52,15 @@ type State struct {
 
 // PlacementTables say which subscriptions should run, and on which workers.
 type PlacementTables struct {
-	Workloads  Workloads
-	Members    Members
-	Offers     Offers
-	Placements Placements
-	Fleets     Fleets
-	Rollouts   Rollouts
-	Stalls     Stalls
-	Runs       Runs
+	Workloads   Workloads
+	Members     Members
+	Offers      Offers
+	Placements  Placements
+	Fleets      Fleets
+	Rollouts    Rollouts
+	Stalls      Stalls
+	Runs        Runs
+	Checkpoints Checkpoints
 }
 
 // ClaimTables has the records of peers that choose their own subscriptions, and of elections and drain requests.
@@ -93,6 +94,7 @@ func New() State {
 		PlacementTables: PlacementTables{
 			Workloads: newWorkloads(), Offers: newOffers(), Placements: newPlacements(), Fleets: newFleets(),
 			Stalls: newStalls(), Runs: newRuns(), Members: newMembers(), Rollouts: newRollouts(),
+			Checkpoints: newCheckpoints(),
 		},
 		ClaimTables: ClaimTables{
 			Claims: newClaims(), Assignments: newAssignments(), Plans: newPlans(), Conflicts: newConflicts(),
@@ -123,7 +125,7 @@ func (s *State) tables() []anyTable {
 		&s.Peers, &s.Past, &s.StaleGroups, &s.Claims, &s.Assignments, &s.Plans, &s.Conflicts, &s.Elections,
 		&s.Directives, &s.Events, &s.Webhooks, &s.Unsent, &s.Deliveries, &s.Silences, &s.Withheld, &s.Secrets,
 		&s.Workloads, &s.Offers, &s.Placements, &s.Fleets, &s.Stalls, &s.Runs, &s.Terms, &s.Members, &s.Audit,
-		&s.Logouts, &s.Credentials, &s.Rollouts, &s.Features, &s.PeerAlarms,
+		&s.Logouts, &s.Credentials, &s.Rollouts, &s.Features, &s.PeerAlarms, &s.Checkpoints,
 	}
 }
 

@@ -73,6 +73,10 @@ func (s *stage) Move(_ context.Context, k model.SubscriptionKey, to string) (que
 	return query.Placement{}, s.deeds.do("move", k.Subscription+" "+to)
 }
 
+func (s *stage) SetCheckpoint(_ context.Context, k model.SubscriptionKey, value string) (*state.Checkpoint, error) {
+	return nil, s.deeds.do("checkpoint", k.Subscription+" "+value)
+}
+
 func (s *stage) MoveTargets(model.SubscriptionKey, int) []string { return nil }
 
 func (s *stage) Cordon(_ context.Context, k model.PeerKey, reason string) (query.Cordon, error) {

@@ -60,6 +60,7 @@ func (p *screen) subscription() []node {
 			fact("Fencing token", when(x.Token > 0 && x.Owned(), x.Token)),
 		),
 		configOf(x),
+		p.checkpointOf(x),
 		section("Behind", p.lagOf(model.PeerKey{Group: s.Group, InstanceID: owner})),
 		p.outlook(&s),
 	)

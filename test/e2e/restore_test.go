@@ -126,7 +126,7 @@ func TestAClaimFromBeforeARestoreGetsANewTokenForItsStart(t *testing.T) {
 func TestAStallOutlastsARestoreUntilTheNewRunReports(t *testing.T) {
 	t.Parallel()
 	program.Need(t, "curl")
-	s := serve(t, t.TempDir())
+	s := serve(t, t.TempDir(), "--heartbeat-timeout", "6s")
 	s.call(http.StatusOK, http.MethodPut, "/v1/workloads/default",
 		object{"subscriptions": []string{"stock"}, "report_within_seconds": 2})
 	mended := filepath.Join(t.TempDir(), "mended")
@@ -139,7 +139,7 @@ func TestAStallOutlastsARestoreUntilTheNewRunReports(t *testing.T) {
 	s.prints("store", "backup", backup)
 	s.terminate()
 	s.prints("store", "restore", backup, "--data-dir", dir)
-	s = serve(t, dir, "--listen", strings.TrimPrefix(s.url, "http://"))
+	s = serve(t, dir, "--heartbeat-timeout", "6s", "--listen", strings.TrimPrefix(s.url, "http://"))
 	w.nextToken()
 	eventually(t, "the new run is stalled", func() bool {
 		return strings.Contains(s.prints("workload", "show", "default"), " stock stalled")

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/coordsvc/coordsvc/client"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -58,13 +59,14 @@ type handler struct {
 
 // letter is a request or an answer on its way.
 type letter struct {
-	number  int
-	of      *process
-	sent    time.Time
-	hb      *model.Heartbeat
-	list    *model.ServeList
-	floors  map[string]uint64
-	unready bool
+	number   int
+	of       *process
+	sent     time.Time
+	hb       *model.Heartbeat
+	list     *model.ServeList
+	floors   map[string]uint64
+	unready  bool
+	receipts []model.Receipt
 }
 
 // fleet is a group whose work the service places, and the network between them.
@@ -107,6 +109,10 @@ type fleet struct {
 	position map[string]int
 	// restoredAt is the highest number that was given out before the newest restore.
 	restoredAt uint64
+	// saves is nil unless the handlers save checkpoints.
+	saves *saveLog
+	// adjustReal, if set, changes the options of each real worker.
+	adjustReal func(*client.Options)
 	// onPlacement, if set, sees each placement before and after each entry.
 	onPlacement func(old, x *state.Placement)
 }
@@ -169,6 +175,7 @@ func (f *fleet) send(p *process) {
 	}
 	p.reportPreparations(hb)
 	f.reportLoads(p, hb)
+	f.saves.send(p, hb)
 	f.letters = append(f.letters, letter{number: f.posted, of: p, sent: time.Now(), hb: hb})
 }
 
@@ -188,7 +195,7 @@ func (f *fleet) deliver(at int) {
 			if err == nil {
 				f.inbox.Lock()
 				defer f.inbox.Unlock()
-				answer := letter{l.number, l.of, l.sent, nil, reply.List, floors, reply.VersionFailing}
+				answer := letter{l.number, l.of, l.sent, nil, reply.List, floors, reply.VersionFailing, reply.Receipts}
 				f.inbox.answers = append(f.inbox.answers, answer)
 			}
 			return err
@@ -209,6 +216,7 @@ func (f *fleet) collect() {
 
 func (f *fleet) receive(l letter) {
 	p := l.of
+	f.checkSaves(l)
 	if l.sent.After(p.answered) {
 		p.answered = l.sent
 		p.unready = l.unready

@@ -12,6 +12,11 @@ const members, prepare, weights = "rules/placement/member.go", "rules/placement/
 
 // placementMistakes must be caught by the simulation of placement, its scenarios, or the tables of its rules.
 var placementMistakes = []mistake{
+	{
+		"a replaced owner saves a checkpoint", "rules/placement/checkpoint.go",
+		"x.Token != token || x.Last != who.InstanceID || ", "",
+	},
+	{"a late heartbeat brings back an older checkpoint", "rules/placement/checkpoint.go", "<= c.Sequence", "< 0"},
 	{"a late report of a removed member leaves an orphan", "rules/peers/resolve.go", "sub)) > 0", "sub)) < 0"},
 	{"who lacks it has stopped, whatever list it follows", ownership, "informed && !p.Runs(", "!p.Runs("},
 	{
@@ -74,7 +79,7 @@ var placementMistakes = []mistake{
 	{
 		"a new config restarts nothing",
 		members,
-		`o.revoke(o.Owner.ID, model.RunRestarted, "its config has changed")`,
+		`o.restartInPlace("its config has changed")`,
 		"",
 	},
 	{"a new config moves its member", members, "o.revoke(o.Owner.ID,", `o.revoke("",`},

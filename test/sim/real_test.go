@@ -64,11 +64,15 @@ func (f *fleet) startReal(p *process) {
 	for _, names := range p.canServe {
 		handlers[names] = func(ctx context.Context, share *client.Share) error { return f.serve(ctx, p, share) }
 	}
-	w, err := client.Start(ctx, client.Options{
+	o := client.Options{
 		Servers: []string{"http://coordsvc"}, HTTPClient: &http.Client{Transport: way},
 		Group: "g", InstanceID: p.ID, Incarnation: p.Incarnation, Handlers: handlers,
 		Labels: map[string]string{model.VersionLabel: p.version}, DrainTimeout: 10 * time.Second,
-	})
+	}
+	if f.adjustReal != nil {
+		f.adjustReal(&o)
+	}
+	w, err := client.Start(ctx, o)
 	require.NoError(f.t, err)
 	p.real = &realWorker{Worker: w, link: way, leave: leave}
 	_, err = w.Campaign(client.Candidacy{

@@ -10,6 +10,7 @@ import re
 import socket
 import subprocess
 import sys
+import tempfile
 import textwrap
 import threading
 import time
@@ -20,6 +21,7 @@ import pytest
 
 PACKAGE = Path(__file__).parent.parent
 BINARY = os.environ.get("COORDSVC_BINARY", str(PACKAGE / "../../bin/coordsvc"))
+SERVICES = (PACKAGE / "../../scripts/services").resolve()
 PATIENCE = 60
 
 collect_ignore = [] if importlib.util.find_spec("eventsource") else ["eventsource_py"]
@@ -182,3 +184,27 @@ def python(closing, service):
         return closing(Process(sys.executable, "-W", "error", "-u", *program, *args, **env))
 
     return start
+
+
+@pytest.fixture
+def disk_path():
+    """A server's files are too large for tmp_path, which may be in memory."""
+    with tempfile.TemporaryDirectory() as path:
+        yield Path(path)
+
+
+@pytest.fixture
+def server(disk_path):
+    """A server for each test: an open transaction holds up the library's feed in every database of its server."""
+
+    def services(command):
+        env = os.environ | {"SERVICES_DIR": str(disk_path / "services")}
+        return subprocess.check_output([SERVICES, command, "postgres"], env=env, text=True)
+
+    if subprocess.run([SERVICES, "installed", "postgres"]).returncode:
+        pytest.skip("left out: postgres is not installed")
+    try:
+        services("up")
+        yield re.search(r"SERVICES_POSTGRES_URL=.*?postgres(://[\w:@./]+)", services("env"))[1]
+    finally:
+        services("down")

@@ -142,6 +142,8 @@ export class Elector {
     const term = new Share(this.name, epoch);
     const settled = new AbortController();
     const end = (): void => term.end();
+    term.kept = undefined;
+    term.whyNotKept = "an election has no checkpoint; run it as a subscription";
     term.valid = () => this.isLeader;
     signal.addEventListener("abort", end);
     const keeping = this.#keep(term, settled.signal);

@@ -14,6 +14,21 @@ export interface Grant {
   subscription: string;
   fencing_token: number;
   config?: unknown;
+  checkpoint?: { json?: string; step_age_seconds?: number };
+}
+
+export interface StopOrder {
+  subscription: string;
+  fencing_token: number;
+  reason: string;
+  last?: boolean;
+}
+
+export interface Receipt {
+  subscription: string;
+  fencing_token: number;
+  sequence: number;
+  refused?: string;
 }
 
 export interface Reply {
@@ -26,6 +41,9 @@ export interface Reply {
   lost?: { subscription: string; holder: string }[];
   serve?: Grant[];
   prepare?: Omit<Grant, "fencing_token">[];
+  stop?: StopOrder[];
+  saved?: Receipt[];
+  checkpoint_wait_seconds?: number;
   revision?: number;
   when_cut_off?: string;
   version_failing?: boolean;
@@ -105,10 +123,13 @@ export abstract class Member {
   }
 
   /** The keys of a heartbeat that say what runs. */
-  protected abstract describe(): { subscriptions: string[]; pending: string[] };
+  protected abstract describe(): { subscriptions: string[]; pending: string[]; checkpoints?: object[] };
   protected abstract apply(reply: Reply): void;
   /** Whether all work has stopped. */
   protected abstract idle(): boolean;
+
+  /** Takes the answer to a heartbeat that had checkpoints. */
+  protected settle(_reply: Reply): void {}
 
   /** Whether the worker runs nothing that the service gave to it. */
   protected vacated(): boolean {
@@ -163,9 +184,10 @@ export abstract class Member {
     if (beat.open && now >= beat.sent + overdue) this.service.passOver();
     const vacated = beat.replaced && this.vacated();
     // An open heartbeat is not cancelled: a broken connection suggests a crash. The next one makes the service answer.
-    void this.#heartbeat(beat.seen ? { hold: overdue, held: `?seen=${encodeURIComponent(beat.seen)}` } : {})
+    const work = this.describe();
+    void this.#heartbeat(work, beat.seen ? { hold: overdue, held: `?seen=${encodeURIComponent(beat.seen)}` } : {})
       .then(
-        (reply) => now >= this.answeredAt && this.#answered(now, vacated, reply),
+        (reply) => now >= this.answeredAt && this.#answered(now, vacated, "checkpoints" in work, reply),
         (error: Error) => now >= this.answeredAt && !this.#ended.signal.aborted && this.#unanswered(now, error),
       )
       .finally(() => this.wake());
@@ -180,7 +202,7 @@ export abstract class Member {
     return beforeDeadline(connected, this.answeredAt + this.timeout - now);
   }
 
-  async #heartbeat(waiting: { hold?: number; held?: string }): Promise<Reply> {
+  async #heartbeat(work: object, waiting: { hold?: number; held?: string }): Promise<Reply> {
     const { signal } = this.#ended;
     const unanswered = clock() - this.answeredAt;
     // The many retries before the heartbeat timeout must not each try the other replicas after it.
@@ -189,7 +211,7 @@ export abstract class Member {
       ...this.#who,
       timestamp: new Date().toISOString(),
       labels: this.#labels,
-      ...this.describe(),
+      ...work,
       unanswered_seconds: !waiting.held && Number.isFinite(unanswered) ? unanswered : undefined,
     };
     try {
@@ -200,7 +222,7 @@ export abstract class Member {
     }
   }
 
-  #answered(sent: number, vacated: boolean, reply: Reply): void {
+  #answered(sent: number, vacated: boolean, saves: boolean, reply: Reply): void {
     const beat = this.#beat;
     if (this.failures > 1 || beat.refused) this.service.logger.warn("coordsvc answers again");
     beat.refused = false;
@@ -210,6 +232,7 @@ export abstract class Member {
     this.timeout = reply.heartbeat_timeout_seconds ?? this.timeout;
     this.#interval = Math.max(Math.min(reply.next_heartbeat_seconds ?? Infinity, this.timeout / 3), 0.1);
     this.#disconnectTimeout = reply.disconnect_timeout_seconds ?? DISCONNECT_TIMEOUT;
+    if (saves) this.settle(reply);
     this.apply(reply);
     if (sent === beat.sent) {
       beat.open = false;

@@ -1,4 +1,23 @@
-import { Lost } from "./errors.js";
+import { setImmediate, setTimeout } from "node:timers/promises";
+import { Checkpoint, encode, TOO_OLD } from "./checkpoint.js";
+import { CoordsvcError, Lost } from "./errors.js";
+import { Slots } from "./slots.js";
+
+/** Why a handler must stop, and by when. */
+export interface Stop {
+  /**
+   * "moved", "drained", "paused", "removed", "restarted" or "failed"; more may be added. It is "lost" if another worker
+   * may run the subscription already.
+   */
+  reason: string;
+  /** When `share.signal` is aborted. */
+  deadline: Date;
+  /** Why the worker leaves, such as "graceful". Only with the reason "drained". */
+  intent?: string | undefined;
+}
+
+/** A longer timer of Node fires at once. */
+const LONGEST_TIMER = 2_000_000;
 
 /** A subscription that this process owns, or a term of leadership. Tests of a handler can create one. */
 export class Share {
@@ -19,21 +38,42 @@ export class Share {
   /** @internal */
   valid = (): boolean => true;
   readonly #ending = new AbortController();
-  /** Aborted when the handler must stop. */
+  /** Aborted when the handler must stop at once. With `grace`, `stopping` comes first. */
   readonly signal: AbortSignal = this.#ending.signal;
+  readonly #asking = new AbortController();
+  /** @internal Aborted when `stopping` is set. */
+  readonly asked: AbortSignal = this.#asking.signal;
+  #stop: Stop | undefined;
+  /** @internal */
+  grace: number | undefined;
+  /** @internal */
+  kept: Checkpoint | undefined;
+  /** @internal */
+  whyNotKept = TOO_OLD;
+  /** @internal The worker's. */
+  slots = new Slots();
+  /** @internal A step is not due. */
+  idle = false;
+  /** @internal The step that was due at the start has not succeeded yet. */
+  unproved = false;
+  /** @internal Makes the share count as starting again, and logs why. */
+  holdBack = (why: string): void => console.warn(why);
 
   /**
    * @param subscription its name, or the election's
    * @param token the fencing token. Store it before you read the subscription's position, and send it with each write.
    * @param index its number in a range, such as 3 for invoices-3 of "invoices-{0..15}"
    * @param config the JSON value that was added with its member. A new one restarts the handler.
+   * @param checkpoint what an earlier owner has saved
    */
   constructor(
     readonly subscription: string,
     token: number,
     readonly index?: number,
     readonly config?: unknown,
+    checkpoint?: unknown,
   ) {
+    this.kept = new Checkpoint(token, encode(checkpoint));
     this.granted = token;
     this.#showToken();
   }
@@ -50,7 +90,7 @@ export class Share {
    */
   async own(): Promise<number> {
     this.awaited = true;
-    this.#onChange();
+    if (!this.#owned) this.#onChange();
     await this.#decided;
     this.check();
     this.#owned = true;
@@ -67,14 +107,23 @@ export class Share {
   }
 
   /** @internal */
-  stage(onChange: () => void): void {
+  attach(onChange: () => void, warn: (message: string) => void): void {
+    this.#onChange = onChange;
+    this.holdBack = (why) => {
+      warn(why);
+      this.starting = true;
+      onChange();
+    };
+  }
+
+  /** @internal */
+  stage(): void {
     this.#owned = false;
     const get = (): never => {
       throw new TypeError("a staged share has no token yet; call `await share.own()` first");
     };
     Object.defineProperty(this, "token", { get, enumerable: false });
     this.starting = true;
-    this.#onChange = onChange;
     if (this.granted === 0) this.#decided = new Promise((resolve) => (this.#decide = resolve));
   }
 
@@ -90,13 +139,70 @@ export class Share {
     this.signal.throwIfAborted();
   }
 
+  /** Why the handler must stop, and by when; or undefined. Until that deadline it may finish what it has begun. */
+  get stopping(): Stop | undefined {
+    if (!this.valid()) this.end();
+    return this.#stop;
+  }
+
+  /** Waits, and resolves to whether the handler may go on. It resolves to false as soon as `stopping` is set. */
+  async sleep(seconds: number): Promise<boolean> {
+    if (!(seconds > 0)) await setImmediate();
+    for (let left = seconds; left > 0 && !this.asked.aborted; left -= LONGEST_TIMER) {
+      const timer = setTimeout(Math.min(left, LONGEST_TIMER) * 1000, undefined, { signal: this.asked });
+      await timer.catch(() => {}); // oxlint-disable-line no-await-in-loop
+    }
+    return !this.stopping;
+  }
+
+  /** The JSON value that this or an earlier owner saved last, or undefined. A staged share has it after `own`. */
+  get checkpoint(): unknown {
+    return JSON.parse(this.#checkpoint().text) ?? undefined;
+  }
+
+  /**
+   * Replaces the checkpoint with up to 1 KiB of JSON, and returns at once. The next heartbeat carries the newest value,
+   * and a stop waits for it. So only a crash makes the next owner repeat work. Throws a RangeError for a larger value.
+   */
+  save(value: unknown): void {
+    this.#checkpoint().save(encode(value));
+  }
+
+  /** Resolves when the service has stored what was saved. It waits through an outage. Rejects with Lost. */
+  async flush(): Promise<void> {
+    await this.#checkpoint().flush(this.signal);
+  }
+
+  #checkpoint(): Checkpoint {
+    if (!this.#owned) throw new TypeError("a staged share has no checkpoint yet; call `await share.own()` first");
+    if (!this.kept) throw new CoordsvcError(this.whyNotKept);
+    return this.kept;
+  }
+
+  /** @internal */
+  get owned(): boolean {
+    return this.#owned;
+  }
+
+  /** @internal */
+  ask(stop: Stop): void {
+    this.#stop = stop;
+    this.#asking.abort();
+  }
+
+  /** @internal */
+  countReport(): void {
+    const work = (this.work ??= {});
+    work.reports = (work.reports ?? 0) + 1;
+  }
+
   /**
    * Count handled messages. `behind` is the age in seconds of the oldest one that is not handled, 0 for none.
    * After `own`, it implies `ready`.
    */
   progress(n = 1, behind?: number): void {
+    this.countReport();
     const work = (this.work ??= {});
-    work.reports = (work.reports ?? 0) + 1;
     work.position = Math.min(Math.max((work.position ?? 0) + (Math.trunc(n) || 0), 0), Number.MAX_SAFE_INTEGER);
     if (behind !== undefined) work.behind_seconds = Math.min(Math.max(behind || 0, 0), 1e9);
     if (this.#owned) this.ready();
@@ -114,12 +220,13 @@ export class Share {
 
   /** @internal */
   end(): void {
+    this.ask(this.#stop ?? { reason: "lost", deadline: new Date() });
     this.#ending.abort(new Lost(`${this.subscription} has ended for this process (token ${this.granted})`));
     this.#decide();
   }
 }
 
-/** Works until `share.signal` is aborted, and settles when it has stopped. */
+/** Works until `share.stopping` is set or `share.signal` is aborted, and settles when it has stopped. */
 export type Handler = (share: Share) => Promise<unknown>;
 
 /** Whether a handler's error only says that it was stopped. */

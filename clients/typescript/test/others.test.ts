@@ -238,7 +238,7 @@ test("an Elector stands again after a leader that follows isLeader", async (t) =
 test("a copy of a share has its token", async () => {
   const share = new Share("s", 7);
   assert.equal({ ...share }.token, 7);
-  share.stage(() => {});
+  share.stage();
   assert.equal({ ...share }.token, undefined);
   await share.own();
   assert.equal({ ...share }.token, 7);

@@ -593,6 +593,60 @@ type Capacity struct {
 	Workers int `json:"workers"`
 }
 
+// Checkpoint defines model for Checkpoint.
+type Checkpoint struct {
+	SavedAt time.Time `json:"saved_at"`
+
+	// SavedBy The worker. Absent if an operator has set or cleared the value.
+	SavedBy *string `json:"saved_by,omitempty"`
+
+	// SteppedAt When the period of a periodic step last began.
+	SteppedAt    *time.Time `json:"stepped_at,omitempty"`
+	Subscription string     `json:"subscription"`
+
+	// Value Any JSON. Absent if there is none.
+	Value *json.RawMessage `json:"value,omitempty"`
+}
+
+// CheckpointList defines model for CheckpointList.
+type CheckpointList struct {
+	Items      []Checkpoint `json:"items"`
+	NextCursor *string      `json:"next_cursor"`
+	Total      int          `json:"total"`
+}
+
+// CheckpointReceipt defines model for CheckpointReceipt.
+type CheckpointReceipt struct {
+	FencingToken int64 `json:"fencing_token"`
+
+	// Refused Why the save was not stored. Do not send it again. Absent if it was stored.
+	Refused      *string `json:"refused,omitempty"`
+	Sequence     int64   `json:"sequence"`
+	Subscription string  `json:"subscription"`
+}
+
+// CheckpointRequest defines model for CheckpointRequest.
+type CheckpointRequest struct {
+	// Value Any JSON but null, of up to 1 KiB. Workers and viewers can read it.
+	Value json.RawMessage `json:"value"`
+}
+
+// CheckpointSave defines model for CheckpointSave.
+type CheckpointSave struct {
+	// FencingToken The token of the grant.
+	FencingToken int64 `json:"fencing_token"`
+
+	// JSON The value, as JSON text of up to 1 KiB. The text `null` clears it. Without this key, the value stays.
+	JSON *string `json:"json,omitempty"`
+
+	// Sequence At least 1, and larger with each save under a token. So a late heartbeat cannot bring back an older value.
+	Sequence int64 `json:"sequence"`
+
+	// StepAgeSeconds How long ago the last successful periodic step began. Without this key, the stored time stays.
+	StepAgeSeconds *float64 `json:"step_age_seconds,omitempty"`
+	Subscription   string   `json:"subscription"`
+}
+
 // Claim defines model for Claim.
 type Claim struct {
 	// ClaimedAt When it was made.
@@ -1089,12 +1143,26 @@ type FieldError struct {
 
 // Grant defines model for Grant.
 type Grant struct {
+	// Checkpoint What earlier owners have saved; empty if none has. It is left out once the subscription runs. If it is absent
+	// before that, this version of the service keeps no checkpoints.
+	Checkpoint *GrantedCheckpoint `json:"checkpoint,omitempty"`
+
 	// Config A member's config. It is left out once the subscription runs, so keep it with the token.
 	Config *json.RawMessage `json:"config,omitempty"`
 
 	// FencingToken Larger than every earlier one. Store it before you read the subscription's position.
 	FencingToken int64  `json:"fencing_token"`
 	Subscription string `json:"subscription"`
+}
+
+// GrantedCheckpoint What earlier owners have saved; empty if none has. It is left out once the subscription runs. If it is absent
+// before that, this version of the service keeps no checkpoints.
+type GrantedCheckpoint struct {
+	// JSON The value, as JSON text.
+	JSON *string `json:"json,omitempty"`
+
+	// StepAgeSeconds How long ago the last periodic step began, by the service's clock.
+	StepAgeSeconds *float64 `json:"step_age_seconds,omitempty"`
 }
 
 // GroupHealth defines model for GroupHealth.
@@ -1199,6 +1267,9 @@ type HeartbeatReply struct {
 	// Assignments This peer's assignments that it has neither acknowledged nor reported.
 	Assignments []Assignment `json:"assignments"`
 
+	// CheckpointWaitSeconds Beside `saved`, if the store limits its writes. For this time, send only the checkpoints of stopped handlers.
+	CheckpointWaitSeconds *float64 `json:"checkpoint_wait_seconds,omitempty"`
+
 	// Claims This peer's active claims.
 	Claims []Claim `json:"claims"`
 
@@ -1241,6 +1312,10 @@ type HeartbeatReply struct {
 	// Revision Numbers the list in `serve`. Ignore a list whose revision is below your `follows`.
 	Revision *int64 `json:"revision,omitempty"`
 
+	// Saved The answer to `checkpoints`. Send again those that it lacks. If the key is absent although the heartbeat had
+	// checkpoints, this version of the service keeps none.
+	Saved *[]CheckpointReceipt `json:"saved,omitempty"`
+
 	// Serve For a sender of `can_serve`, the whole list that it should run. Start missing subscriptions, and stop
 	// unlisted ones. Restart those that run under another token. If the key is absent, change nothing.
 	Serve *[]Grant `json:"serve,omitempty"`
@@ -1250,6 +1325,10 @@ type HeartbeatReply struct {
 	// timed out in its drain. After a restart of the service, peers keep their status and get a full timeout.
 	// `unknown` appears only in the answer to an outdated shutdown notification about an unknown peer.
 	Status PeerStatus `json:"status"`
+
+	// Stop Beside `serve`, the subscriptions that the worker still owns and is asked to stop. Their next owners wait, so
+	// their handlers may finish what they have begun. A subscription that is in neither list is lost: stop it at once.
+	Stop *[]Stop `json:"stop,omitempty"`
 
 	// VersionFailing True if runs keep failing on the sender's version during its rollout, and otherwise absent. Fail a readiness probe then, so that the rollout pauses.
 	VersionFailing *bool `json:"version_failing,omitempty"`
@@ -1278,6 +1357,13 @@ type HeartbeatRequest struct {
 
 	// Capacity With `can_serve`, the most subscriptions that the worker takes. 0 or absent means 1,000.
 	Capacity *int64 `json:"capacity,omitempty"`
+
+	// Checkpoints With `can_serve`, the checkpoints that no answer has confirmed yet, in at most 256 KiB. The service stores
+	// them before it applies the rest of the heartbeat. One that it cannot store does not fail the heartbeat.
+	Checkpoints *[]CheckpointSave `json:"checkpoints,omitempty"`
+
+	// Flush In a held heartbeat with `checkpoints`, asks for the answer as soon as they are stored.
+	Flush *bool `json:"flush,omitempty"`
 
 	// Follows With `can_serve`, the `revision` of the newest list that the worker has applied.
 	Follows *int64 `json:"follows,omitempty"`
@@ -1329,6 +1415,10 @@ type HeartbeatRequest struct {
 	// UnansweredSeconds In a held heartbeat without `seen`, the time since the worker sent the last heartbeat that was answered. If it
 	// reaches the heartbeat timeout although the service has answered, the worker times out as if it were cut off.
 	UnansweredSeconds *float64 `json:"unanswered_seconds,omitempty"`
+
+	// Unproved With `can_serve`, the running subscriptions whose first step is under way. After bad runs, the service does
+	// not take the time that passes as proof that they work again.
+	Unproved *[]string `json:"unproved,omitempty"`
 
 	// Work The worker's progress, by subscription. The service ignores names that are not in `subscriptions`.
 	Work *map[string]Work `json:"work,omitempty"`
@@ -2209,6 +2299,18 @@ type SilenceRequest struct {
 	Until *string `json:"until,omitempty"`
 }
 
+// Stop defines model for Stop.
+type Stop struct {
+	FencingToken int64 `json:"fencing_token"`
+
+	// Last True in a drain if no other worker offers the subscription. Stop within 7 s of the drain's start then.
+	Last *bool `json:"last,omitempty"`
+
+	// Reason `moved`, `drained`, `paused`, `removed`, `restarted` or `failed`. More may be added.
+	Reason       string `json:"reason"`
+	Subscription string `json:"subscription"`
+}
+
 // Summary defines model for Summary.
 type Summary struct {
 	// CrashDetectionSuspended The bus is unavailable. Peers that use it do not turn stale until it is back; peers on HTTP do.
@@ -2968,6 +3070,15 @@ type PutWorkloadParams struct {
 	DryRun *bool `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 }
 
+// ListCheckpointsParams defines parameters for ListCheckpoints.
+type ListCheckpointsParams struct {
+	// Limit The most records in a page.
+	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
+
+	// Cursor `next_cursor` of the previous page.
+	Cursor *Cursor `form:"cursor,omitempty" json:"cursor,omitempty"`
+}
+
 // GetExplanationParams defines parameters for GetExplanation.
 type GetExplanationParams struct {
 	// Subscription The subscription to explain. Without it, the answer says why balancing waits.
@@ -3082,6 +3193,9 @@ type RotateWebhookSecretJSONRequestBody = RotateSecretRequest
 
 // PutWorkloadJSONRequestBody defines body for PutWorkload for application/json ContentType.
 type PutWorkloadJSONRequestBody = WorkloadRequest
+
+// SetCheckpointJSONRequestBody defines body for SetCheckpoint for application/json ContentType.
+type SetCheckpointJSONRequestBody = CheckpointRequest
 
 // PauseSubscriptionsJSONRequestBody defines body for PauseSubscriptions for application/json ContentType.
 type PauseSubscriptionsJSONRequestBody = PauseManyRequest
@@ -3310,6 +3424,18 @@ type ServerInterface interface {
 	// PutWorkload Declare what should run
 	// (PUT /v1/workloads/{group})
 	PutWorkload(ctx echo.Context, group GroupPath, params PutWorkloadParams) error
+	// ListCheckpoints List a group's checkpoints
+	// (GET /v1/workloads/{group}/checkpoints)
+	ListCheckpoints(ctx echo.Context, group GroupPath, params ListCheckpointsParams) error
+	// ClearCheckpoint Clear a checkpoint, and restart its handler
+	// (DELETE /v1/workloads/{group}/checkpoints/{name})
+	ClearCheckpoint(ctx echo.Context, group GroupPath, name SubscriptionPath) error
+	// GetCheckpoint Read a subscription's checkpoint
+	// (GET /v1/workloads/{group}/checkpoints/{name})
+	GetCheckpoint(ctx echo.Context, group GroupPath, name SubscriptionPath) error
+	// SetCheckpoint Replace a checkpoint, and restart its handler
+	// (PUT /v1/workloads/{group}/checkpoints/{name})
+	SetCheckpoint(ctx echo.Context, group GroupPath, name SubscriptionPath) error
 	// GetExplanation Explain a placement, or balancing
 	// (GET /v1/workloads/{group}/explanation)
 	GetExplanation(ctx echo.Context, group GroupPath, params GetExplanationParams) error
@@ -4874,6 +5000,110 @@ func (w *ServerInterfaceWrapper) PutWorkload(ctx echo.Context) error {
 	return err
 }
 
+// ListCheckpoints converts echo context to params.
+func (w *ServerInterfaceWrapper) ListCheckpoints(ctx echo.Context) error {
+	var err error
+	// ------------- Path parameter "group" -------------
+	var group GroupPath
+
+	err = runtime.BindStyledParameterWithOptions("simple", "group", ctx.Param("group"), &group, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: ctx.Request().URL.RawPath == ""})
+	if err != nil {
+		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter group: %s", err))
+	}
+
+	// Parameter object where we will unmarshal all parameters from the context
+	var params ListCheckpointsParams
+	// ------------- Optional query parameter "limit" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "limit", ctx.QueryParams(), &params.Limit, runtime.BindQueryParameterOptions{Type: "integer", Format: ""})
+	if err != nil {
+		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter limit: %s", err))
+	}
+
+	// ------------- Optional query parameter "cursor" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "cursor", ctx.QueryParams(), &params.Cursor, runtime.BindQueryParameterOptions{Type: "string", Format: ""})
+	if err != nil {
+		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter cursor: %s", err))
+	}
+
+	// Invoke the callback with all the unmarshaled arguments
+	err = w.Handler.ListCheckpoints(ctx, group, params)
+	return err
+}
+
+// ClearCheckpoint converts echo context to params.
+func (w *ServerInterfaceWrapper) ClearCheckpoint(ctx echo.Context) error {
+	var err error
+	// ------------- Path parameter "group" -------------
+	var group GroupPath
+
+	err = runtime.BindStyledParameterWithOptions("simple", "group", ctx.Param("group"), &group, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: ctx.Request().URL.RawPath == ""})
+	if err != nil {
+		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter group: %s", err))
+	}
+
+	// ------------- Path parameter "name" -------------
+	var name SubscriptionPath
+
+	err = runtime.BindStyledParameterWithOptions("simple", "name", ctx.Param("name"), &name, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: ctx.Request().URL.RawPath == ""})
+	if err != nil {
+		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter name: %s", err))
+	}
+
+	// Invoke the callback with all the unmarshaled arguments
+	err = w.Handler.ClearCheckpoint(ctx, group, name)
+	return err
+}
+
+// GetCheckpoint converts echo context to params.
+func (w *ServerInterfaceWrapper) GetCheckpoint(ctx echo.Context) error {
+	var err error
+	// ------------- Path parameter "group" -------------
+	var group GroupPath
+
+	err = runtime.BindStyledParameterWithOptions("simple", "group", ctx.Param("group"), &group, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: ctx.Request().URL.RawPath == ""})
+	if err != nil {
+		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter group: %s", err))
+	}
+
+	// ------------- Path parameter "name" -------------
+	var name SubscriptionPath
+
+	err = runtime.BindStyledParameterWithOptions("simple", "name", ctx.Param("name"), &name, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: ctx.Request().URL.RawPath == ""})
+	if err != nil {
+		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter name: %s", err))
+	}
+
+	// Invoke the callback with all the unmarshaled arguments
+	err = w.Handler.GetCheckpoint(ctx, group, name)
+	return err
+}
+
+// SetCheckpoint converts echo context to params.
+func (w *ServerInterfaceWrapper) SetCheckpoint(ctx echo.Context) error {
+	var err error
+	// ------------- Path parameter "group" -------------
+	var group GroupPath
+
+	err = runtime.BindStyledParameterWithOptions("simple", "group", ctx.Param("group"), &group, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: ctx.Request().URL.RawPath == ""})
+	if err != nil {
+		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter group: %s", err))
+	}
+
+	// ------------- Path parameter "name" -------------
+	var name SubscriptionPath
+
+	err = runtime.BindStyledParameterWithOptions("simple", "name", ctx.Param("name"), &name, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: ctx.Request().URL.RawPath == ""})
+	if err != nil {
+		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter name: %s", err))
+	}
+
+	// Invoke the callback with all the unmarshaled arguments
+	err = w.Handler.SetCheckpoint(ctx, group, name)
+	return err
+}
+
 // GetExplanation converts echo context to params.
 func (w *ServerInterfaceWrapper) GetExplanation(ctx echo.Context) error {
 	var err error
@@ -5364,6 +5594,10 @@ func RegisterHandlersWithOptions(router EchoRouter, si ServerInterface, options 
 	router.PATCH(options.BaseURL+"/v1/workloads/:group/subscriptions", wrapper.EditMembers, options.OperationMiddlewares["editMembers"]...)
 	router.GET(options.BaseURL+"/v1/workloads/:group/owners", wrapper.GetOwners, options.OperationMiddlewares["getOwners"]...)
 	router.GET(options.BaseURL+"/v1/workloads/:group/members", wrapper.ListMembers, options.OperationMiddlewares["listMembers"]...)
+	router.GET(options.BaseURL+"/v1/workloads/:group/checkpoints", wrapper.ListCheckpoints, options.OperationMiddlewares["listCheckpoints"]...)
+	router.DELETE(options.BaseURL+"/v1/workloads/:group/checkpoints/:name", wrapper.ClearCheckpoint, options.OperationMiddlewares["clearCheckpoint"]...)
+	router.GET(options.BaseURL+"/v1/workloads/:group/checkpoints/:name", wrapper.GetCheckpoint, options.OperationMiddlewares["getCheckpoint"]...)
+	router.PUT(options.BaseURL+"/v1/workloads/:group/checkpoints/:name", wrapper.SetCheckpoint, options.OperationMiddlewares["setCheckpoint"]...)
 	router.DELETE(options.BaseURL+"/v1/workloads/:group/subscriptions/:name", wrapper.DeleteMember, options.OperationMiddlewares["deleteMember"]...)
 	router.GET(options.BaseURL+"/v1/workloads/:group/subscriptions/:name", wrapper.GetPlacement, options.OperationMiddlewares["getPlacement"]...)
 	router.PUT(options.BaseURL+"/v1/workloads/:group/subscriptions/:name", wrapper.PutMember, options.OperationMiddlewares["putMember"]...)
@@ -15693,6 +15927,625 @@ func (response PutWorkload503ApplicationProblemPlusJSONResponse) VisitPutWorkloa
 	return err
 }
 
+type ListCheckpointsRequestObject struct {
+	Group  GroupPath `json:"group"`
+	Params ListCheckpointsParams
+}
+
+type ListCheckpointsResponseObject interface {
+	VisitListCheckpointsResponse(w http.ResponseWriter) error
+}
+
+type ListCheckpoints200JSONResponse CheckpointList
+
+func (response ListCheckpoints200JSONResponse) VisitListCheckpointsResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/json")
+	w.WriteHeader(200)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type ListCheckpoints400ApplicationProblemPlusJSONResponse struct {
+	BadRequestApplicationProblemPlusJSONResponse
+}
+
+func (response ListCheckpoints400ApplicationProblemPlusJSONResponse) VisitListCheckpointsResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(400)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type ListCheckpoints401ApplicationProblemPlusJSONResponse struct {
+	UnauthorizedApplicationProblemPlusJSONResponse
+}
+
+func (response ListCheckpoints401ApplicationProblemPlusJSONResponse) VisitListCheckpointsResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response.Body); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	if response.Headers.WWWAuthenticate != nil {
+		w.Header().Set("WWW-Authenticate", fmt.Sprint(*response.Headers.WWWAuthenticate))
+	}
+	w.WriteHeader(401)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type ListCheckpoints403ApplicationProblemPlusJSONResponse struct {
+	ForbiddenApplicationProblemPlusJSONResponse
+}
+
+func (response ListCheckpoints403ApplicationProblemPlusJSONResponse) VisitListCheckpointsResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(403)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type ListCheckpoints422ApplicationProblemPlusJSONResponse struct {
+	InvalidApplicationProblemPlusJSONResponse
+}
+
+func (response ListCheckpoints422ApplicationProblemPlusJSONResponse) VisitListCheckpointsResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(422)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type ListCheckpoints429ApplicationProblemPlusJSONResponse struct {
+	LimitedApplicationProblemPlusJSONResponse
+}
+
+func (response ListCheckpoints429ApplicationProblemPlusJSONResponse) VisitListCheckpointsResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response.Body); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	if response.Headers.RetryAfter != nil {
+		w.Header().Set("Retry-After", fmt.Sprint(*response.Headers.RetryAfter))
+	}
+	w.WriteHeader(429)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type ListCheckpoints500ApplicationProblemPlusJSONResponse struct {
+	InternalApplicationProblemPlusJSONResponse
+}
+
+func (response ListCheckpoints500ApplicationProblemPlusJSONResponse) VisitListCheckpointsResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(500)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type ListCheckpoints503ApplicationProblemPlusJSONResponse struct {
+	UnavailableApplicationProblemPlusJSONResponse
+}
+
+func (response ListCheckpoints503ApplicationProblemPlusJSONResponse) VisitListCheckpointsResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response.Body); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	if response.Headers.RetryAfter != nil {
+		w.Header().Set("Retry-After", fmt.Sprint(*response.Headers.RetryAfter))
+	}
+	w.WriteHeader(503)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type ClearCheckpointRequestObject struct {
+	Group GroupPath        `json:"group"`
+	Name  SubscriptionPath `json:"name"`
+}
+
+type ClearCheckpointResponseObject interface {
+	VisitClearCheckpointResponse(w http.ResponseWriter) error
+}
+
+type ClearCheckpoint204Response struct {
+}
+
+func (response ClearCheckpoint204Response) VisitClearCheckpointResponse(w http.ResponseWriter) error {
+	w.WriteHeader(204)
+	return nil
+}
+
+type ClearCheckpoint400ApplicationProblemPlusJSONResponse struct {
+	BadRequestApplicationProblemPlusJSONResponse
+}
+
+func (response ClearCheckpoint400ApplicationProblemPlusJSONResponse) VisitClearCheckpointResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(400)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type ClearCheckpoint401ApplicationProblemPlusJSONResponse struct {
+	UnauthorizedApplicationProblemPlusJSONResponse
+}
+
+func (response ClearCheckpoint401ApplicationProblemPlusJSONResponse) VisitClearCheckpointResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response.Body); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	if response.Headers.WWWAuthenticate != nil {
+		w.Header().Set("WWW-Authenticate", fmt.Sprint(*response.Headers.WWWAuthenticate))
+	}
+	w.WriteHeader(401)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type ClearCheckpoint403ApplicationProblemPlusJSONResponse struct {
+	ForbiddenApplicationProblemPlusJSONResponse
+}
+
+func (response ClearCheckpoint403ApplicationProblemPlusJSONResponse) VisitClearCheckpointResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(403)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type ClearCheckpoint404ApplicationProblemPlusJSONResponse struct {
+	NotFoundApplicationProblemPlusJSONResponse
+}
+
+func (response ClearCheckpoint404ApplicationProblemPlusJSONResponse) VisitClearCheckpointResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(404)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type ClearCheckpoint422ApplicationProblemPlusJSONResponse struct {
+	InvalidApplicationProblemPlusJSONResponse
+}
+
+func (response ClearCheckpoint422ApplicationProblemPlusJSONResponse) VisitClearCheckpointResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(422)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type ClearCheckpoint429ApplicationProblemPlusJSONResponse struct {
+	LimitedApplicationProblemPlusJSONResponse
+}
+
+func (response ClearCheckpoint429ApplicationProblemPlusJSONResponse) VisitClearCheckpointResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response.Body); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	if response.Headers.RetryAfter != nil {
+		w.Header().Set("Retry-After", fmt.Sprint(*response.Headers.RetryAfter))
+	}
+	w.WriteHeader(429)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type ClearCheckpoint500ApplicationProblemPlusJSONResponse struct {
+	InternalApplicationProblemPlusJSONResponse
+}
+
+func (response ClearCheckpoint500ApplicationProblemPlusJSONResponse) VisitClearCheckpointResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(500)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type ClearCheckpoint503ApplicationProblemPlusJSONResponse struct {
+	UnavailableApplicationProblemPlusJSONResponse
+}
+
+func (response ClearCheckpoint503ApplicationProblemPlusJSONResponse) VisitClearCheckpointResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response.Body); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	if response.Headers.RetryAfter != nil {
+		w.Header().Set("Retry-After", fmt.Sprint(*response.Headers.RetryAfter))
+	}
+	w.WriteHeader(503)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type GetCheckpointRequestObject struct {
+	Group GroupPath        `json:"group"`
+	Name  SubscriptionPath `json:"name"`
+}
+
+type GetCheckpointResponseObject interface {
+	VisitGetCheckpointResponse(w http.ResponseWriter) error
+}
+
+type GetCheckpoint200JSONResponse Checkpoint
+
+func (response GetCheckpoint200JSONResponse) VisitGetCheckpointResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/json")
+	w.WriteHeader(200)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type GetCheckpoint400ApplicationProblemPlusJSONResponse struct {
+	BadRequestApplicationProblemPlusJSONResponse
+}
+
+func (response GetCheckpoint400ApplicationProblemPlusJSONResponse) VisitGetCheckpointResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(400)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type GetCheckpoint401ApplicationProblemPlusJSONResponse struct {
+	UnauthorizedApplicationProblemPlusJSONResponse
+}
+
+func (response GetCheckpoint401ApplicationProblemPlusJSONResponse) VisitGetCheckpointResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response.Body); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	if response.Headers.WWWAuthenticate != nil {
+		w.Header().Set("WWW-Authenticate", fmt.Sprint(*response.Headers.WWWAuthenticate))
+	}
+	w.WriteHeader(401)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type GetCheckpoint403ApplicationProblemPlusJSONResponse struct {
+	ForbiddenApplicationProblemPlusJSONResponse
+}
+
+func (response GetCheckpoint403ApplicationProblemPlusJSONResponse) VisitGetCheckpointResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(403)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type GetCheckpoint404ApplicationProblemPlusJSONResponse struct {
+	NotFoundApplicationProblemPlusJSONResponse
+}
+
+func (response GetCheckpoint404ApplicationProblemPlusJSONResponse) VisitGetCheckpointResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(404)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type GetCheckpoint429ApplicationProblemPlusJSONResponse struct {
+	LimitedApplicationProblemPlusJSONResponse
+}
+
+func (response GetCheckpoint429ApplicationProblemPlusJSONResponse) VisitGetCheckpointResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response.Body); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	if response.Headers.RetryAfter != nil {
+		w.Header().Set("Retry-After", fmt.Sprint(*response.Headers.RetryAfter))
+	}
+	w.WriteHeader(429)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type GetCheckpoint500ApplicationProblemPlusJSONResponse struct {
+	InternalApplicationProblemPlusJSONResponse
+}
+
+func (response GetCheckpoint500ApplicationProblemPlusJSONResponse) VisitGetCheckpointResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(500)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type GetCheckpoint503ApplicationProblemPlusJSONResponse struct {
+	UnavailableApplicationProblemPlusJSONResponse
+}
+
+func (response GetCheckpoint503ApplicationProblemPlusJSONResponse) VisitGetCheckpointResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response.Body); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	if response.Headers.RetryAfter != nil {
+		w.Header().Set("Retry-After", fmt.Sprint(*response.Headers.RetryAfter))
+	}
+	w.WriteHeader(503)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type SetCheckpointRequestObject struct {
+	Group GroupPath        `json:"group"`
+	Name  SubscriptionPath `json:"name"`
+	Body  *SetCheckpointJSONRequestBody
+}
+
+type SetCheckpointResponseObject interface {
+	VisitSetCheckpointResponse(w http.ResponseWriter) error
+}
+
+type SetCheckpoint200JSONResponse Checkpoint
+
+func (response SetCheckpoint200JSONResponse) VisitSetCheckpointResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/json")
+	w.WriteHeader(200)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type SetCheckpoint400ApplicationProblemPlusJSONResponse struct {
+	BadRequestApplicationProblemPlusJSONResponse
+}
+
+func (response SetCheckpoint400ApplicationProblemPlusJSONResponse) VisitSetCheckpointResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(400)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type SetCheckpoint401ApplicationProblemPlusJSONResponse struct {
+	UnauthorizedApplicationProblemPlusJSONResponse
+}
+
+func (response SetCheckpoint401ApplicationProblemPlusJSONResponse) VisitSetCheckpointResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response.Body); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	if response.Headers.WWWAuthenticate != nil {
+		w.Header().Set("WWW-Authenticate", fmt.Sprint(*response.Headers.WWWAuthenticate))
+	}
+	w.WriteHeader(401)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type SetCheckpoint403ApplicationProblemPlusJSONResponse struct {
+	ForbiddenApplicationProblemPlusJSONResponse
+}
+
+func (response SetCheckpoint403ApplicationProblemPlusJSONResponse) VisitSetCheckpointResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(403)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type SetCheckpoint413ApplicationProblemPlusJSONResponse struct {
+	TooLargeApplicationProblemPlusJSONResponse
+}
+
+func (response SetCheckpoint413ApplicationProblemPlusJSONResponse) VisitSetCheckpointResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(413)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type SetCheckpoint415ApplicationProblemPlusJSONResponse struct {
+	UnsupportedMediaTypeApplicationProblemPlusJSONResponse
+}
+
+func (response SetCheckpoint415ApplicationProblemPlusJSONResponse) VisitSetCheckpointResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(415)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type SetCheckpoint422ApplicationProblemPlusJSONResponse struct {
+	InvalidApplicationProblemPlusJSONResponse
+}
+
+func (response SetCheckpoint422ApplicationProblemPlusJSONResponse) VisitSetCheckpointResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(422)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type SetCheckpoint429ApplicationProblemPlusJSONResponse struct {
+	LimitedApplicationProblemPlusJSONResponse
+}
+
+func (response SetCheckpoint429ApplicationProblemPlusJSONResponse) VisitSetCheckpointResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response.Body); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	if response.Headers.RetryAfter != nil {
+		w.Header().Set("Retry-After", fmt.Sprint(*response.Headers.RetryAfter))
+	}
+	w.WriteHeader(429)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type SetCheckpoint500ApplicationProblemPlusJSONResponse struct {
+	InternalApplicationProblemPlusJSONResponse
+}
+
+func (response SetCheckpoint500ApplicationProblemPlusJSONResponse) VisitSetCheckpointResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(500)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type SetCheckpoint503ApplicationProblemPlusJSONResponse struct {
+	UnavailableApplicationProblemPlusJSONResponse
+}
+
+func (response SetCheckpoint503ApplicationProblemPlusJSONResponse) VisitSetCheckpointResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response.Body); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	if response.Headers.RetryAfter != nil {
+		w.Header().Set("Retry-After", fmt.Sprint(*response.Headers.RetryAfter))
+	}
+	w.WriteHeader(503)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
 type GetExplanationRequestObject struct {
 	Group  GroupPath `json:"group"`
 	Params GetExplanationParams
@@ -18919,6 +19772,18 @@ type StrictServerInterface interface {
 	// PutWorkload Declare what should run
 	// (PUT /v1/workloads/{group})
 	PutWorkload(ctx context.Context, request PutWorkloadRequestObject) (PutWorkloadResponseObject, error)
+	// ListCheckpoints List a group's checkpoints
+	// (GET /v1/workloads/{group}/checkpoints)
+	ListCheckpoints(ctx context.Context, request ListCheckpointsRequestObject) (ListCheckpointsResponseObject, error)
+	// ClearCheckpoint Clear a checkpoint, and restart its handler
+	// (DELETE /v1/workloads/{group}/checkpoints/{name})
+	ClearCheckpoint(ctx context.Context, request ClearCheckpointRequestObject) (ClearCheckpointResponseObject, error)
+	// GetCheckpoint Read a subscription's checkpoint
+	// (GET /v1/workloads/{group}/checkpoints/{name})
+	GetCheckpoint(ctx context.Context, request GetCheckpointRequestObject) (GetCheckpointResponseObject, error)
+	// SetCheckpoint Replace a checkpoint, and restart its handler
+	// (PUT /v1/workloads/{group}/checkpoints/{name})
+	SetCheckpoint(ctx context.Context, request SetCheckpointRequestObject) (SetCheckpointResponseObject, error)
 	// GetExplanation Explain a placement, or balancing
 	// (GET /v1/workloads/{group}/explanation)
 	GetExplanation(ctx context.Context, request GetExplanationRequestObject) (GetExplanationResponseObject, error)
@@ -21053,6 +21918,133 @@ func (sh *strictHandler) PutWorkload(ctx echo.Context, group GroupPath, params P
 		return err
 	} else if validResponse, ok := response.(PutWorkloadResponseObject); ok {
 		return validResponse.VisitPutWorkloadResponse(ctx.Response())
+	} else if response != nil {
+		return fmt.Errorf("unexpected response type: %T", response)
+	}
+	return nil
+}
+
+// ListCheckpoints operation middleware
+func (sh *strictHandler) ListCheckpoints(ctx echo.Context, group GroupPath, params ListCheckpointsParams) error {
+	var request ListCheckpointsRequestObject
+
+	request.Group = group
+	request.Params = params
+
+	handler := func(ctx echo.Context, request interface{}) (interface{}, error) {
+		return sh.ssi.ListCheckpoints(ctx.Request().Context(), request.(ListCheckpointsRequestObject))
+	}
+	for _, middleware := range sh.middlewares {
+		handler = middleware(handler, "ListCheckpoints")
+	}
+
+	response, err := handler(ctx, request)
+
+	if err != nil {
+		return err
+	} else if validResponse, ok := response.(ListCheckpointsResponseObject); ok {
+		return validResponse.VisitListCheckpointsResponse(ctx.Response())
+	} else if response != nil {
+		return fmt.Errorf("unexpected response type: %T", response)
+	}
+	return nil
+}
+
+// ClearCheckpoint operation middleware
+func (sh *strictHandler) ClearCheckpoint(ctx echo.Context, group GroupPath, name SubscriptionPath) error {
+	var request ClearCheckpointRequestObject
+
+	request.Group = group
+	request.Name = name
+
+	handler := func(ctx echo.Context, request interface{}) (interface{}, error) {
+		return sh.ssi.ClearCheckpoint(ctx.Request().Context(), request.(ClearCheckpointRequestObject))
+	}
+	for _, middleware := range sh.middlewares {
+		handler = middleware(handler, "ClearCheckpoint")
+	}
+
+	response, err := handler(ctx, request)
+
+	if err != nil {
+		return err
+	} else if validResponse, ok := response.(ClearCheckpointResponseObject); ok {
+		return validResponse.VisitClearCheckpointResponse(ctx.Response())
+	} else if response != nil {
+		return fmt.Errorf("unexpected response type: %T", response)
+	}
+	return nil
+}
+
+// GetCheckpoint operation middleware
+func (sh *strictHandler) GetCheckpoint(ctx echo.Context, group GroupPath, name SubscriptionPath) error {
+	var request GetCheckpointRequestObject
+
+	request.Group = group
+	request.Name = name
+
+	handler := func(ctx echo.Context, request interface{}) (interface{}, error) {
+		return sh.ssi.GetCheckpoint(ctx.Request().Context(), request.(GetCheckpointRequestObject))
+	}
+	for _, middleware := range sh.middlewares {
+		handler = middleware(handler, "GetCheckpoint")
+	}
+
+	response, err := handler(ctx, request)
+
+	if err != nil {
+		return err
+	} else if validResponse, ok := response.(GetCheckpointResponseObject); ok {
+		return validResponse.VisitGetCheckpointResponse(ctx.Response())
+	} else if response != nil {
+		return fmt.Errorf("unexpected response type: %T", response)
+	}
+	return nil
+}
+
+// SetCheckpoint operation middleware
+func (sh *strictHandler) SetCheckpoint(ctx echo.Context, group GroupPath, name SubscriptionPath) error {
+	var request SetCheckpointRequestObject
+
+	request.Group = group
+	request.Name = name
+
+	var body SetCheckpointJSONRequestBody
+	var err error
+	if binder, ok := ctx.Echo().Binder.(*echo.DefaultBinder); ok {
+		// A request validator built on kin-openapi's openapi3filter with
+		// KeepValidatedValue leaves the value it validated on the body. Bind
+		// that value, matching member names exactly, so the handler receives
+		// what was validated instead of a second, case-insensitive decode.
+		// Otherwise bind only the request body, so that path and query
+		// parameters are not also bound into the body struct.
+		if vb, ok := ctx.Request().Body.(interface{ ValidatedValue() any }); !ok || runtime.BindJSONValue(vb.ValidatedValue(), &body) != nil {
+			err = binder.BindBody(ctx, &body)
+		}
+	} else {
+		// A custom binder is installed on the Echo instance; defer to it
+		// entirely, since echo.Binder does not expose body-only binding and
+		// the binder may do more than decode (for example call ctx.Validate).
+		err = ctx.Bind(&body)
+	}
+	if err != nil {
+		return err
+	}
+	request.Body = &body
+
+	handler := func(ctx echo.Context, request interface{}) (interface{}, error) {
+		return sh.ssi.SetCheckpoint(ctx.Request().Context(), request.(SetCheckpointRequestObject))
+	}
+	for _, middleware := range sh.middlewares {
+		handler = middleware(handler, "SetCheckpoint")
+	}
+
+	response, err := handler(ctx, request)
+
+	if err != nil {
+		return err
+	} else if validResponse, ok := response.(SetCheckpointResponseObject); ok {
+		return validResponse.VisitSetCheckpointResponse(ctx.Response())
 	} else if response != nil {
 		return fmt.Errorf("unexpected response type: %T", response)
 	}

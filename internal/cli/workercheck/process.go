@@ -30,6 +30,8 @@ type process struct {
 
 	mu    sync.Mutex
 	works []work
+	// remarks has its other lines, such as "asked stock paused".
+	remarks []string
 }
 
 func startProcess(args, environ []string, forward func(line string)) (*process, error) {
@@ -77,6 +79,8 @@ func (p *process) noteWork(line string) {
 	switch verb {
 	case "start":
 		p.works = append(p.works, work{name: name, started: time.Now()})
+	case "asked", "from":
+		p.remarks = append(p.remarks, verb+" "+name)
 	case "stop":
 		for i, w := range p.works {
 			if w.name == name && w.stopped.IsZero() {
@@ -85,6 +89,30 @@ func (p *process) noteWork(line string) {
 			}
 		}
 	}
+}
+
+// said returns the ends of the remarks with a verb about a subscription.
+func (p *process) said(verb, name string) (ends []string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, remark := range p.remarks {
+		if end, found := strings.CutPrefix(remark, verb+" "+name+" "); found {
+			ends = append(ends, end)
+		}
+	}
+	return ends
+}
+
+// starts returns when the works of a subscription began.
+func (p *process) starts(name string) (times []time.Time) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, w := range p.works {
+		if w.name == name {
+			times = append(times, w.started)
+		}
+	}
+	return times
 }
 
 // find returns the first work that passes a test.

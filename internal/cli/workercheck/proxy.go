@@ -42,6 +42,7 @@ type message struct {
 	Finished          bool     `json:"finished"`
 	TTLSeconds        float64  `json:"ttl_seconds"`
 	UnansweredSeconds float64  `json:"unanswered_seconds"`
+	Checkpoints       []save   `json:"checkpoints"`
 
 	kind     kind
 	held     bool

@@ -133,7 +133,8 @@ func (s *scene) awaitWork(ctx context.Context, p *profile) error {
 		}
 	}
 	if p.prints {
-		if err := s.await(ctx, startWithin, s.works); err != nil {
+		started := func() bool { _, found := s.process.find(func(work) bool { return true }); return found }
+		if err := s.await(ctx, startWithin, started); err != nil {
 			return fmt.Errorf("it did not start its work: %w", err)
 		}
 	}

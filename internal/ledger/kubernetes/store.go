@@ -53,6 +53,7 @@ type Store struct {
 
 var _ interface {
 	ledger.Store
+	ledger.Budgeted
 	ledger.Resumer
 	ledger.Verifier
 } = (*Store)(nil)
@@ -117,6 +118,11 @@ func (s *Store) fence(ctx context.Context, session string) (err error) {
 		}
 		// The last leader's last entry came in between.
 	}
+}
+
+// CostOf implements ledger.Budgeted. Each write also repeats the head, which is about one unit.
+func (*Store) CostOf(bytes int) time.Duration {
+	return time.Duration(2+bytes/unitBytes) * time.Second / unitsPerSecond
 }
 
 // Resumed implements ledger.Resumer.

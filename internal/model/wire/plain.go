@@ -13,7 +13,7 @@ import (
 )
 
 // DecodePlain reads the heartbeats that our packages send, faster than the library and with less stack. It knows no
-// escapes, no other text than ASCII, and no unknown keys. It leaves those, and every error, to the library.
+// unknown keys, and outside checkpoints only ASCII without escapes. It leaves the rest to the library.
 // FuzzDecodePlain compares the two.
 func DecodePlain(data []byte, hb *model.Heartbeat) (ok bool) {
 	p := plain{rest: data}
@@ -72,6 +72,12 @@ func (p *plain) placementField(key []byte, hb *model.Heartbeat) {
 		hb.Cannot = p.texts()
 	case "prepared":
 		hb.Prepared = p.names()
+	case "unproved":
+		hb.Unproved = p.names()
+	case "checkpoints":
+		hb.Saves = p.saves()
+	case "flush":
+		hb.Flush = p.boolean()
 	case "follows":
 		hb.Follows = p.integer()
 	case "unanswered_seconds":
@@ -103,9 +109,53 @@ func (p *plain) work() (w Work) {
 	return w
 }
 
+func (p *plain) saves() []model.Save {
+	var all []Save
+	for more := p.open('[', ']'); more; more = p.next(']') {
+		all = append(all, p.save())
+	}
+	return savesOf(all)
+}
+
+func (p *plain) save() (s Save) {
+	p.members(func(key []byte) {
+		switch string(key) {
+		case "subscription":
+			s.Subscription = string(p.text())
+		case "fencing_token":
+			s.Token = p.integer()
+		case "sequence":
+			s.Sequence = p.integer()
+		case "json":
+			s.JSON = new(p.escapedText())
+		case "step_age_seconds":
+			s.StepAgeSeconds = new(p.float())
+		default:
+			p.failed = true
+		}
+	})
+	return s
+}
+
+// escapedText reads any string.
+func (p *plain) escapedText() string {
+	start := p.rest
+	p.need(p.take('"'))
+	escaped := false
+	p.while(func(c byte) bool {
+		ends := c == '"' && !escaped
+		escaped = c == '\\' && !escaped
+		return !ends
+	})
+	p.need(p.take('"'))
+	text, err := jsontext.AppendUnquote(nil, start[:len(start)-len(p.rest)])
+	p.need(err == nil)
+	return string(text)
+}
+
 // members calls read for each key of an object, unless its value is null.
 func (p *plain) members(read func(key []byte)) {
-	const mostKeys = 20
+	const mostKeys = 24
 	seen := make([][]byte, 0, mostKeys)
 	for more := p.open('{', '}'); more; more = p.next('}') {
 		key := p.key()

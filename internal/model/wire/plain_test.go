@@ -19,6 +19,9 @@ const placed = `{"instance_id":"a","can_serve":["p-{0..9}","q]"],"capacity":null
 	`"follows":12,"unanswered_seconds":1e-05,"transient":false,"labels":{},` +
 	`"work":{"p-1":{"position":-1,"behind_seconds":0.5,"in_flight":2,"reports":3,"load":null},"p-2":{"load":1},"p-3":{}}}`
 
+const saving = `{"unproved":["a"],"flush":true,"checkpoints":[{"subscription":"a","fencing_token":4,"sequence":1,` +
+	`"json":"{\"é\":\"\\\u003c\"}","step_age_seconds":0.5},{"json":null}]}`
+
 func agreesWithTheLibrary(t *testing.T, data []byte) {
 	t.Helper()
 	var got, want model.Heartbeat
@@ -30,7 +33,7 @@ func agreesWithTheLibrary(t *testing.T, data []byte) {
 
 func TestDecodePlainAgreesAfterEveryEditOfOneByte(t *testing.T) {
 	t.Parallel()
-	for _, body := range []string{usual, placed} {
+	for _, body := range []string{usual, placed, saving} {
 		require.True(t, DecodePlain([]byte(body), new(model.Heartbeat)), body)
 		for i := range len(body) {
 			agreesWithTheLibrary(t, []byte(body[:i]+body[i+1:]))
@@ -45,10 +48,10 @@ func TestDecodePlainAgreesAfterEveryEditOfOneByte(t *testing.T) {
 // A key that only the library knows would make every heartbeat with it slow.
 func TestDecodePlainKnowsEveryKey(t *testing.T) {
 	t.Parallel()
-	for _, form := range []reflect.Type{reflect.TypeFor[Heartbeat](), reflect.TypeFor[Work]()} {
+	for _, form := range []reflect.Type{reflect.TypeFor[Heartbeat](), reflect.TypeFor[Work](), reflect.TypeFor[Save]()} {
 		for field := range form.Fields() {
 			key, _, _ := strings.Cut(field.Tag.Get("json"), ",")
-			require.Contains(t, usual+placed, `"`+key+`":`)
+			require.Contains(t, usual+placed+saving, `"`+key+`":`)
 		}
 	}
 }
@@ -56,6 +59,7 @@ func TestDecodePlainKnowsEveryKey(t *testing.T) {
 func FuzzDecodePlain(f *testing.F) {
 	f.Add([]byte(usual))
 	f.Add([]byte(placed))
+	f.Add([]byte(saving))
 	f.Add([]byte(`{"group":"a","group":"b","is_leader":false}`))
 	f.Fuzz(agreesWithTheLibrary)
 }

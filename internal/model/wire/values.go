@@ -99,12 +99,13 @@ func readStringMap(dec *jsontext.Decoder) (map[string]string, error) {
 	})
 }
 
-// unmarshalRaw copies a value without its white space. Only a member's config may be something else than an object.
+// unmarshalRaw copies a value without its white space. Only a member's config and a checkpoint's value may be something
+// else than an object.
 func unmarshalRaw(dec *jsontext.Decoder, to *jsontext.Value) error {
 	if dec.PeekKind() == 'n' {
 		return dec.SkipValue()
 	}
-	if dec.StackPointer().LastToken() != "config" {
+	if key := dec.StackPointer().LastToken(); key != "config" && key != "value" {
 		if err := Expect(dec, '{', "an object"); err != nil {
 			return err
 		}

@@ -54,6 +54,8 @@ func allFields(record any) (objectKey, fields) {
 		return objectKey{"workload", r.Group, r.Group}, workloadFields(r)
 	case *state.Member:
 		return objectKey{"member", r.Group, r.Subscription}, fields{"config": r.Config}
+	case *state.Checkpoint:
+		return objectKey{"checkpoint", r.Group, r.Subscription}, fields{"value": r.Value}
 	case *state.Placement:
 		return objectKey{"subscription", r.Group, r.Subscription}, placementFields(r)
 	case *state.Peer:

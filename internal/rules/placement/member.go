@@ -43,6 +43,9 @@ func growth(d *state.Draft, group string, e model.MemberEdit) (more int) {
 func removeMember(d *state.Draft, name string, counts *model.MemberCounts) {
 	if d.Members.Get(name) != nil {
 		d.PutMember(name, nil)
+		if !d.Wanted(state.SplitName(name)) {
+			d.PutCheckpoint(name, nil)
+		}
 		counts.Removed++
 		relaxBalance(d, state.GroupOf(name))
 	}
@@ -118,9 +121,13 @@ func (o *ownership) followMember() {
 		o.forgetBadRuns()
 	}
 	if o.Running() {
-		o.noteChoice(o.peer(o.Owner.ID), state.ForRestart)
-		o.revoke(o.Owner.ID, model.RunRestarted, "its config has changed")
+		o.restartInPlace("its config has changed")
 	}
+}
+
+func (o *ownership) restartInPlace(cause string) {
+	o.noteChoice(o.peer(o.Owner.ID), state.ForRestart)
+	o.revoke(o.Owner.ID, model.RunRestarted, cause)
 }
 
 // removed reports whether the subscription was a member, and should no longer run.

@@ -1,6 +1,7 @@
 package placement
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -27,7 +28,8 @@ func (r Rules) OfferUnchanged(s *state.State, now time.Time, p *state.Peer, hb *
 	if w == nil || !w.SameOffer(p.Worker) {
 		return w == p.Worker
 	}
-	if w.Prepares != p.Worker.Prepares || !slices.Equal(w.Prepared, p.Worker.Prepared) {
+	if w.Prepares != p.Worker.Prepares || !slices.Equal(w.Prepared, p.Worker.Prepared) ||
+		!slices.Equal(w.Unproved, p.Worker.Unproved) {
 		return false
 	}
 	if _, revealed := revealedRestore(s, hb); revealed || provesRun(s, now, hb) {
@@ -95,10 +97,12 @@ func (r Rules) ServeList(s *state.State, now time.Time, who model.PeerKey, incar
 		g := model.Grant{Subscription: x.Subscription, Token: x.Token}
 		switch {
 		case x.Phase == model.PhaseStopping:
+			list.Stops = append(list.Stops, stopOf(s, x))
 		case x.Phase == model.PhaseServing && reported: // without its config, so that answers at rest do not grow
 			list.Grants = append(list.Grants, g)
 		case !configOutdated(s, x):
 			g.Config = configOf(s, x)
+			g.Checkpoint = checkpointOf(s, x)
 			list.Grants = append(list.Grants, g)
 		}
 	}
@@ -109,6 +113,12 @@ func (r Rules) ServeList(s *state.State, now time.Time, who model.PeerKey, incar
 	}
 	addPreparations(s, p, list)
 	return list
+}
+
+func stopOf(s *state.State, x *state.Placement) model.Stop {
+	stop := model.Stop{Subscription: x.Subscription, Token: x.Token, Reason: cmp.Or(x.Run.End, model.RunMoved)}
+	stop.Last = stop.Reason == model.RunDrained && x.Next == "" && !s.AnyOffer(x.Group, x.Subscription)
+	return stop
 }
 
 func addPreparations(s *state.State, p *state.Peer, list *model.ServeList) {

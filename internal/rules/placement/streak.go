@@ -52,6 +52,10 @@ func (o *ownership) keepBadRun(bad state.BadRun) {
 
 // checkProof ends the streak, and clears the marks, if the owner's newest heartbeat proves the run healthy.
 func (o *ownership) checkProof(owner *state.Peer) {
+	if o.Unproved() && slices.Contains(owner.Worker.Unproved, o.Subscription) {
+		o.expects(time.Time{}, "Its run can prove healthy only after a step has succeeded.")
+		return
+	}
 	if o.TriesAgain() {
 		o.expects(o.Since.Add(o.Marks.Proof), "Its run clears its marks on the new version, with the next heartbeat.")
 	}
@@ -74,7 +78,7 @@ func (o *ownership) checkProof(owner *state.Peer) {
 // provesRun reports whether a heartbeat ends the streak or clears the marks of one of its sender's subscriptions.
 func provesRun(s *state.State, now time.Time, hb *model.Heartbeat) bool {
 	for x := range s.Placements.Unproved(hb.Group, hb.InstanceID) {
-		if x.ProvedBy(now) || x.ClearedBy(now) {
+		if (x.ProvedBy(now) || x.ClearedBy(now)) && !slices.Contains(hb.Unproved, x.Subscription) {
 			return true
 		}
 	}

@@ -45,7 +45,8 @@ func TestThePythonPackageBuildsAndInstallsFromGitOnTheSystemsPython(t *testing.T
 	assert.Contains(t, built, "-py3-none-any.whl")
 	assert.Contains(t, built, ".tar.gz")
 
-	for _, example := range blocks(t, pythonPackage+"/README.md", "python")[:3] { // coroutines, threads, a Worker
+	examples := blocks(t, pythonPackage+"/README.md", "python")
+	for _, example := range [][]byte{examples[0], examples[2], examples[3]} { // a step, threads, a Worker
 		t.Run("", func(t *testing.T) {
 			t.Parallel()
 			passesWorkerCheck(t, "env", "PYTHONPATH="+site, python, "-W", "error", "-c", string(example))

@@ -65,27 +65,34 @@ func inMemory(t *testing.T) string {
 // serve starts the service and returns its URL. Its peers time out only after an hour.
 func serve(t *testing.T, flags ...string) string {
 	t.Helper()
-	cmd := exec.Command(program.Current(t), "serve", "--listen", "127.0.0.1:0", "--data-dir", inMemory(t), "--log-format", "text", "--heartbeat-timeout", "1h") //nolint:noctx // ended by SIGTERM below, as in life
+	url, _ := serveWith(t, program.Current(t), flags...)
+	return url
+}
+
+func serveWith(t *testing.T, binary string, flags ...string) (url string, stop func()) {
+	t.Helper()
+	cmd := exec.Command(binary, "serve", "--listen", "127.0.0.1:0", "--data-dir", inMemory(t), "--log-format", "text", "--heartbeat-timeout", "1h") //nolint:noctx // ended by SIGTERM below, as in life
 	cmd.Args = append(cmd.Args, flags...)
 	stderr, err := cmd.StderrPipe()
 	require.NoError(t, err)
 	require.NoError(t, cmd.Start())
 	lines := bufio.NewScanner(stderr)
 	var reading sync.WaitGroup
-	t.Cleanup(func() {
+	stop = sync.OnceFunc(func() {
 		require.NoError(t, cmd.Process.Signal(syscall.SIGTERM))
 		reading.Wait()
 		require.NoError(t, cmd.Wait())
 	})
+	t.Cleanup(stop)
 	address := regexp.MustCompile(`\blisten=(127\.0\.0\.1:\d+)\b`)
 	for lines.Scan() {
 		if m := address.FindStringSubmatch(lines.Text()); m != nil {
 			reading.Go(func() { _, _ = io.Copy(io.Discard, stderr) }) // a full pipe would stop the service
-			return "http://" + m[1]
+			return "http://" + m[1], stop
 		}
 	}
 	require.Fail(t, "serve ended without an address")
-	return ""
+	return "", stop
 }
 
 // briefly is the heartbeat timeout of a test that freezes a worker, or waits for further heartbeats.

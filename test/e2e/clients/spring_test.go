@@ -4,7 +4,9 @@ package clients_test
 
 import (
 	"fmt"
+	"os"
 	"os/exec"
+	"regexp"
 	"slices"
 	"syscall"
 	"testing"
@@ -44,13 +46,14 @@ func TestSpringBootApplicationsHandOverInTime(t *testing.T) {
 
 func checkSpring(t *testing.T, threadClass string, java []string) {
 	t.Helper()
+	readme, err := os.ReadFile(root + "/clients/java/README.md")
+	require.NoError(t, err)
+	actuator := regexp.MustCompile("With Actuator, add `(.*?)`").FindSubmatch(readme)
 	f := &fleet{t: t, server: serve(t, "--heartbeat-timeout", "15s"), processes: map[string]*exec.Cmd{}}
 	f.command = func(server, id string) []string {
 		return append(slices.Clone(java), "--coordsvc.server="+server, "--coordsvc.instance-id="+id,
 			"--spring.application.name=orders", "--server.address=127.0.0.1", "--server.port=0",
-			"--management.endpoint.health.probes.enabled=true",
-			"--management.endpoint.health.group.readiness.include=readinessState,coordsvc",
-			"--management.endpoint.health.show-details=always")
+			"--"+string(actuator[1]), "--management.endpoint.health.show-details=always")
 	}
 	f.start("a")
 	f.start("b")

@@ -13,15 +13,10 @@ import (
 	"net/http/httputil"
 	"net/url"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
-	"strings"
-	"sync"
 	"sync/atomic"
-	"syscall"
 	"testing"
 	"time"
 
@@ -36,29 +31,11 @@ import (
 // stagedWorker is a worker whose handler for "s" obeys a file.
 type stagedWorker struct {
 	*fleet
+	output
 
 	orders string
 	// sentLoad is true once a request has had the handler's load.
 	sentLoad atomic.Bool
-	mu       sync.Mutex
-	printed  strings.Builder
-}
-
-func (w *stagedWorker) Write(text []byte) (int, error) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return w.printed.Write(text)
-}
-
-// last returns the group of a pattern's last match in the worker's output, or "".
-func (w *stagedWorker) last(pattern string) string {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	found := regexp.MustCompile(pattern).FindAllStringSubmatch(w.printed.String(), -1)
-	if len(found) == 0 {
-		return ""
-	}
-	return found[len(found)-1][1]
 }
 
 func startStaged(t *testing.T, args []string) *stagedWorker {
@@ -67,17 +44,7 @@ func startStaged(t *testing.T, args []string) *stagedWorker {
 	w.order("wait")
 	w.call("PUT", "/v1/workloads/default", `{"subscriptions":["s"],"report_within_seconds":3}`, new(any))
 	w.keepOldWorker()
-	cmd := exec.CommandContext(t.Context(), args[0], args[1:]...)
-	cmd.Env = append(os.Environ(), "COORDSVC_SERVER="+w.tap(), "ORDERS="+w.orders)
-	cmd.Stdout = w
-	cmd.Stderr = w
-	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
-	cmd.WaitDelay = 10 * time.Second
-	require.NoError(t, cmd.Start())
-	t.Cleanup(func() {
-		_ = cmd.Wait() // it ends by a signal
-		t.Log(w.last(`(?s)(.+)`))
-	})
+	w.run(t, args, "COORDSVC_SERVER="+w.tap(), "ORDERS="+w.orders)
 	return w
 }
 

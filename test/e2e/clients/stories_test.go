@@ -21,8 +21,8 @@ import (
 
 const stories = "testdata/stories/"
 
-// ourClients return the command of a worker of one kind: placed, preparing, elected, reporting or staged.
-// All but the agent also have the kind "two groups".
+// ourClients return the command of a worker of one kind: placed, preparing, elected, reporting, staged, stepping,
+// "limited steps" or "limited loads". All but the agent also have the kind "two groups".
 var ourClients = map[string]func(t *testing.T, kind string) []string{
 	"Go": func(t *testing.T, kind string) []string {
 		t.Helper()
@@ -59,8 +59,17 @@ func agentWorker(binary, kind string) []string {
 		flags := strings.Fields("agent --each s --staged --probe-listen 127.0.0.1:0 --log-level info --")
 		return slices.Concat([]string{binary}, flags, []string{stories + "staged.sh"})
 	}
-	if kind == "preparing" {
+	const turn = "echo enter; sleep 0.3; echo leave"
+	limited := []string{binary, "agent", "--each", "s-{0..5}", "--at-once", "2"}
+	switch kind {
+	case "preparing":
 		return []string{binary, "agent", "--each", "s", "--prepare", "--", stories + "preparing.sh"}
+	case "stepping":
+		return []string{binary, "agent", "--each", "s", "--every", "3s", "--", stories + "step.sh"}
+	case "limited steps":
+		return append(limited, "--every", "1ms", "--", "sh", "-c", turn)
+	case "limited loads":
+		return append(limited, "--staged", "--", "sh", "-c", turn+`; curl -sS -X POST "$COORDSVC_AGENT/ready"; sleep 600`)
 	}
 	flags := map[string]string{
 		"placed": "--each s-{0..1},t-{..}", "elected": "--elect chief",
@@ -88,7 +97,10 @@ func TestEveryClientPassesEveryStory(t *testing.T) {
 func passEveryStory(t *testing.T, flags []string, command func(*testing.T, string) []string) {
 	t.Helper()
 	var reports strings.Builder
-	onlyStory := map[string]string{"placed": "", "elected": "", "reporting": "", "preparing": "prepare"}
+	onlyStory := map[string]string{
+		"placed": "", "elected": "", "reporting": "", "preparing": "prepare",
+		"stepping": "asked to stop,checkpoint,period",
+	}
 	for kind, only := range onlyStory {
 		report, code := workerCheck(t, slices.Concat(flags, []string{"--story=" + only}), command(t, kind))
 		assert.Zero(t, code, "%s:\n%s", kind, report)

@@ -43,7 +43,8 @@ func TestTheTypeScriptPackageInstallsFromItsArchive(t *testing.T) {
 	}
 	require.Contains(t, in(t, project, "node", "-p", `require.resolve("coordsvc")`), "/commonjs/")
 
-	for _, example := range blocks(t, dir+"/README.md", "js")[:2] { // run, and a Worker
+	examples := blocks(t, dir+"/README.md", "js")
+	for _, example := range [][]byte{examples[0], examples[2]} { // a step, and a Worker
 		t.Run("", func(t *testing.T) {
 			t.Parallel()
 			file, err := os.CreateTemp(project, "*.mjs")

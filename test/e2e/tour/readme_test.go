@@ -49,9 +49,9 @@ func TestTheWorkerOfTheReadmeServesUntilItsSignal(t *testing.T) {
 	worker := compile(t, strings.ReplaceAll(blocks(t, "../../README.md", "go")[0], documented, address))
 	out := paste(t, address, `
 `+worker+` 2>`+worker+`.log &
-until grep -s 'serving invoices-7' `+worker+`.log; do sleep 0.1; done
+until grep -s 'invoices-7 is at page 2' `+worker+`.log; do sleep 0.1; done
 kill $!
 wait $! && echo "exit code 0"
 `)
-	inOrder(t, out, []string{"with the fencing token", "exit code 0"})
+	inOrder(t, out, []string{"is at page 2", "exit code 0"})
 }

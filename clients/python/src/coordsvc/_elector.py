@@ -186,6 +186,7 @@ class Elector:
     async def _lead(self, lead: Handler, term: _Term) -> bool:
         """Return whether `lead` ended by itself."""
         loop, share = asyncio.get_running_loop(), Share(self._name, term.epoch)
+        share._checkpoint, share._why_no_checkpoint = None, "an election has no checkpoint; run it as a subscription"
         share._valid = lambda: term.left() > 0
         task, cancel = start_handler(lead, share)
 

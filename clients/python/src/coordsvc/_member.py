@@ -98,6 +98,9 @@ class Member(ABC):
     def idle(self) -> bool:
         """Whether all work has stopped."""
 
+    def settle(self, reply: Json) -> None:  # noqa: B027
+        """Take the answer to a heartbeat that had checkpoints."""
+
     def vacated(self) -> bool:
         """Whether the worker runs nothing that the service gave to it."""
         return True
@@ -171,7 +174,8 @@ class Member(ABC):
         # An open heartbeat is never cancelled: a broken connection suggests a crash. The service answers the older
         # one when the next arrives.
         self._send(
-            lambda: self._heartbeat(body, seen, overdue, until), lambda answer: self._answered(now, vacated, answer)
+            lambda: self._heartbeat(body, seen, overdue, until),
+            lambda answer: self._answered(now, vacated, "checkpoints" in body, answer),
         )
         self._seen = ""
         self._sent = now
@@ -196,7 +200,7 @@ class Member(ABC):
                 raise
         return self.service.call("/v1/heartbeats", body)  # an older service
 
-    def _answered(self, sent: float, vacated: bool, answer: Answer) -> None:
+    def _answered(self, sent: float, vacated: bool, saves: bool, answer: Answer) -> None:
         if sent < self.answered_at:
             return
         newest = sent == self._sent
@@ -214,6 +218,8 @@ class Member(ABC):
         self.timeout = reply.get("heartbeat_timeout_seconds", self.timeout)
         self._interval = max(min(reply.get("next_heartbeat_seconds", math.inf), self.timeout / 3), 0.1)
         self._disconnect_timeout = reply.get("disconnect_timeout_seconds", DISCONNECT_TIMEOUT)
+        if saves:
+            self.settle(reply)
         self.apply(reply)
         if newest:
             self._seen = reply.get("etag", "")

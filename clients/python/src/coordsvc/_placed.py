@@ -4,15 +4,20 @@ import asyncio
 import copy
 import json
 import math
-import re
-from collections.abc import Callable, Sequence
+import time
+from collections.abc import Callable
 from concurrent.futures import Future
+from dataclasses import dataclass
 
+from ._checkpoint import Outbox
 from ._errors import Lost
 from ._member import Member, log
+from ._offers import Offers
 from ._reason import reason_of
 from ._service import Json, Service
 from ._share import Handler, Share, start_handler
+from ._step import check_at_once
+from ._stop import Stop
 from ._threads import call_soon, clock, outlast_cancellation
 
 # The service takes 16 KiB of refusals in a heartbeat. The rest follows when those are answered.
@@ -21,7 +26,28 @@ MAX_REFUSALS = 16 << 10
 # A poison message that arrives long after a rollout must not take all workers out of service.
 READY_FOR_GOOD = 600
 
-_RANGE = re.compile(r"(.*)\{(\d+)\.\.(\d+)\}(.*)")
+# The last worker leaves time for its last messages before the SIGKILL that Docker sends after 10 s.
+LAST_WORKER_STOP = 7.0
+# The least time for which the last checkpoints are tried.
+LAST_SAVE = 2.0
+
+
+@dataclass(frozen=True)
+class Settings:
+    """The options of `run` that are about handlers."""
+
+    capacity: int | None
+    staged: bool
+    grace: float | None
+    at_once: int | None
+    on_ready: Callable[[bool], object] | None
+
+    def __post_init__(self) -> None:
+        if self.capacity is not None and not (isinstance(self.capacity, int) and self.capacity >= 0):
+            raise ValueError(f"capacity is {self.capacity!r}; give a whole number")
+        if self.grace is not None and not (isinstance(self.grace, int | float) and 0 <= self.grace < math.inf):
+            raise ValueError(f"grace is {self.grace!r}; give the seconds that a handler needs to finish")
+        check_at_once(self.at_once)
 
 
 class _Running:
@@ -32,6 +58,8 @@ class _Running:
         self.config = json.dumps(share.config)  # a handler may change its own
         self.task: asyncio.Task[None] | None = None
         self.cancel: Callable[[], None] = lambda: None
+        self.cancel_at = math.inf
+        self.cancelled = False
 
     def serves(self) -> bool:
         return not self.stopping and not self.share._starting
@@ -39,34 +67,34 @@ class _Running:
     def is_prepared(self) -> bool:
         return not self.stopping and self.share._awaited and not self.share._token
 
+    def loads(self) -> bool:
+        return not self.stopping and self.share._starting and not self.is_prepared()
+
 
 class Placed(Member):
     def __init__(
         self,
-        handler: Handler,
-        names: Sequence[str],
-        capacity: int | None,
+        offers: Offers,
+        settings: Settings,
         service: Service,
         group: str,
         instance_id: str | None,
         labels: Json,
         drain: float,
-        staged: bool,
-        on_ready: Callable[[bool], object] | None,
     ) -> None:
         super().__init__(service, group, instance_id, labels, drain)
-        if capacity is not None and not (isinstance(capacity, int) and capacity >= 0):
-            raise ValueError(f"capacity is {capacity!r}; give a whole number")
-        self._handler, self._names, self._capacity = handler, names, capacity
-        self._ranges = [found.groups() for name in names if (found := _RANGE.fullmatch(name))]
+        self._offers, self._settings = offers, settings
         self._event_loop = asyncio.get_running_loop()
         self._listed: dict[str, int] = {}  # the token is 0 for a subscription that is only to be prepared
         self._grants: dict[str, Json] = {}  # each with its config, which the service leaves out once it runs
         self._running: dict[str, _Running] = {}
         self._failed: dict[str, tuple[int, str]] = {}  # until the service takes the name off the list
         self._follows = 0
-        self._staged = staged
-        self._on_ready = on_ready
+        self._stops: dict[str, Json] = {}  # the orders of the same list
+        self._outbox = Outbox(self._running, self.post)
+        self._slots: dict[object, asyncio.Semaphore] = {}
+        self._last_ended = -math.inf
+        self._impatient = False  # a second signal has come
         self._ready_since: float | None = None
         self._stop_when_cut_off = self._closed = self._warned = False
 
@@ -80,15 +108,20 @@ class Placed(Member):
             if (room := room - len(name.encode()) - len(reason.encode())) >= 0:
                 cannot[name] = reason
         return {
-            "can_serve": self._names,
-            "capacity": self._capacity,
+            "can_serve": self._offers.patterns,
+            "capacity": self._settings.capacity,
             "follows": self._follows,
             "subscriptions": sorted(serving),
-            "pending": sorted(granted - serving.keys()),
-            "prepared": sorted(prepared) if self._staged else None,
+            "pending": sorted([*(granted - serving.keys()), *self._outbox.holding()]),
+            "prepared": sorted(prepared) if self._settings.staged else None,
             "cannot": cannot,
             "work": {name: work for name, share in serving.items() if (work := share._work())},
+            "unproved": sorted(name for name, share in serving.items() if share._unproved) or None,
+            **self._outbox.describe(),
         }
+
+    def settle(self, reply: Json) -> None:
+        self._outbox.settle(reply)
 
     def apply(self, reply: Json) -> None:
         if "etag" not in reply and not self._warned:
@@ -101,6 +134,8 @@ class Placed(Member):
         grants = [grant | {"fencing_token": 0} for grant in reply.get("prepare", [])] + reply["serve"]
         self._listed = {grant["subscription"]: grant["fencing_token"] for grant in grants}
         self._grants = {grant["subscription"]: self._with_config(grant) for grant in grants}
+        self._stops = {order["subscription"]: order for order in reply.get("stop", [])}
+        self._outbox.follow(reply["serve"])
         self._failed = {name: why for name, why in self._failed.items() if self._listed.get(name) == why[0]}
 
     def _with_config(self, grant: Json) -> Json:
@@ -116,57 +151,70 @@ class Placed(Member):
             log.warning("this version is failing, so the worker is not ready")
         else:
             return
-        if on_ready := self._on_ready:
+        if on_ready := self._settings.on_ready:
             call_soon(self._event_loop, lambda: on_ready(not version_failing))
 
     def idle(self) -> bool:
-        return not self._running
+        """The next owners start as soon as the last notification arrives, so it waits for the last checkpoints."""
+        return not self._running and (not self._outbox.holding() or clock() >= self._saves_until())
+
+    def _saves_until(self) -> float:
+        since = clock() if self.leaving_since is None else self.leaving_since
+        return max(self._last_ended + LAST_SAVE, since + min(self.drain_seconds, LAST_WORKER_STOP))
 
     def vacated(self) -> bool:
-        return not self._running
+        return not self._running and not self._outbox.holding()
 
     def stop_all(self) -> None:
         self.leave()
-        self._closed = True
+        self._closed = self._impatient = True
 
     async def abandon(self) -> None:
         """Stop the handlers that are left after the worker's thread has failed."""
         for run in self._running.values():
-            self._stop(run)
+            self._cancel(run)
         if tasks := [run.task for run in self._running.values() if run.task]:
             await outlast_cancellation(asyncio.create_task(asyncio.wait(tasks)), lambda: None)
 
     def advance(self, now: float) -> float:
-        deadlines = [math.inf]
-        if self._stop_when_cut_off and self._listed:
+        deadlines = [self._outbox.advance(now, self.hurry)]
+        if self._stop_when_cut_off and (self._listed or self._stops):
             if self._connected():
                 deadlines.append(self.answered_at + self.timeout)
             else:
                 log.warning("no heartbeat was answered for %g s; stopping all subscriptions", self.timeout)
-                self._listed = {}
+                self._listed, self._stops = {}, {}
         if self.leaving_since is not None and not self._closed:
             # The service takes each name off the list when another worker has room.
             half = self.leaving_since + self.drain_seconds / 2
             self._closed = now >= half or self.failures > 1 or self.announcement_failed
             deadlines.append(half)
-            unexpected = self._listed and not self._staged  # a staged successor is loading
+            unexpected = self._listed and not self._settings.staged  # a staged successor is loading
             if now >= self.leaving_since + 1 and unexpected and not self._warned:
                 log.warning("no other worker has room; serving for at most %.0f s more", half - now)
                 self._warned = True
-        self._follow()
-        return min(deadlines)
+        self._follow(now)
+        return min(deadlines + [run.cancel_at for run in self._running.values() if not run.cancelled])
 
     def _connected(self) -> bool:
         return clock() < self.answered_at + self.timeout
 
-    def _follow(self) -> None:
+    def _follow(self, now: float) -> None:
         for run in self._running.values():
-            if not run.stopping and (self._closed or not self._goes_on(run)):
-                self._stop(run)
-        if self.leaving_since is None:
-            for name in sorted(self._listed.keys() - self._running.keys() - self._failed.keys()):
-                config = copy.deepcopy(self._grants[name].get("config"))  # a handler may change its own
-                self._start(Share(name, self._listed[name], self._index(name), config))
+            if run.stopping or self._closed or not self._goes_on(run):
+                self._ask_to_stop(run, now)
+            elif run.share._checkpoint is None:
+                run.share._checkpoint = self._outbox.of(run.share.subscription, run.share._token)
+        new = self._listed.keys() - self._running.keys() - self._failed.keys()
+        if self.leaving_since is not None or not new:
+            return
+        room = len(new)
+        if self._settings.staged and self._settings.at_once:
+            room = max(0, self._settings.at_once - sum(run.loads() for run in self._running.values()))
+        for name in sorted(new, key=lambda name: (not self._listed[name], name))[:room]:  # preparations can wait
+            handler, index = self._offers.match(name)
+            config = copy.deepcopy(self._grants[name].get("config"))  # a handler may change its own
+            self._start(handler, Share(name, self._listed[name], index, config))
 
     def _goes_on(self, run: _Running) -> bool:
         """Give a preparing handler its token, or return False if the handler must stop."""
@@ -178,31 +226,29 @@ class Placed(Member):
             return False
         if token:
             share._token = token
+            share._checkpoint = self._outbox.of(share.subscription, token)
             share._decide()
             self.hurry()
         return True
 
-    def _index(self, name: str) -> int | None:
-        for prefix, first, last, suffix in self._ranges:
-            found = re.fullmatch(f"{re.escape(prefix)}([0-9]+){re.escape(suffix)}", name)
-            if found and int(first) <= int(found[1]) <= int(last):
-                return int(found[1])
-        return None
-
-    def _start(self, share: Share) -> None:
+    def _start(self, handler: Handler, share: Share) -> None:
         if share._token:
             log.info("starting %s with token %d", share.subscription, share._token)
         else:
             log.info("preparing %s", share.subscription)
             share._decided = Future()
         run = self._running[share.subscription] = _Running(share)
-        share._owned = not self._staged
-        share._starting = self._staged
+        share._owned = not self._settings.staged
+        share._starting = self._settings.staged
+        share._grace = self._settings.grace
+        share._at_once = self._settings.at_once
+        share._slots = self._slots
+        share._checkpoint = self._outbox.of(share.subscription, share._token)
         share._on_change = lambda: self.post(self.hurry)
         share._valid = lambda: not self._stop_when_cut_off or self._connected()
 
         def begin() -> None:
-            run.task, run.cancel = start_handler(self._handler, share)
+            run.task, run.cancel = start_handler(handler, share)
             run.task.add_done_callback(ended)
 
         def ended(task: asyncio.Task[None]) -> None:
@@ -212,16 +258,41 @@ class Placed(Member):
         call_soon(self._event_loop, begin)
         self.hurry()
 
-    def _stop(self, run: _Running) -> None:
-        run.stopping = True
+    def _order_for(self, share: Share) -> Json:
+        order = self._stops.get(share.subscription)
+        if order and order["fencing_token"] == share._token:
+            return order
+        still_owned = share._token and self._listed.get(share.subscription) == share._token
+        return {"reason": "drained" if still_owned else "lost"}
+
+    def _ask_to_stop(self, run: _Running, now: float) -> None:
+        """Tell a handler to stop, or bring its deadline forward."""
+        if run.cancelled:
+            return
+        share, order = run.share, self._order_for(run.share)
+        lost = order["reason"] == "lost"
+        deadline = now + (0 if lost or self._impatient or not share._owned else share._grace or 0)
+        if self.leaving_since is not None:
+            within = min(self.drain_seconds, LAST_WORKER_STOP if order.get("last") else math.inf)
+            deadline = min(deadline, self.leaving_since + within)
+        if deadline < run.cancel_at:
+            reason = share._stop.reason if share._stop and not lost else order["reason"]
+            run.stopping, run.cancel_at = True, deadline
+            share._ask(Stop(reason, time.time() + deadline - now, self.intent if reason == "drained" else None))
+            self.hurry()
+        if now >= run.cancel_at:
+            self._cancel(run)
+
+    def _cancel(self, run: _Running) -> None:
+        run.stopping = run.cancelled = True
         run.share.lost.set()
         run.share._decide()
         call_soon(self._event_loop, lambda: run.cancel())
-        self.hurry()
 
     def _returned(self, run: _Running, error: BaseException | None) -> None:
         name, expected = run.share.subscription, isinstance(error, asyncio.CancelledError | Lost | None)
         del self._running[name]
+        self._last_ended = clock()
         run.share.lost.set()
         if not run.stopping and self.leaving_since is None:
             reason = "the handler returned before it was stopped" if error is None else reason_of(error)

@@ -7,15 +7,15 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from signal import SIGINT, SIGTERM
 from types import FrameType
 
-from ._placed import Placed
+from ._offers import Offers, Work
+from ._placed import Placed, Settings
 from ._service import Service
-from ._share import Handler
 from ._threads import in_thread, outlast_cancellation
 
 
 def run(
-    work: Handler,
-    names: Iterable[str],
+    work: Work,
+    names: Iterable[str] | None = None,
     *,
     group: str = "default",
     url: str | Sequence[str] | None = None,
@@ -30,6 +30,8 @@ def run(
     stop: threading.Event | None = None,
     staged: bool = False,
     on_ready: Callable[[bool], object] | None = None,
+    grace: float | None = None,
+    at_once: int | None = None,
 ) -> None:
     """Call `work(share)` for each subscription that the service gives to this process, until SIGTERM or SIGINT.
 
@@ -37,6 +39,7 @@ def run(
     it must stop. A plain function gets its own thread, and must return when `share.lost` is set. The next owner waits
     until it has ended. If it returns or raises earlier, the service tries again after a growing wait.
 
+    work: a handler, such as one from `step`. Or a handler for each name or range, in a dict and without `names`.
     names: what this process can serve: names, ranges such as "invoices-{0..15}", or open ranges such as "tenant-{..}".
         An open range offers the members that `add` and `sync` declare.
     group: the processes that share the work.
@@ -55,6 +58,9 @@ def run(
         `share.ready` when it works. In a planned move, it loads while the previous owner still serves.
     on_ready: called on the event loop when the worker's readiness changes. It is ready once a heartbeat was answered,
         unless its version is failing. After ten minutes it stays ready. Serve that as the readiness probe.
+    grace: seconds from `share.stopping` until a handler is cancelled. The drain cuts them short. Default: none, and 10
+        for a step.
+    at_once: the most steps that run at a time, and the most staged handlers that load.
 
     Raises Refused if the service refuses the first heartbeat. While the service is unavailable, it waits and retries.
     """
@@ -78,13 +84,15 @@ def run(
             stop=stop,
             staged=staged,
             on_ready=on_ready,
+            grace=grace,
+            at_once=at_once,
         )
     )
 
 
 async def serve(
-    work: Handler,
-    names: Iterable[str],
+    work: Work,
+    names: Iterable[str] | None = None,
     *,
     group: str = "default",
     url: str | Sequence[str] | None = None,
@@ -99,18 +107,18 @@ async def serve(
     stop: threading.Event | None = None,
     staged: bool = False,
     on_ready: Callable[[bool], object] | None = None,
+    grace: float | None = None,
+    at_once: int | None = None,
 ) -> None:
     """`run` inside a running event loop. It leaves signals alone by default.
 
     Cancel it to drain: the cancellation is raised when the work is handed over. It returns after a drain that an
     operator or one of `signals` began.
     """
-    if not callable(work):
-        raise TypeError(f"work is {work!r}; give the function itself, without calling it")
-    if not (offered := list_of(names)):
-        raise ValueError("names is empty; give the subscriptions that this process can serve")
+    offers = Offers(work, names)
+    settings = Settings(capacity, staged, grace, at_once, on_ready)
     service = Service(url, token, ca_file, token_file)
-    worker = Placed(work, offered, capacity, service, group, instance_id, dict(labels or {}), drain, staged, on_ready)
+    worker = Placed(offers, settings, service, group, instance_id, dict(labels or {}), drain)
 
     def leave() -> None:
         worker.post(lambda: worker.leave() if worker.leaving_since is None else worker.stop_all())
@@ -131,11 +139,6 @@ def _await_stop(stop: threading.Event, left: asyncio.Future[None], worker: Place
         if stop.wait(0.5):
             worker.post(worker.leave)
             return
-
-
-def list_of(names: Iterable[str]) -> list[str]:
-    """A lone string is one name, not its letters."""
-    return sorted({name.strip() for name in ([names] if isinstance(names, str) else names)} - {""})
 
 
 @contextlib.contextmanager

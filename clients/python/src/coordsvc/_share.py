@@ -2,13 +2,16 @@
 
 import asyncio
 import inspect
+import json
 import math
 import threading
 from collections.abc import Awaitable, Callable
 from concurrent.futures import Future
 from typing import Any
 
-from ._errors import Lost
+from ._checkpoint import TOO_OLD, Checkpoint, encode
+from ._errors import Error, Lost
+from ._stop import Signal, Stop
 from ._threads import in_thread, outlast_cancellation
 
 
@@ -20,15 +23,27 @@ class Share:
         A staged share has none before `own`.
     index: its number in a range, such as 3 for invoices-3 of "invoices-{0..15}"; None for a plain name.
     config: the JSON value that was added with its member, or None. A new one restarts the handler.
-    lost: a threading.Event that is set when the handler must stop.
+    lost: a threading.Event that is set when the handler must stop at once. With `grace`, `stopping` comes first.
 
-    Tests of a handler can create one: Share("invoices", 1).
+    Tests of a handler can create one: Share("invoices", 1, checkpoint=41).
     """
 
-    def __init__(self, subscription: str, token: int, index: int | None = None, config: Any = None) -> None:
+    def __init__(
+        self, subscription: str, token: int, index: int | None = None, config: Any = None, *, checkpoint: Any = None
+    ) -> None:
         self.subscription, self.index = subscription, index
         self.config = config
-        self.lost = threading.Event()
+        self.lost: threading.Event = Signal(self._end)
+        self._asked = Signal()
+        self._stop: Stop | None = None
+        self._grace: float | None = None
+        self._checkpoint: Checkpoint | None = Checkpoint(token, encode(checkpoint))
+        self._why_no_checkpoint = TOO_OLD
+        # The worker's limit of steps, and the semaphores that its shares have in common.
+        self._at_once: int | None = None
+        self._slots: dict[object, asyncio.Semaphore] = {}
+        self._idle = False  # a step is not due
+        self._unproved = False  # the step that was due at the start has not succeeded yet
         self._token = token
         self._owned = True
         self._starting = False
@@ -99,6 +114,66 @@ class Share:
             self.lost.set()
             raise Lost(f"{self.subscription} has ended for this process (token {self._token})")
 
+    @property
+    def stopping(self) -> Stop | None:
+        """Why the handler must stop, and by when; or None. Until that deadline it may finish what it has begun."""
+        if not self._valid():
+            self.lost.set()
+        return self._stop
+
+    async def sleep(self, seconds: float) -> bool:
+        """Wait, and return whether the handler may go on. It returns False as soon as `stopping` is set."""
+        await (self._asked.wait_here(seconds) if seconds > 0 else asyncio.sleep(0))
+        return not self.stopping
+
+    def sleep_blocking(self, seconds: float) -> bool:
+        """`sleep` for a handler that is a plain function."""
+        self._asked.wait(min(max(seconds, 0), threading.TIMEOUT_MAX))
+        return not self.stopping
+
+    def _ask(self, stop: Stop) -> None:
+        self._stop = stop
+        self._asked.set()
+
+    def _end(self) -> None:
+        self._ask(self._stop or Stop("lost"))
+        if self._checkpoint:
+            self._checkpoint.give_up(f"{self.subscription} has ended before its checkpoint was stored")
+
+    @property
+    def checkpoint(self) -> Any:
+        """The JSON value that this or an earlier owner saved last, or None. A staged share has it after `own`."""
+        return json.loads(self._own_checkpoint().text)
+
+    def save(self, value: Any) -> None:
+        """Replace the checkpoint with up to 1 KiB of JSON, and return at once. Raises ValueError if it has more.
+
+        The next heartbeat carries the newest value, and a stop waits for it. So only a crash makes the next owner
+        repeat work.
+        """
+        self._own_checkpoint().save(encode(value))
+
+    async def flush(self) -> None:
+        """Return when the service has stored what was saved. It waits through an outage. Raises Lost."""
+        await asyncio.wrap_future(self._flush())
+
+    def flush_blocking(self) -> None:
+        """`flush` for a handler that is a plain function."""
+        self._flush().result()
+
+    def _flush(self) -> Future[None]:
+        stored = self._own_checkpoint().flush()
+        if self.lost.is_set():
+            self._end()
+        return stored
+
+    def _own_checkpoint(self) -> Checkpoint:
+        if not self._owned:
+            raise RuntimeError("a staged share has no checkpoint yet; call `await share.own()` first")
+        if self._checkpoint is None:
+            raise Error(self._why_no_checkpoint)
+        return self._checkpoint
+
     def progress(self, n: int = 1, *, behind: float | None = None) -> None:
         """Count handled messages. `behind` is the age in seconds of the oldest one that is not handled, 0 for none.
 
@@ -123,6 +198,8 @@ class Share:
 
     def _work(self) -> dict[str, float | None]:
         work: dict[str, float | None] = {} if self._load is None else {"load": self._load}
+        if self._idle:  # a step that is not due does not hang
+            self._reports += 1
         if self._reports:
             work |= {"position": self._position, "behind_seconds": self._behind, "reports": self._reports}
         return work
@@ -133,7 +210,8 @@ Handler = Callable[[Share], Awaitable[object] | None]
 
 def start_handler(handler: Handler, share: Share) -> tuple[asyncio.Task[None], Callable[[], None]]:
     """Return the handler's task, and a function that cancels it once: a second time would cut its cleanup."""
-    task = asyncio.create_task(_call(handler, share), name=f"coordsvc-{share.subscription}")
+    on_loop = inspect.iscoroutinefunction(handler)
+    task = asyncio.create_task(call(handler, share, on_loop), name=f"coordsvc-{share.subscription}")
     # The end of asyncio.run cancels every task, and this one shows it. The handler's own count includes its timeouts.
     witness = asyncio.create_task(asyncio.Event().wait())
     task.add_done_callback(lambda _: witness.cancel())
@@ -146,11 +224,11 @@ def start_handler(handler: Handler, share: Share) -> tuple[asyncio.Task[None], C
     return task, cancel
 
 
-async def _call(handler: Handler, share: Share) -> None:
+async def call(handler: Handler, share: Share, on_loop: bool) -> None:
     """Run a coroutine here, or a plain function on its own thread. It has ended when this returns or raises."""
     share.check()
     result: Awaitable[object] | None
-    if inspect.iscoroutinefunction(handler):
+    if on_loop:
         result = handler(share)
     else:
         thread = asyncio.wrap_future(in_thread(share.subscription, lambda: _contained(handler, share)))

@@ -7,7 +7,7 @@ from types import TracebackType
 from typing import Self
 
 from ._member import Member, log
-from ._run import list_of
+from ._offers import list_of
 from ._service import Json, Service
 
 

@@ -6,11 +6,8 @@ import os
 import random
 import re
 import signal
-import subprocess
-import tempfile
 import time
 import uuid
-from pathlib import Path
 
 import asyncpg
 import pytest
@@ -23,30 +20,6 @@ from projector import NAMES, Counted
 from sqlalchemy.ext.asyncio import create_async_engine
 
 ROOT = (PACKAGE / "../..").resolve()
-
-
-@pytest.fixture
-def disk_path():
-    """A server's files are too large for tmp_path, which may be in memory."""
-    with tempfile.TemporaryDirectory() as path:
-        yield Path(path)
-
-
-@pytest.fixture
-def server(disk_path):
-    """A server for each test: an open transaction holds up the library's feed in every database of its server."""
-
-    def services(command):
-        env = os.environ | {"SERVICES_DIR": str(disk_path / "services")}
-        return subprocess.check_output([ROOT / "scripts/services", command, "postgres"], env=env, text=True)
-
-    if subprocess.run([ROOT / "scripts/services", "installed", "postgres"]).returncode:
-        pytest.skip("left out: postgres is not installed")
-    try:
-        services("up")
-        yield re.search(r"SERVICES_POSTGRES_URL=.*?postgres(://[\w:@./]+)", services("env"))[1]
-    finally:
-        services("down")
 
 
 class Database:

@@ -1,8 +1,10 @@
 import io.github.coordsvc.client.Coordsvc;
 import io.github.coordsvc.client.Reporter;
 import io.github.coordsvc.client.Share;
+import io.github.coordsvc.client.Step;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
@@ -17,6 +19,9 @@ class Stories {
       case "preparing" -> group.worker().serveStaged("s", Stories::preparing).start();
       case "staged" -> group.worker().serveStaged("s", Stories::staged)
           .onReady(ready -> System.out.println("ready " + ready)).start();
+      case "stepping" -> group.worker().serve("s", Step.of(Stories::count).every(Duration.ofSeconds(3))).start();
+      case "limited steps" -> group.worker().serve("s-{0..5}", Step.of(Stories::turn).atOnce(2)).start();
+      case "limited loads" -> group.worker().serveStaged("s-{0..5}", Stories::load).atOnce(2).start();
       case "elected" -> group.election("chief").start(Stories::work);
       case "exits" -> group.withServers("http://127.0.0.1:1").worker().serve("s", Stories::work).start().close();
       default -> report(group);
@@ -54,6 +59,35 @@ class Stories {
       }
       Thread.sleep(100);
     }
+  }
+
+  /** With COORDSVC_WORKER_STOP_SECONDS, a step lasts until it is asked to stop. */
+  static long count(Share share) throws InterruptedException {
+    long last = share.checkpoint(Long.class).orElse(0L);
+    System.out.println("coordsvc-check: from " + share.subscription() + " " + last);
+    System.out.println("coordsvc-check: start " + share.subscription());
+    long slowly = Long.parseLong(System.getenv("COORDSVC_WORKER_STOP_SECONDS"));
+    if (slowly > 0) {
+      share.sleep(Duration.ofMinutes(10));
+      System.out.println("coordsvc-check: asked " + share.subscription() + " " + share.stopping().get().reason());
+      Thread.sleep(1000 * slowly);
+    }
+    System.out.println("coordsvc-check: stop " + share.subscription());
+    return last + 1;
+  }
+
+  static Object turn(Share share) throws InterruptedException {
+    System.out.println("enter");
+    Thread.sleep(300);
+    System.out.println("leave");
+    return null;
+  }
+
+  static void load(Share share) throws InterruptedException {
+    turn(share);
+    share.own();
+    share.ready();
+    share.awaitEnd();
   }
 
   static void report(Coordsvc group) throws InterruptedException {

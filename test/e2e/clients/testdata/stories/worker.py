@@ -40,6 +40,34 @@ async def staged(share: coordsvc.Share) -> None:
         await asyncio.sleep(0.1)
 
 
+async def count(share: coordsvc.Share) -> int:
+    """With COORDSVC_WORKER_STOP_SECONDS, a step lasts until it is asked to stop."""
+    last: int = share.checkpoint or 0
+    print("coordsvc-check: from", share.subscription, last, flush=True)
+    print("coordsvc-check: start", share.subscription, flush=True)
+    if slowly := int(os.environ["COORDSVC_WORKER_STOP_SECONDS"]):
+        try:
+            await share.sleep(600)
+        finally:
+            print("coordsvc-check: asked", share.subscription, share.stopping and share.stopping.reason, flush=True)
+        await asyncio.sleep(slowly)
+    print("coordsvc-check: stop", share.subscription, flush=True)
+    return last + 1
+
+
+async def turn(_: coordsvc.Share) -> None:
+    print("enter", flush=True)
+    await asyncio.sleep(0.3)
+    print("leave", flush=True)
+
+
+async def load(share: coordsvc.Share) -> None:
+    await turn(share)
+    await share.own()
+    share.ready()
+    await share.sleep(600)
+
+
 async def elected() -> None:
     candidacy = asyncio.create_task(coordsvc.Elector("chief").run(work))
     asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, candidacy.cancel)
@@ -67,6 +95,12 @@ match sys.argv[1]:
         asyncio.run(two_groups())
     case "preparing":
         coordsvc.run(preparing, "s", staged=True)
+    case "stepping":
+        coordsvc.run(coordsvc.step(count, every=3), "s")
+    case "limited steps":
+        coordsvc.run(coordsvc.step(turn, at_once=2), "s-{0..5}")
+    case "limited loads":
+        coordsvc.run(load, "s-{0..5}", staged=True, at_once=2)
     case "elected":
         asyncio.run(elected())
     case "reporting":

@@ -54,6 +54,41 @@ func staged(ctx context.Context, share *client.Share) error {
 	return err
 }
 
+// count lasts until it is asked to stop, if COORDSVC_WORKER_STOP_SECONDS is set.
+func count(ctx context.Context, share *client.Share, last int) (int, error) {
+	fmt.Println("coordsvc-check: from", share.Subscription, last)
+	fmt.Println("coordsvc-check: start", share.Subscription)
+	if slowly, _ := time.ParseDuration(os.Getenv("COORDSVC_WORKER_STOP_SECONDS") + "s"); slowly > 0 {
+		<-share.Stopping()
+		stop, _ := share.Stop()
+		fmt.Println("coordsvc-check: asked", share.Subscription, stop.Reason)
+		select {
+		case <-time.After(slowly):
+		case <-ctx.Done():
+			return 0, ctx.Err()
+		}
+	}
+	fmt.Println("coordsvc-check: stop", share.Subscription)
+	return last + 1, nil
+}
+
+func turn(context.Context, *client.Share, int) (int, error) {
+	fmt.Println("enter")
+	time.Sleep(300 * time.Millisecond)
+	fmt.Println("leave")
+	return 0, nil
+}
+
+func load(ctx context.Context, share *client.Share) error {
+	_, _ = turn(ctx, share, 0)
+	if _, err := share.Own(ctx); err != nil {
+		return err
+	}
+	share.Ready()
+	<-ctx.Done()
+	return nil
+}
+
 func main() {
 	ctx, cancel := client.UntilSignal(context.Background())
 	defer cancel()
@@ -82,6 +117,14 @@ func main() {
 		o.Handlers = map[string]client.Handler{"s": staged}
 		o.Staged = true
 		o.OnReady = func(ready bool) { fmt.Println("ready", ready) }
+	case "stepping":
+		o.Handlers = map[string]client.Handler{"s": client.Step(client.StepOptions{Every: 3 * time.Second}, count)}
+	case "limited steps":
+		o.Handlers = map[string]client.Handler{"s-{0..5}": client.Step(client.StepOptions{AtOnce: 2}, turn)}
+	case "limited loads":
+		o.Handlers = map[string]client.Handler{"s-{0..5}": load}
+		o.Staged = true
+		o.AtOnce = 2
 	case "elected":
 		o.JoinLater = true
 	case "reporting":

@@ -61,6 +61,11 @@ final class Departure {
     return since;
   }
 
+  /** Returns null before the drain. */
+  String intent() {
+    return intent;
+  }
+
   boolean announcementFailed() {
     return failed;
   }

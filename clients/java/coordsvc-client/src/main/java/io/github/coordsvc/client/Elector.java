@@ -106,6 +106,8 @@ public final class Elector implements AutoCloseable {
 
   private Share.Outcome lead(long epoch, Handler handler) {
     Share share = new Share(candidate.name, epoch);
+    share.checkpoint = null;
+    share.whyNoCheckpoint = "an election has no checkpoint; run it as a subscription";
     term = share;
     Handler marked =
         same -> {

@@ -76,9 +76,10 @@ final class Heartbeats {
       member.service.passOver();
     }
     boolean vacated = replaced && member.work.isVacated();
+    Map<String, Object> body = member.message();
     member.loop.onAnswer(
-        send(now, overdue),
-        reply -> answered(now, vacated, reply),
+        send(body, now, overdue),
+        reply -> answered(now, vacated, body.containsKey("checkpoints"), reply),
         failure -> unanswered(now, failure));
     seen = "";
     sentAt = now;
@@ -87,8 +88,7 @@ final class Heartbeats {
     return due;
   }
 
-  private CompletableFuture<Fields> send(double now, double overdue) {
-    Map<String, Object> body = member.message();
+  private CompletableFuture<Fields> send(Map<String, Object> body, double now, double overdue) {
     body.put("timestamp", Instant.now().toString());
     body.put("labels", labels);
     member.work.describe(body);
@@ -113,7 +113,7 @@ final class Heartbeats {
     return Time.beforeDeadline(connected, staleAt() - now);
   }
 
-  private void answered(double sent, boolean vacated, Fields reply) {
+  private void answered(double sent, boolean vacated, boolean saves, Fields reply) {
     if (sent < answeredAt) {
       return;
     }
@@ -128,6 +128,9 @@ final class Heartbeats {
     interval =
         Math.max(Math.min(reply.number("next_heartbeat_seconds", timeout), timeout / 3), 0.1);
     disconnectTimeout = reply.number("disconnect_timeout_seconds", disconnectTimeout);
+    if (saves) {
+      member.work.settle(reply);
+    }
     member.work.apply(reply);
     if (sent == sentAt) {
       open = false;

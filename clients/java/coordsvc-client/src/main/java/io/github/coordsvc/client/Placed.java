@@ -1,8 +1,11 @@
 package io.github.coordsvc.client;
 
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -10,6 +13,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadFactory;
 import java.util.function.Predicate;
 
@@ -25,9 +29,20 @@ final class Placed implements Work {
 
   private record Failure(long token, String reason) {}
 
+  /** 0 is no limit. grace is negative unless it was set. */
+  record Limits(int capacity, int atOnce, double grace) {}
+
+  /** The last worker leaves time for its last messages before Docker's SIGKILL after 10 s. */
+  private static final double LAST_WORKER_STOP = 7;
+
+  /** The least time for which the last checkpoints are tried. */
+  private static final double LAST_SAVE = 2;
+
   private final Member member;
   private final Offers offers;
-  private final int capacity;
+  private final Limits limits;
+  private final Semaphore slots;
+  private final Outbox outbox;
   private final ThreadFactory threads;
   private final Readiness readiness;
   private final boolean staged;
@@ -42,6 +57,13 @@ final class Placed implements Work {
   /** Is granted, or empty after a cut. */
   private Map<String, Grant> listed = Map.of();
 
+  /** The orders of the same list, by subscription. */
+  private final Map<String, Fields> stops = new HashMap<>();
+
+  /** The staged handlers that may still load. */
+  private final Set<Share> slowStarters = new HashSet<>();
+
+  private double lastEnded = Time.LONG_AGO;
   private long follows;
   private volatile boolean stopWhenCutOff;
 
@@ -50,10 +72,12 @@ final class Placed implements Work {
 
   private boolean warnedOfRoom;
 
-  Placed(Member member, Offers offers, int capacity, ThreadFactory threads, Readiness readiness) {
+  Placed(Member member, Offers offers, Limits limits, ThreadFactory threads, Readiness readiness) {
     this.member = member;
     this.offers = offers;
-    this.capacity = capacity;
+    this.limits = limits;
+    slots = Step.slots(limits.atOnce == 0 ? Integer.MAX_VALUE : limits.atOnce);
+    outbox = new Outbox(member, running.keySet());
     this.threads = threads;
     this.readiness = readiness;
     staged = offers.anyStaged();
@@ -85,16 +109,27 @@ final class Placed implements Work {
     heartbeat.put("follows", follows);
     heartbeat.put("subscriptions", serving);
     // In pending, a subscription without a token would count as a second owner.
-    heartbeat.put(
-        "pending", namesOf(s -> s.grantedToken() != 0 && !serving.contains(s.subscription())));
+    List<String> pending = new ArrayList<>(outbox.holding());
+    pending.addAll(namesOf(s -> s.grantedToken() != 0 && !serving.contains(s.subscription())));
+    heartbeat.put("pending", pending);
     heartbeat.put("cannot", refusals());
     heartbeat.put("work", work);
     if (staged) {
       heartbeat.put("prepared", namesOf(Share::isPrepared));
     }
-    if (capacity > 0) {
-      heartbeat.put("capacity", capacity);
+    if (limits.capacity > 0) {
+      heartbeat.put("capacity", limits.capacity);
     }
+    List<String> unproved = namesOf(s -> s.unproved && serving.contains(s.subscription()));
+    if (!unproved.isEmpty()) {
+      heartbeat.put("unproved", unproved);
+    }
+    outbox.describe(heartbeat);
+  }
+
+  @Override
+  public void settle(Fields reply) {
+    outbox.settle(reply);
   }
 
   private Map<String, String> refusals() {
@@ -127,6 +162,9 @@ final class Placed implements Work {
     }
     granted = grants;
     listed = grants;
+    stops.clear();
+    reply.objects("stop").forEach(order -> stops.put(order.text("subscription"), order));
+    outbox.follow(reply.objects("serve"));
     failed
         .entrySet()
         .removeIf(
@@ -142,14 +180,18 @@ final class Placed implements Work {
     return sameRun && !grant.has("config") ? known : new Grant(token, grant.json("config"));
   }
 
+  /** The next owners start when the last notification arrives, so it waits for the checkpoints. */
   @Override
   public boolean isIdle() {
-    return running.isEmpty();
+    double cutShort =
+        member.departure.since() + Math.min(member.departure.length, LAST_WORKER_STOP);
+    return isVacated()
+        || running.isEmpty() && Time.now() >= Math.max(lastEnded + LAST_SAVE, cutShort);
   }
 
   @Override
   public boolean isVacated() {
-    return running.isEmpty();
+    return running.isEmpty() && outbox.holding().isEmpty();
   }
 
   private double cutOffAt() {
@@ -158,21 +200,53 @@ final class Placed implements Work {
 
   @Override
   public double advance(double now) {
-    if (!listed.isEmpty() && now >= cutOffAt()) {
+    if (ownsAny() && now >= cutOffAt()) {
       Background.warn("no heartbeat was answered within the timeout; stopping all subscriptions");
       listed = Map.of();
+      stops.clear();
     }
-    double closeAt = closeIfDue(now);
+    double next = Math.min(closeIfDue(now), outbox.advance(now));
     for (Share share : running.values()) {
-      if (!share.hasEnded() && (closing || !goesOn(share))) {
-        share.end();
-        member.heartbeats.hurry();
+      if (share.isAsked() || closing || !goesOn(share)) {
+        next = Math.min(next, askToStop(share, now));
+      } else if (share.checkpoint == null) {
+        share.checkpoint = outbox.of(share.subscription(), share.grantedToken());
       }
     }
     if (!member.departure.hasBegun()) {
-      listed.forEach(this::startIfNew);
+      listed.keySet().stream()
+          .filter(name -> !running.containsKey(name) && !failed.containsKey(name))
+          .sorted(Comparator.comparing(name -> listed.get(name).token == 0)) // these can wait
+          .forEach(name -> start(name, listed.get(name)));
     }
-    return Math.min(closeAt, listed.isEmpty() ? Time.NEVER : cutOffAt());
+    return Math.min(next, ownsAny() ? cutOffAt() : Time.NEVER);
+  }
+
+  private boolean ownsAny() {
+    return !listed.isEmpty() || !stops.isEmpty();
+  }
+
+  /** Returns when the handler's grace ends. */
+  private double askToStop(Share share, double now) {
+    if (share.hasEnded()) {
+      return Time.NEVER;
+    }
+    if (!share.isAsked()) {
+      member.heartbeats.hurry();
+    }
+    Departure departure = member.departure;
+    Fields order = stops.getOrDefault(share.subscription(), Fields.of(null));
+    Grant grant = listed.get(share.subscription());
+    long token = share.grantedToken();
+    if (token != 0 && order.integer("fencing_token") == token) {
+      double within = Math.min(departure.length, order.is("last") ? LAST_WORKER_STOP : Time.NEVER);
+      return share.askToStop(
+          order.text("reason"), departure.intent(), now, departure.since() + within);
+    } else if (token != 0 && grant != null && grant.token == token) {
+      return share.askToStop(
+          "drained", departure.intent(), now, departure.since() + departure.length);
+    }
+    return share.askToStop(Stop.LOST, null, now, now);
   }
 
   /**
@@ -207,18 +281,28 @@ final class Placed implements Work {
       return false;
     }
     if (grant.token != 0) {
+      share.checkpoint = outbox.of(share.subscription(), grant.token);
       share.grant(grant.token);
       member.heartbeats.hurry();
     }
     return true;
   }
 
-  private void startIfNew(String name, Grant grant) {
-    if (running.containsKey(name) || failed.containsKey(name)) {
-      return;
-    }
+  private void start(String name, Grant grant) {
     Offers.Match offer = offers.match(name);
+    if (offer.staged() && limits.atOnce > 0) {
+      slowStarters.removeIf(Share::serves);
+      if (slowStarters.stream().filter(Share::isLoading).count() >= limits.atOnce) {
+        return;
+      }
+    }
     Share share = new Share(name, grant.token, offer.index(), grant.config);
+    if (offer.staged()) {
+      slowStarters.add(share);
+    }
+    share.checkpoint = outbox.of(name, grant.token);
+    share.slots = slots;
+    share.stopper.setGrace(limits.grace);
     share.stage(member::hurry);
     running.put(name, share);
     member.heartbeats.hurry();
@@ -243,6 +327,8 @@ final class Placed implements Work {
   private void ended(Share share, Share.Outcome outcome) {
     String name = share.subscription();
     running.remove(name);
+    slowStarters.remove(share);
+    lastEnded = Time.now();
     member.heartbeats.hurry();
     if (!outcome.wasStopped() && !member.departure.hasBegun()) {
       String reason =

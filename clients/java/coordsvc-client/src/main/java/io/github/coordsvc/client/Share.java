@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadFactory;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
@@ -25,6 +26,22 @@ public final class Share {
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
   private final CompletableFuture<Outcome> outcome = new CompletableFuture<>();
   private final Map<String, Object> work = new LinkedHashMap<>();
+
+  final Stopper stopper = new Stopper();
+
+  /** Is null while the share is being prepared, and if the service keeps none. */
+  volatile Checkpoint checkpoint;
+
+  String whyNoCheckpoint = Checkpoint.TOO_OLD;
+
+  /** The worker's limit of steps. */
+  Semaphore slots = Step.slots(Integer.MAX_VALUE);
+
+  /** A step is not due. */
+  volatile boolean idle;
+
+  /** The step that was due at the start has not succeeded yet. */
+  volatile boolean unproved;
 
   /** It is 0 while the share is only being prepared. */
   private volatile long token;
@@ -53,6 +70,7 @@ public final class Share {
     this.token = token;
     this.index = index;
     this.config = config;
+    checkpoint = new Checkpoint(token, "null", Time.LONG_AGO, null);
     if (token != 0) {
       granted.complete(null);
     }
@@ -85,27 +103,79 @@ public final class Share {
   }
 
   /**
-   * Returns false once the handler must stop. In an election, and with {@code when_cut_off: stop},
-   * it reads the clock, so it is right after a pause too. Otherwise only the next heartbeat shows a
-   * takeover.
+   * Returns false once the handler is asked to stop. In an election, and with {@code when_cut_off:
+   * stop}, it reads the clock, so it is right after a pause too. Otherwise only the next heartbeat
+   * shows a takeover.
    */
   public boolean isHeld() {
     if (!valid.getAsBoolean()) {
       end();
     }
-    return !hasEnded();
+    return !isAsked();
   }
 
-  /** Throws {@link LostException} if the handler must stop. */
+  /**
+   * Returns why the handler must stop, and by when. Until that deadline it is not interrupted, and
+   * may finish what it has begun.
+   */
+  public Optional<Stop> stopping() {
+    return isHeld() ? Optional.empty() : stopper.stop();
+  }
+
+  /** Waits, and returns {@link #isHeld}. It returns as soon as the handler is asked to stop. */
+  public boolean sleep(Duration duration) {
+    if (duration.compareTo(Duration.ZERO) > 0) {
+      Time.awaitAny(Time.seconds(duration), stopper.asked);
+    }
+    return isHeld();
+  }
+
+  /**
+   * Returns the value that this or an earlier owner saved last. The type is Long, Integer, Double,
+   * BigDecimal, String, Boolean, Map or List. Numbers in the last two are BigDecimal.
+   */
+  public <T> Optional<T> checkpoint(Class<T> type) {
+    return ownCheckpoint().read(type);
+  }
+
+  /**
+   * Replaces the checkpoint, and returns at once. The next heartbeat carries the newest value, and
+   * a stop waits for it. So only a crash makes the next owner repeat work. Null clears it.
+   *
+   * @throws IllegalArgumentException unless the value is made of strings, numbers, booleans, maps
+   *     and lists, and has at most 1 KiB as JSON
+   */
+  public void save(Object value) {
+    ownCheckpoint().save(value);
+  }
+
+  /**
+   * Blocks until the service has stored what was saved. It waits through an outage.
+   *
+   * @throws LostException if the service refuses the value, or the handler's grace ends first
+   */
+  public void flush() {
+    ownCheckpoint().flush(ended);
+  }
+
+  private Checkpoint ownCheckpoint() {
+    requireOwned();
+    if (checkpoint == null) {
+      throw new IllegalStateException(whyNoCheckpoint);
+    }
+    return checkpoint;
+  }
+
+  /** Throws {@link LostException} if the handler must stop at once. */
   public void check() {
-    if (!isHeld()) {
+    if (!isHeld() && hasEnded()) {
       throw new LostException(subscription + " has ended for this process (token " + token + ")");
     }
   }
 
   /** Blocks until the handler must stop. It clears the interrupt, so that the cleanup can block. */
   public void awaitEnd() {
-    ended.join();
+    stopper.asked.join();
     Thread.interrupted();
   }
 
@@ -145,9 +215,8 @@ public final class Share {
   /** Counts handled messages. After {@link #own}, it implies {@link #ready}. */
   public void progress(long handled) {
     synchronized (work) {
-      reports++;
+      countReport();
       position = Math.max(position + handled, 0);
-      work.put("reports", reports);
       work.put("position", Math.min(position, 1L << 53));
     }
     if (owned) {
@@ -178,10 +247,36 @@ public final class Share {
 
   /** Stops the handler. The package calls it, and so may a test. */
   public synchronized void end() {
+    stopper.noteLoss();
     if (thread != null && interruptible && !hasEnded()) {
       thread.interrupt(); // first, so that awaitEnd finds the interrupt that it clears
     }
     ended.complete(null);
+    stopper.asked.complete(null);
+  }
+
+  /** Asks the handler to stop, and ends it when its grace is over. Returns when that will be. */
+  synchronized double askToStop(String reason, String intent, double now, double latest) {
+    double deadline = stopper.note(reason, intent, now, owned ? latest : now);
+    if (now < deadline) {
+      stopper.asked.complete(null);
+      return deadline;
+    }
+    end();
+    return Time.NEVER;
+  }
+
+  synchronized boolean isAsked() {
+    return stopper.asked.isDone();
+  }
+
+  void startAgain() {
+    starting = true;
+    onChange.run();
+  }
+
+  boolean isLoading() {
+    return !isAsked() && starting && !isPrepared();
   }
 
   boolean hasEnded() {
@@ -207,15 +302,25 @@ public final class Share {
   }
 
   boolean serves() {
-    return !hasEnded() && !starting;
+    return !isAsked() && !starting;
   }
 
   boolean isPrepared() {
-    return !hasEnded() && awaited && token == 0;
+    return !isAsked() && awaited && token == 0;
+  }
+
+  void countReport() {
+    synchronized (work) {
+      reports++;
+      work.put("reports", reports);
+    }
   }
 
   Map<String, Object> work() {
     synchronized (work) {
+      if (idle) { // a step that is not due does not hang
+        countReport();
+      }
       return new LinkedHashMap<>(work);
     }
   }

@@ -13,6 +13,9 @@ interface Work {
 
   void apply(Fields reply);
 
+  /** Takes the answer to a heartbeat that had checkpoints. */
+  default void settle(Fields reply) {}
+
   /** Does what is due, and returns the next deadline. */
   double advance(double now);
 

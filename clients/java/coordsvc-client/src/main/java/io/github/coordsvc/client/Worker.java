@@ -1,5 +1,6 @@
 package io.github.coordsvc.client;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.ExecutionException;
@@ -31,7 +32,8 @@ public final class Worker implements AutoCloseable {
                   inHandler.set(true);
                   handler.run();
                 });
-    placed = new Placed(member, settings.offers.copy(), settings.capacity, marked, readiness);
+    Placed.Limits limits = new Placed.Limits(settings.capacity, settings.atOnce, settings.grace);
+    placed = new Placed(member, settings.offers.copy(), limits, marked, readiness);
   }
 
   /** Returns the id under which the dashboard shows this worker. */
@@ -94,6 +96,8 @@ public final class Worker implements AutoCloseable {
   public static final class Builder extends MemberBuilder<Builder> {
     private final Offers offers = new Offers();
     private int capacity;
+    private int atOnce;
+    private double grace = -1;
     private ThreadFactory threads = Background.threads("handler", false);
     private Consumer<Boolean> onReady = ready -> {};
     private boolean closeAtExit = true;
@@ -132,6 +136,27 @@ public final class Worker implements AutoCloseable {
         throw new IllegalArgumentException("the capacity is " + capacity + "; give at least 1");
       }
       this.capacity = capacity;
+      return this;
+    }
+
+    /**
+     * Sets the time from {@link Share#stopping} until a handler is interrupted. The drain cuts it
+     * short. Default: none, and 10 s for a {@link Step}.
+     */
+    public Builder grace(Duration grace) {
+      if (grace.isNegative()) {
+        throw new IllegalArgumentException("the grace is " + grace + "; give zero or more");
+      }
+      this.grace = Time.seconds(grace);
+      return this;
+    }
+
+    /** Sets the most steps that run at a time, and the most staged handlers that load. */
+    public Builder atOnce(int atOnce) {
+      if (atOnce < 1) {
+        throw new IllegalArgumentException("atOnce is " + atOnce + "; give at least 1");
+      }
+      this.atOnce = atOnce;
       return this;
     }
 

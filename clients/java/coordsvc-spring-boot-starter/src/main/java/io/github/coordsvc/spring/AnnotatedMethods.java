@@ -2,8 +2,10 @@ package io.github.coordsvc.spring;
 
 import io.github.coordsvc.client.Handler;
 import io.github.coordsvc.client.Share;
+import io.github.coordsvc.client.Step;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -11,6 +13,7 @@ import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
 import org.springframework.aop.scope.ScopedProxyUtils;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.boot.convert.DurationStyle;
 import org.springframework.core.MethodIntrospector;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.core.annotation.AnnotationUtils;
@@ -34,7 +37,9 @@ final class AnnotatedMethods {
       annotated(type)
           .forEach(
               (method, subscription) -> {
-                Handler handler = handler(beans.getBean(bean), method);
+                String every = beans.resolveEmbeddedValue(subscription.every()).strip();
+                Handler handler =
+                    handler(beans.getBean(bean), method, every, subscription.atOnce());
                 for (String given : subscription.value()) {
                   String names = beans.resolveEmbeddedValue(given);
                   found.add(
@@ -57,12 +62,25 @@ final class AnnotatedMethods {
     }
   }
 
-  private static Handler handler(Object bean, Method declared) {
-    List<Class<?>> parameters = List.of(declared.getParameterTypes());
-    if (declared.getReturnType() != void.class
-        || !parameters.isEmpty() && !parameters.equals(List.of(Share.class))) {
+  private static Handler handler(Object bean, Method declared, String every, int atOnce) {
+    Step.Body body = body(bean, declared);
+    if (!every.isEmpty()) {
+      Step step = Step.of(body).every(DurationStyle.detectAndParse(every, ChronoUnit.SECONDS));
+      return atOnce == 0 ? step : step.atOnce(atOnce);
+    }
+    if (declared.getReturnType() != void.class || atOnce != 0) {
       throw new IllegalStateException(
-          "a method with @Subscription takes a Share or nothing, and returns void: " + declared);
+          "without every, a method with @Subscription returns void, and has no atOnce: "
+              + declared);
+    }
+    return body::run;
+  }
+
+  private static Step.Body body(Object bean, Method declared) {
+    List<Class<?>> parameters = List.of(declared.getParameterTypes());
+    if (!parameters.isEmpty() && !parameters.equals(List.of(Share.class))) {
+      throw new IllegalStateException(
+          "a method with @Subscription takes a Share or nothing: " + declared);
     }
     if (AnnotatedElementUtils.hasAnnotation(declared, Async.class)
         || AnnotatedElementUtils.hasAnnotation(AopUtils.getTargetClass(bean), Async.class)) {
@@ -74,9 +92,10 @@ final class AnnotatedMethods {
     ReflectionUtils.makeAccessible(method);
     return share -> {
       try {
-        method.invoke(bean, parameters.isEmpty() ? new Object[0] : new Object[] {share});
+        return method.invoke(bean, parameters.isEmpty() ? new Object[0] : new Object[] {share});
       } catch (InvocationTargetException e) {
         ReflectionUtils.rethrowException(e.getCause());
+        return null;
       }
     };
   }

@@ -4,6 +4,7 @@ import io.github.coordsvc.client.Coordsvc;
 import io.github.coordsvc.client.Elector;
 import io.github.coordsvc.client.Worker;
 import java.nio.file.Path;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
 import org.apache.commons.logging.LogFactory;
@@ -11,8 +12,10 @@ import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
-import org.springframework.boot.context.event.ApplicationStartedEvent;
+import org.springframework.boot.context.event.ApplicationReadyEvent;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.convert.DurationStyle;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
@@ -72,12 +75,15 @@ public final class CoordsvcAutoConfiguration {
             : () -> {});
   }
 
-  /** A child, such as the context of the management port, sends its events here too. */
+  /**
+   * The event follows the application's runners. A child, such as the context of the management
+   * port, sends its events here too.
+   */
   @Bean
   SmartApplicationListener coordsvcStartsLast(
       ApplicationContext context, WorkerLifecycle coordsvcLifecycle) {
     return new InlineListener<>(
-        ApplicationStartedEvent.class,
+        ApplicationReadyEvent.class,
         Ordered.LOWEST_PRECEDENCE,
         event -> {
           if (event.getApplicationContext() == context) {
@@ -138,6 +144,12 @@ public final class CoordsvcAutoConfiguration {
     if (properties.capacity() != null) {
       worker.capacity(properties.capacity());
     }
+    // CoordsvcProperties is a public record, so a new component would break its callers.
+    Binder binder = Binder.get(environment);
+    binder.bind("coordsvc.at-once", Integer.class).ifBound(worker::atOnce);
+    binder
+        .bind("coordsvc.grace", String.class)
+        .ifBound(grace -> worker.grace(DurationStyle.detectAndParse(grace, ChronoUnit.SECONDS)));
     if (Runtime.version().feature() >= 21
         && environment.getProperty("spring.threads.virtual.enabled", Boolean.class, false)) {
       worker.threads(new VirtualThreadTaskExecutor("coordsvc-handler-").getVirtualThreadFactory());

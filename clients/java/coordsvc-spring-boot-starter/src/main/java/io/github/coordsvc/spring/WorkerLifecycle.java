@@ -6,7 +6,7 @@ import java.util.Optional;
 import java.util.function.Supplier;
 import org.springframework.context.SmartLifecycle;
 
-/** Starts the worker after all other beans, and drains it before they stop. */
+/** Starts the worker after all other beans and runners, and drains it before the beans stop. */
 public final class WorkerLifecycle implements SmartLifecycle {
   private final Supplier<Optional<Worker.Builder>> settings;
   private final Runnable afterOperatorsDrain;

@@ -18,6 +18,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.boot.ApplicationArguments;
+import org.springframework.boot.ApplicationRunner;
 import org.springframework.boot.actuate.health.HealthIndicator;
 import org.springframework.boot.actuate.health.Status;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
@@ -114,6 +117,23 @@ class StarterTest {
     }
   }
 
+  static class Counts implements ApplicationRunner {
+    final BlockingQueue<String> steps = new LinkedBlockingQueue<>();
+    @Autowired WorkerLifecycle lifecycle;
+
+    @Override
+    public void run(ApplicationArguments arguments) {
+      steps.add("runner, working: " + lifecycle.isRunning());
+    }
+
+    @Subscription(value = "s", every = "${period}", atOnce = 1)
+    long count(Share share) {
+      long last = share.checkpoint(Long.class).orElse(0L);
+      steps.add("from " + last);
+      return last + 1;
+    }
+  }
+
   static class Wrong {
     @Subscription("s")
     void project(String name) {}
@@ -158,6 +178,27 @@ class StarterTest {
     app.close();
     assertEquals("stop, running: true", steps.poll());
     assertEquals(Status.OUT_OF_SERVICE, health.health().getStatus());
+  }
+
+  @Test
+  void stepBeginsAfterTheRunnersAndReturnsItsCheckpoint() throws InterruptedException {
+    try (ConfigurableApplicationContext app =
+        run(Counts.class, "coordsvc.group=counts", "period=50ms", "coordsvc.grace=1")) {
+      BlockingQueue<String> steps = app.getBean(Counts.class).steps;
+      assertEquals("runner, working: false", steps.take());
+      assertEquals("from 0", steps.take());
+      assertEquals("from 1", steps.take());
+    }
+  }
+
+  @Test
+  void readinessGroupTurnsTheProbesOn() {
+    String include = "management.endpoint.health.group.readiness.include=readinessState,coordsvc";
+    try (ConfigurableApplicationContext app =
+        run(Computes.class, "coordsvc.enabled=false", include)) {
+      assertEquals(
+          "true", app.getEnvironment().getProperty("management.endpoint.health.probes.enabled"));
+    }
   }
 
   @Test

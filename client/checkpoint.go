@@ -1,0 +1,141 @@
+package client
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"time"
+)
+
+// MaxCheckpoint is the most bytes of JSON that Share.Save takes.
+const MaxCheckpoint = 1 << 10
+
+var (
+	// ErrLost means that a checkpoint may not be stored, because the handler no longer owns its subscription.
+	ErrLost = errors.New("client: the subscription has ended for this process")
+	// ErrNoCheckpoints means that the service is too old.
+	ErrNoCheckpoints = errors.New("client: this version of coordsvc keeps no checkpoints; upgrade the service")
+)
+
+// checkpoint is that of one grant. The worker's lock guards it.
+type checkpoint struct {
+	token int64
+	// value is JSON, or "".
+	value     string
+	steppedAt time.Time
+	// hasSaved and hasStepped say which of the two this process has changed.
+	hasSaved, hasStepped bool
+	// sequence numbers the saves. The service has answered those up to settled. Those up to flushed are urgent.
+	sequence, settled, flushed int64
+	// refusal is why the service has not stored the save with the number settled, or "".
+	refusal string
+	// sentIn is the number of the last heartbeat that had it.
+	sentIn int64
+	// answered is closed and replaced when settled changes.
+	answered chan struct{}
+}
+
+func (c *checkpoint) unsettled() bool { return c.sequence > c.settled }
+
+// withCheckpoint calls do under the lock, unless the share has no checkpoint.
+func (s *Share) withCheckpoint(do func(*checkpoint)) (err error) {
+	s.locked(func() {
+		if s.w == nil && s.checkpoint == nil {
+			s.checkpoint = &checkpoint{}
+		}
+		switch {
+		case s.w != nil && s.Token == 0:
+			err = errors.New("client: a staged share has no checkpoint before Share.Own")
+		case s.checkpoint == nil:
+			err = ErrNoCheckpoints
+		default:
+			do(s.checkpoint)
+		}
+	})
+	return err
+}
+
+// Checkpoint decodes the value that this or an earlier owner saved last. If there is none, it leaves into alone.
+func (s *Share) Checkpoint(into any) (found bool, err error) {
+	var value string
+	if err := s.withCheckpoint(func(c *checkpoint) { value = c.value }); err != nil || value == "" {
+		return false, err
+	}
+	if err := json.Unmarshal([]byte(value), into); err != nil {
+		return true, fmt.Errorf("client: read the checkpoint %.80s: %w", value, err)
+	}
+	return true, nil
+}
+
+// Save replaces the checkpoint, and returns at once. The next heartbeat carries the newest value, and a stop waits for
+// it. So only a crash makes the next owner repeat work. nil clears the checkpoint.
+func (s *Share) Save(value any) error {
+	text, err := encodeCheckpoint(value)
+	if err != nil {
+		return err
+	}
+	return s.withCheckpoint(func(c *checkpoint) { c.save(text) })
+}
+
+func (c *checkpoint) save(text string) {
+	c.value = text
+	c.hasSaved = true
+	c.sequence++
+}
+
+// encodeCheckpoint returns "" for null.
+func encodeCheckpoint(value any) (string, error) {
+	var buffer bytes.Buffer
+	encoder := json.NewEncoder(&buffer)
+	encoder.SetEscapeHTML(false)
+	if err := encoder.Encode(value); err != nil {
+		return "", fmt.Errorf("client: encode the checkpoint: %w", err)
+	}
+	switch text := string(bytes.TrimSpace(buffer.Bytes())); {
+	case len(text) > MaxCheckpoint:
+		return "", fmt.Errorf("client: the checkpoint has %d bytes of JSON; it may have %d", len(text), MaxCheckpoint)
+	case text == "null":
+		return "", nil
+	default:
+		return text, nil
+	}
+}
+
+// Flush returns when the service has stored what was saved. It waits through an outage. It returns ErrLost if the
+// service refuses the value, or the handler's own context ends first.
+func (s *Share) Flush(ctx context.Context) error {
+	var wanted int64
+	if err := s.withCheckpoint(func(c *checkpoint) { wanted = s.hurryCheckpoint(c) }); err != nil || s.w == nil {
+		return err
+	}
+	for {
+		var c checkpoint
+		s.locked(func() { c = *s.checkpoint })
+		switch {
+		case c.settled >= wanted && c.refusal != "":
+			return fmt.Errorf("%w: %s", ErrLost, c.refusal)
+		case c.settled >= wanted:
+			return nil
+		case isClosed(s.cancelled):
+			return fmt.Errorf("%w: %w", ErrLost, context.Canceled)
+		case ctx.Err() != nil:
+			return ctx.Err()
+		}
+		select {
+		case <-c.answered:
+		case <-s.cancelled:
+		case <-ctx.Done():
+		}
+	}
+}
+
+// hurryCheckpoint has the newest save sent soon, and returns its number. The lock is held.
+func (s *Share) hurryCheckpoint(c *checkpoint) int64 {
+	c.flushed = c.sequence
+	if s.w != nil && c.unsettled() {
+		s.w.shares.outbox.hurry(s.w)
+	}
+	return c.sequence
+}

@@ -1,0 +1,125 @@
+package client
+
+import (
+	"context"
+	"time"
+
+	"github.com/coordsvc/coordsvc/client/rest"
+)
+
+// Stop says why a handler must stop, and by when.
+type Stop struct {
+	// Reason is "moved", "drained", "paused", "removed", "restarted", "failed" or StopLost. More may be added.
+	Reason string
+	// Intent says why the worker leaves. It is empty unless the reason is "drained".
+	Intent Intent
+	// Deadline is when the handler's context ends.
+	Deadline time.Time
+}
+
+// StopLost is the reason if another worker may run the subscription already. The context then ends at once.
+const StopLost = "lost"
+
+const (
+	stopDrained = "drained"
+	// lastWorkerStop leaves time for the last messages before the SIGKILL that Docker sends after 10 s.
+	lastWorkerStop = 7 * time.Second
+)
+
+// Stopping is closed when the handler is asked to stop. Its context ends Options.Grace later. Meanwhile it still owns
+// the subscription, and may finish what it has begun.
+func (s *Share) Stopping() <-chan struct{} { return s.asked }
+
+// Stop returns why the handler must stop. asked is false until Stopping is closed.
+func (s *Share) Stop() (stop Stop, asked bool) {
+	s.locked(func() { stop = s.why })
+	if stop.Reason == "" && isClosed(s.asked) { // the worker was abandoned
+		stop = Stop{Reason: StopLost, Deadline: time.Now()}
+	}
+	return stop, stop.Reason != ""
+}
+
+// Sleep waits, and reports whether the handler may go on. It returns false as soon as it is asked to stop, or ctx ends.
+func (s *Share) Sleep(ctx context.Context, d time.Duration) (goesOn bool) {
+	timer := time.NewTimer(d)
+	defer timer.Stop()
+	select {
+	case <-timer.C:
+	case <-s.asked:
+	case <-ctx.Done():
+	}
+	return ctx.Err() == nil && !isClosed(s.asked)
+}
+
+// locked also works for the shares without a worker that a handler's own tests create.
+func (s *Share) locked(do func()) {
+	if s.w != nil {
+		s.w.mu.Lock()
+		defer s.w.mu.Unlock()
+	}
+	do()
+}
+
+func isClosed(c <-chan struct{}) bool {
+	select {
+	case <-c:
+		return true
+	default:
+		return false
+	}
+}
+
+// stopFor returns the order for a handler that must not go on. The lock is held.
+func (s *shares) stopFor(r *running) rest.Stop {
+	order, asked := s.stops[r.Subscription]
+	switch {
+	case r.granted == 0:
+	case asked && order.FencingToken == r.granted:
+		return order
+	case s.listed[r.Subscription] == r.granted:
+		return rest.Stop{Reason: stopDrained}
+	}
+	return rest.Stop{Reason: StopLost}
+}
+
+// askToStop tells a handler to stop, or brings its deadline forward. The lock is held.
+func (w *Worker) askToStop(r *running, order rest.Stop) {
+	deadline := time.Now()
+	if order.Reason != StopLost && r.Token != 0 {
+		deadline = deadline.Add(r.grace)
+	}
+	if d := w.state.departure; d != nil {
+		within := d.Within
+		if order.Last != nil && *order.Last {
+			within = min(within, lastWorkerStop)
+		}
+		if end := w.state.leftAt.Add(within); end.Before(deadline) {
+			deadline = end
+		}
+	}
+	if r.stopping && !deadline.Before(r.why.Deadline) {
+		return
+	}
+	if !r.stopping || order.Reason == StopLost {
+		r.why = Stop{Reason: order.Reason}
+	}
+	if d := w.state.departure; d != nil && r.why.Reason == stopDrained {
+		r.why.Intent = d.Intent
+	}
+	r.why.Deadline = deadline
+	r.stopping = true
+	r.cancelAt(deadline)
+	r.ask()
+	w.hurry()
+}
+
+func (r *running) cancelAt(deadline time.Time) {
+	if r.graceTimer != nil {
+		r.graceTimer.Stop()
+	}
+	if left := time.Until(deadline); left > 0 {
+		r.graceTimer = time.AfterFunc(left, r.cancel)
+	} else {
+		r.cancel()
+	}
+}

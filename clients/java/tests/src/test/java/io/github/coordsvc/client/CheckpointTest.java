@@ -1,0 +1,73 @@
+package io.github.coordsvc.client;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+class CheckpointTest {
+  @RegisterExtension static final RealService SERVICE = new RealService();
+
+  @Test
+  void valueComesBackAsItWasSaved() {
+    Share share = new Share("s", 1);
+    assertEquals(Optional.empty(), share.checkpoint(Long.class));
+    share.save(Long.MAX_VALUE);
+    assertEquals(Optional.of(Long.MAX_VALUE), share.checkpoint(Long.class));
+    assertThrows(IllegalStateException.class, () -> share.checkpoint(String.class));
+    Map<String, Object> page = Map.of("after", List.of("\"é\"", true));
+    share.save(page);
+    assertEquals(Optional.of(page), share.checkpoint(Map.class));
+  }
+
+  @Test
+  void valueThatCannotBeStoredNamesTheCause() {
+    Map.of(
+            "1026 bytes of JSON; it may have 1024",
+            "é".repeat(512),
+            "java.time.Instant",
+            Instant.EPOCH,
+            "finite",
+            Double.NaN)
+        .forEach(
+            (cause, value) -> {
+              Exception refused =
+                  assertThrows(IllegalArgumentException.class, () -> new Share("s", 1).save(value));
+              assertTrue(refused.getMessage().contains(cause), refused.getMessage());
+            });
+  }
+
+  @Test
+  void flushReturnsOnceTheValueIsStoredAndThrowsAfterAnOperatorHasReplacedIt() throws Exception {
+    Coordsvc group = SERVICE.newGroup();
+    String path = "/v1/workloads/" + group.group + "/checkpoints/s";
+    BlockingQueue<String> seen = new LinkedBlockingQueue<>();
+    Handler work =
+        share -> {
+          if (share.checkpoint(Long.class).isEmpty()) {
+            share.save(7);
+            share.flush();
+            seen.add(SERVICE.call("GET", path, ""));
+            SERVICE.call("PUT", path, "{\"value\":1}");
+            share.save(8);
+            seen.add(assertThrows(LostException.class, share::flush).getMessage());
+          }
+          share.awaitEnd();
+        };
+    Worker.Builder settings =
+        group.worker().grace(Duration.ofMinutes(1)).drainWithin(Duration.ofSeconds(1));
+    Worker worker = settings.serve("s", work).start();
+    assertTrue(seen.take().contains("\"value\":7"));
+    assertTrue(seen.take().contains("an operator"));
+    worker.close();
+  }
+}

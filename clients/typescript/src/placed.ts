@@ -1,0 +1,278 @@
+import { Outbox } from "./checkpoint.js";
+import { type Grant, Member, type Reply, type StopOrder } from "./member.js";
+import { reasonOf } from "./reason.js";
+import type { RunOptions } from "./run.js";
+import { clock } from "./service.js";
+import { type Handler, isStop, Share } from "./share.js";
+import { Slots } from "./slots.js";
+
+/** The service takes 16 KiB of refusals in a heartbeat. The rest follows when those are answered. */
+const MAX_REFUSALS = 16 << 10;
+
+/** A poison message that arrives long after a rollout must not take all workers out of service. */
+const READY_FOR_GOOD = 600;
+
+/** The last worker leaves time for its last messages before the SIGKILL that Docker sends after 10 s. */
+const LAST_WORKER_STOP = 7;
+
+/** The least time for which the last checkpoints are tried. */
+const LAST_SAVE = 2;
+
+const serves = (share: Share): boolean => !share.asked.aborted && !share.starting;
+
+const isPrepared = (share: Share): boolean => !share.asked.aborted && share.awaited && share.granted === 0;
+
+const loads = (share: Share): boolean => !share.asked.aborted && share.starting && !isPrepared(share);
+
+/** Makes the running handlers follow the list in the service's answers. */
+export class Placed extends Member {
+  /** The token is 0 for a subscription that is only to be prepared. */
+  #listed = new Map<string, number>();
+  /** Each with its config, which the service leaves out once the subscription runs. */
+  #grants = new Map<string, Grant>();
+  readonly #running = new Map<string, Share>();
+  /** The config with which each running handler began, as text. */
+  readonly #began = new WeakMap<Share, string | undefined>();
+  /** Until the service takes the name off the list. */
+  readonly #failed = new Map<string, { token: number; reason: string }>();
+  /** The orders of the same list. */
+  #stops = new Map<string, StopOrder>();
+  /** When each handler that was asked to stop is aborted. */
+  readonly #abortAt = new WeakMap<Share, number>();
+  readonly #outbox = new Outbox({
+    runs: (name) => this.#running.has(name),
+    wake: () => this.wake(),
+    hurry: () => this.hurry(),
+    warn: (message) => this.service.logger.warn(message),
+  });
+  readonly #slots: Slots;
+  #lastEnded = -Infinity;
+  /** A second signal has come. */
+  #impatient = false;
+  #follows = 0;
+  #stopWhenCutOff = false;
+  #closed = false;
+  #warned = false;
+  #readySince: number | undefined;
+
+  constructor(
+    private readonly handler: Handler,
+    private readonly names: string[],
+    private readonly options: RunOptions,
+  ) {
+    super(options);
+    if (names.length === 0) throw new TypeError("names is empty; give the subscriptions that this process can serve");
+    const { grace = 0 } = options;
+    if (!(Number.isFinite(grace) && grace >= 0)) throw new RangeError(`grace is ${grace}; give seconds`);
+    this.#slots = new Slots(options.atOnce);
+  }
+
+  stopAll(): void {
+    this.#closed = true;
+    this.#impatient = true;
+    this.leave();
+  }
+
+  protected describe() {
+    const all = [...this.#running.values()];
+    const serving = all.filter(serves);
+    for (const share of serving) if (share.idle) share.countReport(); // a step that is not due does not hang
+    const unproved = serving.filter((share) => share.unproved).map((share) => share.subscription);
+    const pending = all.filter((share) => share.granted !== 0 && !serves(share)).map((share) => share.subscription);
+    let room = MAX_REFUSALS;
+    const cannot = [...this.#failed].filter(([name, { reason }]) => (room -= Buffer.byteLength(name + reason)) >= 0);
+    return {
+      can_serve: this.names,
+      capacity: this.options.capacity,
+      follows: this.#follows,
+      subscriptions: serving.map((share) => share.subscription).sort(),
+      // In pending, a subscription without a token would count as a second owner.
+      pending: [...pending, ...this.#outbox.holding()],
+      prepared: this.options.staged ? all.filter(isPrepared).map((share) => share.subscription) : undefined,
+      cannot: Object.fromEntries(cannot.map(([name, { reason }]) => [name, reason])),
+      work: Object.fromEntries(serving.map((share) => [share.subscription, share.work])),
+      unproved: unproved.length > 0 ? unproved.sort() : undefined,
+      ...this.#outbox.describe(),
+    };
+  }
+
+  protected override settle(reply: Reply): void {
+    this.#outbox.settle(reply);
+  }
+
+  protected apply(reply: Reply): void {
+    const { serve, prepare = [], stop = [], revision = 0, when_cut_off, etag, version_failing = false } = reply;
+    this.#noteReadiness(version_failing);
+    if (!etag) this.#warnOnce("this version of coordsvc places no work; upgrade the service");
+    if (!serve || revision < this.#follows) return; // answers may overtake one another
+    [this.#follows, this.#stopWhenCutOff] = [revision, when_cut_off === "stop"];
+    const grants = [...prepare.map((member) => ({ ...member, fencing_token: 0 })), ...serve];
+    this.#listed = new Map(grants.map((grant) => [grant.subscription, grant.fencing_token]));
+    this.#grants = new Map(grants.map((grant) => [grant.subscription, this.#withConfig(grant)]));
+    this.#stops = new Map(stop.map((order) => [order.subscription, order]));
+    this.#outbox.follow(serve);
+    for (const [name, { token }] of this.#failed) if (this.#listed.get(name) !== token) this.#failed.delete(name);
+  }
+
+  #withConfig(grant: Grant): Grant {
+    const known = this.#grants.get(grant.subscription);
+    const sameRun = grant.fencing_token !== 0 && known?.fencing_token === grant.fencing_token;
+    return sameRun && grant.config === undefined ? known : grant;
+  }
+
+  /** Gives a preparing handler its token, or returns false if the handler must stop. */
+  #goesOn(share: Share): boolean {
+    const token = this.#listed.get(share.subscription);
+    if (share.granted !== 0 || token === undefined) return token === share.granted;
+    if (JSON.stringify(this.#grants.get(share.subscription)?.config) !== this.#began.get(share)) return false;
+    if (token !== 0) {
+      share.kept = this.#outbox.of(share.subscription, token);
+      share.grant(token);
+      this.hurry();
+    }
+    return true;
+  }
+
+  #noteReadiness(versionFailing: boolean): void {
+    if (this.#readySince === undefined && !versionFailing) {
+      this.#readySince = clock();
+    } else if (this.#readySince !== undefined && versionFailing && clock() < this.#readySince + READY_FOR_GOOD) {
+      this.#readySince = undefined;
+      this.service.logger.warn("this version is failing, so the worker is not ready");
+    } else {
+      return;
+    }
+    setImmediate(() => this.options.onReady?.(!versionFailing)); // its error must not look like an outage
+  }
+
+  /** The next owners start as soon as the last notification arrives, so it waits for the last checkpoints. */
+  protected idle(): boolean {
+    const cutShort = (this.leavingSince ?? Infinity) + Math.min(this.drain, LAST_WORKER_STOP);
+    return this.vacated() || (this.#running.size === 0 && clock() >= Math.max(this.#lastEnded + LAST_SAVE, cutShort));
+  }
+
+  protected override vacated(): boolean {
+    return this.#running.size === 0 && this.#outbox.holding().length === 0;
+  }
+
+  protected override advance(now: number): number {
+    let deadline = this.#outbox.advance(now);
+    const owns = this.#listed.size + this.#stops.size > 0;
+    if (owns && this.#cutOff()) {
+      this.service.logger.warn(`no heartbeat was answered for ${this.timeout} s; stopping all subscriptions`);
+      this.#listed.clear();
+      this.#stops.clear();
+    } else if (owns && this.#stopWhenCutOff) {
+      deadline = Math.min(deadline, this.answeredAt + this.timeout);
+    }
+    if (this.leavingSince !== undefined && !this.#closed) {
+      // The service takes each name off the list when another worker has room.
+      const half = this.leavingSince + this.drain / 2;
+      this.#closed = now >= half || this.failures > 1 || this.announcementFailed;
+      deadline = Math.min(deadline, half);
+      const unexpected = this.#listed.size > 0 && !this.options.staged; // a staged successor is loading
+      if (now >= this.leavingSince + 1 && unexpected) {
+        this.#warnOnce(`no other worker has room; serving for at most ${Math.ceil(half - now)} s more`);
+      }
+    }
+    for (const share of this.#running.values()) {
+      if (share.asked.aborted || this.#closed || !this.#goesOn(share)) {
+        deadline = Math.min(deadline, this.#askToStop(share, now));
+      } else {
+        share.kept ??= this.#outbox.of(share.subscription, share.granted);
+      }
+    }
+    if (this.leavingSince === undefined) this.#startNew();
+    return deadline;
+  }
+
+  #startNew(): void {
+    const { staged, atOnce } = this.options;
+    const fresh = [...this.#listed].filter(([name]) => !this.#running.has(name) && !this.#failed.has(name));
+    fresh.sort(([, a], [, b]) => Math.sign(b) - Math.sign(a)); // preparations can wait
+    const room = staged && atOnce ? atOnce - [...this.#running.values()].filter(loads).length : Infinity;
+    for (const [name, token] of fresh.slice(0, Math.max(room, 0))) {
+      const config = structuredClone(this.#grants.get(name)?.config); // a handler may change its own
+      void this.#call(new Share(name, token, this.#index(name), config));
+    }
+  }
+
+  #orderFor({ subscription, granted }: Share): Pick<StopOrder, "reason" | "last"> {
+    const order = this.#stops.get(subscription);
+    if (order?.fencing_token === granted) return order;
+    return { reason: granted !== 0 && this.#listed.get(subscription) === granted ? "drained" : "lost" };
+  }
+
+  /** Tells a handler to stop, or brings its deadline forward. Returns that deadline until it has passed. */
+  #askToStop(share: Share, now: number): number {
+    if (share.signal.aborted) return Infinity;
+    const order = this.#orderFor(share);
+    const lost = order.reason === "lost";
+    const grace = lost || this.#impatient || !share.owned ? 0 : (share.grace ?? 0);
+    const within = Math.min(this.drain, order.last ? LAST_WORKER_STOP : Infinity);
+    const known = this.#abortAt.get(share) ?? Infinity;
+    const deadline = Math.min(known, now + grace, (this.leavingSince ?? Infinity) + within);
+    if (deadline < known) {
+      const reason = lost ? "lost" : (share.stopping?.reason ?? order.reason);
+      const intent = reason === "drained" ? this.intent : undefined;
+      this.#abortAt.set(share, deadline);
+      share.ask({ reason, intent, deadline: new Date(Date.now() + (deadline - now) * 1000) });
+      this.hurry();
+    }
+    if (now < deadline) return deadline;
+    share.end();
+    return Infinity;
+  }
+
+  #cutOff(): boolean {
+    return this.#stopWhenCutOff && clock() >= this.answeredAt + this.timeout;
+  }
+
+  #warnOnce(message: string): void {
+    if (!this.#warned) this.service.logger.warn(message);
+    this.#warned = true;
+  }
+
+  #index(name: string): number | undefined {
+    for (const pattern of this.names) {
+      const [, prefix = "", first, last, suffix = ""] = /^(.*)\{(\d+)\.\.(\d+)\}(.*)$/.exec(pattern) ?? [];
+      const digits = name.slice(prefix.length, name.length - suffix.length);
+      const index = /^\d+$/.test(digits) && name === prefix + digits + suffix ? Number(digits) : NaN;
+      if (index >= Number(first) && index <= Number(last)) return index;
+    }
+    return undefined;
+  }
+
+  async #call(share: Share): Promise<void> {
+    const name = share.subscription;
+    share.valid = () => !this.#cutOff();
+    share.grace = this.options.grace;
+    share.slots = this.#slots;
+    share.kept = this.#outbox.of(name, share.granted);
+    share.attach(
+      () => this.hurry(),
+      (message) => this.service.logger.warn(message),
+    );
+    if (this.options.staged) share.stage();
+    this.#began.set(share, JSON.stringify(share.config));
+    this.#running.set(name, share);
+    this.hurry();
+    let error: unknown;
+    try {
+      await Promise.resolve(share).then(this.handler);
+    } catch (thrown) {
+      error = thrown;
+    }
+    if (!share.asked.aborted && this.leavingSince === undefined) {
+      const reason = reasonOf(error ?? "the handler returned before it was stopped");
+      this.service.logger.warn(`the handler of ${name} failed:`, error ?? reason);
+      this.#failed.set(name, { token: share.granted, reason });
+    } else if (error !== undefined && !isStop(error)) {
+      this.service.logger.warn(`the handler of ${name} stopped with an error:`, error);
+    }
+    share.end();
+    this.#running.delete(name);
+    this.#lastEnded = clock();
+    this.hurry();
+  }
+}

@@ -1,0 +1,93 @@
+package agent
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"net/http"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/coordsvc/coordsvc/client"
+)
+
+// A program of Options.Each finds its checkpoint in EnvCheckpoint. A step may write the next one to EnvCheckpointFile.
+const (
+	EnvCheckpoint     = "COORDSVC_CHECKPOINT"
+	EnvCheckpointFile = "COORDSVC_CHECKPOINT_FILE"
+)
+
+// step runs the program once. It saves by itself, because the program may also save through the endpoint.
+func (m *managed) step(ctx context.Context, share *client.Share, last json.RawMessage) (json.RawMessage, error) {
+	dir, err := os.MkdirTemp("", "coordsvc-step-")
+	if err != nil {
+		return nil, fmt.Errorf("--every needs a directory to write to; set TMPDIR: %w", err)
+	}
+	defer os.RemoveAll(dir) //nolint:errcheck // the step's result does not depend on it
+	file := filepath.Join(dir, "checkpoint")
+	end, err := m.runFor(ctx, share, EnvCheckpointFile+"="+file)
+	switch {
+	case err != nil:
+		return nil, err
+	case end.passed() == 0:
+		err = saveFile(share, file)
+	case ctx.Err() == nil:
+		err = end.asFailure()
+	}
+	return last, errors.Join(err, ctx.Err()) // a step that was cut short has not used up its period
+}
+
+func saveFile(share *client.Share, path string) error {
+	file, err := os.Open(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	defer file.Close() //nolint:errcheck // it was only read
+	text, err := io.ReadAll(io.LimitReader(file, maxBody))
+	if err != nil || len(trimmed(text)) == 0 {
+		return err
+	}
+	return saveText(share, text)
+}
+
+func saveText(share *client.Share, text []byte) error {
+	text = trimmed(text)
+	if !json.Valid(text) {
+		return fmt.Errorf(`the checkpoint %.40q is not JSON of up to 1 KiB, such as 1042 or "a text"`, text)
+	}
+	return share.Save(json.RawMessage(text))
+}
+
+// checkpoint answers with the newest value, or with nothing.
+func (e *shareEndpoint) checkpoint(w http.ResponseWriter, r *http.Request) {
+	run := e.find(w, r)
+	if run == nil {
+		return
+	}
+	var value json.RawMessage
+	if _, err := run.share.Checkpoint(&value); err != nil {
+		http.Error(w, err.Error(), http.StatusConflict)
+		return
+	}
+	_, _ = w.Write(value) // a child that went away does not read it
+}
+
+// flush answers once the service has stored the checkpoint.
+func (e *shareEndpoint) flush(w http.ResponseWriter, r *http.Request) {
+	run := e.find(w, r)
+	if run == nil {
+		return
+	}
+	_ = http.NewResponseController(w).SetWriteDeadline(time.Time{}) // it waits through an outage
+	if err := run.share.Flush(context.WithoutCancel(r.Context())); err != nil {
+		http.Error(w, err.Error(), http.StatusGone)
+		return
+	}
+	w.WriteHeader(http.StatusNoContent)
+}

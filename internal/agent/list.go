@@ -1,0 +1,196 @@
+package agent
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/coordsvc/coordsvc/client"
+)
+
+const (
+	// DefaultReload is how long a program of Options.List gets to follow a change, unless ReadyAfter is set.
+	DefaultReload = time.Second
+	// gatherChanges lets the names of one answer cause one reload.
+	gatherChanges = 50 * time.Millisecond
+)
+
+// list runs one program for all of the agent's subscriptions. It cannot see what that program does with the file. So a
+// name counts as started, or as stopped, ReadyAfter after the program was told. If the program ends, all names fail.
+type list struct {
+	m       *managed
+	changed chan struct{}
+
+	mu      sync.Mutex
+	entries map[string]entry
+	// followed is closed when the program has had its time for the changes that are not written yet.
+	followed chan struct{}
+	// life is that of the running program, or of the next one.
+	life *programLife
+}
+
+// programLife ends with one start of the program. err is set before ended is closed.
+type programLife struct {
+	ended chan struct{}
+	err   error
+}
+
+func newList(m *managed) *list {
+	return &list{
+		m: m, changed: make(chan struct{}, 1), entries: map[string]entry{}, followed: make(chan struct{}),
+		life: &programLife{ended: make(chan struct{})},
+	}
+}
+
+// serve is the handler of each name.
+func (l *list) serve(ctx context.Context, share *client.Share) error {
+	token, err := share.Own(ctx)
+	if err != nil {
+		return err
+	}
+	if share.Config == "" && l.m.opts.List.Format == formatConfigs {
+		return errors.New("it has no config, which --list-format configs needs")
+	}
+	name := share.Subscription
+	life, followed := l.edit(nil, func() { l.entries[name] = entry{name, token, []byte(share.Config)} })
+	for ctx.Err() == nil {
+		select {
+		case <-followed:
+			share.Ready()
+			followed = nil
+		case <-life.ended:
+			return life.err
+		case <-ctx.Done():
+		}
+	}
+	_, followed = l.edit(life, func() { delete(l.entries, name) })
+	select {
+	case <-followed:
+	case <-life.ended:
+	}
+	return nil
+}
+
+// edit changes the entries, unless they are those of a life that has ended.
+func (l *list) edit(of *programLife, change func()) (_ *programLife, followed <-chan struct{}) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if of == nil || of == l.life {
+		change()
+		select {
+		case l.changed <- struct{}{}:
+		default:
+		}
+	}
+	return l.life, l.followed
+}
+
+// write returns the channel to close when the program has followed.
+func (l *list) write() (followed chan struct{}, _ error) {
+	l.mu.Lock()
+	entries := slices.SortedFunc(maps.Values(l.entries), func(a, b entry) int {
+		return cmp.Compare(a.Subscription, b.Subscription)
+	})
+	followed = l.followed
+	l.followed = make(chan struct{})
+	l.mu.Unlock()
+	return followed, l.m.opts.List.write(entries)
+}
+
+func (l *list) closeLater(followed chan struct{}) {
+	time.AfterFunc(l.m.opts.ReadyAfter, func() { close(followed) })
+}
+
+func (l *list) start() (*child, error) {
+	followed, err := l.write()
+	if err != nil {
+		return nil, err
+	}
+	c, err := l.m.start(map[string]string{"list": l.m.opts.List.Path})
+	if err == nil {
+		l.closeLater(followed)
+	}
+	return c, err
+}
+
+// run keeps the program that start has returned, until ctx ends. After a failure, the next name starts it again.
+func (l *list) run(ctx context.Context, c *child) {
+	for err := l.follow(ctx, c); ctx.Err() == nil; {
+		l.fail(err)
+		select {
+		case <-ctx.Done():
+			return
+		case <-l.changed:
+		}
+		if c, err = l.start(); err == nil {
+			err = l.follow(ctx, c)
+		}
+	}
+	l.fail(ctx.Err())
+}
+
+// follow tells the program of each change. It returns when the program has ended.
+func (l *list) follow(ctx context.Context, c *child) (failure error) {
+	ended := make(chan exit, 1)
+	go func() { ended <- l.m.await(ctx, c, func() bool { return true }, gatherChanges) }()
+	// A program that has not installed its handler yet would die of the signal.
+	due := time.After(l.m.opts.ReadyAfter)
+	var changed <-chan struct{}
+	for {
+		select {
+		case end := <-ended:
+			return cmp.Or(failure, end.asFailure())
+		case <-due:
+			changed = l.changed
+		case <-changed:
+			<-time.After(gatherChanges)
+			followed, err := l.write()
+			if err != nil { // it would go on with names that must stop
+				failure = err
+				c.signal(syscall.SIGKILL)
+				continue
+			}
+			if reload := l.m.opts.List.Reload; reload != 0 {
+				c.program.Signal(reload)
+			}
+			l.closeLater(followed)
+		}
+	}
+}
+
+// fail ends all names of the present life.
+func (l *list) fail(err error) {
+	if !errors.Is(err, context.Canceled) {
+		l.m.opts.Logger.Warn("the program has ended, so all its subscriptions have failed", "error", err)
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	clear(l.entries)
+	select {
+	case <-l.changed:
+	default:
+	}
+	l.life.err = err
+	close(l.life.ended)
+	l.life = &programLife{ended: make(chan struct{})}
+}
+
+// begin starts the program with an empty list. stop returns when it has ended.
+func (l *list) begin(ctx context.Context) (stop func(), _ error) {
+	c, err := l.start()
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	var running sync.WaitGroup
+	running.Go(func() { l.run(ctx, c) })
+	return func() {
+		cancel()
+		running.Wait()
+	}, nil
+}

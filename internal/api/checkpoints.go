@@ -1,0 +1,67 @@
+package api
+
+import (
+	"context"
+
+	"github.com/coordsvc/coordsvc/internal/api/apigen"
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/model/wire"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+func (h *handlers) ListCheckpoints(
+	_ context.Context, r apigen.ListCheckpointsRequestObject,
+) (apigen.ListCheckpointsResponseObject, error) {
+	if r.Group == "" { // it would list all groups
+		return nil, model.Invalid("/group", "is empty")
+	}
+	list, err := h.reader.Checkpoints(r.Group, page(r.Params.Limit, r.Params.Cursor))
+	return apigen.ListCheckpoints200JSONResponse{
+		Items: each(list.Items, checkpoint), NextCursor: orNull(list.NextCursor), Total: list.Total,
+	}, err
+}
+
+func (h *handlers) GetCheckpoint(
+	_ context.Context, r apigen.GetCheckpointRequestObject,
+) (apigen.GetCheckpointResponseObject, error) {
+	c, err := h.reader.Checkpoint(model.SubscriptionKey{Group: r.Group, Subscription: r.Name})
+	if err != nil {
+		return nil, err
+	}
+	return apigen.GetCheckpoint200JSONResponse(checkpoint(c)), nil
+}
+
+func (h *handlers) SetCheckpoint(
+	ctx context.Context, r apigen.SetCheckpointRequestObject,
+) (apigen.SetCheckpointResponseObject, error) {
+	if len(r.Body.Value) == 0 || r.Body.Value.Kind() == 'n' {
+		return nil, model.Invalid("/value", "is required; to clear the checkpoint, send DELETE")
+	}
+	var wrong wire.Fields
+	value := readConfig(&wrong, "/value", &r.Body.Value)
+	if err := wrong.Err(); err != nil {
+		return nil, err
+	}
+	c, err := h.service.SetCheckpoint(ctx, model.SubscriptionKey{Group: r.Group, Subscription: r.Name}, value)
+	if err != nil {
+		return nil, err
+	}
+	return apigen.SetCheckpoint200JSONResponse(checkpoint(c)), nil
+}
+
+func (h *handlers) ClearCheckpoint(
+	ctx context.Context, r apigen.ClearCheckpointRequestObject,
+) (apigen.ClearCheckpointResponseObject, error) {
+	_, err := h.service.SetCheckpoint(ctx, model.SubscriptionKey{Group: r.Group, Subscription: r.Name}, "")
+	return apigen.ClearCheckpoint204Response{}, err
+}
+
+func checkpoint(c *state.Checkpoint) apigen.Checkpoint {
+	out := apigen.Checkpoint{
+		Subscription: c.Subscription, Value: configBody(c.Value), SavedAt: shown(c.SavedAt), SavedBy: orNull(c.SavedBy),
+	}
+	if !c.SteppedAt.IsZero() {
+		out.SteppedAt = new(shown(c.SteppedAt))
+	}
+	return out
+}

@@ -1,0 +1,46 @@
+package api
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/api/apigen"
+)
+
+func tourCheckpoints(h *harness) {
+	const all, one = pollers + "/checkpoints", pollers + "/checkpoints/t%2Facme"
+	h.want(404, "GET", one, nil)
+	h.want(422, "PUT", one, `{"value":null}`)
+	h.want(200, "PUT", one, `{"value": 12345678901234567890}`)
+	var c apigen.Checkpoint
+	h.want(200, "GET", one, nil).decode(h.t, &c)
+	assert.Equal(h.t, "12345678901234567890", string(*c.Value))
+	var list apigen.CheckpointList
+	h.want(200, "GET", all, nil).decode(h.t, &list)
+	assert.Equal(h.t, []apigen.Checkpoint{c}, list.Items)
+	h.want(204, "DELETE", one, nil)
+	h.want(404, "DELETE", one, nil)
+}
+
+func TestHeartbeat_ACheckpointThatCannotBeStoredDoesNotFailIt(t *testing.T) {
+	t.Parallel()
+	h := start(t)
+	beat := fields{"instance_id": "w", "incarnation": "1", "can_serve": []string{"s"}, "subscriptions": []string{"s"}}
+	var reply apigen.HeartbeatReply
+	h.want(200, "POST", "/v1/heartbeats", beat).decode(t, &reply)
+	token := (*reply.Serve)[0].FencingToken
+	beat["checkpoints"] = []fields{
+		{"subscription": "s", "fencing_token": token, "sequence": 1, "json": "[[", "step_age_seconds": 1e300},
+		{"subscription": "s", "fencing_token": token, "sequence": 2, "json": "7", "step_age_seconds": 1e300},
+		{"subscription": "", "fencing_token": -1, "sequence": 1},
+	}
+	h.want(200, "POST", "/v1/heartbeats", beat).decode(t, &reply)
+	var stored []bool
+	for _, receipt := range *reply.Saved {
+		stored = append(stored, receipt.Refused == nil)
+	}
+	require.Equal(t, []bool{false, true, false}, stored)
+	h.want(200, "GET", "/v1/workloads/default/checkpoints/s", nil)
+}

@@ -1,0 +1,61 @@
+package cli
+
+import (
+	"strconv"
+	"strings"
+	"syscall"
+
+	"github.com/spf13/pflag"
+	"golang.org/x/sys/unix"
+
+	"github.com/coordsvc/coordsvc/internal/cli/parse"
+)
+
+func (f *agentFlags) registerStepsAndList(flags *pflag.FlagSet) {
+	o := &f.options
+	parse.DurationVar(flags, &o.Every, "every", 0, "with --each, run the program to its end once in each such period")
+	parse.DurationVar(flags, &o.Worker.Grace, "grace", 0,
+		"with --each, how long a planned stop waits before it signals the program (default 10s with --every)")
+	flags.IntVar(&o.Worker.AtOnce, "at-once", 0, "with --each, the most steps that run, or programs that start, at a time")
+	parse.ListVar(flags, &f.all, "all", "like --each, but run the program once for all names that this agent gets")
+	flags.StringVar(&o.List.Path, "list", "", "with --all, the file in which the agent keeps its names")
+	flags.StringVar(&o.List.Format, "list-format", "",
+		"entries: JSON with names, tokens and configs (default); configs: a JSON array of the configs; names: lines")
+	flags.StringVar(&f.reload, "reload", "", "with --all, the signal that makes the program read --list again, such as HUP")
+}
+
+func (f *agentFlags) fillList() (err error) {
+	o := &f.options
+	switch {
+	case len(f.all) == 0 && o.List.Path+o.List.Format+f.reload != "":
+		return usageError("--list, --list-format and --reload need --all")
+	case len(f.all) == 0:
+		return nil
+	case len(o.Each) > 0 || o.Elect != "":
+		return usageError("--all is set together with --each or --elect; give one of them")
+	case o.List.Path == "":
+		return usageError("--all needs --list, the file from which the program reads its names")
+	}
+	o.Each = f.all
+	o.List.Reload, err = signalOf("--reload", f.reload)
+	return err
+}
+
+// signalOf takes a name with or without SIG, in any case, or a number. It returns 0 for none.
+func signalOf(flag, typed string) (syscall.Signal, error) {
+	name := strings.ToUpper(strings.TrimSpace(typed))
+	if name == "" {
+		return 0, nil
+	}
+	s := unix.SignalNum("SIG" + strings.TrimPrefix(name, "SIG"))
+	if number, err := strconv.Atoi(name); err == nil {
+		s = syscall.Signal(number)
+	}
+	if unix.SignalName(s) == "" {
+		return 0, usageError("%s: %q is not a signal; give a name such as QUIT, INT or USR1", flag, typed)
+	}
+	if s == syscall.SIGSTOP {
+		return 0, usageError("%s: STOP only pauses a program; give a name such as QUIT, INT or USR1", flag)
+	}
+	return s, nil
+}

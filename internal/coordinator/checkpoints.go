@@ -1,0 +1,89 @@
+package coordinator
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/ledger"
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// savePatience is how long a heartbeat waits for its checkpoints to be stored. Clients time out after 2 s, and send the
+// unconfirmed ones again.
+const savePatience = 700 * time.Millisecond
+
+// saveCheckpoints stores as many of a heartbeat's checkpoints as the store takes in time.
+func (c *Coordinator) saveCheckpoints(ctx context.Context, hb *model.Heartbeat) []model.Receipt {
+	receipts := []model.Receipt{}
+	if c.ledger.Trouble() != nil {
+		return receipts
+	}
+	ctx, cancel := context.WithTimeout(ctx, savePatience)
+	defer cancel()
+	who := model.PeerKey{Group: groupOf(hb), InstanceID: hb.InstanceID}
+	lane := state.Name(who.Group, "checkpoints")
+	if len(hb.Pending) > 0 { // a next owner may be waiting for one of them
+		lane = who.Group
+	}
+	for len(receipts) < len(hb.Saves) {
+		left := hb.Saves[len(receipts):]
+		more, err := commit(ctx, c, lane, func(d *state.Draft) ([]model.Receipt, error) {
+			return c.rules.Placement().SaveCheckpoints(d, who, left), nil
+		})
+		if err != nil {
+			break
+		}
+		receipts = append(receipts, more...)
+	}
+	return receipts
+}
+
+// savePace shares a store's budget of writes among the workers that save checkpoints.
+type savePace struct {
+	mu sync.Mutex
+	// spentUntil is when the budget will have paid for all saves so far.
+	spentUntil time.Time
+}
+
+// paceSaves returns how long a worker should wait before it sends more checkpoints.
+func (c *Coordinator) paceSaves(saves []model.Save) time.Duration {
+	store, limited := c.opts.Store.(ledger.Budgeted)
+	if !limited || len(saves) == 0 {
+		return 0
+	}
+	const (
+		recordBytes = 200
+		share       = 2 // half of the budget is left for moves
+	)
+	bytes := 0
+	for _, s := range saves {
+		bytes += recordBytes + 2*len(s.Subscription)
+		if s.JSON != nil {
+			bytes += len(*s.JSON)
+		}
+	}
+	now := c.opts.Now()
+	c.pace.mu.Lock()
+	defer c.pace.mu.Unlock()
+	c.pace.spentUntil = model.Later(c.pace.spentUntil, now).Add(share * store.CostOf(bytes))
+	return c.pace.spentUntil.Sub(now)
+}
+
+// SetCheckpoint replaces a subscription's checkpoint, and restarts its handler. The value "" clears it, and the result
+// may then be nil.
+func (c *Coordinator) SetCheckpoint(
+	ctx context.Context, k model.SubscriptionKey, value string,
+) (*state.Checkpoint, error) {
+	if err := c.checkIDs(id{"/group", k.Group}, id{"/name", k.Subscription}); err != nil {
+		return nil, err
+	}
+	if fault := model.CheckpointFault(value); value != "" && fault != "" {
+		return nil, model.Invalid("/value", fault)
+	}
+	return commit(ctx, c, k.Group, func(d *state.Draft) (*state.Checkpoint, error) {
+		err := c.rules.Placement().SetCheckpoint(d, k, value)
+		return d.Checkpoints.Get(state.Name(k.Group, k.Subscription)), err
+	})
+}

@@ -1,0 +1,51 @@
+package model
+
+import (
+	"encoding/json"
+	"fmt"
+	"time"
+	"unicode/utf8"
+)
+
+// MaxCheckpointBytes limits the JSON of one checkpoint.
+const MaxCheckpointBytes = 1 << 10
+
+// Checkpoint is what one owner of a subscription leaves for the next.
+type Checkpoint struct {
+	// Value is JSON, or "" for none.
+	Value string `json:"value,omitempty"`
+	// SteppedAt is when the period of a periodic step last began, by the service's clock. It may be zero.
+	SteppedAt time.Time `json:"stepped_at,omitzero"`
+}
+
+// SaveID identifies one save of a checkpoint.
+type SaveID struct {
+	Subscription    string
+	Token, Sequence int64
+}
+
+// Save is a checkpoint in a heartbeat. What is nil stays as it is stored.
+type Save struct {
+	SaveID
+
+	JSON           *string
+	StepAgeSeconds *float64
+}
+
+// Receipt is the answer to a Save. Refused is "" if that save, or a newer one, is stored.
+type Receipt struct {
+	SaveID
+
+	Refused string
+}
+
+// CheckpointFault says what is wrong with a checkpoint's JSON, or returns "".
+func CheckpointFault(text string) string {
+	switch {
+	case len(text) > MaxCheckpointBytes:
+		return fmt.Sprintf("has %d bytes of JSON; a checkpoint may have %d", len(text), MaxCheckpointBytes)
+	case !json.Valid([]byte(text)) || !utf8.ValidString(text):
+		return "is not JSON"
+	}
+	return ""
+}

@@ -1,0 +1,109 @@
+package rules
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+func (c *crew) save(id string, token uint64, sequence int64, json string) (refused string) {
+	s := model.Save{SaveID: model.SaveID{Subscription: "s", Token: int64(token), Sequence: sequence}, JSON: &json}
+	require.NoError(c.t, c.entry(func(d *state.Draft) error {
+		who := model.PeerKey{Group: model.DefaultGroup, InstanceID: id}
+		refused = c.rules.Placement().SaveCheckpoints(d, who, []model.Save{s})[0].Refused
+		return nil
+	}))
+	return refused
+}
+
+func (c *crew) setCheckpoint(value string) {
+	require.NoError(c.t, c.entry(func(d *state.Draft) error {
+		key := model.SubscriptionKey{Group: model.DefaultGroup, Subscription: "s"}
+		return c.rules.Placement().SetCheckpoint(d, key, value)
+	}))
+}
+
+func (c *crew) checkpoint() string {
+	if stored := c.draft.Checkpoints.Get(state.Name(model.DefaultGroup, "s")); stored != nil {
+		return stored.Value
+	}
+	return "no record"
+}
+
+func TestSaveCheckpoints(t *testing.T) {
+	t.Parallel()
+	largest := `"` + strings.Repeat("x", model.MaxCheckpointBytes-2) + `"`
+	for name, c := range map[string]struct {
+		id              string
+		otherToken      uint64
+		sequence        int64
+		json            string
+		refused, stored string
+	}{
+		"a newer save":   {"a", 0, 3, "2", "", "2"},
+		"a late one":     {"a", 0, 1, "2", "", "1"},
+		"null":           {"a", 0, 3, " null", "", ""},
+		"the largest":    {"a", 0, 3, largest, "", largest},
+		"one byte more":  {"a", 0, 3, largest + " ", "a checkpoint may have 1024", "1"},
+		"no JSON":        {"a", 0, 3, "abc", "is not JSON", "1"},
+		"no sequence":    {"a", 0, 0, "2", "at least 1", "1"},
+		"another worker": {"b", 0, 3, "2", "newer owner", "1"},
+		"another token":  {"a", 1, 3, "2", "newer owner", "1"},
+	} {
+		crew := serving2(t, nil)
+		token := crew.record("s").Token
+		require.Empty(t, crew.save("a", token, 2, "1"))
+		refused := crew.save(c.id, token+c.otherToken, c.sequence, c.json)
+		assert.Contains(t, refused, c.refused, name)
+		assert.Equal(t, c.refused == "", refused == "", name)
+		assert.Equal(t, c.stored, crew.checkpoint(), name)
+	}
+}
+
+func TestSetCheckpoint_RestartsTheHandlerAndRefusesItsLastSave(t *testing.T) {
+	t.Parallel()
+	c := serving2(t, nil)
+	old := c.record("s").Token
+	c.setCheckpoint("5")
+	assert.Empty(t, c.list("a"))
+	assert.Contains(t, c.save("a", old, 9, "1"), "operator")
+	c.obey("a")
+	assert.Equal(t, []string{"s"}, c.list("a"))
+	assert.Equal(t, "5", c.checkpoint())
+	assert.Empty(t, c.save("a", c.record("s").Token, 1, "6"))
+}
+
+func TestCheckpoint_OutlastsAllButItsMember(t *testing.T) {
+	t.Parallel()
+	c := newCrew(t)
+	edit := func(e model.MemberEdit) {
+		require.NoError(t, c.entry(func(d *state.Draft) error {
+			_, err := c.rules.Placement().EditMembers(d, model.DefaultGroup, e, &model.MemberCounts{})
+			return err
+		}))
+	}
+	edit(model.MemberEdit{Put: []model.Member{{Subscription: "s"}}})
+	c.join("a", "s{..}")
+	c.wait(gatherFor)
+	c.obey("a")
+	require.Empty(t, c.save("a", c.record("s").Token, 1, "1"))
+	edit(model.MemberEdit{Put: []model.Member{{Subscription: "s", Config: "2"}}})
+	c.pause("s", time.Time{})
+	c.finish("a")
+	c.wait(time.Hour)
+	assert.Equal(t, "1", c.checkpoint())
+
+	c.edit(model.RemedyResume, "s")
+	c.join("b", "s{..}")
+	c.wait(gatherFor)
+	c.obey("b")
+	edit(model.MemberEdit{Remove: []string{"s"}})
+	assert.Contains(t, c.save("b", c.record("s").Token, 1, "3"), "removed")
+	assert.Equal(t, "no record", c.checkpoint())
+}

@@ -1,0 +1,126 @@
+package placement
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// A checkpoint passes from owner to owner. Only the holder of a subscription's newest token may save it, and each grant
+// has a newer token. So a grant has the last value that any earlier owner will ever store.
+
+// longestStepAge keeps a worker's number within what a time can hold.
+const longestStepAge = 100 * 365 * 24 * time.Hour
+
+// SaveCheckpoints stores a worker's checkpoints until the ledger entry has no more room for commands. It returns a
+// receipt for each one that it has dealt with, and deals with at least one.
+func (r Rules) SaveCheckpoints(d *state.Draft, who model.PeerKey, saves []model.Save) (receipts []model.Receipt) {
+	for i := range saves {
+		if i > 0 && d.HalfFull() {
+			break
+		}
+		receipts = append(receipts, model.Receipt{SaveID: saves[i].SaveID, Refused: r.save(d, who, &saves[i])})
+	}
+	return receipts
+}
+
+func (r Rules) save(d *state.Draft, who model.PeerKey, s *model.Save) (refused string) {
+	name := state.Name(who.Group, s.Subscription)
+	x := d.Placements.Get(name)
+	old := d.Checkpoints.Get(name)
+	c := *cmp.Or(old, &state.Checkpoint{Group: who.Group, Subscription: s.Subscription})
+	token := uint64(max(s.Token, 0))
+	switch {
+	case x == nil || x.Token != token || x.Last != who.InstanceID || token <= d.VoidUpTo(who.Group):
+		return "the subscription has a newer owner or token"
+	case x.OfMember && !d.Wanted(who.Group, s.Subscription):
+		return "the member was removed"
+	case token < c.Token:
+		return "an operator has replaced the checkpoint"
+	case s.Sequence < 1:
+		return "its sequence must be at least 1"
+	case token == c.Token && s.Sequence <= c.Sequence:
+		return ""
+	}
+	if s.JSON != nil {
+		if fault := model.CheckpointFault(*s.JSON); fault != "" {
+			return "its value " + fault
+		}
+		c.Value = valueOf(*s.JSON)
+	}
+	if err := r.roomForCheckpoint(d, old); err != nil {
+		return err.Error()
+	}
+	if s.StepAgeSeconds != nil {
+		age := min(max(*s.StepAgeSeconds, 0), longestStepAge.Seconds())
+		c.SteppedAt = d.Now.Add(-time.Duration(age * float64(time.Second))).UTC()
+	}
+	c.Token = token
+	c.Sequence = s.Sequence
+	c.SavedBy = who.InstanceID
+	c.SavedAt = d.Now.UTC()
+	d.PutCheckpoint(name, &c)
+	return ""
+}
+
+func valueOf(json string) string {
+	if strings.TrimSpace(json) == "null" {
+		return ""
+	}
+	return json
+}
+
+func (r Rules) roomForCheckpoint(d *state.Draft, old *state.Checkpoint) error {
+	switch {
+	case old != nil:
+		return nil
+	case d.Checkpoints.Len() >= maxNames:
+		return fmt.Errorf("%w: there are %d checkpoints; clear those of names that no longer run", model.ErrLimit,
+			maxNames)
+	}
+	return r.CheckMemory()
+}
+
+// SetCheckpoint stores an operator's value, or none for "", and restarts the subscription if it runs.
+func (r Rules) SetCheckpoint(d *state.Draft, k model.SubscriptionKey, value string) error {
+	name := state.Name(k.Group, k.Subscription)
+	x := d.Placements.Get(name)
+	old := d.Checkpoints.Get(name)
+	if x == nil && value == "" {
+		if old == nil {
+			return model.NotFound("checkpoint", k.Group+"/"+k.Subscription)
+		}
+		d.PutCheckpoint(name, nil)
+		return nil
+	}
+	if err := r.roomForCheckpoint(d, old); err != nil {
+		return err
+	}
+	c := &state.Checkpoint{Group: k.Group, Subscription: k.Subscription, Token: d.Number, SavedAt: d.Now.UTC()}
+	c.Value = value
+	if old != nil {
+		c.SteppedAt = old.SteppedAt
+	}
+	if x != nil {
+		c.Token = x.Token + 1
+	}
+	d.PutCheckpoint(name, c)
+	if x != nil && x.Running() {
+		o := r.ownershipOf(d, x)
+		o.cancelPreparation()
+		o.restartInPlace("its checkpoint was replaced")
+		d.PutPlacement(name, o.Placement)
+	}
+	return nil
+}
+
+func checkpointOf(s *state.State, x *state.Placement) *model.Checkpoint {
+	if c := s.Checkpoints.Get(x.Name()); c != nil {
+		return &c.Checkpoint
+	}
+	return &model.Checkpoint{}
+}

@@ -1,0 +1,44 @@
+package state
+
+import (
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state/table"
+)
+
+// Checkpoint is the record of a subscription's checkpoint. It outlasts the subscription's Placement.
+type Checkpoint struct {
+	model.Checkpoint
+
+	Group        string `json:"group"`
+	Subscription string `json:"subscription"`
+	// Token and Sequence are those of the newest save. An operator's change has a token above that of the running
+	// handler, whose saves are then refused.
+	Token    uint64 `json:"token"`
+	Sequence int64  `json:"sequence,omitempty"`
+	// SavedBy is the worker's instance id, or "" for an operator.
+	SavedBy string    `json:"saved_by,omitempty"`
+	SavedAt time.Time `json:"saved_at"`
+}
+
+// Checkpoints is the table of checkpoints, keyed by group and subscription.
+type Checkpoints struct {
+	Table[Checkpoint]
+
+	byName table.Index
+}
+
+func newCheckpoints() Checkpoints {
+	t := Checkpoints{Table: newTable[Checkpoint](extension + "checkpoint")}
+	t.byName = t.AddIndex(func(_ *Checkpoint, keys *table.Keys) { keys.Add() })
+	return t
+}
+
+// In lists the checkpoints of a group, sorted by name.
+func (t *Checkpoints) In(group string) List[*Checkpoint] {
+	return listOf(t.Span(t.byName).InGroup(group), t.ReadName)
+}
+
+// PutCheckpoint writes a checkpoint's record; nil removes it.
+func (d *Draft) PutCheckpoint(name string, c *Checkpoint) { put(d, &d.Checkpoints.Table, name, c) }

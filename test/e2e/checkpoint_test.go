@@ -1,0 +1,85 @@
+//go:build e2e
+
+package e2e
+
+import (
+	"fmt"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/test/program"
+)
+
+func TestAnOperatorReplaysFromACheckpointThatOutlastsARestore(t *testing.T) {
+	t.Parallel()
+	program.Need(t, "curl")
+	s := serve(t, t.TempDir())
+	w := wrap(t, s.url, "a", `echo "from [$COORDSVC_CHECKPOINT]"; [ -n "$COORDSVC_CHECKPOINT" ] || { `+
+		`curl -fsS "$COORDSVC_AGENT/checkpoint" -d '{"page": "<7>"}' && curl -fsS -X POST "$COORDSVC_AGENT/flush" && `+
+		`echo flushed; }; `+forEver, "--each", "s")
+	w.awaitLine("from []")
+	w.awaitLine("flushed")
+	assert.Contains(t, s.prints("workload", "checkpoint", "default"), ` a {"page":"<7>"}`)
+	assert.Contains(t, s.reads("/subscriptions/s", "part-subscription"), `"<7>"`)
+
+	s.prints("workload", "checkpoint", "default", "s", "--set", "1042")
+	w.awaitLine("from [1042]")
+	assert.Contains(t, fmt.Sprint(s.get("/v1/audit")), `after:map[value:1042] before:map[value:{"page":"<7>"}]`)
+	s.call(http.StatusUnprocessableEntity, http.MethodPut, "/v1/workloads/default/checkpoints/s",
+		object{"value": strings.Repeat("x", 1023)})
+
+	backup, dir := filepath.Join(t.TempDir(), "backup"), t.TempDir()
+	s.prints("store", "backup", backup)
+	s.prints("workload", "checkpoint", "default", "s", "--clear")
+	w.awaitLine("from []")
+	w.awaitLine("flushed")
+	s.terminate()
+	s.prints("store", "restore", backup, "--data-dir", dir)
+	serve(t, dir, "--listen", strings.TrimPrefix(s.url, "http://"))
+	w.awaitLine("from [1042]")
+}
+
+func TestAStepThatWritesNoJSONFailsWithTheCause(t *testing.T) {
+	t.Parallel()
+	s := serve(t, t.TempDir())
+	wrap(t, s.url, "a", `echo page-7 >"$COORDSVC_CHECKPOINT_FILE"`, "--each", "s", "--every", "10ms")
+	awaitJoin(s, "a")
+	eventually(t, "it fails", func() bool {
+		return strings.Contains(s.prints("workload", "show", "default"), `the checkpoint "page-7" is not JSON`)
+	})
+}
+
+func TestOneProgramGetsTheListOfAllNamesAndItsEndFailsThem(t *testing.T) {
+	t.Parallel()
+	s := serve(t, t.TempDir())
+	list, broken := filepath.Join(t.TempDir(), "list"), filepath.Join(t.TempDir(), "broken")
+	s.prints("workload", "add", "default", "t-1", "t-2")
+	w := wrap(t, s.url, "a", `trap 'echo $(cat {list})' HUP; until [ -e `+broken+` ]; do sleep 0.05; done; exit 3`,
+		"--all", "t-{..}", "--list", list, "--list-format", "names", "--reload", "HUP")
+	w.awaitLine("t-1 t-2")
+	s.prints("workload", "remove", "default", "t-1")
+	w.awaitLine("t-2")
+	shows := func(text string) func() bool {
+		return func() bool { return strings.Contains(s.prints("workload", "show", "default"), text) }
+	}
+	eventually(t, "it is served", shows("t-2 served"))
+	require.NoError(t, os.WriteFile(broken, nil, 0o600))
+	eventually(t, "it fails", shows("exit code 3"))
+	require.NoError(t, os.Remove(broken))
+	eventually(t, "it runs again", func() bool {
+		return s.get("/v1/workloads/default/subscriptions/t-2")["phase"] == "serving"
+	})
+	w.signal(syscall.SIGTERM)
+	code, _ := w.awaitExit()
+	assert.Zero(t, code)
+	left, err := os.ReadFile(list)
+	require.NoError(t, err)
+	assert.Empty(t, left)
+}

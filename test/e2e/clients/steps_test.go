@@ -1,0 +1,86 @@
+//go:build clients
+
+package clients_test
+
+import (
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/test/program"
+)
+
+func soon(t *testing.T, what string, holds func() bool) {
+	t.Helper()
+	require.Eventually(t, holds, time.Minute, 50*time.Millisecond, what)
+}
+
+func TestEveryClientLimitsItsStepsAndLoads(t *testing.T) {
+	t.Parallel()
+	for name, command := range ourClients {
+		for _, kind := range []string{"limited steps", "limited loads"} {
+			t.Run(name+" "+kind, func(t *testing.T) {
+				t.Parallel()
+				program.Need(t, "curl")
+				server := serve(t, briefly)
+				var w output
+				w.run(t, command(t, kind), "COORDSVC_SERVER="+server)
+				soon(t, "six have had their turn", func() bool { return strings.Count(w.all(), "leave\n") >= 6 })
+				inside, most := 0, 0
+				for line := range strings.Lines(w.all()) {
+					inside += map[string]int{"enter\n": 1, "leave\n": -1}[line]
+					most = max(most, inside)
+				}
+				assert.LessOrEqual(t, most, 2)
+			})
+		}
+	}
+}
+
+func TestEveryClientsStepWaitsUnderAReleasedLeaderWhichKeepsItsCheckpoint(t *testing.T) {
+	t.Parallel()
+	for name, command := range ourClients {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			flags := []string{briefly, "--data-dir", inMemory(t)}
+			server, stop := serveWith(t, program.Current(t), flags...)
+			flags = append(flags, "--listen", strings.TrimPrefix(server, "http://"))
+			f := &fleet{t: t, server: server}
+			f.call("PUT", "/v1/workloads/default/checkpoints/s", `{"value":41}`, new(any))
+			stop()
+
+			_, stop = serveWith(t, program.Newest.Coordsvc(t), flags...)
+			var w output
+			w.run(t, command(t, "stepping"), "COORDSVC_SERVER="+server, "COORDSVC_WORKER_STOP_SECONDS=0")
+			soon(t, "it says why it waits", func() bool { return strings.Contains(w.all(), "upgrade the service") })
+			soon(t, "it does not count as served", func() bool {
+				var s struct{ Phase string }
+				f.call("GET", "/v1/workloads/default/subscriptions/s", "", &s)
+				return s.Phase == "starting"
+			})
+			assert.NotContains(t, w.all(), "coordsvc-check")
+			stop()
+
+			_, stop = serveWith(t, program.Current(t), flags...)
+			from := func() int { n, _ := strconv.Atoi(w.last(`from s (\d+)`)); return n }
+			soon(t, "it steps", func() bool { return from() > 0 })
+			assert.Contains(t, w.all(), "from s 41\n")
+			stop()
+
+			// The running step goes on, and its saves must not hold up its stop.
+			serveWith(t, program.Newest.Coordsvc(t), flags...)
+			before := from()
+			soon(t, "it steps on", func() bool { return from() > before })
+			f.call("POST", "/v1/workloads/default/subscriptions/s/pause", `{"reason":"r"}`, new(any))
+			soon(t, "it stops", func() bool {
+				var s struct{ Phase string }
+				f.call("GET", "/v1/workloads/default/subscriptions/s", "", &s)
+				return s.Phase == "free"
+			})
+		})
+	}
+}

@@ -1,0 +1,314 @@
+package sim
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/client"
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// saved is a checkpoint's value: the token and the sequence of its save.
+type saved [2]int64
+
+func (a saved) before(b saved) bool {
+	return cmp.Or(cmp.Compare(a[0], b[0]), cmp.Compare(a[1], b[1])) < 0
+}
+
+// saveLog has, by subscription, what the service has confirmed, and what it has handed to each token.
+type saveLog struct {
+	sequence  int64
+	confirmed map[string][]saved
+	granted   map[string]map[int64]saved
+	// ran has all that each process has ever run. It keeps saving those too, as a frozen handler might.
+	ran map[*process]map[string]uint64
+}
+
+func (l *saveLog) send(p *process, hb *model.Heartbeat) {
+	if l == nil {
+		return
+	}
+	if l.ran[p] == nil {
+		l.ran[p] = map[string]uint64{}
+	}
+	for sub, h := range p.running {
+		l.ran[p][sub] = h.token
+	}
+	for _, sub := range slices.Sorted(maps.Keys(l.ran[p])) {
+		l.sequence++
+		id := model.SaveID{Subscription: sub, Token: int64(l.ran[p][sub]), Sequence: l.sequence}
+		hb.Saves = append(hb.Saves, model.Save{SaveID: id, JSON: new(fmt.Sprintf("[%d,%d]", id.Token, id.Sequence))})
+	}
+}
+
+// checkSaves: a grant always has the same value of earlier owners, and no save of theirs is confirmed that is newer.
+func (f *fleet) checkSaves(answer letter) {
+	l := f.saves
+	if l == nil {
+		return
+	}
+	for _, r := range answer.receipts {
+		if r.Refused == "" {
+			l.confirmed[r.Subscription] = append(l.confirmed[r.Subscription], saved{r.Token, r.Sequence})
+		}
+	}
+	for _, g := range cmp.Or(answer.list, &model.ServeList{}).Grants {
+		var value saved
+		if g.Checkpoint == nil {
+			continue
+		}
+		require.NoError(f.t, json.Unmarshal([]byte(cmp.Or(g.Checkpoint.Value, "[0,0]")), &value))
+		if value[0] >= int64(g.Token) { // its own
+			continue
+		}
+		f.once("the checkpoint of "+g.Subscription, g.Token, fmt.Sprint(value))
+		if l.granted[g.Subscription] == nil {
+			l.granted[g.Subscription] = map[int64]saved{}
+		}
+		l.granted[g.Subscription][int64(g.Token)] = value
+	}
+}
+
+func (f *fleet) checkNoSaveWasLost() (handedOn int) {
+	for sub, grants := range f.saves.granted {
+		for token, got := range grants {
+			if got != (saved{}) {
+				handedOn++
+			}
+			for _, flushed := range f.saves.confirmed[sub] {
+				if flushed[0] < token && got.before(flushed) && uint64(flushed[0]) > f.restoredAt {
+					f.failf("the token %d of %s got the checkpoint %v, although %v was confirmed", token, sub, got, flushed)
+				}
+			}
+		}
+	}
+	return handedOn
+}
+
+func TestWhateverHappensASuccessorGetsTheLastConfirmedCheckpoint(t *testing.T) {
+	eachSeed(t, 16, func(t *testing.T, seed uint64) uint64 {
+		t.Helper()
+		f := newFleet(t, seed, 5, func(w *model.Workload) { w.StopWhenCutOff = seed%2 == 0 })
+		f.saves = &saveLog{
+			confirmed: map[string][]saved{}, granted: map[string]map[int64]saved{},
+			ran: map[*process]map[string]uint64{},
+		}
+		f.staged = int(seed%3) * 50
+		f.pass(3 * time.Second)
+		f.faults.Store(true)
+		for range 1500 {
+			f.world.step()
+		}
+		f.recover()
+		f.pass(3 * time.Second)
+		for _, p := range f.living() {
+			f.announce(p, false)
+		}
+		f.spawn("last", "old")
+		f.pass(15 * time.Second)
+		assert.Positive(t, f.checkNoSaveWasLost())
+		return f.end()
+	})
+}
+
+// withSteps lets real workers run one handler for each of so many subscriptions.
+func withSteps(t *testing.T, names int, adjust func(*client.Options), h client.Handler, play func(*fleet)) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) {
+		f := newFleet(t, 1, names, defaults)
+		f.realShare = 100
+		f.adjustReal = func(o *client.Options) {
+			o.Handlers = map[string]client.Handler{f.workload.Subscriptions[0]: h}
+			adjust(o)
+		}
+		f.spawn("first", "old")
+		play(f)
+		f.end()
+	})
+}
+
+func asItIs(*client.Options) {}
+
+// replaceWorker starts a worker, and lets the oldest drain.
+func (f *fleet) replaceWorker(id string) {
+	old := f.living()[0]
+	f.spawn(id, "old")
+	f.passFinely(time.Second)
+	f.announce(old, false)
+}
+
+// notes are what handlers tell a test.
+type notes[T any] struct {
+	mu  sync.Mutex
+	all []T
+}
+
+func (n *notes[T]) add(note T) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.all = append(n.all, note)
+}
+
+func (n *notes[T]) get() []T {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return slices.Clone(n.all)
+}
+
+func TestScenarioAPeriodicStepKeepsItsPeriodThroughHandoversAndFailovers(t *testing.T) {
+	var starts notes[time.Time]
+	job := func(ctx context.Context, _ *client.Share, last int) (int, error) {
+		assert.Len(t, starts.get(), last, "no step is repeated")
+		starts.add(time.Now())
+		time.Sleep(4 * time.Second)
+		return last + 1, ctx.Err()
+	}
+	withSteps(t, 1, asItIs, client.Step(client.StepOptions{Every: 30 * time.Second}, job), func(f *fleet) {
+		for i := range 20 {
+			f.replaceWorker(fmt.Sprint("w", i))
+			if i%4 == 3 {
+				f.elect()
+			}
+			f.passFinely(12 * time.Second)
+		}
+		all := starts.get()
+		require.Greater(t, len(all), 7)
+		for i := range all[1:] {
+			assert.InDelta(t, 31, all[i+1].Sub(all[i]).Seconds(), 2)
+		}
+	})
+}
+
+func TestScenarioAFailingPeriodicStepStaysFailingUntilAStepSucceeds(t *testing.T) {
+	var mended notes[bool]
+	job := func(context.Context, *client.Share, int) (int, error) {
+		works := len(mended.get()) > 0
+		time.Sleep(45 * time.Second)
+		if !works {
+			return 0, assert.AnError
+		}
+		return 0, nil
+	}
+	withSteps(t, 1, asItIs, client.Step(client.StepOptions{Every: 2 * time.Minute}, job), func(f *fleet) {
+		failing := func() bool { return f.leaderView().Placements.Get(state.Name("g", "s1")).Failing() }
+		for began := time.Now(); f.leaderView().Placements.Get(state.Name("g", "s1")).Streak == 0; f.pass(time.Second) {
+			require.Less(t, time.Since(began), 4*time.Minute)
+		}
+		f.pass(time.Minute)
+		for range 100 {
+			require.True(t, failing())
+			f.pass(time.Second)
+		}
+		mended.add(true)
+		f.pass(5 * time.Minute)
+		assert.False(t, failing())
+	})
+}
+
+func TestScenarioAHandlerLearnsWhyItMustStopAndByWhen(t *testing.T) {
+	const grace = 9 * time.Second
+	for name, c := range map[string]struct {
+		cause  func(*fleet)
+		reason string
+		intent client.Intent
+		left   time.Duration
+	}{
+		"a pause": {func(f *fleet) { f.remedy(model.RemedyPause, "s1") }, "paused", "", grace},
+		"a drain": {func(f *fleet) { f.replaceWorker("next") }, "drained", client.Graceful, grace},
+		"the last worker": {
+			func(f *fleet) { f.announce(f.living()[0], false) }, "drained", client.Graceful, 4 * time.Second,
+		},
+		"a second process": {func(f *fleet) { f.spawn("first", "old") }, client.StopLost, "", 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var stops notes[client.Stop]
+			var left notes[time.Duration]
+			handler := func(ctx context.Context, share *client.Share) error {
+				share.Sleep(ctx, time.Hour)
+				stop, _ := share.Stop()
+				stops.add(stop)
+				left.add(time.Until(stop.Deadline))
+				<-ctx.Done()
+				left.add(time.Until(stop.Deadline))
+				return nil
+			}
+			withSteps(t, 1, func(o *client.Options) { o.Grace = grace }, handler, func(f *fleet) {
+				f.passFinely(5 * time.Second)
+				c.cause(f)
+				f.passFinely(grace + 2*time.Second)
+				require.Len(t, left.get(), 2)
+				assert.Equal(t, c.reason, stops.get()[0].Reason)
+				assert.Equal(t, c.intent, stops.get()[0].Intent)
+				assert.InDelta(t, c.left.Seconds(), left.get()[0].Seconds(), 0.5)
+				assert.Zero(t, left.get()[1], "the context ends at the deadline")
+			})
+		})
+	}
+}
+
+func TestScenarioAFlushWaitsThroughAnOutageAndFailsForAReplacedOwner(t *testing.T) {
+	var results notes[error]
+	var asked chan bool
+	handler := func(ctx context.Context, share *client.Share) error {
+		for {
+			select {
+			case <-asked:
+				results.add(cmp.Or(share.Save(len(results.get())+1), share.Flush(context.WithoutCancel(ctx))))
+			case <-ctx.Done():
+				return nil
+			}
+		}
+	}
+	withSteps(t, 1, asItIs, handler, func(f *fleet) {
+		asked = make(chan bool, 1)
+		f.passFinely(5 * time.Second)
+		flushWhileCutOff := func(length time.Duration) {
+			before := len(results.get())
+			f.setWeather(f.processes[0], cutOff)
+			asked <- true
+			f.passFinely(length)
+			require.Len(t, results.get(), before)
+			f.setWeather(f.processes[0], calm)
+			f.passFinely(5 * time.Second)
+		}
+		flushWhileCutOff(time.Second)
+		assert.Equal(t, []error{nil}, results.get())
+		f.adjustReal = nil
+		f.spawn("next", "old")
+		flushWhileCutOff(3 * timeout)
+		assert.ErrorIs(t, results.get()[1], client.ErrLost)
+		assert.Equal(t, "1", f.leaderView().Checkpoints.Get(state.Name("g", "s1")).Value)
+	})
+}
+
+func TestScenarioAllCheckpointsOfAFullWorkerReachItsSuccessor(t *testing.T) {
+	const names = 400 // more than one heartbeat carries
+	var resumed notes[string]
+	handler := func(ctx context.Context, share *client.Share) error {
+		var value string
+		if found, _ := share.Checkpoint(&value); found {
+			resumed.add(value[:4])
+		}
+		<-ctx.Done()
+		assert.ErrorContains(t, share.Save(fmt.Sprintf("%1023s", "")), "it may have 1024")
+		return share.Save(fmt.Sprintf("%-1022s", "last"))
+	}
+	withSteps(t, names, asItIs, handler, func(f *fleet) {
+		f.passFinely(5 * time.Second)
+		f.replaceWorker("next")
+		f.passFinely(10 * time.Second)
+		assert.Equal(t, slices.Repeat([]string{"last"}, names), resumed.get())
+	})
+}
