@@ -4209,7 +4209,7 @@ components:
         checkpoint_wait_seconds:
           type: number
           format: double
-          description: Beside `saved`, if the store limits its writes. For this time, send only the checkpoints of stopped handlers.
+          description: Beside `saved`, after a flush or if the store limits its writes. For this time, send only the checkpoints of stopped handlers.
         revision:
           type: integer
           format: int64

@@ -283,6 +283,19 @@ func TestAppendHeartbeatReply_HeartbeatReplyIsEncodedAsTheContractsType(t *testi
 		"a config": func(r *coordinator.HeartbeatReply) {
 			r.List = &model.ServeList{Grants: []model.Grant{{Subscription: "a", Token: 1, Config: "{}"}}}
 		},
+		"starts and stops": func(r *coordinator.HeartbeatReply) {
+			r.List = &model.ServeList{
+				Grants: []model.Grant{{Subscription: "a", Token: 1, Checkpoint: &model.Checkpoint{}}},
+				Stops:  []model.Stop{{Subscription: "b", Token: 2, Reason: model.RunMoved}, {Subscription: "c"}},
+			}
+		},
+		"a last stop": func(r *coordinator.HeartbeatReply) {
+			r.List = &model.ServeList{Stops: []model.Stop{{Last: true}}}
+		},
+		"a checkpoint": func(r *coordinator.HeartbeatReply) {
+			r.List = &model.ServeList{Grants: []model.Grant{{Checkpoint: &model.Checkpoint{Value: "1"}}}}
+		},
+		"no receipts": func(r *coordinator.HeartbeatReply) { r.Receipts = []model.Receipt{} },
 		"a preparation": func(r *coordinator.HeartbeatReply) {
 			r.List = &model.ServeList{Prepare: []model.Grant{{Subscription: "a"}}}
 		},

@@ -40,35 +40,50 @@ func (c *Coordinator) saveCheckpoints(ctx context.Context, hb *model.Heartbeat) 
 	return receipts
 }
 
-// savePace shares a store's budget of writes among the workers that save checkpoints.
+// savePace shares a budget among the workers that save checkpoints. A worker that waits gathers more of them into one
+// heartbeat.
 type savePace struct {
 	mu sync.Mutex
 	// spentUntil is when the budget will have paid for all saves so far.
 	spentUntil time.Time
 }
 
+// Without a limit of the store, only flushes are paced: each adds a heartbeat and a write.
+const (
+	flushCost        = 2 * time.Millisecond
+	flushedSaveCost  = 150 * time.Microsecond
+	longestFlushWait = 2 * time.Second
+)
+
 // paceSaves returns how long a worker should wait before it sends more checkpoints.
-func (c *Coordinator) paceSaves(saves []model.Save) time.Duration {
+func (c *Coordinator) paceSaves(saves []model.Save, flush bool) time.Duration {
+	const share = 2 // half of a store's budget is left for moves
 	store, limited := c.opts.Store.(ledger.Budgeted)
-	if !limited || len(saves) == 0 {
+	if len(saves) == 0 || !limited && !flush {
 		return 0
 	}
-	const (
-		recordBytes = 200
-		share       = 2 // half of the budget is left for moves
-	)
-	bytes := 0
+	now := c.opts.Now()
+	c.pace.mu.Lock()
+	defer c.pace.mu.Unlock()
+	wait := max(c.pace.spentUntil.Sub(now), 0)
+	if limited {
+		wait += share * store.CostOf(storedBytes(saves))
+	} else {
+		wait = min(wait+flushCost+time.Duration(len(saves))*flushedSaveCost, longestFlushWait)
+	}
+	c.pace.spentUntil = now.Add(wait)
+	return wait
+}
+
+func storedBytes(saves []model.Save) (bytes int) {
+	const recordBytes = 200
 	for _, s := range saves {
 		bytes += recordBytes + 2*len(s.Subscription)
 		if s.JSON != nil {
 			bytes += len(*s.JSON)
 		}
 	}
-	now := c.opts.Now()
-	c.pace.mu.Lock()
-	defer c.pace.mu.Unlock()
-	c.pace.spentUntil = model.Later(c.pace.spentUntil, now).Add(share * store.CostOf(bytes))
-	return c.pace.spentUntil.Sub(now)
+	return bytes
 }
 
 // SetCheckpoint replaces a subscription's checkpoint, and restarts its handler. The value "" clears it, and the result

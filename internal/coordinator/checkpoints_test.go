@@ -15,17 +15,22 @@ type budgeted struct{ ledger.Store }
 
 func (budgeted) CostOf(int) time.Duration { return time.Second }
 
-func TestPaceSaves_WorkersShareHalfOfAStoresBudget(t *testing.T) {
+func TestPaceSaves_WorkersShareOneBudget(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := &Coordinator{opts: Options{Now: time.Now}}
 		saves := make([]model.Save, 1)
-		assert.Zero(t, c.paceSaves(saves), "a store without a budget")
+		assert.Zero(t, c.paceSaves(saves, false), "a store without a budget")
+		assert.Equal(t, flushCost+flushedSaveCost, c.paceSaves(saves, true))
+		for range 1000 {
+			assert.LessOrEqual(t, c.paceSaves(saves, true), longestFlushWait)
+		}
+		time.Sleep(longestFlushWait)
 		c.opts.Store = budgeted{}
-		assert.Equal(t, 2*time.Second, c.paceSaves(saves))
-		assert.Equal(t, 4*time.Second, c.paceSaves(saves))
-		assert.Zero(t, c.paceSaves(nil), "nothing was stored")
+		assert.Equal(t, 2*time.Second, c.paceSaves(saves, false))
+		assert.Equal(t, 4*time.Second, c.paceSaves(saves, false))
+		assert.Zero(t, c.paceSaves(nil, true), "nothing was stored")
 		time.Sleep(time.Minute)
-		assert.Equal(t, 2*time.Second, c.paceSaves(saves))
+		assert.Equal(t, 2*time.Second, c.paceSaves(saves, false))
 	})
 }

@@ -29,7 +29,7 @@ func (c *Coordinator) Heartbeat(ctx context.Context, hb model.Heartbeat) (reply 
 func (c *Coordinator) receiveOverHTTP(ctx context.Context, hb *model.Heartbeat, reply *HeartbeatReply) error {
 	if len(hb.Saves) > 0 { // first, because this heartbeat may report the stop that lets the next owner start
 		receipts := c.saveCheckpoints(ctx, hb)
-		wait := c.paceSaves(hb.Saves[:len(receipts)])
+		wait := c.paceSaves(hb.Saves[:len(receipts)], hb.Flush)
 		defer func() {
 			reply.Receipts = receipts
 			reply.SaveWait = wait

@@ -15,31 +15,43 @@ import (
 	"github.com/coordsvc/coordsvc/test/engine"
 )
 
-// BenchmarkCheckpoints lets 10,000 subscriptions on 100 workers each save a new value every second. It reports the
-// service's processor time with and without the saves, and the handovers of one more subscription that saves.
+// BenchmarkCheckpoints lets 10,000 subscriptions on 100 workers each save a new value every second: in a loop of their
+// own, or as periodic steps, which flush. It reports the service's processor time without and with the saves, and the
+// handovers of one more subscription that saves.
 func BenchmarkCheckpoints(b *testing.B) {
-	b.Run("embedded", func(b *testing.B) { measureCheckpoints(b, spawn(b, "--heartbeat-timeout", "15s")) })
-	b.Run("postgres", func(b *testing.B) {
-		db := engine.StartPostgres(b, 1)
-		measureCheckpoints(b, spawn(b, "--heartbeat-timeout", "15s", "--postgres-url", db.URL(db.Addr(1))))
-	})
+	count := func(_ context.Context, _ *client.Share, n int) (int, error) { return n + 1, nil }
+	for name, saves := range map[string]client.Handler{
+		"loops": saveEachSecond, "steps": client.Step(client.StepOptions{Every: time.Second}, count),
+	} {
+		b.Run(name+"/embedded", func(b *testing.B) { measureCheckpoints(b, saves) })
+		b.Run(name+"/postgres", func(b *testing.B) {
+			db := engine.StartPostgres(b, 1)
+			measureCheckpoints(b, saves, "--postgres-url", db.URL(db.Addr(1)))
+		})
+	}
 }
 
-func measureCheckpoints(b *testing.B, service process) {
+func saveEachSecond(ctx context.Context, share *client.Share) error {
+	for n := 0; share.Sleep(ctx, time.Second); n++ {
+		if err := share.Save(map[string]int{"offset": n}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func measureCheckpoints(b *testing.B, saves client.Handler, flags ...string) {
 	b.Helper()
-	const names, workers, length = 10_000, 100, 20 * time.Second
+	const names, workers, length = 10_000, 100, 15 * time.Second
+	service := spawn(b, append(flags, "--heartbeat-timeout", "15s")...)
 	saving := make(chan struct{})
 	save := func(ctx context.Context, share *client.Share) error {
 		select {
 		case <-saving:
+			return saves(ctx, share)
 		case <-ctx.Done():
+			return nil
 		}
-		for n := 0; share.Sleep(ctx, time.Second); n++ {
-			if err := share.Save(map[string]int{"offset": n}); err != nil {
-				return err
-			}
-		}
-		return nil
 	}
 	start := func(group, id, offer string, h client.Handler) {
 		w, err := client.Start(context.WithoutCancel(b.Context()), client.Options{

@@ -216,7 +216,7 @@ test("the examples of the README run and end in silence", async (t) => {
   const blocks = [...readFileSync(join(root, "README.md"), "utf8").matchAll(/```js\n(.*?)```/gs)].map(
     (found) => found[1] ?? "",
   );
-  assert.equal(blocks.length, 3);
+  assert.equal(blocks.length, 4);
   for (const [block, program] of blocks.map((each) => [each, service.node(each)] as const)) {
     await program.expect(/working on/);
     if (!block.includes("Elector")) program.child.kill("SIGTERM");

@@ -118,20 +118,26 @@ func (l *Lags) Record(now time.Time, peer model.PeerKey, work map[string]model.W
 }
 
 func (l *Lags) update(now time.Time, lag *Lag, w model.Work) {
-	l.unlist(lag)
-	if w != lag.reported || lag.SilentSince.IsZero() {
+	isNew := lag.SilentSince.IsZero()
+	if w != lag.reported || isNew {
 		lag.SilentSince = now
 	}
 	lag.reported = w
-	lag.Work = w
 	// If a handler hangs, heartbeats repeat its last report while its backlog gets older. So add the report's age to
 	// the lag.
 	if w.HasPosition && w.BehindSeconds > 0 {
-		lag.BehindSeconds += now.Sub(lag.SilentSince).Seconds()
+		w.BehindSeconds += now.Sub(lag.SilentSince).Seconds()
 	}
+	moves := isNew || w.BehindSeconds != lag.BehindSeconds // most lags stay at 0, and keep their place in the trees
+	if moves {
+		l.unlist(lag)
+	}
+	lag.Work = w
 	lag.reportedAt = now
-	l.byLag.Set(lag)
-	l.byGroup.Set(lag)
+	if moves {
+		l.byLag.Set(lag)
+		l.byGroup.Set(lag)
+	}
 	if now.Sub(lag.sampledAt) >= curveStep {
 		kept := lag.Curve[max(0, len(lag.Curve)-curvePoints+1):]
 		lag.Curve = append(lag.Curve[:copy(lag.Curve, kept)], float32(lag.BehindSeconds))
