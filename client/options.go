@@ -62,7 +62,7 @@ type Options struct {
 	// Share.Ready. In a planned move, it loads while the previous owner still serves.
 	Staged bool
 	// Grace is how long a handler may go on after Share.Stopping, until its context ends. The drain's deadline cuts it
-	// short. The default is none, and DefaultStepGrace for a Step.
+	// short. 0 means none, and DefaultStepGrace for a Step.
 	Grace time.Duration
 	// AtOnce is the most steps that run at a time, and the most staged handlers that load. 0 is no limit.
 	AtOnce int

@@ -41,7 +41,7 @@ type Share struct {
 	asked, cancelled <-chan struct{}
 	grace            time.Duration
 	why              Stop
-	// idle is true while a step is not due. unproved is true until a step that was due at the start has succeeded.
+	// idle is true between two steps. unproved is true until a step that was due at the start has succeeded.
 	idle, unproved bool
 }
 

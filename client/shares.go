@@ -100,7 +100,7 @@ func (s *shares) describe(m *rest.HeartbeatRequest, o *Options) {
 		case r.stopping || r.starting:
 			pending = append(pending, name)
 		default:
-			if r.idle { // a step that is not due does not hang
+			if r.idle { // a step that waits for its turn does not hang
 				r.countReport()
 			}
 			if r.work != (rest.Work{}) {

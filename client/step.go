@@ -30,15 +30,21 @@ func Step[T any](o StepOptions, step func(ctx context.Context, share *Share, las
 			return err
 		}
 		before, _ := encodeCheckpoint(last) // if that fails, the result is saved in any case
+		var stored string
+		share.locked(func() { stored = share.checkpoint.value })
 		next, err := step(ctx, share, last)
 		if err != nil {
 			return err
 		}
 		after, err := encodeCheckpoint(next)
-		if err != nil || after == before {
+		if err != nil {
 			return err
 		}
-		return share.withCheckpoint(func(c *checkpoint) { c.save(after) })
+		return share.withCheckpoint(func(c *checkpoint) {
+			if after != before || c.value != stored { // the step may have called Save
+				c.save(after)
+			}
+		})
 	}
 	return func(ctx context.Context, share *Share) error {
 		loop := stepLoop{Share: share, every: o.Every, slots: slots, once: once}
@@ -87,7 +93,7 @@ func (l *stepLoop) run(ctx context.Context) error {
 		l.locked(func() {
 			l.unproved = false
 			l.countReport()
-			if l.every > 0 {
+			if l.every > 0 && ctx.Err() == nil { // a step that was cut short has not used up its period
 				l.noteStep(began)
 			}
 		})
@@ -140,9 +146,9 @@ func (l *stepLoop) noteStep(began time.Time) {
 
 // awaitTurn waits until a step is due, and takes a slot for it.
 func (l *stepLoop) awaitTurn(ctx context.Context, due time.Time) (goesOn bool) {
-	l.locked(func() { l.idle = due.After(time.Now()) })
+	l.locked(func() { l.idle = true })
+	defer l.locked(func() { l.idle = false })
 	goesOn = l.Sleep(ctx, time.Until(due))
-	l.locked(func() { l.idle = false })
 	if !goesOn || l.slots == nil {
 		return goesOn
 	}

@@ -22,7 +22,7 @@ const (
 )
 
 // step runs the program once. It saves by itself, because the program may also save through the endpoint.
-func (m *managed) step(ctx context.Context, share *client.Share, last json.RawMessage) (json.RawMessage, error) {
+func (m *managed) step(ctx context.Context, share *client.Share, _ json.RawMessage) (json.RawMessage, error) {
 	dir, err := os.MkdirTemp("", "coordsvc-step-")
 	if err != nil {
 		return nil, fmt.Errorf("--every needs a directory to write to; set TMPDIR: %w", err)
@@ -38,7 +38,9 @@ func (m *managed) step(ctx context.Context, share *client.Share, last json.RawMe
 	case ctx.Err() == nil:
 		err = end.asFailure()
 	}
-	return last, errors.Join(err, ctx.Err()) // a step that was cut short has not used up its period
+	var newest json.RawMessage
+	_, unread := share.Checkpoint(&newest)
+	return newest, errors.Join(err, unread)
 }
 
 func saveFile(share *client.Share, path string) error {

@@ -156,7 +156,7 @@ func (l *list) follow(ctx context.Context, c *child) (failure error) {
 				continue
 			}
 			if reload := l.m.opts.List.Reload; reload != 0 {
-				c.program.Signal(reload)
+				c.program.Reload(reload)
 			}
 			l.closeLater(followed)
 		}

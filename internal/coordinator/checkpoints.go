@@ -14,6 +14,9 @@ import (
 // unconfirmed ones again.
 const savePatience = 700 * time.Millisecond
 
+// flushRetry is how long a flush is held that the store did not take. A drain may wait only 2 s for it.
+const flushRetry = 500 * time.Millisecond
+
 // saveCheckpoints stores as many of a heartbeat's checkpoints as the store takes in time.
 func (c *Coordinator) saveCheckpoints(ctx context.Context, hb *model.Heartbeat) []model.Receipt {
 	receipts := []model.Receipt{}
@@ -29,7 +32,7 @@ func (c *Coordinator) saveCheckpoints(ctx context.Context, hb *model.Heartbeat) 
 	}
 	for len(receipts) < len(hb.Saves) {
 		left := hb.Saves[len(receipts):]
-		more, err := commit(ctx, c, lane, func(d *state.Draft) ([]model.Receipt, error) {
+		more, err := record(ctx, c, lane, func(d *state.Draft) ([]model.Receipt, error) {
 			return c.rules.Placement().SaveCheckpoints(d, who, left), nil
 		})
 		if err != nil {

@@ -44,6 +44,10 @@ func (c *Coordinator) HeldHeartbeat(
 		}
 		return err
 	}
+	hold := holdFor(reply)
+	if hb.Flush {
+		hold = min(hold, flushRetry)
+	}
 	flushed := hb.Flush && len(reply.Receipts) > 0
 	keepForReply(hb)
 	name := reply.name
@@ -53,7 +57,7 @@ func (c *Coordinator) HeldHeartbeat(
 		c.monitor.NoteReconnect(name)
 	}
 	reply.DisconnectTimeout = c.rules.DisconnectTimeout(hb.Group)
-	due := time.NewTimer(holdFor(reply))
+	due := time.NewTimer(hold)
 	defer due.Stop()
 	waiting := !flushed
 	for {

@@ -79,6 +79,18 @@ func TestSetCheckpoint_RestartsTheHandlerAndRefusesItsLastSave(t *testing.T) {
 	assert.Empty(t, c.save("a", c.record("s").Token, 1, "6"))
 }
 
+func TestSetCheckpoint_EndsTheWaitAfterFailures(t *testing.T) {
+	t.Parallel()
+	c := newCrew(t)
+	c.join("a", "s")
+	c.wait(gatherFor)
+	c.obey("a")
+	c.fail("a", "s")
+	require.False(t, c.record("s").Owned())
+	c.setCheckpoint("5")
+	assert.Equal(t, []string{"s"}, c.list("a"))
+}
+
 func TestCheckpoint_OutlastsAllButItsMember(t *testing.T) {
 	t.Parallel()
 	c := newCrew(t)
@@ -105,5 +117,7 @@ func TestCheckpoint_OutlastsAllButItsMember(t *testing.T) {
 	c.obey("b")
 	edit(model.MemberEdit{Remove: []string{"s"}})
 	assert.Contains(t, c.save("b", c.record("s").Token, 1, "3"), "removed")
+	edit(model.MemberEdit{Put: []model.Member{{Subscription: "s"}}})
+	assert.Contains(t, c.save("b", c.record("s").Token, 2, "4"), "removed", "the former member's handler still stops")
 	assert.Equal(t, "no record", c.checkpoint())
 }

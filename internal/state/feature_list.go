@@ -88,7 +88,8 @@ func (s *State) listPlacementFeatures() {
 	}, func(x *Placement) bool { return x.StoredWeight != 0 })
 	s.Checkpoints.addFeature(Feature{
 		"checkpoints", Later,
-		"It keeps their records, but passes none on. Steps that it places wait for the next upgrade.", "",
+		"It keeps their records, but neither stores new ones nor passes any on. A step that moves stops until the " +
+			"next upgrade, and then repeats its work since the rollback.", "",
 	}, always)
 	s.Peers.addFeature(Feature{
 		"staged starts", Format3, "Handlers load only after the old owner has stopped.", "",

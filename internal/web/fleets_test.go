@@ -3,6 +3,7 @@ package web
 import (
 	"fmt"
 	"net/http"
+	"net/http/httptest"
 	"regexp"
 	"testing"
 	"time"
@@ -233,5 +234,14 @@ func TestSubscription_ShowsItsOwnerAndSuccessorAndCanBePaused(t *testing.T) {
 		f.shows(page, "Resume", "Paused new schema until 01:00:10", "subscription.paused", "paused, but still running")
 		assert.Equal(t, "Resumed x/y", resultOf(t, f.site, do(t, f.site, "/actions/resume"+object)))
 		f.shows("/actions/resume"+object, "is not paused")
+
+		set := func(value string) *httptest.ResponseRecorder {
+			return do(t, f.site, "/actions/set-checkpoint"+object, "value", value)
+		}
+		assert.Contains(t, set("page 7").Body.String(), "is not JSON")
+		assert.Equal(t, "Replaced the checkpoint of x/y", resultOf(t, f.site, set(` "<b>7" `)))
+		f.shows(page, `Checkpoint "<b>7" Saved`, "By an operator", "Set Clear")
+		do(t, f.site, "/actions/clear-checkpoint"+object)
+		f.shows(page, "Checkpoint It has no value.")
 	})
 }

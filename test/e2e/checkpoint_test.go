@@ -61,7 +61,9 @@ func TestOneProgramGetsTheListOfAllNamesAndItsEndFailsThem(t *testing.T) {
 	s := serve(t, t.TempDir())
 	list, broken := filepath.Join(t.TempDir(), "list"), filepath.Join(t.TempDir(), "broken")
 	s.prints("workload", "add", "default", "t-1", "t-2")
-	w := wrap(t, s.url, "a", `trap 'echo $(cat {list})' HUP; until [ -e `+broken+` ]; do sleep 0.05; done; exit 3`,
+	w := wrap(t, s.url, "a", // its child would die of the signal
+		`sleep 999 & trap 'sleep 0.1; kill -0 $! && echo $(cat {list})' HUP; `+
+			`until [ -e `+broken+` ]; do sleep 0.05; done; exit 3`,
 		"--all", "t-{..}", "--list", list, "--list-format", "names", "--reload", "HUP")
 	w.awaitLine("t-1 t-2")
 	s.prints("workload", "remove", "default", "t-1")

@@ -312,3 +312,49 @@ func TestScenarioAllCheckpointsOfAFullWorkerReachItsSuccessor(t *testing.T) {
 		assert.Equal(t, slices.Repeat([]string{"last"}, names), resumed.get())
 	})
 }
+
+func TestScenarioAStepsResultReplacesWhatItSavedOnTheWay(t *testing.T) {
+	var starts notes[string]
+	scan := func(_ context.Context, share *client.Share, page string) (string, error) {
+		starts.add(page)
+		return "", share.Save("page 2")
+	}
+	withSteps(t, 1, asItIs, client.Step(client.StepOptions{Every: 2 * time.Second}, scan), func(f *fleet) {
+		f.passFinely(15 * time.Second)
+		assert.Equal(t, []string{"", ""}, starts.get()[:2])
+	})
+}
+
+func TestScenarioAStepThatWasCutShortLeavesItsPeriodToTheSuccessor(t *testing.T) {
+	var starts notes[bool]
+	job := func(ctx context.Context, _ *client.Share, _ int) (int, error) {
+		starts.add(true)
+		<-ctx.Done()
+		return 0, nil
+	}
+	withSteps(t, 1, asItIs, client.Step(client.StepOptions{Every: time.Minute}, job), func(f *fleet) {
+		for len(starts.get()) == 0 {
+			f.pass(time.Second)
+		}
+		f.replaceWorker("next")
+		f.passFinely(client.DefaultStepGrace + 2*time.Second)
+		assert.Len(t, starts.get(), 2)
+	})
+}
+
+func TestScenarioAStepThatHangsIsStalledAndThoseInItsQueueAreNot(t *testing.T) {
+	var hung notes[string]
+	job := func(ctx context.Context, share *client.Share, _ int) (int, error) {
+		hung.add(share.Subscription)
+		<-ctx.Done()
+		return 0, nil
+	}
+	withSteps(t, 3, func(o *client.Options) { o.AtOnce = 1 }, client.Step(client.StepOptions{}, job), func(f *fleet) {
+		f.workload.ReportWithin = 10 * time.Second
+		f.declare()
+		f.pass(time.Minute)
+		require.Len(t, hung.get(), 1)
+		assert.Equal(t, 1, f.leaderView().Stalls.Len())
+		assert.NotNil(t, f.leaderView().Stalls.Get(state.Name("g", "first", hung.get()[0])))
+	})
+}

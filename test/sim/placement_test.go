@@ -26,8 +26,12 @@ func newFleet(t *testing.T, seed uint64, subscriptions int, adjust func(*model.W
 	f.fleet, f.workload.Subscriptions = f, []string{fmt.Sprintf("s{1..%d}", subscriptions)}
 	adjust(&f.workload)
 	f.heal()
-	f.operate(func(ctx context.Context, r *replica) error { _, err := r.Declare(ctx, f.workload, false); return err })
+	f.declare()
 	return f
+}
+
+func (f *fleet) declare() {
+	f.operate(func(ctx context.Context, r *replica) error { _, err := r.Declare(ctx, f.workload, false); return err })
 }
 
 func (f *fleet) operate(request func(context.Context, *replica) error) {

@@ -139,8 +139,8 @@ export class Outbox {
     for (const { subscription, fencing_token: token, checkpoint } of grants) {
       if (!checkpoint || this.of(subscription, token)) continue; // under a known token, this process has the newest
       const taken = new Checkpoint(token, checkpoint.json ?? "null", () => {
+        if (!this.#hurried) this.sender.wake();
         this.#hurried = true;
-        this.sender.wake();
       });
       if (checkpoint.step_age_seconds !== undefined) taken.steppedAt = clock() - checkpoint.step_age_seconds;
       this.#byName.set(subscription, taken);

@@ -292,6 +292,8 @@ export abstract class Member {
       const expected = Number.isFinite(this.answeredAt) && !this.abrupt;
       notice.giveUp = Math.max(now + FAREWELL, expected ? this.leavingSince + BRIEF_OUTAGE : now);
       notice.due = 0;
+      if (!this.vacated())
+        this.service.logger.warn("the last checkpoints were not stored; the next owners repeat some work");
     }
     if (!finished && !notice.overdue && now >= this.leavingSince + Math.max(this.drain, FAREWELL)) {
       const { subscriptions, pending } = this.describe();

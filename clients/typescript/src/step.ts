@@ -34,7 +34,7 @@ export function step(once: (share: Share) => unknown, { every = 0, atOnce }: Ste
     share.unproved = due <= clock();
     share.ready();
     /* oxlint-disable no-await-in-loop */
-    while ((await awaitDue(share, due)) && (await slots.take(share.asked))) {
+    while (await awaitTurn(share, due, slots)) {
       const began = clock();
       try {
         const next = await once(share);
@@ -42,7 +42,7 @@ export function step(once: (share: Share) => unknown, { every = 0, atOnce }: Ste
       } finally {
         slots.release();
       }
-      if (every) checkpoint.noteStep(began);
+      if (every && !share.signal.aborted) checkpoint.noteStep(began); // one that was cut short leaves its period unused
       share.unproved = false;
       share.countReport();
       due = began + every;
@@ -64,9 +64,10 @@ function schedule(checkpoint: Checkpoint, every: number): number {
   return began;
 }
 
-async function awaitDue(share: Share, due: number): Promise<boolean> {
-  share.idle = due > clock();
-  const goesOn = await share.sleep(due - clock());
+/** Waits until a step is due, and takes a slot for it. */
+async function awaitTurn(share: Share, due: number, slots: Slots): Promise<boolean> {
+  share.idle = true;
+  const goesOn = (await share.sleep(due - clock())) && (await slots.take(share.asked));
   share.idle = false;
   return goesOn;
 }

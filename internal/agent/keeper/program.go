@@ -136,6 +136,9 @@ func (p *Program) Pid() int { return int(p.pid.Load()) }
 // Signal sends a signal to the program's process group.
 func (p *Program) Signal(s syscall.Signal) { p.send(order{Signal: s}) }
 
+// Reload sends a signal to the program's first process. Its children may have no handler for it.
+func (p *Program) Reload(s syscall.Signal) { p.send(order{Signal: s, FirstOnly: true}) }
+
 // Stop asks the whole program to stop, with the given signal. SIGKILL reaches every process at once.
 func (p *Program) Stop(s syscall.Signal) { p.send(order{Signal: s, Stop: true}) }
 

@@ -42,6 +42,8 @@ type order struct {
 	Signal syscall.Signal
 	// Stop is true if the signal asks the whole program to stop. Otherwise only its process group gets the signal.
 	Stop bool
+	// FirstOnly spares the other processes of that group.
+	FirstOnly bool
 }
 
 // report is a message of the keeper. One field is set.

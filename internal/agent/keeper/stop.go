@@ -22,7 +22,9 @@ func (k *keeper) obey(o order) {
 	case o.Stop && !k.ordered && k.sent != 0: // the keeper has just sent that signal itself
 	case o.Stop:
 		k.askToStop(o.Signal)
-	case o.Signal != 0:
+	case o.FirstOnly && k.exit == nil:
+		_ = syscall.Kill(k.pid, o.Signal) // it may have ended
+	case o.Signal != 0 && !o.FirstOnly:
 		_ = syscall.Kill(-k.pid, o.Signal) // the group may be empty
 	}
 	if o.Stop {

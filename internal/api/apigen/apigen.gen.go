@@ -1267,7 +1267,7 @@ type HeartbeatReply struct {
 	// Assignments This peer's assignments that it has neither acknowledged nor reported.
 	Assignments []Assignment `json:"assignments"`
 
-	// CheckpointWaitSeconds Beside `saved`, if the store limits its writes. For this time, send only the checkpoints of stopped handlers.
+	// CheckpointWaitSeconds Beside `saved`, after a flush or if the store limits its writes. For this time, send only the checkpoints of stopped handlers.
 	CheckpointWaitSeconds *float64 `json:"checkpoint_wait_seconds,omitempty"`
 
 	// Claims This peer's active claims.

@@ -48,7 +48,8 @@ func TestDecodePlainAgreesAfterEveryEditOfOneByte(t *testing.T) {
 // A key that only the library knows would make every heartbeat with it slow.
 func TestDecodePlainKnowsEveryKey(t *testing.T) {
 	t.Parallel()
-	for _, form := range []reflect.Type{reflect.TypeFor[Heartbeat](), reflect.TypeFor[Work](), reflect.TypeFor[Save]()} {
+	forms := []reflect.Type{reflect.TypeFor[Heartbeat](), reflect.TypeFor[Work](), reflect.TypeFor[Save]()}
+	for _, form := range forms {
 		for field := range form.Fields() {
 			key, _, _ := strings.Cut(field.Tag.Get("json"), ",")
 			require.Contains(t, usual+placed+saving, `"`+key+`":`)

@@ -37,8 +37,8 @@ func (r Rules) save(d *state.Draft, who model.PeerKey, s *model.Save) (refused s
 	switch {
 	case x == nil || x.Token != token || x.Last != who.InstanceID || token <= d.VoidUpTo(who.Group):
 		return "the subscription has a newer owner or token"
-	case x.OfMember && !d.Wanted(who.Group, s.Subscription):
-		return "the member was removed"
+	case x.OfMember && !d.Wanted(who.Group, s.Subscription), x.Run.Detail == memberRemoved: // also if it is back
+		return memberRemoved
 	case token < c.Token:
 		return "an operator has replaced the checkpoint"
 	case s.Sequence < 1:
@@ -109,10 +109,10 @@ func (r Rules) SetCheckpoint(d *state.Draft, k model.SubscriptionKey, value stri
 		c.Token = x.Token + 1
 	}
 	d.PutCheckpoint(name, c)
-	if x != nil && x.Running() {
+	if x != nil {
 		o := r.ownershipOf(d, x)
 		o.cancelPreparation()
-		o.restartInPlace("its checkpoint was replaced")
+		o.startAfresh("its checkpoint was replaced")
 		d.PutPlacement(name, o.Placement)
 	}
 	return nil

@@ -40,6 +40,8 @@ func growth(d *state.Draft, group string, e model.MemberEdit) (more int) {
 	return more
 }
 
+const memberRemoved = "the member was removed"
+
 func removeMember(d *state.Draft, name string, counts *model.MemberCounts) {
 	if d.Members.Get(name) != nil {
 		d.PutMember(name, nil)
@@ -117,17 +119,18 @@ func (o *ownership) followMember() {
 		return
 	}
 	o.NewConfig = true
-	if o.Streak > 0 { // the new config may be the fix
+	o.startAfresh("its config has changed")
+}
+
+// startAfresh restarts the subscription on the same worker, after a change that may be the fix for its failures.
+func (o *ownership) startAfresh(cause string) {
+	if o.Streak > 0 {
 		o.forgetBadRuns()
 	}
 	if o.Running() {
-		o.restartInPlace("its config has changed")
+		o.noteChoice(o.peer(o.Owner.ID), state.ForRestart)
+		o.revoke(o.Owner.ID, model.RunRestarted, cause)
 	}
-}
-
-func (o *ownership) restartInPlace(cause string) {
-	o.noteChoice(o.peer(o.Owner.ID), state.ForRestart)
-	o.revoke(o.Owner.ID, model.RunRestarted, cause)
 }
 
 // removed reports whether the subscription was a member, and should no longer run.

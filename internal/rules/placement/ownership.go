@@ -188,7 +188,7 @@ func (o *ownership) followReport(informed, reported bool) {
 // ownerUnfit returns why the owner must give up the subscription. The end is "" if the owner may keep it.
 func (o *ownership) ownerUnfit(p *state.Peer) (end model.RunEnd, detail string) {
 	if o.removed() {
-		return model.RunRemoved, "the member was removed"
+		return model.RunRemoved, memberRemoved
 	}
 	offerKnown := !p.Gone() && o.d.Offers.Get(state.Name(o.Group, p.Worker.OfferID)) != nil
 	if offerKnown && !o.d.Offered(o.Group, p.Worker.OfferID, o.Subscription) {

@@ -274,6 +274,8 @@ class Member(ABC):
             awaited = math.isfinite(self.answered_at) and not self.abrupt
             self._give_up = max(now + FAREWELL, self.leaving_since + BRIEF_OUTAGE if awaited else now)
             self._notify_due = 0.0
+            if not self.vacated():
+                log.warning("the last checkpoints were not stored; the next owners repeat some work")
         if not (finished or self._overdue) and now >= self.leaving_since + max(self.drain_seconds, FAREWELL):
             work, self._overdue = self.describe(), True
             names = ", ".join(sorted({*work["subscriptions"], *work["pending"]}))

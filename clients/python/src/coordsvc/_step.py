@@ -94,12 +94,14 @@ class _Loop:
 
     async def _await_turn(self, due: float) -> bool:
         """Wait until a step is due, and take a slot for it. Return False if the handler must stop."""
+        self._share._idle = True
+        try:
+            return await self._share.sleep(due - clock()) and await self._take_slot()
+        finally:
+            self._share._idle = False
+
+    async def _take_slot(self) -> bool:
         share = self._share
-        share._idle = due > clock()
-        goes_on = await share.sleep(due - clock())
-        share._idle = False
-        if not goes_on:
-            return False
         if not self._slots.locked():
             return await self._slots.acquire()
         taking = asyncio.create_task(self._slots.acquire())
@@ -131,7 +133,7 @@ class _Loop:
         share = self._share
         if result is not None:
             share.save(result)
-        if self._every:
+        if self._every and not share.lost.is_set():  # a step that was cut short has not used up its period
             share._own_checkpoint().note_step(began)
         share._unproved = False
         share._reports += 1

@@ -79,6 +79,9 @@ final class Departure {
       boolean awaited = member.heartbeats.wereAnswered() && !abrupt;
       giveUpAt = Math.max(now + FAREWELL, awaited ? since + BRIEF_OUTAGE : now);
       due = 0;
+      if (!member.work.isVacated()) {
+        Background.warn("the last checkpoints were not stored; the next owners repeat some work");
+      }
     }
     if (now >= giveUpAt) {
       Background.warn(

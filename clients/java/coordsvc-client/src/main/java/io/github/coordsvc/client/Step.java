@@ -72,8 +72,7 @@ public final class Step implements Handler {
     share.unproved = due <= Time.now();
     share.ready();
     Semaphore slots = ownSlots == null ? share.slots : ownSlots;
-    while (awaitDue(share, due)) {
-      slots.acquire(); // between two steps, a stop interrupts at once
+    while (awaitTurn(share, due, slots)) {
       try {
         if (!share.stopper.enterStep()) {
           return;
@@ -113,9 +112,14 @@ public final class Step implements Handler {
     return checkpoint.steppedAt() + every;
   }
 
-  private static boolean awaitDue(Share share, double due) {
-    share.idle = due > Time.now();
+  /** Waits until a step is due, and takes a slot for it. */
+  private static boolean awaitTurn(Share share, double due, Semaphore slots)
+      throws InterruptedException {
+    share.idle = true;
     boolean goesOn = share.sleep(Duration.ofNanos(Time.nanos(due - Time.now())));
+    if (goesOn) {
+      slots.acquire(); // between two steps, a stop interrupts at once
+    }
     share.idle = false;
     return goesOn;
   }
@@ -127,7 +131,7 @@ public final class Step implements Handler {
     if (next != null) {
       share.save(next);
     }
-    if (every > 0) {
+    if (every > 0 && !share.hasEnded()) { // a step that was cut short has not used up its period
       share.checkpoint.noteStep(began);
     }
     share.unproved = false;

@@ -4,6 +4,7 @@ import io.github.coordsvc.client.Coordsvc;
 import io.github.coordsvc.client.Elector;
 import io.github.coordsvc.client.Worker;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
@@ -13,6 +14,7 @@ import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.context.event.ApplicationReadyEvent;
+import org.springframework.boot.context.event.ApplicationStartedEvent;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.convert.DurationStyle;
@@ -88,6 +90,23 @@ public final class CoordsvcAutoConfiguration {
         event -> {
           if (event.getApplicationContext() == context) {
             coordsvcLifecycle.applicationStarted();
+          }
+        });
+  }
+
+  /** Some applications stay alive in a runner that never returns. */
+  @Bean
+  SmartApplicationListener coordsvcStartsAnyway(
+      ApplicationContext context, WorkerLifecycle coordsvcLifecycle) {
+    String wait =
+        Binder.get(environment).bind("coordsvc.wait-for-runners", String.class).orElse("30s");
+    Duration patience = DurationStyle.detectAndParse(wait, ChronoUnit.SECONDS);
+    return new InlineListener<>(
+        ApplicationStartedEvent.class,
+        Ordered.LOWEST_PRECEDENCE,
+        event -> {
+          if (event.getApplicationContext() == context) {
+            coordsvcLifecycle.startWithin(patience);
           }
         });
   }

@@ -1,9 +1,13 @@
 package io.github.coordsvc.spring;
 
 import io.github.coordsvc.client.Worker;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import org.apache.commons.logging.LogFactory;
 import org.springframework.context.SmartLifecycle;
 
 /** Starts the worker after all other beans and runners, and drains it before the beans stop. */
@@ -46,9 +50,23 @@ public final class WorkerLifecycle implements SmartLifecycle {
   }
 
   synchronized void applicationStarted() {
-    mayStart = !closed;
-    if (mayStart) {
+    if (!mayStart && !closed) {
+      mayStart = true;
       start();
+    }
+  }
+
+  void startWithin(Duration patience) {
+    CompletableFuture.delayedExecutor(patience.toMillis(), TimeUnit.MILLISECONDS)
+        .execute(this::startBesideRunners);
+  }
+
+  private synchronized void startBesideRunners() {
+    if (!mayStart && !closed) {
+      LogFactory.getLog(WorkerLifecycle.class)
+          .warn(
+              "a runner has not returned within coordsvc.wait-for-runners; the worker starts now");
+      applicationStarted();
     }
   }
 

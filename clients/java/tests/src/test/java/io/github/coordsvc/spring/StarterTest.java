@@ -117,6 +117,21 @@ class StarterTest {
     }
   }
 
+  static class StaysInRunner implements ApplicationRunner {
+    private final BlockingQueue<Share> started = new LinkedBlockingQueue<>();
+
+    @Override
+    public void run(ApplicationArguments arguments) throws InterruptedException {
+      started.take();
+    }
+
+    @Subscription("s")
+    void work(Share share) {
+      started.add(share);
+      share.awaitEnd();
+    }
+  }
+
   static class Counts implements ApplicationRunner {
     final BlockingQueue<String> steps = new LinkedBlockingQueue<>();
     @Autowired WorkerLifecycle lifecycle;
@@ -188,6 +203,14 @@ class StarterTest {
       assertEquals("runner, working: false", steps.take());
       assertEquals("from 0", steps.take());
       assertEquals("from 1", steps.take());
+    }
+  }
+
+  @Test
+  void runnerThatDoesNotReturnOnlyDelaysTheWorker() {
+    try (ConfigurableApplicationContext app =
+        run(StaysInRunner.class, "coordsvc.group=stays", "coordsvc.wait-for-runners=100ms")) {
+      assertTrue(app.getBean(WorkerLifecycle.class).isRunning());
     }
   }
 
