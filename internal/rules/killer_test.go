@@ -33,7 +33,7 @@ func TestCrash_AKillerRestsForUpTo16MinutesAndNeedsNoOperator(t *testing.T) {
 	c := alone(t, "")
 	c.witness("")
 	c.crashes(2)
-	for _, minutes := range []int{1, 2, 4, 8, 16, 16, 16} {
+	for _, minutes := range append([]int{1, 2, 4, 8}, slices.Repeat([]int{16}, 2*maxBadRuns)...) {
 		require.Equal(t, []string{"s"}, c.list("a"))
 		c.crashes(1)
 		c.wait(time.Duration(minutes)*time.Minute - 2)

@@ -35,6 +35,9 @@ type BadRun struct {
 	Position *int64 `json:"position,omitempty"`
 }
 
+// MaxBadRuns limits the bad runs that a placement keeps. A longer streak keeps its first run and its newest ones.
+const MaxBadRuns = 16
+
 // StreakRuns returns the bad runs since the subscription last proved itself, the newest last.
 func (x *Placement) StreakRuns() []BadRun { return x.BadRuns[len(x.BadRuns)-x.Streak:] }
 
@@ -176,7 +179,11 @@ func (x *Placement) countSuspect(keys *table.Keys) {
 		return
 	}
 	if x.Phase == model.PhaseStarting || x.Phase == model.PhaseServing {
-		keys.Count(1, x.Group, x.Owner.ID, x.Owner.Incarnation, descending(uint64(crashes+1)))
+		next := crashes + 1
+		if x.Streak >= MaxBadRuns && !x.BadRuns[1].Failed { // the next crash displaces that one
+			next = crashes
+		}
+		keys.Count(1, x.Group, x.Owner.ID, x.Owner.Incarnation, descending(uint64(next)))
 	}
 	if last := x.LastOfStreak(); !last.Failed && crashes > 1 {
 		keys.Count(1, x.Group, last.ID, last.Incarnation, descending(uint64(crashes)))

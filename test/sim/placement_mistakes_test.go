@@ -79,7 +79,7 @@ var placementMistakes = []mistake{
 	{
 		"a new config restarts nothing",
 		members,
-		`o.restartInPlace("its config has changed")`,
+		`o.startAfresh("its config has changed")`,
 		"",
 	},
 	{"a new config moves its member", members, "o.revoke(o.Owner.ID,", `o.revoke("",`},

@@ -20,9 +20,6 @@ import (
 //
 // Time alone ends no streak, because the owner may be dead.
 
-// maxBadRuns limits the bad runs that a placement keeps.
-const maxBadRuns = 16
-
 // addBadRun adds a run that has just ended to the streak.
 func (o *ownership) addBadRun(run *state.Run) *state.BadRun {
 	bad := state.BadRun{
@@ -43,9 +40,9 @@ func (o *ownership) addBadRun(run *state.Run) *state.BadRun {
 func (o *ownership) keepBadRun(bad state.BadRun) {
 	o.BadRuns = append(slices.Clone(o.BadRuns), bad)
 	switch {
-	case o.Streak >= maxBadRuns:
+	case o.Streak >= state.MaxBadRuns:
 		o.BadRuns = slices.Delete(o.BadRuns, 1, 2)
-	case len(o.BadRuns) > maxBadRuns:
+	case len(o.BadRuns) > state.MaxBadRuns:
 		o.BadRuns = o.BadRuns[1:]
 	}
 }
