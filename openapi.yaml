@@ -4102,6 +4102,7 @@ components:
         checkpoints:
           type: array
           nullable: true
+          maxItems: 6000
           description: |
             With `can_serve`, the checkpoints that no answer has confirmed yet, in at most 256 KiB. The service stores
             them before it applies the rest of the heartbeat. One that it cannot store does not fail the heartbeat.
@@ -4272,7 +4273,7 @@ components:
       type: object
       required: [subscription, fencing_token, sequence]
       properties:
-        subscription: {type: string}
+        subscription: {type: string, minLength: 1, maxLength: 255}
         fencing_token: {type: integer, format: int64, description: 'The token of the grant.'}
         sequence:
           type: integer
@@ -4281,6 +4282,7 @@ components:
         json:
           type: string
           nullable: true
+          maxLength: 1024
           description: The value, as JSON text of up to 1 KiB. The text `null` clears it. Without this key, the value stays.
         step_age_seconds:
           type: number
@@ -4305,7 +4307,7 @@ components:
         value:
           x-go-type: json.RawMessage
           description: Any JSON. Absent if there is none.
-        saved_at: {type: string, format: date-time}
+        saved_at: {type: string, format: date-time, description: 'When the service stored it.'}
         saved_by: {type: string, description: 'The worker. Absent if an operator has set or cleared the value.'}
         stepped_at: {type: string, format: date-time, description: 'When the period of a periodic step last began.'}
 

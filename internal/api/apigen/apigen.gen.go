@@ -595,6 +595,7 @@ type Capacity struct {
 
 // Checkpoint defines model for Checkpoint.
 type Checkpoint struct {
+	// SavedAt When the service stored it.
 	SavedAt time.Time `json:"saved_at"`
 
 	// SavedBy The worker. Absent if an operator has set or cleared the value.

@@ -65,7 +65,10 @@ func TestCompatTypeScriptAPI(t *testing.T) {
 		checkPackage(t, breaks, current+"/built/src", []plant{
 			{"index.d.ts", ", Unreachable", "", "Unreachable was removed"},
 			{"share.d.ts", "progress(", "advance(", "Share.progress was removed"},
-			{"share.d.ts", ", index?: number | undefined, config?: unknown | undefined", "", "Share(2) was removed"},
+			{
+				"share.d.ts", ", index?: number | undefined, config?: unknown | undefined, checkpoint?: unknown", "",
+				"Share(2) was removed",
+			},
 			{"worker.d.ts", "failed?:", "crashed?:", "Worker.close(0).failed was removed"},
 			{"worker.d.ts", "set serves(", "replace(", "the setter of Worker.serves was removed"},
 			{

@@ -23,7 +23,7 @@ import os, time
 import coordsvc
 
 def poll(share):
-    print("step", (share.checkpoint or 0) + 1, "in", os.getpid(), flush=True)
+    os.write(1, f"step {(share.checkpoint or 0) + 1}\\n".encode())  # print would let a log line in between
     time.sleep(0.3)
     return (share.checkpoint or 0) + 1
 """
@@ -46,14 +46,15 @@ def test_the_guides_servers_hand_over_without_repeating_a_step(closing, service,
     (block,) = [block for block in GUIDE if f"import {framework}" in block]
     (tmp_path / "app.py").write_text(POLL + block.replace("every=30", "every=0.2"))
     service.call("/v1/workloads/pollers/subscriptions/tenant-1", {}, "PUT")
-    steps = []
+    lines = []
     for _ in range(2):
         server = start(closing, service, *command.format(tmp_path).split(), XDG_RUNTIME_DIR=str(tmp_path))
         server.expect(r"^step \d+")
         server.signal(signal.SIGTERM)
         server.wait()
-        steps += [int(found[1]) for line in server.lines if (found := re.match(r"step (\d+)", line))]
-    assert steps == list(range(1, len(steps) + 1))
+        lines += server.lines
+    steps = [int(found[1]) for line in lines if (found := re.match(r"step (\d+)", line))]
+    assert steps == list(range(1, len(steps) + 1)), "\n".join(lines)
     assert {peer["status"] for peer in service.call("/v1/peers")["items"]} == {"terminated"}
 
 
