@@ -20,7 +20,8 @@ import (
 func buildTimeCommands() []*cobra.Command {
 	parent := &cobra.Command{Use: "reference", Short: "Write the reference from the code", Hidden: true}
 	parent.AddCommand(manCommand(), pageCommand("configuration", configurationPage),
-		pageCommand("events", eventsPage), pageCommand("errors", errorsPage))
+		pageCommand("events", eventsPage), pageCommand("errors", errorsPage),
+		pageCommand("commands", func() (any, error) { return commandsPage(parent.Root()) }))
 	return []*cobra.Command{parent}
 }
 

@@ -4,4 +4,29 @@
 // The coordinator passes each heartbeat to Record. The ledger's writer calls Reconcile for each entry, which applies
 // the expired timeouts through the rules. It then calls Stored, which starts and stops timeouts, and wakes held
 // heartbeats. The monitor never calls the coordinator.
+//
+// # Closed connections
+//
+// A worker with held heartbeats keeps a connection open, and the kernel closes it when the process dies. A proxy can do
+// so too. So the other connections that broke within a second decide about a worker that is not back after the
+// disconnect timeout:
+//
+//	none, or only with the same incarnation    it is stale
+//	up to a tenth of all held connections      it is stale once half of them are back, and none came back for 2 s
+//	more                                       it has the usual heartbeat timeout
+//
+// Our packages give one process's workers in different groups the same incarnation. Two workers of one group count as
+// two processes, and so does a worker that was restarted alone inside its process.
+//
+// Between an answer and the next heartbeat, a worker has no request open. That takes milliseconds, but handlers start
+// just then. The close of the idle connection shows such a crash, also through a standby or a TCP load balancer. The
+// heartbeat timeout applies instead in these cases:
+//
+//   - An HTTP proxy is in between.
+//   - The worker hangs for over 1 s after the answer, and then dies.
+//   - It dies after waiting 0.5 s for a slow store, in a heartbeat without "seen". That looks like a client's timeout.
+//   - Its client does not send the header Coordsvc-Keep-Alive.
+//   - It has also closed its connection after the answer before. Some clients do that after every answer.
+//
+// A stopping standby exits up to 1 s later, so that its closing connections do not look like crashes.
 package monitor
