@@ -96,10 +96,19 @@ func (l *list) write() (followed chan struct{}, _ error) {
 	entries := slices.SortedFunc(maps.Values(l.entries), func(a, b entry) int {
 		return cmp.Compare(a.Subscription, b.Subscription)
 	})
+	l.forgetChanges()
 	followed = l.followed
 	l.followed = make(chan struct{})
 	l.mu.Unlock()
 	return followed, l.m.opts.List.write(entries)
+}
+
+// forgetChanges needs the lock, so that it drops no later change.
+func (l *list) forgetChanges() {
+	select {
+	case <-l.changed:
+	default:
+	}
 }
 
 func (l *list) closeLater(followed chan struct{}) {
@@ -171,10 +180,7 @@ func (l *list) fail(err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	clear(l.entries)
-	select {
-	case <-l.changed:
-	default:
-	}
+	l.forgetChanges()
 	l.life.err = err
 	close(l.life.ended)
 	l.life = &programLife{ended: make(chan struct{})}

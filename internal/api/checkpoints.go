@@ -57,11 +57,8 @@ func (h *handlers) ClearCheckpoint(
 }
 
 func checkpoint(c *state.Checkpoint) apigen.Checkpoint {
-	out := apigen.Checkpoint{
+	return apigen.Checkpoint{
 		Subscription: c.Subscription, Value: configBody(c.Value), SavedAt: shown(c.SavedAt), SavedBy: orNull(c.SavedBy),
+		SteppedAt: timeOrNull(c.SteppedAt),
 	}
-	if !c.SteppedAt.IsZero() {
-		out.SteppedAt = new(shown(c.SteppedAt))
-	}
-	return out
 }

@@ -121,6 +121,9 @@ func (r *refusal) Error() string {
 	for _, e := range r.errors {
 		fmt.Fprintf(&b, "\n  %s: %s", e.Pointer, e.Detail)
 	}
+	if refusedAs(r, "no-such-path") {
+		b.WriteString("\n  Either the service is older than this command, or the path in --server is wrong.")
+	}
 	return b.String()
 }
 

@@ -115,9 +115,12 @@ func TestCheckpoint_OutlastsAllButItsMember(t *testing.T) {
 	c.join("b", "s{..}")
 	c.wait(gatherFor)
 	c.obey("b")
+	c.edit(model.RemedyRestart, "s") // it is stopping already
 	edit(model.MemberEdit{Remove: []string{"s"}})
 	assert.Contains(t, c.save("b", c.record("s").Token, 1, "3"), "removed")
 	edit(model.MemberEdit{Put: []model.Member{{Subscription: "s"}}})
 	assert.Contains(t, c.save("b", c.record("s").Token, 2, "4"), "removed", "the former member's handler still stops")
 	assert.Equal(t, "no record", c.checkpoint())
+	c.obey("b")
+	assert.Empty(t, c.save("b", c.record("s").Token, 1, "5"))
 }

@@ -148,6 +148,9 @@ type Membership struct {
 	// OfMember is true if the subscription is a member, or was one and is no longer wanted. A removed member is deleted
 	// even if it is paused, or its owner has crashed.
 	OfMember bool `json:"of_member,omitempty"`
+	// RemovedToken is the token that was in use when the member was last removed. It saves no checkpoint any more, also
+	// if the member is added again while its handler stops.
+	RemovedToken uint64 `json:"removed_token,omitempty"`
 	// ConfigRevision is that of the member's config with which the subscription runs, or will start.
 	ConfigRevision uint64 `json:"config_revision,omitempty"`
 	// NewConfig is true from when the member is added or changed, until a run ends that has lasted. Until then a bad

@@ -84,6 +84,8 @@ var stories = []story{
 	{"subscription", "/subscriptions/orders.search?group=orders", declaring, ""},
 	{"subscription-explained", "/subscriptions/orders.export?group=orders", declaring, "would get it next"},
 	{"subscription-orphaned", "/subscriptions/orders.invoices?group=orders", rollout, "Possible successors"},
+	{"subscription-checkpoint", "/subscriptions/orders.tax?group=orders", checkpointed, "By orders-worker-85c6d-4mmzz"},
+	{"act-set-checkpoint", "/actions/set-checkpoint?subscription=orders%2Forders.tax", checkpointed, "may repeat work"},
 	{"subscription-paused", "/subscriptions/orders.tax?group=orders", declaring, "Paused for 1 h new tax table Resume"},
 	{
 		"subscription-missing", "/subscriptions/nothing", func() *stage { return newStage().settle() },

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -10,6 +11,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/monitor/presence"
 	"github.com/coordsvc/coordsvc/internal/query"
+	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 func (s *stage) Placement(k model.SubscriptionKey) (query.Placement, error) {
@@ -70,6 +72,17 @@ func declaring() *stage {
 		{Subscription: "orders.audit", To: "orders-worker-85c6d-kf8ww"},
 		{Subscription: "orders.mail", To: "orders-worker-85c6d-kf8ww"},
 		{Subscription: "orders.search"},
+	}
+	return s
+}
+
+func checkpointed() *stage {
+	s := declaring()
+	saved := &state.Checkpoint{SavedBy: "orders-worker-85c6d-4mmzz", SavedAt: ago(time.Hour), Group: "orders"}
+	saved.Value = `{"page":7,"cursor":"` + strings.Repeat("b3JkZXJz", 20) + `"}`
+	saved.SteppedAt = saved.SavedAt
+	for i := range s.placed {
+		s.placed[i].Checkpoint = saved
 	}
 	return s
 }

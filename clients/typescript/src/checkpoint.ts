@@ -151,9 +151,13 @@ export class Outbox {
     return [...this.#byName].filter(([name, known]) => known.unsettled && this.sender.runs(name) === running);
   }
 
+  #stopped(): [string, Checkpoint][] {
+    return this.#ignored ? [] : this.#unsettled(false);
+  }
+
   /** The stopped subscriptions whose next owners must wait for their last checkpoints. */
   holding(): string[] {
-    return this.#ignored ? [] : this.#unsettled(false).map(([name]) => name);
+    return this.#stopped().map(([name]) => name);
   }
 
   /** Those of stopped handlers go first, then those that have waited longest. */
@@ -164,7 +168,7 @@ export class Outbox {
     const checkpoints = [];
     let flush = false;
     let room = MAX_SENT;
-    for (const [name, known] of [...this.#unsettled(false), ...others]) {
+    for (const [name, known] of [...this.#stopped(), ...others]) {
       const message = known.message(name);
       room -= Buffer.byteLength(JSON.stringify(message)) + 1;
       if (room < 0 || !this.sender.runs(name)) known.makeUrgent();

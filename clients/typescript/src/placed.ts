@@ -76,7 +76,7 @@ export class Placed extends Member {
   protected describe() {
     const all = [...this.#running.values()];
     const serving = all.filter(serves);
-    for (const share of serving) if (share.idle) share.countReport(); // a step that is not due does not hang
+    for (const share of serving) if (share.idle) share.countReport(); // a step that waits does not hang
     const unproved = serving.filter((share) => share.unproved).map((share) => share.subscription);
     const pending = all.filter((share) => share.granted !== 0 && !serves(share)).map((share) => share.subscription);
     let room = MAX_REFUSALS;

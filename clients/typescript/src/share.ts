@@ -52,7 +52,7 @@ export class Share {
   whyNotKept = TOO_OLD;
   /** @internal The worker's. */
   slots = new Slots();
-  /** @internal A step is not due. */
+  /** @internal A step waits for its time or for a slot. */
   idle = false;
   /** @internal The step that was due at the start has not succeeded yet. */
   unproved = false;

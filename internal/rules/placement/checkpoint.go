@@ -37,7 +37,7 @@ func (r Rules) save(d *state.Draft, who model.PeerKey, s *model.Save) (refused s
 	switch {
 	case x == nil || x.Token != token || x.Last != who.InstanceID || token <= d.VoidUpTo(who.Group):
 		return "the subscription has a newer owner or token"
-	case x.OfMember && !d.Wanted(who.Group, s.Subscription), x.Run.Detail == memberRemoved: // also if it is back
+	case x.OfMember && !d.Wanted(who.Group, s.Subscription), token == x.RemovedToken:
 		return memberRemoved
 	case token < c.Token:
 		return "an operator has replaced the checkpoint"

@@ -106,6 +106,9 @@ func (o *ownership) followMember() {
 	removed := o.removed()
 	o.NewConfig = o.NewConfig || m != nil && o.Token == 0
 	o.OfMember = m != nil || removed
+	if removed {
+		o.RemovedToken = o.Token
+	}
 	if removed && !o.Owned() {
 		o.Pause = nil
 		o.Crashed = false

@@ -42,7 +42,7 @@ class Share:
         # The worker's limit of steps, and the semaphores that its shares have in common.
         self._at_once: int | None = None
         self._slots: dict[object, asyncio.Semaphore] = {}
-        self._idle = False  # a step is not due
+        self._idle = False  # a step waits for its time or for a slot
         self._unproved = False  # the step that was due at the start has not succeeded yet
         self._token = token
         self._owned = True
@@ -198,7 +198,7 @@ class Share:
 
     def _work(self) -> dict[str, float | None]:
         work: dict[str, float | None] = {} if self._load is None else {"load": self._load}
-        if self._idle:  # a step that is not due does not hang
+        if self._idle:  # a step that waits does not hang
             self._reports += 1
         if self._reports:
             work |= {"position": self._position, "behind_seconds": self._behind, "reports": self._reports}

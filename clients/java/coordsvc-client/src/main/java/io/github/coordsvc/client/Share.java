@@ -37,7 +37,7 @@ public final class Share {
   /** The worker's limit of steps. */
   Semaphore slots = Step.slots(Integer.MAX_VALUE);
 
-  /** A step is not due. */
+  /** A step waits for its time or for a slot. */
   volatile boolean idle;
 
   /** The step that was due at the start has not succeeded yet. */
@@ -318,7 +318,7 @@ public final class Share {
 
   Map<String, Object> work() {
     synchronized (work) {
-      if (idle) { // a step that is not due does not hang
+      if (idle) { // a step that waits does not hang
         countReport();
       }
       return new LinkedHashMap<>(work);

@@ -55,10 +55,14 @@ public final class Step implements Handler {
   }
 
   static Semaphore slots(int most) {
+    return new Semaphore(checkAtOnce(most), true);
+  }
+
+  static int checkAtOnce(int most) {
     if (most < 1) {
       throw new IllegalArgumentException("atOnce is " + most + "; give at least 1");
     }
-    return new Semaphore(most, true);
+    return most;
   }
 
   @Override

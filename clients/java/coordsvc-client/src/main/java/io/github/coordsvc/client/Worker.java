@@ -153,10 +153,7 @@ public final class Worker implements AutoCloseable {
 
     /** Sets the most steps that run at a time, and the most staged handlers that load. */
     public Builder atOnce(int atOnce) {
-      if (atOnce < 1) {
-        throw new IllegalArgumentException("atOnce is " + atOnce + "; give at least 1");
-      }
-      this.atOnce = atOnce;
+      this.atOnce = Step.checkAtOnce(atOnce);
       return this;
     }
 
