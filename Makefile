@@ -29,6 +29,11 @@ export GOLANGCI_LINT_CACHE := $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/coordsvc/li
 # A version for `coordsvc version`; outside a git checkout it says so.
 VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo unversioned)
 LDFLAGS := -X main.version=$(VERSION)
+# The version of all that `make dist` builds: VERSION if it is given, else the commit's tag, else the chart's.
+TAG     = $(if $(filter file,$(origin VERSION)),$(shell git describe --tags --exact-match --match 'v*' 2>/dev/null),$(VERSION))
+RELEASE = $(or $(TAG:v%=%),$(shell sed -n 's/^version: //p' deploy/helm/coordsvc/Chart.yaml))
+# With linux-amd64, it leaves the other platforms out.
+PLATFORMS ?= all
 
 FUZZ_SHORT  ?= 5s
 FUZZ_LONG   ?= 10m
@@ -65,12 +70,22 @@ build: ## Build the service into bin/
 	$(GO) build -ldflags '$(LDFLAGS)' -o $(BIN)/coordsvc ./cmd/coordsvc
 
 .PHONY: dist
-dist: ## Archives for linux and darwin and the Python and Java packages in dist/, with checksums and bills of materials, reproducible
-	scripts/dist dist
-	scripts/install python
-	cd clients/python && ../../$(BIN)/python/bin/python -m hatchling build -d ../../dist
-	scripts/dist-java dist
-	cd dist && sha256sum coordsvc-* >>SHA256SUMS
+dist: ## The release in dist/: archives, deb, rpm, and the clients' packages; VERSION=1.2.3, or the commit's tag
+	@[[ '$(RELEASE)' =~ ^[0-9]+\.[0-9]+\.[0-9]+(-(alpha|beta|rc)\.[0-9]+)?$$ ]] || \
+	  { echo 'the version $(RELEASE) does not fit all packages; give one such as VERSION=1.2.3 or 1.2.3-rc.1' >&2; exit 2; }
+	scripts/install goreleaser cyclonedx-gomod python node
+	rm -rf $(BIN)/staged
+	RELEASE=$(RELEASE) PLATFORMS=$(PLATFORMS) REVISION=$$(git rev-parse HEAD)$$(git diff --quiet HEAD || echo +modified) \
+	  SOURCE_DATE_EPOCH=$$(git log -1 --format=%ct) COMMITTED=$$(git log -1 --format=%cI) \
+	  $(BIN)/goreleaser/bin/goreleaser release --snapshot --clean --timeout 2h
+	rm -rf dist/*/ dist/{artifacts.json,config.yaml,metadata.json}
+	mv $(BIN)/staged/packages/* dist
+
+.PHONY: docs
+docs: ## The manual as a site with search, in bin/site; a broken link fails it
+	scripts/install mkdocs
+	NO_MKDOCS_2_WARNING=1 $(BIN)/mkdocs/bin/mkdocs build
+	@echo 'to read it: python3 -m http.server --bind 127.0.0.1 --directory $(BIN)/site'
 
 ##@ Test
 
@@ -193,18 +208,19 @@ spring-check: # Applications on Spring Boot 3 and 4 use the built jars, and hand
 	$(GO) test -tags clients,spring -count=1 -v -timeout 20m -run SpringBoot ./test/e2e/clients
 
 .PHONY: dist-test
-dist-test: # Build one platform's archive twice, compare and run it, and check the systemd unit
-	scripts/install golangci-lint
+dist-test: # Build one platform's release twice, compare it, and install and run each artefact
+	scripts/install golangci-lint rpm kubernetes-tools
 	cd $(TOOLS)/dist && "$$OLDPWD/$(BIN)/golangci-lint" run ./...
-	$(GO) -C $(TOOLS)/dist test -shuffle=on -count=1 -timeout 15m ./...
+	$(GO) -C $(TOOLS)/dist test -shuffle=on -count=1 -timeout 30m ./...
 
 .PHONY: dist-check
 dist-check: # The same for every platform, without a shared build cache
+	scripts/install rpm kubernetes-tools
 	COORDSVC_FULL=1 $(GO) -C $(TOOLS)/dist test -shuffle=on -count=1 -timeout 60m ./...
 
 ##@ Keep clean
 
-.PHONY: lint lint-go lint-python verify lint-contract lint-shell
+.PHONY: lint lint-go lint-python verify lint-contract lint-shell lint-site
 lint: lint-go lint-python verify ## golangci-lint, ruff and mypy; fails if a generated file is out of date
 
 lint-go:
@@ -225,9 +241,15 @@ lint-contract: # The OpenAPI document, and its linter; part of compat
 	cd $(TOOLS) && $(GO) run ./openapilint ../../openapi.yaml && $(GO) test ./... && "$$OLDPWD/$(BIN)/golangci-lint" run ./...
 
 lint-shell: # Part of engines
-	scripts/install shellcheck
+	scripts/install shellcheck actionlint
 	shellcheck --external-sources --source-path=.:SCRIPTDIR:scripts/services.d .ci/run $$(find scripts -type f) \
-		deploy/examples/kubernetes/await-rollout
+		deploy/examples/kubernetes/await-rollout deploy/packages/* test/e2e/tour/testdata/stage.sh
+	$(BIN)/actionlint/bin/actionlint .github/workflows/*.yml
+
+lint-site: docs # Part of browser
+	scripts/install python
+	cd clients/python && PATH="$$OLDPWD/$(BIN)/python/bin:$$PATH" && site=../../$(TOOLS)/site && ruff check -q $$site && \
+	  ruff format -q --check $$site && mypy --python-executable ../../$(BIN)/mkdocs/bin/python $$site
 
 .PHONY: fmt
 fmt: ## Format Go and templ files
@@ -239,6 +261,12 @@ fmt: ## Format Go and templ files
 generate: ## Generate code from openapi.yaml and *.templ, and the reference pages from the code
 	scripts/install oapi-codegen templ
 	scripts/generate
+
+.PHONY: manual
+manual: ## Run the manual's commands, write their output into its pages, and take its pictures
+	scripts/install chromium-headless-shell postgresql default-jdk-headless node
+	$(GO) build -tags browser -o $(BIN)/camera ./test/e2e/tour/camera
+	$(GO) test -tags e2e,engines,clients -count=1 -parallel 8 -run TestPage ./test/e2e/tour -update
 
 .PHONY: clean
 clean: # Remove bin/, the linter's cache and Go's test cache; the tools stay in the user's cache directory

@@ -7,8 +7,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/app"
 )
 
-// The linker sets version and revision: -ldflags "-X main.version=v1.2.3". A release is built without the repository,
-// so the toolchain finds no revision there.
+// The linker sets version and revision: -ldflags "-X main.version=v1.2.3". A release is built without the
+// toolchain's own stamp, so that its bytes do not depend on the repository's tags.
 var (
 	version  = ""
 	revision = "" //nolint:gochecknoglobals // the linker can set nothing else

@@ -13,7 +13,7 @@ on_path() {
 # has_package returns 2 for an unknown name.
 has_package() {
 	case $1 in
-	curl | haproxy | nginx | npm | openssl | pgbouncer | redis-server | shellcheck) on_path "$1" ;;
+	curl | haproxy | nginx | npm | openssl | pgbouncer | redis-server | rpm | shellcheck) on_path "$1" ;;
 	# The same browser without its windows takes a quarter less processor time.
 	chromium-headless-shell) on_path "$1" chromium chromium-browser google-chrome google-chrome-stable ;;
 	default-jdk-headless) on_path javac ;;

@@ -11,12 +11,16 @@ describe() {
 	templ) recipe=(go_tool . github.com/a-h/templ/cmd/templ) inputs=("${pinned[@]}") ;;
 	oapi-codegen) recipe=(go_tool . github.com/oapi-codegen/oapi-codegen/v2/cmd/oapi-codegen) inputs=("${pinned[@]}") ;;
 	oasdiff) recipe=(go_tool compat github.com/oasdiff/oasdiff) inputs=("${compat[@]}") ;;
+	cyclonedx-gomod)
+		recipe=(go_tool dist github.com/CycloneDX/cyclonedx-gomod/cmd/cyclonedx-gomod) inputs=(internal/tools/dist/go.{mod,sum})
+		;;
 	# These two cannot read the packages of a newer Go than the one that built them.
 	apidiff) recipe=(go_tool compat golang.org/x/exp/cmd/apidiff "$(go env GOVERSION)") inputs=("${compat[@]}") ;;
 	golangci-lint) recipe=(linter 2.12.2 "$(go env GOVERSION)") ;;
 	consul) recipe=(consul) && mapfile -t inputs < <(find internal/tools/consul -type f | sort) ;;
 	released/*) recipe=(release "$1") inputs=("testdata/$1/source.tar.gz") ;;
-	python) from=PyPI recipe=(python_tools) inputs=("$requirements-dev.txt") ;;
+	python) from=PyPI recipe=(venv "$requirements-dev.txt") inputs=("$requirements-dev.txt") ;;
+	mkdocs) from=PyPI inputs=(internal/tools/site/requirements.txt) && recipe=(venv "${inputs[0]}") ;;
 	python313) from="PyPI, and conda-forge without python3.13" recipe=(python313) inputs=("$requirements"-*.txt) ;;
 	generators/python) from=PyPI recipe=(python_generator) inputs=(test/e2e/clients/python/requirements.txt) ;;
 	node) from=npm recipe=(node_modules clients/typescript) inputs=(clients/typescript/package*.json) ;;
@@ -27,6 +31,8 @@ describe() {
 	japicmp) from="Maven Central" recipe=(japicmp 0.23.1) ;;
 	kubernetes) from=conda-forge recipe=(conda kubernetes-server=1.34.3 etcd) ;;
 	kubernetes-tools) from=conda-forge recipe=(conda kubernetes-client=1.34.3 kubernetes-helm=4) ;;
+	goreleaser) from=conda-forge recipe=(conda goreleaser=2.11.2) ;;
+	actionlint) from=conda-forge recipe=(conda actionlint=1.7.12) ;;
 	java21) from=conda-forge recipe=(conda openjdk=21) ;;
 	*) return 1 ;;
 	esac
@@ -68,9 +74,9 @@ release() {
 pip_install() { PIP_ROOT_USER_ACTION=ignore "$1" -m pip install -q --disable-pip-version-check "${@:2}"; }
 
 # Most modules are never imported. Python compiles the others when they are.
-python_tools() {
+venv() {
 	python3 -m venv "$out"
-	pip_install "$out/bin/python" --no-compile -r clients/python/requirements-dev.txt
+	pip_install "$out/bin/python" --no-compile -r "$1"
 }
 
 # python313 is for eventsource-py. pyenv offers a version only if it is named.

@@ -14,10 +14,9 @@ import (
 
 const (
 	root = "../../.."
-	// The build is told what git would say: the copies that it is made from have no repository.
-	version  = "v1.2.3"
-	revision = "0123456789abcdef0123456789abcdef01234567"
-	epoch    = "1765000000"
+	// Each copy of the tree is one commit, with this tag and time.
+	version = "1.2.3"
+	epoch   = "1765000000"
 )
 
 // full is the long form: every platform, and nothing that the first build compiled helps the second.
@@ -60,23 +59,23 @@ func release(t *testing.T) string {
 		if building != nil {
 			return
 		}
-		built = filepath.Join(dir, "out")
-		copyRepository(t, filepath.Join(dir, "tree"))
-		buildLog, building = build(t, filepath.Join(dir, "tree"), built)
+		built = filepath.Join(dir, "dist")
+		copyRepository(t, dir)
+		buildLog, building = build(t, dir)
 	})
 	if building != nil {
-		t.Fatalf("scripts/dist: %v\n%s", building, buildLog)
+		t.Fatalf("make dist: %v\n%s", building, buildLog)
 	}
 	return built
 }
 
-func build(t *testing.T, tree, out string, environ ...string) (string, error) {
+func build(t *testing.T, tree string, environ ...string) (string, error) {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), filepath.Join(tree, "scripts", "dist"),
-		append([]string{out}, platforms()...)...)
-	cmd.Dir = filepath.Dir(tree)
-	cmd.Env = slices.Concat(os.Environ(),
-		[]string{"VERSION=" + version, "REVISION=" + revision, "SOURCE_DATE_EPOCH=" + epoch}, environ)
+	cmd := exec.CommandContext(t.Context(), "make", "-C", tree, "dist")
+	if !full {
+		cmd.Args = append(cmd.Args, "PLATFORMS=linux-amd64")
+	}
+	cmd.Env = append(os.Environ(), environ...)
 	text, err := cmd.CombinedOutput()
 	return string(text), err
 }
@@ -93,6 +92,23 @@ func copyRepository(t *testing.T, to string) {
 	for name := range strings.SplitSeq(strings.TrimSuffix(string(names), "\x00"), "\x00") {
 		copyFile(t, filepath.Join(root, name), filepath.Join(to, name))
 	}
+	commit := exec.CommandContext(t.Context(), "sh", "-ec", `git init -q -b main; git add -A
+		git -c user.name=test -c user.email=test@example.com commit -qm snapshot; git tag v`+version)
+	commit.Dir = to
+	commit.Env = append(os.Environ(), "GIT_CONFIG_GLOBAL=/dev/null",
+		"GIT_AUTHOR_DATE="+epoch+" +0000", "GIT_COMMITTER_DATE="+epoch+" +0000")
+	if out, err := commit.CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+}
+
+func inCheckout(t *testing.T, name string) string {
+	t.Helper()
+	path, err := filepath.Abs(filepath.Join(root, name))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return path
 }
 
 func copyFile(t *testing.T, from, to string) {
@@ -121,14 +137,14 @@ func TestTwoBuildsInDifferentPlacesAreTheSame(t *testing.T) {
 	dir := t.TempDir()
 	tree := filepath.Join(dir, "elsewhere", "with", "another", "length")
 	copyRepository(t, tree)
-	again := filepath.Join(dir, "out")
+	again := filepath.Join(tree, "dist")
 	// What somebody else has in their environment must not get in.
 	environ := []string{"TZ=Asia/Tokyo", "GOFLAGS=-race", "GOAMD64=v3", "LC_ALL=C.UTF-8", "GOOS=plan9"}
 	if full {
 		environ = append(environ, "GOCACHE="+filepath.Join(dir, "cache"))
 	}
-	if text, err := build(t, tree, again, environ...); err != nil {
-		t.Fatalf("scripts/dist: %v\n%s", err, text)
+	if text, err := build(t, tree, environ...); err != nil {
+		t.Fatalf("make dist: %v\n%s", err, text)
 	}
 	for _, name := range published(t, first) {
 		a, b := read(t, filepath.Join(first, name)), read(t, filepath.Join(again, name))

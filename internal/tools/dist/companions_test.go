@@ -18,7 +18,8 @@ var helpFlag = regexp.MustCompile(`(?m)^ +(?:-\w, )?--([a-z-]+)`)
 // it has nothing to say either.
 func TestManPagesAreSound(t *testing.T) {
 	binary := program(t)
-	for _, name := range contents {
+	for _, e := range archive(t, "linux/amd64") {
+		_, name, _ := strings.Cut(e.header.Name, "/")
 		if filepath.Dir(name) != "man" {
 			continue
 		}

@@ -1,0 +1,15 @@
+name: toolchains
+description: The languages and micromamba. scripts/install adds the rest.
+runs:
+  using: composite
+  steps:
+    - uses: actions/setup-go@v6
+      with: {go-version: "1.26", check-latest: true, cache-dependency-path: "**/go.sum"}
+    - uses: actions/setup-python@v6
+      with: {python-version: "3.11"}
+    - uses: actions/setup-node@v6
+      with: {node-version: "20"}
+    - uses: actions/setup-java@v5
+      with: {distribution: temurin, java-version: "17"}
+    - uses: mamba-org/setup-micromamba@v2
+      with: {init-shell: none}

@@ -1,0 +1,66 @@
+# `make dist` runs this, and sets its variables: GoReleaser reads no commit in a checkout without a remote. It publishes nothing.
+version: 2
+project_name: coordsvc
+
+snapshot:
+  version_template: "{{ .Env.RELEASE }}"
+
+# The same commit and toolchain give the same bytes, whatever the builder's environment has.
+env: [CGO_ENABLED=0, "GOFLAGS=-trimpath -buildvcs=false -gcflags=all=-dwarf=false", GOWORK=off, GOEXPERIMENT=, TZ=UTC]
+
+before:
+  hooks:
+    - scripts/dist-companions bin/staged {{ .Version }} {{ .Env.SOURCE_DATE_EPOCH }}
+    - scripts/dist-clients bin/staged/packages {{ .Version }}
+
+builds:
+  - &build
+    id: linux-amd64
+    main: ./cmd/coordsvc
+    targets: [linux_amd64_v1]
+    ldflags: -s -w -buildid= -X main.version={{ .Version }} -X main.revision={{ .Env.REVISION }}
+    mod_timestamp: "{{ .Env.SOURCE_DATE_EPOCH }}"
+  - <<: *build
+    id: others
+    targets: [linux_arm64_v8.0, darwin_amd64_v1, darwin_arm64_v8.0]
+    skip: '{{ eq .Env.PLATFORMS "linux-amd64" }}'
+
+archives:
+  - name_template: &name "coordsvc_{{ .Version }}_{{ .Os }}_{{ .Arch }}"
+    wrap_in_directory: true
+    builds_info: {owner: root, group: root, mode: 0755, mtime: "{{ .Env.COMMITTED }}"}
+    files:
+      - {src: bin/staged/archive, dst: ., info: {owner: root, group: root, mtime: "{{ .Env.COMMITTED }}"}}
+
+nfpms:
+  - file_name_template: *name
+    formats: [deb, rpm]
+    description: Gives each unit of work one owner among your workers, and says when one does not run
+    maintainer: coordsvc
+    license: Apache-2.0
+    section: net
+    mtime: "{{ .Env.COMMITTED }}"
+    recommends: [ca-certificates]
+    contents:
+      - {src: bin/staged/coordsvc.service, dst: /usr/lib/systemd/system/coordsvc.service}
+      - {src: deploy/systemd/coordsvc.env, dst: /etc/coordsvc/coordsvc.env, type: config|noreplace, file_info: {mode: 0600}}
+      - {src: bin/staged/archive/man/*.1, dst: /usr/share/man/man1/}
+      - {src: bin/staged/archive/completions/coordsvc.bash, dst: /usr/share/bash-completion/completions/coordsvc}
+      - {src: bin/staged/archive/completions/coordsvc.fish, dst: /usr/share/fish/vendor_completions.d/coordsvc.fish}
+      - {src: bin/staged/archive/completions/_coordsvc, dst: /usr/share/zsh/vendor-completions/_coordsvc, packager: deb}
+      - {src: bin/staged/archive/completions/_coordsvc, dst: /usr/share/zsh/site-functions/_coordsvc, packager: rpm}
+      - {src: bin/staged/archive/deploy/observability, dst: /usr/share/coordsvc/observability}
+      - {src: bin/staged/archive/LICENSE, dst: /usr/share/doc/coordsvc/copyright}
+    scripts:
+      postinstall: deploy/packages/after-install
+      preremove: deploy/packages/before-remove
+
+sboms:
+  - artifacts: binary
+    documents: ["coordsvc_{{ .Version }}_{{ .Os }}_{{ .Arch }}.cdx.json"]
+    cmd: ../bin/cyclonedx-gomod
+    args: [bin, -json, -std, -noserial, -notimestamp, -version, "v{{ .Version }}", -output, $document, $artifact]
+
+checksum:
+  name_template: SHA256SUMS
+  extra_files: [{glob: bin/staged/packages/*}]
