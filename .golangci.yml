@@ -92,7 +92,7 @@ linters:
             - "!**/internal/{auth,auth/pods,auth/author,auth/ratelimit,bus,amqpbus,redisbus,kafkabus}/*.go"
             - "!**/internal/{api,api/contract,web/views,web,agent,app,app/memory}/*.go"
             - "!**/internal/{cli,cli/parse,cli/settings,cli/workercheck,cli/demo}/*.go"
-            - "!**/{client,test/engine,test/conformance,deploy/examples/projection,cmd/coordsvc}/*.go"
+            - "!**/{client,test/engine,test/conformance,deploy/examples/projection,deploy/examples/claims,cmd/coordsvc}/*.go"
         model:
           <<: &only {list-mode: lax, deny: *ours}
           files: ["**/internal/model/*.go", "!$test"]
@@ -278,7 +278,7 @@ linters:
           <<: *only
           files: ["**/internal/web/*.go", "!$test"]
           allow: [*model, *state, *coordinator, *query, *webhook, *auth, *author, *ratelimit, *wire, *ranges,
-            *health, *spelling,
+            *health, *spelling, github.com/coordsvc/coordsvc/docs$,
             &web-views github.com/coordsvc/coordsvc/internal/web/views$,
             &web-static github.com/coordsvc/coordsvc/web/static$]
         client:
@@ -305,7 +305,7 @@ linters:
           allow: [&test-program github.com/coordsvc/coordsvc/test/program$]
         deploy-examples-projection:
           <<: *only
-          files: ["**/deploy/examples/projection/*.go", "!$test"]
+          files: ["**/deploy/examples/{projection,claims}/*.go", "!$test"]
           allow: [*client]
         settings:
           <<: *only
@@ -326,7 +326,8 @@ linters:
         cmd-coordsvc:
           <<: *only
           files: ["**/cmd/coordsvc/*.go", "!$test"]
-          allow: [*app, *agent-keeper, *model, *webhook, github.com/coordsvc/coordsvc/internal/api$,
+          allow: [*app, *agent-keeper, *model, *webhook, *query, github.com/coordsvc/coordsvc/internal/telemetry$,
+            github.com/coordsvc/coordsvc/internal/api$,
             github.com/coordsvc/coordsvc/internal/cli$, github.com/coordsvc/coordsvc/internal/cli/settings$]
     errcheck:
       exclude-functions:

@@ -52,6 +52,7 @@ func TestEveryAlertSaysWhatToDo(t *testing.T) {
 		t.Fatal(err)
 	}
 	runbooks := string(raw)
+	const page = "{{ with $externalLabels.coordsvc_url }}{{ . }}/{{ end }}docs/runbooks.md"
 	for _, a := range alerts(t) {
 		if !slices.Contains([]string{"critical", "warning"}, a.Labels["severity"]) {
 			t.Errorf("%s has the severity %q, not critical or warning", a.Alert, a.Labels["severity"])
@@ -62,7 +63,7 @@ func TestEveryAlertSaysWhatToDo(t *testing.T) {
 			}
 		}
 		doc, anchor, _ := strings.Cut(a.Annotations["runbook_url"], "#")
-		if doc != "docs/runbooks.md" || !slices.Contains(anchors(runbooks), anchor) {
+		if doc != page || !slices.Contains(anchors(runbooks), anchor) {
 			t.Errorf("%s: its runbook_url %q is no section of docs/runbooks.md", a.Alert, a.Annotations["runbook_url"])
 		}
 	}

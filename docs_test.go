@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"io/fs"
 	"os"
-	"path"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -32,7 +31,8 @@ func documents(t *testing.T) map[string]string {
 		if err != nil {
 			return err
 		}
-		if d.IsDir() && (p == "bin" || d.Name() == ".git" || d.Name() == "node_modules" || d.Name() == "testdata") {
+		if d.IsDir() && (p == "bin" || p == "dist" ||
+			d.Name() == ".git" || d.Name() == "node_modules" || d.Name() == "testdata") {
 			return fs.SkipDir
 		}
 		if filepath.Ext(p) != ".md" {
@@ -144,8 +144,8 @@ func TestEveryThreatNamesTestsThatExist(t *testing.T) {
 			source = append(source, text...)
 		}
 	}
-	_, table, _ := strings.Cut(documents(t)["docs/security.md"], "| threat | control | tests |\n| --- | --- | --- |\n")
-	table, _, _ = strings.Cut(table, "\n\n")
+	_, table, _ := strings.Cut(documents(t)["docs/threats.md"], "| threat | control | tests |\n| --- | --- | --- |\n")
+	table = strings.TrimSpace(table)
 	for row := range strings.SplitSeq(table, "\n") {
 		names := regexp.MustCompile(`\bTest\w+`).FindAllString(row, -1)
 		if names == nil {
@@ -172,17 +172,6 @@ func TestMakeTargetsNamedInDocumentsExist(t *testing.T) {
 			if !strings.Contains(string(makefile), "\n"+m[1]+":") {
 				t.Errorf("%s names `make %s`; the Makefile has no such target", doc, m[1])
 			}
-		}
-	}
-}
-
-func TestReadmeLinksEveryPage(t *testing.T) {
-	t.Parallel()
-	docs := documents(t)
-	for doc := range docs {
-		if dir := path.Dir(doc); (dir == "docs" || dir == "docs/guides") &&
-			!strings.Contains(docs["README.md"], "("+doc+")") {
-			t.Errorf("README.md has no link to %s", doc)
 		}
 	}
 }

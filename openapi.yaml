@@ -364,7 +364,7 @@ paths:
       x-coordsvc-audit: node.terminate
       summary: Drain the peers of a node that AWS terminates
       description: |
-        The AWS Node Termination Handler calls this. docs/guides/aws.md has its template, and the intent and drain
+        The AWS Node Termination Handler calls this. docs/integrate/aws.md has its template, and the intent and drain
         window of each `kind`. The service announces a shutdown for each peer whose label `node` is the node's name.
         Peers that are already leaving stay unchanged. After a 2xx, the announcements are durable.
 
@@ -4942,7 +4942,7 @@ components:
           description: True if the service has no heartbeat from this peer. Its `group` or `instance_id` may be wrong.
     NodeTermination:
       type: object
-      description: The handler's event, in the form of the template in docs/guides/aws.md.
+      description: The handler's event, in the form of the template in docs/integrate/aws.md.
       required: [kind, node_name]
       properties:
         kind:

@@ -1517,7 +1517,7 @@ type MoveRequest struct {
 	To *string `json:"to,omitempty"`
 }
 
-// NodeTermination The handler's event, in the form of the template in docs/guides/aws.md.
+// NodeTermination The handler's event, in the form of the template in docs/integrate/aws.md.
 type NodeTermination struct {
 	// Ec2InstanceID The EC2 instance; shown in the notifications' metadata.
 	Ec2InstanceID *string `json:"ec2_instance_id,omitempty"`
@@ -3651,7 +3651,7 @@ type ClientInterface interface {
 
 	// PostNodeTerminationWithBody Drain the peers of a node that AWS terminates
 	//
-	// The AWS Node Termination Handler calls this. docs/guides/aws.md has its template, and the intent and drain
+	// The AWS Node Termination Handler calls this. docs/integrate/aws.md has its template, and the intent and drain
 	// window of each `kind`. The service announces a shutdown for each peer whose label `node` is the node's name.
 	// Peers that are already leaving stay unchanged. After a 2xx, the announcements are durable.
 	//
@@ -3664,7 +3664,7 @@ type ClientInterface interface {
 
 	// PostNodeTermination Drain the peers of a node that AWS terminates
 	//
-	// The AWS Node Termination Handler calls this. docs/guides/aws.md has its template, and the intent and drain
+	// The AWS Node Termination Handler calls this. docs/integrate/aws.md has its template, and the intent and drain
 	// window of each `kind`. The service announces a shutdown for each peer whose label `node` is the node's name.
 	// Peers that are already leaving stay unchanged. After a 2xx, the announcements are durable.
 	//
@@ -5047,7 +5047,7 @@ func (c *Client) PostHeldHeartbeat(ctx context.Context, params *PostHeldHeartbea
 
 // PostNodeTerminationWithBody Drain the peers of a node that AWS terminates
 //
-// The AWS Node Termination Handler calls this. docs/guides/aws.md has its template, and the intent and drain
+// The AWS Node Termination Handler calls this. docs/integrate/aws.md has its template, and the intent and drain
 // window of each `kind`. The service announces a shutdown for each peer whose label `node` is the node's name.
 // Peers that are already leaving stay unchanged. After a 2xx, the announcements are durable.
 //
@@ -5070,7 +5070,7 @@ func (c *Client) PostNodeTerminationWithBody(ctx context.Context, contentType st
 
 // PostNodeTermination Drain the peers of a node that AWS terminates
 //
-// The AWS Node Termination Handler calls this. docs/guides/aws.md has its template, and the intent and drain
+// The AWS Node Termination Handler calls this. docs/integrate/aws.md has its template, and the intent and drain
 // window of each `kind`. The service announces a shutdown for each peer whose label `node` is the node's name.
 // Peers that are already leaving stay unchanged. After a 2xx, the announcements are durable.
 //
@@ -11734,7 +11734,7 @@ type ClientWithResponsesInterface interface {
 
 	// PostNodeTerminationWithBodyWithResponse Drain the peers of a node that AWS terminates
 	//
-	// The AWS Node Termination Handler calls this. docs/guides/aws.md has its template, and the intent and drain
+	// The AWS Node Termination Handler calls this. docs/integrate/aws.md has its template, and the intent and drain
 	// window of each `kind`. The service announces a shutdown for each peer whose label `node` is the node's name.
 	// Peers that are already leaving stay unchanged. After a 2xx, the announcements are durable.
 	//
@@ -11747,7 +11747,7 @@ type ClientWithResponsesInterface interface {
 
 	// PostNodeTerminationWithResponse Drain the peers of a node that AWS terminates
 	//
-	// The AWS Node Termination Handler calls this. docs/guides/aws.md has its template, and the intent and drain
+	// The AWS Node Termination Handler calls this. docs/integrate/aws.md has its template, and the intent and drain
 	// window of each `kind`. The service announces a shutdown for each peer whose label `node` is the node's name.
 	// Peers that are already leaving stay unchanged. After a 2xx, the announcements are durable.
 	//
@@ -23078,7 +23078,7 @@ func (c *ClientWithResponses) PostHeldHeartbeatWithResponse(ctx context.Context,
 
 // PostNodeTerminationWithBodyWithResponse Drain the peers of a node that AWS terminates
 //
-// The AWS Node Termination Handler calls this. docs/guides/aws.md has its template, and the intent and drain
+// The AWS Node Termination Handler calls this. docs/integrate/aws.md has its template, and the intent and drain
 // window of each `kind`. The service announces a shutdown for each peer whose label `node` is the node's name.
 // Peers that are already leaving stay unchanged. After a 2xx, the announcements are durable.
 //
@@ -23097,7 +23097,7 @@ func (c *ClientWithResponses) PostNodeTerminationWithBodyWithResponse(ctx contex
 
 // PostNodeTerminationWithResponse Drain the peers of a node that AWS terminates
 //
-// The AWS Node Termination Handler calls this. docs/guides/aws.md has its template, and the intent and drain
+// The AWS Node Termination Handler calls this. docs/integrate/aws.md has its template, and the intent and drain
 // window of each `kind`. The service announces a shutdown for each peer whose label `node` is the node's name.
 // Peers that are already leaving stay unchanged. After a 2xx, the announcements are durable.
 //

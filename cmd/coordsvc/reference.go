@@ -16,11 +16,12 @@ import (
 )
 
 // buildTimeCommands write what is published beside the program. They know its commands and settings from the inside,
-// but are no part of it: a service need not carry a Markdown renderer.
+// but are no part of it. They run in the repository's root.
 func buildTimeCommands() []*cobra.Command {
 	parent := &cobra.Command{Use: "reference", Short: "Write the reference from the code", Hidden: true}
 	parent.AddCommand(manCommand(), pageCommand("configuration", configurationPage),
 		pageCommand("events", eventsPage), pageCommand("errors", errorsPage),
+		pageCommand("api", apiPage), pageCommand("metrics", metricsPage), pageCommand("limits", limitsPage),
 		pageCommand("commands", func() (any, error) { return commandsPage(parent.Root()) }))
 	return []*cobra.Command{parent}
 }

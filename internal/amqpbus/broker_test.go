@@ -22,7 +22,7 @@ import (
 )
 
 func TestRunNeedsOnlyTheDocumentedPermissionsAndLeavesNothingUnroutable(t *testing.T) {
-	manual, err := os.ReadFile("../../docs/guides/buses.md")
+	manual, err := os.ReadFile("../../docs/integrate/buses.md")
 	require.NoError(t, err)
 	found := regexp.MustCompile(`set_permissions[^']+'([^']+)'[^']+'([^']+)'[^']+'([^']+)'`).
 		FindStringSubmatch(string(manual))
@@ -48,7 +48,7 @@ func TestRunNeedsOnlyTheDocumentedPermissionsAndLeavesNothingUnroutable(t *testi
 
 // RabbitMQ 4 drops a message of a quorum queue after 20 deliveries, unless the queue has another limit.
 func TestDeclareUsesTheDocumentedQuorumQueueWhichKeepsARedeliveredShutdown(t *testing.T) {
-	manual, err := os.ReadFile("../../docs/guides/buses.md")
+	manual, err := os.ReadFile("../../docs/integrate/buses.md")
 	require.NoError(t, err)
 	found := regexp.MustCompile(`x-delivery-limit: (\d+)`).FindSubmatch(manual)
 	require.Len(t, found, 2)

@@ -21,6 +21,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/cluster"
 	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/model/wire"
 	"github.com/coordsvc/coordsvc/internal/query"
 )
 
@@ -226,7 +227,7 @@ func secure(h http.Header) {
 // isAPI tells the API's paths from the dashboard's.
 func isAPI(path string) bool {
 	if path == "/v1" || strings.HasPrefix(path, "/v1/") || path == "/docs" || strings.HasPrefix(path, "/docs/") {
-		return true
+		return !wire.IsManual(path)
 	}
 	return isProbe(path) || path == "/openapi.yaml"
 }

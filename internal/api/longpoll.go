@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	// maxWait is the longest that a read may wait. A proxy must allow more; see docs/nginx.md.
+	// maxWait is the longest that a read may wait. A proxy must allow more; see docs/details/proxies.md.
 	maxWait = time.Minute
 	// waitMargin is how long after its wait an answer may take to be written.
 	waitMargin = 10 * time.Second

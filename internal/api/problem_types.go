@@ -43,7 +43,7 @@ func ProblemTypes() []ProblemType { //nolint:funlen // a table
 		{
 			"cross-site", http.StatusForbidden, "Cross-site requests are refused",
 			"A browser sent the request from another origin, or a proxy replaced `Host`.",
-			"No. Check the [proxy](nginx.md).",
+			"No. Check the [proxy](details/proxies.md).",
 		},
 		{
 			"not-found", http.StatusNotFound, "No such record",
@@ -63,7 +63,7 @@ func ProblemTypes() []ProblemType { //nolint:funlen // a table
 		{
 			"peer-terminated", http.StatusConflict, "The drain is over and cannot be cancelled",
 			"The drain ended before the request to cancel it.",
-			"No. The worker can [rejoin](worker-lifecycle.md#when-a-worker-comes-back).",
+			"No. The worker can [rejoin](integrate/claims.md#when-a-worker-comes-back).",
 		},
 		{
 			"not-draining", http.StatusConflict, "There is no drain to cancel",
@@ -147,8 +147,8 @@ func ProblemTypes() []ProblemType { //nolint:funlen // a table
 		},
 		{
 			"limit-reached", http.StatusTooManyRequests, "A configured limit is reached",
-			"The request would exceed a [configured](configuration.md#limits) or [fixed](operations.md#sizes) limit, " +
-				"or the [rate limit](security.md#rate-limit).",
+			"The request would exceed a [configured](configuration.md#limits) or [fixed](limits.md#sizes) limit, " +
+				"or the [rate limit](details/access.md#rate-limit).",
 			"Yes, after `Retry-After`. If it persists, raise the setting.",
 		},
 		{

@@ -16,6 +16,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/api/contract"
 	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/model/wire"
 	"github.com/coordsvc/coordsvc/internal/ports"
 )
 
@@ -83,7 +84,7 @@ func (r *Replica) ServeHTTP(w http.ResponseWriter, in *http.Request) {
 	switch {
 	case IsForwarded(in):
 		r.serveForwarded(w, in, path)
-	case r.opts.Contract.Local(path) || strings.HasPrefix(path, "/static/"):
+	case r.opts.Contract.Local(path) || strings.HasPrefix(path, "/static/") || wire.IsManual(path):
 		if path == "/readyz" && r.opts.Clustered && r.hasContact() {
 			w.Header().Set(headerContact, "true")
 		}

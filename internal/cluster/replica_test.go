@@ -71,7 +71,9 @@ func TestServeStatusWorksBelowABasePath(t *testing.T) {
 func TestServeHTTPReadsTheContractBelowABasePath(t *testing.T) {
 	bubble(t, func(t *testing.T, r *rig) {
 		r.opts.BasePath, r.Handler = "/base", answers("here")
-		for path, want := range map[string]int{"/readyz": 200, "/static/app.css": 200, "/v1/peers": 503} {
+		for path, want := range map[string]int{
+			"/readyz": 200, "/static/app.css": 200, "/docs/runbooks.md": 200, "/v1/peers": 503,
+		} {
 			status, _, _ := r.ask(http.MethodOptions, "/base"+path, "") // HAProxy's default check
 			assert.Equal(t, want, status, path)
 		}

@@ -59,7 +59,7 @@ func (s *State) listFeatures() {
 func (s *State) listPlacementFeatures() {
 	s.Peers.addFeature(Feature{
 		"placed workers", Format2, "It ignores can_serve, so they get no work.",
-		"Move them back to claims: see docs/guides/placement.md.",
+		"Move them back to claims: see docs/integrate/claims.md.",
 	}, (*Peer).Placed)
 	s.Workloads.addFeature(Feature{
 		"workloads", Format2, "It keeps their records, but raises no alarm for their subscriptions.", "",

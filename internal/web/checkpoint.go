@@ -45,7 +45,7 @@ func (f *form) askCheckpoint(button, title string, value func() (string, error))
 	q.Danger = true
 	q.once = true // a second replay would look like the first
 	if x.Checkpoint != nil {
-		q.Facts = []views.Fact{fact("Now", name(x.Checkpoint.Value))}
+		q.Facts = []views.Fact{fact("Now", span("long", name(x.Checkpoint.Value)))}
 	}
 	q.Effects = nodes(
 		"Its handler stops, and starts again from there. It may repeat work, or skip some.",

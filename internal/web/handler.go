@@ -39,6 +39,10 @@ func (s *site) handler() http.Handler {
 		if rest, ok := strings.CutPrefix(p, s.BasePath); ok && s.BasePath != "" && (rest == "" || rest[0] == '/') {
 			p = rest
 		}
+		if wire.IsManual(p) && (r.Method == http.MethodGet || r.Method == http.MethodHead) {
+			s.showManual(w, r, strings.TrimPrefix(p, "/docs/"))
+			return
+		}
 		r, admitted := s.admit(w, r, p)
 		if !admitted {
 			return

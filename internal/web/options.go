@@ -98,9 +98,11 @@ type site struct {
 	assigning sync.Mutex
 	// boot is different in every process.
 	boot string
+	// manual has the picture of each page of the manual that was asked for, by its name and theme.
+	manual sync.Map
 }
 
-// New builds the dashboard. It serves the pages of routes, /live and /static/.
+// New builds the dashboard. It serves the pages of routes, the manual, /live and /static/.
 func New(o Options) (http.Handler, error) {
 	o = o.withDefaults()
 	a, err := loadAssets(static.Files(), o.BasePath)

@@ -70,8 +70,9 @@ func (p *screen) troubleRow(t *query.Trouble, advice node) views.Row {
 	s := x.Status
 	s.Since = t.Since
 	s.NeedsPerson = t.NeedsPerson
+	help := when(t.NeedsPerson, below(views.Help(p.BasePath, string(t.State))))
 	r := row(elementID("t", x.Group, string(t.State), t.Kind), what, p.state(&s),
-		all(cause, advice), rowActions(remedies, subject))
+		all(cause, advice), all(rowActions(remedies, subject), help))
 	r.Key = stateStatus(&s).Key
 	r.Urgent = t.NeedsPerson
 	return r

@@ -17,7 +17,7 @@ import (
 // The guide's function runs in this module, which requires its library.
 func TestGuideVerifiesSignatures(t *testing.T) {
 	t.Parallel()
-	text, err := os.ReadFile("../../docs/guides/webhooks.md")
+	text, err := os.ReadFile("../../docs/integrate/webhooks.md")
 	require.NoError(t, err)
 	_, snippet, found := strings.Cut(string(text), "\n```go\n")
 	require.True(t, found)

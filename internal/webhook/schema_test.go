@@ -206,7 +206,7 @@ func TestEventSchema_EveryEventHasASchemaAndAGolden(t *testing.T) {
 
 func TestEventSchemaAcceptsTheSampleOfTheGuide(t *testing.T) {
 	t.Parallel()
-	guide, err := os.ReadFile("../../docs/guides/webhooks.md")
+	guide, err := os.ReadFile("../../docs/integrate/webhooks.md")
 	require.NoError(t, err)
 	_, sample, _ := strings.Cut(string(guide), "```json")
 	sample, _, _ = strings.Cut(sample, "```")

@@ -61,7 +61,7 @@ func TestAlertsFireAboutARealServiceInARealPrometheus(t *testing.T) {
 	assert.Equal(t, "orders", orphans.Labels["group"])
 	assert.Equal(t, "critical", orphans.Labels["severity"])
 	assert.Equal(t, "1 subscriptions of orders are orphans.", orphans.Annotations["summary"])
-	assert.Equal(t, "docs/runbooks.md#coordsvcorphansopen", orphans.Annotations["runbook_url"])
+	assert.Equal(t, s.url+"/docs/runbooks.md#coordsvcorphansopen", orphans.Annotations["runbook_url"])
 	s.keepBeating("worker-survivor", always(object{"group": "orders", "subscriptions": []string{"invoices"}}))
 	p.awaitOnly()
 
@@ -107,7 +107,8 @@ func scrapeWith(t *testing.T, s *service) *prometheus {
 	require.Greater(t, len(waits.FindAll(rules, -1)), 10)
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "coordsvc.rules.yaml"),
 		waits.ReplaceAll(rules, []byte("${1}1s")), 0o600))
-	config := "global: { scrape_interval: 1s, scrape_timeout: 900ms, evaluation_interval: 1s }\n" +
+	config := "global: { scrape_interval: 1s, scrape_timeout: 900ms, evaluation_interval: 1s,\n" +
+		"  external_labels: { coordsvc_url: '" + s.url + "' } }\n" +
 		"rule_files: [coordsvc.rules.yaml]\n" +
 		"scrape_configs: [{ job_name: coordsvc, static_configs: [{ targets: ['" + strings.TrimPrefix(s.url, "http://") +
 		"'] }] }]\n"

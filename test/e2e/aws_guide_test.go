@@ -27,7 +27,7 @@ type nodeEvent struct {
 // rendered is what the handler posts with the template of the guide.
 func rendered(t *testing.T, e nodeEvent) (body object) {
 	t.Helper()
-	found := quoted(t, "docs/guides/aws.md", `\nwebhookTemplate: '(.*)'\n`)
+	found := quoted(t, "docs/integrate/aws.md", `\nwebhookTemplate: '(.*)'\n`)
 	// The handler parses it with the functions of sprig, of which it needs one.
 	toJSON := func(v any) string {
 		text, err := json.Marshal(v)
@@ -113,7 +113,7 @@ func TestTheTemplateOfTheGuideIsTakenWhateverTheEvent(t *testing.T) {
 
 func TestWebhookHeadersOfTheGuideGetPastATokenFile(t *testing.T) {
 	t.Parallel()
-	guide := quoted(t, "docs/guides/aws.md", `svc:8080(.*)\nwebhookHeaders: '(.*)'(?s:.*)--scope (\w+)`)
+	guide := quoted(t, "docs/integrate/aws.md", `svc:8080(.*)\nwebhookHeaders: '(.*)'(?s:.*)--scope (\w+)`)
 	file := filepath.Join(t.TempDir(), "tokens.yaml")
 	var headers map[string]string
 	require.NoError(t,

@@ -266,7 +266,7 @@ func TestNoFactIsLostWithConsulsLeader(t *testing.T) {
 	assert.LessOrEqual(t, len(c.replicas[0].events("leader.changed")), int(epoch)+1, "leadership moved once at most")
 }
 
-// documentedPolicy is what docs/high-availability.md says that the token needs, and nothing else is allowed.
+// documentedPolicy is what docs/details/stores.md says that the token needs, and nothing else is allowed.
 const documentedPolicy = `
 key_prefix "" { policy = "deny" }
 service_prefix "" { policy = "deny" }

@@ -30,7 +30,7 @@ func TestPreStopHookOfTheManualDrainsThePodAndReturns(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
 	s.beat("pod-1", object{"group": "orders"})
-	args := quoted(t, "docs/operations.md", `command: \[(\S+), (\S+), '(.*)'\]`)
+	args := quoted(t, "docs/integrate/clients.md", `command: \[(\S+), (\S+), '(.*)'\]`)
 	hook := exec.CommandContext(t.Context(), args[0], args[1:]...)
 	hook.Env = []string{"PATH=" + filepath.Dir(binary), "HOSTNAME=pod-1", "COORDSVC_SERVER=" + s.url}
 	out, err := hook.CombinedOutput()
@@ -54,11 +54,11 @@ func TestTokenFileKeepsTheModeOfTheSystemdGuideWithoutAWarning(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "tokens.yaml")
 	newToken(t, file, "admin")
 	require.NoError(t, exec.CommandContext(t.Context(), "chmod",
-		quoted(t, "docs/deployment.md", `chmod (\d+) /etc/coordsvc/tokens.yaml`)[0], file).Run())
+		quoted(t, "docs/run/systemd.md", `chmod (\d+) /etc/coordsvc/tokens.yaml`)[0], file).Run())
 	newToken(t, file, "worker")
 	info, err := os.Stat(file)
 	require.NoError(t, err)
-	groups := quoted(t, "docs/deployment.md", `(?s)groupadd --system (\S+).*chgrp (\S+).*SupplementaryGroups=([\w-]+)`)
+	groups := quoted(t, "docs/run/systemd.md", `(?s)groupadd --system (\S+).*chgrp (\S+).*SupplementaryGroups=([\w-]+)`)
 	assert.Len(t, slices.Compact(groups), 1, "the unit must join the file's group")
 	assert.Equal(t, "-rw-r-----", info.Mode().String())
 	assert.NotContains(t, serve(t, t.TempDir(), "--auth-file", file).logged(), "has mode")

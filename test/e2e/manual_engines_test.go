@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// The steps are those of docs/upgrade.md.
+// The steps are those of docs/details/upgrades.md.
 func TestMoveToConsulAndBackStartsEmptyAndKeepsNumbersGrowing(t *testing.T) {
 	t.Parallel()
 	dir, last := t.TempDir(), 0.0

@@ -28,10 +28,10 @@ func TestOperatorCommandsOfTheManualWorkWithAndWithoutATokenFile(t *testing.T) {
 	open, guarded := serve(t, t.TempDir()), serve(t, t.TempDir(), "--auth-file", file).with(tokens["admin"])
 	for _, section := range [][3]string{
 		{"runbooks.md", "# Runbooks", `"peer.joined"`},
-		{"operations.md", "## Asking a worker to drain", "node pool is replaced"},
-		{"operations.md", "## Silencing", "new kernel"},
-		{"guides/aws.md", "To try it", `"total":1`},
-		{"guides/webhooks.md", "## Register", "whsec_"},
+		{"integrate/clients.md", "## Asking a worker to drain", "node pool is replaced"},
+		{"details/monitoring.md", "## Silences", "new kernel"},
+		{"integrate/aws.md", "To try it", `"total":1`},
+		{"integrate/webhooks.md", "## Register", "whsec_"},
 	} {
 		found := quoted(t, "docs/"+section[0], "(?s)"+section[1]+".*?scope.*?`(\\w+)`.*?```sh\n(.*?)```")
 		for s, token := range map[*service]string{open: "", guarded: tokens[found[0]]} {
@@ -67,6 +67,7 @@ func TestASingleReplicaHasThePartsAndVariablesOfTheManual(t *testing.T) {
 		require.NoError(t, err, "%s", out)
 	}
 	s.get("/healthz")
+	assert.Contains(t, s.text("/docs/runbooks.md"), `id="coordsvcorphansopen"`, "without a token")
 	var parts []string
 	for _, part := range items(t, object{"items": s.with(token).get("/readyz?verbose")["parts"]}) {
 		parts = append(parts, fmt.Sprint(part["name"]))

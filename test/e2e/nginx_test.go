@@ -27,7 +27,7 @@ import (
 	"github.com/coordsvc/coordsvc/test/timed"
 )
 
-// behindNginx runs the configuration of docs/nginx.md before a service, and returns its origin.
+// behindNginx runs the configuration of docs/details/proxies.md before a service, and returns its origin.
 func behindNginx(t *testing.T, upstream, cert string) string {
 	t.Helper()
 	// nginx inherits the listener, so that no other test can take the port.
@@ -37,7 +37,7 @@ func behindNginx(t *testing.T, upstream, cert string) string {
 	require.NoError(t, err)
 	defer func() { assert.NoError(t, errors.Join(listener.Close(), socket.Close())) }()
 	dir := filepath.Dir(cert)
-	blocks := quoted(t, "docs/nginx.md", "(?s)```nginx\n(.*?)```.*?```nginx\n(.*?)```")
+	blocks := quoted(t, "docs/details/proxies.md", "(?s)```nginx\n(.*?)```.*?```nginx\n(.*?)```")
 	site := strings.NewReplacer("127.0.0.1:8080", upstream, "443", listener.Addr().String(), "/etc/nginx", dir).
 		Replace(blocks[0])
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "nginx.conf"), []byte(`
@@ -58,7 +58,7 @@ func TestNginxConfigurationOfTheManual(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "tokens.yaml")
 	token := newToken(t, file, "admin")
-	flags := strings.Replace(quoted(t, "docs/nginx.md", `coordsvc serve (.*)`)[0], "tokens.yaml", file, 1)
+	flags := strings.Replace(quoted(t, "docs/details/proxies.md", `coordsvc serve (.*)`)[0], "tokens.yaml", file, 1)
 	s := serve(t, t.TempDir(), strings.Fields(flags)...)
 	cert := engine.NewCertificate(t)
 	origin := behindNginx(t, strings.Split(s.url, "/")[2], cert.File)

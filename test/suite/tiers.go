@@ -99,10 +99,11 @@ func tiers() []tier {
 			},
 		}},
 		{
-			name: "engines", needs: engines + " shellcheck",
+			name: "engines", needs: engines + " shellcheck actionlint",
 			inputs: "internal/ledger internal/*bus/* internal/*elector/* internal/cluster internal/transport/kube " +
 				"test/conformance internal/app internal/auth/pods deploy/haproxy.cfg deploy/observability " +
-				"docs/nginx.md scripts .ci test/engine test/observability :(glob)test/e2e/*.go",
+				"docs/details/proxies.md docs/run/replicas.md docs/integrate/buses.md " +
+				"scripts .ci .github test/engine test/observability :(glob)test/e2e/*.go",
 			stages: []stage{
 				{name: "scripts", target: "lint-shell"},
 				{
@@ -114,18 +115,22 @@ func tiers() []tier {
 		{
 			name: "clients", needs: clients,
 			inputs: "client clients internal/agent internal/cli/workercheck openapi.yaml deploy/examples " +
-				"test/e2e/clients test/e2e/faults",
+				"test/e2e/clients test/e2e/faults docs/integrate/frameworks.md docs/integrate/eventsource.md",
 			stages: []stage{{
 				name: "clients", packages: all, tags: "clients", takes: tagged("clients"),
 				repeat: true, flags: "-p 2 -parallel 10",
 			}},
 		},
 		{
-			name: "browser", needs: browser, inputs: "web internal/web test/e2e/browser",
-			stages: []stage{{
-				name: "browser", packages: all, tags: "browser", takes: tagged("browser"),
-				repeat: true, flags: "-parallel 8",
-			}},
+			name: "browser", needs: browser + " mkdocs python",
+			inputs: "web internal/web test/e2e/browser mkdocs.yml internal/tools/site",
+			stages: []stage{
+				{name: "site", target: "lint-site"},
+				{
+					name: "browser", packages: all, tags: "browser", takes: tagged("browser"),
+					repeat: true, flags: "-parallel 8",
+				},
+			},
 		},
 		{
 			name: "race", inputs: "internal/*.go client/*.go cmd test/sim",

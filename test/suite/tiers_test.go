@@ -77,7 +77,7 @@ func TestAdviceSince_NamesTheTiersOfCommittedChangedAndNewFiles(t *testing.T) {
 	assert.Contains(t, adviceSince(dir, "HEAD~1"), "run: make tiers", "the first commit has no parent")
 	commit("web/static/app.css")
 	assert.Equal(t, "for the changes since HEAD~1, also run: make browser", adviceSince(dir, "HEAD~1"))
-	commit("docs/faq.md")
+	commit("docs/concepts.md")
 	assert.Equal(t, "no input of a tier has changed since HEAD~1", adviceSince(dir, "HEAD~1"))
 	write("deploy/helm/values.yaml", "changed")
 	write("internal/kafkabus/new.go", "new")

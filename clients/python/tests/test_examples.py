@@ -2,9 +2,10 @@ import collections
 import re
 import signal
 
-from conftest import BINARY, PACKAGE, collect_ignore
+from conftest import BINARY, PACKAGE, ROOT, collect_ignore
 
-BLOCKS = re.findall(r"```python\n(.*?)```", (PACKAGE / "README.md").read_text(), re.DOTALL)
+PAGES = (PACKAGE / "README.md").read_text() + (ROOT / "docs/integrate/eventsource.md").read_text()
+BLOCKS = re.findall(r"```python\n(import .*?)```", PAGES, re.DOTALL)
 
 
 def test_the_examples_of_the_readme_run_and_end_in_silence(python, tmp_path, monkeypatch):

@@ -1,5 +1,5 @@
 # The pods share 24 subscriptions. Each pod's agent runs an unchanged program once for each subscription that it gets.
-# docs/guides/kubernetes.md installs it, and docs/guides/rollouts.md explains the settings for a rollout.
+# docs/run/kubernetes.md installs it, and docs/run/rollouts.md explains the settings for a rollout.
 apiVersion: v1
 kind: ServiceAccount
 metadata:

@@ -1,4 +1,4 @@
-"""The holder's rule of an election, without a package: see docs/guides/elections.md."""
+"""The holder's rule of an election, without a package: see docs/integrate/elections.md."""
 
 import json
 import time

@@ -1,4 +1,4 @@
-"""A worker that uses only RabbitMQ: see docs/guides/buses.md. Set AMQP_URL."""
+"""A worker that uses only RabbitMQ: see docs/integrate/buses.md. Set AMQP_URL."""
 
 import datetime
 import json

@@ -1,4 +1,4 @@
-// A worker with claims and assignments, on a generated client: see docs/guides/typescript.md.
+// A worker with claims and assignments, on a generated client: see docs/integrate/clients.md.
 import createClient, { type Middleware } from "openapi-fetch";
 import { setTimeout as sleep } from "node:timers/promises";
 import { randomUUID } from "node:crypto";

@@ -1,4 +1,4 @@
-# Where the data lives: embedded (a volume), kubernetes (Secrets), postgres or consul. See docs/guides/kubernetes.md.
+# Where the data lives: embedded (a volume), kubernetes (Secrets), postgres or consul. See docs/run/kubernetes.md.
 # If it is empty, postgres.existingSecret chooses between PostgreSQL and Consul, and two Secrets must exist:
 # coordsvc-engines (amqp-url) and coordsvc-auth (tokens.yaml).
 store: ""

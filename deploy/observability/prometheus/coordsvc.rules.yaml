@@ -2,8 +2,8 @@
 #
 # Scrape each replica at its own address, at least every 15 s. Use one job for each cluster. Its name must begin with
 # "coordsvc", or be that of the chart's Service. Clusters in different namespaces may share a job. The rules take the
-# maximum of group counts, and the sum of the replicas' counters. Put the address of your copy of this repository
-# before runbook_url, and that of your coordsvc before dashboard_path.
+# maximum of group counts, and the sum of the replicas' counters. Set Prometheus' external label coordsvc_url to the
+# service's URL, without a slash at its end: each runbook_url then opens its page. dashboard_path is relative to it.
 groups:
   - name: coordsvc-replicas
     rules:
@@ -15,7 +15,7 @@ groups:
         annotations:
           summary: No replica of coordsvc can be scraped.
           description: Prometheus reaches no replica of {{ or $labels.job "any job called coordsvc…" }}. Crashes go undetected, and nothing is handed over.
-          runbook_url: docs/runbooks.md#coordsvcdown
+          runbook_url: "{{ with $externalLabels.coordsvc_url }}{{ . }}/{{ end }}docs/runbooks.md#coordsvcdown"
 
       # The other replicas continue, with less redundancy.
       - alert: CoordsvcReplicaDown
@@ -25,7 +25,7 @@ groups:
         annotations:
           summary: Replica {{ $labels.instance }} of coordsvc cannot be scraped.
           description: Prometheus does not reach {{ $labels.instance }} of {{ $labels.job }}.
-          runbook_url: docs/runbooks.md#coordsvcreplicadown
+          runbook_url: "{{ with $externalLabels.coordsvc_url }}{{ . }}/{{ end }}docs/runbooks.md#coordsvcreplicadown"
 
       # A process runs, but not as one of the cluster. The embedded store shows 0 and is left out.
       - alert: CoordsvcReplicaMissing
@@ -35,7 +35,7 @@ groups:
         annotations:
           summary: A replica of coordsvc is not registered in its cluster.
           description: A replica of {{ $labels.job }} knows of {{ $value }} replicas, itself included; more than that answer Prometheus.
-          runbook_url: docs/runbooks.md#coordsvcreplicamissing
+          runbook_url: "{{ with $externalLabels.coordsvc_url }}{{ . }}/{{ end }}docs/runbooks.md#coordsvcreplicamissing"
 
       # Without a leader: no events, no webhooks, no claims.
       - alert: CoordsvcNoLeader
@@ -45,7 +45,7 @@ groups:
         annotations:
           summary: No replica of coordsvc leads.
           description: The replicas of {{ $labels.job }} answer, and none of them leads. A change of leader takes seconds.
-          runbook_url: docs/runbooks.md#coordsvcnoleader
+          runbook_url: "{{ with $externalLabels.coordsvc_url }}{{ . }}/{{ end }}docs/runbooks.md#coordsvcnoleader"
 
       # One cluster cannot have two leaders, so these replicas use different stores.
       - alert: CoordsvcTwoLeaders
@@ -55,7 +55,7 @@ groups:
         annotations:
           summary: Several replicas of coordsvc lead at once.
           description: "{{ $value }} replicas of {{ $labels.job }} lead. Each decides separately, and webhooks are called twice."
-          runbook_url: docs/runbooks.md#coordsvctwoleaders
+          runbook_url: "{{ with $externalLabels.coordsvc_url }}{{ . }}/{{ end }}docs/runbooks.md#coordsvctwoleaders"
 
       # A rollout of three replicas changes the leader three times at most.
       - alert: CoordsvcLeaderFlapping
@@ -64,7 +64,7 @@ groups:
         annotations:
           summary: The leader of coordsvc changes repeatedly.
           description: "{{ $labels.job }} had {{ $value }} changes of leader within 15 minutes."
-          runbook_url: docs/runbooks.md#coordsvcleaderflapping
+          runbook_url: "{{ with $externalLabels.coordsvc_url }}{{ . }}/{{ end }}docs/runbooks.md#coordsvcleaderflapping"
 
       # Each pause extends the peers' timeouts, so crashes are detected late.
       - alert: CoordsvcPauses
@@ -73,7 +73,7 @@ groups:
         annotations:
           summary: Replica {{ $labels.instance }} of coordsvc is paused repeatedly.
           description: "{{ $labels.instance }} was paused {{ printf \"%.0f\" $value }} times within 15 minutes. After each, crashes are noticed later."
-          runbook_url: docs/runbooks.md#coordsvcpauses
+          runbook_url: "{{ with $externalLabels.coordsvc_url }}{{ . }}/{{ end }}docs/runbooks.md#coordsvcpauses"
 
       - alert: CoordsvcFileDescriptors
         expr: process_open_fds{job=~"coordsvc.*|.*coordsvc.*-replicas"} / process_max_fds{job=~"coordsvc.*|.*coordsvc.*-replicas"} > 0.8
@@ -82,7 +82,7 @@ groups:
         annotations:
           summary: Replica {{ $labels.instance }} of coordsvc runs out of file descriptors.
           description: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its file descriptors. At 100 % it accepts no connections."
-          runbook_url: docs/runbooks.md#coordsvcfiledescriptors
+          runbook_url: "{{ with $externalLabels.coordsvc_url }}{{ . }}/{{ end }}docs/runbooks.md#coordsvcfiledescriptors"
 
   - name: coordsvc-parts
     rules:
@@ -94,7 +94,7 @@ groups:
         annotations:
           summary: The store of {{ $labels.instance }} cannot be used.
           description: Changes and new workers get 503 from {{ $labels.instance }}. Reads and unchanged heartbeats succeed while it leads.
-          runbook_url: docs/runbooks.md#coordsvcstorenotready
+          runbook_url: "{{ with $externalLabels.coordsvc_url }}{{ . }}/{{ end }}docs/runbooks.md#coordsvcstorenotready"
 
       - alert: CoordsvcStoreRolledBack
         expr: sum by (job, namespace) (increase(coordsvc_events_total{type="store.rolled_back"}[1h])) > 0
@@ -102,7 +102,7 @@ groups:
         annotations:
           summary: The database of coordsvc lost acknowledged changes.
           description: The event store.rolled_back of {{ $labels.job }} has the time in lost_since.
-          runbook_url: docs/runbooks.md#coordsvcstorerolledback
+          runbook_url: "{{ with $externalLabels.coordsvc_url }}{{ . }}/{{ end }}docs/runbooks.md#coordsvcstorerolledback"
 
       - alert: CoordsvcBusNotReady
         expr: coordsvc_part_ready{part="bus"} == 0
@@ -113,7 +113,7 @@ groups:
           description: >-
             The leader {{ $labels.instance }} misses messages from
             {{ with printf "coordsvc_bus_info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}{{ first . | label "kind" }}{{ else }}the bus{{ end }}.
-          runbook_url: docs/runbooks.md#coordsvcbusnotready
+          runbook_url: "{{ with $externalLabels.coordsvc_url }}{{ . }}/{{ end }}docs/runbooks.md#coordsvcbusnotready"
 
       - alert: CoordsvcElectorNotReady
         expr: coordsvc_part_ready{part="elector"} == 0
@@ -122,7 +122,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot be elected."
           description: "{{ $labels.instance }} cannot lead when the leader ends."
-          runbook_url: docs/runbooks.md#coordsvcelectornotready
+          runbook_url: "{{ with $externalLabels.coordsvc_url }}{{ . }}/{{ end }}docs/runbooks.md#coordsvcelectornotready"
 
       # A token that was removed from the file is still accepted.
       - alert: CoordsvcTokenFileNotReady
@@ -132,7 +132,7 @@ groups:
         annotations:
           summary: The token file of {{ $labels.instance }} cannot be used.
           description: The last valid version stays in force at {{ $labels.instance }}. Later changes are ignored.
-          runbook_url: docs/runbooks.md#coordsvctokenfilenotready
+          runbook_url: "{{ with $externalLabels.coordsvc_url }}{{ . }}/{{ end }}docs/runbooks.md#coordsvctokenfilenotready"
 
       - alert: CoordsvcKeyFileNotReady
         expr: coordsvc_part_ready{part="keys"} == 0
@@ -141,7 +141,7 @@ groups:
         annotations:
           summary: The key file of {{ $labels.instance }} cannot be used.
           description: The last valid keys stay in use at {{ $labels.instance }}. It would not start again.
-          runbook_url: docs/runbooks.md#coordsvckeyfilenotready
+          runbook_url: "{{ with $externalLabels.coordsvc_url }}{{ . }}/{{ end }}docs/runbooks.md#coordsvckeyfilenotready"
 
       # No worker on the bus turns stale meanwhile.
       - alert: CoordsvcCrashDetectionSuspended
@@ -154,7 +154,7 @@ groups:
             {{ $labels.job }} does not reach
             {{ with printf "coordsvc_bus_info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}{{ first . | label "kind" }}{{ else }}the bus{{ end }},
             so its workers do not turn stale until it is back.
-          runbook_url: docs/runbooks.md#coordsvccrashdetectionsuspended
+          runbook_url: "{{ with $externalLabels.coordsvc_url }}{{ . }}/{{ end }}docs/runbooks.md#coordsvccrashdetectionsuspended"
 
       # A worker's mistake, or foreign messages.
       - alert: CoordsvcPoison
@@ -163,7 +163,7 @@ groups:
         annotations:
           summary: coordsvc could not read messages on the bus.
           description: "{{ printf \"%.0f\" $value }} messages within ten minutes were refused ({{ $labels.result }}) by {{ $labels.job }}."
-          runbook_url: docs/runbooks.md#coordsvcpoison
+          runbook_url: "{{ with $externalLabels.coordsvc_url }}{{ . }}/{{ end }}docs/runbooks.md#coordsvcpoison"
 
       # Durable answers wait for the disk, or for Consul.
       - alert: CoordsvcSlowCommits
@@ -173,7 +173,7 @@ groups:
         annotations:
           summary: The store of {{ $labels.instance }} is slow.
           description: One commit in ten takes longer than {{ $value | humanizeDuration }} at {{ $labels.instance }}.
-          runbook_url: docs/runbooks.md#coordsvcslowcommits
+          runbook_url: "{{ with $externalLabels.coordsvc_url }}{{ . }}/{{ end }}docs/runbooks.md#coordsvcslowcommits"
 
   - name: coordsvc-peers
     rules:
@@ -187,7 +187,7 @@ groups:
         annotations:
           summary: "{{ $value }} subscriptions of {{ $labels.group }} are orphans."
           description: "{{ $value }} subscriptions of the group {{ $labels.group }} are orphans, and no survivor took them over."
-          runbook_url: docs/runbooks.md#coordsvcorphansopen
+          runbook_url: "{{ with $externalLabels.coordsvc_url }}{{ . }}/{{ end }}docs/runbooks.md#coordsvcorphansopen"
           dashboard_path: /orphans?group={{ $labels.group | urlquery }}
 
       # Half a group at once: the network rather than the peers.
@@ -197,7 +197,7 @@ groups:
         annotations:
           summary: At least half of a group timed out at once.
           description: At least half of a group's four or more healthy peers turned stale within one heartbeat timeout at {{ $labels.job }}. Their orphans are held for one timeout.
-          runbook_url: docs/runbooks.md#coordsvcmassstaleness
+          runbook_url: "{{ with $externalLabels.coordsvc_url }}{{ . }}/{{ end }}docs/runbooks.md#coordsvcmassstaleness"
 
       # No `for`: the service has waited for the workload's alert_after already.
       - alert: CoordsvcSubscriptionsUnserved
@@ -206,7 +206,7 @@ groups:
         annotations:
           summary: "{{ $value }} subscriptions of {{ $labels.group }} are not served."
           description: "No worker serves {{ $value }} declared subscriptions of the group {{ $labels.group }}. `coordsvc workload show` shows the cause."
-          runbook_url: docs/runbooks.md#coordsvcsubscriptionsunserved
+          runbook_url: "{{ with $externalLabels.coordsvc_url }}{{ . }}/{{ end }}docs/runbooks.md#coordsvcsubscriptionsunserved"
           dashboard_path: /subscriptions?group={{ $labels.group | urlquery }}
 
       - alert: CoordsvcSubscriptionsStalled
@@ -215,7 +215,7 @@ groups:
         annotations:
           summary: "{{ $value }} subscriptions of {{ $labels.group }} are stalled."
           description: "{{ $value }} subscriptions of the group {{ $labels.group }} are behind, and their positions do not move."
-          runbook_url: docs/runbooks.md#coordsvcsubscriptionsstalled
+          runbook_url: "{{ with $externalLabels.coordsvc_url }}{{ . }}/{{ end }}docs/runbooks.md#coordsvcsubscriptionsstalled"
           dashboard_path: /subscriptions?group={{ $labels.group | urlquery }}
 
       - alert: CoordsvcRolloutFailing
@@ -224,7 +224,7 @@ groups:
         annotations:
           summary: "The new version of {{ $labels.group }} is failing."
           description: "Subscriptions of the group {{ $labels.group }} keep failing on its new version, and worked on the old one. Undo the rollout."
-          runbook_url: docs/runbooks.md#coordsvcrolloutfailing
+          runbook_url: "{{ with $externalLabels.coordsvc_url }}{{ . }}/{{ end }}docs/runbooks.md#coordsvcrolloutfailing"
           dashboard_path: /groups?group={{ $labels.group | urlquery }}
 
       - alert: CoordsvcSubscriptionBehind
@@ -234,7 +234,7 @@ groups:
         annotations:
           summary: "{{ $labels.subscription }} of {{ $labels.group }} is over 15 minutes behind."
           description: "Its worker reports that it is {{ $value | humanizeDuration }} behind."
-          runbook_url: docs/runbooks.md#coordsvcsubscriptionbehind
+          runbook_url: "{{ with $externalLabels.coordsvc_url }}{{ . }}/{{ end }}docs/runbooks.md#coordsvcsubscriptionbehind"
           dashboard_path: '/subscriptions/{{ $labels.subscription | urlquery | reReplaceAll "[+]" "%20" }}?group={{ $labels.group | urlquery }}'
 
       - alert: CoordsvcPeersStuck
@@ -244,7 +244,7 @@ groups:
         annotations:
           summary: "{{ $value }} peers of {{ $labels.group }} are stuck."
           description: "{{ $value }} peers of the group {{ $labels.group }} have work in flight and make no progress. They still send heartbeats, so they keep their work."
-          runbook_url: docs/runbooks.md#coordsvcpeersstuck
+          runbook_url: "{{ with $externalLabels.coordsvc_url }}{{ . }}/{{ end }}docs/runbooks.md#coordsvcpeersstuck"
 
       - alert: CoordsvcPeersFlapping
         expr: max by (job, namespace, group) (coordsvc_peers_flapping) > 0
@@ -253,7 +253,7 @@ groups:
         annotations:
           summary: "{{ $value }} peers of {{ $labels.group }} flap."
           description: "{{ $value }} peers of the group {{ $labels.group }} repeatedly turned stale and recovered. Their orphans are held for longer each time."
-          runbook_url: docs/runbooks.md#coordsvcpeersflapping
+          runbook_url: "{{ with $externalLabels.coordsvc_url }}{{ . }}/{{ end }}docs/runbooks.md#coordsvcpeersflapping"
 
       - alert: CoordsvcPeersOverdue
         expr: max by (job, namespace, group) (coordsvc_peers_overdue) > 0
@@ -262,7 +262,7 @@ groups:
         annotations:
           summary: "{{ $value }} peers of {{ $labels.group }} are past their drain deadline."
           description: "{{ $value }} peers of the group {{ $labels.group }} should be gone and still report work. Their successors wait for them."
-          runbook_url: docs/runbooks.md#coordsvcpeersoverdue
+          runbook_url: "{{ with $externalLabels.coordsvc_url }}{{ . }}/{{ end }}docs/runbooks.md#coordsvcpeersoverdue"
 
       # Two processes do the same work, or use the same id.
       - alert: CoordsvcConflict
@@ -271,7 +271,7 @@ groups:
         annotations:
           summary: Two peers do the same work, or use the same id.
           description: "{{ $labels.job }} emitted {{ $labels.type }} within the last ten minutes."
-          runbook_url: docs/runbooks.md#coordsvcconflict
+          runbook_url: "{{ with $externalLabels.coordsvc_url }}{{ . }}/{{ end }}docs/runbooks.md#coordsvcconflict"
           dashboard_path: /subscriptions?group={{ $labels.group | urlquery }}
 
       - alert: CoordsvcElectionExpired
@@ -281,7 +281,7 @@ groups:
         annotations:
           summary: "{{ $value }} elections of workers have no holder."
           description: The leases of {{ $value }} elections at {{ $labels.job }} ran out, and no worker acquired them.
-          runbook_url: docs/runbooks.md#coordsvcelectionexpired
+          runbook_url: "{{ with $externalLabels.coordsvc_url }}{{ . }}/{{ end }}docs/runbooks.md#coordsvcelectionexpired"
 
       - alert: CoordsvcHeartbeatsRejected
         expr: sum by (job, namespace, entrance) (rate(coordsvc_heartbeats_total{outcome="rejected"}[5m])) > 0
@@ -290,7 +290,7 @@ groups:
         annotations:
           summary: Workers send heartbeats that cannot be accepted.
           description: "{{ $value | humanize }} heartbeats a second are rejected at the entrance {{ $labels.entrance }} of {{ $labels.job }}. Their senders will turn stale."
-          runbook_url: docs/runbooks.md#coordsvcheartbeatsrejected
+          runbook_url: "{{ with $externalLabels.coordsvc_url }}{{ . }}/{{ end }}docs/runbooks.md#coordsvcheartbeatsrejected"
 
   - name: coordsvc-http
     rules:
@@ -304,7 +304,7 @@ groups:
         annotations:
           summary: coordsvc returns server errors.
           description: "{{ $value | humanizePercentage }} of the requests to {{ $labels.job }} are answered with a status of 500 or above."
-          runbook_url: docs/runbooks.md#coordsvcservererrors
+          runbook_url: "{{ with $externalLabels.coordsvc_url }}{{ . }}/{{ end }}docs/runbooks.md#coordsvcservererrors"
 
       - alert: CoordsvcSlowHeartbeats
         expr: |
@@ -315,7 +315,7 @@ groups:
         annotations:
           summary: Replica {{ $labels.instance }} of coordsvc answers heartbeats slowly.
           description: One heartbeat in a hundred takes longer than {{ $value | humanizeDuration }} at {{ $labels.instance }}.
-          runbook_url: docs/runbooks.md#coordsvcslowheartbeats
+          runbook_url: "{{ with $externalLabels.coordsvc_url }}{{ . }}/{{ end }}docs/runbooks.md#coordsvcslowheartbeats"
 
       # Single slow readers are normal. Many point to the network or the machine.
       - alert: CoordsvcStreamsCut
@@ -324,7 +324,7 @@ groups:
         annotations:
           summary: coordsvc cuts event streams that read too slowly.
           description: "{{ printf \"%.0f\" $value }} streams were cut within ten minutes at {{ $labels.job }}. Readers reconnect and resume."
-          runbook_url: docs/runbooks.md#coordsvcstreamscut
+          runbook_url: "{{ with $externalLabels.coordsvc_url }}{{ . }}/{{ end }}docs/runbooks.md#coordsvcstreamscut"
 
       # With suitable limits, nothing is dropped.
       - alert: CoordsvcDropped
@@ -333,7 +333,7 @@ groups:
         annotations:
           summary: "coordsvc reached a limit: {{ $labels.reason }}."
           description: "{{ $labels.job }} refused or dropped {{ printf \"%.0f\" $value }} within ten minutes, reason {{ $labels.reason }}."
-          runbook_url: docs/runbooks.md#coordsvcdropped
+          runbook_url: "{{ with $externalLabels.coordsvc_url }}{{ . }}/{{ end }}docs/runbooks.md#coordsvcdropped"
 
   - name: coordsvc-webhooks
     rules:
@@ -345,7 +345,7 @@ groups:
         annotations:
           summary: Webhook deliveries of coordsvc pile up.
           description: "{{ $value }} deliveries wait at {{ $labels.job }}, and their number grows. Beyond 10,000 for one endpoint they are given up."
-          runbook_url: docs/runbooks.md#coordsvcwebhookqueuegrowing
+          runbook_url: "{{ with $externalLabels.coordsvc_url }}{{ . }}/{{ end }}docs/runbooks.md#coordsvcwebhookqueuegrowing"
 
       - alert: CoordsvcWebhooksFailing
         expr: |
@@ -356,7 +356,7 @@ groups:
         annotations:
           summary: Most webhook attempts of coordsvc fail.
           description: "{{ $value | humanizePercentage }} of the attempts of {{ $labels.job }} failed within ten minutes. They are retried for about three days."
-          runbook_url: docs/runbooks.md#coordsvcwebhooksfailing
+          runbook_url: "{{ with $externalLabels.coordsvc_url }}{{ . }}/{{ end }}docs/runbooks.md#coordsvcwebhooksfailing"
 
       # These deliveries are sent only if retried by hand.
       - alert: CoordsvcWebhookDeliveriesDead
@@ -365,7 +365,7 @@ groups:
         annotations:
           summary: Webhook deliveries of coordsvc were given up.
           description: "{{ $labels.job }} gave up {{ printf \"%.0f\" $value }} deliveries within ten minutes, reason {{ $labels.reason }}."
-          runbook_url: docs/runbooks.md#coordsvcwebhookdeliveriesdead
+          runbook_url: "{{ with $externalLabels.coordsvc_url }}{{ . }}/{{ end }}docs/runbooks.md#coordsvcwebhookdeliveriesdead"
 
       - alert: CoordsvcWebhookDisabled
         expr: max by (job, namespace) (increase(coordsvc_events_total{type="webhook.disabled"}[10m])) > 0
@@ -373,4 +373,4 @@ groups:
         annotations:
           summary: coordsvc disabled a webhook.
           description: "{{ $labels.job }} disabled a webhook. Its receiver returned 410, or failed for five days."
-          runbook_url: docs/runbooks.md#coordsvcwebhookdisabled
+          runbook_url: "{{ with $externalLabels.coordsvc_url }}{{ . }}/{{ end }}docs/runbooks.md#coordsvcwebhookdisabled"

@@ -1517,7 +1517,7 @@ type MoveRequest struct {
 	To *string `json:"to,omitempty"`
 }
 
-// NodeTermination The handler's event, in the form of the template in docs/guides/aws.md.
+// NodeTermination The handler's event, in the form of the template in docs/integrate/aws.md.
 type NodeTermination struct {
 	// Ec2InstanceID The EC2 instance; shown in the notifications' metadata.
 	Ec2InstanceID *string `json:"ec2_instance_id,omitempty"`

@@ -1,4 +1,4 @@
-// Package workercheck runs a program through the rules of docs/worker.md, as stories.
+// Package workercheck runs a program through the rules of docs/integrate/protocol.md, as stories.
 //
 // Each story has a scene of its own: a real service, a proxy, and a process of the program. The proxy records the
 // program's messages, and loses, delays or replaces answers. Messages cannot show whether work has really stopped. So

@@ -19,7 +19,8 @@ import (
 //	notified   stopping   the old process sends a heartbeat
 //	any        stopped    the old process has seen its empty list and runs nothing, or has finished
 //
-// If the old process sends no heartbeat before its Deadline, the rules treat it as crashed.
+// If the old process sends no heartbeat before its Deadline, the rules treat it as crashed. Under
+// when_cut_off: stop, the next owner waits until the old process has stopped, or was silent for two timeouts and 2 s.
 
 // answerWithin is how long a replaced process has for its first heartbeat. A connected one needs milliseconds.
 const answerWithin = 3 * time.Second

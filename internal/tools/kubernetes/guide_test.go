@@ -26,15 +26,22 @@ const (
 	uninstall  = "Uninstall"
 )
 
+func guidePages(t *testing.T) string {
+	t.Helper()
+	guide, err := os.ReadFile(root(t, "docs/run/kubernetes.md"))
+	require.NoError(t, err)
+	details, err := os.ReadFile(root(t, "docs/details/chart.md"))
+	require.NoError(t, err)
+	return string(guide) + string(details)
+}
+
 // blocks returns the guide's code in one language, by its heading.
 func blocks(t *testing.T, language string) map[string]string {
 	t.Helper()
-	text, err := os.ReadFile(root(t, "docs/guides/kubernetes.md"))
-	require.NoError(t, err)
 	all := map[string]string{}
 	heading := ""
 	headingOrBlock := regexp.MustCompile("(?s)\n#+ ([^\n]+)|\n```(\\w*)\n(.*?\n)```")
-	for _, m := range headingOrBlock.FindAllStringSubmatch(string(text), -1) {
+	for _, m := range headingOrBlock.FindAllStringSubmatch(guidePages(t), -1) {
 		if m[1] != "" {
 			heading = m[1]
 		} else if m[2] == language {
@@ -76,6 +83,8 @@ func TestOnACluster(t *testing.T) {
 			c.run(commands[postgres], commands[install], commands[dashboard])
 			c.run(commands[workers])
 			c.awaitAllWell()
+			command, shown, _ := strings.Cut(strings.TrimPrefix(blocks(t, "console")[workers], "$ "), "\n")
+			assert.Contains(t, c.run(c.signIn(), command), strings.TrimSpace(shown))
 			c.assertKEDAsValue()
 			story(c, commands)
 			assert.NoFileExists(t, c.work+"/overlaps", "two processes ran one subscription")

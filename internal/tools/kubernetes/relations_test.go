@@ -19,7 +19,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 )
 
-// stopping is what the service may take to stop, in seconds, as docs/operations.md promises.
+// stopping is what the service may take to stop, in seconds, as docs/details/stores.md promises.
 const stopping = 10
 
 // workload is what the manifests run, with the name of the object that does.
@@ -272,10 +272,7 @@ func TestTheMonitorFindsEachReplicaOnce(t *testing.T) {
 
 // Whoever follows the guide makes every Secret that is asked for, with the keys that are read.
 func TestEverySecretIsInTheGuide(t *testing.T) {
-	guide, err := os.ReadFile(filepath.Join(deploy, "..", "docs", "guides", "kubernetes.md"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	guide := guidePages(t)
 	check := func(t *testing.T, o *objects) map[string]string {
 		t.Helper()
 		keys := map[string]string{}
@@ -301,7 +298,7 @@ func TestEverySecretIsInTheGuide(t *testing.T) {
 		}
 		for name, key := range keys {
 			found := false
-			for line := range strings.Lines(string(guide)) {
+			for line := range strings.Lines(guide) {
 				found = found ||
 					strings.Contains(line, "create secret generic "+name+" ") && strings.Contains(line, "="+key+"=") ||
 					strings.Contains(line, "create secret generic "+name+" ") && strings.Contains(line, "="+key+" ")

@@ -211,6 +211,7 @@ func TestEveryRealPageIsAccessible(t *testing.T) {
 	for _, path := range []string{
 		"/", "/peers", "/peers/leaving", "/peers?by=version", "/subscriptions", "/subscriptions/mail", "/drains",
 		"/orphans", "/assignments", "/elections", "/events", "/alarms", "/webhooks", "/system", "/docs",
+		"/docs/work-does-not-run.md",
 	} {
 		b.open(s.url(path))
 		// All calls of the reference are made alike, and so are all schemas: a few stand for them.

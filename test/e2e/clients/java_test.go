@@ -26,7 +26,7 @@ func javaProgram(t *testing.T, args ...string) []string {
 
 func TestTheFirstJavaExamplePassesWorkerCheck(t *testing.T) {
 	t.Parallel()
-	report, code := workerCheck(t, []string{"--strict", "--story", "start"}, javaProgram(t, "Invoices"))
+	report, code := workerCheck(t, []string{"--strict", "--story", "start"}, javaProgram(t, "Feeds"))
 	require.Zero(t, code, report)
 }
 

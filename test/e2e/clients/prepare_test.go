@@ -43,8 +43,9 @@ var (
 		npm run pretest`}
 	// The stories start about fifty JVMs. Each maps an archive of its classes, and so needs a third less time.
 	javaPackage = &preparation{script: `
-		for class in Invoices Balances; do
-			awk -v RS='\x60\x60\x60' "/\nclass $class /" "$ROOT/clients/java/README.md" | sed 1d >$class.java
+		for class in Feeds Balances; do
+			awk -v RS='\x60\x60\x60' "/\nclass $class /" "$ROOT"/{clients/java/README,docs/integrate/frameworks}.md |
+				sed 1d >$class.java
 		done
 		` + program.Javac + `*.java "$ROOT"/test/e2e/clients/testdata/stories/Stories.java
 		jar cf programs.jar *.class io

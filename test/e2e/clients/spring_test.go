@@ -22,12 +22,10 @@ import (
 func TestSpringBootApplicationsHandOverInTime(t *testing.T) {
 	program.Need(t, "mvn")
 	jars := t.TempDir()
-	in(t, root, "scripts/dist-java", jars)
+	in(t, root, "scripts/dist-clients", jars, "0.1.0", "java")
 	in(t, jars, "sh", "-euc", `
 		ls coordsvc-client-*-sources.jar coordsvc-client-*-javadoc.jar coordsvc-spring-*-sources.jar
-		install="mvn -B -q org.apache.maven.plugins:maven-install-plugin:3.1.4:install-file"
-		$install -Dfile=coordsvc-parent.pom -DpomFile=coordsvc-parent.pom
-		for jar in *[0-9].jar; do $install -Dfile=$jar; done`)
+	`+string(blocks(t, root+"/docs/details/packages.md", "bash")[0]))
 	for _, version := range []string{"3.5.16", "4.2.0"} {
 		t.Run(version, func(t *testing.T) {
 			project := t.TempDir()
@@ -46,7 +44,7 @@ func TestSpringBootApplicationsHandOverInTime(t *testing.T) {
 
 func checkSpring(t *testing.T, threadClass string, java []string) {
 	t.Helper()
-	readme, err := os.ReadFile(root + "/clients/java/README.md")
+	readme, err := os.ReadFile(root + "/docs/integrate/frameworks.md")
 	require.NoError(t, err)
 	actuator := regexp.MustCompile("With Actuator, add `(.*?)`").FindSubmatch(readme)
 	f := &fleet{t: t, server: serve(t, "--heartbeat-timeout", "15s"), processes: map[string]*exec.Cmd{}}

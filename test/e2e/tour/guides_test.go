@@ -4,7 +4,6 @@ package tour_test
 
 import (
 	"context"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
@@ -15,16 +14,6 @@ import (
 
 	"github.com/coordsvc/coordsvc/test/program"
 )
-
-// page reads a document by its path from docs/guides.
-func page(t *testing.T, guide string) string {
-	t.Helper()
-	text, err := os.ReadFile(filepath.Join(root, "docs", "guides", guide))
-	if err != nil {
-		t.Fatal(err)
-	}
-	return string(text)
-}
 
 // blocks are the fenced blocks of a guide in one language.
 func blocks(t *testing.T, guide, language string) []string {
@@ -54,7 +43,7 @@ func python(t *testing.T, script string) {
 func TestTheGuideToElectionsWorksAsPasted(t *testing.T) {
 	t.Parallel()
 	address := serve(t, program.Current(t))
-	script := strings.Join(blocks(t, "elections.md", "sh"), "")
+	script := strings.Join(blocks(t, "docs/integrate/elections.md", "sh"), "")
 	script = strings.ReplaceAll(script, `"ttl_seconds": 3`, `"ttl_seconds": 20`) // the lease must outlast two calls
 	out := paste(t, address, strings.ReplaceAll(script, documented, address))
 	inOrder(t, out, []string{
@@ -73,7 +62,7 @@ func TestTheGuideToElectionsWorksAsPasted(t *testing.T) {
 func TestTheHolderOfTheGuideKeepsTheRule(t *testing.T) {
 	t.Parallel()
 	address := serve(t, program.Current(t))
-	holder := strings.ReplaceAll(page(t, "../../deploy/examples/python/election.py"), documented, address)
+	holder := strings.ReplaceAll(page(t, "deploy/examples/python/election.py"), documented, address)
 	python(t, holder+`
 a, b, first = Election("e", "a/1", 600), Election("e", "b/1", 600), None
 assert not a.leads()
@@ -108,10 +97,11 @@ func TestTheGuideToTakeOversWorksAsPasted(t *testing.T) {
 	t.Parallel()
 	const mark = "end-of-block"
 	address := serve(t, program.Current(t), "--heartbeat-timeout=15s") // the guide waits for the default
-	script := strings.Join(blocks(t, "takeover.md", "sh"), "echo "+mark+"\n")
+	script := strings.Join(blocks(t, "docs/integrate/claims.md", "sh"), "echo "+mark+"\n")
 	out := paste(t, address, strings.ReplaceAll(script, documented, address))
 	outputs, quoted := strings.Split(out, mark), 0
-	for i, step := range strings.Split(page(t, "takeover.md"), "```sh")[1:] {
+	for i, step := range strings.Split(page(t, "docs/integrate/claims.md"), "```sh")[1:] {
+		step, _, _ = strings.Cut(step, "\n## ")
 		for _, m := range regexp.MustCompile("`(\"[^`]+)`").FindAllStringSubmatch(step, -1) {
 			assert.Contains(t, outputs[i], m[1])
 			quoted++
@@ -131,7 +121,7 @@ func TestTheGuideToTakeOversWorksAsPasted(t *testing.T) {
 // The guide's SQL lets larger and equal tokens through, and tells smaller ones by touching no row.
 func TestTheFenceOfTheGuideRefusesOldTokens(t *testing.T) {
 	t.Parallel()
-	statements := blocks(t, "takeover.md", "sql")
+	statements := blocks(t, "docs/workers/fencing.md", "sql")
 	if len(statements) != 2 {
 		t.Fatalf("the guide has %d blocks of SQL, want the table and the statement", len(statements))
 	}
@@ -151,28 +141,12 @@ assert db.execute("SELECT token FROM fences WHERE subscription = 's'").fetchone(
 `)
 }
 
-// compile returns the path of a Go program's binary.
-func compile(t *testing.T, text string) string {
-	t.Helper()
-	dir := t.TempDir()
-	source, binary := filepath.Join(dir, "main.go"), filepath.Join(dir, "worker")
-	if err := os.WriteFile(source, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	build := exec.CommandContext(t.Context(), "go", "build", "-o", binary, source)
-	build.Dir = root
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
-	return binary
-}
-
-// The worker of the guide is built as it stands, beats, and drains when it is told to end.
-func TestTheWorkerOfTheGuideToGoWorksAsPasted(t *testing.T) {
+func TestTheExampleOfClaimsLeadsAndDrains(t *testing.T) {
 	t.Parallel()
 	address := serve(t, program.Current(t))
-	worker := compile(t, blocks(t, "go.md", "go")[0])
+	worker := filepath.Join(t.TempDir(), "worker")
 	out := paste(t, address, `
+go build -buildvcs=false -ldflags=-s -o `+worker+` `+root+`/deploy/examples/claims || exit
 export COORDSVC_SERVER=http://`+address+` HOSTNAME=worker-1
 status() { curl -sS "http://`+address+`/v1/peers/worker-1?group=orders" | grep -o '"status":"[a-z]*"'; }
 until_it_is() { for _ in $(seq 600); do status | grep -q "$1" && break; sleep 0.1; done; status; }
@@ -190,36 +164,11 @@ until_it_is terminated
 	}
 }
 
-func TestTheGuideToTheAgentWorksAsPasted(t *testing.T) {
-	t.Parallel()
-	coordsvc := program.Current(t)
-	address := serve(t, coordsvc)
-	script := strings.Join(blocks(t, "agent.md", "sh")[1:], "") // the first one shows the form
-	script = strings.NewReplacer(
-		documented, address, "bin/coordsvc", "'"+coordsvc+"'", "--drain-timeout 20s", "--drain-timeout 10m",
-		// The guide's pauses become waits.
-		"sleep 3; exit", "touch $dir/told; until [ -e $dir/seen ]; do sleep 0.1; done; exit",
-		"\nsleep 1\n", "\nuntil [ -e $dir/told ]; do sleep 0.1; done\n",
-		"wait $agent", "touch $dir/seen; wait $agent",
-		"  sleep 1\n", `until curl -sS "$COORDSVC_AGENT/status" | grep -q healthy; do sleep 0.1; done`+"\n",
-	).Replace(script)
-	out := paste(t, address, "export dir="+t.TempDir()+"\n"+script)
-	inOrder(t, out, []string{
-		`"status":"healthy"`,
-		"finishing",
-		`"intent":"graceful"`, `"status":"draining"`,
-		`"status":"terminated"`,
-		"exit code 3",
-		`"intent":"health_failure"`, `"exit_code":3`, `"status":"terminated"`,
-		`"status":"healthy"`, `"subscriptions":["invoices","returns"]`, // what the agent says
-		`"in_flight_count":3`,
-	})
-}
-
 func TestTheGuideToCurlWorksAsPasted(t *testing.T) {
 	t.Parallel()
 	address := serve(t, program.Current(t))
-	out := paste(t, address, strings.ReplaceAll(strings.Join(blocks(t, "curl.md", "sh"), ""), documented, address))
+	withCurl := blocks(t, "docs/integrate/clients.md", "sh")[:3]
+	out := paste(t, address, strings.ReplaceAll(strings.Join(withCurl, ""), documented, address))
 	inOrder(t, out, []string{
 		`"status":"healthy"`, // at the second replica
 		`"intent":"graceful"`, `"status":"draining"`,

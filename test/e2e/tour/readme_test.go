@@ -3,20 +3,15 @@
 package tour_test
 
 import (
-	"strings"
 	"testing"
-
-	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/test/program"
 )
 
 // The README's two terminals are background jobs here. The clone comes from a commit of the working tree.
-func TestReadmeWorksAsPasted(t *testing.T) {
+func TestReadmeBuildsAndStartsFromAClone(t *testing.T) {
 	t.Parallel()
 	program.Need(t, "git")
-	steps := blocks(t, "../../README.md", "sh")
-	require.Len(t, steps, 3)
 	out := paste(t, "", `
 set -e
 trap 'tail -n 40 "$dir"/*.log; trap "" TERM; kill 0; wait' EXIT
@@ -29,29 +24,14 @@ git -C `+root+` --git-dir "$REPO/.git" --work-tree . add -A
 git -C "$REPO" -c user.name=test -c user.email=test@example.com -c commit.gpgsign=false commit -qm snapshot
 cd "$dir"
 export COORDSVC_LISTEN=127.0.0.1:0 COORDSVC_LOG_FORMAT=text COORDSVC_HEARTBEAT_TIMEOUT=20s
-(`+steps[0]+`) >run.log 2>&1 &
+(`+blocks(t, "README.md", "bash")[0]+`) >run.log 2>&1 &
 await ' listen=127' run.log
 COORDSVC_LISTEN=$(grep -o ' listen=[0-9.:]*' run.log | head -1 | cut -d= -f2)
 COORDSVC_SERVER=http://$COORDSVC_LISTEN
 cd coordsvc
-`+awaiting(t, steps[1], "owners 2", "owners 1")+`
 make demo >../demo.log 2>&1 &
 await 'heartbeat timeout' demo.log
 cat ../demo.log
 `)
-	served := "8 declared, 8 served"
-	inOrder(t, out, []string{served, served, "joining the service", "heartbeat timeout 20s"})
-}
-
-func TestTheWorkerOfTheReadmeServesUntilItsSignal(t *testing.T) {
-	t.Parallel()
-	address := serve(t, program.Current(t))
-	worker := compile(t, strings.ReplaceAll(blocks(t, "../../README.md", "go")[0], documented, address))
-	out := paste(t, address, `
-`+worker+` 2>`+worker+`.log &
-until grep -s 'invoices-7 is at page 2' `+worker+`.log; do sleep 0.1; done
-kill $!
-wait $! && echo "exit code 0"
-`)
-	inOrder(t, out, []string{"is at page 2", "exit code 0"})
+	inOrder(t, out, []string{"joining the service", "heartbeat timeout 20s"})
 }

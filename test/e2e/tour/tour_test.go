@@ -14,53 +14,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stretchr/testify/require"
-
 	"github.com/coordsvc/coordsvc/test/program"
 )
-
-const root = "../../.."
-
-// documented is the address in the README; the test serves on another, free one.
-const documented = "127.0.0.1:8080"
-
-// patience is how long a pasted script may take: only a broken product lets it run out.
-const patience = 5 * time.Minute
-
-// Conditions of the shell, for the group of the quick start and the tutorial.
-const conditions = `
-served() { bin/coordsvc workload show shop | awk '$2 == "served" { print $3 }'; }
-owners() { [ $(served | wc -l) = 8 ] && [ $(served | sort -u | wc -l) = $1 ]; }
-healthy() { [ $(bin/coordsvc peers --status healthy | grep -c ' healthy ') = $1 ]; }
-`
-
-// awaiting replaces each of a script's pauses, in order, by a wait for a condition.
-func awaiting(t *testing.T, script string, each ...string) string {
-	t.Helper()
-	pause := regexp.MustCompile(`(?m)^sleep \d+`)
-	require.Len(t, pause.FindAllString(script, -1), len(each))
-	return conditions + pause.ReplaceAllStringFunc(script, func(string) string {
-		condition := each[0]
-		each = each[1:]
-		return "until " + condition + "; do sleep 0.1; done 2>/dev/null"
-	})
-}
-
-func TestTutorialWorksAsPasted(t *testing.T) {
-	t.Parallel()
-	coordsvc := program.Current(t)
-	address := serve(t, coordsvc, "--heartbeat-timeout=15s") // a rollout is judged by later heartbeats
-	script := blocks(t, "../../README.md", "sh")[1] + strings.Join(blocks(t, "../tutorial.md", "sh"), "")
-	script = awaiting(t, script, "owners 2", "owners 1", "bin/coordsvc events | grep -q unserved",
-		"healthy 3", "healthy 3",
-		`[ -s "$db" ]`, `grep -q rejected "$said"`)
-	script = strings.ReplaceAll(script, "bin/coordsvc", "'"+coordsvc+"'")
-	out := paste(t, address, "said="+t.TempDir()+"/said; exec > >(tee $said) 2>&1\n"+script+"wait $first $second $b\n")
-	quoted := []string{
-		"subscription.unserved", "no_worker", "v1 is complete", "v2 is failing", "exit code 6", "failed", "rejected",
-	}
-	inOrder(t, out, quoted)
-}
 
 // paste runs a script as somebody at a terminal would.
 func paste(t *testing.T, address, script string) string {

@@ -156,7 +156,7 @@ GUIDE = """
 
 
 async def guide_worker(database):
-    page = (ROOT / "docs/guides/takeover.md").read_text()
+    page = (ROOT / "docs/workers/fencing.md").read_text()
     table, insert = re.findall(r"```sql\n(.*?)```", page, re.S)
     start, fence = re.findall(r"```pgsql\n(.*?)```", page, re.S)
     await database.connection.execute(table)

@@ -17,7 +17,7 @@ import pytest
 from conftest import PACKAGE, Process, eventually, soon
 
 ROOT = PACKAGE / "../.."
-GUIDE = re.findall(r"```python\n(.*?)```", (ROOT / "docs/guides/steps.md").read_text(), re.DOTALL)
+GUIDE = re.findall(r"```python\n(.*?)```", (ROOT / "docs/integrate/frameworks.md").read_text(), re.DOTALL)
 POLL = """
 import os, time
 import coordsvc

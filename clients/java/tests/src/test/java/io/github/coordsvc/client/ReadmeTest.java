@@ -38,7 +38,9 @@ class ReadmeTest {
             List.of("-Xlint:all,-path", "-Werror", "-proc:none", "-d", classes.toString()));
     Matcher example =
         Pattern.compile("(?s)```java\n(.*?\nclass (\\w+).*?)```")
-            .matcher(Files.readString(Path.of("../README.md")));
+            .matcher(
+                Files.readString(Path.of("../README.md"))
+                    + Files.readString(Path.of("../../../docs/integrate/frameworks.md")));
     while (example.find()) {
       arguments.add(
           Files.writeString(classes.resolve(example.group(2) + ".java"), example.group(1))

@@ -1,0 +1,110 @@
+//go:build reference
+
+package main
+
+import (
+	"fmt"
+	"maps"
+	"net/http"
+	"net/http/httptest"
+	"net/url"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/prometheus/common/expfmt"
+	prommodel "github.com/prometheus/common/model"
+	"go.yaml.in/yaml/v3"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
+	"github.com/coordsvc/coordsvc/internal/telemetry"
+)
+
+type alertRule struct {
+	Alert, Expr, For    string
+	Labels, Annotations map[string]string
+}
+
+// Link leads to the alert's runbook.
+func (a alertRule) Link() string {
+	return fmt.Sprintf("[%s](runbooks.md#%s)", a.Alert, strings.ToLower(a.Alert))
+}
+
+// Summary has an ellipsis for each value that Prometheus fills in.
+func (a alertRule) Summary() string {
+	return cell(regexp.MustCompile(`{{.*?}}`).ReplaceAllString(a.Annotations["summary"], "…"))
+}
+
+type metricRow struct {
+	Name, Type, Help string
+	Labels           []string
+	Alerts           []alertRule
+}
+
+func metricsPage() (any, error) {
+	alerts, err := readAlerts()
+	if err != nil {
+		return nil, err
+	}
+	scraped, err := scrape()
+	if err != nil {
+		return nil, err
+	}
+	parser := expfmt.NewTextParser(prommodel.UTF8Validation)
+	families, err := parser.TextToMetricFamilies(scraped.Body)
+	var rows []metricRow
+	for _, name := range slices.Sorted(maps.Keys(families)) {
+		if strings.HasPrefix(name, "go_") || strings.HasPrefix(name, "process_") {
+			continue
+		}
+		family := families[name]
+		row := metricRow{Name: name, Type: strings.ToLower(family.GetType().String()), Help: cell(family.GetHelp())}
+		for _, label := range family.GetMetric()[0].GetLabel() {
+			row.Labels = append(row.Labels, label.GetName())
+		}
+		used := regexp.MustCompile(name + `(_bucket|_count|_sum)?\b`)
+		row.Alerts = slices.DeleteFunc(slices.Clone(alerts), func(a alertRule) bool { return !used.MatchString(a.Expr) })
+		rows = append(rows, row)
+	}
+	return map[string]any{"Metrics": rows, "Alerts": alerts}, err
+}
+
+func readAlerts() (all []alertRule, _ error) {
+	text, err := os.ReadFile("deploy/observability/prometheus/coordsvc.rules.yaml")
+	if err != nil {
+		return nil, err
+	}
+	var file struct{ Groups []struct{ Rules []alertRule } }
+	err = yaml.Unmarshal(text, &file)
+	for _, g := range file.Groups {
+		all = append(all, g.Rules...)
+	}
+	return all, err
+}
+
+// scrape gives each metric a series first, because only a series has the labels.
+func scrape() (*httptest.ResponseRecorder, error) {
+	const some = "some"
+	m, err := telemetry.NewMetrics(telemetry.Options{})
+	if err != nil {
+		return nil, err
+	}
+	m.Shutdown(some)
+	m.Actions.Inc(some)
+	m.Refusals.Inc(some)
+	m.Dropped(some, 1)
+	m.Attempt(some, 0)
+	m.RequestTook(some, http.MethodGet, http.StatusOK, 0)
+	s := telemetry.State{
+		BusMessages: map[string]uint64{some: 1}, Elections: map[model.ElectionState]int{some: 1},
+		Lags: make([]query.Lag, 1),
+	}
+	s.Groups = []query.GroupSummary{{Group: some, Peers: map[model.Status]int{some: 1}}}
+	s.Parts = []model.PartHealth{{Name: "bus"}}
+	m.ReadState(func() telemetry.State { return s })
+	answer := httptest.NewRecorder()
+	m.Handler().ServeHTTP(answer, &http.Request{Method: http.MethodGet, URL: new(url.URL)})
+	return answer, nil
+}

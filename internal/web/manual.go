@@ -1,0 +1,110 @@
+package web
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"io/fs"
+	"net/http"
+	"path"
+	"regexp"
+	"strings"
+
+	"github.com/yuin/goldmark"
+	"github.com/yuin/goldmark/ast"
+	"github.com/yuin/goldmark/extension"
+	mdtext "github.com/yuin/goldmark/text"
+
+	"github.com/coordsvc/coordsvc/docs"
+	"github.com/coordsvc/coordsvc/internal/model/wire"
+	"github.com/coordsvc/coordsvc/internal/web/views"
+)
+
+// The manual has the same paths here as in the repository, so its links and the alerts' runbook_url work in both.
+
+func (s *site) showManual(w http.ResponseWriter, r *http.Request, name string) {
+	if _, err := fs.Stat(docs.Files(), name); err != nil {
+		// The dashboard's own error page names the groups.
+		wire.WriteProblem(w, http.StatusNotFound, "about:blank", "There is no such page", "See /docs/reference.md.")
+		return
+	}
+	if path.Ext(name) == ".png" {
+		http.ServeFileFS(w, r, docs.Files(), name)
+		return
+	}
+	key := [2]string{name, theme(r)}
+	kept, _ := s.manual.Load(key)
+	p, found := kept.(picture)
+	if !found {
+		p = s.drawManual(context.WithoutCancel(r.Context()), name, theme(r))
+		s.manual.Store(key, p)
+	}
+	s.send(w, r, http.StatusOK, p)
+}
+
+func (s *site) drawManual(ctx context.Context, name, theme string) picture {
+	title, body, err := renderManual(name)
+	if err != nil {
+		return picture{err: err}
+	}
+	page := views.Page{Title: title + " · coordsvc", Theme: theme, Base: s.BasePath, Asset: s.assets.url}
+	return draw(ctx, views.Manual(page, body))
+}
+
+func renderManual(name string) (title, body string, _ error) {
+	source, err := docs.Files().ReadFile(name)
+	if err != nil {
+		return "", "", err
+	}
+	markdown := goldmark.New(goldmark.WithExtensions(extension.Table))
+	page := markdown.Parser().Parse(mdtext.NewReader(source))
+	var outside []*ast.Link
+	_ = ast.Walk(page, func(n ast.Node, entering bool) (ast.WalkStatus, error) { // it never fails
+		switch n := n.(type) {
+		case *ast.Heading:
+			words := string(n.Lines().Value(source))
+			title = cmp.Or(title, words)
+			n.SetAttributeString("id", anchorOf(words))
+		case *ast.Link:
+			if entering && !isServed(name, string(n.Destination)) {
+				outside = append(outside, n)
+			}
+		}
+		return ast.WalkContinue, nil
+	})
+	for _, link := range outside {
+		nameInstead(link, target(name, string(link.Destination)))
+	}
+	var html bytes.Buffer
+	err = markdown.Renderer().Render(&html, source, page)
+	// A keyboard must reach what scrolls sideways.
+	focusable := strings.NewReplacer("<pre>", `<pre tabindex="0">`, "<table>", `<table tabindex="0">`)
+	return title, focusable.Replace(html.String()), err
+}
+
+var punctuation = regexp.MustCompile(`[^\w -]`)
+
+// anchorOf names a heading as forges do. The library's own ids differ in their underscores.
+func anchorOf(heading string) string {
+	return strings.ReplaceAll(punctuation.ReplaceAllString(strings.ToLower(heading), ""), " ", "-")
+}
+
+// target is the path in the repository to which a page's link leads.
+func target(page, link string) string {
+	file, _, _ := strings.Cut(link, "#")
+	return path.Join("docs", path.Dir(page), cmp.Or(file, path.Base(page)))
+}
+
+func isServed(page, link string) bool {
+	file := target(page, link)
+	return strings.Contains(link, "://") || wire.IsManual("/"+file) || file == "openapi.yaml"
+}
+
+// nameInstead replaces a link by its text and the file's path.
+func nameInstead(link *ast.Link, file string) {
+	parent := link.Parent()
+	for link.HasChildren() {
+		parent.InsertBefore(parent, link, link.FirstChild())
+	}
+	parent.ReplaceChild(parent, link, ast.NewString([]byte(" ("+file+" in the source)")))
+}

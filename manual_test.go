@@ -1,0 +1,80 @@
+package coordsvc_test
+
+import (
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+var (
+	// guide matches the pages that a user reads. The others are looked up.
+	guide    = regexp.MustCompile(`README|^docs/(concepts|tutorial|work-does-not-run|workers/|run/)`)
+	unseen   = regexp.MustCompile(`(?s)<!--.*?-->|\]\([^)]*\)`)
+	word     = regexp.MustCompile(`\S*\w\S*`)
+	duration = regexp.MustCompile(`\b[\d.]+ (ms|s|min|h|seconds|minutes|hours)\b`)
+	// apiWord matches words that docs/api.md explains, and the names of tests.
+	apiWord = regexp.MustCompile(`(?i:\b(peer|instance|incarnation|orphan|claim|epoch|streak|held|placed)s?\b)|Test[A-Z]`)
+)
+
+func TestGuidesAreShortAndShowOutput(t *testing.T) {
+	t.Parallel()
+	total := 0
+	for name, text := range documents(t) {
+		if !guide.MatchString(name) {
+			continue
+		}
+		text = unseen.ReplaceAllString(text, "")
+		prose := codeSpan.ReplaceAllString(fence.ReplaceAllString(text, ""), "")
+		words := len(word.FindAllString(text, -1))
+		total += words
+		assert.LessOrEqual(t, words, 1200, "words in %s", name)
+		assert.LessOrEqual(t, len(duration.FindAllString(prose, -1)), 5, "times in %s; see docs/limits.md", name)
+		assert.Empty(t, apiWord.FindAllString(prose, -1), "%s should use the terms of docs/concepts.md", name)
+		assert.Positive(t, strings.Count(text, "```console"), "%s shows no output", name)
+	}
+	t.Log("words to read, with code and output:", total)
+	assert.LessOrEqual(t, total, 13_000)
+}
+
+func TestTheManualHasFewTerms(t *testing.T) {
+	t.Parallel()
+	assert.LessOrEqual(t, strings.Count(documents(t)["docs/concepts.md"], "**")/2, 15)
+}
+
+func TestEachLanguageHasTheSameHeadings(t *testing.T) {
+	t.Parallel()
+	docs := documents(t)
+	want := anchors(docs["docs/workers/go.md"])[1:]
+	assert.Equal(t, "write-a-step", want[0])
+	for _, name := range []string{
+		"clients/python/README.md", "clients/typescript/README.md", "clients/java/README.md", "docs/workers/agent.md",
+	} {
+		assert.Equal(t, want, anchors(docs[name])[1:], name)
+	}
+}
+
+func TestTheReadmeOrTheReferenceLinksEveryPage(t *testing.T) {
+	t.Parallel()
+	docs := documents(t)
+	links := strings.ReplaceAll(docs["README.md"], "(docs/", "(") + docs["docs/reference.md"]
+	for name := range docs {
+		if page, found := strings.CutPrefix(name, "docs/"); found && !strings.Contains(links, "("+page+")") {
+			t.Errorf("neither links to %s", name)
+		}
+	}
+}
+
+// The page is generated from a scrape, which lacks a metric that has no series.
+func TestTheReferenceHasEveryMetric(t *testing.T) {
+	t.Parallel()
+	golden, err := os.ReadFile("internal/app/testdata/metrics.golden")
+	require.NoError(t, err)
+	page := documents(t)["docs/metrics.md"]
+	for _, found := range regexp.MustCompile(`# TYPE (\w+)`).FindAllStringSubmatch(string(golden), -1) {
+		assert.Positive(t, strings.Count(page, "| `"+found[1]+"` |"), "give %s a series in scrape", found[1])
+	}
+}

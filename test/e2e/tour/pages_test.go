@@ -1,0 +1,37 @@
+//go:build e2e
+
+package tour_test
+
+import (
+	"io/fs"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/test/program"
+)
+
+func TestPageShowsWhatItsCommandsPrint(t *testing.T) {
+	t.Parallel()
+	for _, name := range []string{"curl", "openssl", "python3"} {
+		program.Need(t, name)
+	}
+	names := []string{"README.md", "clients/python/README.md"}
+	for _, pattern := range []string{"docs/*.md", "docs/*/*.md"} {
+		found, err := fs.Glob(os.DirFS(root), pattern)
+		require.NoError(t, err)
+		names = append(names, found...)
+	}
+	needEngines := []string{"docs/run/replicas.md", "docs/run/kubernetes.md"}
+	for _, name := range names {
+		if strings.Contains(page(t, name), "\n```console\n") && !slices.Contains(needEngines, name) {
+			t.Run(name, func(t *testing.T) {
+				t.Parallel()
+				play(t, name, "")
+			})
+		}
+	}
+}
