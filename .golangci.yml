@@ -459,8 +459,8 @@ linters:
       - path: ^test/suite/
         linters: [gosec, noctx]
         text: (G204|exec\.Command)
-      # An example is a user's program.
-      - path: ^deploy/examples/
+      # An example is a user's program, and the camera one of its own.
+      - path: ^(deploy/examples|test/e2e/tour/camera)/
         linters: [forbidigo]
       # The engines of tests are programs: they are run with the surroundings of the test.
       - path: ^test/engine/

@@ -8,10 +8,11 @@ snapshot:
 # The same commit and toolchain give the same bytes, whatever the builder's environment has.
 env: [CGO_ENABLED=0, "GOFLAGS=-trimpath -buildvcs=false -gcflags=all=-dwarf=false", GOWORK=off, GOEXPERIMENT=, TZ=UTC]
 
+# Go ignores a directory with an underscore, and so the examples' copies.
 before:
   hooks:
-    - scripts/dist-companions bin/staged {{ .Version }} {{ .Env.SOURCE_DATE_EPOCH }}
-    - scripts/dist-clients bin/staged/packages {{ .Version }}
+    - scripts/dist-companions bin/_staged {{ .Version }} {{ .Env.SOURCE_DATE_EPOCH }}
+    - scripts/dist-clients bin/_staged/packages {{ .Version }}
 
 builds:
   - &build
@@ -30,7 +31,7 @@ archives:
     wrap_in_directory: true
     builds_info: {owner: root, group: root, mode: 0755, mtime: "{{ .Env.COMMITTED }}"}
     files:
-      - {src: bin/staged/archive, dst: ., info: {owner: root, group: root, mtime: "{{ .Env.COMMITTED }}"}}
+      - {src: bin/_staged/archive, dst: ., info: {owner: root, group: root, mtime: "{{ .Env.COMMITTED }}"}}
 
 nfpms:
   - file_name_template: *name
@@ -42,15 +43,15 @@ nfpms:
     mtime: "{{ .Env.COMMITTED }}"
     recommends: [ca-certificates]
     contents:
-      - {src: bin/staged/coordsvc.service, dst: /usr/lib/systemd/system/coordsvc.service}
+      - {src: bin/_staged/coordsvc.service, dst: /usr/lib/systemd/system/coordsvc.service}
       - {src: deploy/systemd/coordsvc.env, dst: /etc/coordsvc/coordsvc.env, type: config|noreplace, file_info: {mode: 0600}}
-      - {src: bin/staged/archive/man/*.1, dst: /usr/share/man/man1/}
-      - {src: bin/staged/archive/completions/coordsvc.bash, dst: /usr/share/bash-completion/completions/coordsvc}
-      - {src: bin/staged/archive/completions/coordsvc.fish, dst: /usr/share/fish/vendor_completions.d/coordsvc.fish}
-      - {src: bin/staged/archive/completions/_coordsvc, dst: /usr/share/zsh/vendor-completions/_coordsvc, packager: deb}
-      - {src: bin/staged/archive/completions/_coordsvc, dst: /usr/share/zsh/site-functions/_coordsvc, packager: rpm}
-      - {src: bin/staged/archive/deploy/observability, dst: /usr/share/coordsvc/observability}
-      - {src: bin/staged/archive/LICENSE, dst: /usr/share/doc/coordsvc/copyright}
+      - {src: bin/_staged/archive/man/*.1, dst: /usr/share/man/man1/}
+      - {src: bin/_staged/archive/completions/coordsvc.bash, dst: /usr/share/bash-completion/completions/coordsvc}
+      - {src: bin/_staged/archive/completions/coordsvc.fish, dst: /usr/share/fish/vendor_completions.d/coordsvc.fish}
+      - {src: bin/_staged/archive/completions/_coordsvc, dst: /usr/share/zsh/vendor-completions/_coordsvc, packager: deb}
+      - {src: bin/_staged/archive/completions/_coordsvc, dst: /usr/share/zsh/site-functions/_coordsvc, packager: rpm}
+      - {src: bin/_staged/archive/deploy/observability, dst: /usr/share/coordsvc/observability}
+      - {src: bin/_staged/archive/LICENSE, dst: /usr/share/doc/coordsvc/copyright}
     scripts:
       postinstall: deploy/packages/after-install
       preremove: deploy/packages/before-remove
@@ -63,4 +64,4 @@ sboms:
 
 checksum:
   name_template: SHA256SUMS
-  extra_files: [{glob: bin/staged/packages/*}]
+  extra_files: [{glob: bin/_staged/packages/*}]

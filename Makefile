@@ -74,12 +74,12 @@ dist: ## The release in dist/: archives, deb, rpm, and the clients' packages; VE
 	@[[ '$(RELEASE)' =~ ^[0-9]+\.[0-9]+\.[0-9]+(-(alpha|beta|rc)\.[0-9]+)?$$ ]] || \
 	  { echo 'the version $(RELEASE) does not fit all packages; give one such as VERSION=1.2.3 or 1.2.3-rc.1' >&2; exit 2; }
 	scripts/install goreleaser cyclonedx-gomod python node
-	rm -rf $(BIN)/staged
+	rm -rf $(BIN)/_staged
 	RELEASE=$(RELEASE) PLATFORMS=$(PLATFORMS) REVISION=$$(git rev-parse HEAD)$$(git diff --quiet HEAD || echo +modified) \
 	  SOURCE_DATE_EPOCH=$$(git log -1 --format=%ct) COMMITTED=$$(git log -1 --format=%cI) \
 	  $(BIN)/goreleaser/bin/goreleaser release --snapshot --clean --timeout 2h
 	rm -rf dist/*/ dist/{artifacts.json,config.yaml,metadata.json}
-	mv $(BIN)/staged/packages/* dist
+	mv $(BIN)/_staged/packages/* dist
 
 .PHONY: docs
 docs: ## The manual as a site with search, in bin/site; a broken link fails it

@@ -5,6 +5,7 @@ strict: true
 use_directory_urls: false
 hooks: [internal/tools/site/hooks.py]
 extra_css: [internal/tools/site/site.css]
+extra_javascript: [internal/tools/site/site.js]
 validation: {omitted_files: warn, absolute_links: warn, unrecognized_links: warn, anchors: warn}
 
 theme:

@@ -65,7 +65,11 @@ func metricsPage() (any, error) {
 			row.Labels = append(row.Labels, label.GetName())
 		}
 		used := regexp.MustCompile(name + `(_bucket|_count|_sum)?\b`)
-		row.Alerts = slices.DeleteFunc(slices.Clone(alerts), func(a alertRule) bool { return !used.MatchString(a.Expr) })
+		for _, a := range alerts {
+			if used.MatchString(a.Expr) {
+				row.Alerts = append(row.Alerts, a)
+			}
+		}
 		rows = append(rows, row)
 	}
 	return map[string]any{"Metrics": rows, "Alerts": alerts}, err

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"sync"
@@ -153,7 +154,7 @@ func (l *list) follow(ctx context.Context, c *child) (failure error) {
 	for {
 		select {
 		case end := <-ended:
-			return cmp.Or(failure, end.asFailure())
+			return cmp.Or(failure, l.failureOf(end))
 		case <-due:
 			changed = l.changed
 		case <-changed:
@@ -170,6 +171,13 @@ func (l *list) follow(ctx context.Context, c *child) (failure error) {
 			l.closeLater(followed)
 		}
 	}
+}
+
+func (l *list) failureOf(end exit) error {
+	if end.signal != 0 && end.signal == l.m.opts.List.Reload {
+		return fmt.Errorf("%w, which --reload sends; if it was still starting, raise --ready-after", end.asFailure())
+	}
+	return end.asFailure()
 }
 
 // fail ends all names of the present life.

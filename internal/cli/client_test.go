@@ -231,3 +231,11 @@ func TestFieldsNameAnUnexpandedVariableAndAListInOneName(t *testing.T) {
 	assert.Contains(t, errOut, "repeat --subscription")
 	assert.Equal(t, []map[string]any{{"instance_id": "w", "subscriptions": []any{"a,b"}}}, s.bodies)
 }
+
+func TestStatusNamesThePartThatKeepsTheServiceFromAnswering(t *testing.T) {
+	s := newFakeService(t, answer{status: 503, body: "{}"},
+		answer{status: 200, body: `{"ready": true, "reasons": ["store: connection refused"]}`})
+	code, _, errOut := execute(t, nil, "status", "--server", s.URL, "--retries", "0")
+	assert.Equal(t, exitUnreachable, code)
+	assert.Contains(t, errOut, "a replica is running, and reports: store: connection refused")
+}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"net/url"
 	"slices"
 	"strconv"
@@ -33,6 +34,9 @@ It is degraded while a person is needed, and down if in addition nothing works.`
 				}
 			}
 			sum, err := show(cmd.Context(), client)
+			if err != nil && exitCode(err) == exitUnreachable {
+				return withUnreadyParts(cmd.Context(), *client, err)
+			}
 			if err != nil || !check {
 				return err
 			}
@@ -43,6 +47,19 @@ It is degraded while a person is needed, and down if in addition nothing works.`
 	cmd.Flags().BoolVar(&check, "check", false, "exit with 7 unless each group is fine or changing, and each part ready")
 	client.registerReading(cmd)
 	return cmd
+}
+
+// withUnreadyParts tells an outage of the store from one of the network. Without a leader, a call waits longer than a
+// replica's share of --timeout, but each replica answers its probe at once.
+func withUnreadyParts(ctx context.Context, client clientFlags, failure error) error {
+	const probeTimeout = 3 * time.Second
+	client.timeout = min(client.timeout, probeTimeout)
+	client.retries = 0
+	probe, err := get[rest.Readiness](ctx, &client, "/readyz?verbose")
+	if err != nil || len(probe.Reasons) == 0 {
+		return failure
+	}
+	return fmt.Errorf("%w\na replica is running, and reports: %s", failure, printable(strings.Join(probe.Reasons, "; ")))
 }
 
 // checkStatus fails for a wanted group that does not exist too. It may have lost all its workers.

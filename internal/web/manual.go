@@ -29,7 +29,7 @@ func (s *site) showManual(w http.ResponseWriter, r *http.Request, name string) {
 		return
 	}
 	if path.Ext(name) == ".png" {
-		http.ServeFileFS(w, r, docs.Files(), name)
+		http.ServeFileFS(w, r, docs.Files(), name) //nolint:gosec // it reaches only the embedded files
 		return
 	}
 	key := [2]string{name, theme(r)}

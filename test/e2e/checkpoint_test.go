@@ -85,3 +85,12 @@ func TestOneProgramGetsTheListOfAllNamesAndItsEndFailsThem(t *testing.T) {
 	require.NoError(t, err)
 	assert.Empty(t, left)
 }
+
+func TestAProgramThatDiesOfItsReloadFailsWithTheRemedy(t *testing.T) {
+	t.Parallel()
+	s := serve(t, t.TempDir())
+	wrap(t, s.url, "a", "exec sleep 999", "--all", "s", "--list", filepath.Join(t.TempDir(), "list"), "--reload", "USR1")
+	eventually(t, "it fails", func() bool {
+		return strings.Contains(fmt.Sprint(s.events("run.failed")), "raise --ready-after")
+	})
+}

@@ -10,7 +10,8 @@ from mkdocs.structure.files import File, Files, InclusionLevel
 from mkdocs.structure.pages import Page
 
 ROOT = Path(__file__).parents[3]
-PUBLISHED = ["*.md", "clients/*/README.md", "docs/**/*.md", "docs/img/*", "web/static/icon.svg", "internal/tools/site/*.css"]
+PUBLISHED = ["*.md", "clients/*/README.md", "docs/**/*.md", "docs/img/*"]
+ASSETS = ["web/static/icon.svg", "internal/tools/site/site.*"]
 LINK = re.compile(r"\]\(([\w./-]+)\)")
 HIDDEN = re.compile(r"^<!--.*?-->\n", re.MULTILINE)
 # A language in bold, above a block of code, becomes a tab.
@@ -20,7 +21,7 @@ TAB = re.compile(r"^\*\*(Go|Python|TypeScript|Java|Any program)\*\*\n\n(```.*?^`
 def on_files(files: Files, config: MkDocsConfig) -> Files:
     """Keep the theme's files, and add the pages and each source file that they link to."""
     site = Files(file for file in files if file.src_dir != config.docs_dir)
-    for path in sorted(path for pattern in PUBLISHED for path in ROOT.glob(pattern)):
+    for path in sorted(path for pattern in PUBLISHED + ASSETS for path in ROOT.glob(pattern)):
         site.append(File(path.relative_to(ROOT).as_posix(), str(ROOT), config.site_dir, config.use_directory_urls))
     linked = {target(page, link) for page in site.documentation_pages() for link in LINK.findall(page.content_string)}
     for name in sorted(filter(is_source, linked)):

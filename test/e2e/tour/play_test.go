@@ -47,7 +47,7 @@ func play(t *testing.T, name, before string) {
 	}
 }
 
-var blockOrHiddenLine = regexp.MustCompile("(?ms)^```(\\w*)\n(.*?)^```$|^<!-- test: (.*?) -->$")
+var blockOrHiddenLine = regexp.MustCompile("(?ms)^```(\\w*)\n(.*?\n)```$|^<!-- test: (.*?) -->$")
 
 // follow does what a piece of a page says, and returns it with the real output.
 func (term *terminal) follow(piece string) string {
