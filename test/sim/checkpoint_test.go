@@ -17,6 +17,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/client"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -357,4 +358,39 @@ func TestScenarioAStepThatHangsIsStalledAndThoseInItsQueueAreNot(t *testing.T) {
 		assert.Equal(t, 1, f.leaderView().Stalls.Len())
 		assert.NotNil(t, f.leaderView().Stalls.Get(state.Name("g", "first", hung.get()[0])))
 	})
+}
+
+func TestScenarioARolloutWaitsForAPeriodicStep(t *testing.T) {
+	for name, c := range map[string]struct {
+		every, decided time.Duration
+		onNew          error
+		verdict        query.Verdict
+	}{
+		"it works":        {time.Minute, 70 * time.Second, nil, query.VerdictComplete},
+		"it fails":        {time.Minute, 130 * time.Second, assert.AnError, query.VerdictFailing},
+		"it is due later": {4 * time.Minute, 130 * time.Second, nil, query.VerdictComplete},
+	} {
+		var steps notes[bool]
+		job := func(_ context.Context, _ *client.Share, last int) (int, error) {
+			steps.add(true)
+			if last > 0 {
+				return last + 1, c.onNew
+			}
+			return 1, nil
+		}
+		withSteps(t, 1, asItIs, client.Step(client.StepOptions{Every: c.every}, job), func(f *fleet) {
+			for len(steps.get()) == 0 {
+				f.pass(time.Second)
+			}
+			began := time.Now()
+			old := f.living()[0]
+			f.spawn("second", "new")
+			f.passFinely(time.Second)
+			f.announce(old, false)
+			f.pass(50 * time.Second)
+			assert.Equal(t, query.VerdictProgressing, f.rollout("new").Verdict, name)
+			f.pass(time.Until(began.Add(c.decided)))
+			assert.Equal(t, c.verdict, f.rollout("new").Verdict, name)
+		})
+	}
 }

@@ -26,6 +26,8 @@ const (
 	// restartWithin is how long a rollout waits for its crashed workers. Kubernetes waits up to five minutes before it
 	// restarts a container.
 	restartWithin = 10 * time.Minute
+	// stepWithin is how long a rollout waits for a periodic step. A pipeline cannot wait for a nightly job.
+	stepWithin = 2 * time.Minute
 	// rolloutsKept limits the rollouts of a group, and rolloutsKeptFor their age.
 	rolloutsKept    = 20
 	rolloutsKeptFor = 90 * 24 * time.Hour
@@ -207,12 +209,25 @@ func allWorkOnNew(d *state.Draft, r *state.Rollout, passed func(time.Time) bool)
 	for name, x := range d.Placements.From(from, r.Group) {
 		onNew := x.Phase == model.PhaseServing && r.Includes(x.Run.Version, x.Run.StartedAt) && x.Marks == nil
 		needed := d.AnyOffer(x.Group, x.Subscription) && !IsExcused(&d.State, x, r)
-		if needed && (!onNew || !passed(x.Since.Add(state.LeastProof))) {
+		if needed && (!onNew || !passed(workedAt(d, x))) {
 			d.Unshown.Set(r.Group, name)
 			return false
 		}
 	}
 	return true
+}
+
+// workedAt returns when a serving subscription counts as having worked. The wait for a periodic step is no work.
+func workedAt(d *state.Draft, x *state.Placement) time.Time {
+	if awaitsStep(x, d.Checkpoints.Get(x.Name())) {
+		return x.Since.Add(stepWithin)
+	}
+	return x.Since.Add(state.LeastProof)
+}
+
+// awaitsStep reports whether a subscription has a period, and its run has completed no step.
+func awaitsStep(x *state.Placement, c *state.Checkpoint) bool {
+	return c != nil && !c.SteppedAt.IsZero() && !c.SteppedAt.After(x.Run.GrantedAt)
 }
 
 // IsExcused reports whether a version need not run a subscription to be complete. r is the newest rollout, or nil.

@@ -161,7 +161,7 @@ func TestTheProgramSaysWhichBuildItIs(t *testing.T) {
 	if err != nil {
 		t.Fatalf("version: %v\n%s", err, out)
 	}
-	revision := strings.TrimSpace(string(read(t, filepath.Join(release(t), "../.git/refs/heads/main"))))
+	revision := strings.TrimSpace(string(read(t, release(t)+"/../.git/refs/heads/main")))
 	lines := strings.Split(string(out), "\n")
 	if lines[0] != "coordsvc "+version || lines[1] != "revision "+revision {
 		t.Errorf("version says %q", out)
