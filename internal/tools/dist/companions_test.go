@@ -31,8 +31,9 @@ func TestManPagesAreSound(t *testing.T) {
 			`" "coordsvc"`; first != want {
 			t.Errorf("%s begins with %s, not %s", name, first, want)
 		}
-		// The page of coordsvc-config-check is that of `coordsvc config check`, and has the flags that its help has.
-		words := strings.Split(command, "-")[1:]
+		// A page has the flags of the help of the command in its synopsis.
+		synopsis := regexp.MustCompile(`SYNOPSIS\n\\fBcoordsvc((?: [a-z][a-z-]*)*)`).FindSubmatch(page)
+		words := strings.Fields(string(synopsis[1]))
 		help, err := exec.CommandContext(t.Context(), binary, append(words, "--help")...).CombinedOutput()
 		if err != nil {
 			t.Fatalf("%s --help: %v\n%s", command, err, help)
