@@ -59,7 +59,8 @@ func withUnreadyParts(ctx context.Context, client clientFlags, failure error) er
 	if err != nil || len(probe.Reasons) == 0 {
 		return failure
 	}
-	return fmt.Errorf("%w\na replica is running, and reports: %s", failure, printable(strings.Join(probe.Reasons, "; ")))
+	reasons := printable(strings.Join(probe.Reasons, "; "))
+	return fmt.Errorf("%w\na replica is running, and reports: %s", failure, reasons)
 }
 
 // checkStatus fails for a wanted group that does not exist too. It may have lost all its workers.

@@ -89,7 +89,7 @@ func TestOneProgramGetsTheListOfAllNamesAndItsEndFailsThem(t *testing.T) {
 func TestAProgramThatDiesOfItsReloadFailsWithTheRemedy(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
-	wrap(t, s.url, "a", "exec sleep 999", "--all", "s", "--list", filepath.Join(t.TempDir(), "list"), "--reload", "USR1")
+	wrap(t, s.url, "a", "exec sleep 999", "--all", "s", "--list", t.TempDir()+"/list", "--reload", "USR1")
 	eventually(t, "it fails", func() bool {
 		return strings.Contains(fmt.Sprint(s.events("run.failed")), "raise --ready-after")
 	})
