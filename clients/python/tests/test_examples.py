@@ -2,9 +2,9 @@ import collections
 import re
 import signal
 
-from conftest import BINARY, PACKAGE, ROOT, collect_ignore
+from conftest import BINARY, PACKAGE, collect_ignore
 
-PAGES = (PACKAGE / "README.md").read_text() + (ROOT / "docs/integrate/eventsource.md").read_text()
+PAGES = (PACKAGE / "README.md").read_text() + (PACKAGE / "../../docs/integrate/eventsource.md").read_text()
 BLOCKS = re.findall(r"```python\n(import .*?)```", PAGES, re.DOTALL)
 
 
