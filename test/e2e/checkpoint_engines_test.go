@@ -8,11 +8,10 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
-	"github.com/coordsvc/coordsvc/test/engine"
 	"github.com/coordsvc/coordsvc/test/program"
 )
 
-func TestOnEveryStoreACheckpointOutlastsItsOwnerAndTheLeader(t *testing.T) {
+func TestACheckpointOutlastsItsOwnerAndTheLeader(t *testing.T) {
 	t.Parallel()
 	program.Need(t, "curl")
 	for name, store := range stores {
@@ -21,27 +20,22 @@ func TestOnEveryStoreACheckpointOutlastsItsOwnerAndTheLeader(t *testing.T) {
 			startCluster(t, store(t), 2).passCheckpoints()
 		})
 	}
-	t.Run("Kubernetes", func(t *testing.T) {
-		t.Parallel()
-		k := engine.SharedKubernetes(t)
-		_, args := onKubernetes(t, k)
-		startCluster(t, k.URL(), 2, args...).passCheckpoints()
-	})
 }
 
 func (c *cluster) passCheckpoints() {
 	const job = `save() { curl -fsS "$COORDSVC_AGENT/checkpoint" -d $1; }; trap 'save 2; exit' TERM; ` +
-		`echo "from [$COORDSVC_CHECKPOINT]"; save 1 && curl -fsS -X POST "$COORDSVC_AGENT/flush" && echo flushed; `
+		`echo "from [$COORDSVC_CHECKPOINT]"; save 1 && curl -fsS -X POST "$COORDSVC_AGENT/flush" && echo flushed; ` +
+		`sleep 600 & wait`
 	i := c.leader()
 	leader, standby := c.replicas[i], c.replicas[1-i]
-	first := wrap(c.t, standby.url, "a", job+forEver, "--each", "s")
+	first := wrap(c.t, standby.url, "a", job, "--each", "s")
 	first.awaitLine("from []")
 	first.awaitLine("flushed")
 	leader.kill()
 	eventually(c.t, "the standby leads", func() bool { return leads(standby) })
 	assert.Contains(c.t, standby.prints("workload", "checkpoint", "default", "s", "--timeout", "1m"), " a 1")
 
-	second := wrap(c.t, standby.url, "b", job+forEver, "--each", "s")
+	second := wrap(c.t, standby.url, "b", job, "--each", "s")
 	awaitJoin(standby, "b")
 	first.signal(syscall.SIGTERM)
 	second.awaitLine("from [2]")

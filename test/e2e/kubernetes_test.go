@@ -162,3 +162,9 @@ func currentValues(log []byte) string {
 	}
 	return fmt.Sprint(values)
 }
+
+func TestOnKubernetesACheckpointOutlastsItsOwnerAndTheLeader(t *testing.T) {
+	k := engine.SharedKubernetes(t)
+	_, args := onKubernetes(t, k)
+	startCluster(t, k.URL(), 2, args...).passCheckpoints()
+}

@@ -71,7 +71,7 @@ func (term *terminal) follow(piece string) string {
 	return piece
 }
 
-var onlyReads = regexp.MustCompile(`^coordsvc (status|peers|workload (show|history|explain))\b`)
+var onlyReads = regexp.MustCompile(`^coordsvc (status|healthcheck|peers|workload (show|history|explain))\b`)
 
 // show returns a command's output. It repeats one that only reads, because a state such as failing has several phases.
 func (term *terminal) show(command, shown string) string {

@@ -12,6 +12,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"syscall"
@@ -52,7 +53,9 @@ func openTerminal(t *testing.T) *terminal {
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	shell := exec.CommandContext(ctx, "bash", "-s")
 	shell.Dir = dir
-	shell.Env = append(os.Environ(), "PATH="+dir+"/bin:"+os.Getenv("PATH"), "TMPDIR="+dir, "BROWSER="+camera(t),
+	// A page restores a store, so it must not get the settings of whoever runs the tests.
+	shell.Env = slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "COORDSVC_") })
+	shell.Env = append(shell.Env, "PATH="+dir+"/bin:"+os.Getenv("PATH"), "TMPDIR="+dir, "BROWSER="+camera(t),
 		"ROOT="+program.Path(t, "."), "PYTHONPATH="+program.Path(t, "clients/python/src"),
 		"COORDSVC_LISTEN="+term.address(documented), "COORDSVC_SERVER=http://"+term.address(documented))
 	shell.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
@@ -108,7 +111,8 @@ func (term *terminal) address(ofPage string) string {
 
 var (
 	localAddress = regexp.MustCompile(`127\.0\.0\.1:\d{4}\b`)
-	jobNotice    = regexp.MustCompile(`(?m)^.*: line \d+: +\d+ Killed.*\n`)
+	// noise is the shell's notice of a killed job, and what an agent logs about slow answers on a busy machine.
+	noise = regexp.MustCompile(`(?m)^.*(: line \d+: +\d+ Killed|level=WARN).*\n`)
 )
 
 // run returns what a script has printed, and whether all its commands have succeeded.
@@ -121,7 +125,7 @@ func (term *terminal) run(script string) (output string, ok bool) {
 	if !term.codes.Scan() {
 		term.t.Fatalf("this did not end:\n%s\n%s\nlast awaited:\n%s", script, term.read(log), term.read("awaited.log"))
 	}
-	output = jobNotice.ReplaceAllString(term.read(log), "")
+	output = noise.ReplaceAllString(term.read(log), "")
 	for ofPage, free := range term.addresses {
 		output = strings.ReplaceAll(output, free, ofPage)
 	}
