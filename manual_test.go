@@ -12,7 +12,7 @@ import (
 
 var (
 	// guide matches the pages that a user reads. The others are looked up.
-	guide    = regexp.MustCompile(`README|^docs/(concepts|tutorial|work-does-not-run|workers/|run/)`)
+	guide    = regexp.MustCompile(`^(clients/\w+/)?README|^docs/(concepts|tutorial|work-does-not-run|workers/|run/)`)
 	unseen   = regexp.MustCompile(`(?s)<!--.*?-->|\]\([^)]*\)`)
 	word     = regexp.MustCompile(`\S*\w\S*`)
 	duration = regexp.MustCompile(`\b[\d.]+ (ms|s|min|h|seconds|minutes|hours)\b`)
