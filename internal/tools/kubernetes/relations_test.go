@@ -3,8 +3,6 @@ package kubernetes
 import (
 	"maps"
 	"net"
-	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"

@@ -3,6 +3,7 @@
 package compat
 
 import (
+	"context"
 	"encoding/json"
 	"os"
 	"os/exec"
@@ -10,7 +11,9 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -57,7 +60,12 @@ func (r replay) write(name, text string) {
 
 // passes runs tests in a directory of the release. Their output must match ran.
 func (r replay) passes(dir, ran string, command ...string) {
-	cmd := exec.CommandContext(r.t.Context(), command[0], command[1:]...)
+	// Some released tests wait for ever if a busy machine makes them miss a timeout.
+	ctx, cancel := context.WithTimeout(r.t.Context(), 8*time.Minute)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, command[0], command[1:]...)
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 	cmd.Dir = filepath.Join(r.dir, dir)
 	cmd.Env = append(os.Environ(), "COORDSVC_BINARY="+program.Current(r.t))
 	out, err := cmd.CombinedOutput()
