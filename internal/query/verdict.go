@@ -125,7 +125,7 @@ func isSettled(v *state.State, group string, judged *VersionReport, now time.Tim
 	for _, x := range v.Placements.All(group) {
 		marked := x.Marks != nil && x.Marks.Version == judged.Name
 		works := x.Phase == model.PhaseServing && x.Preparation == nil && !x.Failing() && !marked &&
-			now.Sub(x.CurrentRun().ReadyAt) >= state.LeastProof
+			!now.Before(placement.WorkedAt(v, x))
 		downBefore := !x.Owned() && x.Unserved && x.Streak == 0 && x.DownSince.Before(judged.Began)
 		if !works && !downBefore && !placement.IsExcused(v, x, newest) {
 			return false

@@ -209,7 +209,7 @@ func allWorkOnNew(d *state.Draft, r *state.Rollout, passed func(time.Time) bool)
 	for name, x := range d.Placements.From(from, r.Group) {
 		onNew := x.Phase == model.PhaseServing && r.Includes(x.Run.Version, x.Run.StartedAt) && x.Marks == nil
 		needed := d.AnyOffer(x.Group, x.Subscription) && !IsExcused(&d.State, x, r)
-		if needed && (!onNew || !passed(workedAt(d, x))) {
+		if needed && (!onNew || !passed(WorkedAt(&d.State, x))) {
 			d.Unshown.Set(r.Group, name)
 			return false
 		}
@@ -217,12 +217,13 @@ func allWorkOnNew(d *state.Draft, r *state.Rollout, passed func(time.Time) bool)
 	return true
 }
 
-// workedAt returns when a serving subscription counts as having worked. The wait for a periodic step is no work.
-func workedAt(d *state.Draft, x *state.Placement) time.Time {
-	if awaitsStep(x, d.Checkpoints.Get(x.Name())) {
-		return x.Since.Add(stepWithin)
+// WorkedAt returns when a serving subscription counts as having worked. The wait for a periodic step is no work.
+func WorkedAt(s *state.State, x *state.Placement) time.Time {
+	readyAt := x.CurrentRun().ReadyAt
+	if awaitsStep(x, s.Checkpoints.Get(x.Name())) {
+		return readyAt.Add(stepWithin)
 	}
-	return x.Since.Add(state.LeastProof)
+	return readyAt.Add(state.LeastProof)
 }
 
 // awaitsStep reports whether a subscription has a period, and its run has completed no step.
