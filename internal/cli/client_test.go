@@ -234,8 +234,8 @@ func TestFieldsNameAnUnexpandedVariableAndAListInOneName(t *testing.T) {
 
 func TestStatusNamesThePartThatKeepsTheServiceFromAnswering(t *testing.T) {
 	s := newFakeService(t, answer{status: 503, body: "{}"},
-		answer{status: 200, body: `{"ready": true, "reasons": ["store: connection refused"]}`})
+		answer{status: 200, body: `{"ready": true, "reasons": ["store: failed:\n\tconnection refused", "bus: down"]}`})
 	code, _, errOut := execute(t, nil, "status", "--server", s.URL, "--retries", "0")
 	assert.Equal(t, exitUnreachable, code)
-	assert.Contains(t, errOut, "a replica is running, and reports: store: connection refused")
+	assert.Contains(t, errOut, "a replica is running, and reports:\n  store: failed: connection refused\n  bus: down\n")
 }

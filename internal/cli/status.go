@@ -59,8 +59,16 @@ func withUnreadyParts(ctx context.Context, client clientFlags, failure error) er
 	if err != nil || len(probe.Reasons) == 0 {
 		return failure
 	}
-	reasons := printable(strings.Join(probe.Reasons, "; "))
-	return fmt.Errorf("%w\na replica is running, and reports: %s", failure, reasons)
+	var reasons strings.Builder
+	for _, reason := range probe.Reasons {
+		reasons.WriteString("\n  " + printableReason(reason))
+	}
+	return fmt.Errorf("%w\na replica is running, and reports:%s", failure, &reasons)
+}
+
+// printableReason returns one line. PostgreSQL's driver writes an indented line for each attempt to connect.
+func printableReason(reason string) string {
+	return printable(strings.Join(strings.Fields(reason), " "))
 }
 
 // checkStatus fails for a wanted group that does not exist too. It may have lost all its workers.
@@ -100,7 +108,7 @@ func printStatus(ctx context.Context, client *clientFlags) (*rest.Summary, error
 	for _, part := range sum.Parts {
 		readiness := "ready"
 		if !part.Ready {
-			readiness = "unavailable: " + printable(textOr(part.Reason, "no reason given"))
+			readiness = "unavailable: " + printableReason(textOr(part.Reason, "no reason given"))
 		}
 		client.printf("%s (%s): %s\n", part.Name, part.Kind, readiness)
 	}
