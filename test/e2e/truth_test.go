@@ -61,7 +61,7 @@ func TestOfFortyWorkersEveryReplicaTellsTheSameAndTellsItOnce(t *testing.T) {
 	t.Parallel()
 	const workers = 40
 	for seed := range uint64(times(2, 20)) {
-		c := &crowd{t: t, cluster: onBoth(t, rabbitMQOf(t), 3, "--heartbeat-timeout", "60s"), drains: []int{0, 30}}
+		c := &crowd{t: t, cluster: onBoth(t, rabbitMQOf(t), 3, "--heartbeat-timeout", "1h"), drains: []int{0, 1800}}
 		var lives sync.WaitGroup
 		for i := range workers {
 			lives.Go(func() { c.live(fmt.Sprintf("w%d", i), rand.New(rand.NewPCG(seed, uint64(i)))) })

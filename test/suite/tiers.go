@@ -108,7 +108,8 @@ func tiers() []tier {
 				{name: "scripts", target: "lint-shell"},
 				{
 					name: "engines", packages: all, tags: "e2e,engines", takes: tagged("engines"),
-					race: true, repeat: true, flags: "-p 3 -parallel 9",
+					// With more at once, two cores starve the engines, and those miss their own heartbeats.
+					race: true, repeat: true, flags: "-p 2 -parallel 6",
 				},
 			},
 		},

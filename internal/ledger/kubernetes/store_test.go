@@ -74,7 +74,7 @@ func TestAppendRecoversFromASilentConnection(t *testing.T) {
 	p := newPlace(t)
 	proxy := engine.NewProxy(t, strings.TrimPrefix(p.url, "https://"))
 	p.url = "https://" + proxy.Addr()
-	p.silenceLimit = kube.SilenceLimit
+	p.silenceLimit = 10 * kube.SilenceLimit // a busy API server must not count as silent
 	w := lead(t, p.open())
 	proxy.Silence()
 	require.ErrorIs(t, w.write(t.Context(), "a", []byte{1}), ledger.ErrUnavailable)

@@ -104,6 +104,7 @@ func awaitsTheStandby(t *testing.T, setting string) {
 		server.SQL(1, "ALTER SYSTEM SET synchronous_standby_names = '"+name+"'")
 		server.SQL(1, "SELECT pg_reload_conf()")
 	}
+	w.opts.Lease = patience
 	standby("absent")
 	eventually(t, func() error {
 		if w.write("a") == nil {
@@ -138,14 +139,17 @@ func TestUseLeavesAHostThatFellSilent(t *testing.T) {
 	t.Parallel()
 	proxy := engine.NewProxy(t, shared(t).Addr(1))
 	w := lead(t, newPlace(t, shared(t).URL(proxy.Addr(), shared(t).Addr(1))).open())
+	w.opts.Lease = patience
 	proxy.Cut()
 	failed := make(chan error)
 	for range maxConnections {
 		go func() { _, err := w.read(t.Context()); failed <- err }()
 	}
+	var failures error // a new connection may reach the second host just in time
 	for range maxConnections {
-		require.Error(t, <-failed)
+		failures = errors.Join(failures, <-failed)
 	}
+	require.ErrorIs(t, failures, errNoAnswer)
 	attempts := 0
 	require.NoError(t, settles(t, func() error { attempts++; return w.write("a") }))
 	assert.LessOrEqual(t, attempts, 4, "each takes 2 s, and pgx waits 15 s for a silent connection")

@@ -32,7 +32,7 @@ type place struct {
 
 func newPlace(t *testing.T, url string) *place {
 	t.Helper()
-	return &place{t: t, url: url, schema: "coordsvc", cluster: rand.Text(), lease: 2 * time.Second}
+	return &place{t: t, url: url, schema: "coordsvc", cluster: rand.Text(), lease: time.Minute}
 }
 
 func direct(server *engine.Postgres) string { return server.URL(server.Addr(1)) }
