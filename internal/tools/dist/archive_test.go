@@ -24,13 +24,63 @@ import (
 	cdx "github.com/CycloneDX/cyclonedx-go"
 )
 
-// contents has one file of each kind that an archive holds.
-var contents = []string{
-	"coordsvc", "CHANGELOG.md", "LICENSE", "README.md", "clients/java/README.md", "docs/run/install.md", "openapi.yaml",
-	"completions/_coordsvc", "completions/coordsvc.bash", "completions/coordsvc.fish",
-	"deploy/examples/kubernetes/await-rollout", "deploy/helm/coordsvc/Chart.yaml",
-	"deploy/observability/prometheus/coordsvc.rules.yaml", "man/coordsvc.1", "man/coordsvc-workload-show.1",
-	"systemd/coordsvc.env", "systemd/coordsvc.service",
+// contents returns the files of an archive: the manual, deploy/ without the packaging, and a man page for each command.
+func contents(t *testing.T) []string {
+	t.Helper()
+	all := []string{
+		"coordsvc", "CHANGELOG.md", "CONTRIBUTING.md", "LICENSE", "README.md", "SECURITY.md", "openapi.yaml",
+		"clients/java/README.md", "clients/python/README.md", "clients/typescript/README.md",
+		"completions/_coordsvc", "completions/coordsvc.bash", "completions/coordsvc.fish",
+		"systemd/coordsvc.env", "systemd/coordsvc.service",
+	}
+	tracked, err := exec.CommandContext(t.Context(), "git", "-C", filepath.Dir(release(t)), "ls-files", "docs", "deploy",
+		":!docs/*.go", ":!deploy/compose", ":!deploy/packages", ":!deploy/systemd").Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	all = slices.Concat(all, strings.Fields(string(tracked)), manPages(t, program(t)))
+	slices.Sort(all)
+	return all
+}
+
+// manPages returns the page of a command, and those of the commands that its completion offers.
+func manPages(t *testing.T, binary string, command ...string) []string {
+	t.Helper()
+	pages := []string{strings.Join(append([]string{"man/coordsvc"}, command...), "-") + ".1"}
+	args := slices.Concat([]string{"__complete", "help"}, command, []string{""})
+	offered, err := exec.CommandContext(t.Context(), binary, args...).Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for line := range strings.Lines(string(offered)) {
+		name, _, isCommand := strings.Cut(line, "\t")
+		if isCommand && name != "help" && name != "completion" {
+			pages = append(pages, manPages(t, binary, slices.Concat(command, []string{name})...)...)
+		}
+	}
+	return pages
+}
+
+// artefacts returns the names of all that is published beside the checksums.
+func artefacts() []string {
+	all := []string{"coordsvc-parent.pom"}
+	add := func(name string, endings ...string) {
+		for _, ending := range endings {
+			all = append(all, name+ending)
+		}
+	}
+	add("coordsvc-"+version, "-py3-none-any.whl", ".tar.gz", ".tgz")
+	for _, name := range []string{"coordsvc-client-", "coordsvc-spring-boot-starter-"} {
+		add(name+version, ".jar", "-javadoc.jar", "-sources.jar")
+	}
+	for _, platform := range platforms() {
+		add(releaseName(platform), ".tar.gz", ".cdx.json")
+		if strings.HasPrefix(platform, "linux/") {
+			add(releaseName(platform), ".deb", ".rpm")
+		}
+	}
+	slices.Sort(all)
+	return all
 }
 
 type entry struct {
@@ -106,7 +156,7 @@ func TestArchivesHoldWhatBelongsInThem(t *testing.T) {
 		all := archive(t, platform)
 		for _, e := range all {
 			h := e.header
-			if h.Uid != 0 || h.Gid != 0 || h.Uname != "root" || !h.ModTime.Equal(time.Unix(seconds, 0)) {
+			if h.Uid != 0 || h.Gid != 0 || h.Uname != "root" || h.Gname != "root" || !h.ModTime.Equal(time.Unix(seconds, 0)) {
 				t.Errorf("%s: owner %d/%d %q/%q, time %s", h.Name, h.Uid, h.Gid, h.Uname, h.Gname, h.ModTime.UTC())
 			}
 			if h.Typeflag == tar.TypeDir {
@@ -122,10 +172,13 @@ func TestArchivesHoldWhatBelongsInThem(t *testing.T) {
 				t.Errorf("%s: type %c, mode %o, %d bytes", h.Name, h.Typeflag, h.Mode, len(e.content))
 			}
 		}
-		for _, name := range contents {
-			if !slices.Contains(files, name) {
-				t.Errorf("the archive for %s lacks %s", platform, name)
-			}
+		// GoReleaser writes the binary last.
+		if !slices.IsSorted(files[:len(files)-1]) {
+			t.Errorf("the archive for %s is not sorted", platform)
+		}
+		slices.Sort(files)
+		if want := contents(t); !slices.Equal(files, want) {
+			t.Errorf("the archive for %s holds\n%q, not\n%q", platform, files, want)
 		}
 	}
 }
@@ -147,6 +200,9 @@ func TestChecksumsCoverAllThatIsPublished(t *testing.T) {
 	want = slices.DeleteFunc(want, func(n string) bool { return n == "SHA256SUMS" })
 	if !slices.Equal(summed, want) {
 		t.Errorf("there are sums of %q, and there is %q", summed, want)
+	}
+	if !slices.Equal(want, artefacts()) {
+		t.Errorf("published is %q, not %q", want, artefacts())
 	}
 	// As people do it.
 	check := exec.CommandContext(t.Context(), "sha256sum", "--check", "--strict", "SHA256SUMS")
