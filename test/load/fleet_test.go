@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/test/load/crowd"
+	"github.com/coordsvc/coordsvc/test/program"
 )
 
 // fleetNames is how many subscriptions a fleet shares.
@@ -144,6 +145,27 @@ func BenchmarkHeldAtRest(b *testing.B) {
 	b.ReportMetric(median(cpus)*1e6, "cpu-µs")
 	b.ReportMetric(median(cpuRatios), "cpu-ratio")
 	b.ReportMetric(median(memories), "KiB/worker")
+	b.ReportMetric(median(memoryRatios), "memory-ratio")
+}
+
+// BenchmarkHeldBesideRelease divides the cost of a worker without checkpoints by its cost on the newest release. Both
+// services run at the same time, so that they share the machine's noise.
+func BenchmarkHeldBesideRelease(b *testing.B) {
+	const workers = 2000
+	var cpuRatios, memoryRatios []float64
+	for b.Loop() {
+		var cpu, memory [2]float64
+		var both sync.WaitGroup
+		for i, path := range []string{program.Current(b), program.Newest.Coordsvc(b)} {
+			server := spawnProgram(b, path, "--heartbeat-timeout", "15s")
+			both.Go(func() { cpu[i], memory[i] = atRest(b, server, workers) })
+		}
+		both.Wait()
+		cpuRatios = append(cpuRatios, cpu[0]/cpu[1])
+		memoryRatios = append(memoryRatios, memory[0]/memory[1])
+	}
+	b.ReportMetric(0, "ns/op")
+	b.ReportMetric(median(cpuRatios), "cpu-ratio")
 	b.ReportMetric(median(memoryRatios), "memory-ratio")
 }
 
