@@ -52,6 +52,8 @@ type Choice struct {
 	roomOn *state.Peer
 	// Again is the earliest time at which an objection lapses that has forbidden a worker, or zero.
 	Again time.Time
+	// Judged counts the workers that Best has looked at.
+	Judged int
 
 	// The other fields are read once, for all workers.
 	fleet        *state.Fleet
@@ -137,8 +139,8 @@ const mostRanked = 100
 // Best returns the best worker, or nil if all are forbidden. It also returns nil while a new group waits for more
 // workers.
 //
-// For speed, it ranks only a few workers. Those with the same version and the same can_serve list are equivalent, and
-// an index sorts them by load. In each such set, it stops at the first worker without a flaw of its own.
+// For speed, it ranks only a few workers. Those of one version are equivalent if they have the same can_serve list, or
+// the subscription's open range. An index sorts each such set by load, and Best stops at its first flawless worker.
 func (c *Choice) Best() *state.Peer {
 	if c.purpose&placing != 0 && (c.fleet == nil || c.Fleets.Gathering(c.x.Group)) {
 		return nil
@@ -148,6 +150,7 @@ func (c *Choice) Best() *state.Peer {
 		left := mostRanked
 		for p := range equivalent {
 			j := c.judge(p)
+			c.Judged++
 			if !isOwner(c, p) && (lightest.worker == nil || load(c, p) < load(c, lightest.worker)) {
 				lightest = j
 			}

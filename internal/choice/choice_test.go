@@ -141,3 +141,29 @@ func TestBest_FollowsThePreferencesInOrder(t *testing.T) {
 		assert.Equal(t, c.want, For(&g.State, now, x, ToRun).Best().ID, name)
 	}
 }
+
+func TestBest_JudgesOneWorkerOfAnOpenRangeWhateverElseTheyOffer(t *testing.T) {
+	t.Parallel()
+	g := newGroup("a", "b", "c", "d")
+	g.PutWorkload("g", &state.Workload{Workload: model.Workload{Group: "g", Subscriptions: []string{"t-1"}}})
+	offerOf := func(id string) *state.Offer { return state.NewOffer("g", []string{"t-{..}", "inbox-" + id}) }
+	g.PutOffer(offerOf("b")) // before its worker, unlike the others
+	for _, id := range []string{"b", "c", "d"} {
+		g.edit(id, func(p *state.Peer) { p.Worker.OfferID = offerOf(id).ID })
+	}
+	g.PutOffer(offerOf("c"))
+	g.PutOffer(offerOf("d"))
+	best := func(sub string) string {
+		c := For(&g.State, now, free(sub), ToRun)
+		to := c.Best()
+		assert.Equal(t, 1, c.Judged)
+		return to.ID
+	}
+	assert.Equal(t, "d", best("inbox-d"))
+	assert.Equal(t, "b", best("t-1"))
+	g.edit("b", func(p *state.Peer) { p.Worker.Capacity = 0 })
+	assert.Equal(t, "c", best("t-1"))
+	g.ForgetOffer(offerOf("c"))
+	assert.Equal(t, "d", best("t-1"))
+	assert.Nil(t, For(&g.State, now, free("t-2"), ToRun).Best(), "it is not declared")
+}

@@ -52,35 +52,31 @@ func newOffers() Offers {
 			keys.Add(o.Group, strconv.Itoa(len(prefix)), prefix)
 		}
 	})
+	t.updateJoined = (*State).indexOffer
 	return t
 }
 
-// covering returns the sets of offers that include a subscription. Each key of a span is an offer's id.
-func (s *State) covering(group, sub string) []table.Span {
-	sets := []table.Span{s.Offers.Span(s.Offers.bySubscription, group, sub, group)}
-	if open := s.withPrefixOf(group, sub); open != nil && s.Declared(group, sub) {
-		sets = append(sets, open...)
-	}
-	return sets
+// withPrefix counts the offers that have an open range.
+func (t *Offers) withPrefix(group, prefix string) int {
+	return t.Span(t.byPrefix, group, strconv.Itoa(len(prefix)), prefix).Count()
 }
 
-// withPrefixOf returns the sets of offers that have an open range with a prefix of the name.
-func (s *State) withPrefixOf(group, sub string) (sets []table.Span) {
-	for length, prefixes := range s.Offers.Span(s.Offers.byPrefix, group).Branches() {
-		if n, _ := strconv.Atoi(length); n <= len(sub) { // the index has written it
-			sets = append(sets, prefixes.Under(sub[:n], group))
+// prefixesOf returns the prefixes of the offered open ranges that would include a name, if that were declared.
+func (t *Offers) prefixesOf(group, sub string) (found []string) {
+	for length, prefixes := range t.Span(t.byPrefix, group).Branches() {
+		n, _ := strconv.Atoi(length) // the index has written it
+		if n > len(sub) {
+			continue
+		}
+		if _, offered := prefixes.Under(sub[:n], group).First(""); offered {
+			found = append(found, sub[:n])
 		}
 	}
-	return sets
+	return found
 }
 
 // InOpenRange reports whether an offer would include a name, if that were declared.
-func (s *State) InOpenRange(group, sub string) bool {
-	return slices.ContainsFunc(s.withPrefixOf(group, sub), func(set table.Span) bool {
-		_, found := set.First("")
-		return found
-	})
-}
+func (s *State) InOpenRange(group, sub string) bool { return s.Offers.prefixesOf(group, sub) != nil }
 
 // Offered reports whether the offer with this id includes a subscription.
 func (s *State) Offered(group, id, sub string) bool {
@@ -92,14 +88,21 @@ func (s *State) Offered(group, id, sub string) bool {
 	return o != nil && slices.ContainsFunc(o.Prefixes, begins) && s.Declared(group, sub)
 }
 
-// offersWith yields the ids of the offers that include a subscription. One that includes it twice is yielded twice.
-func (s *State) offersWith(group, sub string) iter.Seq[string] {
+// openPool names the pool of all workers with an open range, whatever else they offer. No offer's id has a brace.
+func openPool(prefix string) string { return prefix + "{..}" }
+
+// poolsOf yields the pools of workers that offer a subscription: the id of each offer that lists it, and each open
+// range that includes it. A worker may be in several.
+func (s *State) poolsOf(group, sub string) iter.Seq[string] {
 	return func(yield func(string) bool) {
-		for _, set := range s.covering(group, sub) {
-			for id := range set.From("") {
-				if !yield(id) {
-					return
-				}
+		for id := range s.Offers.Span(s.Offers.bySubscription, group, sub, group).From("") {
+			if !yield(id) {
+				return
+			}
+		}
+		for _, prefix := range s.Offers.prefixesOf(group, sub) {
+			if !s.Declared(group, sub) || !yield(openPool(prefix)) {
+				return
 			}
 		}
 	}
@@ -128,6 +131,9 @@ func (d *Draft) ForgetOffer(o *Offer) {
 func (d *Draft) markOffered(o *Offer) {
 	d.markNames(o.Group, o.CanServe)
 	for _, prefix := range o.Prefixes { // a declared name without a placement is queued already
+		if d.Offers.withPrefix(o.Group, prefix) > 1 { // its names were offered before, and still are
+			continue
+		}
 		for name, x := range d.Placements.From(Name(o.Group, prefix), o.Group) {
 			if !strings.HasPrefix(x.Subscription, prefix) {
 				break

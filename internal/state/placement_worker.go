@@ -148,26 +148,46 @@ func (x *Placement) burdenOn(id string) burden {
 	return burden{1, x.Weight()}
 }
 
-// loadKeys generates the index keys that sort a worker by its load. The first is for rebalancing. The second is for
-// choosing an owner while the worker has free capacity, and otherwise for making room.
-func (p *Peer) loadKeys(b burden, list func(string)) {
+// loadKeys generates the index keys that sort a worker by its load. The first is for rebalancing. The others are for
+// choosing an owner from a pool while the worker has free capacity, and otherwise for making room.
+func (s *State) loadKeys(p *Peer, b burden, list func(string)) {
 	if !p.Eligible() {
 		return
 	}
 	load := padded(uint64(b.load), loadDigits)
 	list(Name(p.Group, "", load, p.ID))
-	if b.count < p.Worker.Capacity {
-		list(Name(p.Group, p.Worker.OfferID, p.Version(), load, p.ID))
-	} else {
+	if b.count >= p.Worker.Capacity {
 		list(Name(p.Group, full, p.ID))
+		return
+	}
+	place := Name(p.Version(), load, p.ID)
+	list(Name(p.Group, p.Worker.OfferID, place))
+	s.Offers.LookUp(p.Group, p.Worker.OfferID).openKeys(place, list)
+}
+
+// openKeys generates a worker's keys in the pools of its offer's open ranges. o may be nil.
+func (o *Offer) openKeys(place string, list func(string)) {
+	if o == nil {
+		return
+	}
+	for _, prefix := range o.Prefixes {
+		list(Name(o.Group, openPool(prefix), place))
+	}
+}
+
+// indexOffer is needed because an offer's record may be written or loaded after those of its workers.
+func (s *State) indexOffer(name string, old, o *Offer) {
+	for _, place := range slices.Collect(table.SpanOf(s.workersByLoad).Under(SplitName(name)).From("")) {
+		old.openKeys(place, s.workersByLoad.Delete)
+		o.openKeys(place, s.workersByLoad.Insert)
 	}
 }
 
 func (s *State) indexWorker(name string, old, p *Peer) {
 	if old.Eligible() || p.Eligible() {
 		b := s.burdenOf(SplitName(name))
-		old.loadKeys(b, s.workersByLoad.Delete)
-		p.loadKeys(b, s.workersByLoad.Insert)
+		s.loadKeys(old, b, s.workersByLoad.Delete)
+		s.loadKeys(p, b, s.workersByLoad.Insert)
 	}
 }
 
@@ -191,20 +211,20 @@ func (s *State) reseat(group, id string, oldPart, newPart burden) {
 	p := s.Peers.Get(Name(group, id))
 	now := s.burdenOf(group, id)
 	before := burden{now.count - newPart.count + oldPart.count, now.load - newPart.load + oldPart.load}
-	p.loadKeys(before, s.workersByLoad.Delete)
-	p.loadKeys(now, s.workersByLoad.Insert)
+	s.loadKeys(p, before, s.workersByLoad.Delete)
+	s.loadKeys(p, now, s.workersByLoad.Insert)
 }
 
 func (s *State) workerAt(group, key string) *Peer {
 	return s.Peers.LookUp(group, LastPart(key))
 }
 
-// Candidates yields the workers that can serve a subscription and have free capacity. Workers with the same version and
-// the same can_serve list form one sequence, which starts with the least loaded.
+// Candidates yields the workers that can serve a subscription and have free capacity. The workers of one version in
+// one pool form one sequence, which starts with the least loaded.
 func (s *State) Candidates(group, sub string) iter.Seq[iter.Seq[*Peer]] {
 	return func(yield func(iter.Seq[*Peer]) bool) {
-		for offer := range s.offersWith(group, sub) {
-			for _, run := range table.SpanOf(s.workersByLoad).Under(group, offer).Branches() {
+		for pool := range s.poolsOf(group, sub) {
+			for _, run := range table.SpanOf(s.workersByLoad).Under(group, pool).Branches() {
 				if !yield(func(yield func(*Peer) bool) {
 					run.From("")(func(key string) bool { return yield(s.workerAt(group, key)) })
 				}) {

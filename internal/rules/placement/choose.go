@@ -15,10 +15,17 @@ func (o *ownership) choose(purpose choice.Purpose) *choice.Choice {
 	return choose(o.d, o.Placement, purpose)
 }
 
-// best returns the best worker. If there is none, the subscription is evaluated again when an objection lapses.
-func (o *ownership) best(purpose choice.Purpose) *state.Peer {
+// search returns the best worker or nil, and counts its effort towards the ledger entry's budget.
+func (o *ownership) search(purpose choice.Purpose) (*state.Peer, *choice.Choice) {
 	c := o.choose(purpose)
 	to := c.Best()
+	o.judged += c.Judged
+	return to, c
+}
+
+// best returns the best worker. If there is none, the subscription is evaluated again when an objection lapses.
+func (o *ownership) best(purpose choice.Purpose) *state.Peer {
+	to, c := o.search(purpose)
 	if to != nil {
 		return o.noteChoice(to, c.Reason)
 	}

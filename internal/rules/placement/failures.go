@@ -83,7 +83,7 @@ func (o *ownership) endBackoffEarly() {
 	if o.Streak == 0 || !o.BacksOff() {
 		return
 	}
-	if o.choose(choice.ToRetry).Best() != nil {
+	if to, _ := o.search(choice.ToRetry); to != nil {
 		o.endBackoff()
 	}
 }

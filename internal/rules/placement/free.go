@@ -63,7 +63,8 @@ func (o *ownership) successorIsStopping() bool {
 	if owned, _ := o.d.Placements.ListSize(o.Group, o.Next); owned < next.Worker.Capacity {
 		return false
 	}
-	return o.choose(choice.ToSwap).Best() == nil
+	to, _ := o.search(choice.ToSwap)
+	return to == nil
 }
 
 // assignmentPoll is how often the rules try again to place a subscription while a peer has an open assignment for it.

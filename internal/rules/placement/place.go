@@ -17,6 +17,9 @@ const maxEvaluations = 2000
 // the entries slow for the others.
 const retryCost = 16
 
+// judgedPerEvaluation is how many workers can be judged in the time of one evaluation.
+const judgedPerEvaluation = 4
+
 // Place gives subscriptions to workers, until the ledger entry is full. It first handles the subscriptions that
 // changed, then the workers that have free capacity, and last it rebalances.
 func (r Rules) Place(d *state.Draft) {
@@ -31,6 +34,7 @@ func (r Rules) Place(d *state.Draft) {
 			if x := placementOf(d, group, sub); x != nil {
 				o := r.ownershipOf(d, x)
 				o.reconcile(&events, &failures)
+				evaluated += o.judged / judgedPerEvaluation
 				if o.Failures > 0 && o.Phase != x.Phase {
 					evaluated += retryCost - 1
 				}
