@@ -43,7 +43,7 @@ type Audit struct {
 func newAudit() Audit {
 	t := Audit{Table: newTable[AuditRecord](extension + "audit")}
 	t.holdsSecret = func(r *AuditRecord) bool { return r.Group == "" } // changes of webhooks have their URLs
-	t.bytes = t.AddTally(func(r *AuditRecord, keys *table.Keys) { keys.Count(r.size()) })
+	t.bytes = addTally(&t.Table, func(r *AuditRecord, keys *table.Keys) { keys.Count(r.size()) })
 	return t
 }
 

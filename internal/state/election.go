@@ -45,7 +45,7 @@ type Elections struct {
 
 func newElections() Elections {
 	t := Elections{Table: newTable[Election]("election")}
-	t.byState = t.AddIndex(func(e *Election, keys *table.Keys) {
+	t.byState = addIndex(&t.Table, func(e *Election, keys *table.Keys) {
 		keys.Add("", string(e.State))
 		keys.Add(e.Group, string(e.State))
 	})

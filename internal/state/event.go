@@ -92,8 +92,8 @@ func newEvents() Events {
 	t.holdsSecret = func(r *EntryEvents) bool { // that event has the URL
 		return slices.ContainsFunc(r.Events, func(e Event) bool { return e.Type == model.EventWebhookDisabled })
 	}
-	t.byFilter = t.AddIndex((*EntryEvents).filterKeys)
-	t.totals = t.AddTally(func(r *EntryEvents, keys *table.Keys) {
+	t.byFilter = addIndex(&t.Table, (*EntryEvents).filterKeys)
+	t.totals = addTally(&t.Table, func(r *EntryEvents, keys *table.Keys) {
 		size := 0
 		for i := range r.Events {
 			size += len(r.Events[i].JSON)
@@ -101,7 +101,7 @@ func newEvents() Events {
 		keys.Count(len(r.Events))
 		keys.Count(size, "bytes")
 	})
-	t.filterCounts = t.AddTally((*EntryEvents).filterKeys)
+	t.filterCounts = addTally(&t.Table, (*EntryEvents).filterKeys)
 	return t
 }
 

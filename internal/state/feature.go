@@ -48,16 +48,16 @@ type usage[R any] struct {
 	records int
 }
 
-func (t *Table[R]) addFeature(f Feature, uses func(*R) bool) {
+func addFeature[R any](t *Table[R], f Feature, uses func(*R) bool) {
 	t.usages = append(t.usages, usage[R]{feature: &f, uses: func(_ string, r *R) bool { return uses(r) }})
 }
 
 // addFeatureOf adds a feature that is in use while one record exists.
-func (t *Table[R]) addFeatureOf(record string, f Feature) {
+func addFeatureOf[R any](t *Table[R], record string, f Feature) {
 	t.usages = append(t.usages, usage[R]{feature: &f, uses: func(name string, _ *R) bool { return name == record }})
 }
 
-func (t *Table[R]) countUsages(s *State, name string, old, r *R) {
+func countUsages[R any](t *Table[R], s *State, name string, old, r *R) {
 	for i := range t.usages {
 		u := &t.usages[i]
 		was := u.records > 0
@@ -80,7 +80,7 @@ type Use struct {
 	Examples func(most int) []string
 }
 
-func (t *Table[R]) uses() (all []Use) {
+func (t storedTable[R]) uses() (all []Use) {
 	for _, u := range t.usages {
 		all = append(all, Use{*u.feature, u.records, func(most int) (names []string) {
 			for name, r := range t.All() {

@@ -33,65 +33,65 @@ const Encryption = "encryption"
 // listFeatures is the list of all features that show in records. A name is stored, and must never change.
 func (s *State) listFeatures() {
 	s.listPlacementFeatures()
-	s.Peers.addFeature(Feature{
+	addFeature(&s.Peers.Table, Feature{
 		"orphans of dropped subscriptions", Format2, "It does not resolve them when their peer serves them again.",
 		"Have them taken over, or dismiss them.",
 	}, hasDroppedOrphan)
-	s.Webhooks.addFeature(Feature{
+	addFeature(&s.Webhooks.Table, Feature{
 		"webhooks for Slack, Teams or PagerDuty", Format3,
 		"It sends them raw events, which they refuse. It then erases their format and routing key for good.",
 		"Delete them, and create them again after the next upgrade.",
 	}, func(w *Webhook) bool { return w.Format != "" && !w.Deleted })
-	s.Secrets.addFeatureOf(keyCheck, Feature{
+	addFeatureOf(&s.Secrets.Table, keyCheck, Feature{
 		Encryption, Format3, "It does not start.",
 		`Put the line "none" first in --secret-key-file. Wait until the leader logs key=none, and remove the setting.`,
 	})
-	s.Credentials.addFeature(Feature{
+	addFeature(&s.Credentials.Table, Feature{
 		"ServiceAccounts", Format3, "It does not start.",
 		"Give those callers tokens, and remove service_accounts from the token file.",
 	}, func(c *Credential) bool { return c.Kind == "service_account" })
-	s.Credentials.addFeature(Feature{
+	addFeature(&s.Credentials.Table, Feature{
 		"tokens with an expiry or a rate limit", Format3, "It does not start.",
 		"Remove expires_at and rate_limit from the token file.",
 	}, func(c *Credential) bool { return c.Kind == "token" && (c.ExpiresAt != "" || c.RateLimit != "") })
 }
 
 func (s *State) listPlacementFeatures() {
-	s.Peers.addFeature(Feature{
+	addFeature(&s.Peers.Table, Feature{
 		"placed workers", Format2, "It ignores can_serve, so they get no work.",
 		"Move them back to claims: see docs/integrate/claims.md.",
 	}, (*Peer).Placed)
-	s.Workloads.addFeature(Feature{
+	addFeature(&s.Workloads.Table, Feature{
 		"workloads", Format2, "It keeps their records, but raises no alarm for their subscriptions.", "",
 	}, always)
-	s.Members.addFeature(Feature{
+	addFeature(&s.Members.Table, Feature{
 		"members", Format3, "It does not run them.",
 		"Put their names into the workload, give the workers their configs, and run `coordsvc workload remove`.",
 	}, always)
-	s.Offers.addFeature(Feature{
+	addFeature(&s.Offers.Table, Feature{
 		"workers with an open range", Format3,
 		"It refuses their heartbeats with 422, so they turn stale, and new ones exit.",
 		"Deploy them with names or closed ranges instead of {..}.",
 	}, func(o *Offer) bool { return len(o.Prefixes) > 0 })
-	s.Peers.addFeature(Feature{
+	addFeature(&s.Peers.Table, Feature{
 		"cordons", Format3, "It forgets them, and gives those workers subscriptions.",
 		"Stop those workers, or uncordon them.",
 	}, func(p *Peer) bool { return p.Cordoned() && p.Placed() })
-	s.Workloads.addFeature(Feature{
+	addFeature(&s.Workloads.Table, Feature{
 		"report_within", Format3, "It finds no handler that hangs.", "",
 	}, func(w *Workload) bool { return w.ReportWithin > 0 })
-	s.Placements.addFeature(Feature{
+	addFeature(&s.Placements.Table, Feature{
 		"pins", Format3, "It forgets them, so balancing may move those subscriptions.", "",
 	}, func(x *Placement) bool { return x.PinnedTo != "" })
-	s.Placements.addFeature(Feature{
+	addFeature(&s.Placements.Table, Feature{
 		"weights", Format3, "It balances by the number of subscriptions.", "",
 	}, func(x *Placement) bool { return x.StoredWeight != 0 })
-	s.Checkpoints.addFeature(Feature{
+	addFeature(&s.Checkpoints.Table, Feature{
 		"checkpoints", Later,
 		"It keeps their records, but neither stores new ones nor passes any on. A step that moves stops until the " +
 			"next upgrade, and then repeats its work since the rollback.", "",
 	}, always)
-	s.Peers.addFeature(Feature{
+	addFeature(&s.Peers.Table, Feature{
 		"staged starts", Format3, "Handlers load only after the old owner has stopped.", "",
 	}, func(p *Peer) bool { return p.Placed() && p.Worker.Prepares })
 }

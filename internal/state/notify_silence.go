@@ -45,12 +45,12 @@ type Silences struct {
 
 func newSilences() Silences {
 	t := Silences{Table: newTable[Silence]("silence")}
-	t.runningByEnd = t.AddIndex(func(s *Silence, keys *table.Keys) {
+	t.runningByEnd = addIndex(&t.Table, func(s *Silence, keys *table.Keys) {
 		if !s.Over {
 			keys.Add(timeKey(s.End()))
 		}
 	})
-	t.overByEnd = t.AddIndex(func(s *Silence, keys *table.Keys) {
+	t.overByEnd = addIndex(&t.Table, func(s *Silence, keys *table.Keys) {
 		if s.Over {
 			keys.Add(timeKey(s.End()))
 		}
@@ -107,7 +107,7 @@ type WithheldEvents struct {
 
 func newWithheld() WithheldEvents {
 	t := WithheldEvents{Table: newTable[Withheld]("withheld")}
-	t.byPeer = t.AddIndex(func(w *Withheld, keys *table.Keys) {
+	t.byPeer = addIndex(&t.Table, func(w *Withheld, keys *table.Keys) {
 		if len(w.PendingWebhooks) == 0 {
 			keys.Add(w.Peer())
 		}

@@ -31,15 +31,15 @@ type UnsentEvents struct {
 
 func newUnsentEvents() UnsentEvents {
 	t := UnsentEvents{Table: newTable[Unsent]("due")}
-	t.byWebhook = t.AddIndex(func(r *Unsent, keys *table.Keys) {
+	t.byWebhook = addIndex(&t.Table, func(r *Unsent, keys *table.Keys) {
 		for i, to := range r.To {
 			for _, webhook := range to {
 				keys.Add(webhook, EventKey(r.Number, i))
 			}
 		}
 	})
-	t.byTopic = t.AddIndex((*Unsent).topicKeys)
-	t.counts = t.AddTally(func(r *Unsent, keys *table.Keys) {
+	t.byTopic = addIndex(&t.Table, (*Unsent).topicKeys)
+	t.counts = addTally(&t.Table, func(r *Unsent, keys *table.Keys) {
 		for _, to := range r.To {
 			keys.Count(len(to))
 			for _, webhook := range to {

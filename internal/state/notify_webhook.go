@@ -60,7 +60,7 @@ type Webhooks struct {
 func newWebhooks() Webhooks {
 	t := Webhooks{Table: newTable[Webhook]("webhook")}
 	t.holdsSecret = always
-	t.deleted = t.AddIndex(func(w *Webhook, keys *table.Keys) {
+	t.deleted = addIndex(&t.Table, func(w *Webhook, keys *table.Keys) {
 		if w.Deleted {
 			keys.Add()
 		}
@@ -137,7 +137,7 @@ const (
 func newDeliveries() Deliveries {
 	t := Deliveries{Table: newTable[Delivery]("delivery")}
 	t.holdsSecret = always // its errors, answers and event may quote the URL
-	t.byTurn = t.AddIndex(func(r *Delivery, keys *table.Keys) {
+	t.byTurn = addIndex(&t.Table, func(r *Delivery, keys *table.Keys) {
 		rank := rankScheduled
 		if r.Manual {
 			rank = rankManual
@@ -146,11 +146,11 @@ func newDeliveries() Deliveries {
 			keys.Add(r.WebhookID, rank, timeKey(r.NextAttemptAt))
 		}
 	})
-	t.byAge = t.AddIndex(func(r *Delivery, keys *table.Keys) {
+	t.byAge = addIndex(&t.Table, func(r *Delivery, keys *table.Keys) {
 		keys.Add(r.WebhookID, r.Status(), r.ageKey())
 	})
-	t.byTopic = t.AddIndex((*Delivery).topicKeys)
-	t.counts = t.AddTally(func(r *Delivery, keys *table.Keys) {
+	t.byTopic = addIndex(&t.Table, (*Delivery).topicKeys)
+	t.counts = addTally(&t.Table, func(r *Delivery, keys *table.Keys) {
 		keys.Count(1, r.WebhookID, r.Status())
 		keys.Count(1, r.Status())
 		keys.Count(len(r.Event), r.WebhookID, r.Status(), "bytes")

@@ -48,17 +48,17 @@ type PeerAlarms struct {
 
 func newPeerAlarms() PeerAlarms {
 	t := PeerAlarms{Table: newTable[PeerAlarm](extension + "peer-alarm")}
-	t.byDue = t.AddIndex(func(a *PeerAlarm, keys *table.Keys) {
+	t.byDue = addIndex(&t.Table, func(a *PeerAlarm, keys *table.Keys) {
 		if !a.Due.IsZero() {
 			keys.Add(timeKey(a.Due))
 		}
 	})
-	t.bySince = t.AddIndex(func(a *PeerAlarm, keys *table.Keys) {
+	t.bySince = addIndex(&t.Table, func(a *PeerAlarm, keys *table.Keys) {
 		if a.Raised() {
 			keys.Add(a.Group, string(a.Kind), timeKey(a.Since))
 		}
 	})
-	t.counts = t.AddTally(func(a *PeerAlarm, keys *table.Keys) {
+	t.counts = addTally(&t.Table, func(a *PeerAlarm, keys *table.Keys) {
 		switch {
 		case !a.Raised():
 		case a.Kind == model.EventSubscriptionOrphaned:

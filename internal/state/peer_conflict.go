@@ -30,12 +30,12 @@ type Conflicts struct {
 
 func newConflicts() Conflicts {
 	t := Conflicts{Table: newTable[Conflict]("conflict")}
-	t.byDeadline = t.AddIndex(func(c *Conflict, keys *table.Keys) {
+	t.byDeadline = addIndex(&t.Table, func(c *Conflict, keys *table.Keys) {
 		if !c.Announced {
 			keys.Add(timeKey(c.AnnounceAt))
 		}
 	})
-	t.announced = t.AddIndex(func(c *Conflict, keys *table.Keys) {
+	t.announced = addIndex(&t.Table, func(c *Conflict, keys *table.Keys) {
 		if c.Announced {
 			keys.Add()
 		}

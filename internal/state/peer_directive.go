@@ -32,7 +32,7 @@ type Directives struct {
 
 func newDirectives() Directives {
 	t := Directives{Table: newTable[Directive]("directive")}
-	t.byDeadline = t.AddIndex(func(r *Directive, keys *table.Keys) { keys.Add(timeKey(r.ExpiresAt)) })
+	t.byDeadline = addIndex(&t.Table, func(r *Directive, keys *table.Keys) { keys.Add(timeKey(r.ExpiresAt)) })
 	return t
 }
 

@@ -31,8 +31,8 @@ type StaleGroups struct {
 
 func newStaleGroups() StaleGroups {
 	t := StaleGroups{Table: newTable[StaleGroup]("stale-group")}
-	t.byEnd = t.AddIndex(func(w *StaleGroup, keys *table.Keys) { keys.Add(timeKey(w.Until)) })
-	t.delayed = t.AddIndex(func(w *StaleGroup, keys *table.Keys) {
+	t.byEnd = addIndex(&t.Table, func(w *StaleGroup, keys *table.Keys) { keys.Add(timeKey(w.Until)) })
+	t.delayed = addIndex(&t.Table, func(w *StaleGroup, keys *table.Keys) {
 		if !w.DelayedUntil.IsZero() {
 			keys.Add()
 		}
@@ -72,8 +72,8 @@ type PastEpisodes struct {
 
 func newPastEpisodes() PastEpisodes {
 	t := PastEpisodes{Table: newTable[PastEpisode]("past")}
-	t.byPeer = t.AddIndex(func(p *PastEpisode, keys *table.Keys) { keys.Add(p.ID, p.Group) })
-	t.orphanCount = t.AddTally(func(p *PastEpisode, keys *table.Keys) { keys.Count(len(p.Episode.Orphans)) })
+	t.byPeer = addIndex(&t.Table, func(p *PastEpisode, keys *table.Keys) { keys.Add(p.ID, p.Group) })
+	t.orphanCount = addTally(&t.Table, func(p *PastEpisode, keys *table.Keys) { keys.Count(len(p.Episode.Orphans)) })
 	t.updateJoined = func(s *State, name string, old, p *PastEpisode) {
 		s.indexEpisode(name, old.episodeRef(), p.episodeRef())
 	}

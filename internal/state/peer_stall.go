@@ -36,11 +36,11 @@ type Stalls struct {
 
 func newStalls() Stalls {
 	t := Stalls{Table: newTable[Stall](extension + "stall")}
-	t.counts = t.AddTally(func(s *Stall, keys *table.Keys) {
+	t.counts = addTally(&t.Table, func(s *Stall, keys *table.Keys) {
 		keys.Count(1, s.Group)
 		keys.Count(1, "")
 	})
-	t.lingering = t.AddIndex(func(s *Stall, keys *table.Keys) {
+	t.lingering = addIndex(&t.Table, func(s *Stall, keys *table.Keys) {
 		if s.RunEnded {
 			keys.Add(s.Group, s.Subscription, "")
 		}

@@ -28,31 +28,31 @@ type Peers struct {
 
 func newPeers() Peers {
 	t := Peers{Table: newTable[Peer]("peer")}
-	t.byServed = t.AddIndex((*Peer).servedKeys)
-	t.byOrphan = t.AddIndex((*Peer).orphanKeys)
-	t.byLeaving = t.AddIndex((*Peer).leavingKeys)
-	t.byRun = t.AddIndex((*Peer).runKeys)
-	t.byDrop = t.AddIndex((*Peer).dropKeys)
-	t.byDeadline = t.AddIndex((*Peer).deadlineKeys)
-	t.byRemovable = t.AddIndex((*Peer).removableKeys)
-	t.byDelayEnd = t.AddIndex((*Peer).delayEndKeys)
-	t.byFlappingEnd = t.AddIndex((*Peer).flappingEndKeys)
-	t.byDropDue = t.AddIndex((*Peer).dropDueKeys)
-	t.byTransientEnd = t.AddIndex((*Peer).transientEndKeys)
-	t.byLostSetback = t.AddIndex((*Peer).lostSetbackKeys)
-	t.byOpen = t.AddIndex((*Peer).openKeys)
-	t.byClass = t.AddIndex((*Peer).classKeys)
-	t.byUrgency = t.AddIndex((*Peer).urgencyKeys)
-	t.byEpisode = t.AddIndex((*Peer).episodeKeys)
+	t.byServed = addIndex(&t.Table, (*Peer).servedKeys)
+	t.byOrphan = addIndex(&t.Table, (*Peer).orphanKeys)
+	t.byLeaving = addIndex(&t.Table, (*Peer).leavingKeys)
+	t.byRun = addIndex(&t.Table, (*Peer).runKeys)
+	t.byDrop = addIndex(&t.Table, (*Peer).dropKeys)
+	t.byDeadline = addIndex(&t.Table, (*Peer).deadlineKeys)
+	t.byRemovable = addIndex(&t.Table, (*Peer).removableKeys)
+	t.byDelayEnd = addIndex(&t.Table, (*Peer).delayEndKeys)
+	t.byFlappingEnd = addIndex(&t.Table, (*Peer).flappingEndKeys)
+	t.byDropDue = addIndex(&t.Table, (*Peer).dropDueKeys)
+	t.byTransientEnd = addIndex(&t.Table, (*Peer).transientEndKeys)
+	t.byLostSetback = addIndex(&t.Table, (*Peer).lostSetbackKeys)
+	t.byOpen = addIndex(&t.Table, (*Peer).openKeys)
+	t.byClass = addIndex(&t.Table, (*Peer).classKeys)
+	t.byUrgency = addIndex(&t.Table, (*Peer).urgencyKeys)
+	t.byEpisode = addIndex(&t.Table, (*Peer).episodeKeys)
 
-	t.statusCounts = t.AddTally((*Peer).countStatus)
-	t.conditionCounts = t.AddTally((*Peer).countConditions)
-	t.subscriptionCounts = t.AddTally((*Peer).countSubscriptions)
-	t.workerCounts = t.AddTally((*Peer).countWorkers)
+	t.statusCounts = addTally(&t.Table, (*Peer).countStatus)
+	t.conditionCounts = addTally(&t.Table, (*Peer).countConditions)
+	t.subscriptionCounts = addTally(&t.Table, (*Peer).countSubscriptions)
+	t.workerCounts = addTally(&t.Table, (*Peer).countWorkers)
 
 	t.updateJoined = (*State).indexPeer
 	wide := []table.Index{t.byServed, t.byOrphan, t.byLeaving, t.byRun}
-	t.Narrow(narrowToResolved, wide, []table.Tally{t.subscriptionCounts})
+	table.Narrow(&t.Rows, narrowToResolved, wide, []table.Tally{t.subscriptionCounts})
 	return t
 }
 

@@ -31,7 +31,7 @@ type Checkpoints struct {
 
 func newCheckpoints() Checkpoints {
 	t := Checkpoints{Table: newTable[Checkpoint](extension + "checkpoint")}
-	t.byName = t.AddIndex(func(_ *Checkpoint, keys *table.Keys) { keys.Add() })
+	t.byName = addIndex(&t.Table, func(_ *Checkpoint, keys *table.Keys) { keys.Add() })
 	return t
 }
 

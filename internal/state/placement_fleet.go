@@ -48,7 +48,7 @@ type Fleets struct {
 
 func newFleets() Fleets {
 	t := Fleets{Table: newTable[Fleet](extension + "fleet")}
-	t.byDue = t.AddIndex(func(f *Fleet, keys *table.Keys) {
+	t.byDue = addIndex(&t.Table, func(f *Fleet, keys *table.Keys) {
 		if !f.Due.IsZero() {
 			keys.Add(timeKey(f.Due))
 		}

@@ -23,7 +23,7 @@ type Members struct {
 
 func newMembers() Members {
 	t := Members{Table: newTable[Member](extension + "member")}
-	t.byName = t.AddIndex(func(_ *Member, keys *table.Keys) { keys.Add() })
+	t.byName = addIndex(&t.Table, func(_ *Member, keys *table.Keys) { keys.Add() })
 	return t
 }
 

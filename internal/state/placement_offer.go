@@ -47,7 +47,7 @@ type Offers struct {
 func newOffers() Offers {
 	closed := func(o *Offer) (string, []string) { return o.Group, o.CanServe }
 	t := Offers{namesTable: newNamesTable("offer", closed)}
-	t.byPrefix = t.AddIndex(func(o *Offer, keys *table.Keys) {
+	t.byPrefix = addIndex(&t.Table, func(o *Offer, keys *table.Keys) {
 		for _, prefix := range o.Prefixes {
 			keys.Add(o.Group, strconv.Itoa(len(prefix)), prefix)
 		}

@@ -80,7 +80,7 @@ type Rollouts struct {
 
 func newRollouts() Rollouts {
 	t := Rollouts{Table: newTable[Rollout](extension + "rollout")}
-	t.byEnd = t.AddIndex(func(r *Rollout, keys *table.Keys) {
+	t.byEnd = addIndex(&t.Table, func(r *Rollout, keys *table.Keys) {
 		if r.End != "" {
 			keys.Add(timeKey(r.EndedAt))
 		}

@@ -115,13 +115,13 @@ const RunsKept = 20
 
 func newRuns() Runs {
 	t := Runs{Table: newTable[EntryRuns](extension + "runs")}
-	t.bySubscription = t.AddIndex(func(r *EntryRuns, keys *table.Keys) {
+	t.bySubscription = addIndex(&t.Table, func(r *EntryRuns, keys *table.Keys) {
 		for i := range r.Runs {
 			run := &r.Runs[i]
 			keys.Add(run.Group, run.Subscription, descending(run.Token))
 		}
 	})
-	t.total = t.AddTally(func(r *EntryRuns, keys *table.Keys) { keys.Count(len(r.Runs)) })
+	t.total = addTally(&t.Table, func(r *EntryRuns, keys *table.Keys) { keys.Count(len(r.Runs)) })
 	return t
 }
 

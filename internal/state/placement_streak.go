@@ -134,40 +134,40 @@ type streakIndexes struct {
 }
 
 func (t *Placements) addStreakIndexes() {
-	t.unproved = t.AddIndex(func(x *Placement, keys *table.Keys) {
+	t.unproved = addIndex(&t.Table, func(x *Placement, keys *table.Keys) {
 		if x.Unproved() {
 			keys.Add(x.Group, x.Owner.ID)
 		}
 	})
-	t.backingOff = t.AddIndex(func(x *Placement, keys *table.Keys) {
+	t.backingOff = addIndex(&t.Table, func(x *Placement, keys *table.Keys) {
 		if x.BacksOff() {
 			keys.Add()
 		}
 	})
-	t.awaitingTrial = t.AddIndex(func(x *Placement, keys *table.Keys) {
+	t.awaitingTrial = addIndex(&t.Table, func(x *Placement, keys *table.Keys) {
 		if x.awaitsTrial() {
 			keys.Add(x.Group, EventName(uint64(x.Blame())))
 		}
 	})
-	t.byOnset = t.AddIndex(func(x *Placement, keys *table.Keys) {
+	t.byOnset = addIndex(&t.Table, func(x *Placement, keys *table.Keys) {
 		if x.Streak > 0 && x.Failures > 0 && x.BacksOff() && !x.Resting {
 			keys.Add(x.Group, timeKey(x.StreakRuns()[0].At))
 		}
 	})
-	t.byCrashTime = t.AddIndex(func(x *Placement, keys *table.Keys) {
+	t.byCrashTime = addIndex(&t.Table, func(x *Placement, keys *table.Keys) {
 		for _, run := range x.BadRuns {
 			if !run.Failed {
 				keys.Add(x.Group, timeKey(run.At))
 			}
 		}
 	})
-	t.byDoubt = t.AddIndex((*Placement).doubtKeys)
-	t.trialCounts = t.AddTally(func(x *Placement, keys *table.Keys) {
+	t.byDoubt = addIndex(&t.Table, (*Placement).doubtKeys)
+	t.trialCounts = addTally(&t.Table, func(x *Placement, keys *table.Keys) {
 		if id := x.ChargedTo(); id != "" && x.OnTrial() {
 			keys.Count(x.Blame(), x.Group, id)
 		}
 	})
-	t.suspectCounts = t.AddTally((*Placement).countSuspect)
+	t.suspectCounts = addTally(&t.Table, (*Placement).countSuspect)
 }
 
 // countSuspect adds the subscription to the tally that Suspects reads. The key is a process, and the number of crashes

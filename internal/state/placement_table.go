@@ -32,41 +32,41 @@ const (
 func newPlacements() Placements {
 	t := Placements{Table: newTable[Placement](extension + "placement")}
 	table.Hash(&t.Rows)
-	t.byOwner = t.AddIndex(func(x *Placement, keys *table.Keys) {
+	t.byOwner = addIndex(&t.Table, func(x *Placement, keys *table.Keys) {
 		if x.Owned() {
 			keys.Add(x.Group, x.Owner.ID)
 		}
 	})
-	t.byServing = t.AddIndex(func(x *Placement, keys *table.Keys) {
+	t.byServing = addIndex(&t.Table, func(x *Placement, keys *table.Keys) {
 		if x.Phase == model.PhaseServing && !x.Failing() {
 			keys.Add(x.Group, x.Owner.ID, timeKey(x.Since))
 		}
 	})
-	t.byReservation = t.AddIndex(func(x *Placement, keys *table.Keys) {
+	t.byReservation = addIndex(&t.Table, func(x *Placement, keys *table.Keys) {
 		if !x.Owned() && x.Next != "" || x.Preparation != nil {
 			keys.Add(x.Group, x.Next)
 		}
 	})
-	t.byUnconfirmed = t.AddIndex(func(x *Placement, keys *table.Keys) {
+	t.byUnconfirmed = addIndex(&t.Table, func(x *Placement, keys *table.Keys) {
 		if x.Owned() && x.Phase != model.PhaseServing {
 			keys.Add(x.Group, x.Owner.ID, EventName(x.ListRevision))
 		}
 	})
-	t.waiting = t.AddIndex(func(x *Placement, keys *table.Keys) {
+	t.waiting = addIndex(&t.Table, func(x *Placement, keys *table.Keys) {
 		if x.Waiting {
 			keys.Add()
 		}
 	})
-	t.byDue = t.AddIndex(func(x *Placement, keys *table.Keys) {
+	t.byDue = addIndex(&t.Table, func(x *Placement, keys *table.Keys) {
 		if !x.Due.IsZero() {
 			keys.Add(timeKey(x.Due))
 		}
 	})
-	t.byCondition = t.AddIndex(func(x *Placement, keys *table.Keys) {
+	t.byCondition = addIndex(&t.Table, func(x *Placement, keys *table.Keys) {
 		keys.Add(string(x.Condition()))
 	})
-	t.byAlarm = t.AddIndex((*Placement).alarmKeys)
-	t.conditionCounts = t.AddTally(func(x *Placement, keys *table.Keys) {
+	t.byAlarm = addIndex(&t.Table, (*Placement).alarmKeys)
+	t.conditionCounts = addTally(&t.Table, func(x *Placement, keys *table.Keys) {
 		for _, group := range []string{x.Group, ""} {
 			keys.Count(1, group, "")
 			keys.Count(1, group, string(x.Condition()))
@@ -85,7 +85,7 @@ func newPlacements() Placements {
 			keys.Count(1, x.Group, weighed)
 		}
 	})
-	t.loadCounts = t.AddTally(func(x *Placement, keys *table.Keys) {
+	t.loadCounts = addTally(&t.Table, func(x *Placement, keys *table.Keys) {
 		if id := x.ChargedTo(); id != "" {
 			keys.Count(1, x.Group, id)
 			keys.Count(x.Weight(), x.Group, id, weight)

@@ -31,13 +31,13 @@ type namesTable[R any] struct {
 
 func newNamesTable[R any](family string, of func(*R) (group string, patterns []string)) namesTable[R] {
 	t := namesTable[R]{Table: newTable[R](extension + family)}
-	t.bySubscription = t.AddIndex(func(r *R, keys *table.Keys) {
+	t.bySubscription = addIndex(&t.Table, func(r *R, keys *table.Keys) {
 		group, patterns := of(r)
 		for _, name := range ranges.Expand(patterns) {
 			keys.Add(group, name)
 		}
 	})
-	t.nameCounts = t.AddTally(func(r *R, keys *table.Keys) {
+	t.nameCounts = addTally(&t.Table, func(r *R, keys *table.Keys) {
 		group, patterns := of(r)
 		keys.Count(ranges.Count(patterns), group)
 		keys.Count(ranges.Count(patterns), "")

@@ -134,24 +134,24 @@ func ForgetSessions(records map[string][]byte) {
 }
 
 // rewrites returns a function for each record with a secret. It writes the record as it is by then.
-func (t *Table[R]) rewrites(d *Draft) (all []func()) {
+func (t storedTable[R]) rewrites(d *Draft) (all []func()) {
 	if t.holdsSecret == nil {
 		return nil
 	}
 	for name, r := range t.All() {
 		if t.holdsSecret(r) {
-			all = append(all, func() { write(d, t, name, t.Get(name)) })
+			all = append(all, func() { write(d, t.Table, name, t.Get(name)) })
 		}
 	}
 	return all
 }
 
-func (t *Table[R]) isSecret(r *R) bool { return t.holdsSecret != nil && t.holdsSecret(r) }
+func isSecret[R any](t *Table[R], r *R) bool { return t.holdsSecret != nil && t.holdsSecret(r) }
 
 // pack encodes a record as a store has it.
-func (t *Table[R]) pack(c *table.Codec, keys seal.Keys, name, stored string, r *R) []byte {
-	value := c.Pack(t.WithUnknown(name, r))
-	if t.isSecret(r) {
+func pack[R any](t *Table[R], c *table.Codec, keys seal.Keys, name, stored string, r *R) []byte {
+	value := c.Pack(table.WithUnknown(&t.Rows, name, r))
+	if isSecret(t, r) {
 		return keys.Seal(stored, value)
 	}
 	return value

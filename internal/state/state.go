@@ -122,10 +122,14 @@ type anyTable interface {
 // tables returns all tables of the state.
 func (s *State) tables() []anyTable {
 	return []anyTable{
-		&s.Peers, &s.Past, &s.StaleGroups, &s.Claims, &s.Assignments, &s.Plans, &s.Conflicts, &s.Elections,
-		&s.Directives, &s.Events, &s.Webhooks, &s.Unsent, &s.Deliveries, &s.Silences, &s.Withheld, &s.Secrets,
-		&s.Workloads, &s.Offers, &s.Placements, &s.Fleets, &s.Stalls, &s.Runs, &s.Terms, &s.Members, &s.Audit,
-		&s.Logouts, &s.Credentials, &s.Rollouts, &s.Features, &s.PeerAlarms, &s.Checkpoints,
+		asAny(&s.Peers.Table), asAny(&s.Past.Table), asAny(&s.StaleGroups.Table), asAny(&s.Claims.Table),
+		asAny(&s.Assignments.Table), asAny(&s.Plans.Table), asAny(&s.Conflicts.Table), asAny(&s.Elections.Table),
+		asAny(&s.Directives.Table), asAny(&s.Events.Table), asAny(&s.Webhooks.Table), asAny(&s.Unsent.Table),
+		asAny(&s.Deliveries.Table), asAny(&s.Silences.Table), asAny(&s.Withheld.Table), asAny(&s.Secrets.Table),
+		asAny(&s.Workloads.Table), asAny(&s.Offers.Table), asAny(&s.Placements.Table), asAny(&s.Fleets.Table),
+		asAny(&s.Stalls.Table), asAny(&s.Runs.Table), asAny(&s.Terms.Table), asAny(&s.Members.Table),
+		asAny(&s.Audit.Table), asAny(&s.Logouts.Table), asAny(&s.Credentials.Table), asAny(&s.Rollouts.Table),
+		asAny(&s.Features.Table), asAny(&s.PeerAlarms.Table), asAny(&s.Checkpoints.Table),
 	}
 }
 

@@ -47,40 +47,40 @@ type Assignments struct {
 
 func newAssignments() Assignments {
 	t := Assignments{Table: newTable[Assignment]("assignment")}
-	t.byTarget = t.AddIndex(func(a *Assignment, keys *table.Keys) {
+	t.byTarget = addIndex(&t.Table, func(a *Assignment, keys *table.Keys) {
 		if a.Open() {
 			keys.Add(a.Group, a.Target)
 		}
 	})
-	t.byDeadline = t.AddIndex(func(a *Assignment, keys *table.Keys) {
+	t.byDeadline = addIndex(&t.Table, func(a *Assignment, keys *table.Keys) {
 		if a.Open() {
 			keys.Add(timeKey(a.ExpiresAt))
 		}
 	})
-	t.byEnd = t.AddIndex(func(a *Assignment, keys *table.Keys) {
+	t.byEnd = addIndex(&t.Table, func(a *Assignment, keys *table.Keys) {
 		if !a.Open() {
 			keys.Add(timeKey(a.EndedAt))
 		}
 	})
-	t.byScope = t.AddIndex(func(a *Assignment, keys *table.Keys) {
+	t.byScope = addIndex(&t.Table, func(a *Assignment, keys *table.Keys) {
 		for _, scope := range scopes(a.Group, a.Target) {
 			keys.Add(string(scope), string(a.State), SortKey(a.ID))
 		}
 	})
-	t.bySubscription = t.AddIndex(func(a *Assignment, keys *table.Keys) {
+	t.bySubscription = addIndex(&t.Table, func(a *Assignment, keys *table.Keys) {
 		if a.Open() || a.State == model.AssignmentAcknowledged {
 			for _, sub := range a.Subscriptions {
 				keys.Add(a.Group, sub)
 			}
 		}
 	})
-	t.endedCounts = t.AddTally(func(a *Assignment, keys *table.Keys) {
+	t.endedCounts = addTally(&t.Table, func(a *Assignment, keys *table.Keys) {
 		if !a.Open() {
 			keys.Count(1)
 			keys.Count(len(a.Subscriptions), "subscriptions")
 		}
 	})
-	t.plannedCounts = t.AddTally(func(a *Assignment, keys *table.Keys) {
+	t.plannedCounts = addTally(&t.Table, func(a *Assignment, keys *table.Keys) {
 		for _, sub := range a.plannedSubscriptions() {
 			keys.Count(1, a.Group, sub)
 		}

@@ -45,27 +45,27 @@ type Claims struct {
 
 func newClaims() Claims {
 	t := Claims{Table: newTable[Claim]("claim")}
-	t.byHolder = t.AddIndex(func(c *Claim, keys *table.Keys) {
+	t.byHolder = addIndex(&t.Table, func(c *Claim, keys *table.Keys) {
 		if c.Active() {
 			keys.Add(c.Group, c.Holder)
 		}
 	})
-	t.byDeadline = t.AddIndex(func(c *Claim, keys *table.Keys) {
+	t.byDeadline = addIndex(&t.Table, func(c *Claim, keys *table.Keys) {
 		if c.Active() && !c.HeartbeatDeadline.IsZero() {
 			keys.Add(timeKey(c.HeartbeatDeadline))
 		}
 	})
-	t.byEnd = t.AddIndex(func(c *Claim, keys *table.Keys) {
+	t.byEnd = addIndex(&t.Table, func(c *Claim, keys *table.Keys) {
 		if !c.Active() {
 			keys.Add(timeKey(c.EndedAt))
 		}
 	})
-	t.byScope = t.AddIndex(func(c *Claim, keys *table.Keys) {
+	t.byScope = addIndex(&t.Table, func(c *Claim, keys *table.Keys) {
 		for _, scope := range scopes(c.Group, c.Holder, c.Subscription) {
 			keys.Add(string(scope), string(c.State), SortKey(c.ID))
 		}
 	})
-	t.activeCounts = t.AddTally(func(c *Claim, keys *table.Keys) {
+	t.activeCounts = addTally(&t.Table, func(c *Claim, keys *table.Keys) {
 		if c.Active() {
 			keys.Count(1)
 			keys.Count(1, c.Group)

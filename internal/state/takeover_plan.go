@@ -39,8 +39,8 @@ type Plans struct {
 
 func newPlans() Plans {
 	t := Plans{Table: newTable[Plan]("plan")}
-	t.newestFirst = t.AddIndex(func(p *Plan, keys *table.Keys) { keys.Add(SortKey(p.ID)) })
-	t.toAssign = t.AddIndex(func(p *Plan, keys *table.Keys) {
+	t.newestFirst = addIndex(&t.Table, func(p *Plan, keys *table.Keys) { keys.Add(SortKey(p.ID)) })
+	t.toAssign = addIndex(&t.Table, func(p *Plan, keys *table.Keys) {
 		if p.Assigned < len(p.AssignmentIDs) {
 			keys.Add()
 		}

@@ -3,6 +3,8 @@ package state
 import (
 	"slices"
 	"time"
+
+	"github.com/coordsvc/coordsvc/internal/state/table"
 )
 
 // Gap is a range of ledger entry numbers that a new leader skipped, so this store has never used them. A worker can
@@ -93,7 +95,8 @@ func (s *State) NewestEntry() uint64 {
 func (d *Draft) BeginTerm(g Gap) {
 	old := d.Terms.record()
 	kept := old.Gaps[max(0, len(old.Gaps)-keptTerms+1):]
-	d.Terms.set(&d.State, termsName, &Terms{Gaps: append(slices.Clone(kept), g), VoidTokens: old.VoidTokens})
+	terms := &Terms{Gaps: append(slices.Clone(kept), g), VoidTokens: old.VoidTokens}
+	setRecord(&d.Terms.Table, &d.State, termsName, terms)
 }
 
 // AddGap records a range of skipped entry numbers in the encoded records of a store. Copying a store uses it, because
@@ -111,7 +114,7 @@ func AddGap(records map[string][]byte, g Gap, restored bool) error {
 	if restored {
 		terms.VoidTokens = g.LastSkipped
 	}
-	records[stored] = d.codec.Pack(d.Terms.WithUnknown(termsName, &terms))
+	records[stored] = d.codec.Pack(table.WithUnknown(&d.Terms.Rows, termsName, &terms))
 	return nil
 }
 

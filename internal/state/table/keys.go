@@ -50,7 +50,7 @@ func (l *Keys) sumOf(key []byte, entries []keyEntry) (sum int, rest []keyEntry) 
 type keyChange struct{ before, after Keys }
 
 // listKeys lists the keys of both versions of a record. Either may be nil.
-func listKeys[R any](c *keyChange, keys func(*R, *Keys), old, r *R) {
+func listKeys(c *keyChange, keys func(any, *Keys), old, r any) {
 	c.before.reset()
 	c.after.reset()
 	if old != nil {

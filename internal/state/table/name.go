@@ -25,7 +25,7 @@ func appendParts(text []byte, parts []string) []byte {
 }
 
 // StoredKey returns the store's key for a record. It escapes each part, because a name may contain a slash.
-func (t *Rows[R]) StoredKey(name string) string {
+func (t *Rows) StoredKey(name string) string {
 	var b strings.Builder
 	b.WriteString(t.family)
 	for part := range strings.SplitSeq(name, Sep) {

@@ -58,12 +58,12 @@ type Span struct {
 func SpanOf(set *btree.Set[string]) Span { return Span{keys: sortedKeys{set: set}} }
 
 // Span selects the keys of an index that begin with the given parts.
-func (t *Rows[R]) Span(index Index, parts ...string) Span {
+func (t *Rows) Span(index Index, parts ...string) Span {
 	return SpanOf(t.indexes[index].set).Under(parts...)
 }
 
 // CountedKeys selects the names of the counters that are not zero.
-func (t *Rows[R]) CountedKeys(tally Tally) Span {
+func (t *Rows) CountedKeys(tally Tally) Span {
 	return Span{keys: sortedKeys{counts: t.tallies[tally].counts}}
 }
 
@@ -158,13 +158,4 @@ func (s Span) Parts() iter.Seq[string] {
 	return func(yield func(string) bool) {
 		s.Branches()(func(part string, _ Span) bool { return yield(part) })
 	}
-}
-
-// ReadName looks up a record by its name, for lists that are sorted by name. It returns the sort key and the record.
-func (t *Rows[R]) ReadName(name string) (string, *R) { return name, t.Get(name) }
-
-// ReadSortKey splits an index key into its sort key and a record's name, and looks that record up.
-func (t *Rows[R]) ReadSortKey(key string) (string, *R) {
-	sortKey, name, _ := strings.Cut(key, Sep)
-	return sortKey, t.Get(name)
 }

@@ -18,14 +18,14 @@ type sample struct {
 	Size int
 }
 
-func samples() (t Rows[sample], byTag Index, sizes Tally) {
-	t = New[sample]("sample")
-	byTag = t.AddIndex(func(r *sample, keys *Keys) {
+func samples() (t Rows, byTag Index, sizes Tally) {
+	t = New("sample")
+	byTag = AddIndex(&t, func(r *sample, keys *Keys) {
 		for _, tag := range r.Tags {
 			keys.Add(tag, strconv.Itoa(r.Size))
 		}
 	})
-	sizes = t.AddTally(func(r *sample, keys *Keys) { keys.Count(r.Size, "size") })
+	sizes = AddTally(&t, func(r *sample, keys *Keys) { keys.Count(r.Size, "size") })
 	return t, byTag, sizes
 }
 
@@ -34,8 +34,12 @@ func TestSet_KeepsIndexesAndTalliesEqualToTheRecords(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		rows, byTag, sizes := samples()
 		records := map[string]*sample{}
-		matches := func(rows *Rows[sample], records map[string]*sample) {
-			assert.Equal(t, records, maps.Collect(rows.All()))
+		matches := func(rows *Rows, records map[string]*sample) {
+			found := map[string]*sample{}
+			for name, row := range Tree(rows).Scan {
+				found[name] = typed[sample](row)
+			}
+			assert.Equal(t, records, found)
 			size := 0
 			tagged := map[string][]string{}
 			for name, r := range records {
@@ -66,7 +70,7 @@ func TestSet_KeepsIndexesAndTalliesEqualToTheRecords(t *testing.T) {
 			},
 			"delete": func(t *rapid.T) {
 				name := names.Draw(t, "name")
-				Set(&rows, name, nil)
+				Set[sample](&rows, name, nil)
 				delete(records, name)
 			},
 			"fork": func(*rapid.T) {

@@ -100,9 +100,14 @@ func (u *Unknown) addTo(value any) {
 	}
 }
 
-// WithUnknown returns what to encode for a record: the record itself, unless it has unknown fields.
-func (t *Rows[R]) WithUnknown(name string, r *R) any {
+func unknownOf(t *Rows, name string) *Unknown {
 	u, _ := t.unknown.Get(name)
+	return typed[Unknown](u)
+}
+
+// WithUnknown returns what to encode for a record: the record itself, unless it has unknown fields.
+func WithUnknown(t *Rows, name string, r any) any {
+	u := unknownOf(t, name)
 	if u == nil {
 		return r
 	}
@@ -113,21 +118,21 @@ func (t *Rows[R]) WithUnknown(name string, r *R) any {
 
 // pruneUnknown forgets the unknown fields of the objects that a new version of a record no longer has. r is nil for a
 // deletion.
-func (t *Rows[R]) pruneUnknown(e *Entry, name string, r *R) {
-	old, _ := t.unknown.Get(name)
+func pruneUnknown(t *Rows, e *Entry, name string, r any) {
+	old := unknownOf(t, name)
 	if old == nil {
 		return
 	}
 	var rest *Unknown
 	if r != nil {
-		rest = unknownIn(t.WithUnknown(name, r), parse(marshal(r)))
+		rest = unknownIn(WithUnknown(t, name, r), parse(marshal(r)))
 	}
 	SetUnknown(t, name, rest)
 	e.OnRollback(func() { SetUnknown(t, name, old) })
 }
 
 // SetUnknown keeps the unknown fields of a record. u may be nil.
-func SetUnknown[R any](t *Rows[R], name string, u *Unknown) {
+func SetUnknown(t *Rows, name string, u *Unknown) {
 	if u == nil {
 		t.unknown.Delete(name)
 	} else {
