@@ -228,6 +228,47 @@ paths:
         '429': {$ref: '#/components/responses/Limited'}
         '500': {$ref: '#/components/responses/Internal'}
         '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/lifelines:
+    post:
+      tags: [workers]
+      operationId: openLifeline
+      x-coordsvc-scopes: [worker]
+      x-coordsvc-binding: {covers: instance, group: body.group, default: default, instance: body.instance_id}
+      x-coordsvc-repeatable: true
+      x-coordsvc-audit: none
+      summary: Keep a connection open, so that its close shows a crash
+      description: |
+        Send this on a new HTTP/1.1 connection with `Connection: close`, if a held heartbeat's answer has `lifeline`.
+        Then only read from that connection, without a timeout. Never close it first while the peer runs.
+
+        If the connection is direct, the service keeps it open after the answer. When the peer's kernel closes it, the
+        peer turns stale after 1 s, unless its heartbeats go on. A reset has no effect.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/LifelineRequest'}
+            examples:
+              one:
+                value: {instance_id: worker-1, group: orders, incarnation: 2f6c1d0e, local_ip: 10.0.3.17, local_port: 51234}
+      responses:
+        '200':
+          description: The service has compared the addresses.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Lifeline'}
+              examples:
+                one:
+                  value: {instance_id: worker-1, group: orders, incarnation: 2f6c1d0e, direct: true}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '415': {$ref: '#/components/responses/UnsupportedMediaType'}
+        '422': {$ref: '#/components/responses/Invalid'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
   /v1/heartbeats/batch:
     post:
       tags: [workers]
@@ -4229,6 +4270,28 @@ components:
           description: |
             In the answer to a held heartbeat. If the connection breaks, send another within this time. Absent if
             the service ignores all broken connections.
+        lifeline:
+          type: boolean
+          description: >-
+            True if `POST /v1/lifelines` may show this peer's crash sooner, and otherwise absent. Only held heartbeats
+            with `Coordsvc-Keep-Alive` get it.
+    LifelineRequest:
+      type: object
+      required: [instance_id, incarnation, local_ip, local_port]
+      properties:
+        instance_id: {type: string, minLength: 1, maxLength: 255, description: As in the peer's heartbeats.}
+        group: {type: string, nullable: true, minLength: 1, maxLength: 255, default: default, description: As in the peer's heartbeats.}
+        incarnation: {type: string, minLength: 1, maxLength: 255, description: As in the peer's heartbeats.}
+        local_ip: {type: string, description: "The IP address of the peer's end of this connection, without brackets."}
+        local_port: {type: integer, minimum: 1, maximum: 65535, description: The port of that end.}
+    Lifeline:
+      type: object
+      required: [instance_id, group, incarnation, direct]
+      properties:
+        instance_id: {type: string}
+        group: {type: string}
+        incarnation: {type: string}
+        direct: {type: boolean, description: 'False if the service sees another address, as behind a proxy or NAT.'}
     Grant:
       type: object
       required: [subscription, fencing_token]

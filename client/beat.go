@@ -38,6 +38,10 @@ type exchange struct {
 	err   error
 }
 
+func (x exchange) asksForLifeline() bool {
+	return x.err == nil && x.reply.Lifeline != nil && *x.reply.Lifeline
+}
+
 // beater sends a worker's heartbeats. Only its own goroutine uses it. A worker with handlers sends held heartbeats.
 type beater struct {
 	w     *Worker
@@ -83,6 +87,8 @@ func (w *Worker) beat(life context.Context) {
 	}
 	ctx, cancel := context.WithCancel(parent)
 	defer cancel()
+	line := &lifeline{w: w}
+	defer line.close()
 	ended := make(chan exchange)
 	for {
 		select {
@@ -106,6 +112,9 @@ func (w *Worker) beat(life context.Context) {
 			})
 		case x := <-ended:
 			b.settle(x)
+			if x.asksForLifeline() {
+				line.keep(ctx)
+			}
 		}
 	}
 }

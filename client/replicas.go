@@ -32,26 +32,29 @@ type replicas struct {
 	servers       []*rest.Client
 	timeout       time.Duration
 	http          *http.Client
+	// trust is nil with a caller's own HTTP client.
+	trust *tls.Config
 	// current is the server that answered last.
 	current atomic.Int64
 }
 
 func newReplicas(o Options) (*replicas, error) {
 	base := o.HTTPClient
+	var trust *tls.Config
 	if base == nil {
 		roots, err := certs.Authorities(o.CAFile)
 		if err != nil {
 			return nil, fmt.Errorf("client: Options.CAFile: %w", err)
 		}
 		// In an outage, each attempt needs a new connection. A resumed session spares the server a signature.
-		trust := &tls.Config{
+		trust = &tls.Config{
 			RootCAs: roots, MinVersion: tls.VersionTLS12, ClientSessionCache: tls.NewLRUClientSessionCache(0),
 		}
 		// With HTTP/2, giving up one request's connection would also break the held heartbeat.
 		var http1 http.Protocols
 		http1.SetHTTP1(true)
 		base = &http.Client{Transport: &http.Transport{
-			TLSClientConfig: trust, Proxy: http.ProxyFromEnvironment, MaxIdleConnsPerHost: 4,
+			TLSClientConfig: trust.Clone(), Proxy: http.ProxyFromEnvironment, MaxIdleConnsPerHost: 4,
 			IdleConnTimeout: time.Minute, Protocols: &http1,
 			// net/http goes on connecting after a request has timed out.
 			DialContext: (&net.Dialer{Timeout: connectTimeout}).DialContext, TLSHandshakeTimeout: connectTimeout,
@@ -62,7 +65,7 @@ func newReplicas(o Options) (*replicas, error) {
 	own := *base
 	own.Transport = redial.Transport{Next: base.Transport}
 	own.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
-	r := &replicas{names: o.Servers, timeout: o.RequestTimeout, http: &own}
+	r := &replicas{names: o.Servers, timeout: o.RequestTimeout, http: &own, trust: trust}
 	for _, server := range o.Servers {
 		c, err := rest.NewClient(server, rest.WithHTTPClient(&own),
 			rest.WithRequestEditorFn(authorize(o.Token, o.TokenFile)))

@@ -1290,6 +1290,9 @@ type HeartbeatReply struct {
 	// Leader The identity of the replica that leads; null if there is no leader.
 	Leader *string `json:"leader"`
 
+	// Lifeline True if `POST /v1/lifelines` may show this peer's crash sooner, and otherwise absent. Only held heartbeats with `Coordsvc-Keep-Alive` get it.
+	Lifeline *bool `json:"lifeline,omitempty"`
+
 	// Lost Subscriptions of this heartbeat that another process has taken over. Stop that work, and stop reporting it.
 	// Absent if there are none.
 	Lost []Loss `json:"lost,omitempty"`
@@ -1441,6 +1444,33 @@ type Leader struct {
 
 	// Replica The identity of the replica that answers.
 	Replica string `json:"replica"`
+}
+
+// Lifeline defines model for Lifeline.
+type Lifeline struct {
+	// Direct False if the service sees another address, as behind a proxy or NAT.
+	Direct      bool   `json:"direct"`
+	Group       string `json:"group"`
+	Incarnation string `json:"incarnation"`
+	InstanceID  string `json:"instance_id"`
+}
+
+// LifelineRequest defines model for LifelineRequest.
+type LifelineRequest struct {
+	// Group As in the peer's heartbeats.
+	Group *string `json:"group,omitempty"`
+
+	// Incarnation As in the peer's heartbeats.
+	Incarnation string `json:"incarnation"`
+
+	// InstanceID As in the peer's heartbeats.
+	InstanceID string `json:"instance_id"`
+
+	// LocalIP The IP address of the peer's end of this connection, without brackets.
+	LocalIP string `json:"local_ip"`
+
+	// LocalPort The port of that end.
+	LocalPort int `json:"local_port"`
 }
 
 // Liveness defines model for Liveness.
@@ -3165,6 +3195,9 @@ type PostHeldHeartbeatJSONRequestBody = HeartbeatRequest
 // PostNodeTerminationJSONRequestBody defines body for PostNodeTermination for application/json ContentType.
 type PostNodeTerminationJSONRequestBody = NodeTermination
 
+// OpenLifelineJSONRequestBody defines body for OpenLifeline for application/json ContentType.
+type OpenLifelineJSONRequestBody = LifelineRequest
+
 // DismissOrphanJSONRequestBody defines body for DismissOrphan for application/json ContentType.
 type DismissOrphanJSONRequestBody = DismissRequest
 
@@ -3687,6 +3720,32 @@ type ClientInterface interface {
 	//
 	// Corresponds with POST /v1/leader/handoff (the `HandOffLeadership` operationId).
 	HandOffLeadership(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// OpenLifelineWithBody Keep a connection open, so that its close shows a crash
+	//
+	// Send this on a new HTTP/1.1 connection with `Connection: close`, if a held heartbeat's answer has `lifeline`.
+	// Then only read from that connection, without a timeout. Never close it first while the peer runs.
+	//
+	// If the connection is direct, the service keeps it open after the answer. When the peer's kernel closes it, the
+	// peer turns stale after 1 s, unless its heartbeats go on. A reset has no effect.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /v1/lifelines (the `OpenLifeline` operationId).
+	OpenLifelineWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// OpenLifeline Keep a connection open, so that its close shows a crash
+	//
+	// Send this on a new HTTP/1.1 connection with `Connection: close`, if a held heartbeat's answer has `lifeline`.
+	// Then only read from that connection, without a timeout. Never close it first while the peer runs.
+	//
+	// If the connection is direct, the service keeps it open after the answer. When the peer's kernel closes it, the
+	// peer turns stale after 1 s, unless its heartbeats go on. A reset has no effect.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /v1/lifelines (the `OpenLifeline` operationId).
+	OpenLifeline(ctx context.Context, body OpenLifelineJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// GetOrphanedSubscriptions List orphans in the original protocol's format
 	//
@@ -5114,6 +5173,52 @@ func (c *Client) GetLeader(ctx context.Context, reqEditors ...RequestEditorFn) (
 // Corresponds with POST /v1/leader/handoff (the `HandOffLeadership` operationId).
 func (c *Client) HandOffLeadership(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewHandOffLeadershipRequest(c.Server)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// OpenLifelineWithBody Keep a connection open, so that its close shows a crash
+//
+// Send this on a new HTTP/1.1 connection with `Connection: close`, if a held heartbeat's answer has `lifeline`.
+// Then only read from that connection, without a timeout. Never close it first while the peer runs.
+//
+// If the connection is direct, the service keeps it open after the answer. When the peer's kernel closes it, the
+// peer turns stale after 1 s, unless its heartbeats go on. A reset has no effect.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /v1/lifelines (the `OpenLifeline` operationId).
+func (c *Client) OpenLifelineWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewOpenLifelineRequestWithBody(c.Server, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// OpenLifeline Keep a connection open, so that its close shows a crash
+//
+// Send this on a new HTTP/1.1 connection with `Connection: close`, if a held heartbeat's answer has `lifeline`.
+// Then only read from that connection, without a timeout. Never close it first while the peer runs.
+//
+// If the connection is direct, the service keeps it open after the answer. When the peer's kernel closes it, the
+// peer turns stale after 1 s, unless its heartbeats go on. A reset has no effect.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /v1/lifelines (the `OpenLifeline` operationId).
+func (c *Client) OpenLifeline(ctx context.Context, body OpenLifelineJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewOpenLifelineRequest(c.Server, body)
 	if err != nil {
 		return nil, err
 	}
@@ -8251,6 +8356,46 @@ func NewHandOffLeadershipRequest(server string) (*http.Request, error) {
 	if err != nil {
 		return nil, err
 	}
+
+	return req, nil
+}
+
+// NewOpenLifelineRequest calls the generic OpenLifeline builder with application/json body
+func NewOpenLifelineRequest(server string, body OpenLifelineJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewOpenLifelineRequestWithBody(server, "application/json", bodyReader)
+}
+
+// NewOpenLifelineRequestWithBody constructs an http.Request for the OpenLifeline method, with any body, and a specified content type
+func NewOpenLifelineRequestWithBody(server string, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/lifelines")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
 
 	return req, nil
 }
@@ -11774,6 +11919,32 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with POST /v1/leader/handoff (the `HandOffLeadership` operationId).
 	HandOffLeadershipWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*HandOffLeadershipResponse, error)
+
+	// OpenLifelineWithBodyWithResponse Keep a connection open, so that its close shows a crash
+	//
+	// Send this on a new HTTP/1.1 connection with `Connection: close`, if a held heartbeat's answer has `lifeline`.
+	// Then only read from that connection, without a timeout. Never close it first while the peer runs.
+	//
+	// If the connection is direct, the service keeps it open after the answer. When the peer's kernel closes it, the
+	// peer turns stale after 1 s, unless its heartbeats go on. A reset has no effect.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/lifelines (the `OpenLifeline` operationId).
+	OpenLifelineWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*OpenLifelineResponse, error)
+
+	// OpenLifelineWithResponse Keep a connection open, so that its close shows a crash
+	//
+	// Send this on a new HTTP/1.1 connection with `Connection: close`, if a held heartbeat's answer has `lifeline`.
+	// Then only read from that connection, without a timeout. Never close it first while the peer runs.
+	//
+	// If the connection is direct, the service keeps it open after the answer. When the peer's kernel closes it, the
+	// peer turns stale after 1 s, unless its heartbeats go on. A reset has no effect.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/lifelines (the `OpenLifeline` operationId).
+	OpenLifelineWithResponse(ctx context.Context, body OpenLifelineJSONRequestBody, reqEditors ...RequestEditorFn) (*OpenLifelineResponse, error)
 
 	// GetOrphanedSubscriptionsWithResponse List orphans in the original protocol's format
 	//
@@ -15726,6 +15897,131 @@ func (r HandOffLeadershipResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r HandOffLeadershipResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+// OpenLifelineResponse401Headers the declared response headers of an HTTP 401 response for OpenLifeline
+type OpenLifelineResponse401Headers struct {
+	WWWAuthenticate *string
+}
+
+// OpenLifelineResponse429Headers the declared response headers of an HTTP 429 response for OpenLifeline
+type OpenLifelineResponse429Headers struct {
+	RetryAfter *int
+}
+
+// OpenLifelineResponse503Headers the declared response headers of an HTTP 503 response for OpenLifeline
+type OpenLifelineResponse503Headers struct {
+	RetryAfter *int
+}
+
+type OpenLifelineResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Lifeline
+	// ApplicationProblemJSON400 the response for an HTTP 400 `application/problem+json` response
+	ApplicationProblemJSON400 *BadRequest
+	// ApplicationProblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationProblemJSON401 *Unauthorized
+	// ApplicationProblemJSON403 the response for an HTTP 403 `application/problem+json` response
+	ApplicationProblemJSON403 *Forbidden
+	// ApplicationProblemJSON413 the response for an HTTP 413 `application/problem+json` response
+	ApplicationProblemJSON413 *TooLarge
+	// ApplicationProblemJSON415 the response for an HTTP 415 `application/problem+json` response
+	ApplicationProblemJSON415 *UnsupportedMediaType
+	// ApplicationProblemJSON422 the response for an HTTP 422 `application/problem+json` response
+	ApplicationProblemJSON422 *Invalid
+	// ApplicationProblemJSON429 the response for an HTTP 429 `application/problem+json` response
+	ApplicationProblemJSON429 *Limited
+	// ApplicationProblemJSON500 the response for an HTTP 500 `application/problem+json` response
+	ApplicationProblemJSON500 *Internal
+	// ApplicationProblemJSON503 the response for an HTTP 503 `application/problem+json` response
+	ApplicationProblemJSON503 *Unavailable
+	// Headers401 the parsed response headers for an HTTP 401 response
+	Headers401 *OpenLifelineResponse401Headers
+	// Headers429 the parsed response headers for an HTTP 429 response
+	Headers429 *OpenLifelineResponse429Headers
+	// Headers503 the parsed response headers for an HTTP 503 response
+	Headers503 *OpenLifelineResponse503Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r OpenLifelineResponse) GetJSON200() *Lifeline {
+	return r.JSON200
+}
+
+// GetApplicationProblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
+func (r OpenLifelineResponse) GetApplicationProblemJSON400() *BadRequest {
+	return r.ApplicationProblemJSON400
+}
+
+// GetApplicationProblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r OpenLifelineResponse) GetApplicationProblemJSON401() *Unauthorized {
+	return r.ApplicationProblemJSON401
+}
+
+// GetApplicationProblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
+func (r OpenLifelineResponse) GetApplicationProblemJSON403() *Forbidden {
+	return r.ApplicationProblemJSON403
+}
+
+// GetApplicationProblemJSON413 returns the response for an HTTP 413 `application/problem+json` response
+func (r OpenLifelineResponse) GetApplicationProblemJSON413() *TooLarge {
+	return r.ApplicationProblemJSON413
+}
+
+// GetApplicationProblemJSON415 returns the response for an HTTP 415 `application/problem+json` response
+func (r OpenLifelineResponse) GetApplicationProblemJSON415() *UnsupportedMediaType {
+	return r.ApplicationProblemJSON415
+}
+
+// GetApplicationProblemJSON422 returns the response for an HTTP 422 `application/problem+json` response
+func (r OpenLifelineResponse) GetApplicationProblemJSON422() *Invalid {
+	return r.ApplicationProblemJSON422
+}
+
+// GetApplicationProblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
+func (r OpenLifelineResponse) GetApplicationProblemJSON429() *Limited {
+	return r.ApplicationProblemJSON429
+}
+
+// GetApplicationProblemJSON500 returns the response for an HTTP 500 `application/problem+json` response
+func (r OpenLifelineResponse) GetApplicationProblemJSON500() *Internal {
+	return r.ApplicationProblemJSON500
+}
+
+// GetApplicationProblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
+func (r OpenLifelineResponse) GetApplicationProblemJSON503() *Unavailable {
+	return r.ApplicationProblemJSON503
+}
+
+// GetBody returns the raw response body bytes
+func (r OpenLifelineResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r OpenLifelineResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r OpenLifelineResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r OpenLifelineResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -23143,6 +23439,44 @@ func (c *ClientWithResponses) HandOffLeadershipWithResponse(ctx context.Context,
 	return ParseHandOffLeadershipResponse(rsp)
 }
 
+// OpenLifelineWithBodyWithResponse Keep a connection open, so that its close shows a crash
+//
+// Send this on a new HTTP/1.1 connection with `Connection: close`, if a held heartbeat's answer has `lifeline`.
+// Then only read from that connection, without a timeout. Never close it first while the peer runs.
+//
+// If the connection is direct, the service keeps it open after the answer. When the peer's kernel closes it, the
+// peer turns stale after 1 s, unless its heartbeats go on. A reset has no effect.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/lifelines (the `OpenLifeline` operationId).
+func (c *ClientWithResponses) OpenLifelineWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*OpenLifelineResponse, error) {
+	rsp, err := c.OpenLifelineWithBody(ctx, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseOpenLifelineResponse(rsp)
+}
+
+// OpenLifelineWithResponse Keep a connection open, so that its close shows a crash
+//
+// Send this on a new HTTP/1.1 connection with `Connection: close`, if a held heartbeat's answer has `lifeline`.
+// Then only read from that connection, without a timeout. Never close it first while the peer runs.
+//
+// If the connection is direct, the service keeps it open after the answer. When the peer's kernel closes it, the
+// peer turns stale after 1 s, unless its heartbeats go on. A reset has no effect.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/lifelines (the `OpenLifeline` operationId).
+func (c *ClientWithResponses) OpenLifelineWithResponse(ctx context.Context, body OpenLifelineJSONRequestBody, reqEditors ...RequestEditorFn) (*OpenLifelineResponse, error) {
+	rsp, err := c.OpenLifeline(ctx, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseOpenLifelineResponse(rsp)
+}
+
 // GetOrphanedSubscriptionsWithResponse List orphans in the original protocol's format
 //
 // Maps the id of each draining, terminated or stale peer in one group to its subscriptions. It includes
@@ -27473,6 +27807,128 @@ func ParseHandOffLeadershipResponse(rsp *http.Response) (*HandOffLeadershipRespo
 		response.Headers429 = &headers
 	case rsp.StatusCode == 503:
 		var headers HandOffLeadershipResponse503Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers503 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseOpenLifelineResponse parses an HTTP response from a OpenLifelineWithResponse call
+func ParseOpenLifelineResponse(rsp *http.Response) (*OpenLifelineResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &OpenLifelineResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Lifeline
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
+		var dest BadRequest
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Unauthorized
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON401 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
+		var dest Forbidden
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON403 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 413:
+		var dest TooLarge
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON413 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 415:
+		var dest UnsupportedMediaType
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON415 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 422:
+		var dest Invalid
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON422 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
+		var dest Limited
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON429 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 500:
+		var dest Internal
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON500 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
+		var dest Unavailable
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON503 = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 401:
+		var headers OpenLifelineResponse401Headers
+		if values := rsp.Header.Values("WWW-Authenticate"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "WWW-Authenticate", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.WWWAuthenticate = &value
+		}
+		response.Headers401 = &headers
+	case rsp.StatusCode == 429:
+		var headers OpenLifelineResponse429Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers429 = &headers
+	case rsp.StatusCode == 503:
+		var headers OpenLifelineResponse503Headers
 		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
 			var value int
 			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {

@@ -70,8 +70,8 @@ type child struct {
 	exited chan exit
 }
 
-// afterAgent is how long a managed child may outlive a killed agent. Its next owner starts after 3 s.
-const afterAgent = time.Second
+// afterAgent is how long a managed child may outlive a killed agent. Its next owner starts after 1 s.
+const afterAgent = 750 * time.Millisecond
 
 func startChild(o *Options, environ []string) (*child, error) {
 	path, err := exec.LookPath(o.Command[0])

@@ -31,6 +31,9 @@ func appendHeartbeatReply(dst []byte, reply *coordinator.HeartbeatReply) ([]byte
 	} else {
 		dst = appendText(dst, `,"leader":`, reply.Leader)
 	}
+	if reply.Lifeline {
+		dst = append(dst, `,"lifeline":true`...)
+	}
 	dst = appendSeconds(dst, `,"next_heartbeat_seconds":`, reply.NextHeartbeat)
 	dst = appendText(dst, `,"outcome":`, string(reply.Outcome))
 	dst = append(dst, `,"received_at":"`...)
@@ -155,6 +158,9 @@ func heartbeatReply(reply *coordinator.HeartbeatReply) apigen.HeartbeatReply {
 	}
 	if reply.DisconnectTimeout > 0 {
 		out.DisconnectTimeoutSeconds = new(reply.DisconnectTimeout.Seconds())
+	}
+	if reply.Lifeline {
+		out.Lifeline = new(true)
 	}
 	if reply.VersionFailing {
 		out.VersionFailing = new(true)

@@ -52,6 +52,7 @@ func (a *API) heldHeartbeat(w http.ResponseWriter, r *http.Request, seen string)
 	if err := a.readHeartbeat(w, r, opHeld, &hb); err != nil {
 		return err
 	}
+	hb.LastHop = cluster.LastHop(r)
 	var reply coordinator.HeartbeatReply
 	if err := a.service.HeldHeartbeat(r.Context(), a.opts.Term().Done(), &hb, seen, &reply); err != nil {
 		if seen == "" && r.Context().Err() != nil {
@@ -60,6 +61,7 @@ func (a *API) heldHeartbeat(w http.ResponseWriter, r *http.Request, seen string)
 		return err
 	}
 	cluster.OnCallerClose(r, a.service.CloseAfterReply(&hb, &reply))
+	reply.Lifeline = reply.Lifeline && cluster.KeepsAlive(r)
 	return a.sendHeartbeatReply(w, r, &reply)
 }
 

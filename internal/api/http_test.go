@@ -269,6 +269,7 @@ func TestAppendHeartbeatReply_HeartbeatReplyIsEncodedAsTheContractsType(t *testi
 		"a large timeout": func(r *coordinator.HeartbeatReply) { r.HeartbeatTimeout = 1000 * time.Hour },
 		"held": func(r *coordinator.HeartbeatReply) {
 			r.ETag, r.DisconnectTimeout = "a1", 2500*time.Millisecond
+			r.Lifeline = true
 		},
 		"an empty list": func(r *coordinator.HeartbeatReply) { r.List = &model.ServeList{Revision: 7} },
 		"a list": func(r *coordinator.HeartbeatReply) {

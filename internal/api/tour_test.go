@@ -29,6 +29,7 @@ func TestTourOfEveryOperation(t *testing.T) {
 		})
 	}})
 	tourWorkers(h)
+	tourLifelines(h)
 	orphanID, claimID := tourTakeover(h)
 	tourAssignments(h)
 	tourPlans(h)
@@ -51,6 +52,16 @@ func TestTourOfEveryOperation(t *testing.T) {
 			assert.True(t, h.contract.answered[op.OperationID], "%s was not shown to work", op.OperationID)
 		}
 	}
+}
+
+func tourLifelines(h *harness) {
+	const body = `{"instance_id":"worker-1","incarnation":%q,"local_ip":%q,"local_port":%d}`
+	var line apigen.Lifeline
+	h.want(200, "POST", "/v1/lifelines", fmt.Sprintf(body, "one", "fe80:0:0:0:0:0:0:1%eth0", 1)).decode(h.t, &line)
+	assert.Equal(h.t, apigen.Lifeline{Group: "default", InstanceID: "worker-1", Incarnation: "one"}, line)
+	h.want(422, "POST", "/v1/lifelines", fmt.Sprintf(body, "", "127.0.0.1", 1))
+	h.want(422, "POST", "/v1/lifelines", fmt.Sprintf(body, "one", "localhost", 1))
+	h.want(422, "POST", "/v1/lifelines", fmt.Sprintf(body, "one", "127.0.0.1", 0))
 }
 
 func tourWorkers(h *harness) {

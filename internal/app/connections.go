@@ -62,7 +62,7 @@ func (s *connections) changed(conn net.Conn, state http.ConnState) {
 	case !open, state == http.StateNew:
 	case state == http.StateActive:
 		c.waitingSince.Store(0)
-	case state == http.StateIdle:
+	case state == http.StateIdle, state == http.StateHijacked: // a worker can do without its lifeline
 		c.waitingSince.Store(uptime())
 		if c.key.Load() == 0 {
 			s.mu.Lock()

@@ -57,8 +57,10 @@ type Options struct {
 	StuckAfter time.Duration
 	// DisconnectTimeout is how long a peer has to come back after its held heartbeat broke; 0: off.
 	DisconnectTimeout time.Duration
-	PeerRetention     time.Duration
-	MaxDrain          time.Duration
+	// LifelineTimeout is the same after its lifeline has closed.
+	LifelineTimeout time.Duration
+	PeerRetention   time.Duration
+	MaxDrain        time.Duration
 	// DirectiveTTL is how long a peer is asked to do something.
 	DirectiveTTL time.Duration
 	// Groups overrides settings for single groups.
@@ -249,6 +251,7 @@ func Defaults() Options {
 		MaxDrain:          24 * time.Hour,
 		StuckAfter:        5 * time.Minute,
 		DisconnectTimeout: 3 * time.Second,
+		LifelineTimeout:   model.DefaultLifelineTimeout,
 		DirectiveTTL:      10 * time.Minute,
 		Limits: Limits{
 			Body: 1 << 20, BatchBody: 8 << 20, Subscriptions: 1000, Labels: 64, Metadata: 16 << 10,

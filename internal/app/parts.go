@@ -249,6 +249,7 @@ func coreConfig(o *Options) model.Config {
 	c.Default.HeartbeatTimeout = o.HeartbeatTimeout
 	c.Default.StuckAfter = o.StuckAfter
 	c.Default.DisconnectTimeout = o.DisconnectTimeout
+	c.Default.LifelineTimeout = o.LifelineTimeout
 	c.PeerRetention = o.PeerRetention
 	c.MaxPeers = o.Limits.Peers
 	c.MaxPeersPerGroup = cmp.Or(o.Limits.PeersPerGroup, max(1, o.Limits.Peers/2))
@@ -264,6 +265,7 @@ func coreConfig(o *Options) model.Config {
 		}
 		if g.DisconnectTimeout != nil {
 			settings.DisconnectTimeout = *g.DisconnectTimeout
+			settings.LifelineTimeout = *g.DisconnectTimeout
 		}
 		settings.Shared = g.SharedSubscriptions
 		c.Groups[name] = settings

@@ -237,5 +237,5 @@ func TestStatusNamesThePartThatKeepsTheServiceFromAnswering(t *testing.T) {
 		answer{status: 200, body: `{"ready": true, "reasons": ["store: failed:\n\tconnection refused", "bus: down"]}`})
 	code, _, errOut := execute(t, nil, "status", "--server", s.URL, "--retries", "0")
 	assert.Equal(t, exitUnreachable, code)
-	assert.Contains(t, errOut, "a replica is running, and reports:\n  store: failed: connection refused\n  bus: down\n")
+	assert.Contains(t, errOut, "a replica is running, and reports:\n  store: failed: connection refused\n  bus: down")
 }

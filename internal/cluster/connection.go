@@ -137,7 +137,7 @@ func (cs *connections) take() (c *connection) {
 func (cs *connections) keep(c *connection, answered *http.Request) {
 	c.idleSince = time.Now()
 	c.generation = cs.generation.Load()
-	if keepsAlive(answered) {
+	if KeepsAlive(answered) {
 		cs.tiedAt.Store(c.idleSince.UnixNano())
 		c = inboundOf(answered).swapUpstream(c)
 	}

@@ -64,7 +64,7 @@ func newForwarder(o Options) *forwarder {
 	s.logFailures.Interval = 10 * time.Second
 	s.logRefusals.Interval = 10 * time.Second
 	// Status reports use the pool too, so that they find silent connections before a caller does.
-	mayReuse := func(r *http.Request) bool { return r.URL.Path == statusPath || s.repeatable(r) }
+	mayReuse := func(r *http.Request) bool { return strings.HasPrefix(r.URL.Path, statusPath) || s.repeatable(r) }
 	pool := &connections{
 		dialTLS: o.DialTLS, repeatable: mayReuse, idle: make(chan *connection, maxIdle),
 		stopping: func() bool { return s.stopping.Err() != nil },
@@ -165,7 +165,7 @@ func (s *forwarder) outgoing(r *http.Request) *http.Request {
 	} {
 		delete(out.Header, name)
 	}
-	if !keepsAlive(r) {
+	if !KeepsAlive(r) {
 		delete(out.Header, headerKeepAlive)
 	}
 	https := r.TLS != nil || r.URL.Scheme == "https"

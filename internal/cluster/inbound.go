@@ -23,6 +23,9 @@ type Inbounds struct {
 
 // inbound is a caller's connection to this replica.
 type inbound struct {
+	// host is the address of its other end, without the port.
+	host string
+
 	mu sync.Mutex
 	// closed can be true during a request: with HTTP/2, a handler can outlast its connection.
 	closed  bool
@@ -36,6 +39,7 @@ type inboundKey struct{}
 // Accepted is the server's ConnContext.
 func (s *Inbounds) Accepted(ctx context.Context, conn net.Conn) context.Context {
 	in := new(inbound)
+	in.host, _, _ = net.SplitHostPort(conn.RemoteAddr().String())
 	s.byConn.Store(conn, in)
 	return context.WithValue(ctx, inboundKey{}, in)
 }
@@ -55,7 +59,7 @@ func (s *Inbounds) Changed(conn net.Conn, state http.ConnState) {
 // nothing if that close would say nothing about the caller.
 func OnCallerClose(r *http.Request, f func()) {
 	in := inboundOf(r)
-	if in == nil || !keepsAlive(r) {
+	if in == nil || !KeepsAlive(r) {
 		return
 	}
 	in.mu.Lock()
@@ -67,14 +71,22 @@ func OnCallerClose(r *http.Request, f func()) {
 	}
 }
 
-// keepsAlive reports whether a request's connection lasts as long as its caller. A proxy closes its own at any time.
-func keepsAlive(r *http.Request) bool {
+// KeepsAlive reports whether a request's connection lasts as long as its caller. A proxy closes its own at any time.
+func KeepsAlive(r *http.Request) bool {
 	for _, ofProxies := range []string{"X-Forwarded-For", "X-Forwarded-Proto", "X-Real-Ip", "Forwarded", "Via"} {
 		if r.Header[ofProxies] != nil {
 			return false
 		}
 	}
 	return !r.Close && strings.EqualFold(r.Header.Get(headerKeepAlive), "true")
+}
+
+// LastHop returns the host that has sent a request to this replica: its caller, a proxy, or a standby.
+func LastHop(r *http.Request) string {
+	if in := inboundOf(r); in != nil {
+		return in.host
+	}
+	return ""
 }
 
 // inboundOf returns nil for a request that has no connection, like a status report.

@@ -77,9 +77,18 @@ const (
 	shutdownWithin = 10 * time.Second
 )
 
-// ServeHTTP is the one place that decides which replica answers a request.
+// ServeHTTP implements http.Handler.
 func (r *Replica) ServeHTTP(w http.ResponseWriter, in *http.Request) {
 	path := strings.TrimPrefix(in.URL.Path, r.opts.BasePath)
+	if path == lifelinePath && !IsForwarded(in) {
+		r.serveLifeline(w, in)
+		return
+	}
+	r.route(w, in, path)
+}
+
+// route is the one place that decides which replica answers a request.
+func (r *Replica) route(w http.ResponseWriter, in *http.Request, path string) {
 	readsPage := (in.Method == http.MethodGet || in.Method == http.MethodHead) && !strings.HasPrefix(path, "/v1/")
 	switch {
 	case IsForwarded(in):
@@ -107,8 +116,10 @@ func (r *Replica) serveForwarded(w http.ResponseWriter, in *http.Request, path s
 	switch {
 	case !signed || !r.Leads() || r.pauses.recent():
 		refuseNotExecuted(w)
-	case path == statusPath:
+	case path == statusPath && original.RemoteAddr == replicaCaller: // a standby signs any caller's request too
 		r.serveStatus(w, in)
+	case path == closedPath && original.RemoteAddr == replicaCaller:
+		r.serveClose(w, in)
 	default:
 		r.Handler.ServeHTTP(w, original)
 	}

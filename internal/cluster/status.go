@@ -31,26 +31,44 @@ func (r *Replica) sendStatus(ctx context.Context, l *leader) (accepted bool, err
 			r.refused.Store(true)
 		}
 	}()
-	text, err := json.Marshal(status)
-	if err != nil {
-		return false, err
-	}
-	out := &http.Request{
-		Method: http.MethodPost, URL: &url.URL{Path: statusPath},
-		Header: http.Header{headerCaller: {caller{address: "replica"}.String()}},
-	}
-	resp, err := r.transport.RoundTrip(r.addressed(out.WithContext(ctx), l, text, true))
+	resp, err := r.post(ctx, l, statusPath, status)
 	if err != nil {
 		return false, err
 	}
 	defer resp.Body.Close()
 	var reply statusReply
-	text, err = io.ReadAll(io.LimitReader(resp.Body, maxKept))
+	text, err := io.ReadAll(io.LimitReader(resp.Body, maxKept))
 	accepted = err == nil && resp.StatusCode == http.StatusOK && json.Unmarshal(text, &reply) == nil
 	if accepted {
 		r.recordReply(reply)
 	}
 	return accepted, nil
+}
+
+// replicaCaller stands for the address in a replica's own requests. Those that it forwards have a real one.
+const replicaCaller = "replica"
+
+// post sends a report of this replica to a leader.
+func (r *Replica) post(ctx context.Context, l *leader, path string, report any) (*http.Response, error) {
+	text, err := json.Marshal(report)
+	if err != nil {
+		return nil, err
+	}
+	out := &http.Request{
+		Method: http.MethodPost, URL: &url.URL{Path: path},
+		Header: http.Header{headerCaller: {caller{address: replicaCaller}.String()}},
+	}
+	return r.transport.RoundTrip(r.addressed(out.WithContext(ctx), l, text, true))
+}
+
+// readReport answers with 400 if it returns false.
+func readReport(w http.ResponseWriter, in *http.Request, report any) bool {
+	err := json.NewDecoder(http.MaxBytesReader(w, in.Body, maxKept)).Decode(report)
+	if err != nil {
+		http.Error(w, err.Error(), http.StatusBadRequest)
+		return false
+	}
+	return true
 }
 
 // barFromElections keeps a second installation from leading the first one's workers, with its own token file.
@@ -83,8 +101,7 @@ func (r *Replica) otherURLs() []string {
 
 func (r *Replica) serveStatus(w http.ResponseWriter, in *http.Request) {
 	var status Status
-	if err := json.NewDecoder(http.MaxBytesReader(w, in.Body, maxKept)).Decode(&status); err != nil {
-		http.Error(w, err.Error(), http.StatusBadRequest)
+	if !readReport(w, in, &status) {
 		return
 	}
 	if status.Refused && status.Run != r.self.Run {

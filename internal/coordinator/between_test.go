@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/monitor"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -127,7 +128,8 @@ func TestCloseAfterReply_ShowsACrashBetweenHeldHeartbeats(t *testing.T) {
 			answered(t, c, "a")
 			time.Sleep(time.Millisecond)
 			closeWhileStored("", true, 0)(t, c)
-			c.monitor.NoteBreak(state.Name(model.DefaultGroup, "a"), "a", older)
+			name := state.Name(model.DefaultGroup, "a")
+			c.monitor.NoteBreak(monitor.Link{Name: name, Incarnation: "a", Received: older})
 		}, early},
 		"it closes while a long poll is stored":    {closeWhileStored("etag", false, 2*time.Second), early},
 		"it closes while its news are stored":      {closeWhileStored("", true, leastPatience), early},

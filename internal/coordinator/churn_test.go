@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/monitor"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -69,7 +70,8 @@ func (c *churn) round(i int) {
 	}
 	c.exchange()
 	for _, hb := range c.beats[1:] {
-		c.monitor.NoteBreak(state.PeerName(hb.Key()), "1", time.Now())
+		c.monitor.NoteBreak(monitor.Link{Name: state.PeerName(hb.Key()), Incarnation: "1", Received: time.Now()})
+		c.LifelineClosed(hb.Key(), "1")
 		go func() { assert.NoError(c.t, c.RemovePeer(c.t.Context(), hb.Key())) }()
 	}
 	c.beats = c.beats[:1]

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/monitor"
 	"github.com/coordsvc/coordsvc/internal/rules/peers"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -40,7 +41,7 @@ func (c *Coordinator) HeldHeartbeat(
 	if err := c.receiveOverHTTP(ctx, hb, reply); err != nil {
 		// Without an etag, the client expects a reply at once, and closes the connection if the store is slow.
 		if ctx.Err() != nil && seen != "" {
-			c.monitor.NoteBreakBetweenHolds(reply.name, hb.Incarnation, reply.ReceivedAt)
+			c.monitor.NoteBreakBetweenHolds(linkOf(hb, reply))
 		}
 		return err
 	}
@@ -57,6 +58,7 @@ func (c *Coordinator) HeldHeartbeat(
 		c.monitor.NoteReconnect(name)
 	}
 	reply.DisconnectTimeout = c.rules.DisconnectTimeout(hb.Group)
+	reply.Lifeline = c.rules.LifelineTimeout(hb.Group) > 0
 	due := time.NewTimer(hold)
 	defer due.Stop()
 	waiting := !flushed
@@ -78,7 +80,7 @@ func (c *Coordinator) HeldHeartbeat(
 			return nil
 		case <-ctx.Done():
 			if c.monitor.Held.Remove(name, h) {
-				c.noteBreak(context.WithoutCancel(ctx), hb.Key(), hb.Incarnation, reply.ReceivedAt)
+				c.noteBreak(context.WithoutCancel(ctx), hb, reply)
 			}
 			return ctx.Err()
 		}
@@ -104,20 +106,32 @@ func (c *Coordinator) CloseBeforeReply(hb *model.Heartbeat, reply *HeartbeatRepl
 }
 
 func (c *Coordinator) breakUntil(deadline time.Time, hb *model.Heartbeat, reply *HeartbeatReply) func() {
-	name := reply.name
-	incarnation := hb.Incarnation
-	received := reply.ReceivedAt
+	link := linkOf(hb, reply)
 	return func() {
 		if !c.opts.Now().After(deadline) {
-			c.monitor.NoteBreakBetweenHolds(name, incarnation, received)
+			c.monitor.NoteBreakBetweenHolds(link)
 		}
 	}
+}
+
+func linkOf(hb *model.Heartbeat, reply *HeartbeatReply) monitor.Link {
+	return monitor.Link{Name: reply.name, Incarnation: hb.Incarnation, LastHop: hb.LastHop, Received: reply.ReceivedAt}
+}
+
+// CheckLifeline validates the names that a replica keeps with a lifeline.
+func (c *Coordinator) CheckLifeline(who model.PeerKey, incarnation string) error {
+	return c.checkIDs(id{"/group", who.Group}, id{"/instance_id", who.InstanceID}, id{"/incarnation", incarnation})
+}
+
+// LifelineClosed records that the kernel of a worker has closed its lifeline.
+func (c *Coordinator) LifelineClosed(who model.PeerKey, incarnation string) {
+	c.monitor.NoteClosedLifeline(state.PeerName(who), incarnation)
 }
 
 func keepForReply(hb *model.Heartbeat) {
 	*hb = model.Heartbeat{
 		Group: hb.Group, InstanceID: hb.InstanceID, Incarnation: hb.Incarnation, Subscriptions: hb.Subscriptions,
-		CanServe: slices.Clone(hb.CanServe[:0]),
+		CanServe: slices.Clone(hb.CanServe[:0]), LastHop: hb.LastHop,
 	}
 }
 
@@ -135,11 +149,11 @@ func (c *Coordinator) updateHeld(hb *model.Heartbeat, reply *HeartbeatReply) {
 	reply.ETag = etag(reply)
 }
 
-// noteBreak handles a long poll whose connection closed. received is when its heartbeat arrived.
-func (c *Coordinator) noteBreak(ctx context.Context, who model.PeerKey, incarnation string, received time.Time) {
-	name := state.PeerName(who)
-	c.monitor.NoteBreak(name, incarnation, received)
-	if c.View().Peers.Get(name).FindReplaced(incarnation) == nil {
+// noteBreak handles a long poll whose connection closed.
+func (c *Coordinator) noteBreak(ctx context.Context, hb *model.Heartbeat, reply *HeartbeatReply) {
+	c.monitor.NoteBreak(linkOf(hb, reply))
+	who, incarnation := hb.Key(), hb.Incarnation
+	if c.View().Peers.Get(reply.name).FindReplaced(incarnation) == nil {
 		return
 	}
 	_ = c.changeIn(ctx, who.Group, func(d *state.Draft) error { // if it fails, the heartbeat timeout applies

@@ -21,6 +21,8 @@ type HeartbeatReply struct {
 	// DisconnectTimeout is how long the worker has to reconnect if a long poll breaks. It is zero for other heartbeats,
 	// and if that check is off.
 	DisconnectTimeout time.Duration
+	// Lifeline asks the sender of a long poll to open one.
+	Lifeline bool
 	// Leader is the identity of the replica that leads, "" for none.
 	Leader string
 	// Claims are the peer's active claims. Assignments are its open assignments, highest priority first.

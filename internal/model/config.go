@@ -13,6 +13,8 @@ type GroupSettings struct {
 	StuckAfter time.Duration
 	// DisconnectTimeout is how long a peer has to come back after its held heartbeat broke; 0 turns that off.
 	DisconnectTimeout time.Duration
+	// LifelineTimeout is the same after its lifeline has closed.
+	LifelineTimeout time.Duration
 }
 
 // Config has the settings that the rules read.
@@ -37,11 +39,15 @@ type Config struct {
 	Memory func() error
 }
 
+// DefaultLifelineTimeout leaves a killed agent's programs the time to stop.
+const DefaultLifelineTimeout = time.Second
+
 // DefaultConfig is the configuration of a service without settings.
 func DefaultConfig() Config {
 	return Config{
 		Default: GroupSettings{
 			HeartbeatTimeout: 15 * time.Second, StuckAfter: 5 * time.Minute, DisconnectTimeout: 3 * time.Second,
+			LifelineTimeout: DefaultLifelineTimeout,
 		},
 		PeerRetention:    time.Hour,
 		MaxPeers:         1_000_000,
@@ -107,6 +113,11 @@ func (c *Config) StuckAfter(group string) time.Duration { return c.settings(grou
 // 0 turns the check off.
 func (c *Config) DisconnectTimeout(group string) time.Duration {
 	return c.settings(group).DisconnectTimeout
+}
+
+// LifelineTimeout returns how long after the close of its lifeline a peer of the group is stale, or 0 for off.
+func (c *Config) LifelineTimeout(group string) time.Duration {
+	return c.settings(group).LifelineTimeout
 }
 
 // MaxServed returns the most subscriptions that one heartbeat may report.

@@ -16,18 +16,25 @@ const (
 	together = time.Second
 	// If more than one in massShare of the held connections break together, the usual heartbeat timeout applies.
 	massShare = 10
-	// Otherwise a break is a crash if half of the other disconnected peers have reconnected. The last of them must have
-	// done so at least backFor ago.
+	// Otherwise a break is a crash if half of the other peers behind its last hop have reconnected. The last of them
+	// must have done so at least backFor ago.
 	backFor = 2 * time.Second
 	// askAgain is how often an undecided break is judged again.
 	askAgain = 500 * time.Millisecond
 )
 
+// Link describes the connection of a held heartbeat.
+type Link struct {
+	// Name and Incarnation are the sender's. LastHop is the host at the connection's other end.
+	Name, Incarnation, LastHop string
+	// Received is when the heartbeat arrived.
+	Received time.Time
+}
+
 // linkBreak records that the connection of a held heartbeat closed before its reply, or just after it.
 type linkBreak struct {
-	name, incarnation string
-	// received is when the held heartbeat arrived.
-	received time.Time
+	Link
+
 	// at is when the connection closed.
 	at time.Time
 	// back is when the peer sent its next held heartbeat, or zero.
@@ -45,6 +52,11 @@ type linkBreak struct {
 // routine reports whether a break turned out to be a close after a reply, which says nothing about the network.
 func (b *linkBreak) routine() bool { return b.betweenHolds && !b.back.IsZero() }
 
+// sameProcess is true for two breaks that are no independent evidence.
+func (b *linkBreak) sameProcess(other *linkBreak) bool {
+	return b.Name == other.Name || b.Incarnation != "" && b.Incarnation == other.Incarnation
+}
+
 type breaks struct {
 	mu sync.Mutex
 	// recent has the breaks in the order of time. newest has the latest break of each peer.
@@ -56,27 +68,27 @@ func (bs *breaks) add(b *linkBreak) {
 	bs.mu.Lock()
 	defer bs.mu.Unlock()
 	for len(bs.recent) > 0 && b.at.After(bs.recent[0].until) {
-		if old := bs.recent[0]; bs.newest[old.name] == old {
-			delete(bs.newest, old.name)
+		if old := bs.recent[0]; bs.newest[old.Name] == old {
+			delete(bs.newest, old.Name)
 		}
 		bs.recent = bs.recent[1:]
 	}
 	if n := len(bs.recent); n > 0 && b.at.Sub(bs.recent[n-1].at) <= together {
 		b.held = max(b.held, bs.recent[n-1].held)
 	}
-	if last := bs.newest[b.name]; last != nil && last.incarnation == b.incarnation {
-		nextHeartbeat := !b.received.After(last.back)
+	if last := bs.newest[b.Name]; last != nil && last.Incarnation == b.Incarnation {
+		nextHeartbeat := !b.Received.After(last.back)
 		b.habit = b.betweenHolds && last.routine() && nextHeartbeat
 		// A process can have two heartbeats open, and their connections close in any order.
-		if last.received.After(b.received) {
-			b.received = last.received
+		if last.Received.After(b.Received) {
+			b.Received = last.Received
 		}
 	}
 	if bs.newest == nil {
 		bs.newest = map[string]*linkBreak{}
 	}
 	bs.recent = append(bs.recent, b)
-	bs.newest[b.name] = b
+	bs.newest[b.Name] = b
 }
 
 func (bs *breaks) reconnected(name string, now time.Time) {
@@ -115,6 +127,7 @@ func (bs *breaks) judge(name string, now time.Time) (verdict, time.Time) {
 		return usualTimeout, time.Time{}
 	}
 	others := 0
+	neighbours := 0
 	back := 0
 	lastBack := time.Time{}
 	first := sort.Search(len(bs.recent), func(i int) bool { return own.at.Sub(bs.recent[i].at) <= together })
@@ -122,17 +135,17 @@ func (bs *breaks) judge(name string, now time.Time) (verdict, time.Time) {
 		if b.at.Sub(own.at) > together {
 			break
 		}
-		// Another break of the same process is no independent evidence.
-		if b.name == name || (own.incarnation != "" && b.incarnation == own.incarnation) {
-			continue
-		}
-		if b.routine() {
+		if b.sameProcess(own) || b.routine() {
 			continue
 		}
 		others++
 		if others*massShare > own.held {
 			return usualTimeout, time.Time{}
 		}
+		if b.LastHop != own.LastHop {
+			continue
+		}
+		neighbours++
 		if !b.back.IsZero() {
 			back++
 		}
@@ -140,48 +153,46 @@ func (bs *breaks) judge(name string, now time.Time) (verdict, time.Time) {
 			lastBack = b.back
 		}
 	}
-	if 2*back < others || now.Sub(lastBack) < backFor {
+	if 2*back < neighbours || now.Sub(lastBack) < backFor {
 		return undecided, time.Time{}
 	}
-	return crashed, own.received
+	return crashed, own.Received
 }
 
 // maxBreakAge limits how long breaks are kept in a group with a long heartbeat timeout.
 const maxBreakAge = 2 * time.Minute
 
-// NoteBreak records that the connection of a held heartbeat closed, and starts the peer's disconnect timeout. received
-// is when that heartbeat arrived.
-func (m *Monitor) NoteBreak(name, incarnation string, received time.Time) {
-	m.noteBreak(&linkBreak{name: name, incarnation: incarnation, received: received})
-}
+// NoteBreak records that the connection of a held heartbeat closed, and starts the peer's disconnect timeout.
+func (m *Monitor) NoteBreak(l Link) { m.noteBreak(&linkBreak{Link: l}) }
 
 // NoteBreakBetweenHolds is NoteBreak for a connection whose heartbeat was not being held. That is no break if the peer
 // has sent a later heartbeat, or has terminated.
-func (m *Monitor) NoteBreakBetweenHolds(name, incarnation string, received time.Time) {
-	p := m.Peer(name)
-	if p == nil || p.Status == model.StatusTerminated || m.Presence.LastSeen(name).After(received) {
+func (m *Monitor) NoteBreakBetweenHolds(l Link) {
+	p := m.Peer(l.Name)
+	if p == nil || p.Status == model.StatusTerminated || m.Presence.LastSeen(l.Name).After(l.Received) {
 		return
 	}
-	m.noteBreak(&linkBreak{name: name, incarnation: incarnation, received: received, betweenHolds: true})
+	m.noteBreak(&linkBreak{Link: l, betweenHolds: true})
 }
 
 func (m *Monitor) noteBreak(b *linkBreak) {
-	p := m.Peer(b.name)
-	if p == nil || b.incarnation != "" && b.incarnation != p.Incarnation {
+	p := m.Peer(b.Name)
+	if p == nil || b.Incarnation != "" && b.Incarnation != p.Incarnation {
 		return
 	}
 	b.at = m.opts.Now()
 	b.until = b.at.Add(min(m.rules.Timeout(p.Group), maxBreakAge))
 	b.held = m.Held.Count() + 1
-	m.Presence.SetConnected(b.name, false)
+	m.Presence.SetConnected(b.Name, false)
 	m.breaks.add(b)
 	if within := m.rules.DisconnectTimeout(p.Group); within > 0 {
-		m.disconnects.Replace(b.name, within)
+		m.disconnects.Replace(b.Name, within)
 	}
 }
 
 // expireDisconnected ends the heartbeat timeout early for each peer whose broken connection shows a crash.
 func (m *Monitor) expireDisconnected(d *state.Draft) {
+	m.expireClosedLifelines(d)
 	for name := range m.disconnects.PopExpired() {
 		switch verdict, received := m.breaks.judge(name, d.Now); {
 		case verdict == undecided:

@@ -25,19 +25,45 @@ func TestTick_AConnectionThatClosedDuringAPauseShowsNoCrash(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {
 				m, d := leading("a")
-				m.NoteBreak(state.Name("g", "a"), "", time.Now())
+				m.NoteBreak(Link{Name: state.Name("g", "a"), Received: time.Now()})
 				time.Sleep(c.pause)
 
-				resumed := time.Now()
-				for m.Presence.UntilExpiry(time.Hour) > 0 {
-					time.Sleep(TickEvery)
-					m.Tick()
-					d.Open(time.Now())
-					m.expireDisconnected(d)
-				}
-				assert.InDelta(t, c.silentAfter, time.Since(resumed), float64(2*TickEvery))
+				assert.InDelta(t, c.silentAfter, untilStale(m, d), float64(2*TickEvery))
 			})
 		})
+	}
+}
+
+// untilStale returns how long it takes until a peer times out.
+func untilStale(m *Monitor, d *state.Draft) time.Duration {
+	began := time.Now()
+	for m.Presence.UntilExpiry(time.Hour) > 0 {
+		time.Sleep(TickEvery)
+		m.Tick()
+		d.Open(time.Now())
+		m.expireDisconnected(d)
+	}
+	return time.Since(began)
+}
+
+func TestJudge_WaitsOnlyForTheBreaksFromTheSameHost(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		otherHop string
+		held     int
+		want     verdict
+	}{
+		"the same host":           {"10.0.0.1", 10, undecided},
+		"another host":            {"10.0.0.2", 10, crashed},
+		"above a tenth, any host": {"10.0.0.2", 9, usualTimeout},
+	} {
+		var all breaks
+		at := time.Now()
+		for _, l := range []Link{{Name: "a", LastHop: "10.0.0.1"}, {Name: "b", LastHop: c.otherHop}} {
+			all.add(&linkBreak{Link: l, at: at, until: at.Add(time.Minute), held: c.held})
+		}
+		got, _ := all.judge("a", at.Add(3*time.Second))
+		assert.Equal(t, c.want, got, name)
 	}
 }
 
@@ -50,7 +76,7 @@ func leading(ids ...string) (*Monitor, *state.Draft) {
 	d := &state.Draft{State: state.New()}
 	d.Open(time.Now())
 	for _, id := range ids {
-		d.PutPeer(&state.Peer{Group: "g", ID: id, Status: model.StatusHealthy})
+		d.PutPeer(&state.Peer{Group: "g", ID: id, Incarnation: "1", Status: model.StatusHealthy})
 	}
 	m.Begin(d.View())
 	m.Tick()
@@ -73,7 +99,7 @@ func TestNoteRemoval_ShortensTheTimeoutOnlyIfTheBreakShowsACrash(t *testing.T) {
 				m, d := leading("a", "b", "c")
 				m.Presence.Record(time.Now(), state.Name("g", "a"), &model.Heartbeat{}, 15*time.Second, false)
 				for _, id := range c.broken {
-					m.NoteBreak(state.Name("g", id), "", time.Now())
+					m.NoteBreak(Link{Name: state.Name("g", id), Received: time.Now()})
 				}
 				m.NoteRemoval(d, state.Name("g", "a"))
 				assert.Equal(t, c.want, time.Until(d.TimeoutsOfRemoved[state.Name("g", "a")]))

@@ -5,14 +5,24 @@
 // the expired timeouts through the rules. It then calls Stored, which starts and stops timeouts, and wakes held
 // heartbeats. The monitor never calls the coordinator.
 //
-// # Closed connections
+// # Lifelines
+//
+// A lifeline is a connection that a worker opens once, never uses, and never closes while it runs. The worker states
+// its own address and port. If the replica sees the same, no proxy is in between, and only the worker's kernel can
+// close it cleanly. So that close counts alone, whatever other connections do. A reset counts for nothing.
+//
+// A heartbeat's own connection cannot prove as much: HTTP clients close it at each timeout, and Java's hides its
+// address.
+//
+// # Other closed connections
 //
 // A worker with held heartbeats keeps a connection open, and the kernel closes it when the process dies. A proxy can do
 // so too. So the other connections that broke within a second decide about a worker that is not back after the
 // disconnect timeout:
 //
 //	none, or only with the same incarnation    it is stale
-//	up to a tenth of all held connections      it is stale once half of them are back, and none came back for 2 s
+//	up to a tenth of all held connections      it is stale once half of those from its last hop are back, and none
+//	                                           came back for 2 s
 //	more                                       it has the usual heartbeat timeout
 //
 // Our packages give one process's workers in different groups the same incarnation. Two workers of one group count as

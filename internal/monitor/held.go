@@ -69,6 +69,12 @@ func (hs *HeldHeartbeats) Count() int {
 	return hs.count
 }
 
+func (hs *HeldHeartbeats) has(name string) bool {
+	hs.mu.Lock()
+	defer hs.mu.Unlock()
+	return len(hs.byPeer[name]) > 0
+}
+
 // wake makes the held heartbeats of some peers compute their replies again. It never blocks.
 func (hs *HeldHeartbeats) wake(names ...string) {
 	hs.mu.Lock()

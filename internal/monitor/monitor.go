@@ -51,6 +51,8 @@ type Monitor struct {
 	// disconnects times each peer whose held heartbeat lost its connection.
 	disconnects *timers.Set
 	breaks      breaks
+	// lifelines times each peer whose lifeline has closed.
+	lifelines *timers.Set
 
 	// delivered has the ids of the assignments that heartbeat replies have included, until a ledger entry records that.
 	delivered nameSet
@@ -84,11 +86,12 @@ func New(o Options) *Monitor {
 		badRuns:     badRunCounts{byGroup: map[string]BadRuns{}},
 		stalls:      timers.NewSet(o.Now),
 		disconnects: timers.NewSet(o.Now),
+		lifelines:   timers.NewSet(o.Now),
 	}
 }
 
 func (m *Monitor) timerSets() []*timers.Set {
-	return []*timers.Set{m.Leases, m.Progress, m.disconnects, m.stalls}
+	return []*timers.Set{m.Leases, m.Progress, m.disconnects, m.lifelines, m.stalls}
 }
 
 // Reset drops the heartbeats and timeouts of the previous term. Call it before loading the store.

@@ -22,6 +22,7 @@ const pollEvery = 50 * time.Millisecond
 // the wait, so that their events follow within milliseconds.
 func (m *Monitor) UntilDue(v *state.State) time.Duration {
 	wait := m.Leases.UntilExpiry(m.Presence.UntilExpiry(pollEvery))
+	wait = m.lifelines.UntilExpiry(wait)
 	now := m.opts.Now()
 	for p := range v.Peers.DrainExpired(now.Add(wait)) {
 		wait = p.Drain.Deadline.Sub(now)

@@ -151,13 +151,19 @@ func BenchmarkHeldAtRest(b *testing.B) {
 // BenchmarkHeldBesideRelease divides the cost of a worker without checkpoints by its cost on the newest release. Both
 // services run at the same time, so that they share the machine's noise.
 func BenchmarkHeldBesideRelease(b *testing.B) {
+	b.Run("with lifelines", func(b *testing.B) { heldBesideRelease(b, "3s") })
+	b.Run("without", func(b *testing.B) { heldBesideRelease(b, "off") })
+}
+
+func heldBesideRelease(b *testing.B, disconnectTimeout string) {
+	b.Helper()
 	const workers = 2000
 	var cpuRatios, memoryRatios []float64
 	for b.Loop() {
 		var cpu, memory [2]float64
 		var both sync.WaitGroup
 		for i, path := range []string{program.Current(b), program.Newest.Coordsvc(b)} {
-			server := spawnProgram(b, path, "--heartbeat-timeout", "15s")
+			server := spawnProgram(b, path, "--heartbeat-timeout", "15s", "--disconnect-timeout", disconnectTimeout)
 			both.Go(func() { cpu[i], memory[i] = atRest(b, server, workers) })
 		}
 		both.Wait()

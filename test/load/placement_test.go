@@ -29,8 +29,9 @@ func BenchmarkTakeover(b *testing.B) {
 		signal        syscall.Signal
 		apart, target time.Duration
 	}{
-		"kill": {syscall.SIGKILL, 1200 * time.Millisecond, 4 * time.Second}, // breaks within a second count together
-		"stop": {syscall.SIGTERM, 100 * time.Millisecond, time.Second},
+		"kill":     {syscall.SIGKILL, 700 * time.Millisecond, 1200 * time.Millisecond},
+		"kill all": {syscall.SIGKILL, time.Microsecond, 1500 * time.Millisecond},
+		"stop":     {syscall.SIGTERM, 100 * time.Millisecond, time.Second},
 	} {
 		b.Run(name, func(b *testing.B) {
 			server := "http://" + spawn(b, "--heartbeat-timeout", "15s").address

@@ -1,6 +1,7 @@
 import { randomBytes, randomUUID } from "node:crypto";
 import { setMaxListeners } from "node:events";
 import { Refused } from "./errors.js";
+import { Lifeline } from "./lifeline.js";
 import { beforeDeadline, clock, type Options, Service } from "./service.js";
 
 export interface MemberOptions extends Options {
@@ -35,6 +36,7 @@ export interface Reply {
   heartbeat_timeout_seconds: number;
   next_heartbeat_seconds: number;
   disconnect_timeout_seconds?: number;
+  lifeline?: boolean;
   etag?: string;
   outcome: string;
   directives: { type: string }[];
@@ -100,6 +102,7 @@ export abstract class Member {
   protected leavingSince: number | undefined;
   readonly #who: { group: string; instance_id: string; incarnation: string };
   readonly #labels: object;
+  readonly #lifeline: Lifeline;
   readonly #ended = new AbortController();
   #timer: NodeJS.Timeout | undefined;
   readonly #defaultId: string | undefined;
@@ -119,6 +122,8 @@ export abstract class Member {
     this.#defaultId = options.instanceId ? undefined : id;
     this.#who = { group: this.service.group, instance_id: id, incarnation: nextIncarnation(this.service.group) };
     this.#labels = { ...options.labels };
+    this.#lifeline = new Lifeline(this.service);
+    this.#ended.signal.addEventListener("abort", () => this.#lifeline.close());
     setMaxListeners(0, this.#ended.signal); // in an outage, many heartbeats are open at once
   }
 
@@ -232,6 +237,7 @@ export abstract class Member {
     this.timeout = reply.heartbeat_timeout_seconds ?? this.timeout;
     this.#interval = Math.max(Math.min(reply.next_heartbeat_seconds ?? Infinity, this.timeout / 3), 0.1);
     this.#disconnectTimeout = reply.disconnect_timeout_seconds ?? DISCONNECT_TIMEOUT;
+    if (reply.lifeline && !this.#ended.signal.aborted) this.#lifeline.keep(this.#who);
     if (saves) this.settle(reply);
     this.apply(reply);
     if (sent === beat.sent) {
@@ -257,6 +263,7 @@ export abstract class Member {
     if (vacated) {
       this.#who.instance_id = `${this.#defaultId}-${randomBytes(3).toString("hex")}`;
       this.#beat.replaced = false;
+      this.#lifeline.close();
       logger.warn(`another process has the same default id; changing it to ${this.#who.instance_id}`);
     }
     if (this.vacated()) {

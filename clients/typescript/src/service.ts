@@ -67,7 +67,7 @@ export class Service {
   readonly logger: NonNullable<Options["logger"]>;
   #replicas: string[];
   readonly #token: () => string | undefined;
-  readonly #trust: Trust | undefined;
+  readonly trust: Trust | undefined;
 
   constructor(options: Options) {
     const url = options.url || process.env.COORDSVC_SERVER || "http://127.0.0.1:8080";
@@ -82,9 +82,9 @@ export class Service {
     const token = options.token ?? process.env.COORDSVC_TOKEN;
     if (options.token && tokenFile) throw new TypeError("token and tokenFile are both set; give one of them");
     this.#token = () => (tokenFile ? readFileSync(tokenFile, "utf8") : token);
-    this.#headers(); // a wrong token or file is reported at once
+    this.headers(); // a wrong token or file is reported at once
     const caFile = options.caFile || process.env.COORDSVC_TLS_CA_FILE;
-    this.#trust = caFile ? trusting(caFile) : undefined;
+    this.trust = caFile ? trusting(caFile) : undefined;
     this.group = options.group ?? "default";
     this.instanceId = options.instanceId || `${hostname()}-${process.pid}`;
     this.logger = options.logger ?? console;
@@ -142,6 +142,11 @@ export class Service {
     return answer as T;
   }
 
+  /** The replica that has answered last. */
+  get answering(): string | undefined {
+    return this.#replicas[0];
+  }
+
   /** How long one replica has for a last message. If one hangs, time must be left for the next. */
   get farewellTimeout(): number {
     return this.#replicas.length > 1 ? 0.5 : TIMEOUT;
@@ -152,7 +157,7 @@ export class Service {
     this.#replicas = [...this.#replicas.slice(1), ...this.#replicas.slice(0, 1)];
   }
 
-  #headers(): Record<string, string> {
+  headers(): Record<string, string> {
     const headers: Record<string, string> = {
       "Content-Type": "application/json",
       "User-Agent": "coordsvc-node",
@@ -168,7 +173,7 @@ export class Service {
 
   async #request(url: string, body: object | undefined, call: Timed): Promise<[number, Answer]> {
     const method = body ? (call.method ?? "POST") : "GET";
-    const options = { method, headers: this.#headers(), signal: call.signal, ...this.#trust?.() };
+    const options = { method, headers: this.headers(), signal: call.signal, ...this.trust?.() };
     const request = (url.startsWith("https:") ? https : http).request(url, options);
     const timer = setTimeout(
       () => {

@@ -1290,6 +1290,9 @@ type HeartbeatReply struct {
 	// Leader The identity of the replica that leads; null if there is no leader.
 	Leader *string `json:"leader"`
 
+	// Lifeline True if `POST /v1/lifelines` may show this peer's crash sooner, and otherwise absent. Only held heartbeats with `Coordsvc-Keep-Alive` get it.
+	Lifeline *bool `json:"lifeline,omitempty"`
+
 	// Lost Subscriptions of this heartbeat that another process has taken over. Stop that work, and stop reporting it.
 	// Absent if there are none.
 	Lost []Loss `json:"lost,omitempty"`
@@ -1441,6 +1444,33 @@ type Leader struct {
 
 	// Replica The identity of the replica that answers.
 	Replica string `json:"replica"`
+}
+
+// Lifeline defines model for Lifeline.
+type Lifeline struct {
+	// Direct False if the service sees another address, as behind a proxy or NAT.
+	Direct      bool   `json:"direct"`
+	Group       string `json:"group"`
+	Incarnation string `json:"incarnation"`
+	InstanceID  string `json:"instance_id"`
+}
+
+// LifelineRequest defines model for LifelineRequest.
+type LifelineRequest struct {
+	// Group As in the peer's heartbeats.
+	Group *string `json:"group,omitempty"`
+
+	// Incarnation As in the peer's heartbeats.
+	Incarnation string `json:"incarnation"`
+
+	// InstanceID As in the peer's heartbeats.
+	InstanceID string `json:"instance_id"`
+
+	// LocalIP The IP address of the peer's end of this connection, without brackets.
+	LocalIP string `json:"local_ip"`
+
+	// LocalPort The port of that end.
+	LocalPort int `json:"local_port"`
 }
 
 // Liveness defines model for Liveness.
@@ -3165,6 +3195,9 @@ type PostHeldHeartbeatJSONRequestBody = HeartbeatRequest
 // PostNodeTerminationJSONRequestBody defines body for PostNodeTermination for application/json ContentType.
 type PostNodeTerminationJSONRequestBody = NodeTermination
 
+// OpenLifelineJSONRequestBody defines body for OpenLifeline for application/json ContentType.
+type OpenLifelineJSONRequestBody = LifelineRequest
+
 // DismissOrphanJSONRequestBody defines body for DismissOrphan for application/json ContentType.
 type DismissOrphanJSONRequestBody = DismissRequest
 
@@ -3323,6 +3356,9 @@ type ServerInterface interface {
 	// HandOffLeadership Hand leadership over
 	// (POST /v1/leader/handoff)
 	HandOffLeadership(ctx echo.Context) error
+	// OpenLifeline Keep a connection open, so that its close shows a crash
+	// (POST /v1/lifelines)
+	OpenLifeline(ctx echo.Context) error
 	// GetOrphanedSubscriptions List orphans in the original protocol's format
 	// (GET /v1/orphaned-subscriptions)
 	GetOrphanedSubscriptions(ctx echo.Context, params GetOrphanedSubscriptionsParams) error
@@ -4233,6 +4269,15 @@ func (w *ServerInterfaceWrapper) HandOffLeadership(ctx echo.Context) error {
 
 	// Invoke the callback with all the unmarshaled arguments
 	err = w.Handler.HandOffLeadership(ctx)
+	return err
+}
+
+// OpenLifeline converts echo context to params.
+func (w *ServerInterfaceWrapper) OpenLifeline(ctx echo.Context) error {
+	var err error
+
+	// Invoke the callback with all the unmarshaled arguments
+	err = w.Handler.OpenLifeline(ctx)
 	return err
 }
 
@@ -5578,6 +5623,7 @@ func RegisterHandlersWithOptions(router EchoRouter, si ServerInterface, options 
 
 	router.POST(options.BaseURL+"/v1/heartbeats", wrapper.PostHeartbeat, options.OperationMiddlewares["postHeartbeat"]...)
 	router.POST(options.BaseURL+"/v1/heartbeats/held", wrapper.PostHeldHeartbeat, options.OperationMiddlewares["postHeldHeartbeat"]...)
+	router.POST(options.BaseURL+"/v1/lifelines", wrapper.OpenLifeline, options.OperationMiddlewares["openLifeline"]...)
 	router.POST(options.BaseURL+"/v1/heartbeats/batch", wrapper.PostHeartbeatBatch, options.OperationMiddlewares["postHeartbeatBatch"]...)
 	router.POST(options.BaseURL+"/v1/shutdowns", wrapper.PostShutdown, options.OperationMiddlewares["postShutdown"]...)
 	router.POST(options.BaseURL+"/v1/integrations/aws-nth", wrapper.PostNodeTermination, options.OperationMiddlewares["postNodeTermination"]...)
@@ -10367,6 +10413,181 @@ type HandOffLeadership503ApplicationProblemPlusJSONResponse struct {
 }
 
 func (response HandOffLeadership503ApplicationProblemPlusJSONResponse) VisitHandOffLeadershipResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response.Body); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	if response.Headers.RetryAfter != nil {
+		w.Header().Set("Retry-After", fmt.Sprint(*response.Headers.RetryAfter))
+	}
+	w.WriteHeader(503)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type OpenLifelineRequestObject struct {
+	Body *OpenLifelineJSONRequestBody
+}
+
+type OpenLifelineResponseObject interface {
+	VisitOpenLifelineResponse(w http.ResponseWriter) error
+}
+
+type OpenLifeline200JSONResponse Lifeline
+
+func (response OpenLifeline200JSONResponse) VisitOpenLifelineResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/json")
+	w.WriteHeader(200)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type OpenLifeline400ApplicationProblemPlusJSONResponse struct {
+	BadRequestApplicationProblemPlusJSONResponse
+}
+
+func (response OpenLifeline400ApplicationProblemPlusJSONResponse) VisitOpenLifelineResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(400)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type OpenLifeline401ApplicationProblemPlusJSONResponse struct {
+	UnauthorizedApplicationProblemPlusJSONResponse
+}
+
+func (response OpenLifeline401ApplicationProblemPlusJSONResponse) VisitOpenLifelineResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response.Body); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	if response.Headers.WWWAuthenticate != nil {
+		w.Header().Set("WWW-Authenticate", fmt.Sprint(*response.Headers.WWWAuthenticate))
+	}
+	w.WriteHeader(401)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type OpenLifeline403ApplicationProblemPlusJSONResponse struct {
+	ForbiddenApplicationProblemPlusJSONResponse
+}
+
+func (response OpenLifeline403ApplicationProblemPlusJSONResponse) VisitOpenLifelineResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(403)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type OpenLifeline413ApplicationProblemPlusJSONResponse struct {
+	TooLargeApplicationProblemPlusJSONResponse
+}
+
+func (response OpenLifeline413ApplicationProblemPlusJSONResponse) VisitOpenLifelineResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(413)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type OpenLifeline415ApplicationProblemPlusJSONResponse struct {
+	UnsupportedMediaTypeApplicationProblemPlusJSONResponse
+}
+
+func (response OpenLifeline415ApplicationProblemPlusJSONResponse) VisitOpenLifelineResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(415)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type OpenLifeline422ApplicationProblemPlusJSONResponse struct {
+	InvalidApplicationProblemPlusJSONResponse
+}
+
+func (response OpenLifeline422ApplicationProblemPlusJSONResponse) VisitOpenLifelineResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(422)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type OpenLifeline429ApplicationProblemPlusJSONResponse struct {
+	LimitedApplicationProblemPlusJSONResponse
+}
+
+func (response OpenLifeline429ApplicationProblemPlusJSONResponse) VisitOpenLifelineResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response.Body); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	if response.Headers.RetryAfter != nil {
+		w.Header().Set("Retry-After", fmt.Sprint(*response.Headers.RetryAfter))
+	}
+	w.WriteHeader(429)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type OpenLifeline500ApplicationProblemPlusJSONResponse struct {
+	InternalApplicationProblemPlusJSONResponse
+}
+
+func (response OpenLifeline500ApplicationProblemPlusJSONResponse) VisitOpenLifelineResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(500)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type OpenLifeline503ApplicationProblemPlusJSONResponse struct {
+	UnavailableApplicationProblemPlusJSONResponse
+}
+
+func (response OpenLifeline503ApplicationProblemPlusJSONResponse) VisitOpenLifelineResponse(w http.ResponseWriter) error {
 
 	var buf bytes.Buffer
 	if err := json.NewEncoder(&buf).Encode(response.Body); err != nil {
@@ -19671,6 +19892,9 @@ type StrictServerInterface interface {
 	// HandOffLeadership Hand leadership over
 	// (POST /v1/leader/handoff)
 	HandOffLeadership(ctx context.Context, request HandOffLeadershipRequestObject) (HandOffLeadershipResponseObject, error)
+	// OpenLifeline Keep a connection open, so that its close shows a crash
+	// (POST /v1/lifelines)
+	OpenLifeline(ctx context.Context, request OpenLifelineRequestObject) (OpenLifelineResponseObject, error)
 	// GetOrphanedSubscriptions List orphans in the original protocol's format
 	// (GET /v1/orphaned-subscriptions)
 	GetOrphanedSubscriptions(ctx context.Context, request GetOrphanedSubscriptionsRequestObject) (GetOrphanedSubscriptionsResponseObject, error)
@@ -20830,6 +21054,52 @@ func (sh *strictHandler) HandOffLeadership(ctx echo.Context) error {
 		return err
 	} else if validResponse, ok := response.(HandOffLeadershipResponseObject); ok {
 		return validResponse.VisitHandOffLeadershipResponse(ctx.Response())
+	} else if response != nil {
+		return fmt.Errorf("unexpected response type: %T", response)
+	}
+	return nil
+}
+
+// OpenLifeline operation middleware
+func (sh *strictHandler) OpenLifeline(ctx echo.Context) error {
+	var request OpenLifelineRequestObject
+
+	var body OpenLifelineJSONRequestBody
+	var err error
+	if binder, ok := ctx.Echo().Binder.(*echo.DefaultBinder); ok {
+		// A request validator built on kin-openapi's openapi3filter with
+		// KeepValidatedValue leaves the value it validated on the body. Bind
+		// that value, matching member names exactly, so the handler receives
+		// what was validated instead of a second, case-insensitive decode.
+		// Otherwise bind only the request body, so that path and query
+		// parameters are not also bound into the body struct.
+		if vb, ok := ctx.Request().Body.(interface{ ValidatedValue() any }); !ok || runtime.BindJSONValue(vb.ValidatedValue(), &body) != nil {
+			err = binder.BindBody(ctx, &body)
+		}
+	} else {
+		// A custom binder is installed on the Echo instance; defer to it
+		// entirely, since echo.Binder does not expose body-only binding and
+		// the binder may do more than decode (for example call ctx.Validate).
+		err = ctx.Bind(&body)
+	}
+	if err != nil {
+		return err
+	}
+	request.Body = &body
+
+	handler := func(ctx echo.Context, request interface{}) (interface{}, error) {
+		return sh.ssi.OpenLifeline(ctx.Request().Context(), request.(OpenLifelineRequestObject))
+	}
+	for _, middleware := range sh.middlewares {
+		handler = middleware(handler, "OpenLifeline")
+	}
+
+	response, err := handler(ctx, request)
+
+	if err != nil {
+		return err
+	} else if validResponse, ok := response.(OpenLifelineResponseObject); ok {
+		return validResponse.VisitOpenLifelineResponse(ctx.Response())
 	} else if response != nil {
 		return fmt.Errorf("unexpected response type: %T", response)
 	}

@@ -337,3 +337,14 @@ func writeFile(t *testing.T, text string) string {
 	require.NoError(t, os.WriteFile(path, []byte(text), 0o600))
 	return path
 }
+
+func TestDisconnectTimeoutAppliesToLifelinesOnlyIfItIsSet(t *testing.T) {
+	t.Parallel()
+	for file, want := range map[string]time.Duration{
+		"": time.Second, "disconnect_timeout: 3s": 3 * time.Second, "disconnect_timeout: off": 0,
+	} {
+		c, err := load(t, file, nil, nil)
+		require.NoError(t, err)
+		assert.Equal(t, want, c.Options.LifelineTimeout, file)
+	}
+}

@@ -129,9 +129,7 @@ func settings() []*setting {
 		duration("heartbeat-timeout",
 			"Time without a heartbeat until a peer is stale.",
 			func(o *app.Options) *time.Duration { return &o.HeartbeatTimeout }),
-		durationOrOff("disconnect-timeout",
-			"Time for a peer to reconnect after its held heartbeat's connection closed.",
-			func(o *app.Options) *time.Duration { return &o.DisconnectTimeout }),
+		disconnectTimeout(),
 		durationOrOff("stuck-after",
 			"Time without progress until a peer is stuck, or a subscription stalled.",
 			func(o *app.Options) *time.Duration { return &o.StuckAfter }),
@@ -278,4 +276,18 @@ func eventSettings() []*setting {
 			set:   setWebhookProxy, get: webhookProxy, redact: redactURL,
 		},
 	}
+}
+
+// disconnectTimeout sets two timeouts, whose defaults differ.
+func disconnectTimeout() *setting {
+	s := durationOrOff("disconnect-timeout",
+		"Time for a peer to reconnect after its connection closed. Unless you set it, a direct connection has 1s.",
+		func(o *app.Options) *time.Duration { return &o.DisconnectTimeout })
+	setFirst := s.set
+	s.set = func(o *app.Options, text string) error {
+		err := setFirst(o, text)
+		o.LifelineTimeout = o.DisconnectTimeout
+		return err
+	}
+	return s
 }

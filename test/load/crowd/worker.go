@@ -52,9 +52,16 @@ type shutdown struct {
 	Finished bool   `json:"finished,omitzero"`
 }
 
+type lifeline struct {
+	identity
+	LocalIP   net.IP `json:"local_ip"`
+	LocalPort int    `json:"local_port"`
+}
+
 type reply struct {
 	Status   string `json:"status"`
 	ETag     string `json:"etag"`
+	Lifeline bool   `json:"lifeline"`
 	Revision int64  `json:"revision"`
 	Serve    *[]struct {
 		Subscription string `json:"subscription"`
@@ -65,6 +72,8 @@ func (w *Worker) identity() identity { return identity{"orders", w.ID, "process-
 
 // Run returns once the worker has drained, or ctx has ended. It retries nothing.
 func (w *Worker) Run(ctx context.Context) error {
+	ctx, closeLifeline := context.WithCancel(ctx)
+	defer closeLifeline()
 	l, err := connect(ctx, w.Address)
 	if err != nil {
 		return err
@@ -80,12 +89,26 @@ func (w *Worker) Run(ctx context.Context) error {
 			return err
 		}
 		w.Answered.Add(1)
+		if seen == "" && r.Lifeline {
+			if err := w.openLifeline(ctx); err != nil {
+				return err
+			}
+		}
 		seen = r.ETag
 		w.follow(&hb, &r)
 		if r.Status == "draining" && len(hb.Subscriptions) == 0 {
 			return w.announce(l, true)
 		}
 	}
+}
+
+func (w *Worker) openLifeline(ctx context.Context) error {
+	l, err := connect(ctx, w.Address)
+	if err != nil {
+		return err
+	}
+	local, _ := l.LocalAddr().(*net.TCPAddr)
+	return l.post("/v1/lifelines", lifeline{w.identity(), local.IP, local.Port}, new(struct{}))
 }
 
 func (w *Worker) follow(hb *heartbeat, r *reply) {

@@ -36,8 +36,8 @@ type group struct {
 
 // result has the seconds for which names stood still, sorted, and the moves of each name in the rollout.
 type result struct {
-	stops, kills, freezes []float64
-	moves                 float64
+	stops, kills, massKills, freezes []float64
+	moves                            float64
 }
 
 // start runs a worker until ctx ends.
@@ -73,23 +73,23 @@ func (g *group) note(worker *os.Process, line string) {
 	}
 }
 
-// count returns how many names a worker has, how many have an owner, and how many starts there were.
-func (g *group) count(worker *os.Process) (own, owned, starts int) {
+// count returns how many names some workers have, how many have an owner, and how many starts there were.
+func (g *group) count(some ...*os.Process) (own, owned, starts int) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	for _, owner := range g.owners {
-		if owner == worker {
+		if slices.Contains(some, owner) {
 			own++
 		}
 	}
 	return own, len(g.owners), g.starts
 }
 
-// awaitWithout returns the seconds until all names run on other workers than the given one.
-func (g *group) awaitWithout(worker *os.Process) (float64, error) {
+// awaitWithout returns the seconds until all names run on other workers than the given ones.
+func (g *group) awaitWithout(gone ...*os.Process) (float64, error) {
 	began := time.Now()
 	for range time.Tick(time.Millisecond) {
-		if own, owned, _ := g.count(worker); own == 0 && owned == names {
+		if own, owned, _ := g.count(gone...); own == 0 && owned == names {
 			break
 		}
 		if time.Since(began) > 2*time.Minute {
@@ -102,26 +102,29 @@ func (g *group) awaitWithout(worker *os.Process) (float64, error) {
 // settle returns the number of starts, once the group is at rest.
 func (g *group) settle() (starts int, err error) {
 	time.Sleep(settleFor)
-	_, err = g.awaitWithout(nil)
-	_, _, starts = g.count(nil)
+	_, err = g.awaitWithout()
+	_, _, starts = g.count()
 	return starts, err
 }
 
-// end signals a worker, and adds the time until its names run elsewhere.
-func (g *group) end(worker *os.Process, signal syscall.Signal, times *[]float64) error {
-	if own, _, _ := g.count(worker); own == 0 {
-		return errors.New("a worker without names would measure nothing")
+// end signals workers, and adds the time until their names run elsewhere.
+func (g *group) end(signal syscall.Signal, times *[]float64, victims ...*os.Process) error {
+	for _, worker := range victims {
+		if own, _, _ := g.count(worker); own == 0 {
+			return errors.New("a worker without names would measure nothing")
+		}
+		if err := worker.Signal(signal); err != nil {
+			return err
+		}
 	}
-	if err := worker.Signal(signal); err != nil {
-		return err
-	}
-	took, err := g.awaitWithout(worker)
+	took, err := g.awaitWithout(victims...)
 	*times = append(*times, took)
 	slices.Sort(*times)
 	return err
 }
 
-// measure replaces all workers one by one, the new one first. It then freezes one, and kills one.
+// measure replaces all workers one by one, the new one first. It then kills one, kills three of the other nine,
+// and freezes one.
 func (g *group) measure(ctx context.Context) (r result, err error) {
 	defer g.running.Wait()
 	ctx, killAll := context.WithCancel(ctx)
@@ -141,14 +144,16 @@ func (g *group) measure(ctx context.Context) (r result, err error) {
 			return r, err
 		}
 		time.Sleep(readyAfter)
-		if err := g.end(old, syscall.SIGTERM, &r.stops); err != nil {
+		if err := g.end(syscall.SIGTERM, &r.stops, old); err != nil {
 			return r, err
 		}
 	}
 	after, err := g.settle()
 	r.moves = float64(after-before) / names
-	// A third crash would measure something else: coordsvc rests a name whose owners keep crashing.
-	err = errors.Join(err, g.end(all[0], syscall.SIGSTOP, &r.freezes))
+	err = errors.Join(err, g.end(syscall.SIGKILL, &r.kills, all[0]))
 	time.Sleep(readyAfter)
-	return r, errors.Join(err, g.end(all[1], syscall.SIGKILL, &r.kills))
+	err = errors.Join(err, g.end(syscall.SIGKILL, &r.massKills, all[1:4]...))
+	// A third crash in a row would measure something else: coordsvc delays a name whose owners keep crashing.
+	time.Sleep(settleFor)
+	return r, errors.Join(err, g.end(syscall.SIGSTOP, &r.freezes, all[4]))
 }

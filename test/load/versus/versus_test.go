@@ -66,6 +66,7 @@ func BenchmarkVersus(b *testing.B) {
 			b.ReportMetric(r.stops[len(r.stops)/2], "s-sigterm-median")
 			b.ReportMetric(slices.Max(r.stops), "s-sigterm-worst")
 			b.ReportMetric(slices.Max(r.kills), "s-kill")
+			b.ReportMetric(slices.Max(r.massKills), "s-kill-a-third")
 			b.ReportMetric(slices.Max(r.freezes), "s-freeze")
 			b.ReportMetric(r.moves, "moves/name")
 		})

@@ -17,6 +17,7 @@ from collections.abc import Callable, Iterator
 from urllib.parse import quote
 
 from ._errors import Refused
+from ._lifeline import Lifeline
 from ._service import TIMEOUT, Json, Service, before_deadline, default_instance_id
 from ._threads import clock, in_thread
 
@@ -68,6 +69,7 @@ class Member(ABC):
         self.service, self.drain_seconds, self._labels = service, drain, labels
         self.who = {"group": group, "instance_id": instance_id or _distinct_id(group)}
         self.who["incarnation"] = _next_incarnation(group)
+        self._lifeline = Lifeline(service, self.who)
         self.first_answer: concurrent.futures.Future[None] = concurrent.futures.Future()
         self.timeout, self.answered_at, self.failures = 15.0, -math.inf, 0
         self.leaving_since: float | None = None
@@ -139,6 +141,7 @@ class Member(ABC):
             except queue.Empty:
                 continue
             action()
+        self._lifeline.close()
         self.service.close()
         if self._refusal:
             raise self._refusal
@@ -218,6 +221,8 @@ class Member(ABC):
         self.timeout = reply.get("heartbeat_timeout_seconds", self.timeout)
         self._interval = max(min(reply.get("next_heartbeat_seconds", math.inf), self.timeout / 3), 0.1)
         self._disconnect_timeout = reply.get("disconnect_timeout_seconds", DISCONNECT_TIMEOUT)
+        if reply.get("lifeline"):
+            self._lifeline.keep()
         if saves:
             self.settle(reply)
         self.apply(reply)
@@ -242,6 +247,8 @@ class Member(ABC):
             return
         if vacated:
             self.who["instance_id"] = f"{self._default_id}-{secrets.token_hex(3)}"
+            self._lifeline.close()
+            self._lifeline = Lifeline(self.service, self.who)
             self._replaced = False
             log.warning("another process has the same default id; changing it to %s", self.who["instance_id"])
         if self.vacated():

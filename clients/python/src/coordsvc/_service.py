@@ -62,7 +62,7 @@ class _Replica:
         parts = urlsplit(url)
         if parts.scheme not in ("http", "https") or not parts.hostname:
             raise ValueError(f"{url!r} is not a URL such as http://127.0.0.1:8080")
-        self.url, self._host, self._base = url, parts.hostname, parts.path.rstrip("/")
+        self.url, self._host, self.base = url, parts.hostname, parts.path.rstrip("/")
         self._tls = ssl.create_default_context(cafile=ca_file) if parts.scheme == "https" else None
         self._port = parts.port or (443 if self._tls else 80)
         self._idle: list[http.client.HTTPConnection] = []
@@ -75,13 +75,10 @@ class _Replica:
         try:
             connection, reused = self._idle.pop(), True
         except IndexError:
-            connection, reused = self._connection(timeout), False
+            connection, reused = self.connect(timeout), False
         try:
-            if not reused:
-                connection.connect()
-                _sockets.add(connection.sock)
             connection.sock.settimeout(timeout + hold)
-            connection.request(method, self._base + path, body, headers)
+            connection.request(method, self.base + path, body, headers)
             with connection.getresponse() as response:
                 answer = response.status, response.getheader("Retry-After"), response.read()
         except (OSError, http.client.HTTPException) as error:
@@ -97,10 +94,19 @@ class _Replica:
             self.close()
         return answer
 
-    def _connection(self, timeout: float) -> http.client.HTTPConnection:
-        if self._tls:
-            return http.client.HTTPSConnection(self._host, self._port, timeout=timeout, context=self._tls)
-        return http.client.HTTPConnection(self._host, self._port, timeout=timeout)
+    def connect(self, timeout: float) -> http.client.HTTPConnection:
+        connection = (
+            http.client.HTTPSConnection(self._host, self._port, timeout=timeout, context=self._tls)
+            if self._tls
+            else http.client.HTTPConnection(self._host, self._port, timeout=timeout)
+        )
+        try:
+            connection.connect()
+        except OSError:
+            connection.close()
+            raise
+        _sockets.add(connection.sock)
+        return connection
 
     def close(self) -> None:
         self._closed = True
@@ -126,7 +132,7 @@ class Service:
             raise ValueError("token and token_file are both set; give one of them")
         self._token = token or os.environ.get("COORDSVC_TOKEN", "")
         self._token_file = token_file
-        self._headers()  # a wrong token or file is reported at once
+        self.headers()  # a wrong token or file is reported at once
         self._order = threading.Lock()
         self._pid = os.getpid()
         self.close = weakref.finalize(self, _close, list(self._replicas))
@@ -135,6 +141,11 @@ class Service:
     def forked(self) -> bool:
         """A forked child must never speak in its parent's name."""
         return os.getpid() != self._pid
+
+    @property
+    def answering(self) -> _Replica:
+        """The replica that has answered last."""
+        return self._replicas[0]
 
     def call(
         self,
@@ -183,7 +194,7 @@ class Service:
             raise RuntimeError("this process was forked; create its own Worker or Elector")
         method, data = ("GET", None) if body is None else (method, json.dumps(body).encode())
         try:
-            status, retry_after, text = replica.request(method, path, data, self._headers(), hold, timeout)
+            status, retry_after, text = replica.request(method, path, data, self.headers(), hold, timeout)
         except (OSError, ValueError, http.client.HTTPException) as error:
             raise Unreachable(f"{replica.url}: {str(error) or type(error).__name__}") from None
         answer = _object(text)
@@ -211,7 +222,7 @@ class Service:
         with self._order:
             self._replicas = sorted(self._replicas, key=lambda other: other is not replica)
 
-    def _headers(self) -> dict[str, str]:
+    def headers(self) -> dict[str, str]:
         headers = {"Content-Type": "application/json", "User-Agent": "coordsvc-python", "Coordsvc-Keep-Alive": "true"}
         token = Path(self._token_file).read_text("utf-8-sig") if self._token_file else self._token
         token = token.strip()

@@ -94,7 +94,7 @@ func main() {
 	defer cancel()
 	o := client.Options{
 		Servers: strings.Split(os.Getenv("COORDSVC_SERVER"), ","), InstanceID: client.DefaultInstanceID(),
-		Logger: slog.Default(),
+		Logger: slog.Default(), Token: os.Getenv("COORDSVC_TOKEN"), CAFile: os.Getenv("COORDSVC_TLS_CA_FILE"),
 	}
 	handler := func(ctx context.Context, s *client.Share) error {
 		work(ctx, s.Subscription)

@@ -128,6 +128,9 @@ final class Heartbeats {
     interval =
         Math.max(Math.min(reply.number("next_heartbeat_seconds", timeout), timeout / 3), 0.1);
     disconnectTimeout = reply.number("disconnect_timeout_seconds", disconnectTimeout);
+    if (reply.is("lifeline")) {
+      member.lifeline.keep(member.message());
+    }
     if (saves) {
       member.work.settle(reply);
     }
@@ -164,6 +167,7 @@ final class Heartbeats {
     if (vacated) {
       member.instanceId = member.defaultId + "-" + UUID.randomUUID().toString().substring(0, 6);
       replaced = false;
+      member.lifeline.close();
       Background.warn(
           "another process has the same default id; changing it to " + member.instanceId);
     }

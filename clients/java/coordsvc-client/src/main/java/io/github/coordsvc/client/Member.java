@@ -19,6 +19,7 @@ final class Member {
   final Service service;
   final Loop loop = new Loop(this::step);
   final Heartbeats heartbeats;
+  final Lifeline lifeline;
   final Departure departure;
   final Executor callbacks = Background.callbacks();
 
@@ -45,6 +46,7 @@ final class Member {
     }
     defaultId = settings.instanceId == null ? instanceId : null;
     heartbeats = new Heartbeats(this, Map.copyOf(labels));
+    lifeline = new Lifeline(service);
     departure = new Departure(this, Time.seconds(drain));
   }
 
@@ -89,6 +91,7 @@ final class Member {
 
   void end() {
     loop.stop();
+    lifeline.close();
     first.complete(null);
     left.complete(null);
   }

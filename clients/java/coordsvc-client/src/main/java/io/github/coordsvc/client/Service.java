@@ -23,7 +23,7 @@ final class Service {
       List.of("outcome", "epoch", "added", "items", "owners");
 
   final Coordsvc settings;
-  private final Transport transport;
+  final Transport transport;
   private final List<String> replicas = new ArrayList<>();
 
   Service(Coordsvc settings) {
@@ -56,7 +56,7 @@ final class Service {
     }
   }
 
-  private String token() {
+  String token() {
     String token = settings.token.get().replace("\uFEFF", "").strip(); // a byte order mark
     if (!token.matches("[!-~]*")) {
       throw new IllegalArgumentException("the token has a space or a character that no token has");
@@ -70,6 +70,11 @@ final class Service {
 
   private synchronized List<String> replicas() {
     return List.copyOf(replicas);
+  }
+
+  /** Returns the replica that has answered last. */
+  synchronized String answering() {
+    return replicas.get(0);
   }
 
   private synchronized void prefer(String replica) {

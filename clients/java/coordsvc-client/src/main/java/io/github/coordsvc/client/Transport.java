@@ -20,6 +20,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLSocketFactory;
 import javax.net.ssl.TrustManagerFactory;
 
 /** Sends single HTTP requests. */
@@ -70,6 +71,10 @@ final class Transport {
 
   private synchronized HttpClient client() {
     return client;
+  }
+
+  SSLSocketFactory tls() {
+    return client().sslContext().getSocketFactory();
   }
 
   /** The timeout covers the body too, unlike the request's own. */

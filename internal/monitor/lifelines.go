@@ -1,0 +1,33 @@
+package monitor
+
+import (
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// overtaken is how long after the close of a lifeline the dead process's last heartbeat may still arrive.
+const overtaken = 500 * time.Millisecond
+
+// NoteClosedLifeline starts a peer's lifeline timeout, unless the lifeline was that of an earlier process.
+func (m *Monitor) NoteClosedLifeline(name, incarnation string) {
+	p := m.Peer(name)
+	if p == nil || p.Incarnation != incarnation {
+		return
+	}
+	if within := m.rules.LifelineTimeout(p.Group); within > 0 {
+		m.lifelines.Start(name, within)
+		m.lifelines.Renew(name) // records the time of the close
+	}
+}
+
+// expireClosedLifelines ends the heartbeat timeout of each peer that has shown no life since its lifeline closed. A
+// balancer that keeps its caller's address and port may close an idle lifeline, while the heartbeats go on.
+func (m *Monitor) expireClosedLifelines(d *state.Draft) {
+	for name := range m.lifelines.PopExpired() {
+		if trustsBreaks(d, state.GroupOf(name)) && !m.Held.has(name) {
+			m.Presence.Expire(name, m.lifelines.RenewedAt(name).Add(overtaken))
+		}
+		m.lifelines.Remove(name)
+	}
+}
