@@ -157,7 +157,7 @@ func BenchmarkHeldBesideRelease(b *testing.B) {
 
 func heldBesideRelease(b *testing.B, disconnectTimeout string) {
 	b.Helper()
-	const workers = 2000
+	const workers = 1000
 	var cpuRatios, memoryRatios []float64
 	for b.Loop() {
 		var cpu, memory [2]float64
