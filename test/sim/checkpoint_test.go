@@ -362,13 +362,15 @@ func TestScenarioAStepThatHangsIsStalledAndThoseInItsQueueAreNot(t *testing.T) {
 
 func TestScenarioARolloutWaitsForAPeriodicStep(t *testing.T) {
 	for name, c := range map[string]struct {
+		version        string
 		every, decided time.Duration
 		onNew          error
 		verdict        query.Verdict
 	}{
-		"it works":        {time.Minute, 70 * time.Second, nil, query.VerdictComplete},
-		"it fails":        {time.Minute, 130 * time.Second, assert.AnError, query.VerdictFailing},
-		"it is due later": {4 * time.Minute, 130 * time.Second, nil, query.VerdictComplete},
+		"it works":        {"new", time.Minute, 70 * time.Second, nil, query.VerdictComplete},
+		"it fails":        {"new", time.Minute, 130 * time.Second, assert.AnError, query.VerdictFailing},
+		"it is due later": {"new", 4 * time.Minute, 130 * time.Second, nil, query.VerdictComplete},
+		"no new label":    {"old", time.Minute, 70 * time.Second, nil, query.VerdictComplete},
 	} {
 		var steps notes[bool]
 		job := func(_ context.Context, _ *client.Share, last int) (int, error) {
@@ -384,13 +386,13 @@ func TestScenarioARolloutWaitsForAPeriodicStep(t *testing.T) {
 			}
 			began := time.Now()
 			old := f.living()[0]
-			f.spawn("second", "new")
+			f.spawn("second", c.version)
 			f.passFinely(time.Second)
 			f.announce(old, false)
 			f.pass(50 * time.Second)
-			assert.Equal(t, query.VerdictProgressing, f.rollout("new").Verdict, name)
+			assert.Equal(t, query.VerdictProgressing, f.rollout(c.version).Verdict, name)
 			f.pass(time.Until(began.Add(c.decided)))
-			assert.Equal(t, c.verdict, f.rollout("new").Verdict, name)
+			assert.Equal(t, c.verdict, f.rollout(c.version).Verdict, name)
 		})
 	}
 }

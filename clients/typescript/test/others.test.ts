@@ -47,9 +47,9 @@ describe("Worker", { concurrency: true }, () => {
   });
 
   test("calls onLost only after start has returned", async (t) => {
-    const service = await serve(t, "--heartbeat-timeout", "1s");
-    await service.call("/v1/heartbeats", { instance_id: "a", subscriptions: ["s"] });
-    await service.status("a", "stale");
+    const service = await serve(t, "--heartbeat-timeout", "1h");
+    await service.call("/v1/heartbeats", { instance_id: "a", incarnation: "1", subscriptions: ["s"] });
+    await service.call("/v1/shutdowns", { instance_id: "a", incarnation: "1", intent: "graceful", finished: true });
     await service.call("/v1/heartbeats", { instance_id: "b" });
     await service.call("/v1/claims", { instance_id: "b", subscription: "s" });
     await service.call("/v1/heartbeats", { instance_id: "b", subscriptions: ["s"] });
