@@ -121,6 +121,27 @@ func TestHeldHeartbeat_ACrashedRunEndsWhenItsConnectionClosed(t *testing.T) {
 	})
 }
 
+func TestLifelineClosed_WorkersThatDieTogetherCostEachSubscriptionOneCrash(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := inMemory(t, Options{Jitter: func() float64 { return 0 }})
+		all := holders(t, c, 9, "s{1..18}")
+		time.Sleep(30 * time.Second)
+		for _, h := range all[:6] {
+			h.disconnect(time.Hour)
+			c.LifelineClosed(model.PeerKey{Group: model.DefaultGroup, InstanceID: h.id}, h.id)
+			time.Sleep(10 * time.Millisecond)
+		}
+		time.Sleep(1100 * time.Millisecond)
+		crashes := 0
+		for name, x := range c.View().Placements.All() {
+			assert.Contains(t, []string{"6", "7", "8"}, x.ServingOn(), name)
+			crashes += x.Crashes()
+		}
+		assert.Equal(t, 12, crashes)
+	})
+}
+
 func TestHeldHeartbeat_ReplacedRequestIsNoDisconnect(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

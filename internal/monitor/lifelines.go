@@ -25,8 +25,11 @@ func (m *Monitor) NoteClosedLifeline(name, incarnation string) {
 // balancer that keeps its caller's address and port may close an idle lifeline, while the heartbeats go on.
 func (m *Monitor) expireClosedLifelines(d *state.Draft) {
 	for name := range m.lifelines.PopExpired() {
-		if trustsBreaks(d, state.GroupOf(name)) && !m.Held.has(name) {
-			m.Presence.Expire(name, m.lifelines.RenewedAt(name).Add(overtaken))
+		closedAt := m.lifelines.RenewedAt(name)
+		p := d.Peers.Get(name)
+		sameProcess := p != nil && !p.StartedAt.After(closedAt)
+		if sameProcess && trustsBreaks(d, p.Group) && !m.Held.has(name) {
+			m.Presence.Expire(name, closedAt.Add(overtaken))
 		}
 		m.lifelines.Remove(name)
 	}

@@ -44,8 +44,8 @@ export class Lifeline {
     const headers = { ...this.#service.headers(), Host: url.host, Connection: "close" };
     const socket = this.#connect(url);
     this.#socket = socket;
+    socket.once("connect", () => socket.setKeepAlive(true, PROBE_AFTER * 1000));
     socket.once(url.protocol === "http:" ? "connect" : "secureConnect", () => {
-      socket.setKeepAlive(true, PROBE_AFTER * 1000);
       const body = JSON.stringify({ ...who, local_ip: socket.localAddress, local_port: socket.localPort });
       const fields = Object.entries({ ...headers, "Content-Length": Buffer.byteLength(body) });
       socket.write([`POST ${url.pathname} HTTP/1.1`, ...fields.map((each) => each.join(": ")), "", body].join("\r\n"));

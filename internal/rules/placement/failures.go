@@ -54,8 +54,8 @@ func forgetFailures(x *state.Placement) {
 func (o *ownership) crash(p *state.Peer) {
 	o.noteEnd(model.RunCrashed, "")
 	run := o.recordRun(model.Later(p.LastSeen, p.DisconnectedAt))
-	if o.Phase == model.PhaseStarting && p.LastSeen.Before(o.Since.Add(-o.r.Timeout(o.Group)/2)) {
-		return // the worker had died before the grant
+	if o.Phase == model.PhaseStarting && o.r.diedBy(p).Before(o.Since) {
+		return // workers that die together turn stale one by one, and meanwhile get each other's work
 	}
 	bad := o.addBadRun(&run)
 	switch most, suspects := o.d.Placements.Suspects(o.Group, o.Owner); {
@@ -71,6 +71,15 @@ func (o *ownership) crash(p *state.Peer) {
 		o.NotBefore = o.d.Now.Add(choice.Rest(o.RestCount)).UTC()
 		o.RestCount++
 	}
+}
+
+// diedBy returns by when a crashed worker was dead: its connection had closed, or its next heartbeat was overdue.
+func (r Rules) diedBy(p *state.Peer) time.Time {
+	overdue := p.LastSeen.Add(r.Timeout(p.Group) / 2)
+	if p.DisconnectedAt.Before(p.LastSeen) {
+		return overdue
+	}
+	return model.Earlier(overdue, p.DisconnectedAt)
 }
 
 func (o *ownership) endBackoff() {

@@ -13,7 +13,7 @@ import (
 //	when                                                        the streak
 //	----------------------------------------------------------  -------------------------------------------
 //	the handler fails, or does not start in time                grows
-//	the owner crashes                                           grows, unless it went silent long before the grant
+//	the owner crashes                                           grows, unless it had died before the grant
 //	a process that seemed to have crashed is back               loses that crash
 //	a heartbeat reports a run that has lasted long enough       ends: see state.Placement.ProvedBy
 //	an operator resumes the subscription                        ends, and all bad runs are forgotten

@@ -39,7 +39,7 @@ class Lifeline:
         self._closed = True
         if self._socket:
             with contextlib.suppress(OSError):  # it has ended already
-                self._socket.shutdown(socket.SHUT_RDWR)
+                socket.socket.shutdown(self._socket, socket.SHUT_RDWR)  # SSLSocket's own would first turn TLS off
 
     def _attempt(self) -> None:
         began = clock()
