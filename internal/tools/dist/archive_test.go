@@ -33,8 +33,8 @@ func contents(t *testing.T) []string {
 		"completions/_coordsvc", "completions/coordsvc.bash", "completions/coordsvc.fish",
 		"systemd/coordsvc.env", "systemd/coordsvc.service",
 	}
-	tracked, err := exec.CommandContext(t.Context(), "git", "-C", filepath.Dir(release(t)), "ls-files", "docs", "deploy",
-		":!docs/*.go", ":!deploy/compose", ":!deploy/packages", ":!deploy/systemd").Output()
+	tracked, err := exec.CommandContext(t.Context(), "git", "-C", filepath.Dir(release(t)), "ls-files",
+		"docs", "deploy", ":!docs/*.go", ":!deploy/compose", ":!deploy/packages", ":!deploy/systemd").Output()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -156,7 +156,8 @@ func TestArchivesHoldWhatBelongsInThem(t *testing.T) {
 		all := archive(t, platform)
 		for _, e := range all {
 			h := e.header
-			if h.Uid != 0 || h.Gid != 0 || h.Uname != "root" || h.Gname != "root" || !h.ModTime.Equal(time.Unix(seconds, 0)) {
+			ofRoot := h.Uid == 0 && h.Gid == 0 && h.Uname == "root" && h.Gname == "root"
+			if !ofRoot || !h.ModTime.Equal(time.Unix(seconds, 0)) {
 				t.Errorf("%s: owner %d/%d %q/%q, time %s", h.Name, h.Uid, h.Gid, h.Uname, h.Gname, h.ModTime.UTC())
 			}
 			if h.Typeflag == tar.TypeDir {
