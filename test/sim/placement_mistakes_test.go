@@ -75,7 +75,7 @@ var placementMistakes = []mistake{
 	{"an inherited claim keeps its token", "query/claims.go", "v.Terms.Inherited(r.Token)", "false"},
 	{"a term forgets the gaps before it", "state/term.go", "append(slices.Clone(kept), g)", "append(kept[:0:0], g)"},
 	{"a revision lies in a gap", "rules/placement/serve.go", "s.NewestEntry()", "s.Number"},
-	{"breaks with one cause count each", "monitor/breaks.go", "b.name == name ||", "true ||"},
+	{"breaks with one cause count each", "monitor/breaks.go", "b.sameProcess(own) ||", "true ||"},
 	{
 		"a new config restarts nothing",
 		members,
