@@ -4282,7 +4282,7 @@ components:
         instance_id: {type: string, minLength: 1, maxLength: 255, description: As in the peer's heartbeats.}
         group: {type: string, nullable: true, minLength: 1, maxLength: 255, default: default, description: As in the peer's heartbeats.}
         incarnation: {type: string, minLength: 1, maxLength: 255, description: As in the peer's heartbeats.}
-        local_ip: {type: string, description: "The IP address of the peer's end of this connection, without brackets."}
+        local_ip: {type: string, maxLength: 255, description: "The IP address of the peer's end of this connection, without brackets."}
         local_port: {type: integer, minimum: 1, maximum: 65535, description: The port of that end.}
     Lifeline:
       type: object
