@@ -90,8 +90,9 @@ func TestLocalTimeIsRemembered(t *testing.T) {
 // During an upgrade a new replica serves the script, and an older leader serves the page, which has no source.
 func TestAnOlderLeadersPageReloadsItself(t *testing.T) {
 	t.Parallel()
-	s, b := startService(t), openTab(t)
+	s := startService(t)
 	g := openGate(t, s)
+	b := openTab(t)
 	older := func(w http.ResponseWriter, r *http.Request, pass http.HandlerFunc) {
 		page := httptest.NewRecorder()
 		r.Header.Set("Accept-Encoding", "identity")

@@ -33,6 +33,8 @@ type gate struct {
 	asked []string // the queries with which streams were opened
 }
 
+// openGate must come before openTab, unless the tab expects an outage. Otherwise the cleanup cuts an open page's
+// stream.
 func openGate(t *testing.T, s *coordsvc) *gate {
 	t.Helper()
 	behind, err := url.Parse(s.url(""))
@@ -187,8 +189,9 @@ func TestAnUpdateThatCouldNotBeAnsweredIsAskedForAgain(t *testing.T) {
 // What a page shows is never taken back by one that was rendered before and arrives after.
 func TestAPageThatComesLateIsBroughtUpToDate(t *testing.T) {
 	t.Parallel()
-	s, b := startService(t), openTab(t)
+	s := startService(t)
 	g := openGate(t, s)
+	b := openTab(t)
 	b.open(g.URL + "/elections")
 	b.until(live)
 	s.elects("first")
