@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/agent/keeper"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // exit is how a child ended.
@@ -70,8 +71,8 @@ type child struct {
 	exited chan exit
 }
 
-// afterAgent is how long a managed child may outlive a killed agent. Its next owner starts after 1 s.
-const afterAgent = 750 * time.Millisecond
+// afterAgent is how long a managed child may outlive a killed agent. Its next owner starts after the lifeline timeout.
+const afterAgent = model.DefaultLifelineTimeout * 3 / 4
 
 func startChild(o *Options, environ []string) (*child, error) {
 	path, err := exec.LookPath(o.Command[0])

@@ -58,7 +58,7 @@ func (c *Coordinator) HeldHeartbeat(
 		c.monitor.NoteReconnect(name)
 	}
 	reply.DisconnectTimeout = c.rules.DisconnectTimeout(hb.Group)
-	reply.Lifeline = c.rules.LifelineTimeout(hb.Group) > 0
+	reply.Lifeline = c.monitor.TrustsLifelines(c.View(), hb.Group)
 	due := time.NewTimer(hold)
 	defer due.Stop()
 	waiting := !flushed

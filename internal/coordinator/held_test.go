@@ -142,6 +142,36 @@ func TestLifelineClosed_WorkersThatDieTogetherCostEachSubscriptionOneCrash(t *te
 	})
 }
 
+func TestLifelineClosed_AGroupThatCrashedWaitsOnlyForItsOwnWorkers(t *testing.T) {
+	t.Parallel()
+	for name, tc := range map[string]struct {
+		workers, back, wantRunning int
+		apart, away                time.Duration
+	}{
+		"a lone worker":                 {workers: 1, back: 1, away: 2 * time.Second, wantRunning: 6},
+		"two of three":                  {workers: 3, back: 2, away: 2 * time.Second},
+		"all three":                     {workers: 3, back: 3, away: 2 * time.Second, wantRunning: 6},
+		"one of two that died in turn":  {workers: 2, back: 1, apart: 2 * time.Second, wantRunning: 4}, // two await a trial
+		"after the heartbeat's timeout": {workers: 1, back: 1, away: 15 * time.Second},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			c := inMemory(t, Options{Jitter: func() float64 { return 0 }})
+			for _, h := range holders(t, c, tc.workers, "s{1..6}") {
+				h.disconnect(time.Hour)
+				c.LifelineClosed(model.PeerKey{Group: model.DefaultGroup, InstanceID: h.id}, h.id)
+				time.Sleep(tc.apart)
+			}
+			time.Sleep(tc.away)
+			for i := range tc.back {
+				h := &holder{c: c, id: "new-" + strconv.Itoa(i)}
+				go h.run(t.Context(), model.Heartbeat{InstanceID: h.id, Incarnation: h.id, CanServe: []string{"s{1..6}"}})
+			}
+			time.Sleep(100 * time.Millisecond)
+			assert.Equal(t, tc.wantRunning, c.View().Placements.Owned(model.DefaultGroup), name)
+		})
+	}
+}
+
 func TestHeldHeartbeat_ReplacedRequestIsNoDisconnect(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

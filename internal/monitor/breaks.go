@@ -12,8 +12,7 @@ import (
 // One broken connection does not prove a crash, because a proxy may have closed it. So the monitor compares it with
 // the other connections that broke at about the same time.
 const (
-	// together is how close in time two breaks must be to have the same cause.
-	together = time.Second
+	together = model.CrashesTogether
 	// If more than one in massShare of the held connections break together, the usual heartbeat timeout applies.
 	massShare = 10
 	// Otherwise a break is a crash if half of the other peers behind its last hop have reconnected. The last of them
@@ -198,7 +197,7 @@ func (m *Monitor) expireDisconnected(d *state.Draft) {
 		case verdict == undecided:
 			m.disconnects.Start(name, askAgain)
 			continue
-		case verdict == crashed && trustsBreaks(d, state.GroupOf(name)):
+		case verdict == crashed && trustsBreaks(&d.State, state.GroupOf(name)):
 			m.Presence.Expire(name, received)
 		}
 		m.disconnects.Remove(name)
@@ -207,7 +206,7 @@ func (m *Monitor) expireDisconnected(d *state.Draft) {
 
 // trustsBreaks is false under when_cut_off: stop. There a worker stops only after its full timeout, and its successor
 // must wait for that.
-func trustsBreaks(d *state.Draft, group string) bool { return !d.Workloads.Of(group).StopWhenCutOff }
+func trustsBreaks(s *state.State, group string) bool { return !s.Workloads.Of(group).StopWhenCutOff }
 
 // NoteReconnect records that a peer has sent a held heartbeat again, so its last broken connection was no crash.
 func (m *Monitor) NoteReconnect(name string) {
@@ -224,7 +223,7 @@ func (m *Monitor) NoteRemoval(d *state.Draft, name string) {
 	group := state.GroupOf(name)
 	at := seen.Add(m.rules.Timeout(group))
 	within := m.rules.DisconnectTimeout(group)
-	if verdict, _ := m.breaks.judge(name, d.Now); verdict == crashed && within > 0 && trustsBreaks(d, group) {
+	if verdict, _ := m.breaks.judge(name, d.Now); verdict == crashed && within > 0 && trustsBreaks(&d.State, group) {
 		brokeAt, _ := m.breaks.open(name)
 		at = model.Earlier(at, model.Later(seen, brokeAt).Add(within))
 	}

@@ -9,6 +9,11 @@ import (
 // overtaken is how long after the close of a lifeline the dead process's last heartbeat may still arrive.
 const overtaken = 500 * time.Millisecond
 
+// TrustsLifelines reports whether the close of a lifeline moves work in a group.
+func (m *Monitor) TrustsLifelines(s *state.State, group string) bool {
+	return m.rules.LifelineTimeout(group) > 0 && trustsBreaks(s, group)
+}
+
 // NoteClosedLifeline starts a peer's lifeline timeout, unless the lifeline was that of an earlier process.
 func (m *Monitor) NoteClosedLifeline(name, incarnation string) {
 	p := m.Peer(name)
@@ -28,7 +33,7 @@ func (m *Monitor) expireClosedLifelines(d *state.Draft) {
 		closedAt := m.lifelines.RenewedAt(name)
 		p := d.Peers.Get(name)
 		sameProcess := p != nil && !p.StartedAt.After(closedAt)
-		if sameProcess && trustsBreaks(d, p.Group) && !m.Held.has(name) {
+		if sameProcess && trustsBreaks(&d.State, p.Group) && !m.Held.has(name) {
 			m.Presence.Expire(name, closedAt.Add(overtaken))
 		}
 		m.lifelines.Remove(name)

@@ -25,6 +25,8 @@ type Fleet struct {
 	MixedSince time.Time `json:"mixed_since,omitzero"`
 	// GatheringSince is when the first worker joined. It is set only while placement waits for more workers to join.
 	GatheringSince time.Time `json:"gathering_since,omitzero"`
+	// Expected is how many workers end that wait early, or 0 if the number is unknown.
+	Expected int `json:"expected,omitempty"`
 	// GatherUntil is set after the store was emptied or restored, while running workers have time to send a heartbeat.
 	// Read it with State.UnknownUntil.
 	GatherUntil time.Time `json:"gather_until,omitzero"`

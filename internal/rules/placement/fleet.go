@@ -2,6 +2,7 @@ package placement
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/choice"
@@ -10,7 +11,8 @@ import (
 )
 
 // Placement waits for more workers after the first one joins, so that the first does not get every subscription. The
-// wait ends gatherFor after the latest worker joined, and at most gatherAtMost after the first.
+// wait ends gatherFor after the latest worker joined, and at most gatherAtMost after the first. After a crash of the whole
+// group, the number of workers is known, and the wait also ends when so many are back.
 const (
 	gatherFor    = 3 * time.Second
 	gatherAtMost = 10 * time.Second
@@ -50,6 +52,9 @@ func (r Rules) changeFleet(d *state.Draft, c state.FleetChange) {
 	now := d.Now.UTC()
 	old := d.Fleets.Get(c.Group)
 	f := *cmp.Or(old, &state.Fleet{Group: c.Group, GatheringSince: now})
+	if old == nil {
+		f.Expected = r.crashedLast(d, c.Group)
+	}
 	if d.Peers.Mixed(c.Group) {
 		f.MixedSince = cmp.Or(f.MixedSince, now)
 	} else {
@@ -86,6 +91,23 @@ func (r Rules) changeFleet(d *state.Draft, c state.FleetChange) {
 	putFleet(d, f)
 }
 
+// crashedLast counts the workers that a group has just lost together, in its newest crash.
+func (r Rules) crashedLast(d *state.Draft, group string) (count int) {
+	var crashes []time.Time
+	for _, p := range d.Peers.All(group) {
+		if d.Now.Sub(p.DisconnectedAt) < r.Timeout(group) {
+			crashes = append(crashes, p.DisconnectedAt)
+		}
+	}
+	slices.SortFunc(crashes, time.Time.Compare)
+	for _, at := range crashes {
+		if crashes[len(crashes)-1].Sub(at) <= model.CrashesTogether {
+			count++
+		}
+	}
+	return count
+}
+
 // awaitUnknownWorkers holds back the names that no worker has reported, until each worker that was running at the given
 // time has sent a heartbeat, or counts as stopped.
 func (r Rules) awaitUnknownWorkers(d *state.Draft, f *state.Fleet, since time.Time) {
@@ -110,10 +132,12 @@ func putFleet(d *state.Draft, f state.Fleet) {
 	f.Due = f.GatherUntil
 	if !f.GatheringSince.IsZero() {
 		end := model.Earlier(f.ChangedAt.Add(gatherFor), f.GatheringSince.Add(gatherAtMost))
-		if d.Now.Before(end) {
+		complete := f.Expected > 0 && d.Peers.Workers(f.Group) >= f.Expected
+		if d.Now.Before(end) && !complete {
 			f.Due = end
 		} else {
 			f.GatheringSince = time.Time{}
+			f.Expected = 0
 			for x := range d.Placements.Waiting(f.Group) {
 				d.MarkPlacement(x.Name())
 			}
