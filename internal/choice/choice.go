@@ -52,8 +52,8 @@ type Choice struct {
 	roomOn *state.Peer
 	// Again is the earliest time at which an objection lapses that has forbidden a worker, or zero.
 	Again time.Time
-	// Judged counts the workers that Best has looked at.
-	Judged int
+	// Judged, if set, counts the workers that the choice looks at.
+	Judged *int
 
 	// The other fields are read once, for all workers.
 	fleet        *state.Fleet
@@ -100,6 +100,9 @@ type judgement struct {
 }
 
 func (c *Choice) judge(p *state.Peer) judgement {
+	if c.Judged != nil {
+		*c.Judged++
+	}
 	j := judgement{worker: p}
 	tried := hasTriedVersion(c, p)
 	for i := range objections {
@@ -150,7 +153,6 @@ func (c *Choice) Best() *state.Peer {
 		left := mostRanked
 		for p := range equivalent {
 			j := c.judge(p)
-			c.Judged++
 			if !isOwner(c, p) && (lightest.worker == nil || load(c, p) < load(c, lightest.worker)) {
 				lightest = j
 			}

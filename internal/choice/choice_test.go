@@ -155,8 +155,9 @@ func TestBest_JudgesOneWorkerOfAnOpenRangeWhateverElseTheyOffer(t *testing.T) {
 	g.PutOffer(offerOf("d"))
 	best := func(sub string) string {
 		c := For(&g.State, now, free(sub), ToRun)
+		c.Judged = new(int)
 		to := c.Best()
-		assert.Equal(t, 1, c.Judged)
+		assert.Equal(t, 1, *c.Judged)
 		return to.ID
 	}
 	assert.Equal(t, "d", best("inbox-d"))

@@ -40,6 +40,8 @@ type Draft struct {
 type entryChanges struct {
 	entry     table.Entry
 	idsIssued int
+	// Judged counts how often the rules have compared a worker with a subscription, which takes time and writes nothing.
+	Judged int
 	sideEffects
 }
 

@@ -28,18 +28,16 @@ func (d *Draft) markSubscriptions(group string, subs []string, p *Peer) {
 }
 
 // QueueDrains queues the running subscriptions of draining workers. A stopped subscription stands still until the
-// writer gets to its next owner. So while the writer is behind, each group gets only a few more at a time.
+// writer gets to its next owner. So while the writer is behind, each group gets only one more worker's at a time.
 func (d *Draft) QueueDrains() {
 	for group := range table.SpanOf(&d.dirtyLeavers).Parts() {
 		leavers := table.SpanOf(&d.dirtyLeavers).InGroup(group)
-		queued := 0
 		for worker, found := leavers.First(""); found; worker, found = leavers.First("") {
 			d.dirtyLeavers.Delete(worker)
 			for name := range d.Placements.KeysUnder(d.Placements.byOwner, Parts(worker)...) {
 				d.dirtyPlacements.Insert(name)
-				queued++
 			}
-			if queued >= d.Size.limits().backlog/5 && d.behindIn(group) {
+			if d.behindIn(group) {
 				break
 			}
 		}

@@ -7,26 +7,21 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
+// choose begins a choice whose effort counts towards the ledger entry's budget.
 func choose(d *state.Draft, x *state.Placement, purpose choice.Purpose) *choice.Choice {
-	return choice.For(&d.State, d.Now, x, purpose)
+	c := choice.For(&d.State, d.Now, x, purpose)
+	c.Judged = &d.Judged
+	return c
 }
 
 func (o *ownership) choose(purpose choice.Purpose) *choice.Choice {
 	return choose(o.d, o.Placement, purpose)
 }
 
-// search returns the best worker or nil, and counts its effort towards the ledger entry's budget.
-func (o *ownership) search(purpose choice.Purpose) (*state.Peer, *choice.Choice) {
-	c := o.choose(purpose)
-	to := c.Best()
-	o.judged += c.Judged
-	return to, c
-}
-
 // best returns the best worker. If there is none, the subscription is evaluated again when an objection lapses.
 func (o *ownership) best(purpose choice.Purpose) *state.Peer {
-	to, c := o.search(purpose)
-	if to != nil {
+	c := o.choose(purpose)
+	if to := c.Best(); to != nil {
 		return o.noteChoice(to, c.Reason)
 	}
 	o.expects(time.Time{}, "It goes to the next worker that can take it.")

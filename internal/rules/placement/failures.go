@@ -92,7 +92,7 @@ func (o *ownership) endBackoffEarly() {
 	if o.Streak == 0 || !o.BacksOff() {
 		return
 	}
-	if to, _ := o.search(choice.ToRetry); to != nil {
+	if o.choose(choice.ToRetry).Best() != nil {
 		o.endBackoff()
 	}
 }

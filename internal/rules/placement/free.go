@@ -63,8 +63,7 @@ func (o *ownership) successorIsStopping() bool {
 	if owned, _ := o.d.Placements.ListSize(o.Group, o.Next); owned < next.Worker.Capacity {
 		return false
 	}
-	to, _ := o.search(choice.ToSwap)
-	return to == nil
+	return o.choose(choice.ToSwap).Best() == nil
 }
 
 // assignmentPoll is how often the rules try again to place a subscription while a peer has an open assignment for it.

@@ -56,7 +56,7 @@ func (o *ownership) moveTarget(id string) (to *state.Peer, obstacle string) {
 	case o.Next != "" && o.Next != o.Owner.ID && o.obstacleOn(o.Next) == "": // it is moving already
 		return o.peer(o.Next), ""
 	}
-	to, _ = o.search(choice.ToMove)
+	to = o.choose(choice.ToMove).Best()
 	if to == nil {
 		return nil, "no other healthy worker offers it and has room"
 	}

@@ -27,8 +27,6 @@ type ownership struct {
 	chosenFor state.Reason
 	// next collects what will happen. It is nil except in an explanation.
 	next *[]Step
-	// judged counts the workers that this evaluation has looked at.
-	judged int
 }
 
 // placementOf returns a subscription's stored placement. If there is none, but the subscription should run, it returns

@@ -28,13 +28,13 @@ func (r Rules) Place(d *state.Draft) {
 	var failures failureBatch
 	defer failures.emit(d)
 	evaluated := 0
+	spent := func() bool { return evaluated+d.Judged/judgedPerEvaluation >= maxEvaluations || d.Full() }
 	reconcile := func() (done bool) {
 		for name := range d.DirtyPlacements() {
 			group, sub := state.SplitName(name)
 			if x := placementOf(d, group, sub); x != nil {
 				o := r.ownershipOf(d, x)
 				o.reconcile(&events, &failures)
-				evaluated += o.judged / judgedPerEvaluation
 				if o.Failures > 0 && o.Phase != x.Phase {
 					evaluated += retryCost - 1
 				}
@@ -42,7 +42,7 @@ func (r Rules) Place(d *state.Draft) {
 			peers.EndLingeringStall(d, group, sub)
 			events.emit(d, 1)
 			evaluated++
-			if evaluated >= maxEvaluations || d.Full() {
+			if spent() {
 				return false
 			}
 		}
@@ -75,7 +75,7 @@ func (r Rules) Place(d *state.Draft) {
 		if !makeRoom(d, group, crowded) {
 			balance(d, group, immovable)
 		}
-		if d.Full() || !reconcile() {
+		if spent() || !reconcile() {
 			return
 		}
 	}
