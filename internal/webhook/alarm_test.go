@@ -130,7 +130,7 @@ func TestNextAlarm_AThousandStallsDelayAnotherGroupByAtMostOnePause(t *testing.T
 
 func TestAlarmState_PeopleGetTheStateAndNotTheLog(t *testing.T) {
 	t.Parallel()
-	const ended = "The alarm subscription.unserved has ended in g."
+	const ended = "Resolved in g: no subscription is unserved."
 	down := func(n int) string { return fmt.Sprintf("g is down: %d subscriptions are not served.", n) }
 	for name, tc := range map[string]struct {
 		format state.Format

@@ -40,7 +40,7 @@ func (a *alarmState) lines(v *state.State) []string {
 	t := &a.trouble
 	if t.Count == 0 {
 		return []string{
-			fmt.Sprintf("The alarm %s has ended in %s.", a.Raised, group),
+			fmt.Sprintf("Resolved in %s: %s.", group, a.Resolved),
 			fmt.Sprintf("The group is %s: %s.", a.health.Level, clip(a.health.Reason, maxMessageDetail)),
 		}
 	}

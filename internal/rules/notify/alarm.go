@@ -11,6 +11,8 @@ import (
 // Alarm is a trouble of subscriptions. One type of event raises it, and another ends it.
 type Alarm struct {
 	Raised, Ended model.EventType
+	// Resolved tells people what holds once the alarm has ended.
+	Resolved string
 	// Open counts the subscriptions of a group that have the alarm. A failing rollout counts as one, and so does a
 	// stuck or overdue peer.
 	Open func(s *state.State, group string) int
@@ -22,27 +24,31 @@ type Alarm struct {
 func Alarms() []Alarm {
 	return append([]Alarm{{
 		Raised: model.EventSubscriptionUnserved, Ended: model.EventSubscriptionServed,
-		Open: func(s *state.State, group string) int { return s.Placements.CountIn(group, state.Unserved) },
+		Resolved: "no subscription is unserved",
+		Open:     func(s *state.State, group string) int { return s.Placements.CountIn(group, state.Unserved) },
 		lasts: func(s *state.State, e *model.Event, sub string) bool {
 			x := s.Placements.Get(state.Name(e.Data.Group, sub))
 			return x != nil && x.Unserved && !x.DownSince.After(e.Timestamp)
 		},
 	}, {
 		Raised: model.EventSubscriptionStalled, Ended: model.EventSubscriptionStallEnded,
-		Open: func(s *state.State, group string) int { return s.Stalls.CountIn(group) },
+		Resolved: "no subscription is stalled",
+		Open:     func(s *state.State, group string) int { return s.Stalls.CountIn(group) },
 		lasts: func(s *state.State, e *model.Event, sub string) bool {
 			stall := s.Stalls.Get(state.Name(e.Data.Group, e.Data.InstanceID, sub))
 			return stall != nil && !stall.Since.After(e.Timestamp)
 		},
 	}, {
 		Raised: model.EventSubscriptionConflict, Ended: model.EventSubscriptionConflictResolved,
-		Open: func(s *state.State, group string) int { return s.Conflicts.CountIn(group) },
+		Resolved: "no subscription runs twice",
+		Open:     func(s *state.State, group string) int { return s.Conflicts.CountIn(group) },
 		lasts: func(s *state.State, e *model.Event, sub string) bool {
 			c := s.Conflicts.Get(state.Name(e.Data.Group, sub))
 			return c != nil && c.Announced && !c.Since.After(e.Timestamp)
 		},
 	}, {
 		Raised: model.EventRolloutFailing, Ended: model.EventRolloutFailingEnded,
+		Resolved: "no version is failing",
 		Open: func(s *state.State, group string) int {
 			if s.Rollouts.Failing(group) == nil {
 				return 0
@@ -54,15 +60,15 @@ func Alarms() []Alarm {
 			return r != nil && !r.FailingSince.Truncate(time.Microsecond).After(e.Timestamp)
 		},
 	}},
-		peerAlarm(model.EventSubscriptionOrphaned, model.EventSubscriptionOrphanedEnded),
-		peerAlarm(model.EventSubscriptionOverdue, model.EventSubscriptionOverdueEnded),
-		peerAlarm(model.EventSubscriptionStuck, model.EventSubscriptionStuckEnded),
+		peerAlarm(model.EventSubscriptionOrphaned, model.EventSubscriptionOrphanedEnded, "no subscription is orphaned"),
+		peerAlarm(model.EventSubscriptionOverdue, model.EventSubscriptionOverdueEnded, "no worker is overdue"),
+		peerAlarm(model.EventSubscriptionStuck, model.EventSubscriptionStuckEnded, "no worker is stuck"),
 	)
 }
 
-func peerAlarm(raised, ended model.EventType) Alarm {
+func peerAlarm(raised, ended model.EventType, resolved string) Alarm {
 	return Alarm{
-		Raised: raised, Ended: ended,
+		Raised: raised, Ended: ended, Resolved: resolved,
 		Open: func(s *state.State, group string) int { return s.PeerAlarms.CountIn(group, raised) },
 		lasts: func(s *state.State, e *model.Event, sub string) bool {
 			a := s.PeerAlarms.Of(e.Data.Group, e.Data.InstanceID, raised)
