@@ -81,7 +81,7 @@ func (w *world) play(r round, rng *rand.Rand) {
 		own := rand.New(rand.NewPCG(rng.Uint64(), 0))
 		playing.Go(func() {
 			hold(time.Duration(i) * stagger)
-			victim := w.owner(group, own)
+			victim := w.victim(fault, group, own)
 			w.begin(&episode{row: fault.row, detail: victim.label, storm: storm}, fault.promise, group)
 			fault.play(victim, own)
 		})
@@ -124,9 +124,9 @@ func (w *world) begin(e *episode, promiseTo func(group string) promise, groups .
 	w.edit(func(h *history) { h.episodes = append(h.episodes, e) })
 }
 
-// owner draws a worker of a group that runs something. If none does, it draws any.
-func (w *world) owner(group string, rng *rand.Rand) *slot {
-	slots := w.slots[group]
+// victim draws a worker of a group to which a fault applies, and if possible one that runs something.
+func (w *world) victim(fault workerFault, group string, rng *rand.Rand) *slot {
+	slots := slices.DeleteFunc(slices.Clone(w.slots[group]), func(s *slot) bool { return fault.ofLink && s.links == nil })
 	order := rng.Perm(len(slots))
 	for _, i := range order {
 		for _, each := range worksOf(group) {

@@ -63,7 +63,7 @@ var serviceFaults = []serviceFault{
 			hold(2 * time.Second)
 		}
 	}},
-	{"all workers' connections are reset", unnoticed, func(w *world, _ *replica, _ *rand.Rand) {
+	{"all proxied connections are reset", unnoticed, func(w *world, _ *replica, _ *rand.Rand) {
 		for _, slots := range w.slots {
 			for _, s := range slots {
 				disturb(s.links, (*engine.Proxy).Reset, 0)

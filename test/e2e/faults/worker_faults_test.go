@@ -15,8 +15,10 @@ type workerFault struct {
 	row string
 	// placedOnly faults do not apply to a candidate.
 	placedOnly bool
-	promise    func(group string) promise
-	play       func(s *slot, rng *rand.Rand)
+	// ofLink faults do not apply to a worker on the direct route.
+	ofLink  bool
+	promise func(group string) promise
+	play    func(s *slot, rng *rand.Rand)
 }
 
 // unnoticed is the promise for a fault that must not stop any handler. Balancing may move one meanwhile, and the fault
@@ -100,27 +102,27 @@ var workerFaults = []workerFault{
 	{row: "a worker is frozen for 13 or 20 s", promise: silent, play: func(s *slot, rng *rand.Rand) {
 		s.freeze(oneOf(rng, 13*time.Second, 20*time.Second))
 	}},
-	{row: "a worker's link is slow", promise: unnoticed, play: func(s *slot, rng *rand.Rand) {
+	{row: "a worker's link is slow", ofLink: true, promise: unnoticed, play: func(s *slot, rng *rand.Rand) {
 		delay := oneOf(rng, 100*time.Millisecond, 300*time.Millisecond)
 		disturb(s.links, func(p *engine.Proxy) { p.Delay(delay) }, 8*time.Second)
 	}},
-	{row: "a worker's link is reset for up to 2 s", promise: unnoticed, play: func(s *slot, rng *rand.Rand) {
+	{row: "a worker's link is reset for up to 2 s", ofLink: true, promise: unnoticed, play: func(s *slot, rng *rand.Rand) {
 		s.suffer(func() {
 			disturb(s.links, (*engine.Proxy).Refuse, oneOf(rng, time.Second/5, time.Second, 2*time.Second))
 		})
 		hold(disconnectTimeout)
 	}},
-	{row: "a worker's link refuses for 9 or 22 s", promise: silent, play: cutOff((*engine.Proxy).Refuse, 22)},
-	{row: "a worker's link stalls for 9 or 22 s", promise: silent, play: cutOff((*engine.Proxy).Cut, 22)},
-	{row: "a worker's answers are lost for 9 or 33 s", promise: deaf, play: cutOff((*engine.Proxy).LoseAnswers, 33)},
+	cutOff("a worker's link refuses for 9 or 22 s", silent, (*engine.Proxy).Refuse, 22),
+	cutOff("a worker's link stalls for 9 or 22 s", silent, (*engine.Proxy).Cut, 22),
+	cutOff("a worker's answers are lost for 9 or 33 s", deaf, (*engine.Proxy).LoseAnswers, 33),
 }
 
 // cutOff breaks a worker's links, for less than its timeout or for the given seconds.
-func cutOff(fault func(*engine.Proxy), longSeconds int) func(*slot, *rand.Rand) {
-	return func(s *slot, rng *rand.Rand) {
+func cutOff(row string, promised func(string) promise, fault func(*engine.Proxy), longSeconds int) workerFault {
+	return workerFault{row: row, ofLink: true, promise: promised, play: func(s *slot, rng *rand.Rand) {
 		lasts := time.Duration(oneOf(rng, 9, longSeconds)) * time.Second
 		s.suffer(func() { disturb(s.links, fault, lasts) })
-	}
+	}}
 }
 
 func disturb(links []*engine.Proxy, fault func(*engine.Proxy), d time.Duration) {

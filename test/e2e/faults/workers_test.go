@@ -45,33 +45,50 @@ func buildPrograms(t *testing.T) *programs {
 	return p
 }
 
+// route is how a worker reaches the service.
+type route string
+
+const (
+	// throughList is a list of the replicas' URLs, with a proxy before each.
+	throughList route = "list"
+	// direct is that list without proxies. Only such a worker has a lifeline.
+	direct         route = "direct"
+	throughHAProxy route = "haproxy"
+)
+
+var routes = []route{throughList, direct, throughHAProxy}
+
 // slot is a place for one worker. It keeps its language and its route to the service over restarts.
 type slot struct {
 	*process
 
 	w                     *world
 	name, group, language string
-	// links carry its connections: one to each replica, or one to HAProxy.
+	urls                  []string
+	// links carry its connections: one to each replica, one to HAProxy, or none on the direct route.
 	links []*engine.Proxy
 	// generation is part of the instance id, and version the worker's label.
 	generation, version int
 }
 
-func (w *world) newSlot(group string, index int, withList bool, rng *rand.Rand) *slot {
+func (w *world) newSlot(group string, index int, r route, rng *rand.Rand) *slot {
 	s := &slot{w: w, group: group, language: w.languages[index]}
-	route := "haproxy"
 	targets := []string{strings.TrimPrefix(w.balancer, w.url(""))}
-	if withList {
-		route = "list"
+	if r != throughHAProxy {
 		targets = nil
 		for _, i := range rng.Perm(len(w.replicas)) {
 			targets = append(targets, w.replicas[i].addr)
 		}
 	}
 	for _, target := range targets {
-		s.links = append(s.links, engine.NewProxy(w.t, target))
+		if r != direct {
+			link := engine.NewProxy(w.t, target)
+			s.links = append(s.links, link)
+			target = link.Addr()
+		}
+		s.urls = append(s.urls, w.url(target))
 	}
-	s.name = fmt.Sprintf("%s-%d-%s-%s", group, index, s.language, route)
+	s.name = fmt.Sprintf("%s-%d-%s-%s", group, index, s.language, r)
 	return s
 }
 
@@ -86,11 +103,7 @@ func (s *slot) startAgain() {
 	p := s.w.programs
 	id := fmt.Sprintf("%s-%d", s.name, s.generation)
 	version := fmt.Sprint("v", s.version)
-	var urls []string
-	for _, link := range s.links {
-		urls = append(urls, s.w.url(link.Addr()))
-	}
-	env := append([]string{"COORDSVC_SERVER=" + strings.Join(urls, ","), "FAULTS_DEFECT=" + s.w.defect}, p.env...)
+	env := append([]string{"COORDSVC_SERVER=" + strings.Join(s.urls, ","), "FAULTS_DEFECT=" + s.w.defect}, p.env...)
 	if s.w.cert != nil {
 		env = append(env, "COORDSVC_TLS_CA_FILE="+s.w.cert.File)
 	}

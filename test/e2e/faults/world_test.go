@@ -83,9 +83,8 @@ func newWorld(t *testing.T, p *programs, s setting) *world {
 	}
 	rng := rand.New(rand.NewPCG(s.seed, 0))
 	for _, group := range allGroups {
-		// Half of a group's workers have a list of URLs, and the others are behind HAProxy.
 		for i, rank := range rng.Perm(len(s.languages)) {
-			w.slots[group] = append(w.slots[group], w.newSlot(group, i, rank%2 == 0, rng))
+			w.slots[group] = append(w.slots[group], w.newSlot(group, i, routes[rank%len(routes)], rng))
 		}
 	}
 	// The client that starts fastest would always be the first leader.
