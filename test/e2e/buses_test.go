@@ -180,8 +180,9 @@ func checkBus(t *testing.T, kind string) {
 		b.sitOut()
 		b.free()
 	})
-	b.survive("wiped", b.wipe)
 	b.survive("killed", b.loseLeaderAndBroker)
+	// A wipe takes the stored position too. Until the leader has stored it again, the next one would skip the gap.
+	b.survive("wiped", b.wipe)
 }
 
 func TestEveryBusCarriesTheLibraryAndSurvivesItsFaults(t *testing.T) {

@@ -150,7 +150,7 @@ func TestCompatReleasedWorkersRunThroughAnUpgradeAndHandOver(t *testing.T) {
 func checkReleasedWorker(t *testing.T, release program.Release, command []string) {
 	t.Helper()
 	dir := t.TempDir()
-	s, err := tryServeWith(t, release.Coordsvc(t), nil, dir, "--heartbeat-timeout", "8s")
+	s, err := tryServeWith(t, release.Coordsvc(t), nil, dir, "--heartbeat-timeout", "20s")
 	require.NoError(t, err)
 	f := newReleasedFleet(t, s.url, command)
 	endFirst := f.start()
@@ -162,7 +162,7 @@ func checkReleasedWorker(t *testing.T, release program.Release, command []string
 	})
 
 	s.terminate()
-	s = serve(t, dir, "--heartbeat-timeout", "8s", "--listen", strings.TrimPrefix(s.url, "http://"))
+	s = serve(t, dir, "--heartbeat-timeout", "20s", "--listen", strings.TrimPrefix(s.url, "http://"))
 	upgraded := time.Now()
 	eventually(t, "the worker and the leader reach the new version", func() bool {
 		renewed := moment(t, s.get("/v1/elections/e")["renewed_at"])

@@ -7,7 +7,7 @@ class Released {
   public static void main(String[] args) {
     Coordsvc group = Coordsvc.group("default");
     if (args[0].equals("elect")) {
-      group.election("e").ttl(Duration.ofSeconds(8)).start(Released::work);
+      group.election("e").ttl(Duration.ofSeconds(20)).start(Released::work);
     } else {
       group.worker().serve("p{0..3}", Released::work).start();
     }

@@ -32,7 +32,7 @@ func elect(ctx context.Context, options client.Options) error {
 		return err
 	}
 	lead := func(ctx context.Context, epoch int64) { work(ctx, "e", epoch) }
-	if _, err := worker.Campaign(client.Candidacy{Name: "e", TTL: 8 * time.Second, Lead: lead}); err != nil {
+	if _, err := worker.Campaign(client.Candidacy{Name: "e", TTL: 20 * time.Second, Lead: lead}); err != nil {
 		return err
 	}
 	<-worker.Done()

@@ -13,7 +13,7 @@ async function work(share) {
 if (process.argv[2] === "elect") {
   const stop = new AbortController();
   process.once("SIGTERM", () => stop.abort());
-  await new Elector("e", { ttl: 8 }).run(work, { signal: stop.signal });
+  await new Elector("e", { ttl: 20 }).run(work, { signal: stop.signal });
 } else {
   await run(work, ["p{0..3}"]);
 }

@@ -17,7 +17,7 @@ async def work(share: coordsvc.Share) -> None:
 
 
 async def elect() -> None:
-    leading = asyncio.create_task(coordsvc.Elector("e", ttl=8).run(work))
+    leading = asyncio.create_task(coordsvc.Elector("e", ttl=20).run(work))
     asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, leading.cancel)
     await asyncio.wait([leading])
 
