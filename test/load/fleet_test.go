@@ -28,6 +28,8 @@ type placedFleet struct {
 	tally    *crowd.Tally
 	answered atomic.Int64
 	workers  []worker
+	// lifelines is true if the workers open them.
+	lifelines bool
 	// end closes all connections, and stops the server.
 	end func()
 	run func(*crowd.Worker) (done chan struct{})
@@ -74,6 +76,7 @@ func (f *placedFleet) join(n int, version string) {
 		w := &crowd.Worker{
 			Address: f.address, ID: fmt.Sprintf("orders-%s-%05d", version, len(f.workers)), Version: version,
 			CanServe: fmt.Sprintf("shard-{0..%d}", fleetNames-1), Tally: f.tally, Answered: &f.answered,
+			Lifeline: f.lifelines,
 		}
 		f.workers = append(f.workers, worker{w, f.run(w)})
 	}
@@ -118,6 +121,7 @@ func atRest(b *testing.B, server process, workers int) (seconds, kibibytes float
 	empty := server.mebibytes(b, "VmRSS")
 	f := newFleet(b, server)
 	defer f.end()
+	f.lifelines = true
 	f.join(workers, "a")
 	f.awaitRunning(b)
 	time.Sleep(5 * time.Second)
@@ -182,14 +186,20 @@ type rollout struct {
 	cpu, peakMebibytes float64
 	// requests is the number of heartbeats and shutdown notifications in that time, divided by the moves.
 	requests float64
+	// otherGroup is how long a change in another group took, at p99.
+	otherGroup time.Duration
 	crowd.Moves
 }
 
-func measureRollout(b *testing.B, workers int, args ...string) (r rollout) {
+// mostWithLifelines keeps a rollout below 20,000 open files, which is a common limit.
+const mostWithLifelines = 4000
+
+func measureRollout(b *testing.B, server process, workers int) (r rollout) {
 	b.Helper()
 	const gathering = 3 * time.Second
-	f := newFleet(b, spawnWithDefaults(b, args...))
+	f := newFleet(b, server)
 	defer f.end()
+	f.lifelines = workers <= mostWithLifelines
 	f.join(workers, "a")
 	await(b, f.address, "/v1/peers?limit=1", workers)
 	gathered := time.Now().Add(gathering)
@@ -198,7 +208,9 @@ func measureRollout(b *testing.B, workers int, args ...string) (r rollout) {
 	await(b, f.address, "/v1/workloads/orders/subscriptions?condition=served&limit=1", fleetNames)
 	f.tally.Take()
 	before, answered := f.cpuSeconds(b), f.answered.Load()
+	otherGroup := standBy(b, f.address)
 	f.roll(b)
+	r.otherGroup = otherGroup()
 	await(b, f.address, "/v1/workloads/orders/subscriptions?condition=served&limit=1", fleetNames)
 	r.Moves = f.tally.Take()
 	r.cpu = (f.cpuSeconds(b) - before) / float64(r.Starts)
@@ -217,7 +229,7 @@ func BenchmarkRollout(b *testing.B) {
 		b.Run(strconv.Itoa(workers), func(b *testing.B) {
 			var starts, cpus, requests, gaps, peaks []float64
 			for b.Loop() {
-				r := measureRollout(b, workers)
+				r := measureRollout(b, spawnWithDefaults(b), workers)
 				starts, cpus = append(starts, r.start.Seconds()), append(cpus, r.cpu)
 				gaps, peaks = append(gaps, r.Gap(99).Seconds()), append(peaks, r.peakMebibytes)
 				requests = append(requests, r.requests)
@@ -238,11 +250,29 @@ func BenchmarkRollout(b *testing.B) {
 	}
 }
 
+// BenchmarkLargeRollout replaces 8,000 workers, on this build and on the newest release.
+func BenchmarkLargeRollout(b *testing.B) {
+	besideRelease(b, func(b *testing.B, path string) {
+		b.Helper()
+		var cpus, gaps, waits []float64
+		for b.Loop() {
+			r := measureRollout(b, spawnProgram(b, path, "--heartbeat-timeout", "15s"), 8000)
+			cpus = append(cpus, r.cpu)
+			gaps = append(gaps, r.Gap(99).Seconds())
+			waits = append(waits, r.otherGroup.Seconds())
+		}
+		b.ReportMetric(0, "ns/op")
+		b.ReportMetric(median(cpus)*1e6, "cpu-µs/move")
+		b.ReportMetric(median(gaps), "s-gap-p99")
+		b.ReportMetric(median(waits)*1000, "ms-other-group")
+	})
+}
+
 // BenchmarkManifestsLimit replaces the workers that the manifests' memory limit is meant for. None may be refused.
 func BenchmarkManifestsLimit(b *testing.B) {
 	var peaks []float64
 	for b.Loop() {
-		peaks = append(peaks, measureRollout(b, 4000, "--max-memory", "512MiB").peakMebibytes)
+		peaks = append(peaks, measureRollout(b, spawnWithDefaults(b, "--max-memory", "512MiB"), 4000).peakMebibytes)
 	}
 	b.ReportMetric(0, "ns/op")
 	b.ReportMetric(slices.Max(peaks), "peak-MiB")

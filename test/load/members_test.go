@@ -24,32 +24,39 @@ import (
 
 // tenants are members with random names, and the workers that serve them.
 type tenants struct {
-	service process
-	members *client.Members
+	service   process
+	members   *client.Members
+	goWorkers []*client.Worker
 	// starts counts the handlers that have started. changes has each start and stop of a name that begins with t-new.
 	starts  atomic.Int64
 	changes chan time.Time
 }
 
-func startTenants(b *testing.B, names, workers int, startWorker func(*tenants, *testing.B, int)) *tenants {
+func startTenants(b *testing.B, path string, workers int, startWorker func(*tenants, *testing.B, int)) *tenants {
 	b.Helper()
-	t := &tenants{service: spawn(b, "--heartbeat-timeout", "1m"), changes: make(chan time.Time, 2)}
+	t := &tenants{service: spawnProgram(b, path, "--heartbeat-timeout", "15s"), changes: make(chan time.Time, 2)}
 	o := client.Options{Servers: []string{"http://" + t.service.address}, Group: "g", RequestTimeout: time.Minute}
 	var err error
 	t.members, err = client.NewMembers(o)
 	require.NoError(b, err)
+	b.Cleanup(t.end)
 	b.Cleanup(t.members.Close)
+	for i := range workers {
+		startWorker(t, b, i)
+	}
+	return t
+}
+
+// add returns when all new members are served.
+func (t *tenants) add(b *testing.B, names int) {
+	b.Helper()
 	table := map[string]any{}
 	for range names {
 		table["t-"+rand.Text()+rand.Text()[:15]] = map[string]string{"url": "https://example.com/" + rand.Text()}
 	}
-	for i := range workers {
-		startWorker(t, b, i)
-	}
-	_, err = t.members.Sync(b.Context(), "t-{..}", table, false)
+	_, err := t.members.Sync(b.Context(), "t-{..}", table, false)
 	require.NoError(b, err)
 	await(b, t.service.address, "/v1/workloads/g/subscriptions?limit=1&condition=served", names)
-	return t
 }
 
 func (t *tenants) note(started bool, name string) {
@@ -74,7 +81,16 @@ func (t *tenants) startGo(b *testing.B, number int) {
 		RequestTimeout: time.Minute, Handlers: map[string]client.Handler{"t-{..}": serve},
 	})
 	require.NoError(b, err)
-	b.Cleanup(func() { w.Abandon(); <-w.Done() })
+	t.goWorkers = append(t.goWorkers, w)
+}
+
+func (t *tenants) end() {
+	t.service.stop()
+	for _, w := range t.goWorkers {
+		w.Abandon()
+		<-w.Done()
+	}
+	t.goWorkers = nil
 }
 
 func (t *tenants) startPython(b *testing.B, _ int) {
@@ -94,6 +110,28 @@ func (t *tenants) startPython(b *testing.B, _ int) {
 	}()
 }
 
+// BenchmarkFirstSync adds 100,000 members to 120 Go workers, on this build and on the newest release.
+func BenchmarkFirstSync(b *testing.B) {
+	besideRelease(b, func(b *testing.B, path string) {
+		b.Helper()
+		var times, cpus, waits []float64
+		for b.Loop() {
+			t := startTenants(b, path, 120, (*tenants).startGo)
+			began := time.Now()
+			otherGroup := standBy(b, t.service.address)
+			t.add(b, 100_000)
+			times = append(times, time.Since(began).Seconds())
+			cpus = append(cpus, t.service.cpuSeconds(b))
+			waits = append(waits, otherGroup().Seconds())
+			t.end()
+		}
+		b.ReportMetric(0, "ns/op")
+		b.ReportMetric(median(times), "s-until-served")
+		b.ReportMetric(median(cpus), "s-cpu")
+		b.ReportMetric(median(waits)*1000, "ms-other-group")
+	})
+}
+
 // BenchmarkMembers adds a member, changes its config and removes it, 200 times a turn. It reports the time until a
 // handler has started or stopped, and the service's processor time for one edit.
 func BenchmarkMembers(b *testing.B) {
@@ -107,9 +145,8 @@ func BenchmarkMembers(b *testing.B) {
 		{99_999, 120, 40 * time.Millisecond, (*tenants).startGo}, // the new member reaches the limit
 	} {
 		b.Run(strconv.Itoa(c.names), func(b *testing.B) {
-			began := time.Now()
-			t := startTenants(b, c.names, c.workers, c.start)
-			placed := time.Since(began)
+			t := startTenants(b, program.Current(b), c.workers, c.start)
+			t.add(b, c.names)
 			starts := t.starts.Load()
 			spent := t.service.cpuSeconds(b)
 			var took []time.Duration
@@ -122,7 +159,6 @@ func BenchmarkMembers(b *testing.B) {
 			slices.Sort(took)
 			p99 := took[(len(took)-1)*99/100]
 			b.ReportMetric(0, "ns/op")
-			b.ReportMetric(placed.Seconds(), "s-until-served")
 			b.ReportMetric(p99.Seconds()*1000, "ms-p99")
 			b.ReportMetric(cpu*1000, "ms-cpu/edit")
 			require.Equal(b, int64(len(took)/3*2), t.starts.Load()-starts, "no other handler restarts")

@@ -5,11 +5,9 @@ package load
 import (
 	"fmt"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/client"
@@ -50,20 +48,11 @@ func addTenants(b *testing.B, inboxOf func(int) string) (cpuSeconds float64, slo
 	defer members.Close()
 
 	before := service.cpuSeconds(b)
-	var adding sync.WaitGroup
-	adding.Go(func() {
-		_, err := members.Sync(b.Context(), "t-{..}", tenants, false)
-		assert.NoError(b, err)
-	})
-	for i := range 10 {
-		time.Sleep(10 * time.Millisecond)
-		began := time.Now()
-		post(b, service.address, "/v1/heartbeats", fmt.Sprintf(`{"group":"other","instance_id":"w%d"}`, i))
-		slowest = max(slowest, time.Since(began))
-	}
-	adding.Wait()
+	otherGroup := standBy(b, service.address)
+	_, err = members.Sync(b.Context(), "t-{..}", tenants, false)
+	require.NoError(b, err)
 	awaitOwner(b, service.address, "t-999") // the last by its bytes
-	return service.cpuSeconds(b) - before, slowest
+	return service.cpuSeconds(b) - before, otherGroup()
 }
 
 func awaitOwner(b *testing.B, address, name string) {

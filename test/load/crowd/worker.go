@@ -23,6 +23,8 @@ type Worker struct {
 	Tally    *Tally
 	// Answered counts the answers to the requests of all workers that share it.
 	Answered *atomic.Int64
+	// Lifeline makes it open one, if the service asks for that.
+	Lifeline bool
 	// Failing, if set and true, makes every subscription fail at once.
 	Failing *atomic.Bool
 }
@@ -89,7 +91,7 @@ func (w *Worker) Run(ctx context.Context) error {
 			return err
 		}
 		w.Answered.Add(1)
-		if seen == "" && r.Lifeline {
+		if seen == "" && r.Lifeline && w.Lifeline {
 			if err := w.openLifeline(ctx); err != nil {
 				return err
 			}
