@@ -1221,7 +1221,7 @@ paths:
       x-coordsvc-repeatable: true
       x-coordsvc-audit: subscription.resume
       summary: Resume a subscription
-      description: Ends a pause, a rest after crashes, and the wait after a failed start. The service forgets its bad runs.
+      description: Returns it to normal. Its pause, pin, rest and waits end, and the service forgets its bad runs.
       responses:
         '200':
           description: The subscription.

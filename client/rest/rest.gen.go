@@ -4418,7 +4418,7 @@ type ClientInterface interface {
 
 	// ResumeSubscription Resume a subscription
 	//
-	// Ends a pause, a rest after crashes, and the wait after a failed start. The service forgets its bad runs.
+	// Returns it to normal. Its pause, pin, rest and waits end, and the service forgets its bad runs.
 	//
 	// Corresponds with POST /v1/workloads/{group}/subscriptions/{name}/resume (the `ResumeSubscription` operationId).
 	ResumeSubscription(ctx context.Context, group GroupPath, name SubscriptionPath, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -6640,7 +6640,7 @@ func (c *Client) PauseSubscription(ctx context.Context, group GroupPath, name Su
 
 // ResumeSubscription Resume a subscription
 //
-// Ends a pause, a rest after crashes, and the wait after a failed start. The service forgets its bad runs.
+// Returns it to normal. Its pause, pin, rest and waits end, and the service forgets its bad runs.
 //
 // Corresponds with POST /v1/workloads/{group}/subscriptions/{name}/resume (the `ResumeSubscription` operationId).
 func (c *Client) ResumeSubscription(ctx context.Context, group GroupPath, name SubscriptionPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -12689,7 +12689,7 @@ type ClientWithResponsesInterface interface {
 
 	// ResumeSubscriptionWithResponse Resume a subscription
 	//
-	// Ends a pause, a rest after crashes, and the wait after a failed start. The service forgets its bad runs.
+	// Returns it to normal. Its pause, pin, rest and waits end, and the service forgets its bad runs.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -24664,7 +24664,7 @@ func (c *ClientWithResponses) PauseSubscriptionWithResponse(ctx context.Context,
 
 // ResumeSubscriptionWithResponse Resume a subscription
 //
-// Ends a pause, a rest after crashes, and the wait after a failed start. The service forgets its bad runs.
+// Returns it to normal. Its pause, pin, rest and waits end, and the service forgets its bad runs.
 //
 // Returns a wrapper object for the known response body format(s).
 //

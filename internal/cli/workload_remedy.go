@@ -16,7 +16,8 @@ import (
 func remedyCommands(s *streams) []*cobra.Command {
 	return []*cobra.Command{
 		pauseCommand(s),
-		(&remedy{name: "resume", done: "resumed"}).command(s, "End a pause; of named subscriptions, also end a pin and forget the failures"),
+		(&remedy{name: "resume", done: "resumed"}).command(s,
+			"Return subscriptions to normal: no pause, pin or past failure counts. --all only ends pauses"),
 		(&remedy{name: "retry", done: "tried now", needs: "waits after a failure or a crash"}).command(s,
 			"Try subscriptions now that wait after a failure or a crash"),
 		(&remedy{name: "restart", done: "restarting", needs: "has a running owner"}).command(s,

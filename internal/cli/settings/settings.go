@@ -252,7 +252,7 @@ func limitSettings() []*setting {
 
 func eventSettings() []*setting {
 	return []*setting{
-		count("journal-size", "Events kept for reading and resuming.",
+		count("journal-size", "Events kept for reading, and for streams that reconnect.",
 			func(o *app.Options) *int { return &o.JournalSize }),
 		count("audit-size", "Records kept in the audit. They may total 32 MiB.",
 			func(o *app.Options) *int { return &o.AuditSize }),
