@@ -3,6 +3,7 @@ package coordinator
 import (
 	"context"
 	"strconv"
+	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -144,30 +145,44 @@ func TestLifelineClosed_WorkersThatDieTogetherCostEachSubscriptionOneCrash(t *te
 
 func TestLifelineClosed_AGroupThatCrashedWaitsOnlyForItsOwnWorkers(t *testing.T) {
 	t.Parallel()
-	for name, tc := range map[string]struct {
-		workers, back, wantRunning int
-		apart, away                time.Duration
-	}{
-		"a lone worker":                 {workers: 1, back: 1, away: 2 * time.Second, wantRunning: 6},
-		"two of three":                  {workers: 3, back: 2, away: 2 * time.Second},
-		"all three":                     {workers: 3, back: 3, away: 2 * time.Second, wantRunning: 6},
-		"one of two that died in turn":  {workers: 2, back: 1, apart: 2 * time.Second, wantRunning: 4}, // two await a trial
-		"after the heartbeat's timeout": {workers: 1, back: 1, away: 15 * time.Second},
+	// Two seconds pass after each step but the last. +a joins, -a crashes, and ~a drains.
+	for steps, waits := range map[string]bool{
+		"+a, , -a, +b":                    false,
+		"+a, , -a, +a":                    false,
+		"+a, , -a, +b, -b, +c":            false,
+		"+a, , -a, , , , , , , , , +b":    true,
+		"+a +b +c, , -a -b -c, +a +d":     true,
+		"+a +b +c, , -a -b -c, +a +d +e":  false,
+		"+a +b +c, , -a, -b, -c, +d +e":   true,
+		"+a +b +c, , ~a ~b, -c, +d +e":    true,
+		"+a +b +c, , -a, ~b ~c, +d +e +f": true,
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			c := inMemory(t, Options{Jitter: func() float64 { return 0 }})
-			for _, h := range holders(t, c, tc.workers, "s{1..6}") {
-				h.disconnect(time.Hour)
-				c.LifelineClosed(model.PeerKey{Group: model.DefaultGroup, InstanceID: h.id}, h.id)
-				time.Sleep(tc.apart)
+			running := map[string]*holder{}
+			for i, step := range strings.Split(steps, ",") {
+				time.Sleep(2 * time.Second)
+				for action := range strings.FieldsSeq(step) {
+					who := model.PeerKey{Group: model.DefaultGroup, InstanceID: action[1:]}
+					switch id := who.InstanceID; action[0] {
+					case '+':
+						running[id] = &holder{c: c, id: strconv.Itoa(i)}
+						go running[id].run(t.Context(),
+							model.Heartbeat{InstanceID: id, Incarnation: running[id].id, CanServe: []string{"s"}})
+					case '-':
+						running[id].disconnect(time.Hour)
+						c.LifelineClosed(who, running[id].id)
+					case '~':
+						running[id].disconnect(time.Hour)
+						_, err := c.HandleShutdown(t.Context(), model.Shutdown{
+							InstanceID: id, Incarnation: running[id].id, Intent: model.IntentGraceful, Finished: true,
+						})
+						require.NoError(t, err)
+					}
+				}
 			}
-			time.Sleep(tc.away)
-			for i := range tc.back {
-				h := &holder{c: c, id: "new-" + strconv.Itoa(i)}
-				go h.run(t.Context(), model.Heartbeat{InstanceID: h.id, Incarnation: h.id, CanServe: []string{"s{1..6}"}})
-			}
-			time.Sleep(100 * time.Millisecond)
-			assert.Equal(t, tc.wantRunning, c.View().Placements.Owned(model.DefaultGroup), name)
+			synctest.Wait()
+			assert.Equal(t, waits, c.View().Fleets.Gathering(model.DefaultGroup), steps)
 		})
 	}
 }

@@ -42,9 +42,6 @@ type Config struct {
 // DefaultLifelineTimeout leaves a killed agent's programs the time to stop.
 const DefaultLifelineTimeout = time.Second
 
-// CrashesTogether is how close in time two connections must close to have the same cause.
-const CrashesTogether = time.Second
-
 // DefaultConfig is the configuration of a service without settings.
 func DefaultConfig() Config {
 	return Config{

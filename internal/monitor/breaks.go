@@ -12,7 +12,8 @@ import (
 // One broken connection does not prove a crash, because a proxy may have closed it. So the monitor compares it with
 // the other connections that broke at about the same time.
 const (
-	together = model.CrashesTogether
+	// together is how close in time two breaks must be to have the same cause.
+	together = time.Second
 	// If more than one in massShare of the held connections break together, the usual heartbeat timeout applies.
 	massShare = 10
 	// Otherwise a break is a crash if half of the other peers behind its last hop have reconnected. The last of them

@@ -53,7 +53,7 @@ func (r Rules) changeFleet(d *state.Draft, c state.FleetChange) {
 	old := d.Fleets.Get(c.Group)
 	f := *cmp.Or(old, &state.Fleet{Group: c.Group, GatheringSince: now})
 	if old == nil {
-		f.Expected = r.crashedLast(d, c.Group)
+		f.Expected = r.sizeBeforeCrash(d, c.Group)
 	}
 	if d.Peers.Mixed(c.Group) {
 		f.MixedSince = cmp.Or(f.MixedSince, now)
@@ -91,21 +91,45 @@ func (r Rules) changeFleet(d *state.Draft, c state.FleetChange) {
 	putFleet(d, f)
 }
 
-// crashedLast counts the workers that a group has just lost together, in its newest crash.
-func (r Rules) crashedLast(d *state.Draft, group string) (count int) {
-	var crashes []time.Time
+// sizeBeforeCrash returns how many workers a group had shortly before it lost its last one, or 0 unless that one has
+// just crashed.
+func (r Rules) sizeBeforeCrash(d *state.Draft, group string) int {
+	var last *state.Peer
 	for _, p := range d.Peers.All(group) {
-		if d.Now.Sub(p.DisconnectedAt) < r.Timeout(group) {
-			crashes = append(crashes, p.DisconnectedAt)
+		if last == nil || leftAt(p).After(leftAt(last)) {
+			last = p
 		}
 	}
-	slices.SortFunc(crashes, time.Time.Compare)
-	for _, at := range crashes {
-		if crashes[len(crashes)-1].Sub(at) <= model.CrashesTogether {
-			count++
+	if last.Drain != nil || d.Now.Sub(leftAt(last)) >= r.Timeout(group) {
+		return 0
+	}
+	var joins, leaves []time.Time
+	for _, p := range d.Peers.All(group) {
+		if p.Worker != nil && leftAt(last).Sub(leftAt(p)) < r.Timeout(group) {
+			joins = append(joins, p.FirstSeen)
+			leaves = append(leaves, leftAt(p))
 		}
 	}
-	return count
+	return mostAtOnce(joins, leaves)
+}
+
+// leftAt returns when a peer left. If its id is back, that is known only after a crash, and otherwise zero.
+func leftAt(p *state.Peer) time.Time {
+	if p.Gone() {
+		return p.Since
+	}
+	return p.DisconnectedAt
+}
+
+// mostAtOnce counts a worker and its replacement under a new id as one.
+func mostAtOnce(joins, leaves []time.Time) (most int) {
+	slices.SortFunc(joins, time.Time.Compare)
+	slices.SortFunc(leaves, time.Time.Compare)
+	for i, at := range joins {
+		left, _ := slices.BinarySearchFunc(leaves, at, time.Time.Compare)
+		most = max(most, i+1-left)
+	}
+	return most
 }
 
 // awaitUnknownWorkers holds back the names that no worker has reported, until each worker that was running at the given
