@@ -6,6 +6,7 @@ import (
 	"math"
 	"net"
 	"net/http"
+	"strings"
 	"syscall"
 	"time"
 
@@ -14,13 +15,16 @@ import (
 
 // The service keeps its connections below its limit of open files, so that the store and the probes always get one.
 // At the limit, a new connection replaces the one that has waited longest for a request. If none has waited, the new
-// one is surplus: it may send a probe, and any other request gets 503.
+// one is surplus: it may send a probe, and any other request gets 503. Lifelines get only files that are to spare.
 const (
 	// reservedFiles and a sixteenth of the limit are for the store, the bus, webhooks and surplus connections.
 	reservedFiles = 64
 	maxSurplus    = 16
 	// idleAfter is how long a connection may wait for a request before a new one can replace it.
 	idleAfter = time.Second
+	// lifelinesUpTo is the percentage of the limit above which a new lifeline is closed at once. Its worker then backs
+	// off. At the limit itself, each lifeline would replace another, and that one's worker would try again.
+	lifelinesUpTo = 75
 	// surplusBodyWait is how long a surplus connection may take to send its request's body.
 	surplusBodyWait = 100 * time.Millisecond
 	// acceptEvery paces new connections while the memory runs out. A burst of them then waits in the kernel's backlog.
@@ -82,6 +86,9 @@ func (a *admission) accepted(ctx context.Context, c net.Conn) context.Context {
 }
 
 func (a *admission) changed(c net.Conn, state http.ConnState) {
+	if state == http.StateHijacked && 100*a.open.len() > lifelinesUpTo*a.limit() {
+		_ = c.Close() // the goroutine that watches it notices, and ends
+	}
 	a.open.changed(c, state)
 	a.callers.Changed(c, state)
 }
@@ -107,7 +114,9 @@ func (a *admission) refuseSurplus(next http.Handler) http.Handler {
 			next.ServeHTTP(w, r)
 			return
 		}
-		a.refused()
+		if !strings.HasSuffix(r.URL.Path, cluster.LifelinePath) { // its worker's heartbeats do get in
+			a.refused()
+		}
 		cluster.Refuse(w, r, "Nothing was done: this replica has as many connections as its limit of open files allows.")
 	})
 }

@@ -62,7 +62,13 @@ func (s *connections) changed(conn net.Conn, state http.ConnState) {
 	case !open, state == http.StateNew:
 	case state == http.StateActive:
 		c.waitingSince.Store(0)
-	case state == http.StateIdle, state == http.StateHijacked: // a worker can do without its lifeline
+	case state == http.StateHijacked: // a worker can do without its lifeline, however new that is
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.queue.Delete(c.key.Swap(0))
+		c.waitingSince.Store(uptime() - int64(idleAfter))
+		s.enqueue(c)
+	case state == http.StateIdle:
 		c.waitingSince.Store(uptime())
 		if c.key.Load() == 0 {
 			s.mu.Lock()

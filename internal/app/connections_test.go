@@ -16,6 +16,8 @@ type closable struct {
 	closed *[]string
 }
 
+func (*closable) RemoteAddr() net.Addr { return &net.TCPAddr{} }
+
 func (c *closable) Close() error {
 	*c.closed = append(*c.closed, c.name)
 	return nil
@@ -44,4 +46,25 @@ func TestCloseWaiting_ClosesTheLongestWaitingFirstAndNoActiveOne(t *testing.T) {
 	assert.Equal(t, []string{"unused", "used again", "active"}, closed)
 	assert.Zero(t, s.count)
 	assert.Zero(t, s.queue.Len())
+}
+
+func TestAdmission_LifelinesGetOnlySpareFiles(t *testing.T) {
+	a := admission{
+		limit: func() int { return 4 }, outOfMemory: func() bool { return false },
+		refused: func() { t.Error("a caller was refused") },
+	}
+	var closed []string
+	connect := func(name string, state http.ConnState) {
+		c := &closable{name: name, closed: &closed}
+		assert.Equal(t, false, a.accepted(t.Context(), c).Value(surplusKey{}), name)
+		a.changed(c, http.StateActive)
+		a.changed(c, state)
+	}
+	connect("first heartbeat", http.StateActive)
+	connect("first lifeline", http.StateHijacked)
+	connect("second heartbeat", http.StateActive)
+	connect("second lifeline", http.StateHijacked)
+	assert.Equal(t, []string{"second lifeline"}, closed)
+	connect("third heartbeat", http.StateActive)
+	assert.Equal(t, []string{"second lifeline", "first lifeline"}, closed, "although it is new")
 }

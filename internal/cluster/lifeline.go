@@ -18,7 +18,7 @@ import (
 // answers its one request. The replica that has accepted the connection then watches it, and reports its close to
 // the leader of that time. So a lifeline outlasts a failover, and a standby's own crash reports nothing.
 const (
-	lifelinePath = "/v1/lifelines"
+	LifelinePath = "/v1/lifelines"
 	closedPath   = statusPath + "/closed-lifeline"
 )
 
@@ -47,7 +47,7 @@ func (h *heldBack) WriteHeader(status int) { h.status = status }
 // serveLifeline takes a direct connection away from the HTTP server, which would keep its buffers and its stack.
 func (r *Replica) serveLifeline(w http.ResponseWriter, in *http.Request) {
 	answer := heldBack{header: w.Header(), status: http.StatusOK}
-	r.route(&answer, in, lifelinePath)
+	r.route(&answer, in, LifelinePath)
 	var line lifeline
 	_ = json.Unmarshal(answer.Bytes(), &line) // a refusal is not direct
 	var conn net.Conn

@@ -80,7 +80,7 @@ const (
 // ServeHTTP implements http.Handler.
 func (r *Replica) ServeHTTP(w http.ResponseWriter, in *http.Request) {
 	path := strings.TrimPrefix(in.URL.Path, r.opts.BasePath)
-	if path == lifelinePath && !IsForwarded(in) {
+	if path == LifelinePath && !IsForwarded(in) {
 		r.serveLifeline(w, in)
 		return
 	}
