@@ -215,8 +215,8 @@ dist-test: # Build one platform's release twice, compare it, and install and run
 	$(GO) -C $(TOOLS)/dist test -shuffle=on -count=1 -timeout 30m ./...
 
 .PHONY: dist-check
-dist-check: # The same for every platform, without a shared build cache
-	scripts/install rpm kubernetes-tools
+dist-check: # The same for every platform, without a shared build cache; runs arm64 with QEMU
+	scripts/install qemu-user-static rpm kubernetes-tools
 	COORDSVC_FULL=1 $(GO) -C $(TOOLS)/dist test -shuffle=on -count=1 -timeout 60m ./...
 
 ##@ Keep clean

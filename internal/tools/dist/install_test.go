@@ -18,13 +18,15 @@ func block(t *testing.T, page, language string, n int) string {
 	return string(regexp.MustCompile("(?s)```"+language+"\n(.*?)```").FindAllSubmatch(text, -1)[n][1])
 }
 
+const endsItsJobs = "trap 'kill $(jobs -p) || :; wait' EXIT\n"
+
 // paste runs a script in an empty directory outside the checkout. Its background jobs end with it.
 func paste(t *testing.T, script string, environ ...string) string {
 	t.Helper()
 	environ = append(environ, "DIST="+release(t))
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute)
 	defer cancel()
-	shell := exec.CommandContext(ctx, "bash", "-exc", `trap 'kill $(jobs -p) || :; wait' EXIT`+"\n"+script)
+	shell := exec.CommandContext(ctx, "bash", "-exc", endsItsJobs+script)
 	shell.Dir, shell.Env = t.TempDir(), append(os.Environ(), environ...)
 	shell.WaitDelay = time.Second
 	out, err := shell.CombinedOutput()
@@ -32,6 +34,23 @@ func paste(t *testing.T, script string, environ ...string) string {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	return string(out)
+}
+
+// pasteOnEachLinux is paste for a script that names amd64. It runs the arm64 artefacts with QEMU. The agent starts its
+// own program, so the kernel must know the emulator. Since Linux 6.7, a user namespace can keep that to itself.
+func pasteOnEachLinux(t *testing.T, script string, environ ...string) {
+	t.Helper()
+	t.Run("amd64", func(t *testing.T) { paste(t, script, environ...) })
+	if !full {
+		return
+	}
+	const emulate = `mount -t binfmt_misc none /proc/sys/fs/binfmt_misc
+grep -v '^#' /usr/lib/binfmt.d/qemu-aarch64.conf >/proc/sys/fs/binfmt_misc/register
+`
+	t.Run("arm64", func(t *testing.T) {
+		inside := "SCRIPT=" + endsItsJobs + emulate + strings.ReplaceAll(script, "amd64", "arm64")
+		paste(t, `unshare --map-root-user --mount bash -exc "$SCRIPT"`, append(environ, inside)...)
+	})
 }
 
 const (
@@ -56,7 +75,7 @@ kill $two; wait $two
 }
 
 func TestInstallFromAnArchive(t *testing.T) {
-	paste(t, `cp "$DIST"/SHA256SUMS "$DIST"/*linux_amd64.tar.gz .
+	pasteOnEachLinux(t, `cp "$DIST"/SHA256SUMS "$DIST"/*linux_amd64.tar.gz .
 `+block(t, installPage, "bash", 1)+`
 ls -d $(grep -o ']([^)#]*' README.md | cut -c3-)
 "$HELM" template coordsvc deploy/helm/coordsvc --set store=embedded >rendered
@@ -68,11 +87,11 @@ grep 'image: .*:`+version+`' rendered`+quickStart(t), "HELM="+inCheckout(t, "bin
 func TestInstallFromASystemPackage(t *testing.T) {
 	commands := strings.Split(block(t, installPage, "bash", 0), "\n")
 	for i, c := range []struct{ tool, flags, query, remove string }{
-		{"dpkg", `--root "$to" --log /dev/null --force-not-root --force-script-chrootless --force-bad-path`, "-s", "-r"},
-		{"rpm", `--dbpath "$to/db" $([ $1 = -q ] || echo --nodeps --noscripts) $([ $1 != -U ] || echo --badreloc --relocate /="$to")`, "-q", "-e"},
+		{"dpkg", `--root "$to" --log /dev/null --force-not-root --force-script-chrootless --force-bad-path --force-architecture`, "-s", "-r"},
+		{"rpm", `--dbpath "$to/db" $([ $1 = -q ] || echo --nodeps --noscripts) $([ $1 != -U ] || echo --ignorearch --badreloc --relocate /="$to")`, "-q", "-e"},
 	} {
 		t.Run(c.tool, func(t *testing.T) {
-			paste(t, `cp "$DIST"/*linux_amd64.{deb,rpm} .
+			pasteOnEachLinux(t, `cp "$DIST"/*linux_amd64.{deb,rpm} .
 to=$PWD/root; mkdir -p "$to/var/lib/dpkg"
 `+c.tool+`() { command `+c.tool+` `+c.flags+` "$@"; }
 `+commands[i]+`
