@@ -65,10 +65,10 @@ cluster: build ## Three replicas on a real Consul and RabbitMQ, with a simulated
 storybook: # Every state of every page from its fixtures, on http://127.0.0.1:8099
 	$(GO) test ./internal/web -timeout 0 -storybook 127.0.0.1:8099
 
-# The compiler is faster if it collects less garbage.
+# The compiler is faster if it collects less garbage. With 1 GiB, it would be slower on the largest package.
 .PHONY: build
 build: ## Build the service into bin/
-	GOGC=$(or $(GOGC),400) GOMEMLIMIT=$(or $(GOMEMLIMIT),1GiB) $(GO) build -ldflags '$(LDFLAGS)' -o $(BIN)/coordsvc ./cmd/coordsvc
+	GOGC=$(or $(GOGC),400) GOMEMLIMIT=$(or $(GOMEMLIMIT),2GiB) $(GO) build -ldflags '$(LDFLAGS)' -o $(BIN)/coordsvc ./cmd/coordsvc
 
 .PHONY: dist
 dist: ## The release in dist/: archives, deb, rpm, and the clients' packages; VERSION=1.2.3, or the commit's tag
