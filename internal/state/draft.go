@@ -40,7 +40,7 @@ type Draft struct {
 type entryChanges struct {
 	entry     table.Entry
 	idsIssued int
-	// Judged counts how often the rules have compared a worker with a subscription, which takes time and writes nothing.
+	// Judged counts the comparisons of a worker with a subscription, which take time and write nothing.
 	Judged int
 	sideEffects
 }

@@ -272,7 +272,7 @@ func BenchmarkLargeRollout(b *testing.B) {
 func BenchmarkManifestsLimit(b *testing.B) {
 	var peaks []float64
 	for b.Loop() {
-		peaks = append(peaks, measureRollout(b, spawnWithDefaults(b, "--max-memory", "512MiB"), 4000).peakMebibytes)
+		peaks = append(peaks, measureRollout(b, spawnWithDefaults(b, "--max-memory", "512MiB"), 3500).peakMebibytes)
 	}
 	b.ReportMetric(0, "ns/op")
 	b.ReportMetric(slices.Max(peaks), "peak-MiB")

@@ -123,7 +123,7 @@ spec:
               memory: 128Mi
             # No CPU limit: throttling pauses the process, which delays crash detection.
             limits:
-              # For 4,000 workers with placed work, and their rollout. Add 100Mi for each further 1,000.
+              # For 3,500 workers with placed work, and their rollout. Add 110Mi for each further 1,000.
               memory: 512Mi
           securityContext:
             allowPrivilegeEscalation: false

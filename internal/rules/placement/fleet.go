@@ -11,8 +11,8 @@ import (
 )
 
 // Placement waits for more workers after the first one joins, so that the first does not get every subscription. The
-// wait ends gatherFor after the latest worker joined, and at most gatherAtMost after the first. After a crash of the whole
-// group, the number of workers is known, and the wait also ends when so many are back.
+// wait ends gatherFor after the latest worker joined, and at most gatherAtMost after the first. After a crash of the
+// whole group, the number of workers is known, and the wait also ends when so many are back.
 const (
 	gatherFor    = 3 * time.Second
 	gatherAtMost = 10 * time.Second

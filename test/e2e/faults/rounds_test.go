@@ -126,7 +126,8 @@ func (w *world) begin(e *episode, promiseTo func(group string) promise, groups .
 
 // victim draws a worker of a group to which a fault applies, and if possible one that runs something.
 func (w *world) victim(fault workerFault, group string, rng *rand.Rand) *slot {
-	slots := slices.DeleteFunc(slices.Clone(w.slots[group]), func(s *slot) bool { return fault.ofLink && s.links == nil })
+	immune := func(s *slot) bool { return fault.ofLink && s.links == nil }
+	slots := slices.DeleteFunc(slices.Clone(w.slots[group]), immune)
 	order := rng.Perm(len(slots))
 	for _, i := range order {
 		for _, each := range worksOf(group) {

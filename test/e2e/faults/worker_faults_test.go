@@ -106,15 +106,17 @@ var workerFaults = []workerFault{
 		delay := oneOf(rng, 100*time.Millisecond, 300*time.Millisecond)
 		disturb(s.links, func(p *engine.Proxy) { p.Delay(delay) }, 8*time.Second)
 	}},
-	{row: "a worker's link is reset for up to 2 s", ofLink: true, promise: unnoticed, play: func(s *slot, rng *rand.Rand) {
-		s.suffer(func() {
-			disturb(s.links, (*engine.Proxy).Refuse, oneOf(rng, time.Second/5, time.Second, 2*time.Second))
-		})
-		hold(disconnectTimeout)
-	}},
+	{row: "a worker's link is reset for up to 2 s", ofLink: true, promise: unnoticed, play: resetLinks},
 	cutOff("a worker's link refuses for 9 or 22 s", silent, (*engine.Proxy).Refuse, 22),
 	cutOff("a worker's link stalls for 9 or 22 s", silent, (*engine.Proxy).Cut, 22),
 	cutOff("a worker's answers are lost for 9 or 33 s", deaf, (*engine.Proxy).LoseAnswers, 33),
+}
+
+func resetLinks(s *slot, rng *rand.Rand) {
+	s.suffer(func() {
+		disturb(s.links, (*engine.Proxy).Refuse, oneOf(rng, time.Second/5, time.Second, 2*time.Second))
+	})
+	hold(disconnectTimeout)
 }
 
 // cutOff breaks a worker's links, for less than its timeout or for the given seconds.
