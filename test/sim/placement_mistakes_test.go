@@ -67,7 +67,7 @@ var placementMistakes = []mistake{
 	{"all moves at once", "choice/calm.go", `s.Placements.CountIn(group, "")/10)`, `s.Placements.CountIn(group, ""))`},
 	{
 		"a break counts where work must not run twice", "monitor/breaks.go",
-		"return !d.Workloads.Of(group).StopWhenCutOff", "return true",
+		"return !s.Workloads.Of(group).StopWhenCutOff", "return true",
 	},
 	{"an inherited token starts again", "rules/placement/restore.go", "return !reported &&", "return false &&"},
 	{"a lost revision proves nothing", "rules/placement/restore.go", "if !lost ||", "if true || !lost ||"},
