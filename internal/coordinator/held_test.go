@@ -187,6 +187,24 @@ func TestLifelineClosed_AGroupThatCrashedWaitsOnlyForItsOwnWorkers(t *testing.T)
 	}
 }
 
+func TestHeartbeat_TheFirstWorkerBackAfterANetworksOutageWaitsForTheOther(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := inMemory(t, Options{})
+		waitsAfter := func(id string) bool {
+			hb := model.Heartbeat{InstanceID: id, Incarnation: id, CanServe: []string{"s"}}
+			_, err := c.Heartbeat(t.Context(), hb)
+			require.NoError(t, err)
+			return c.View().Fleets.Gathering(model.DefaultGroup)
+		}
+		waitsAfter("a")
+		waitsAfter("b")
+		time.Sleep(20 * time.Second)
+		assert.True(t, waitsAfter("a"))
+		assert.False(t, waitsAfter("b"))
+	})
+}
+
 func TestHeldHeartbeat_ReplacedRequestIsNoDisconnect(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -105,9 +105,13 @@ func (r Rules) sizeBeforeCrash(d *state.Draft, group string) int {
 	}
 	var joins, leaves []time.Time
 	for _, p := range d.Peers.All(group) {
-		if p.Worker != nil && leftAt(last).Sub(leftAt(p)) < r.Timeout(group) {
+		left := leftAt(p)
+		if !p.Gone() && p.FirstSeen.Before(leftAt(last)) { // it is back, as the first one after a network's outage
+			left = leftAt(last)
+		}
+		if p.Worker != nil && leftAt(last).Sub(left) < r.Timeout(group) {
 			joins = append(joins, p.FirstSeen)
-			leaves = append(leaves, leftAt(p))
+			leaves = append(leaves, left)
 		}
 	}
 	return mostAtOnce(joins, leaves)
