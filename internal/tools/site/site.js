@@ -1,10 +1,11 @@
 const search = document.querySelector("[data-md-component=search-query]");
 
-// Browsers start no web worker from a file, and the search runs in one.
+// Browsers start no web worker from a file, so the theme hides its search.
 if (location.protocol === "file:") {
-  search.disabled = true;
-  search.placeholder = "Search needs a web server";
-  search.title = "Run python3 -m http.server in the site's directory, and open http://localhost:8000";
+  const note = document.createElement("span");
+  note.textContent = "To search, run python3 -m http.server in the site's directory";
+  note.style.fontSize = "0.6rem";
+  search.closest("[data-md-component=search]").after(note);
 }
 
 // The search reads a leading hyphen as "without this word", so it would find no flag.
