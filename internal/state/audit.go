@@ -35,7 +35,7 @@ func (r *AuditRecord) size() int {
 
 // Audit is the table of audit records. The newest has the lowest name.
 type Audit struct {
-	Table[AuditRecord]
+	Table[*AuditRecord]
 
 	bytes table.Tally
 }

@@ -18,7 +18,7 @@ type Credential struct {
 }
 
 // Credentials is the table of the token file's entries.
-type Credentials struct{ Table[Credential] }
+type Credentials struct{ Table[*Credential] }
 
 func newCredentials() Credentials { return Credentials{newTable[Credential](extension + "credential")} }
 

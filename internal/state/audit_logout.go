@@ -16,7 +16,7 @@ type Logout struct {
 }
 
 // LogoutLog is the table of logouts, keyed by the principal's name.
-type LogoutLog struct{ Table[Logouts] }
+type LogoutLog struct{ Table[*Logouts] }
 
 func newLogoutLog() LogoutLog { return LogoutLog{newTable[Logouts](extension + "logouts")} }
 

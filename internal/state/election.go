@@ -38,7 +38,7 @@ func (e *Election) Active() bool { return e != nil && e.State == model.ElectionA
 // Elections is the table of elections, keyed by group and name. No record is ever deleted, because epochs must only
 // grow.
 type Elections struct {
-	Table[Election]
+	Table[*Election]
 
 	byState table.Index
 }

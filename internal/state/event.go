@@ -81,7 +81,7 @@ func (e *Event) Decode() model.Event {
 
 // Events is the journal: the table of events, keyed by ledger entry number.
 type Events struct {
-	Table[EntryEvents]
+	Table[*EntryEvents]
 
 	byFilter             table.Index
 	totals, filterCounts table.Tally

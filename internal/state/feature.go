@@ -22,7 +22,7 @@ type FeaturesInUse struct {
 }
 
 // FeatureLog is the table of the single FeaturesInUse record.
-type FeatureLog struct{ Table[FeaturesInUse] }
+type FeatureLog struct{ Table[*FeaturesInUse] }
 
 const featuresName = "in-use"
 
@@ -42,22 +42,22 @@ func (t *FeatureLog) Lists(name string) bool {
 }
 
 // usage counts the records of a table that use a feature.
-type usage[R any] struct {
+type usage[P any] struct {
 	feature *Feature
-	uses    func(name string, r *R) bool
+	uses    func(name string, r P) bool
 	records int
 }
 
-func addFeature[R any](t *Table[R], f Feature, uses func(*R) bool) {
-	t.usages = append(t.usages, usage[R]{feature: &f, uses: func(_ string, r *R) bool { return uses(r) }})
+func addFeature[R any](t *Table[*R], f Feature, uses func(*R) bool) {
+	t.usages = append(t.usages, usage[*R]{feature: &f, uses: func(_ string, r *R) bool { return uses(r) }})
 }
 
 // addFeatureOf adds a feature that is in use while one record exists.
-func addFeatureOf[R any](t *Table[R], record string, f Feature) {
-	t.usages = append(t.usages, usage[R]{feature: &f, uses: func(name string, _ *R) bool { return name == record }})
+func addFeatureOf[R any](t *Table[*R], record string, f Feature) {
+	t.usages = append(t.usages, usage[*R]{feature: &f, uses: func(name string, _ *R) bool { return name == record }})
 }
 
-func countUsages[R any](t *Table[R], s *State, name string, old, r *R) {
+func countUsages[R any](t *Table[*R], s *State, name string, old, r *R) {
 	for i := range t.usages {
 		u := &t.usages[i]
 		was := u.records > 0

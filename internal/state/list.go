@@ -159,7 +159,7 @@ func listOf[T any](s table.Span, read func(key string) (string, T)) List[T] {
 }
 
 // firstRecord returns the first record whose index key begins with the given parts, or nil.
-func firstRecord[R any](t *Table[R], index table.Index, parts ...string) *R {
+func firstRecord[R any](t *Table[*R], index table.Index, parts ...string) *R {
 	for entry := range t.KeysUnder(index, parts...) {
 		_, name, _ := strings.Cut(entry, sep)
 		return t.Get(name)

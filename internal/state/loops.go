@@ -22,13 +22,13 @@ func unixNano(at time.Time) uint64 { return uint64(max(0, at.Sub(time.Unix(0, 0)
 
 // due yields the records whose deadline is at or before now, the earliest first. The index must be sorted by that
 // deadline.
-func due[R any](t *Table[R], index table.Index, now time.Time) iter.Seq[*R] {
+func due[R any](t *Table[*R], index table.Index, now time.Time) iter.Seq[*R] {
 	return recordsBetween(t, index, "", timeKey(now))
 }
 
 // recordsBetween yields the records whose index keys are within an inclusive range, in order. The caller may change the
 // table during the loop.
-func recordsBetween[R any](t *Table[R], index table.Index, from, to string) iter.Seq[*R] {
+func recordsBetween[R any](t *Table[*R], index table.Index, from, to string) iter.Seq[*R] {
 	return func(yield func(*R) bool) {
 		for {
 			entry, found := t.Span(index).First(from)

@@ -38,7 +38,7 @@ func (s *Silence) Active(now time.Time) bool { return now.Before(s.End()) }
 
 // Silences is the table of active and recently ended silences, keyed by id.
 type Silences struct {
-	Table[Silence]
+	Table[*Silence]
 
 	runningByEnd, overByEnd table.Index
 }
@@ -100,7 +100,7 @@ func (w *Withheld) Peer() string { return Name(w.Parsed.Data.Group, w.Parsed.Dat
 
 // WithheldEvents is the table of suppressed events, keyed by silence id and event key.
 type WithheldEvents struct {
-	Table[Withheld]
+	Table[*Withheld]
 
 	byPeer table.Index
 }

@@ -23,7 +23,7 @@ type Unsent struct {
 
 // UnsentEvents is the table of events that wait for a first delivery attempt, keyed by ledger entry number.
 type UnsentEvents struct {
-	Table[Unsent]
+	Table[*Unsent]
 
 	byWebhook, byTopic table.Index
 	counts             table.Tally

@@ -52,7 +52,7 @@ const (
 
 // Webhooks is the table of webhooks, keyed by id.
 type Webhooks struct {
-	Table[Webhook]
+	Table[*Webhook]
 
 	deleted table.Index
 }
@@ -122,7 +122,7 @@ func (r *Delivery) Pending() bool { return r.FinishedAt.IsZero() }
 
 // Deliveries is the table of deliveries that were attempted or refused, keyed by id.
 type Deliveries struct {
-	Table[Delivery]
+	Table[*Delivery]
 
 	byTurn, byAge, byTopic table.Index
 	counts                 table.Tally

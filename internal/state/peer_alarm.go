@@ -40,7 +40,7 @@ func (a *PeerAlarm) Names(sub string) bool {
 
 // PeerAlarms is the table of those alarms, keyed by group, instance id and kind.
 type PeerAlarms struct {
-	Table[PeerAlarm]
+	Table[*PeerAlarm]
 
 	byDue, bySince table.Index
 	counts         table.Tally

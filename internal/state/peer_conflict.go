@@ -23,7 +23,7 @@ func (c *Conflict) Name() string { return Name(c.Group, c.Subscription) }
 
 // Conflicts is the table of current conflicts, keyed by group and subscription.
 type Conflicts struct {
-	Table[Conflict]
+	Table[*Conflict]
 
 	byDeadline, announced table.Index
 }

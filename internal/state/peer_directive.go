@@ -25,7 +25,7 @@ func (r *Directive) Name() string { return Name(r.Group, r.ID, string(r.Type)) }
 
 // Directives is the table of open directives, keyed by group, instance id and type.
 type Directives struct {
-	Table[Directive]
+	Table[*Directive]
 
 	byDeadline table.Index
 }

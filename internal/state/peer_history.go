@@ -24,7 +24,7 @@ type StaleGroup struct {
 
 // StaleGroups is the table of the groups in which peers have recently turned stale, keyed by group.
 type StaleGroups struct {
-	Table[StaleGroup]
+	Table[*StaleGroup]
 
 	byEnd, delayed table.Index
 }
@@ -64,7 +64,7 @@ type PastEpisode struct {
 
 // PastEpisodes is the table of recently ended episodes, oldest first.
 type PastEpisodes struct {
-	Table[PastEpisode]
+	Table[*PastEpisode]
 
 	byPeer      table.Index
 	orphanCount table.Tally

@@ -28,7 +28,7 @@ func (s *Stall) Name() string { return Name(s.Group, s.InstanceID, s.Subscriptio
 
 // Stalls is the table of current stalls, keyed by group, instance id and subscription.
 type Stalls struct {
-	Table[Stall]
+	Table[*Stall]
 
 	counts    table.Tally
 	lingering table.Index

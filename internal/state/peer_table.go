@@ -12,7 +12,7 @@ import (
 
 // Peers is the table of peers, keyed by group and instance id.
 type Peers struct {
-	Table[Peer]
+	Table[*Peer]
 
 	// These indexes find peers by subscription name. Their key functions are in peer_keys.go.
 	byServed, byOrphan, byLeaving, byRun, byDrop table.Index

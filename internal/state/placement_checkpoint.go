@@ -24,7 +24,7 @@ type Checkpoint struct {
 
 // Checkpoints is the table of checkpoints, keyed by group and subscription.
 type Checkpoints struct {
-	Table[Checkpoint]
+	Table[*Checkpoint]
 
 	byName table.Index
 }

@@ -43,7 +43,7 @@ type Fleet struct {
 
 // Fleets is the table of fleets, keyed by group.
 type Fleets struct {
-	Table[Fleet]
+	Table[*Fleet]
 
 	byDue table.Index
 }

@@ -16,7 +16,7 @@ type Member struct {
 
 // Members is the table of members, keyed by group and subscription.
 type Members struct {
-	Table[Member]
+	Table[*Member]
 
 	byName table.Index
 }

@@ -73,7 +73,7 @@ func (r *Rollout) name() string {
 
 // Rollouts is the table of current and ended rollouts.
 type Rollouts struct {
-	Table[Rollout]
+	Table[*Rollout]
 
 	byEnd table.Index
 }

@@ -103,7 +103,7 @@ func share[T comparable](own *T, other T) {
 // Runs is the history: the table of ended runs, keyed by ledger entry number. A correction writes a run again. If a run
 // appears in several records, the newest record applies.
 type Runs struct {
-	Table[EntryRuns]
+	Table[*EntryRuns]
 
 	// bySubscription sorts a subscription's runs, the newest first.
 	bySubscription table.Index

@@ -10,7 +10,7 @@ import (
 
 // Placements is the table of the subscriptions that should run, keyed by group and subscription.
 type Placements struct {
-	Table[Placement]
+	Table[*Placement]
 	streakIndexes
 
 	byOwner, byServing, byReservation, byUnconfirmed, waiting, byDue, byCondition, byAlarm table.Index

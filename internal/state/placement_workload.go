@@ -23,7 +23,7 @@ type Workloads struct{ namesTable[Workload] }
 
 // namesTable is a table whose records list subscriptions, possibly as ranges such as "shard-{0..7}".
 type namesTable[R any] struct {
-	Table[R]
+	Table[*R]
 
 	bySubscription table.Index
 	nameCounts     table.Tally

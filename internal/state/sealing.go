@@ -146,10 +146,10 @@ func (t storedTable[R]) rewrites(d *Draft) (all []func()) {
 	return all
 }
 
-func isSecret[R any](t *Table[R], r *R) bool { return t.holdsSecret != nil && t.holdsSecret(r) }
+func isSecret[R any](t *Table[*R], r *R) bool { return t.holdsSecret != nil && t.holdsSecret(r) }
 
 // pack encodes a record as a store has it.
-func pack[R any](t *Table[R], c *table.Codec, keys seal.Keys, name, stored string, r *R) []byte {
+func pack[R any](t *Table[*R], c *table.Codec, keys seal.Keys, name, stored string, r *R) []byte {
 	value := c.Pack(table.WithUnknown(&t.Rows, name, r))
 	if isSecret(t, r) {
 		return keys.Seal(stored, value)

@@ -9,7 +9,7 @@ type Secret struct {
 const SessionKey = "sessions"
 
 // Secrets is the table of shared random keys, keyed by name.
-type Secrets struct{ Table[Secret] }
+type Secrets struct{ Table[*Secret] }
 
 func newSecrets() Secrets {
 	t := Secrets{newTable[Secret]("secret")}

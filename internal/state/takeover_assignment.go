@@ -39,7 +39,7 @@ func (a *Assignment) plannedSubscriptions() []string {
 
 // Assignments is the table of open and recently ended assignments, keyed by id.
 type Assignments struct {
-	Table[Assignment]
+	Table[*Assignment]
 
 	byTarget, byDeadline, byEnd, byScope, bySubscription table.Index
 	endedCounts, plannedCounts                           table.Tally

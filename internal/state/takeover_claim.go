@@ -37,7 +37,7 @@ func (c *Claim) Active() bool { return c != nil && c.State == model.ClaimActive 
 
 // Claims is the table of each subscription's newest claim, keyed by group and subscription.
 type Claims struct {
-	Table[Claim]
+	Table[*Claim]
 
 	byHolder, byDeadline, byEnd, byScope table.Index
 	activeCounts                         table.Tally

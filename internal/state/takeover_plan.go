@@ -32,7 +32,7 @@ type Plan struct {
 
 // Plans is the table of recent plans, keyed by id.
 type Plans struct {
-	Table[Plan]
+	Table[*Plan]
 
 	newestFirst, toAssign table.Index
 }

@@ -28,7 +28,7 @@ type Terms struct {
 }
 
 // TermLog is the table that stores the single Terms record.
-type TermLog struct{ Table[Terms] }
+type TermLog struct{ Table[*Terms] }
 
 const (
 	termsName = "newest"
