@@ -33,7 +33,7 @@ func (m *Monitor) expireClosedLifelines(d *state.Draft) {
 		closedAt := m.lifelines.RenewedAt(name)
 		p := d.Peers.Get(name)
 		sameProcess := p != nil && !p.StartedAt.After(closedAt)
-		if sameProcess && trustsBreaks(&d.State, p.Group) && !m.Held.has(name) {
+		if sameProcess && m.TrustsLifelines(&d.State, p.Group) && !m.Held.has(name) {
 			m.Presence.Expire(name, closedAt.Add(overtaken))
 		}
 		m.lifelines.Remove(name)
