@@ -7,36 +7,41 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/assert"
 )
 
-// standBy registers a new worker in another group 20 times a second. The result ends that, and returns how long the
-// answers took at p99.
+// standBy registers a new worker in another group 20 times a second, however slow the answers are. The result ends
+// that, and returns how long they took at p99.
 func standBy(b *testing.B, address string) (p99 func() time.Duration) {
 	b.Helper()
 	ctx, cancel := context.WithCancel(b.Context())
 	caller := &http.Client{Transport: &http.Transport{}}
-	result := make(chan []time.Duration, 1)
-	go func() {
-		defer caller.CloseIdleConnections()
-		var took []time.Duration
-		for ticks := time.Tick(50 * time.Millisecond); len(took) == 0 || ctx.Err() == nil; <-ticks {
-			began := time.Now()
-			assert.NoError(b, joinOtherGroup(b.Context(), caller, address, len(took)))
-			took = append(took, time.Since(began))
+	var requests sync.WaitGroup
+	var mu sync.Mutex
+	var took []float64
+	requests.Go(func() {
+		ticks := time.Tick(50 * time.Millisecond)
+		for number := 0; number == 0 || ctx.Err() == nil; number++ {
+			requests.Go(func() {
+				began := time.Now()
+				assert.NoError(b, joinOtherGroup(b.Context(), caller, address, number))
+				mu.Lock()
+				defer mu.Unlock()
+				took = append(took, float64(time.Since(began)))
+			})
+			<-ticks
 		}
-		result <- took
-	}()
+	})
 	return func() time.Duration {
 		cancel()
-		took := <-result
-		slices.Sort(took)
-		return took[len(took)*99/100]
+		requests.Wait()
+		caller.CloseIdleConnections()
+		return time.Duration(percentile(took, 99))
 	}
 }
 

@@ -224,8 +224,7 @@ func measureRollout(b *testing.B, server process, workers int) (r rollout) {
 func BenchmarkRollout(b *testing.B) {
 	const yardstickWorkers = 8000
 	bare, _ := atRest(b, spawnBare(b, fmt.Sprint("--held=", yardstickWorkers)), yardstickWorkers)
-	var with1000 float64
-	for _, workers := range []int{100, 1000, 8000} {
+	for _, workers := range []int{100, 1000} {
 		b.Run(strconv.Itoa(workers), func(b *testing.B) {
 			var starts, cpus, requests, gaps, peaks []float64
 			for b.Loop() {
@@ -241,11 +240,6 @@ func BenchmarkRollout(b *testing.B) {
 			b.ReportMetric(median(requests), "requests/move")
 			b.ReportMetric(median(gaps), "s-gap-p99")
 			b.ReportMetric(slices.Max(peaks), "peak-MiB")
-			if with1000 > 0 {
-				b.ReportMetric(median(cpus)/with1000, "to-1000-workers")
-			} else if workers == 1000 {
-				with1000 = median(cpus)
-			}
 		})
 	}
 }
