@@ -86,7 +86,7 @@ linters:
           files:
             - "!$test"
             - "!**/internal/{model,model/wire,state,ports,choice,rules,health,query,elector,consulelector}/*.go"
-            - "!**/internal/rules/{peers,takeover,placement,elections,notify,audit}/*.go"
+            - "!**/internal/rules/{peers,takeover,placement,elections,notify,audit,share}/*.go"
             - "!**/internal/{ledger,ledger/keyfile,ledger/file,ledger/consul,ledger/postgres,ledger/kubernetes,transport/kube}/*.go"
             - "!**/internal/{monitor,monitor/presence,coordinator,coordinator/outbox,cluster,webhook,telemetry}/*.go"
             - "!**/internal/{auth,auth/pods,auth/author,auth/ratelimit,bus,amqpbus,redisbus,kafkabus}/*.go"
@@ -96,7 +96,8 @@ linters:
         model:
           <<: &only {list-mode: lax, deny: *ours}
           files: ["**/internal/model/*.go", "!$test"]
-          allow: [&ranges github.com/coordsvc/coordsvc/internal/model/ranges$]
+          allow: [&ranges github.com/coordsvc/coordsvc/internal/model/ranges$,
+            &glob github.com/coordsvc/coordsvc/internal/model/glob$]
         state:
           <<: *only
           files: ["**/internal/state/*.go", "!$test"]
@@ -121,7 +122,7 @@ linters:
         auth:
           <<: *only
           files: ["**/internal/auth/*.go", "!$test"]
-          allow: [&glob github.com/coordsvc/coordsvc/internal/model/glob$]
+          allow: [*glob, *model]
         auth-pods:
           <<: *only
           files: ["**/internal/auth/pods/*.go", "!$test"]
@@ -146,10 +147,14 @@ linters:
           <<: *only
           files: ["**/internal/choice/*.go", "!$test"]
           allow: [*model, &state github.com/coordsvc/coordsvc/internal/state$]
+        rules-share:
+          <<: *only
+          files: ["**/internal/rules/share/*.go", "!$test"]
+          allow: [*model, *state]
         rules-peers:
           <<: *only
           files: ["**/internal/rules/peers/*.go", "!$test"]
-          allow: [*model, *state]
+          allow: [*model, *state, &share github.com/coordsvc/coordsvc/internal/rules/share$]
         rules-takeover:
           <<: *only
           files: ["**/internal/rules/takeover/*.go", "!$test"]
@@ -158,15 +163,15 @@ linters:
           <<: *only
           files: ["**/internal/rules/placement/*.go", "!$test"]
           allow: [*model, *state, *ranges, *peers, &takeover github.com/coordsvc/coordsvc/internal/rules/takeover$,
-            github.com/coordsvc/coordsvc/internal/choice$]
+            github.com/coordsvc/coordsvc/internal/choice$, *share]
         rules-elections-and-audit:
           <<: *only
           files: ["**/internal/rules/{elections,audit}/*.go", "!$test"]
-          allow: [*model, *state]
+          allow: [*model, *state, *share]
         rules-notify:
           <<: *only
           files: ["**/internal/rules/notify/*.go", "!$test"]
-          allow: [*model, *state, *glob]
+          allow: [*model, *state, *glob, *share]
         rules:
           <<: *only
           files: ["**/internal/rules/*.go", "!$test"]

@@ -80,7 +80,8 @@ func (s *eventStream) run(ctx context.Context) error {
 			return nil // its token was revoked, or allows something else now
 		}
 		if errors.Is(err, model.ErrGap) {
-			entries, err = s.gap()
+			s.gap()
+			err = nil
 		}
 		// No event before the next sign of life is due is no error.
 		if err != nil && !errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
@@ -123,17 +124,10 @@ func (s *eventStream) wait(ctx context.Context) ([]query.JournalEntry, error) {
 	return s.api.reader.After(ctx, s.pos, s.filter, streamBatch)
 }
 
-// gap tells the client that events are missing and goes on with the oldest that there is.
-func (s *eventStream) gap() ([]query.JournalEntry, error) {
-	oldest, err := s.api.reader.Events(query.EventQuery{Page: model.Page{Limit: 1}, OldestFirst: true})
-	if err != nil {
-		return nil, fmt.Errorf("find the oldest event: %w", err)
-	}
+// gap tells the client that events are missing, and goes on from where none is.
+func (s *eventStream) gap() {
 	fmt.Fprintf(&s.buf, "event: gap\ndata: {\"after\":\"%s\"}\n\n", s.pos)
-	if len(oldest.Items) == 0 {
-		s.pos = s.api.reader.Head()
-	}
-	return oldest.Items, nil
+	s.pos = query.Position{}
 }
 
 // add appends an event if the client asked for it.

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/ports"
 	"github.com/coordsvc/coordsvc/internal/rules/notify"
 	"github.com/coordsvc/coordsvc/internal/telemetry"
@@ -63,7 +64,9 @@ func (p *parts) state() telemetry.State {
 		s.Elections = p.coordinator.Reader().ElectionCounts()
 		s.WebhookQueueDepth = p.webhooks.Pending()
 		s.HeldHeartbeats = p.coordinator.Reader().HeldHeartbeats()
-		s.Lags = p.coordinator.Reader().DeclaredLags(telemetry.MaxLags)
+		s.Lags = p.coordinator.Reader().DeclaredLags(model.Team{}, telemetry.MaxLags)
+		s.Shares = p.coordinator.Reader().Shares(model.Team{}, telemetry.MaxShares)
+		s.Limited = p.coordinator.Reader().LimitCounts(model.Team{})
 	} else {
 		s.Groups = nil // only the leader reports on workers
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/app"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 var update = flag.Bool("update", false, "write the golden file anew")
@@ -60,6 +61,7 @@ func exported(t *testing.T) string {
 	o := options(t)
 	o.Build = app.Build{Version: "v9"}
 	o.AMQP.URL = "amqp://127.0.0.1:1/"
+	o.Groups = map[string]app.GroupOptions{"orders": {Quotas: map[model.Resource]int{model.ResourceNames: 1}}}
 	s := start(t, o)
 	s.call(http.MethodPost, "/v1/heartbeats", map[string]any{"instance_id": "w1", "group": "orders"})
 	s.call(http.MethodPost, "/v1/shutdowns", map[string]any{
@@ -69,6 +71,7 @@ func exported(t *testing.T) string {
 		"instance_id": "w2", "group": "orders", "incarnation": "1", "can_serve": []string{"s"},
 		"subscriptions": []string{"s"}, "work": map[string]any{"s": map[string]any{"behind_seconds": 2.5}},
 	})
+	s.call(http.MethodPut, "/v1/workloads/orders", map[string]any{"subscriptions": []string{"over-the-quota"}})
 	text := s.text("/metrics")
 	s.end()
 	require.True(t, slices.ContainsFunc(strings.Split(text, "\n"), func(line string) bool {

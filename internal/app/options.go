@@ -190,6 +190,8 @@ type GroupOptions struct {
 	StuckAfter *time.Duration
 	// DisconnectTimeout is nil for the service's own, 0 for off.
 	DisconnectTimeout *time.Duration
+	// Quotas are the most that the group may have. Each is above 0.
+	Quotas map[model.Resource]int
 }
 
 // TLSOptions are PEM files to serve HTTPS with; HTTP without them.

@@ -196,7 +196,7 @@ func (p *parts) buildAccess(context.Context) error {
 func (p *parts) buildCoordinator() {
 	config := coreConfig(&p.options)
 	config.DirectiveTTL = p.options.DirectiveTTL
-	config.Memory = p.memory.CheckGrowth
+	config.Memory = p.memory.Use
 	c := coordinator.Options{
 		Store: p.ledger, StoreKind: p.storeKind, Keys: p.keys, Elector: p.elector, Bus: p.bus,
 		Origin: p.options.Origin(), PublishHeartbeats: p.options.bus().PublishHeartbeats,
@@ -254,6 +254,7 @@ func coreConfig(o *Options) model.Config {
 	c.MaxPeers = o.Limits.Peers
 	c.MaxPeersPerGroup = cmp.Or(o.Limits.PeersPerGroup, max(1, o.Limits.Peers/2))
 	c.MaxElections = o.Limits.Elections
+	c.Quotas = quotas(o)
 	c.Groups = make(map[string]model.GroupSettings, len(o.Groups))
 	for name, g := range o.Groups {
 		settings := c.Default
@@ -273,6 +274,16 @@ func coreConfig(o *Options) model.Config {
 	return c
 }
 
+func quotas(o *Options) model.Quotas {
+	all := model.Quotas{}
+	for group, g := range o.Groups {
+		for resource, most := range g.Quotas {
+			all[model.Account{Group: group, Resource: resource}] = most
+		}
+	}
+	return all
+}
+
 func messageLimits(o *Options) model.Limits {
 	l := model.DefaultLimits()
 	l.Subscriptions = o.Limits.Subscriptions
@@ -287,7 +298,7 @@ func (p *parts) webhookOptions() webhook.Options {
 	return webhook.Options{
 		Elector: p.elector, Logger: p.log, Metrics: p.metrics, Tracer: p.tracing.Tracer(),
 		RetrySchedule: w.RetrySchedule, Timeout: w.Timeout, QueueLimit: w.QueueLimit, StopGrace: webhookGrace,
-		AllowNetworks: w.AllowNetworks, DenyNetworks: w.DenyNetworks, Proxy: w.Proxy,
+		AllowNetworks: w.AllowNetworks, DenyNetworks: w.DenyNetworks, Proxy: w.Proxy, Quotas: quotas(&p.options),
 		UserAgent: "coordsvc/" + p.options.Build.Version, DashboardURL: p.options.DashboardURL,
 	}
 }

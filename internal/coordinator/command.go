@@ -72,6 +72,7 @@ func submit[T any](
 			return refused
 		})
 	})
+	c.monitor.NoteLimit(err)
 	var none T
 	switch {
 	case err == nil:

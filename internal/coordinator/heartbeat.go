@@ -11,6 +11,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/ports"
 	"github.com/coordsvc/coordsvc/internal/rules/peers"
+	"github.com/coordsvc/coordsvc/internal/rules/share"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -118,7 +119,8 @@ func (c *Coordinator) receive(
 		// The rules may reject this heartbeat, so ask them before updating the in-memory state. Otherwise rejected
 		// peers would use memory, and a replaced process would keep its successor looking alive.
 		if c.View().Peers.Get(name) == nil { // the rules would check it too, but waiting for them takes memory
-			err = c.rules.CheckMemory()
+			err = share.AdmitMemory(c.View(), &c.rules.Config, hb.Group)
+			c.monitor.NoteLimit(err)
 		}
 		if err == nil {
 			err = c.storeHeartbeat(ctx, hb, model.Seen{Newest: true}, reply)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/query"
+	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 func TestAfter_AdvancesTheCursorOfAQuietGroup(t *testing.T) {
@@ -55,5 +56,38 @@ func TestAutoAssign_RetriesIfTheTargetLeaves(t *testing.T) {
 		require.NoError(t, c.RemovePeer(t.Context(), model.PeerKey{Group: "g", InstanceID: "b"}))
 		synctest.Wait()
 		assert.Equal(t, 1, c.View().Assignments.CountFor("g", "c"))
+	})
+}
+
+func TestAfter_ReportsAGapOnlyToReadersOfATrimmedGroup(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := inMemory(t, Options{JournalSize: 20})
+		emit := func(groups ...string) {
+			require.NoError(t, c.Change(t.Context(), func(d *state.Draft) error {
+				for _, group := range groups {
+					d.Emit(model.EventPeerJoined, model.EventData{Group: group})
+				}
+				return nil
+			}))
+		}
+		quiet := query.EventQuery{Group: "quiet", OldestFirst: true}
+		emit("noisy", "quiet", "noisy", "quiet")
+		before, err := c.reader.Events(quiet)
+		require.NoError(t, err)
+		for range 50 {
+			emit("noisy")
+		}
+		after, err := c.reader.Events(quiet)
+		require.NoError(t, err)
+		assert.Equal(t, before, after, "the events keep their positions")
+
+		first := before.Items[0].Position
+		next, err := c.reader.After(t.Context(), first, quiet, 1)
+		require.NoError(t, err)
+		assert.Equal(t, before.Items[1].Position, next[0].Position)
+		for _, group := range []string{"noisy", ""} {
+			_, err = c.reader.After(t.Context(), first, query.EventQuery{Group: group}, 1)
+			assert.ErrorIs(t, err, model.ErrGap, group)
+		}
 	})
 }

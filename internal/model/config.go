@@ -35,8 +35,9 @@ type Config struct {
 	MaxDrain time.Duration
 	// AssignmentTTL and DirectiveTTL are how long an assignment and a directive stay open if their peer does not react.
 	AssignmentTTL, DirectiveTTL time.Duration
-	// Memory returns an ErrLimit if there is no memory for a new peer or name. It may be nil.
-	Memory func() error
+	Quotas                      Quotas
+	// Memory may be nil. Read it with MemoryUse.
+	Memory func() MemoryUse
 }
 
 // DefaultLifelineTimeout leaves a killed agent's programs the time to stop.
@@ -85,10 +86,10 @@ func (c *Config) LongestTimeout() time.Duration {
 	return longest
 }
 
-// CheckMemory returns an ErrLimit if there is no memory for a new peer or name.
-func (c *Config) CheckMemory() error {
+// MemoryUse returns how full the process's memory is.
+func (c *Config) MemoryUse() MemoryUse {
 	if c.Memory == nil {
-		return nil
+		return MemoryUse{}
 	}
 	return c.Memory()
 }

@@ -44,6 +44,7 @@ type Monitor struct {
 	rules   *rules.Rules
 	peers   peerCache
 	badRuns badRunCounts
+	limits  limitCounts
 	scales  scales
 
 	// stalls times each subscription that is behind, since its position last advanced.
@@ -84,6 +85,7 @@ func New(o Options) *Monitor {
 		rules:       o.Rules,
 		peers:       peerCache{byName: map[string]cachedPeer{}},
 		badRuns:     badRunCounts{byGroup: map[string]BadRuns{}},
+		limits:      limitCounts{counts: map[Limited]LimitCount{}},
 		stalls:      timers.NewSet(o.Now),
 		disconnects: timers.NewSet(o.Now),
 		lifelines:   timers.NewSet(o.Now),

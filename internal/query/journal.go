@@ -147,8 +147,8 @@ func matchingEvents(
 	return func(yield func(Position, *state.Event) bool) {
 		for number, events := range in.Entries(after.Revision, q.OldestFirst) {
 			for i := range order(events) {
-				at := Position{Revision: number, Index: i}
 				e := &events[i]
+				at := Position{Revision: number, Index: i + e.Skipped}
 				follows := at != after && after.Before(at) == q.OldestFirst
 				if follows && q.Matches(e.Type, e.Group, e.InstanceID) && !yield(at, e) {
 					return

@@ -1,8 +1,12 @@
 package query
 
 import (
+	"cmp"
+	"slices"
+
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/monitor/presence"
+	"github.com/coordsvc/coordsvc/internal/rules/share"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -34,17 +38,38 @@ func (rd *Reader) Lag(peer model.PeerKey, subscription string) *Lag {
 	return new(lagIn(rd.view(), &lag))
 }
 
-// DeclaredLags returns the largest lag of each declared or offered subscription, the furthest behind first. It reads at
-// most 10*most lags.
-func (rd *Reader) DeclaredLags(most int) (lags []Lag) {
+// DeclaredLags returns the largest lag of each declared or offered subscription of a team, up to a number. If there
+// are more, the groups that have most keep only their furthest.
+func (rd *Reader) DeclaredLags(team model.Team, most int) (lags []Lag) {
 	v := rd.view()
-	seen := map[string]bool{}
-	for _, lag := range rd.Lags("", 10*most) {
-		name := state.Name(lag.Group, lag.Subscription)
-		if len(lags) < most && !seen[name] && v.Placements.Get(name) != nil {
-			lags = append(lags, lag)
-			seen[name] = true
+	groups := slices.DeleteFunc(slices.Collect(groupNames(v)), func(group string) bool { return !team.Has(group) })
+	counts := make([]int, len(groups))
+	for i, group := range groups {
+		rd.visitDeclaredLags(v, group, most+1, func(*presence.Lag) { counts[i]++ })
+	}
+	level := max(1, share.Level(counts, most))
+	for i, group := range groups {
+		rd.visitDeclaredLags(v, group, level, func(lag *presence.Lag) {
+			lags = append(lags, lagIn(v, new(lag.Snapshot())))
+		})
+		if counts[i] > level {
+			rd.monitor.NoteTrim(model.Account{Group: group, Resource: model.ResourceSeries})
 		}
 	}
-	return lags
+	slices.SortStableFunc(lags, func(a, b Lag) int { return cmp.Compare(b.BehindSeconds, a.BehindSeconds) })
+	return lags[:min(len(lags), most)]
+}
+
+func (rd *Reader) visitDeclaredLags(v *state.State, group string, most int, visit func(*presence.Lag)) {
+	most = min(most, v.Placements.CountIn(group, ""))
+	seen := map[string]bool{}
+	examined := 0
+	rd.monitor.Lags.Scan(group, func(lag *presence.Lag) bool {
+		if !seen[lag.Subscription] && v.Placements.LookUp(group, lag.Subscription) != nil {
+			seen[lag.Subscription] = true
+			visit(lag)
+		}
+		examined++
+		return len(seen) < most && examined < MaxExamined
+	})
 }

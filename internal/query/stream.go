@@ -14,8 +14,8 @@ func eventsAfter(v *state.State, after Position) iter.Seq2[Position, *state.Even
 		for name, r := range v.Events.From(state.EventName(after.Revision)) {
 			at := Position{Revision: state.EventNumber(name)}
 			for i := range r.Events {
-				at.Index = i
-				if (after == Position{} || after.Before(at)) && !yield(at, &r.Events[i]) {
+				at.Index = i + r.Events[i].Skipped
+				if after.Before(at) && !yield(at, &r.Events[i]) {
 					return
 				}
 			}
@@ -44,11 +44,13 @@ func head(v *state.State) Position {
 	if r == nil {
 		return Position{}
 	}
-	return Position{Revision: state.EventNumber(name), Index: len(r.Events) - 1}
+	last := len(r.Events) - 1
+	return Position{Revision: state.EventNumber(name), Index: last + r.Events[last].Skipped}
 }
 
 // After returns up to limit events that follow a position. If there are none, it waits until there is one or ctx ends.
-// It returns ErrGap if the journal has dropped the position, or the store was restored since.
+// It returns ErrGap if the journal may have dropped some of them, or the store was restored since. The zero Position
+// begins where no event is missing.
 //
 // The journal's newest event is included even if the filter rejects it, so that the caller's position advances. Each
 // Event has only its type, group and instance id. Raw has the complete JSON.
@@ -59,11 +61,14 @@ func (rd *Reader) After(
 		changed := rd.signals.events.on(filter.Group)
 		v := rd.view()
 		last := head(v)
-		if pos != (Position{}) && (last.Before(pos) || v.Events.Get(state.EventName(pos.Revision)) == nil) {
+		after := pos
+		if pos == (Position{}) {
+			after = Position{Revision: v.EventsCompleteFrom(filter.Group), Index: -1}
+		} else if last.Before(pos) || !v.HasEventsSince(pos.Revision, filter.Group) {
 			return nil, model.ErrGap
 		}
 		var entries []JournalEntry
-		for at, e := range eventsAfter(v, pos) {
+		for at, e := range eventsAfter(v, after) {
 			if at != last && !filter.Matches(e.Type, e.Group, e.InstanceID) {
 				continue
 			}

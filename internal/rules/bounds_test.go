@@ -57,7 +57,7 @@ func TestByteBudget_LimitsJournalAndWebhookMemory(t *testing.T) {
 		w.draft.Emit(model.EventPeerJoined, large)
 		w.draft.Close()
 	}
-	assert.InDelta(t, 4<<20, w.draft.Events.Bytes(), 2*size)
+	assert.InDelta(t, 4<<20, w.draft.Accounts.Total(model.ResourceEventBytes), 2*size)
 	assert.InDelta(t, 4<<20, w.draft.Deliveries.Bytes("e", "dead"), 2*size)
 	assert.InDelta(t, 8<<20, w.draft.Deliveries.Bytes("e", "pending"), 2*size, "with what was due when it filled up")
 }
@@ -96,11 +96,11 @@ func TestLimits_ErrorsNameTheExceededLimit(t *testing.T) {
 		refused(w.rules.Takeover().Assign(&w.draft, &model.Assignment{Group: "g", TargetInstanceID: "b"}))
 	}
 	w.rules.MaxPeers = 1
-	refused(w.rules.Heartbeat(&w.draft, &model.Heartbeat{Group: "g", InstanceID: "c"}, false, model.Seen{}))
+	refused(w.rules.Heartbeat(&w.draft, &model.Heartbeat{Group: "default", InstanceID: "c"}, false, model.Seen{}))
 	assert.Equal(t, []string{
 		"limit reached: a has 1000 active claims; it must serve or release some first",
 		"limit reached: b has 1000 open assignments",
-		"limit reached: --max-peers is 1, and every peer is alive or has open orphans",
+		"limit reached: no more peers for the group default: --max-peers is 1, and it has used up its share",
 	}, refusals)
 }
 

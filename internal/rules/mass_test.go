@@ -156,7 +156,7 @@ func TestForget_RemovesDepartedPeers(t *testing.T) {
 	}
 	require.ErrorIs(t, enter(model.DefaultGroup, "one more"), model.ErrLimit)
 	require.NoError(t, enter("other", "a"))
-	require.ErrorIs(t, enter("other", "b"), model.ErrLimit)
+	require.NoError(t, enter("other", "b"), "another group has most")
 	w.status(timeout+1, "")
 	require.NoError(t, enter(model.DefaultGroup, "one more"), "who is gone and left nothing open makes room")
 	assert.Nil(t, w.peer("idle"))

@@ -19,7 +19,7 @@ func (r *Rules) ChangesNothing(s *state.State, now time.Time, p *state.Peer, hb 
 // Heartbeat applies a heartbeat. Pass alive = true if the peer's heartbeat timeout has not expired. It returns ErrLimit
 // if there is no room for a new peer, or for its can_serve list. The other subjects follow in Reconcile.
 func (r *Rules) Heartbeat(d *state.Draft, hb *model.Heartbeat, alive bool, seen model.Seen) (model.Outcome, error) {
-	offer, err := placement.NewOffer(d, hb)
+	offer, err := r.Placement().NewOffer(d, hb)
 	if err != nil {
 		return "", err
 	}

@@ -13,12 +13,12 @@ import (
 
 func TestForget_RemovesDepartedPeersEarlyWhileMemoryIsShort(t *testing.T) {
 	t.Parallel()
-	for _, memory := range []error{nil, model.ErrLimit} {
-		for age, kept := range map[time.Duration]bool{leastRetention: true, leastRetention + 1: memory == nil} {
+	for _, memory := range []float64{1, 1.01} {
+		for age, kept := range map[time.Duration]bool{leastRetention: true, leastRetention + 1: memory == 1} {
 			c := newCrew(t)
 			c.join("a", "s")
 			c.finish("a")
-			c.rules.Memory = func() error { return memory }
+			c.rules.Memory = func() model.MemoryUse { return model.MemoryUse{Fill: memory} }
 			c.wait(age)
 			assert.Equal(t, kept, c.peer("a") != nil, "%v after %v", memory, age)
 		}
@@ -55,7 +55,7 @@ func TestRoomToDeclare_RefusesOnlyMoreNamesWhileMemoryIsShort(t *testing.T) {
 		}
 		require.NoError(t, apply(workload("s-{1..2}")))
 		require.NoError(t, apply(member("a", "")))
-		c.rules.Memory = func() error { return model.ErrLimit }
+		c.rules.Memory = func() model.MemoryUse { return model.MemoryUse{Fill: 1.01} }
 		assert.ErrorIs(t, apply(tc.change), tc.want, name)
 	}
 }

@@ -1,7 +1,6 @@
 package rules
 
 import (
-	"strconv"
 	"testing"
 	"time"
 
@@ -323,25 +322,4 @@ func TestAcquire_GrantsOneLeaderWithGrowingEpochs(t *testing.T) {
 		_, _, err := w.rules.Elections().Acquire(d, model.ElectionKey{Group: "g", Name: "more"}, "a", time.Minute)
 		return err
 	}), model.ErrLimit)
-}
-
-func TestAcquire_OneGroupCannotExhaustTheElectionLimit(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t, start, timeout)
-	w.rules.MaxElections = 200
-	fill := func(group string) (made int) {
-		for w.entry(func(d *state.Draft) error {
-			_, _, err := w.rules.Elections().Acquire(d, model.ElectionKey{Group: group, Name: strconv.Itoa(made)}, "a",
-				time.Minute)
-			return err
-		}) == nil {
-			made++
-		}
-		return made
-	}
-	assert.Equal(t, 200, fill("greedy"))
-	for i := range 100 {
-		require.Equal(t, 2, fill(strconv.Itoa(i)))
-	}
-	assert.Zero(t, fill("late"), "twice the limit is the end")
 }

@@ -37,28 +37,24 @@ func (r *AuditRecord) size() int {
 type Audit struct {
 	Table[*AuditRecord]
 
-	bytes table.Tally
+	byGroup table.Index
 }
 
 func newAudit() Audit {
 	t := Audit{Table: newTable[AuditRecord](extension + "audit")}
 	t.holdsSecret = func(r *AuditRecord) bool { return r.Group == "" } // changes of webhooks have their URLs
-	t.bytes = addTally(&t.Table, func(r *AuditRecord, keys *table.Keys) { keys.Count(r.size()) })
+	t.byGroup = addIndex(&t.Table, func(r *AuditRecord, keys *table.Keys) { keys.Add(r.Group) })
 	return t
 }
-
-// Bytes estimates the size of all records.
-func (t *Audit) Bytes() int { return t.Counted(t.bytes) }
 
 // Newest lists all records, newest first.
 func (t *Audit) Newest() List[*AuditRecord] {
 	return List[*AuditRecord]{t.Len(), func(from string) iter.Seq2[string, *AuditRecord] { return t.From(from) }}
 }
 
-// Oldest returns the name of the oldest record, or "".
-func (t *Audit) Oldest() string {
-	name, _ := t.Last()
-	return name
+// History returns the records by age and group.
+func (t *Audit) History() History {
+	return History{rows: &t.Rows, byGroup: t.byGroup, newestFirst: true}
 }
 
 // PutAudit adds a record to the audit.

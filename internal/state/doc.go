@@ -40,6 +40,7 @@
 //	secret/rollout/     a rollout of a group
 //	secret/checkpoint/  what a subscription's owner leaves for the next
 //	secret/peer-alarm/  an alarm about a peer's orphans, or about a stuck or overdue peer
+//	secret/journal/     the newest entry that has lost events
 //	secret/features/    the features in use: see feature_list.go
 //
 // The families below secret/ are not secret. docs/compatibility.md explains their prefix, and CONTRIBUTING.md

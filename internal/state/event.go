@@ -26,6 +26,9 @@ func (r *EntryEvents) MarshalRecord() []byte {
 	texts := make([][]byte, len(r.Events))
 	for i := range r.Events {
 		texts[i] = r.Events[i].JSON
+		if skipped := r.Events[i].Skipped; skipped > 0 {
+			texts[i] = fmt.Appendf(nil, `%s,"skipped":%d`, texts[i], skipped)
+		}
 	}
 	return slices.Concat([]byte(`{"events":[{"event":`), bytes.Join(texts, []byte(`},{"event":`)), []byte(`}]}`))
 }
@@ -33,6 +36,9 @@ func (r *EntryEvents) MarshalRecord() []byte {
 // Event is a stored event. Its JSON field holds the exact text that webhooks and streams receive.
 type Event struct {
 	JSON json.RawMessage `json:"event"`
+	// Skipped counts the earlier events of the same ledger entry that the journal has dropped. So an event keeps its
+	// index: its position in the record, plus Skipped.
+	Skipped int `json:"skipped,omitempty"`
 
 	// These fields repeat parts of the JSON, so that filters need not parse it.
 	ID         string          `json:"-"`
@@ -45,7 +51,8 @@ type Event struct {
 // UnmarshalJSON implements json.Unmarshaler.
 func (e *Event) UnmarshalJSON(text []byte) error {
 	var stored struct {
-		Event json.RawMessage `json:"event"`
+		Event   json.RawMessage `json:"event"`
+		Skipped int             `json:"skipped"`
 	}
 	if err := jsonv1.Unmarshal(text, &stored); err != nil {
 		return err
@@ -64,8 +71,7 @@ func (e *Event) UnmarshalJSON(text []byte) error {
 	}
 	*e = Event{
 		JSON: stored.Event, ID: fields.ID, Type: fields.Type, Group: fields.Data.Group,
-		InstanceID: fields.Data.InstanceID,
-		Timestamp:  fields.Timestamp,
+		InstanceID: fields.Data.InstanceID, Timestamp: fields.Timestamp, Skipped: stored.Skipped,
 	}
 	return nil
 }
@@ -83,8 +89,8 @@ func (e *Event) Decode() model.Event {
 type Events struct {
 	Table[*EntryEvents]
 
-	byFilter             table.Index
-	totals, filterCounts table.Tally
+	byFilter, byGroup table.Index
+	filterCounts      table.Tally
 }
 
 func newEvents() Events {
@@ -93,23 +99,14 @@ func newEvents() Events {
 		return slices.ContainsFunc(r.Events, func(e Event) bool { return e.Type == model.EventWebhookDisabled })
 	}
 	t.byFilter = addIndex(&t.Table, (*EntryEvents).filterKeys)
-	t.totals = addTally(&t.Table, func(r *EntryEvents, keys *table.Keys) {
-		size := 0
+	t.byGroup = addIndex(&t.Table, func(r *EntryEvents, keys *table.Keys) {
 		for i := range r.Events {
-			size += len(r.Events[i].JSON)
+			keys.Add(r.Events[i].Group)
 		}
-		keys.Count(len(r.Events))
-		keys.Count(size, "bytes")
 	})
 	t.filterCounts = addTally(&t.Table, (*EntryEvents).filterKeys)
 	return t
 }
-
-// Count returns the number of events in the journal.
-func (e *Events) Count() int { return e.Counted(e.totals) }
-
-// Bytes returns the size of the journal's events as JSON.
-func (e *Events) Bytes() int { return e.Counted(e.totals, "bytes") }
 
 // EventName pads a number to 20 digits, so that such names sort in numeric order. The events of a ledger entry are
 // stored under the EventName of its number.
@@ -131,7 +128,7 @@ func parseEventKey(eventKey string) (entry string, i int) {
 	return entry, i
 }
 
-// Event looks up an event by its EventKey. It returns nil if the journal has dropped the event.
+// Event looks up an event that is queued for a webhook, by its EventKey. The record of such an event is complete.
 func (s *State) Event(eventKey string) *Event {
 	entry, i := parseEventKey(eventKey)
 	if r := s.Events.Get(entry); r != nil && i < len(r.Events) {
@@ -171,14 +168,3 @@ func (d *Draft) Emit(t model.EventType, data model.EventData) {
 func (d *Draft) recordEvents(events []Event) {
 	put(d, &d.Events.Table, EventName(d.Number), &EntryEvents{events})
 }
-
-// Oldest returns the name of the oldest ledger entry with events, or "".
-func (e *Events) Oldest() string {
-	for name := range e.All() {
-		return name
-	}
-	return ""
-}
-
-// ForgetOldestEvents deletes the events of the oldest ledger entry in the journal.
-func (d *Draft) ForgetOldestEvents() { put(d, &d.Events.Table, d.Events.Oldest(), nil) }

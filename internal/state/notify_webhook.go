@@ -38,6 +38,16 @@ type Webhook struct {
 	// Deleted is true after an operator deleted the webhook. The record stays until the rules have removed its
 	// deliveries.
 	Deleted bool `json:"deleted,omitempty"`
+	// OfTeam is true if a caller that is bound to groups has registered it. Such callers reach no other webhook.
+	OfTeam bool `json:"of_team,omitempty"`
+}
+
+// Owner returns the group whose account and audit have a team's webhook, and "" for any other webhook.
+func (w *Webhook) Owner() string {
+	if !w.OfTeam || len(w.Groups) == 0 {
+		return ""
+	}
+	return w.Groups[0]
 }
 
 // Format names a service for people. The URL of such a webhook is a secret.

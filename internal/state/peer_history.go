@@ -66,22 +66,18 @@ type PastEpisode struct {
 type PastEpisodes struct {
 	Table[*PastEpisode]
 
-	byPeer      table.Index
-	orphanCount table.Tally
+	byPeer, byGroup table.Index
 }
 
 func newPastEpisodes() PastEpisodes {
 	t := PastEpisodes{Table: newTable[PastEpisode]("past")}
 	t.byPeer = addIndex(&t.Table, func(p *PastEpisode, keys *table.Keys) { keys.Add(p.ID, p.Group) })
-	t.orphanCount = addTally(&t.Table, func(p *PastEpisode, keys *table.Keys) { keys.Count(len(p.Episode.Orphans)) })
+	t.byGroup = addIndex(&t.Table, func(p *PastEpisode, keys *table.Keys) { keys.Add(p.Group) })
 	t.updateJoined = func(s *State, name string, old, p *PastEpisode) {
 		s.indexEpisode(name, old.episodeRef(), p.episodeRef())
 	}
 	return t
 }
-
-// Orphans counts the orphans of all past episodes.
-func (t *PastEpisodes) Orphans() int { return t.Counted(t.orphanCount) }
 
 // PutPast adds an ended episode to the history.
 func (d *Draft) PutPast(p *PastEpisode) {
@@ -89,11 +85,8 @@ func (d *Draft) PutPast(p *PastEpisode) {
 	put(d, &d.Past.Table, Name(EventName(d.Number), EventName(uint64(d.idsIssued))), p)
 }
 
-// Oldest returns the name of the oldest ended episode, or "".
-func (t *PastEpisodes) Oldest() string {
-	name, _ := t.At(0)
-	return name
-}
+// History returns the records by age and group.
+func (t *PastEpisodes) History() History { return History{rows: &t.Rows, byGroup: t.byGroup} }
 
 // ForgetPast removes an episode's record.
 func (d *Draft) ForgetPast(name string) { put(d, &d.Past.Table, name, nil) }

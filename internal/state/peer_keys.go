@@ -90,14 +90,14 @@ func (p *Peer) deadlineKeys(keys *table.Keys) {
 	}
 }
 
-// removableKeys generates index keys only for a peer whose record may be deleted: it has stopped, and has no unresolved
-// orphan.
-func (p *Peer) removableKeys(keys *table.Keys) {
-	if !p.nextDrop().IsZero() {
-		return
-	}
+// removable reports whether the peer has stopped, and has left nothing open.
+func (p *Peer) removable() bool {
 	stopped := p.Status == model.StatusStale || p.WorkFinished
-	if (p.Episode == nil && p.Gone()) || (p.Episode.allResolved() && stopped) {
+	return (p.Episode == nil && p.Gone() || stopped && p.Episode.allResolved()) && p.nextDrop().IsZero()
+}
+
+func (p *Peer) removableKeys(keys *table.Keys) {
+	if p.removable() {
 		keys.Add("", timeKey(p.Since))
 		keys.Add(p.Group, timeKey(p.Since))
 	}

@@ -107,7 +107,7 @@ type Runs struct {
 
 	// bySubscription sorts a subscription's runs, the newest first.
 	bySubscription table.Index
-	total          table.Tally
+	byGroup        table.Index
 }
 
 // RunsKept is how many ended runs of one subscription the history keeps.
@@ -121,18 +121,16 @@ func newRuns() Runs {
 			keys.Add(run.Group, run.Subscription, descending(run.Token))
 		}
 	})
-	t.total = addTally(&t.Table, func(r *EntryRuns, keys *table.Keys) { keys.Count(len(r.Runs)) })
+	t.byGroup = addIndex(&t.Table, func(r *EntryRuns, keys *table.Keys) {
+		for i := range r.Runs {
+			keys.Add(r.Runs[i].Group)
+		}
+	})
 	return t
 }
 
-// Count returns the number of runs in the history.
-func (t *Runs) Count() int { return t.Counted(t.total) }
-
-// Oldest returns the name of the oldest record, or "".
-func (t *Runs) Oldest() string {
-	name, _ := t.At(0)
-	return name
-}
+// History returns the records by age and group.
+func (t *Runs) History() History { return History{rows: &t.Rows, byGroup: t.byGroup} }
 
 // Newest yields the ended runs of a subscription, the newest first.
 func (t *Runs) Newest(group, sub string) iter.Seq[Run] {
@@ -216,8 +214,19 @@ func (d *Draft) recordRuns() {
 // DirtyRuns pops and yields the names of the history's records that may be superseded.
 func (d *Draft) DirtyRuns() iter.Seq[string] { return popAll(&d.dirtyRuns) }
 
-// ForgetRuns deletes a record of the history.
-func (d *Draft) ForgetRuns(name string) { put(d, &d.Runs.Table, name, nil) }
+// ForgetRuns deletes runs from the history.
+func (d *Draft) ForgetRuns(c Cut) {
+	rest := &EntryRuns{}
+	for _, run := range d.Runs.Get(c.Record).Runs {
+		if !c.covers(run.Group) {
+			rest.Runs = append(rest.Runs, run)
+		}
+	}
+	if len(rest.Runs) == 0 {
+		rest = nil
+	}
+	put(d, &d.Runs.Table, c.Record, rest)
+}
 
 // Repetitive implements table.Repetitive.
 func (*EntryRuns) Repetitive() {}

@@ -26,7 +26,6 @@ type namesTable[R any] struct {
 	Table[*R]
 
 	bySubscription table.Index
-	nameCounts     table.Tally
 }
 
 func newNamesTable[R any](family string, of func(*R) (group string, patterns []string)) namesTable[R] {
@@ -37,15 +36,8 @@ func newNamesTable[R any](family string, of func(*R) (group string, patterns []s
 			keys.Add(group, name)
 		}
 	})
-	t.nameCounts = addTally(&t.Table, func(r *R, keys *table.Keys) {
-		group, patterns := of(r)
-		keys.Count(ranges.Count(patterns), group)
-		keys.Count(ranges.Count(patterns), "")
-	})
 	return t
 }
-
-func (t *namesTable[R]) names(group string) int { return t.Counted(t.nameCounts, group) }
 
 func newWorkloads() Workloads {
 	declared := func(w *Workload) (string, []string) { return w.Group, w.Subscriptions }
@@ -88,10 +80,4 @@ func (d *Draft) markNames(group string, patterns []string) {
 // Wanted reports whether a subscription is declared, or offered by a healthy worker.
 func (s *State) Wanted(group, sub string) bool {
 	return s.Declared(group, sub) || s.AnyOffer(group, sub)
-}
-
-// ListedNames counts the subscription names that a group has declared, plus those that its workers say they can serve.
-// An empty group selects all groups.
-func (s *State) ListedNames(group string) int {
-	return s.Workloads.names(group) + s.Members.CountIn(group) + s.Offers.names(group)
 }

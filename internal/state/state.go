@@ -23,7 +23,8 @@ type State struct {
 	StaleGroups StaleGroups
 	PeerAlarms  PeerAlarms
 	ClaimTables
-	Events Events
+	Events      Events
+	JournalCuts JournalCuts
 	WebhookTables
 	Secrets     Secrets
 	Terms       TermLog
@@ -32,6 +33,7 @@ type State struct {
 	Credentials Credentials
 	Features    FeatureLog
 	PlacementTables
+	Accounts Accounts
 	// Keys encrypt the records that hold secrets. Set them before Load.
 	Keys seal.Keys
 
@@ -91,6 +93,7 @@ func New() State {
 		unattended: new(btree.Set[string]), workersByLoad: new(btree.Set[string]), groups: new(btree.Set[string]),
 		Terms: newTermLog(), Audit: newAudit(), Logouts: newLogoutLog(), PeerAlarms: newPeerAlarms(),
 		Credentials: newCredentials(), keysInUse: map[string]bool{}, Features: newFeatureLog(), featuresChanged: true,
+		Accounts: newAccounts(), JournalCuts: newJournalCuts(),
 		PlacementTables: PlacementTables{
 			Workloads: newWorkloads(), Offers: newOffers(), Placements: newPlacements(), Fleets: newFleets(),
 			Stalls: newStalls(), Runs: newRuns(), Members: newMembers(), Rollouts: newRollouts(),
@@ -129,7 +132,7 @@ func (s *State) tables() []anyTable {
 		asAny(&s.Workloads.Table), asAny(&s.Offers.Table), asAny(&s.Placements.Table), asAny(&s.Fleets.Table),
 		asAny(&s.Stalls.Table), asAny(&s.Runs.Table), asAny(&s.Terms.Table), asAny(&s.Members.Table),
 		asAny(&s.Audit.Table), asAny(&s.Logouts.Table), asAny(&s.Credentials.Table), asAny(&s.Rollouts.Table),
-		asAny(&s.Features.Table), asAny(&s.PeerAlarms.Table), asAny(&s.Checkpoints.Table),
+		asAny(&s.Features.Table), asAny(&s.PeerAlarms.Table), asAny(&s.Checkpoints.Table), asAny(&s.JournalCuts.Table),
 	}
 }
 
@@ -222,6 +225,7 @@ func (s *State) View() *State {
 	v.orphans = s.orphans.Copy()
 	v.unattended = s.unattended.Copy()
 	v.workersByLoad = s.workersByLoad.Copy()
+	v.Accounts = s.Accounts.fork()
 	v.groups = s.groups.Copy()
 	for _, t := range v.tables() {
 		t.fork()

@@ -33,32 +33,13 @@ func TestLoad_RestoresStoredRecords(t *testing.T) {
 	}
 	loaded := New()
 	require.NoError(t, loaded.Load(maps.Clone(stored)))
-	assert.Equal(t, 4, loaded.Events.Count())
+	assert.Equal(t, 4, loaded.Accounts.Total(model.ResourceEvents))
 	for name, emitted := range d.Events.All() {
 		assert.Equal(t, emitted, loaded.Events.Get(name))
 	}
 	assert.Less(t, len(stored["event/"+EventName(2)]), 10_000, "large records are compressed")
 	require.ErrorContains(t, loaded.Load(map[string][]byte{"later/x": []byte("{}")}), "newer than this one")
 	require.ErrorContains(t, loaded.Load(map[string][]byte{"event/1": []byte("{")}), "event/1")
-}
-
-func TestForgetOldestEvents_DeletesOldestFirst(t *testing.T) {
-	t.Parallel()
-	d := Draft{State: New()}
-	for range 10 {
-		d.Open(time.Unix(0, 0))
-		d.Emit(model.EventPeerJoined, model.EventData{})
-		if d.Events.Count() > 3 {
-			d.ForgetOldestEvents()
-		}
-		d.Close()
-	}
-	var numbers []uint64
-	for name := range d.Events.All() {
-		numbers = append(numbers, EventNumber(name))
-	}
-	assert.Equal(t, []uint64{7, 8, 9, 10}, slices.Sorted(slices.Values(numbers)),
-		"those of the entry itself are not there yet when others go")
 }
 
 func TestClose_EmptyEntryUsesNoNumber(t *testing.T) {

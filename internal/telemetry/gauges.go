@@ -35,7 +35,9 @@ type State struct {
 	// HeldHeartbeats counts those that wait for news.
 	HeldHeartbeats int
 	// Lags are those of up to MaxLags declared subscriptions.
-	Lags []query.Lag
+	Lags    []query.Lag
+	Shares  []query.Share
+	Limited query.LimitCounts
 }
 
 // MaxGroups is how many values the label group takes before further groups are summed as otherGroups.
@@ -43,6 +45,9 @@ const MaxGroups = 100
 
 // MaxLags is how many subscriptions have a series of their own.
 const MaxLags = 1000
+
+// MaxShares is how many of the largest groups have a series for each resource.
+const MaxShares = 10
 
 const otherGroups = "other"
 
@@ -134,6 +139,7 @@ func readings() []reading {
 	}
 	return []reading{
 		{"coordsvc_group_health", "1 for the health that a group has, and 0 for the others.", showHealth},
+		{"coordsvc_group_usage", "Use of a shared resource by its ten largest groups. Memory is an estimate in bytes.", showShares},
 		{"coordsvc_rollouts_failing", "Rollouts whose version is failing, by group.", byGroup(failingRollouts)},
 		{"coordsvc_peers", "Peers, by group and status.", func(s *State, show series) {
 			for _, g := range s.Groups {
@@ -278,9 +284,12 @@ func (g *gauges) instrument(meter metric.Meter) error {
 		metric.WithDescription("Runs of subscriptions that failed or crashed, by group and end."))
 	faults = append(faults, err)
 	behind, err := meter.Float64ObservableGauge("coordsvc_subscription_behind_seconds",
-		metric.WithDescription("How far a declared subscription is behind, for the 1,000 that are furthest."))
+		metric.WithDescription("How far a declared subscription is behind, for the furthest of each group, and 1,000 in all."))
 	faults = append(faults, err)
-	all := []metric.Observable{messages, badRuns, behind}
+	limited, err := meter.Int64ObservableCounter("coordsvc_group_limited_total",
+		metric.WithDescription("Times that a group was refused or trimmed at a limit, by resource and action."))
+	faults = append(faults, err)
+	all := []metric.Observable{messages, badRuns, behind, limited}
 	rows := readings()
 	instruments := make([]metric.Int64Observable, len(rows))
 	for i, r := range rows {
@@ -303,6 +312,7 @@ func (g *gauges) instrument(meter metric.Meter) error {
 		for i := range s.Groups {
 			observeBadRuns(o, badRuns, &s.Groups[i])
 		}
+		observeLimited(o, limited, s.Limited)
 		for i := range s.Lags {
 			lag := &s.Lags[i]
 			o.ObserveFloat64(behind, lag.BehindSeconds, metric.WithAttributes(

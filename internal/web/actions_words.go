@@ -54,8 +54,7 @@ func inWords(err error) (status int, text string) {
 	case errors.Is(err, webhook.ErrWebhookDisabled):
 		return http.StatusConflict, "The webhook is disabled. Enable it first. Its pending deliveries are then sent."
 	case errors.Is(err, model.ErrLimit):
-		return http.StatusTooManyRequests,
-			"A limit of the service is reached. Try again later."
+		return http.StatusTooManyRequests, capital(err.Error()) + "."
 	case errors.Is(err, model.ErrUnavailable), errors.Is(err, model.ErrGap):
 		return http.StatusServiceUnavailable,
 			"The store is unavailable, so the change may or may not be saved. Try again; doing it twice does no harm."

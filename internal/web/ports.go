@@ -62,6 +62,7 @@ type Reader interface {
 	PlanByID(id string) (state.Plan, error)
 	Plans(group string) []state.Plan
 	Elections(q query.ElectionQuery) (model.List[query.Election], error)
+	Shares(team model.Team, most int) []query.Share
 	Glance(group string) query.Summary
 	SummaryOf(groups []string) query.Summary
 	Events(q query.EventQuery) (model.List[query.JournalEntry], error)

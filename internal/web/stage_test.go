@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/coordsvc/coordsvc/internal/health"
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -49,6 +50,16 @@ func (s *stage) Summary() query.Summary {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.summary
+}
+
+func (s *stage) Shares(model.Team, int) []query.Share {
+	return []query.Share{
+		{
+			Account: model.Account{Group: "imports", Resource: model.ResourceMemory},
+			Amount:  200 << 20, Total: 250 << 20, Quota: 200 << 20, RefusedAt: s.Summary().Now.Add(-time.Minute),
+		},
+		{Account: model.Account{Group: "orders", Resource: model.ResourceEvents}, Amount: 2500, Total: 10_000},
+	}
 }
 
 func (s *stage) Glance(string) query.Summary { return s.Summary() }

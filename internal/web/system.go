@@ -51,7 +51,7 @@ func (p *screen) system() []node {
 			r.Done = s.Origin == "default"
 			return r
 		})
-	return columns([]node{leader, parts, when(len(p.Settings) > 0, settings)},
+	return columns([]node{leader, parts, p.shares(), when(len(p.Settings) > 0, settings)},
 		block("panel detail", section("This build",
 			views.Facts(fact("Version", p.Version), fact("Revision", p.Revision), fact("Built with", p.GoVersion)))),
 		p.events(eventsOf{types: "leader.* group.* store.*", allGroups: true}))

@@ -56,6 +56,9 @@ func (t team) SummaryOf(groups []string) query.Summary {
 	return sum
 }
 
+// Shares are for the page of the system, which no team gets.
+func (team) Shares(model.Team, int) []query.Share { return nil }
+
 func (t team) Peers(q query.PeerQuery) (model.List[query.Peer], error) {
 	q.Group = t.own(q.Group)
 	return t.all.Peers(q)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules/notify"
+	"github.com/coordsvc/coordsvc/internal/rules/share"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -101,8 +102,9 @@ func (e *Webhooks) Create(ctx context.Context, req Registration) (Webhook, error
 		return Webhook{}, err
 	}
 	err := e.ledger.Change(ctx, func(d *state.Draft) error {
-		if n := d.Webhooks.Len(); n >= e.opts.MaxWebhooks {
-			return fmt.Errorf("%d webhooks are registered: %w", n, model.ErrLimit)
+		limit := share.Limit{Resource: model.ResourceWebhooks, Most: e.opts.MaxWebhooks}
+		if err := limit.Admit(&d.State, e.opts.Quotas, w.Owner(), 1); err != nil {
+			return err
 		}
 		d.PutWebhook(w)
 		return nil

@@ -57,6 +57,8 @@ type Options struct {
 	SharedAttempts int
 	// MaxWebhooks bounds the endpoints (1,000).
 	MaxWebhooks int
+	// Quotas limit the silences and webhooks of single groups.
+	Quotas model.Quotas
 	// QueueLimit bounds one endpoint's pending deliveries (10,000).
 	QueueLimit int
 	// LogLimit bounds one endpoint's finished deliveries (1,000).

@@ -2,7 +2,6 @@ package webhook
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -10,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/notify"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -26,7 +26,6 @@ type SilenceCreate struct {
 }
 
 const (
-	maxSilences     = 1000
 	maxSilence      = 30 * 24 * time.Hour
 	maxReasonBytes  = 1024
 	maxSubscription = 512
@@ -45,13 +44,7 @@ func (e *Webhooks) CreateSilence(ctx context.Context, req SilenceCreate) (state.
 		ID: newSilenceID(now), Group: req.Group, InstanceID: req.InstanceID, Subscription: req.Subscription,
 		Reason: req.Reason, CreatedAt: now.UTC(), Until: until,
 	}
-	err := e.ledger.Change(ctx, func(d *state.Draft) error {
-		if n := d.Silences.Len(); n >= maxSilences {
-			return fmt.Errorf("%d silences are kept: %w", n, model.ErrLimit)
-		}
-		d.PutSilence(begun)
-		return nil
-	})
+	err := e.ledger.Change(ctx, func(d *state.Draft) error { return notify.BeginSilence(d, e.opts.Quotas, begun) })
 	if err != nil {
 		return state.Silence{}, err
 	}

@@ -3,7 +3,6 @@ package memory
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"log/slog"
 	"math"
 	"runtime"
@@ -21,7 +20,9 @@ const (
 	// workersUpTo leaves room for what known workers do: shutdowns, moves and their history.
 	workersUpTo     = 60
 	connectionsUpTo = 75
-	garbageUpTo     = 85
+	// reserveUpTo is for the new workers of small groups.
+	reserveUpTo = 80
+	garbageUpTo = 85
 )
 
 // Options configures New.
@@ -65,14 +66,13 @@ func (b *Budget) exceeds(percent int64) bool {
 	return b.limit.Load() > 0 && b.needed() > b.share(percent)
 }
 
-// CheckGrowth returns a model.ErrLimit if there is no memory for a new worker or subscription.
-func (b *Budget) CheckGrowth() error {
-	if !b.exceeds(workersUpTo) {
-		return nil
+// Use returns how full the memory is for new workers and subscriptions.
+func (b *Budget) Use() model.MemoryUse {
+	use := model.MemoryUse{Limit: b.limit.Load()}
+	if use.Limit > 0 {
+		use.Fill = 1 + float64(b.needed()-b.share(workersUpTo))/float64(b.share(reserveUpTo-workersUpTo))
 	}
-	return fmt.Errorf(
-		"%w: the service's memory limit of %d MiB leaves no room for a new worker or subscription; raise it",
-		model.ErrLimit, b.limit.Load()>>20)
+	return use
 }
 
 // Exhausted reports whether the memory is about to run out.
@@ -93,7 +93,7 @@ func (b *Budget) Run(ctx context.Context) {
 			b.readLimit()
 			b.limitGarbage()
 			if b.exceeds(workersUpTo) {
-				b.opts.Logger.Warn("memory is short; refusing new workers", "limit_mib", b.limit.Load()>>20)
+				b.opts.Logger.Warn("memory is short; refusing new workers of the largest groups", "limit_mib", b.limit.Load()>>20)
 				runtime.GC() // an idle process would learn only after minutes that its workers have left
 			}
 		case <-paces:

@@ -6,9 +6,6 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
-	"github.com/stretchr/testify/require"
-
-	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 const mib = 1 << 20
@@ -28,12 +25,7 @@ func TestBudget_RefusesWorkersBeforeItIsExhausted(t *testing.T) {
 	} {
 		b.needed = func() int64 { return c.needed }
 		assert.Equal(t, c.connections, !b.Exhausted(), c.needed)
-		if err := b.CheckGrowth(); c.worker {
-			require.NoError(t, err, c.needed)
-		} else {
-			require.ErrorIs(t, err, model.ErrLimit, c.needed)
-			assert.ErrorContains(t, err, "memory limit of 100 MiB")
-		}
+		assert.Equal(t, c.worker, !b.Use().Short(), c.needed)
 	}
 }
 

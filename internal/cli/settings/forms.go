@@ -81,13 +81,15 @@ func durationOrOffText(d time.Duration) string {
 }
 
 func count(name, usage string, field func(*app.Options) *int) *setting {
-	return typed(name, "<count>", usage, field, func(s string) (int, error) {
-		n, err := strconv.Atoi(strings.ReplaceAll(s, "_", ""))
-		if err != nil {
-			return 0, fmt.Errorf("%q is not a whole number such as 1000", s)
-		}
-		return n, nil
-	}, strconv.Itoa)
+	return typed(name, "<count>", usage, field, parseCount, strconv.Itoa)
+}
+
+func parseCount(s string) (int, error) {
+	n, err := strconv.Atoi(strings.ReplaceAll(s, "_", ""))
+	if err != nil {
+		return 0, fmt.Errorf("%q is not a whole number such as 1000", s)
+	}
+	return n, nil
 }
 
 func parseRateLimit(s string) (int, error) {

@@ -1,12 +1,15 @@
 package settings
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/app"
+	"github.com/coordsvc/coordsvc/internal/cli/parse"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/spelling"
 )
 
@@ -19,7 +22,7 @@ type groupSetting struct {
 
 // groupSettings are the keys under groups.NAME.
 func groupSettings() map[string]groupSetting {
-	return map[string]groupSetting{
+	all := map[string]groupSetting{
 		"heartbeat_timeout": {
 			"<duration>", "As `--heartbeat-timeout`.",
 			func(g *app.GroupOptions, s string) error {
@@ -70,6 +73,37 @@ func groupSettings() map[string]groupSetting {
 			},
 		},
 	}
+	for _, resource := range model.QuotaResources() {
+		all["max_"+string(resource)] = quotaSetting(resource)
+	}
+	return all
+}
+
+func quotaSetting(resource model.Resource) groupSetting {
+	s := groupSetting{kind: "<count>", usage: "Quota: the most " + string(resource) + " that the group may have."}
+	read := parseCount
+	if resource == model.ResourceMemory {
+		s.kind = "<size>"
+		read = func(text string) (int, error) {
+			bytes, err := parse.Size(text)
+			return int(bytes), err
+		}
+	}
+	s.set = func(g *app.GroupOptions, text string) error {
+		most, err := read(text)
+		if err != nil {
+			return err
+		}
+		if most < 1 {
+			return errors.New("must be above 0; leave it out for no quota")
+		}
+		if g.Quotas == nil {
+			g.Quotas = map[model.Resource]int{}
+		}
+		g.Quotas[resource] = most
+		return nil
+	}
+	return s
 }
 
 // offWord: in YAML 1.1 `off` is false, and editors rewrite it so.

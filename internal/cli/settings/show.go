@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/app"
+	"github.com/coordsvc/coordsvc/internal/cli/parse"
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
@@ -90,6 +91,13 @@ func groupValues(g app.GroupOptions) [][2]string {
 	}
 	if g.StuckAfter != nil {
 		values = append(values, [2]string{"stuck_after", durationOrOffText(*g.StuckAfter)})
+	}
+	for _, resource := range slices.Sorted(maps.Keys(g.Quotas)) {
+		most := strconv.Itoa(g.Quotas[resource])
+		if resource == model.ResourceMemory {
+			most = parse.FormatSize(int64(g.Quotas[resource]))
+		}
+		values = append(values, [2]string{"max_" + string(resource), most})
 	}
 	return values
 }

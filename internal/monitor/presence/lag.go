@@ -167,12 +167,13 @@ func (l *Lags) Of(peer model.PeerKey, sub string) (Lag, bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if lag := l.byPeer[peer][sub]; lag != nil {
-		return lag.snapshot(), true
+		return lag.Snapshot(), true
 	}
 	return Lag{}, false
 }
 
-func (l *Lag) snapshot() Lag {
+// Snapshot returns a copy that later heartbeats do not change.
+func (l *Lag) Snapshot() Lag {
 	own := *l
 	own.Curve = slices.Clone(l.Curve)
 	return own
@@ -181,19 +182,23 @@ func (l *Lag) snapshot() Lag {
 // Furthest returns the subscriptions of a group that lag most, worst first, up to the given number. An empty group
 // selects all groups.
 func (l *Lags) Furthest(group string, most int) (lags []Lag) {
+	l.Scan(group, func(lag *Lag) bool {
+		if len(lags) < most {
+			lags = append(lags, lag.Snapshot())
+		}
+		return len(lags) < most
+	})
+	return lags
+}
+
+// Scan visits the lags in the order of Furthest, until visit returns false. Heartbeats wait meanwhile.
+func (l *Lags) Scan(group string, visit func(*Lag) bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	take := func(lag *Lag) bool {
-		more := len(lags) < most && (group == "" || group == lag.Group)
-		if more {
-			lags = append(lags, lag.snapshot())
-		}
-		return more
-	}
+	take := func(lag *Lag) bool { return (group == "" || group == lag.Group) && visit(lag) }
 	if group == "" {
 		l.byLag.Scan(take)
 	} else {
 		l.byGroup.Ascend(&Lag{PeerKey: model.PeerKey{Group: group}, Work: model.Work{BehindSeconds: 1e300}}, take)
 	}
-	return lags
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/share"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -43,13 +44,12 @@ func Record(d *state.Draft, by *model.Author, command func() error) error {
 	return nil
 }
 
-// ForgetOldest deletes the oldest records until the audit is within its limits.
+// ForgetOldest deletes old records until the audit is within its limits.
 func ForgetOldest(d *state.Draft, most int) {
-	for name := range state.Consume(d, d.Audit.Oldest) {
-		if d.Audit.Len() <= most && d.Audit.Bytes() <= maxAuditBytes {
-			return
-		}
-		d.ForgetAudit(name)
+	records := share.Limit{Resource: model.ResourceAudit, Most: most}
+	bytes := share.Limit{Resource: model.ResourceAuditBytes, Most: maxAuditBytes}
+	for cut := range share.Trim(d, d.Audit.History(), records, bytes) {
+		d.ForgetAudit(cut.Record)
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/share"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -22,10 +23,11 @@ func (r Rules) Acquire(
 		return old, false, nil
 	case old.Active() && old.TTL == ttl:
 		return old, true, nil
-	case old == nil && !r.hasRoom(d, k.Group):
-		return nil, false, fmt.Errorf(
-			"election %s would be one of more than %d; names are kept for ever, so that their epochs only grow: %w",
-			k, r.MaxElections, model.ErrLimit)
+	case old == nil:
+		limit := share.Limit{Resource: model.ResourceElections, Most: r.MaxElections, Setting: "--max-elections"}
+		if err := limit.Admit(&d.State, r.Quotas, k.Group, 1); err != nil {
+			return nil, false, fmt.Errorf("%w; names are kept for ever, so that their epochs only grow", err)
+		}
 	}
 	e = &state.Election{
 		Group: k.Group, Name: k.Name, Identity: identity, Epoch: d.Number, State: model.ElectionActive, TTL: ttl,
@@ -60,14 +62,6 @@ func MayStart(d *state.Draft, k model.ElectionKey, identity string) bool {
 	restarted.Restarted = true
 	d.PutElection(&restarted)
 	return true
-}
-
-// hasRoom reports whether a group may create another election. The limit is MaxElections for all groups
-// together. A group that uses less than 1% of the limit may exceed it, up to twice the total. So one group cannot lock
-// out the others.
-func (r Rules) hasRoom(d *state.Draft, group string) bool {
-	all := d.Elections.Len()
-	return all < r.MaxElections || all < 2*r.MaxElections && d.Elections.Select(group).Len < r.MaxElections/100
 }
 
 // StoredKey returns the key under which the requested election is stored. Usually that is k. The first version of

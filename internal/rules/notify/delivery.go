@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/share"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -186,23 +187,35 @@ func ForgetWebhooks(d *state.Draft) {
 	}
 }
 
-// ForgetEvents deletes the oldest events until the journal is within its limit. An event that a webhook still waits for
-// is first copied into a delivery.
+// ForgetEvents deletes old events until the journal is within its limit.
 func ForgetEvents(d *state.Draft, most int) {
-	for number := range state.Consume(d, d.Events.Oldest) {
-		if d.Events.Count() <= most && d.Events.Bytes() <= byteBudget(most) {
+	events := share.Limit{Resource: model.ResourceEvents, Most: most}
+	bytes := share.Limit{Resource: model.ResourceEventBytes, Most: byteBudget(most)}
+	for cut := range share.Trim(d, d.Events.History(), events, bytes) {
+		if !copyUnsent(d, cut.Record) {
 			return
+		}
+		d.ForgetEvents(cut)
+	}
+}
+
+// copyUnsent turns the queued events up to a ledger entry into deliveries, which need no journal. It begins with the
+// oldest, so that each webhook keeps their order. It returns false if this ledger entry has no room for all.
+func copyUnsent(d *state.Draft, through string) (done bool) {
+	for {
+		number, queued := d.Unsent.At(0)
+		if queued == nil || number > through {
+			return true
 		}
 		for eventKey := range d.Unsent.OfEntry(number) {
 			for webhook := range d.Unsent.WebhooksOf(eventKey) {
 				d.RemoveUnsent(eventKey, webhook)
 				d.PutDelivery(FirstDelivery(&d.State, webhook, eventKey))
 				if d.Full() {
-					return
+					return false
 				}
 			}
 		}
-		d.ForgetOldestEvents()
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/glob"
+	"github.com/coordsvc/coordsvc/internal/rules/share"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -83,6 +84,41 @@ func ForgetWithheld(d *state.Draft, name string) {
 			d.ForgetWithheld(w)
 		}
 	}
+}
+
+// maxSilences counts the ended silences too.
+const maxSilences = 1000
+
+// BeginSilence stores a new silence. At a limit, an ended one makes room for it.
+func BeginSilence(d *state.Draft, quotas model.Quotas, s *state.Silence) error {
+	limit := share.Limit{Resource: model.ResourceSilences, Most: maxSilences}
+	trimmed := false
+	if share.AtQuota(&d.State, quotas, model.Account{Group: s.Group, Resource: limit.Resource}) {
+		trimmed = trimSilence(d, s.Group)
+	} else if limit.Full(&d.State) {
+		largest, _ := d.Accounts.Largest(model.ResourceEndedSilences)
+		trimmed = trimSilence(d, largest)
+	}
+	if !trimmed {
+		if err := limit.Admit(&d.State, quotas, s.Group, 1); err != nil {
+			return err
+		}
+	}
+	d.PutSilence(s)
+	return nil
+}
+
+// trimSilence deletes a group's oldest ended silence, if it has one.
+func trimSilence(d *state.Draft, group string) bool {
+	for s := range d.Silences.OverBefore(d.Now) {
+		if s.Group == group {
+			share.MakeRoom(d, model.Account{Group: group, Resource: model.ResourceSilences}, func() {
+				d.ForgetSilence(s.ID)
+			})
+			return true
+		}
+	}
+	return false
 }
 
 // silenceRetention is how long an ended silence is kept.

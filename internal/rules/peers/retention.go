@@ -1,75 +1,99 @@
 package peers
 
 import (
-	"fmt"
+	"cmp"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/share"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 // keptEpisodes and keptOrphans limit the history of ended episodes, and the orphans in it.
 const keptEpisodes, keptOrphans = 1000, 50_000
 
-// ForgetDeparted deletes a departed peer after the retention time, unless it has an unresolved orphan.
+// ForgetDeparted deletes a departed peer after the retention time, unless it has an unresolved orphan. It does so
+// earlier for lack of memory.
 func (r Rules) ForgetDeparted(d *state.Draft) {
 	for p := range state.Consume(d, func() *state.Peer { return d.Peers.OldestRemovable("") }) {
-		reason := r.removalReason(d.Now.Sub(p.Since))
-		if reason == "" {
+		if d.Now.Sub(p.Since) <= r.PeerRetention {
 			break
 		}
-		Remove(d, p.Name(), reason)
+		Remove(d, p.Name(), "retention")
+	}
+	for p := range state.Consume(d, func() *state.Peer { return r.spareForMemory(d) }) {
+		trim(d, p)
 	}
 }
 
-// ForgetEpisodes deletes the oldest ended episodes, once there are too many.
+// ForgetEpisodes deletes old ended episodes, once there are too many.
 func ForgetEpisodes(d *state.Draft) {
-	for name := range state.Consume(d, d.Past.Oldest) {
-		if d.Past.Len() <= keptEpisodes && d.Past.Orphans() <= keptOrphans {
-			break
-		}
-		d.ForgetPast(name)
+	episodes := share.Limit{Resource: model.ResourceEpisodes, Most: keptEpisodes}
+	orphans := share.Limit{Resource: model.ResourcePastOrphans, Most: keptOrphans}
+	for cut := range share.Trim(d, d.Past.History(), episodes, orphans) {
+		d.ForgetPast(cut.Record)
 	}
 }
 
 // leastRetention is how long a departed peer is kept while memory is short. Its last messages may still arrive.
 const leastRetention = time.Minute
 
-// removalReason returns why a peer that left so long ago must be deleted, or "".
-func (r Rules) removalReason(age time.Duration) string {
-	switch {
-	case age > r.PeerRetention:
-		return "retention"
-	case age > leastRetention && r.CheckMemory() != nil:
-		return "limit"
-	}
-	return ""
-}
-
-// admit makes room for a new peer. If a limit of peers is reached, it removes one peer that has left and has no
-// unresolved orphan. If there is none, or no memory, it returns ErrLimit.
-func (r Rules) admit(d *state.Draft, group string) error {
-	if err := r.CheckMemory(); err != nil {
-		return err
-	}
-	of := ""
-	setting := "max-peers"
-	most := r.MaxPeers
-	switch {
-	case d.Peers.CountIn(group) >= r.MaxPeersPerGroup:
-		of = group
-		setting = "max-peers-per-group"
-		most = r.MaxPeersPerGroup
-	case d.Peers.Len() < r.MaxPeers:
+// spareForMemory returns a departed peer whose memory the service or its own group needs, or nil.
+func (r Rules) spareForMemory(d *state.Draft) *state.Peer {
+	spareOf := func(group string) *state.Peer {
+		if p := d.Peers.OldestRemovable(group); p != nil && d.Now.Sub(p.Since) > leastRetention {
+			return p
+		}
 		return nil
 	}
-	p := d.Peers.OldestRemovable(of)
-	if p == nil {
-		return fmt.Errorf("%w: --%s is %d, and every peer is alive or has open orphans", model.ErrLimit,
-			setting, most)
+	if spareOf("") == nil {
+		return nil
 	}
-	Remove(d, p.Name(), "limit")
-	return nil
+	for account := range r.Quotas {
+		if account.Resource == model.ResourceMemory && share.AtQuota(&d.State, r.Quotas, account) {
+			if p := spareOf(account.Group); p != nil {
+				return p
+			}
+		}
+	}
+	if !r.MemoryUse().Short() {
+		return nil
+	}
+	largest, _ := d.Accounts.Largest(model.ResourceEndedPeers)
+	return spareOf(largest)
+}
+
+// admit makes room for a new peer. If a limit of peers is reached, it removes one that has left and has no unresolved
+// orphan. It returns ErrLimit if the group gets no room.
+func (r Rules) admit(d *state.Draft, group string) error {
+	if err := share.AdmitMemory(&d.State, r.Config, group); err != nil {
+		return err
+	}
+	account := model.Account{Group: group, Resource: model.ResourcePeers}
+	limit := share.Limit{Resource: account.Resource, Most: r.MaxPeers, Setting: "--max-peers"}
+	quota, hasQuota := r.Quotas[account]
+	groupFull := d.Peers.CountIn(group) >= cmp.Or(quota, r.MaxPeersPerGroup)
+	var spare *state.Peer
+	if groupFull {
+		spare = d.Peers.OldestRemovable(group)
+	} else if limit.Full(&d.State) {
+		largest, _ := d.Accounts.Largest(model.ResourceEndedPeers)
+		spare = d.Peers.OldestRemovable(largest)
+	}
+	switch {
+	case spare != nil:
+		trim(d, spare)
+		return nil
+	case groupFull && !hasQuota:
+		return share.Refuse(account, "--max-peers-per-group is %d, and every peer is alive or has open orphans",
+			r.MaxPeersPerGroup)
+	}
+	return limit.Admit(&d.State, r.Quotas, group, 1)
+}
+
+func trim(d *state.Draft, p *state.Peer) {
+	account := model.Account{Group: p.Group, Resource: model.ResourcePeers}
+	share.MakeRoom(d, account, func() { Remove(d, p.Name(), "limit") })
 }
 
 // Remove deletes a peer's record, and resolves its orphans as removed. It returns false if the peer is unknown.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/share"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -52,7 +53,7 @@ func (r Rules) save(d *state.Draft, who model.PeerKey, s *model.Save) (refused s
 		}
 		c.Value = valueOf(*s.JSON)
 	}
-	if err := r.roomForCheckpoint(d, old); err != nil {
+	if err := r.roomForCheckpoint(d, who.Group, old); err != nil {
 		return err.Error()
 	}
 	if s.StepAgeSeconds != nil {
@@ -77,15 +78,15 @@ func valueOf(json string) string {
 	return json
 }
 
-func (r Rules) roomForCheckpoint(d *state.Draft, old *state.Checkpoint) error {
-	switch {
-	case old != nil:
+func (r Rules) roomForCheckpoint(d *state.Draft, group string, old *state.Checkpoint) error {
+	if old != nil {
 		return nil
-	case d.Checkpoints.Len() >= maxNames:
-		return fmt.Errorf("%w: there are %d checkpoints; clear those of names that no longer run", model.ErrLimit,
-			maxNames)
 	}
-	return r.CheckMemory()
+	limit := share.Limit{Resource: model.ResourceCheckpoints, Most: maxNames}
+	if err := limit.Admit(&d.State, r.Quotas, group, 1); err != nil {
+		return fmt.Errorf("%w; clear those of names that no longer run", err)
+	}
+	return share.AdmitMemory(&d.State, r.Config, group)
 }
 
 // SetCheckpoint stores an operator's value, or none for "", and restarts the subscription if it runs.
@@ -100,7 +101,7 @@ func (r Rules) SetCheckpoint(d *state.Draft, k model.SubscriptionKey, value stri
 		d.PutCheckpoint(name, nil)
 		return nil
 	}
-	if err := r.roomForCheckpoint(d, old); err != nil {
+	if err := r.roomForCheckpoint(d, k.Group, old); err != nil {
 		return err
 	}
 	c := &state.Checkpoint{Group: k.Group, Subscription: k.Subscription, Token: d.Number, SavedAt: d.Now.UTC()}

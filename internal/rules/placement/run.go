@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/share"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -65,18 +66,19 @@ func (o *ownership) correctCrash(token uint64) {
 // keptRuns limits the history of all subscriptions together.
 const keptRuns = 200_000
 
-// ForgetRuns deletes the oldest history records while there are more than keptRuns runs. It also deletes superseded
+// ForgetRuns deletes old history records while there are more than keptRuns runs. It also deletes superseded
 // records. It acts only if the ledger entry ends a run, so pruning never causes a write of its own.
 func ForgetRuns(d *state.Draft) {
 	if len(d.EndedRuns()) == 0 {
 		return
 	}
-	for d.Runs.Count()+len(d.EndedRuns()) > keptRuns && !d.Full() {
-		d.ForgetRuns(d.Runs.Oldest())
+	limit := share.Limit{Resource: model.ResourceRuns, Most: keptRuns - len(d.EndedRuns())}
+	for cut := range share.Trim(d, d.Runs.History(), limit) {
+		d.ForgetRuns(cut)
 	}
 	for name := range state.WhileRoom(d, d.DirtyRuns()) {
 		if r := d.Runs.Get(name); r != nil && d.Runs.Superseded(r) {
-			d.ForgetRuns(name)
+			d.ForgetRuns(state.Cut{Record: name, Whole: true})
 		}
 	}
 }

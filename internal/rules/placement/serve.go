@@ -40,7 +40,7 @@ func (r Rules) OfferUnchanged(s *state.State, now time.Time, p *state.Peer, hb *
 }
 
 // NewOffer returns the record for a heartbeat's can_serve list, or nil if that record already exists.
-func NewOffer(d *state.Draft, hb *model.Heartbeat) (*state.Offer, error) {
+func (r Rules) NewOffer(d *state.Draft, hb *model.Heartbeat) (*state.Offer, error) {
 	if hb.CanServe == nil {
 		return nil, nil
 	}
@@ -48,7 +48,7 @@ func NewOffer(d *state.Draft, hb *model.Heartbeat) (*state.Offer, error) {
 		return nil, nil
 	}
 	o := state.NewOffer(hb.Group, hb.CanServe)
-	return o, roomForNames(d, o.Group, ranges.Count(o.CanServe))
+	return o, r.roomForNames(d, o.Group, ranges.Count(o.CanServe))
 }
 
 // StoreOffer stores the result of newOffer, if the heartbeat has made it the list of a healthy worker.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/ranges"
+	"github.com/coordsvc/coordsvc/internal/rules/share"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -17,12 +18,13 @@ const (
 	maxWorkloads    = 10_000
 )
 
-func roomForNames(d *state.Draft, group string, more int) error {
-	if more > 0 && (d.ListedNames(group)+more > maxNamesInGroup || d.ListedNames("")+more > maxNames) {
-		return fmt.Errorf("%w: workloads, members and different can_serve lists may have %d names in a group, and %d in all",
-			model.ErrLimit, maxNamesInGroup, maxNames)
+func (r Rules) roomForNames(d *state.Draft, group string, more int) error {
+	limit := share.Limit{Resource: model.ResourceNames, Most: maxNames}
+	if more > 0 && d.Accounts.Of(limit.Resource, group)+more > maxNamesInGroup {
+		return share.Refuse(model.Account{Group: group, Resource: limit.Resource},
+			"its workload, members and different can_serve lists may have %d names", maxNamesInGroup)
 	}
-	return nil
+	return limit.Admit(&d.State, r.Quotas, group, more)
 }
 
 // roomToDeclare also asks for memory. A worker's can_serve list needs no such check: a refusal would turn it stale.
@@ -30,7 +32,7 @@ func (r Rules) roomToDeclare(d *state.Draft, group string, more int) error {
 	if more <= 0 {
 		return nil
 	}
-	return cmp.Or(roomForNames(d, group, more), r.CheckMemory())
+	return cmp.Or(r.roomForNames(d, group, more), share.AdmitMemory(&d.State, r.Config, group))
 }
 
 // Declare replaces a group's workload. Declaring the same workload again changes nothing.

@@ -78,7 +78,7 @@ func AddTally[R any](t *Rows, amounts func(r *R, keys *Keys)) Tally {
 func Narrow[R any](t *Rows, narrow func(old, r *R) (*R, *R), indexes []Index, tallies []Tally) {
 	t.narrow = func(old, r any) (any, any) {
 		was, is := narrow(typed[R](old), typed[R](r))
-		return boxed(was), boxed(is)
+		return Boxed(was), Boxed(is)
 	}
 	for _, i := range indexes {
 		t.indexes[i].wide = true
@@ -170,7 +170,7 @@ func Set[R any](t *Rows, name string, r *R) (old *R) {
 	if r != nil && t.hashed != nil {
 		t.hashed[name] = r
 	}
-	update(t, name, replaced, boxed(r))
+	update(t, name, replaced, Boxed(r))
 	return typed[R](replaced)
 }
 
@@ -180,12 +180,12 @@ func Patch[R any](t *Rows, name string, r, removed, added *R) {
 	if t.hashed != nil {
 		t.hashed[name] = r
 	}
-	update(t, name, boxed(removed), boxed(added))
+	update(t, name, Boxed(removed), Boxed(added))
 }
 
 // NoteWrite records that the ledger entry with the given number writes a record. r is nil for a deletion.
 func NoteWrite[R any](t *Rows, e *Entry, number uint64, name string, r *R) {
-	pruneUnknown(t, e, name, boxed(r))
+	pruneUnknown(t, e, name, Boxed(r))
 	t.changed = number
 }
 
@@ -251,8 +251,8 @@ func Fork(t *Rows) {
 	}
 }
 
-// boxed returns a nil interface for a nil pointer. typed undoes it.
-func boxed[R any](r *R) any {
+// Boxed returns a nil interface for a nil pointer. typed undoes it.
+func Boxed[R any](r *R) any {
 	if r == nil {
 		return nil
 	}

@@ -1,0 +1,84 @@
+package model
+
+import "fmt"
+
+// Resource is something that all groups share. Its text is a label in metrics.
+type Resource string
+
+// A group is refused more of these.
+const (
+	// ResourceMemory is an estimate in bytes.
+	ResourceMemory Resource = "memory"
+	ResourcePeers  Resource = "peers"
+	// ResourceNames counts the subscriptions of workloads, members and different can_serve lists.
+	ResourceNames       Resource = "names"
+	ResourceCheckpoints Resource = "checkpoints"
+	ResourceElections   Resource = "elections"
+	ResourceSilences    Resource = "silences"
+	ResourceWebhooks    Resource = "webhooks"
+)
+
+// A group loses its oldest of these.
+const (
+	ResourceEvents        Resource = "events"
+	ResourceEventBytes    Resource = "event_bytes"
+	ResourceRuns          Resource = "runs"
+	ResourceAudit         Resource = "audit"
+	ResourceAuditBytes    Resource = "audit_bytes"
+	ResourceEndedPeers    Resource = "ended_peers"
+	ResourceEndedSilences Resource = "ended_silences"
+	ResourceEpisodes      Resource = "episodes"
+	ResourcePastOrphans   Resource = "past_orphans"
+)
+
+// ResourceSeries is the lag metric's. It has no account, because each scrape shares it anew.
+const ResourceSeries Resource = "series"
+
+// QuotaResources returns the resources that a group can have a quota for.
+func QuotaResources() []Resource {
+	return []Resource{
+		ResourceMemory, ResourcePeers, ResourceNames, ResourceCheckpoints, ResourceElections, ResourceSilences,
+		ResourceWebhooks,
+	}
+}
+
+// ShownResources returns the resources whose use the dashboard and the metrics show.
+func ShownResources() []Resource {
+	return append(QuotaResources(), ResourceEvents, ResourceRuns, ResourceAudit)
+}
+
+// Account is a group's part of one resource. The group "" is the service itself.
+type Account struct {
+	Group    string
+	Resource Resource
+}
+
+// Quotas has the most that an account may have, even while its resource is not full.
+type Quotas map[Account]int
+
+// AccountError is an ErrLimit that refuses a group more of a resource. It names no other group.
+type AccountError struct {
+	Account
+
+	Reason string
+}
+
+func (e *AccountError) Error() string {
+	if e.Group == "" {
+		return fmt.Sprintf("%v: no more %s outside a group: %s", ErrLimit, e.Resource, e.Reason)
+	}
+	return fmt.Sprintf("%v: no more %s for the group %s: %s", ErrLimit, e.Resource, e.Group, e.Reason)
+}
+
+func (e *AccountError) Unwrap() error { return ErrLimit }
+
+// MemoryUse compares what the process needs with its limit.
+type MemoryUse struct {
+	// Fill is above 1 if the memory is short, and reaches 2 when its reserve is used up too.
+	Fill float64
+	// Limit is in bytes, or 0 for none.
+	Limit int64
+}
+
+// Short reports whether the memory counts as full.
+func (m MemoryUse) Short() bool { return m.Fill > 1 }

@@ -1,0 +1,28 @@
+package model
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/coordsvc/coordsvc/internal/model/glob"
+)
+
+// Team is the groups that a caller is bound to. The zero Team has all groups, and the service itself.
+type Team struct {
+	// Groups are literal names. Patterns are those of the package glob.
+	Groups, Patterns []string
+}
+
+// Bound reports whether the team has only some groups.
+func (t Team) Bound() bool { return len(t.Groups)+len(t.Patterns) > 0 }
+
+// Has reports whether a group is the team's. No pattern matches "", which stands for the whole service.
+func (t Team) Has(group string) bool {
+	matches := func(pattern string) bool { return glob.Match(pattern, group) }
+	return !t.Bound() || group != "" && (slices.Contains(t.Groups, group) || slices.ContainsFunc(t.Patterns, matches))
+}
+
+// Names returns the groups, and then the patterns.
+func (t Team) Names() []string { return slices.Concat(t.Groups, t.Patterns) }
+
+func (t Team) String() string { return strings.Join(t.Names(), ", ") }

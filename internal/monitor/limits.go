@@ -1,0 +1,82 @@
+package monitor
+
+import (
+	"errors"
+	"maps"
+	"sync"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+)
+
+// A group that stays at a limit is logged this often. Trimming is what a full history does all day.
+const (
+	logRefusalEvery = time.Minute
+	logTrimEvery    = time.Hour
+)
+
+// maxLimited bounds the counters. Beyond it, a new one replaces those that were idle for logRefusalEvery.
+const maxLimited = 1000
+
+// Limited is an account that was refused, or else trimmed.
+type Limited struct {
+	model.Account
+
+	Refused bool
+}
+
+// LimitCount says how often this replica has done that, and when it last did.
+type LimitCount struct {
+	Times    int
+	Last     time.Time
+	loggedAt time.Time
+}
+
+type limitCounts struct {
+	mu     sync.Mutex
+	counts map[Limited]LimitCount
+}
+
+// add reports whether a log line is due.
+func (c *limitCounts) add(now time.Time, l Limited, logEvery time.Duration) (due bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	count, known := c.counts[l]
+	if !known && len(c.counts) == maxLimited {
+		maps.DeleteFunc(c.counts, func(_ Limited, old LimitCount) bool { return now.Sub(old.Last) > logRefusalEvery })
+		if len(c.counts) == maxLimited {
+			return false
+		}
+	}
+	due = now.Sub(count.loggedAt) >= logEvery
+	if due {
+		count.loggedAt = now
+	}
+	count.Times++
+	count.Last = now
+	c.counts[l] = count
+	return due
+}
+
+// NoteLimit counts and logs a *model.AccountError. It ignores any other error.
+func (m *Monitor) NoteLimit(err error) {
+	refusal, is := errors.AsType[*model.AccountError](err)
+	if is && m.limits.add(m.opts.Now(), Limited{Account: refusal.Account, Refused: true}, logRefusalEvery) {
+		m.opts.Logger.Warn("group refused at a limit", "group", refusal.Group, "resource", refusal.Resource,
+			"reason", refusal.Reason)
+	}
+}
+
+// NoteTrim counts and logs that an account has lost something to make room.
+func (m *Monitor) NoteTrim(a model.Account) {
+	if m.limits.add(m.opts.Now(), Limited{Account: a}, logTrimEvery) {
+		m.opts.Logger.Info("group trimmed at a limit", "group", a.Group, "resource", a.Resource)
+	}
+}
+
+// LimitCounts returns a copy of the counters.
+func (m *Monitor) LimitCounts() map[Limited]LimitCount {
+	m.limits.mu.Lock()
+	defer m.limits.mu.Unlock()
+	return maps.Clone(m.limits.counts)
+}

@@ -1,0 +1,75 @@
+package share
+
+import (
+	"fmt"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// Limit is how much of a resource all groups together may have.
+type Limit struct {
+	Resource model.Resource
+	Most     int
+	// Setting is the flag that changes Most, or "".
+	Setting string
+}
+
+// Admit returns a *model.AccountError if a group may not have so much more of a resource.
+func (l Limit) Admit(s *state.State, quotas model.Quotas, group string, more int) error {
+	account := model.Account{Group: group, Resource: l.Resource}
+	quota, hasQuota := quotas[account]
+	switch {
+	case more <= 0:
+	case hasQuota && s.Accounts.Of(l.Resource, group)+more > quota:
+		return Refuse(account, "its quota max_%s is %d", l.Resource, quota)
+	case l.fits(s, group, more):
+	case l.Setting == "":
+		return Refuse(account, "the service's limit is %d, and it has used up its share", l.Most)
+	default:
+		return Refuse(account, "%s is %d, and it has used up its share", l.Setting, l.Most)
+	}
+	return nil
+}
+
+// Full reports whether one more would pass the limit.
+func (l Limit) Full(s *state.State) bool { return s.Accounts.Total(l.Resource) >= l.Most }
+
+func (l Limit) fits(s *state.State, group string, more int) bool {
+	total := s.Accounts.Total(l.Resource)
+	if total+more <= l.Most {
+		return true
+	}
+	_, largest := s.Accounts.Largest(l.Resource)
+	reserve := 2*l.Most - total
+	return s.Accounts.Of(l.Resource, group)+more <= min(largest, reserve)
+}
+
+// AdmitMemory returns a *model.AccountError if a group has no memory for a new worker or subscription.
+func AdmitMemory(s *state.State, c *model.Config, group string) error {
+	account := model.Account{Group: group, Resource: model.ResourceMemory}
+	if AtQuota(s, c.Quotas, account) {
+		return Refuse(account, "its quota max_memory is %.4g MiB", float64(c.Quotas[account])/(1<<20))
+	}
+	use := c.MemoryUse()
+	if !use.Short() {
+		return nil
+	}
+	// The accounts are estimates, so the limit is converted to their scale.
+	limit := Limit{Resource: account.Resource, Most: int(float64(s.Accounts.Total(account.Resource)) / use.Fill)}
+	if limit.fits(s, group, 1) {
+		return nil
+	}
+	return Refuse(account, "it has used up its share of the service's memory limit of %d MiB", use.Limit>>20)
+}
+
+// AtQuota reports whether an account has a quota, and has reached it.
+func AtQuota(s *state.State, quotas model.Quotas, a model.Account) bool {
+	quota, hasQuota := quotas[a]
+	return hasQuota && s.Accounts.Of(a.Resource, a.Group) >= quota
+}
+
+// Refuse returns a *model.AccountError with a reason.
+func Refuse(a model.Account, format string, args ...any) error {
+	return &model.AccountError{Account: a, Reason: fmt.Sprintf(format, args...)}
+}

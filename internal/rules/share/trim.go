@@ -1,0 +1,77 @@
+package share
+
+import (
+	"iter"
+	"slices"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// candidates is how many of the largest groups one cut looks at.
+const candidates = 100
+
+// Trim yields what a history must lose, until it is within its limits or the ledger entry is full. The caller must
+// delete each cut, or end the loop.
+func Trim(d *state.Draft, h state.History, limits ...Limit) iter.Seq[state.Cut] {
+	exceeded := func(l Limit) bool { return d.Accounts.Total(l.Resource) > l.Most }
+	return func(yield func(state.Cut) bool) {
+		for !d.Full() {
+			i := slices.IndexFunc(limits, exceeded)
+			if i < 0 {
+				return
+			}
+			cut := limits[i].nextCut(&d.State, h)
+			if !yield(cut) {
+				return
+			}
+			if !cut.Whole {
+				d.Trimmed = append(d.Trimmed, model.Account{Group: cut.Group, Resource: limits[0].Resource})
+			}
+		}
+	}
+}
+
+// nextCut chooses the oldest record of the largest group. Among many small groups, one rollout makes a group the
+// largest, and it would lose its events before a stream has read them. So a group with at most a tenth loses records
+// only in the older half.
+func (l Limit) nextCut(s *state.State, h state.History) state.Cut {
+	seen := 0
+	for group, amount := range s.Accounts.Ranked(l.Resource) {
+		oldest := h.OldestOf(group)
+		newer := h.NewerThan(oldest)
+		if newer >= h.Len()/2 || amount > l.Most/10 && newer > 0 {
+			return state.Cut{Record: oldest, Group: group}
+		}
+		seen++
+		if seen == candidates {
+			break
+		}
+	}
+	return state.Cut{Record: h.Oldest(), Whole: true}
+}
+
+// MakeRoom runs a deletion at an account's expense. The audit and the events do not name the command's author,
+// who may be of another group.
+func MakeRoom(d *state.Draft, at model.Account, deletion func()) {
+	audit := d.OnPut
+	actor := d.Actor
+	d.OnPut = nil
+	d.Actor = ""
+	deletion()
+	d.Actor = actor
+	d.OnPut = audit
+	d.Trimmed = append(d.Trimmed, at)
+}
+
+// Level returns how much each group may keep, if the largest are trimmed until all amounts together fit.
+func Level(amounts []int, most int) int {
+	left := most
+	for i, amount := range slices.Sorted(slices.Values(amounts)) {
+		if even := left / (len(amounts) - i); amount > even {
+			return even
+		}
+		left -= amount
+	}
+	return most
+}

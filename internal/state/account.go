@@ -1,0 +1,104 @@
+package state
+
+import (
+	"iter"
+	"slices"
+	"strings"
+
+	"github.com/tidwall/btree"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state/table"
+)
+
+// Accounts has how much of each shared resource each group uses. It is derived from the records: see account_costs.go.
+type Accounts struct {
+	// amounts is keyed by resource and group. The key of a resource alone has its total.
+	amounts *btree.Map[string, int]
+	// ranks sorts the groups of each resource, the largest first.
+	ranks *btree.Set[string]
+}
+
+func newAccounts() Accounts {
+	return Accounts{amounts: new(btree.Map[string, int]), ranks: new(btree.Set[string])}
+}
+
+func (a Accounts) fork() Accounts { return Accounts{amounts: a.amounts.Copy(), ranks: a.ranks.Copy()} }
+
+// Of returns a group's amount.
+func (a Accounts) Of(r model.Resource, group string) int {
+	amount, _ := a.amounts.Get(Name(string(r), group))
+	return amount
+}
+
+// Total returns the amount of all groups together.
+func (a Accounts) Total(r model.Resource) int {
+	amount, _ := a.amounts.Get(string(r))
+	return amount
+}
+
+// Ranked yields the groups that use a resource with their amounts, the largest first.
+func (a Accounts) Ranked(r model.Resource) iter.Seq2[string, int] {
+	return func(yield func(string, int) bool) {
+		for key := range table.SpanOf(a.ranks).Under(string(r)).From("") {
+			amount, group, _ := strings.Cut(key, sep)
+			if !yield(group, int(fromDescending(amount))) {
+				return
+			}
+		}
+	}
+}
+
+// Largest returns the first of Ranked. The amount is 0 if there is none.
+func (a Accounts) Largest(r model.Resource) (group string, amount int) {
+	for group, amount := range a.Ranked(r) {
+		return group, amount
+	}
+	return "", 0
+}
+
+func (a Accounts) add(to model.Account, more int) {
+	resource := string(to.Resource)
+	before := a.Of(to.Resource, to.Group)
+	after := before + more
+	a.amounts.Set(resource, a.Total(to.Resource)+more)
+	a.ranks.Delete(Name(resource, descending(uint64(before)), to.Group))
+	if after == 0 {
+		a.amounts.Delete(Name(resource, to.Group))
+		return
+	}
+	a.amounts.Set(Name(resource, to.Group), after)
+	a.ranks.Insert(Name(resource, descending(uint64(after)), to.Group))
+}
+
+// replace books the difference between two versions of a record. Either may be nil.
+func (a Accounts) replace(old, written any) {
+	b := bill(make([]item, 0, 4)).with(old)
+	for i := range b {
+		b[i].amount = -b[i].amount
+	}
+	for _, it := range b.with(written) {
+		if it.amount != 0 { // most writes change no amount
+			a.add(it.account, it.amount)
+		}
+	}
+}
+
+// bill has at most one item for each account.
+type bill []item
+
+type item struct {
+	account model.Account
+	amount  int
+}
+
+func (b bill) plus(group string, r model.Resource, amount int) bill {
+	account := model.Account{Group: group, Resource: r}
+	for i := range slices.Backward(b) {
+		if b[i].account == account {
+			b[i].amount += amount
+			return b
+		}
+	}
+	return append(b, item{account, amount})
+}

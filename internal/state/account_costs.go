@@ -1,0 +1,82 @@
+package state
+
+import (
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/model/ranges"
+)
+
+// These estimate the bytes of memory, with indexes. They rank the groups, and the process itself measures the total.
+const (
+	plainBytes = 1 << 10
+	peerBytes  = 3 << 10
+	// connectionBytes is for a live placed worker, which holds connections.
+	connectionBytes = 48 << 10
+	// nameBytes is for a subscription or a label in a record's list.
+	nameBytes   = 256
+	orphanBytes = 640
+)
+
+// with adds what a record costs its group.
+func (b bill) with(record any) bill {
+	const memory = model.ResourceMemory
+	switch r := record.(type) {
+	case *Peer:
+		if r.removable() {
+			b = b.plus(r.Group, model.ResourceEndedPeers, 1)
+		}
+		return b.plus(r.Group, model.ResourcePeers, 1).plus(r.Group, memory, r.memory())
+	case *Placement:
+		return b.plus(r.Group, memory, plainBytes)
+	case *Claim:
+		return b.plus(r.Group, memory, plainBytes)
+	case *Assignment:
+		return b.plus(r.Group, memory, plainBytes+nameBytes*len(r.Subscriptions))
+	case *Workload:
+		return b.withNames(r.Group, ranges.Count(r.Subscriptions))
+	case *Offer:
+		return b.withNames(r.Group, ranges.Count(r.CanServe))
+	case *Member:
+		return b.withNames(r.Group, 1).plus(r.Group, memory, len(r.Config))
+	case *Checkpoint:
+		return b.plus(r.Group, model.ResourceCheckpoints, 1).plus(r.Group, memory, nameBytes+len(r.Value))
+	case *Election:
+		return b.plus(r.Group, model.ResourceElections, 1).plus(r.Group, memory, plainBytes)
+	case *Silence:
+		if r.Over {
+			b = b.plus(r.Group, model.ResourceEndedSilences, 1)
+		}
+		return b.plus(r.Group, model.ResourceSilences, 1)
+	case *Webhook:
+		return b.plus(r.Owner(), model.ResourceWebhooks, 1)
+	case *PastEpisode:
+		b = b.plus(r.Group, model.ResourcePastOrphans, len(r.Episode.Orphans))
+		return b.plus(r.Group, model.ResourceEpisodes, 1)
+	case *AuditRecord:
+		return b.plus(r.Group, model.ResourceAudit, 1).plus(r.Group, model.ResourceAuditBytes, r.size())
+	case *EntryEvents:
+		for i := range r.Events {
+			e := &r.Events[i]
+			b = b.plus(e.Group, model.ResourceEvents, 1).plus(e.Group, model.ResourceEventBytes, len(e.JSON))
+		}
+	case *EntryRuns:
+		for i := range r.Runs {
+			b = b.plus(r.Runs[i].Group, model.ResourceRuns, 1)
+		}
+	}
+	return b
+}
+
+func (b bill) withNames(group string, n int) bill {
+	return b.plus(group, model.ResourceNames, n).plus(group, model.ResourceMemory, n*nameBytes)
+}
+
+func (p *Peer) memory() int {
+	size := peerBytes + nameBytes*(len(p.Serves)+len(p.Labels))
+	if p.Worker != nil && !p.Gone() {
+		size += connectionBytes
+	}
+	if p.Episode != nil {
+		size += orphanBytes * len(p.Episode.Orphans)
+	}
+	return size
+}

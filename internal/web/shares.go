@@ -1,0 +1,43 @@
+package web
+
+import (
+	"fmt"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
+	"github.com/coordsvc/coordsvc/internal/web/views"
+)
+
+const largestPerResource, sharesShown = 2, 50
+
+// shares lists the groups that would be refused or trimmed first.
+func (p *screen) shares() node {
+	layout := []views.Column{
+		{Name: "Resource", Width: views.WidthPart},
+		{Name: "Group"},
+		{Name: "Has", Width: views.WidthState},
+		{Name: "Of all in use", Width: views.WidthState},
+	}
+	list := listOf(p.Reader.Shares(model.Team{}, largestPerResource), sharesShown)
+	t := extract(p, "shares", "Largest groups", layout, list, func(s *query.Share) views.Row {
+		return row(elementID("sh", string(s.Resource), s.Group),
+			capital(string(s.Resource)),
+			all(p.linkTo(p.groupView(s.Group), name(s.Group)),
+				below(mark(warning, say("refused {}", p.ago(s.RefusedAt))))),
+			all(amountText(s.Resource, s.Amount), when(s.Quota > 0, below("quota", amountText(s.Resource, s.Quota)))),
+			fmt.Sprintf("%d%%", 100*s.Amount/s.Total))
+	})
+	t.Count = ""
+	return t.or("No group uses anything yet.").note(
+		dim("When a resource is full, the group that has most of it is refused or trimmed. Memory is an estimate."))
+}
+
+func amountText(r model.Resource, amount int) string {
+	switch {
+	case r != model.ResourceMemory:
+		return grouped(amount)
+	case amount < 1<<20:
+		return grouped(amount>>10) + " KiB"
+	}
+	return grouped(amount>>20) + " MiB"
+}
