@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"strconv"
 	"testing"
 	"time"
 
@@ -57,5 +58,22 @@ func TestRoomToDeclare_RefusesOnlyMoreNamesWhileMemoryIsShort(t *testing.T) {
 		require.NoError(t, apply(member("a", "")))
 		c.rules.Memory = func() model.MemoryUse { return model.MemoryUse{Fill: 1.01} }
 		assert.ErrorIs(t, apply(tc.change), tc.want, name)
+	}
+}
+
+func TestForget_RemovesTheLargestGroupsOrphansOnlyIfHalfTheReserveIsGone(t *testing.T) {
+	t.Parallel()
+	for fill, left := range map[float64]int{1.5: 5, 1.51: 3} {
+		r, d := emptyService()
+		d.Open(start)
+		for i, group := range []string{"quiet", "noisy", "noisy", "noisy", "noisy", "noisy"} {
+			hb := &model.Heartbeat{Group: group, InstanceID: strconv.Itoa(i), Subscriptions: []string{strconv.Itoa(i)}}
+			_, err := r.Heartbeat(d, hb, false, model.Seen{Newest: true})
+			require.NoError(t, err)
+			r.Peers().ExpirePeer(d, state.Name(group, hb.InstanceID), start)
+		}
+		r.Memory = func() model.MemoryUse { return model.MemoryUse{Fill: fill - 0.006*float64(6-d.Peers.Len())} }
+		r.Peers().ForgetDeparted(d)
+		assert.Equal(t, []int{1, left}, []int{d.Peers.Orphaned("quiet"), d.Peers.Orphaned("noisy")}, fill)
 	}
 }

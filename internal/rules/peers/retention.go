@@ -38,29 +38,37 @@ func ForgetEpisodes(d *state.Draft) {
 // leastRetention is how long a departed peer is kept while memory is short. Its last messages may still arrive.
 const leastRetention = time.Minute
 
+// desperateFill is where half of the memory's reserve is gone.
+const desperateFill = 1.5
+
 // spareForMemory returns a departed peer whose memory the service or its own group needs, or nil.
 func (r Rules) spareForMemory(d *state.Draft) *state.Peer {
-	spareOf := func(group string) *state.Peer {
-		if p := d.Peers.OldestRemovable(group); p != nil && d.Now.Sub(p.Since) > leastRetention {
-			return p
-		}
-		return nil
-	}
-	if spareOf("") == nil {
-		return nil
-	}
+	var spares []*state.Peer
 	for account := range r.Quotas {
 		if account.Resource == model.ResourceMemory && share.AtQuota(&d.State, r.Quotas, account) {
-			if p := spareOf(account.Group); p != nil {
-				return p
-			}
+			spares = append(spares, d.Peers.OldestRemovable(account.Group))
 		}
 	}
-	if !r.MemoryUse().Short() {
-		return nil
+	use := r.MemoryUse()
+	if use.Short() {
+		largest, _ := d.Accounts.Largest(model.ResourceEndedPeers)
+		spares = append(spares, d.Peers.OldestRemovable(largest))
 	}
-	largest, _ := d.Accounts.Largest(model.ResourceEndedPeers)
-	return spareOf(largest)
+	for _, p := range spares {
+		if p != nil && d.Now.Sub(p.Since) > leastRetention {
+			return p
+		}
+	}
+	// A peer's orphans take more memory than it was admitted with. So a crash loop grows on after its refusal, and
+	// would pass the limit within leastRetention.
+	if use.Fill > desperateFill {
+		largest, _ := d.Accounts.Largest(model.ResourceMemory)
+		orphaned := func(p *state.Peer) bool { return p.Gone() && !p.Leaving() && p.HasOrphans() }
+		for _, p := range d.Peers.MostUrgent(largest, orphaned).From("") {
+			return p
+		}
+	}
+	return nil
 }
 
 // admit makes room for a new peer. If a limit of peers is reached, it removes one that has left and has no unresolved
