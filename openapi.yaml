@@ -30,8 +30,9 @@ info:
     is durable. A 2xx on a heartbeat does not promise that.
 
     **Credentials.** With a token file (`--auth-file`), the service requires `Authorization: Bearer coordsvc_…`, or the
-    token of a Kubernetes ServiceAccount that the file admits. A token has the scope worker, viewer, operator or admin,
-    and may be bound to groups and instances. A missing, invalid or expired token gets 401. A token that does not allow
+    token of a Kubernetes ServiceAccount that the file admits. A token has the scope worker, members, viewer, operator or
+    admin, and may be bound to groups and instances. For a bound token, a list of all groups has only its own.
+    A missing, invalid or expired token gets 401. A token that does not allow
     the call gets 403. Only `/livez`, `/healthz` and `/readyz` without `verbose` need no token. With `--rate-limit`,
     any other call may get 429.
   license:
@@ -857,7 +858,7 @@ paths:
       tags: [workloads]
       operationId: editMembers
       x-coordsvc-strict: true
-      x-coordsvc-scopes: [operator]
+      x-coordsvc-scopes: [operator, members]
       x-coordsvc-binding: {covers: group, group: path.group}
       x-coordsvc-repeatable: true
       x-coordsvc-audit: member.edit
@@ -938,7 +939,7 @@ paths:
       tags: [workloads]
       operationId: listMembers
       x-coordsvc-strict: true
-      x-coordsvc-scopes: [viewer, worker]
+      x-coordsvc-scopes: [viewer, worker, members]
       x-coordsvc-binding: {covers: peers, group: path.group}
       summary: List a group's members, with their configs
       description: Sorted by name.
@@ -1115,7 +1116,7 @@ paths:
       tags: [workloads]
       operationId: putMember
       x-coordsvc-strict: true
-      x-coordsvc-scopes: [operator]
+      x-coordsvc-scopes: [operator, members]
       x-coordsvc-binding: {covers: group, group: path.group}
       x-coordsvc-repeatable: true
       x-coordsvc-audit: member.put
@@ -1152,7 +1153,7 @@ paths:
       tags: [workloads]
       operationId: deleteMember
       x-coordsvc-strict: true
-      x-coordsvc-scopes: [operator]
+      x-coordsvc-scopes: [operator, members]
       x-coordsvc-binding: {covers: group, group: path.group}
       x-coordsvc-audit: member.delete
       summary: Remove a member
@@ -1317,7 +1318,7 @@ paths:
       tags: [peers]
       operationId: listPeers
       x-coordsvc-scopes: [viewer, worker]
-      x-coordsvc-binding: {covers: peers, group: query.group}
+      x-coordsvc-binding: {covers: peers, group: query.group, narrows: true}
       summary: List peers
       description: Ordered by group, then instance id, byte by byte.
       parameters:
@@ -1747,7 +1748,7 @@ paths:
       tags: [orphans]
       operationId: listOrphans
       x-coordsvc-scopes: [viewer, worker]
-      x-coordsvc-binding: {covers: peers, group: query.group}
+      x-coordsvc-binding: {covers: peers, group: query.group, narrows: true}
       summary: List orphan records
       description: One record per group, subscription and episode of a peer, newest first.
       parameters:
@@ -2003,7 +2004,7 @@ paths:
       tags: [claims]
       operationId: listClaims
       x-coordsvc-scopes: [viewer, worker]
-      x-coordsvc-binding: {covers: peers, group: query.group}
+      x-coordsvc-binding: {covers: peers, group: query.group, narrows: true}
       summary: List claims
       description: Newest first.
       parameters:
@@ -2175,7 +2176,7 @@ paths:
       tags: [assignments]
       operationId: listAssignments
       x-coordsvc-scopes: [viewer, worker]
-      x-coordsvc-binding: {covers: peers, group: query.group}
+      x-coordsvc-binding: {covers: peers, group: query.group, narrows: true}
       summary: List assignments
       description: Newest first.
       parameters:
@@ -2328,7 +2329,7 @@ paths:
       tags: [plans]
       operationId: listPlans
       x-coordsvc-scopes: [viewer]
-      x-coordsvc-binding: {covers: group, group: query.group}
+      x-coordsvc-binding: {covers: group, group: query.group, narrows: true}
       summary: List plans
       description: All stored plans in one page, newest first.
       parameters:
@@ -2465,7 +2466,7 @@ paths:
       tags: [silences]
       operationId: listSilences
       x-coordsvc-scopes: [viewer]
-      x-coordsvc-binding: {covers: all}
+      x-coordsvc-binding: {covers: group, narrows: true}
       summary: List silences
       description: All stored silences in one page, newest first.
       responses:
@@ -2531,7 +2532,7 @@ paths:
       tags: [elections]
       operationId: listElections
       x-coordsvc-scopes: [viewer, worker]
-      x-coordsvc-binding: {covers: peers, group: query.group}
+      x-coordsvc-binding: {covers: peers, group: query.group, narrows: true}
       summary: List elections
       description: |
         One record for each election, ordered by group and name. The service keeps an election for ever after its first
@@ -2858,7 +2859,7 @@ paths:
       tags: [peers]
       operationId: listGroups
       x-coordsvc-scopes: [viewer]
-      x-coordsvc-binding: {covers: group, group: query.group}
+      x-coordsvc-binding: {covers: group, group: query.group, narrows: true}
       summary: List groups with their counts
       description: The groups of the summary, by name and in pages.
       parameters:
@@ -2896,7 +2897,7 @@ paths:
       tags: [peers]
       operationId: getSummary
       x-coordsvc-scopes: [viewer]
-      x-coordsvc-binding: {covers: all}
+      x-coordsvc-binding: {covers: group, narrows: true}
       summary: Read the counts of all groups
       description: Lists every group. Its cost does not depend on the number of peers. `GET /v1/groups` has pages.
       responses:
@@ -2940,7 +2941,7 @@ paths:
       tags: [events]
       operationId: listEvents
       x-coordsvc-scopes: [viewer]
-      x-coordsvc-binding: {covers: group, group: query.group}
+      x-coordsvc-binding: {covers: group, group: query.group, narrows: true}
       summary: Read events as a page or as a stream
       description: |
         With `Accept: application/json` or no such header, the service returns a page of the journal. With `Accept:
@@ -3053,7 +3054,7 @@ paths:
       operationId: listAudit
       x-coordsvc-strict: true
       x-coordsvc-scopes: [viewer]
-      x-coordsvc-binding: {covers: group, group: query.group}
+      x-coordsvc-binding: {covers: group, group: query.group, narrows: true}
       summary: List the changes that operators made
       description: |
         The newest record comes first. The service stores each record together with its changes. A request that is
@@ -3131,12 +3132,15 @@ paths:
       tags: [webhooks]
       operationId: createWebhook
       x-coordsvc-scopes: [admin]
-      x-coordsvc-binding: {covers: all}
+      x-coordsvc-binding: {covers: group, narrows: true}
       x-coordsvc-audit: webhook.create
       summary: Register a webhook
       description: |
         After a 2xx, the webhook is durable. Only this answer has the secret. Delivery is at least once, so deduplicate
         by `webhook-id`. The service refuses link-local, multicast and unspecified addresses.
+
+        A token that is bound to groups registers a webhook for those, and reaches only such webhooks. They get no
+        event without a group.
       requestBody:
         required: true
         content:
@@ -3232,7 +3236,7 @@ paths:
       tags: [webhooks]
       operationId: listWebhooks
       x-coordsvc-scopes: [viewer]
-      x-coordsvc-binding: {covers: all}
+      x-coordsvc-binding: {covers: group, narrows: true}
       summary: List webhooks
       parameters:
         - {$ref: '#/components/parameters/Limit'}
@@ -3260,7 +3264,7 @@ paths:
       tags: [webhooks]
       operationId: getWebhook
       x-coordsvc-scopes: [viewer]
-      x-coordsvc-binding: {covers: all}
+      x-coordsvc-binding: {covers: group, narrows: true}
       summary: Read one webhook
       responses:
         '200':
@@ -3281,7 +3285,7 @@ paths:
       tags: [webhooks]
       operationId: updateWebhook
       x-coordsvc-scopes: [admin]
-      x-coordsvc-binding: {covers: all}
+      x-coordsvc-binding: {covers: group, narrows: true}
       x-coordsvc-audit: webhook.update
       summary: Change a webhook
       description: Only the fields present change. Enabling one that was disabled clears its failure state.
@@ -3317,7 +3321,7 @@ paths:
       tags: [webhooks]
       operationId: deleteWebhook
       x-coordsvc-scopes: [admin]
-      x-coordsvc-binding: {covers: all}
+      x-coordsvc-binding: {covers: group, narrows: true}
       x-coordsvc-audit: webhook.delete
       summary: Delete a webhook
       description: The service also deletes its delivery log and its pending deliveries.
@@ -3338,7 +3342,7 @@ paths:
       tags: [webhooks]
       operationId: testWebhook
       x-coordsvc-scopes: [operator]
-      x-coordsvc-binding: {covers: all}
+      x-coordsvc-binding: {covers: group, narrows: true}
       x-coordsvc-audit: webhook.test
       summary: Send a test event
       description: |
@@ -3368,7 +3372,7 @@ paths:
       tags: [webhooks]
       operationId: rotateWebhookSecret
       x-coordsvc-scopes: [admin]
-      x-coordsvc-binding: {covers: all}
+      x-coordsvc-binding: {covers: group, narrows: true}
       x-coordsvc-audit: webhook.rotate_secret
       summary: Replace a webhook's secret
       description: |
@@ -3422,7 +3426,7 @@ paths:
       tags: [webhooks]
       operationId: listDeliveries
       x-coordsvc-scopes: [viewer]
-      x-coordsvc-binding: {covers: all}
+      x-coordsvc-binding: {covers: group, narrows: true}
       summary: List a webhook's deliveries
       description: Newest first.
       parameters:
@@ -3457,7 +3461,7 @@ paths:
       tags: [webhooks]
       operationId: getDelivery
       x-coordsvc-scopes: [viewer]
-      x-coordsvc-binding: {covers: all}
+      x-coordsvc-binding: {covers: group, narrows: true}
       summary: Read one delivery
       responses:
         '200':
@@ -3481,7 +3485,7 @@ paths:
       tags: [webhooks]
       operationId: retryDelivery
       x-coordsvc-scopes: [operator]
-      x-coordsvc-binding: {covers: all}
+      x-coordsvc-binding: {covers: group, narrows: true}
       x-coordsvc-audit: delivery.retry
       summary: Retry a delivery now
       description: |
@@ -3507,7 +3511,7 @@ paths:
     get:
       tags: [operations]
       operationId: getLivez
-      x-coordsvc-scopes: [viewer, worker]
+      x-coordsvc-scopes: [viewer, worker, members]
       x-coordsvc-binding: {covers: nothing}
       x-coordsvc-local: true
       summary: Check that the process is alive
@@ -3528,7 +3532,7 @@ paths:
     get:
       tags: [operations]
       operationId: getHealthz
-      x-coordsvc-scopes: [viewer, worker]
+      x-coordsvc-scopes: [viewer, worker, members]
       x-coordsvc-binding: {covers: nothing}
       x-coordsvc-local: true
       summary: The same as /livez
@@ -3546,7 +3550,7 @@ paths:
     get:
       tags: [operations]
       operationId: getReadyz
-      x-coordsvc-scopes: [viewer, worker]
+      x-coordsvc-scopes: [viewer, worker, members]
       x-coordsvc-binding: {covers: nothing}
       x-coordsvc-local: true
       summary: Check that this replica can take traffic
@@ -3595,7 +3599,7 @@ paths:
       tags: [operations]
       operationId: getMetrics
       x-coordsvc-scopes: [viewer]
-      x-coordsvc-binding: {covers: all}
+      x-coordsvc-binding: {covers: group, narrows: true}
       x-coordsvc-local: true
       summary: Metrics for Prometheus
       responses:

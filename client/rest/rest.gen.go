@@ -4036,6 +4036,9 @@ type ClientInterface interface {
 	// After a 2xx, the webhook is durable. Only this answer has the secret. Delivery is at least once, so deduplicate
 	// by `webhook-id`. The service refuses link-local, multicast and unspecified addresses.
 	//
+	// A token that is bound to groups registers a webhook for those, and reaches only such webhooks. They get no
+	// event without a group.
+	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /v1/webhooks (the `CreateWebhook` operationId).
@@ -4045,6 +4048,9 @@ type ClientInterface interface {
 	//
 	// After a 2xx, the webhook is durable. Only this answer has the secret. Delivery is at least once, so deduplicate
 	// by `webhook-id`. The service refuses link-local, multicast and unspecified addresses.
+	//
+	// A token that is bound to groups registers a webhook for those, and reaches only such webhooks. They get no
+	// event without a group.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -5818,6 +5824,9 @@ func (c *Client) ListWebhooks(ctx context.Context, params *ListWebhooksParams, r
 // After a 2xx, the webhook is durable. Only this answer has the secret. Delivery is at least once, so deduplicate
 // by `webhook-id`. The service refuses link-local, multicast and unspecified addresses.
 //
+// A token that is bound to groups registers a webhook for those, and reaches only such webhooks. They get no
+// event without a group.
+//
 // Takes any type of body and a specified content type.
 //
 // Corresponds with POST /v1/webhooks (the `CreateWebhook` operationId).
@@ -5837,6 +5846,9 @@ func (c *Client) CreateWebhookWithBody(ctx context.Context, contentType string, 
 //
 // After a 2xx, the webhook is durable. Only this answer has the secret. Delivery is at least once, so deduplicate
 // by `webhook-id`. The service refuses link-local, multicast and unspecified addresses.
+//
+// A token that is bound to groups registers a webhook for those, and reaches only such webhooks. They get no
+// event without a group.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -12271,6 +12283,9 @@ type ClientWithResponsesInterface interface {
 	// After a 2xx, the webhook is durable. Only this answer has the secret. Delivery is at least once, so deduplicate
 	// by `webhook-id`. The service refuses link-local, multicast and unspecified addresses.
 	//
+	// A token that is bound to groups registers a webhook for those, and reaches only such webhooks. They get no
+	// event without a group.
+	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v1/webhooks (the `CreateWebhook` operationId).
@@ -12280,6 +12295,9 @@ type ClientWithResponsesInterface interface {
 	//
 	// After a 2xx, the webhook is durable. Only this answer has the secret. Delivery is at least once, so deduplicate
 	// by `webhook-id`. The service refuses link-local, multicast and unspecified addresses.
+	//
+	// A token that is bound to groups registers a webhook for those, and reaches only such webhooks. They get no
+	// event without a group.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -23982,6 +24000,9 @@ func (c *ClientWithResponses) ListWebhooksWithResponse(ctx context.Context, para
 // After a 2xx, the webhook is durable. Only this answer has the secret. Delivery is at least once, so deduplicate
 // by `webhook-id`. The service refuses link-local, multicast and unspecified addresses.
 //
+// A token that is bound to groups registers a webhook for those, and reaches only such webhooks. They get no
+// event without a group.
+//
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
 // Corresponds with POST /v1/webhooks (the `CreateWebhook` operationId).
@@ -23997,6 +24018,9 @@ func (c *ClientWithResponses) CreateWebhookWithBodyWithResponse(ctx context.Cont
 //
 // After a 2xx, the webhook is durable. Only this answer has the secret. Delivery is at least once, so deduplicate
 // by `webhook-id`. The service refuses link-local, multicast and unspecified addresses.
+//
+// A token that is bound to groups registers a webhook for those, and reaches only such webhooks. They get no
+// event without a group.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //

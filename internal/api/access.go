@@ -129,7 +129,7 @@ func (a *API) inScope(r *http.Request, operation string) (*auth.Principal, error
 			fmt.Sprintf("The token's scope is %s; this call needs %s.", p.Scope, scopeNames(a.rules[operation].Scopes)),
 		}
 	}
-	if len(p.Groups)+len(p.Instances) == 0 {
+	if !p.Team().Bound() && len(p.Instances) == 0 {
 		return nil, nil
 	}
 	return &p, nil
@@ -141,15 +141,15 @@ func (a *API) bound(p *auth.Principal, b *contract.Binding, s subject) error {
 	detail := ""
 	switch {
 	case about == contract.Nothing:
-	case s.group == "" && len(p.Groups) > 0:
-		detail = "The token is bound to the groups " + strings.Join(p.Groups, ", ") +
+	case s.group == "" && p.Team().Bound() && !b.Narrows:
+		detail = "The token is bound to the groups " + p.Team().String() +
 			", and this call covers all. Name one of them, where the call takes a group."
-	case s.group != "" && !p.CoversGroup(s.group):
+	case s.group != "" && !p.Team().Has(s.group):
 		other := s.group
 		if b.Record != "" { // the caller has only an id, and must not learn the group's name
 			other = "the group of this " + b.Record
 		}
-		detail = fmt.Sprintf("The token is bound to the groups %s, and not to %s.", strings.Join(p.Groups, ", "), other)
+		detail = fmt.Sprintf("The token is bound to the groups %s, and not to %s.", p.Team(), other)
 	case about == contract.Peers, about == contract.Instance && p.CoversInstance(s.instance),
 		about == contract.Candidate && speaksForCandidate(p, s.instance):
 	case about == contract.Instance, about == contract.Candidate:

@@ -234,7 +234,6 @@ func TestBound_AWorkerSpeaksForItselfOnly(t *testing.T) {
 			"POST", "/v1/elections/e/release?group=orders", fields{"identity": "other/2f6c", "epoch": 1},
 		},
 		"read another group's":        {"GET", "/v1/elections/e?group=billing", nil},
-		"list the peers of all":       {"GET", "/v1/peers", nil},
 		"list another group's peers":  {"GET", "/v1/peers?group=billing", nil},
 		"read another group's peer":   {"GET", "/v1/peers/orders-1?group=billing", nil},
 		"list the orphans of all":     {"GET", "/v1/orphans?claimable=true", nil},

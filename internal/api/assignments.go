@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
+	"github.com/coordsvc/coordsvc/internal/auth"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/wire"
 	"github.com/coordsvc/coordsvc/internal/query"
@@ -40,11 +41,12 @@ func (h *handlers) CreateAssignment(
 }
 
 func (h *handlers) ListAssignments(
-	_ context.Context, r apigen.ListAssignmentsRequestObject,
+	ctx context.Context, r apigen.ListAssignmentsRequestObject,
 ) (apigen.ListAssignmentsResponseObject, error) {
 	p := r.Params
 	states := enums[model.AssignmentState](p.State)
 	list, err := h.reader.Assignments(query.AssignmentQuery{
+		Team: auth.TeamOf(ctx),
 		Page: page(p.Limit, p.Cursor), Group: wire.Value(p.Group), TargetInstanceID: wire.Value(p.TargetInstanceID),
 		State: states,
 	})

@@ -24,7 +24,7 @@ func (a *API) audited(r *http.Request, operation string) *http.Request {
 	}
 	byOperator := !a.mayCall(operation, auth.Worker)
 	if p, known := auth.From(r.Context()); known {
-		byOperator = p.Scope.Allows(auth.Operator)
+		byOperator = p.Scope != auth.Worker
 	}
 	if !byOperator {
 		return r
@@ -33,11 +33,12 @@ func (a *API) audited(r *http.Request, operation string) *http.Request {
 }
 
 func (h *handlers) ListAudit(
-	_ context.Context, r apigen.ListAuditRequestObject,
+	ctx context.Context, r apigen.ListAuditRequestObject,
 ) (apigen.ListAuditResponseObject, error) {
 	p := r.Params
 	var wrong wire.Fields
 	q := query.AuditQuery{
+		Team: auth.TeamOf(ctx),
 		Page: page(p.Limit, p.Cursor), Group: wire.Value(p.Group), By: wire.Value(p.By), Address: wire.Value(p.Address),
 		Action: wire.Value(p.Action), Name: wire.Value(p.Name),
 		Since: wrong.Time("/since", withOffset(p.Since)), Until: wrong.Time("/until", withOffset(p.Until)),

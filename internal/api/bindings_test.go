@@ -96,10 +96,10 @@ func (on *target) call(template string) (path string, body fields) {
 
 // reaches says what the table of access promises of a token that is bound to the group orders, to the instances a-*, to
 // both or neither.
-func reaches(about contract.Covers, groups, instances []string, on *target) bool {
-	inGroup := len(groups) == 0 || on.group == "orders"
+func reaches(b contract.Binding, groups, instances []string, on *target) bool {
+	inGroup := len(groups) == 0 || on.group == "orders" || b.Narrows && (b.Group == "" || on.group == "")
 	forInstance := len(instances) == 0 || strings.HasPrefix(on.instance, "a-")
-	switch about {
+	switch b.Covers {
 	case contract.Nothing:
 		return true
 	case contract.Peers:
@@ -122,7 +122,7 @@ func TestMay_EveryTokenReachesWhatItsScopeAndBindingAllowAndNoMore(t *testing.T)
 	targets = append(targets, target{instance: "a-2", ids: targets[2].ids}) // no group is named
 	rules := calls(t)
 	calls, refused := 0, 0
-	for _, scope := range []auth.Scope{auth.Worker, auth.Viewer, auth.Operator, auth.Admin} {
+	for _, scope := range []auth.Scope{auth.Worker, auth.Members, auth.Viewer, auth.Operator, auth.Admin} {
 		for _, groups := range [][]string{nil, {"orders"}} {
 			for _, instances := range [][]string{nil, {"a-*"}} {
 				header := bearer(g.token(scope, groups, instances))
@@ -132,7 +132,7 @@ func TestMay_EveryTokenReachesWhatItsScopeAndBindingAllowAndNoMore(t *testing.T)
 						for i := range targets {
 							on := &targets[i]
 							may := slices.ContainsFunc(rules[name].Scopes, scope.Allows) &&
-								reaches(rules[name].Binding.Covers, groups, instances, on)
+								reaches(rules[name].Binding, groups, instances, on)
 							if may && name == "HandOffLeadership" {
 								continue // it would change what the others find
 							}

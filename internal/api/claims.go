@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
+	"github.com/coordsvc/coordsvc/internal/auth"
 	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/wire"
@@ -51,6 +52,7 @@ func (h *handlers) ListClaims(
 		}
 	}
 	list, err := read(query.ClaimQuery{
+		Team: auth.TeamOf(ctx),
 		Page: page(p.Limit, p.Cursor), Group: wire.Value(p.Group), InstanceID: wire.Value(p.InstanceID),
 		Subscription: wire.Value(p.Subscription),
 		State:        states,

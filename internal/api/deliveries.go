@@ -10,10 +10,10 @@ import (
 )
 
 func (h *handlers) ListDeliveries(
-	_ context.Context, r apigen.ListDeliveriesRequestObject,
+	ctx context.Context, r apigen.ListDeliveriesRequestObject,
 ) (apigen.ListDeliveriesResponseObject, error) {
 	status := string(wire.Value(r.Params.Status))
-	list, err := h.opts.Webhooks.Deliveries(r.ID,
+	list, err := h.webhooks(ctx).Deliveries(r.ID,
 		webhook.DeliveriesRequest{Page: page(r.Params.Limit, r.Params.Cursor), Status: status})
 	return apigen.ListDeliveries200JSONResponse{
 		Items: each(list.Items, delivery), NextCursor: orNull(list.NextCursor), Total: list.Total,
@@ -21,16 +21,16 @@ func (h *handlers) ListDeliveries(
 }
 
 func (h *handlers) GetDelivery(
-	_ context.Context, r apigen.GetDeliveryRequestObject,
+	ctx context.Context, r apigen.GetDeliveryRequestObject,
 ) (apigen.GetDeliveryResponseObject, error) {
-	d, err := h.opts.Webhooks.Delivery(r.ID)
+	d, err := h.webhooks(ctx).Delivery(r.ID)
 	return apigen.GetDelivery200JSONResponse(delivery(d)), err
 }
 
 func (h *handlers) RetryDelivery(
 	ctx context.Context, r apigen.RetryDeliveryRequestObject,
 ) (apigen.RetryDeliveryResponseObject, error) {
-	d, err := h.opts.Webhooks.Retry(ctx, r.ID)
+	d, err := h.webhooks(ctx).Retry(ctx, r.ID)
 	return apigen.RetryDelivery202JSONResponse(delivery(d)), err
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
+	"github.com/coordsvc/coordsvc/internal/auth"
 	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/wire"
@@ -59,11 +60,12 @@ func (h *handlers) GetElection(
 }
 
 func (h *handlers) ListElections(
-	_ context.Context, r apigen.ListElectionsRequestObject,
+	ctx context.Context, r apigen.ListElectionsRequestObject,
 ) (apigen.ListElectionsResponseObject, error) {
 	p := r.Params
 	states := enums[model.ElectionState](p.State)
 	list, err := h.reader.Elections(query.ElectionQuery{
+		Team: auth.TeamOf(ctx),
 		Page: page(p.Limit, p.Cursor), Group: wire.Value(p.Group), Identity: wire.Value(p.Identity), State: states,
 	})
 	return apigen.ListElections200JSONResponse{

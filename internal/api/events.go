@@ -9,6 +9,7 @@ import (
 	json "github.com/go-json-experiment/json/v1"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
+	"github.com/coordsvc/coordsvc/internal/auth"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/wire"
 	"github.com/coordsvc/coordsvc/internal/query"
@@ -18,7 +19,7 @@ import (
 func (a *API) events(w http.ResponseWriter, r *http.Request, params apigen.ListEventsParams) error {
 	filter := query.EventQuery{
 		Types: wire.Value(params.Type), Group: wire.Value(params.Group), InstanceID: wire.Value(params.InstanceID),
-		Subscription: wire.Value(params.Subscription),
+		Subscription: wire.Value(params.Subscription), Team: auth.TeamOf(r.Context()),
 	}
 	if wantsStream(r.Header.Values("Accept")) {
 		after, err := resumePosition(params)

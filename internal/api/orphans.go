@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
+	"github.com/coordsvc/coordsvc/internal/auth"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/wire"
 	"github.com/coordsvc/coordsvc/internal/query"
@@ -27,6 +28,7 @@ func (h *handlers) ListOrphans(
 	states := enums[model.OrphanState](p.State)
 	cause := model.Status(wire.Value(p.Cause))
 	q := query.OrphanQuery{
+		Team: auth.TeamOf(ctx),
 		Page: page(p.Limit, p.Cursor), Group: wire.Value(p.Group), State: states, Cause: cause,
 		Subscription: wire.Value(p.Subscription),
 		InstanceID:   wire.Value(p.InstanceID), Claimable: wire.Value(p.Claimable), Version: wire.Value(p.Version),

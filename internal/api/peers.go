@@ -5,13 +5,14 @@ import (
 	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
+	"github.com/coordsvc/coordsvc/internal/auth"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/wire"
 	"github.com/coordsvc/coordsvc/internal/query"
 )
 
 func (h *handlers) ListPeers(
-	_ context.Context, r apigen.ListPeersRequestObject,
+	ctx context.Context, r apigen.ListPeersRequestObject,
 ) (apigen.ListPeersResponseObject, error) {
 	p := r.Params
 	statuses := enums[model.Status](p.Status)
@@ -20,6 +21,7 @@ func (h *handlers) ListPeers(
 		return nil, err
 	}
 	list, err := h.reader.Peers(query.PeerQuery{
+		Team: auth.TeamOf(ctx),
 		Page: page(p.Limit, p.Cursor), Group: wire.Value(p.Group), Status: statuses,
 		Subscription: wire.Value(p.Subscription),
 		Q:            wire.Value(p.Q),

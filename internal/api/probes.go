@@ -36,7 +36,7 @@ func (h *handlers) GetReadyz(
 	out := apigen.Readiness{Ready: ready, Reasons: append([]string{}, reasons...)}
 	parts := h.service.Health()
 	caller, known := auth.From(ctx)
-	if len(caller.Groups) > 0 {
+	if caller.Team().Bound() {
 		parts = model.WithoutReasons(parts)
 	}
 	for _, p := range parts {

@@ -26,7 +26,7 @@ func (h *handlers) CreateSilence(
 	if err := wrong.Err(); err != nil {
 		return nil, err
 	}
-	made, err := h.opts.Webhooks.CreateSilence(ctx, webhook.SilenceCreate{
+	made, err := h.webhooks(ctx).CreateSilence(ctx, webhook.SilenceCreate{
 		Group: wire.Value(b.Group), InstanceID: wire.Value(b.InstanceID), Subscription: wire.Value(b.Subscription),
 		Until: until, Duration: optional(b.DurationSeconds, duration), Reason: b.Reason,
 	})
@@ -37,23 +37,23 @@ func (h *handlers) CreateSilence(
 }
 
 func (h *handlers) ListSilences(
-	_ context.Context, _ apigen.ListSilencesRequestObject,
+	ctx context.Context, _ apigen.ListSilencesRequestObject,
 ) (apigen.ListSilencesResponseObject, error) {
-	list := h.opts.Webhooks.Silences()
+	list := h.webhooks(ctx).Silences()
 	return apigen.ListSilences200JSONResponse{Items: each(list, h.silence), Total: len(list)}, nil
 }
 
 func (h *handlers) GetSilence(
-	_ context.Context, r apigen.GetSilenceRequestObject,
+	ctx context.Context, r apigen.GetSilenceRequestObject,
 ) (apigen.GetSilenceResponseObject, error) {
-	s, err := h.opts.Webhooks.Silence(r.ID)
+	s, err := h.webhooks(ctx).Silence(r.ID)
 	return apigen.GetSilence200JSONResponse(h.silence(s)), err
 }
 
 func (h *handlers) EndSilence(
 	ctx context.Context, r apigen.EndSilenceRequestObject,
 ) (apigen.EndSilenceResponseObject, error) {
-	return apigen.EndSilence204Response{}, h.opts.Webhooks.EndSilence(ctx, r.ID)
+	return apigen.EndSilence204Response{}, h.webhooks(ctx).EndSilence(ctx, r.ID)
 }
 
 func (h *handlers) silence(s state.Silence) apigen.Silence {

@@ -1,9 +1,12 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"sync"
+
+	"github.com/coordsvc/coordsvc/internal/auth"
 )
 
 // streams knows the open event streams, or the requests that wait, so that they can be bounded, counted and ended.
@@ -28,8 +31,9 @@ func newStreams(limit int, full error, term func() context.Context) *streams {
 	return &streams{limit: limit, full: full, term: term, open: map[uint64]member{}, perGroup: map[string]int{}}
 }
 
-// join registers a stream; leave must be called when it is over.
+// join registers a stream; leave must be called when it is over. Without a group, it counts for the caller's team.
 func (s *streams) join(ctx context.Context, group string) (_ context.Context, leave func(), err error) {
+	group = cmp.Or(group, auth.TeamOf(ctx).String())
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	term := s.term()

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
+	"github.com/coordsvc/coordsvc/internal/auth"
 	"github.com/coordsvc/coordsvc/internal/health"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/wire"
@@ -11,9 +12,9 @@ import (
 )
 
 func (h *handlers) GetSummary(
-	context.Context, apigen.GetSummaryRequestObject,
+	ctx context.Context, _ apigen.GetSummaryRequestObject,
 ) (apigen.GetSummaryResponseObject, error) {
-	s := h.reader.Summary()
+	s := h.reader.SummaryOf(auth.TeamOf(ctx))
 	return apigen.GetSummary200JSONResponse{
 		Now:         shown(s.Now),
 		Peers:       peerCounts(&s.GroupSummary),
@@ -30,9 +31,9 @@ func (h *handlers) GetSummary(
 }
 
 func (h *handlers) ListGroups(
-	_ context.Context, r apigen.ListGroupsRequestObject,
+	ctx context.Context, r apigen.ListGroupsRequestObject,
 ) (apigen.ListGroupsResponseObject, error) {
-	list, err := h.reader.Groups(wire.Value(r.Params.Group), page(r.Params.Limit, r.Params.Cursor))
+	list, err := h.reader.Groups(auth.TeamOf(ctx), wire.Value(r.Params.Group), page(r.Params.Limit, r.Params.Cursor))
 	return apigen.ListGroups200JSONResponse{
 		Items: each(list.Items, groupSummary), NextCursor: orNull(list.NextCursor), Total: list.Total,
 	}, err

@@ -9,11 +9,15 @@ import (
 	"github.com/coordsvc/coordsvc/internal/webhook"
 )
 
+func (h *handlers) webhooks(ctx context.Context) *webhook.Webhooks {
+	return h.opts.Webhooks.For(auth.TeamOf(ctx))
+}
+
 func (h *handlers) CreateWebhook(
 	ctx context.Context, r apigen.CreateWebhookRequestObject,
 ) (apigen.CreateWebhookResponseObject, error) {
 	b := r.Body
-	made, err := h.opts.Webhooks.Create(ctx, webhook.Registration{
+	made, err := h.webhooks(ctx).Create(ctx, webhook.Registration{
 		URL:         b.URL,
 		EventTypes:  wire.Value(b.EventTypes),
 		Groups:      wire.Value(b.Groups),
@@ -33,7 +37,7 @@ func (h *handlers) CreateWebhook(
 func (h *handlers) ListWebhooks(
 	ctx context.Context, r apigen.ListWebhooksRequestObject,
 ) (apigen.ListWebhooksResponseObject, error) {
-	list, err := h.opts.Webhooks.List(page(r.Params.Limit, r.Params.Cursor))
+	list, err := h.webhooks(ctx).List(page(r.Params.Limit, r.Params.Cursor))
 	show := func(w webhook.Webhook) apigen.Webhook { return endpoint(ctx, w) }
 	return apigen.ListWebhooks200JSONResponse{
 		Items: each(list.Items, show), NextCursor: orNull(list.NextCursor), Total: list.Total,
@@ -43,7 +47,7 @@ func (h *handlers) ListWebhooks(
 func (h *handlers) GetWebhook(
 	ctx context.Context, r apigen.GetWebhookRequestObject,
 ) (apigen.GetWebhookResponseObject, error) {
-	w, err := h.opts.Webhooks.Get(r.ID)
+	w, err := h.webhooks(ctx).Get(r.ID)
 	return apigen.GetWebhook200JSONResponse(endpoint(ctx, w)), err
 }
 
@@ -51,7 +55,7 @@ func (h *handlers) UpdateWebhook(
 	ctx context.Context, r apigen.UpdateWebhookRequestObject,
 ) (apigen.UpdateWebhookResponseObject, error) {
 	b := r.Body
-	w, err := h.opts.Webhooks.Patch(ctx, r.ID, webhook.Patch{
+	w, err := h.webhooks(ctx).Patch(ctx, r.ID, webhook.Patch{
 		URL: b.URL, EventTypes: b.EventTypes, Groups: b.Groups, Headers: b.Headers, Description: b.Description,
 		Enabled: b.Enabled, Format: b.Format, RoutingKey: b.RoutingKey,
 	})
@@ -61,13 +65,13 @@ func (h *handlers) UpdateWebhook(
 func (h *handlers) DeleteWebhook(
 	ctx context.Context, r apigen.DeleteWebhookRequestObject,
 ) (apigen.DeleteWebhookResponseObject, error) {
-	return apigen.DeleteWebhook204Response{}, h.opts.Webhooks.Delete(ctx, r.ID)
+	return apigen.DeleteWebhook204Response{}, h.webhooks(ctx).Delete(ctx, r.ID)
 }
 
 func (h *handlers) TestWebhook(
 	ctx context.Context, r apigen.TestWebhookRequestObject,
 ) (apigen.TestWebhookResponseObject, error) {
-	d, err := h.opts.Webhooks.Test(ctx, r.ID)
+	d, err := h.webhooks(ctx).Test(ctx, r.ID)
 	return apigen.TestWebhook202JSONResponse{
 		Body:    delivery(d),
 		Headers: apigen.TestWebhook202ResponseHeaders{Location: h.location("/v1/deliveries", d.ID)},
@@ -79,7 +83,7 @@ func (h *handlers) RotateWebhookSecret(
 ) (apigen.RotateWebhookSecretResponseObject, error) {
 	b := wire.Value(r.Body)
 	rotation := webhook.RotateSecret{Secret: wire.Value(b.Secret), Overlap: optional(b.OverlapSeconds, duration)}
-	w, err := h.opts.Webhooks.RotateSecret(ctx, r.ID, rotation)
+	w, err := h.webhooks(ctx).RotateSecret(ctx, r.ID, rotation)
 	return apigen.RotateWebhookSecret200JSONResponse(endpoint(ctx, w)), err
 }
 

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/auth"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/ports"
 	"github.com/coordsvc/coordsvc/internal/rules/notify"
@@ -37,9 +38,35 @@ func (p *parts) observe(method, route string, status int, elapsed time.Duration)
 	p.metrics.RequestTook(route, method, status, elapsed)
 }
 
+func (p *parts) metricsHandler() http.Handler {
+	whole := p.metrics.Handler()
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if team := auth.TeamOf(r.Context()); team.Bound() {
+			p.metrics.TeamHandler(p.stateOf(team)).ServeHTTP(w, r)
+			return
+		}
+		whole.ServeHTTP(w, r)
+	})
+}
+
+// stateOf is what the gauges show about a team's groups.
+func (p *parts) stateOf(team model.Team) telemetry.State {
+	reader := p.coordinator.Reader()
+	s := telemetry.State{Summary: reader.SummaryOf(team)}
+	if !p.replica.Active() {
+		s.Groups = nil // only the leader reports on workers
+		return s
+	}
+	s.Lags = reader.DeclaredLags(team, telemetry.MaxLags)
+	s.Shares = reader.Shares(team, telemetry.MaxShares)
+	s.Limited = reader.LimitCounts(team)
+	return s
+}
+
 // state is what the gauges show. It also counts what streams and bus have dropped since the last scrape.
 func (p *parts) state() telemetry.State {
-	s := telemetry.State{Summary: p.coordinator.Reader().Summary(), LongPolls: p.api.Polls()}
+	s := p.stateOf(model.Team{})
+	s.LongPolls = p.api.Polls()
 	p.counted.Lock()
 	defer p.counted.Unlock()
 	catchUp := func(reason string, last *uint64, now uint64) {
@@ -64,11 +91,6 @@ func (p *parts) state() telemetry.State {
 		s.Elections = p.coordinator.Reader().ElectionCounts()
 		s.WebhookQueueDepth = p.webhooks.Pending()
 		s.HeldHeartbeats = p.coordinator.Reader().HeldHeartbeats()
-		s.Lags = p.coordinator.Reader().DeclaredLags(model.Team{}, telemetry.MaxLags)
-		s.Shares = p.coordinator.Reader().Shares(model.Team{}, telemetry.MaxShares)
-		s.Limited = p.coordinator.Reader().LimitCounts(model.Team{})
-	} else {
-		s.Groups = nil // only the leader reports on workers
 	}
 	return s
 }

@@ -219,7 +219,7 @@ func (p *parts) buildCoordinator() {
 
 // operator names the caller, unless it is a worker: its events name its instance already.
 func operator(ctx context.Context) string {
-	if p, known := auth.From(ctx); known && p.Scope.Allows(auth.Operator) {
+	if p, known := auth.From(ctx); known && p.Scope != auth.Worker {
 		return p.Name
 	}
 	return ""
@@ -337,7 +337,7 @@ func (p *parts) buildHTTP() error {
 	}
 	p.api = api.New(api.Options{
 		Service: p.coordinator, Webhooks: p.webhooks, Calls: p.contract.Calls, Spec: document, Logger: p.log,
-		Ready: p.replica.Ready, Term: p.replica.Term, Metrics: p.metrics.Handler(), Web: pages,
+		Ready: p.replica.Ready, Term: p.replica.Term, Metrics: p.metricsHandler(), Web: pages,
 		Access: access, Limiter: limiter, Refused: p.metrics.Refusals.Inc,
 		Observe:  p.observe,
 		Tracer:   p.tracing.Tracer(),

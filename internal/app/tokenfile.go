@@ -33,7 +33,7 @@ func (f auditedFile) Entries() map[string]audit.TokenFileEntry {
 func credential(kind string, p auth.Principal) state.Credential {
 	return state.Credential{
 		Kind: kind, Name: p.Name, Scope: string(p.Scope), Groups: p.Groups, Instances: p.Instances,
-		RateLimit: p.RateLimitText(),
+		GroupPatterns: p.GroupPatterns, RateLimit: p.RateLimitText(),
 	}
 }
 

@@ -59,24 +59,21 @@ func (d *decoder) account(node *yaml.Node) Account {
 	fields := map[string]*yaml.Node{}
 	for _, p := range d.mapping(node, "must be a mapping with the keys namespace, name and scope") {
 		fields[p.key.Value] = p.value
+		if d.right(&a.Principal, p.key, p.value) {
+			continue
+		}
 		switch p.key.Value {
 		case "namespace":
 			namespace = d.objectName("namespace", p.value)
 		case "name":
 			name = d.objectName("name", p.value)
-		case "scope":
-			a.Scope = Scope(d.text("scope", p.value))
-		case "groups":
-			a.Groups = d.texts("groups", p.value)
 		case "bind_to_pod":
 			if isNull(p.value) || p.value.Decode(&a.BindToPod) != nil {
 				d.fault(p.value, "bind_to_pod must be true or false")
 			}
-		case "rate_limit":
-			a.RateLimit = d.rateLimit(p.value)
 		default:
 			d.fault(p.key, "%s is not a key of a service account; the keys are namespace, name, scope, groups, "+
-				"bind_to_pod and rate_limit", quoted(p.key.Value))
+				"group_patterns, bind_to_pod and rate_limit", quoted(p.key.Value))
 		}
 	}
 	for _, key := range []string{"namespace", "name", "scope"} {

@@ -109,10 +109,12 @@ func cutBefore(content []byte, key *yaml.Node) (before, rest []byte) {
 
 // isAppended tells whether entries are the earlier ones and the added one.
 func isAppended(entries, earlier []entry, added entry) bool {
-	return slices.EqualFunc(entries, append(slices.Clip(earlier), added), func(a, b entry) bool {
-		return a.id == b.id && a.hash == b.hash && a.Name == b.Name && a.SameRights(b.Principal) &&
-			a.CreatedAt.Equal(b.CreatedAt)
-	})
+	return slices.EqualFunc(entries, append(slices.Clip(earlier), added), entry.same)
+}
+
+func (e entry) same(other entry) bool {
+	return e.id == other.id && e.hash == other.hash && e.Name == other.Name && e.SameRights(other.Principal) &&
+		e.CreatedAt.Equal(other.CreatedAt)
 }
 
 // yaml is the entry as a list of one.
@@ -124,14 +126,15 @@ func (e entry) yaml() (string, error) {
 		Name      string    `yaml:"name"`
 		Scope     Scope     `yaml:"scope"`
 		Groups    []string  `yaml:"groups,omitempty,flow"`
+		Patterns  []string  `yaml:"group_patterns,omitempty,flow"`
 		Instances []string  `yaml:"instances,omitempty,flow"`
 		Hash      string    `yaml:"hash"`
 		CreatedAt time.Time `yaml:"created_at"`
 		ExpiresAt time.Time `yaml:"expires_at,omitempty"`
 		RateLimit yaml.Node `yaml:"rate_limit,omitempty"`
 	}{
-		id, e.Name, e.Scope, e.Groups, e.Instances, "sha256:" + hex.EncodeToString(e.hash[:]), e.CreatedAt,
-		e.ExpiresAt, unquoted(e.RateLimitText()),
+		id, e.Name, e.Scope, e.Groups, e.GroupPatterns, e.Instances, "sha256:" + hex.EncodeToString(e.hash[:]),
+		e.CreatedAt, e.ExpiresAt, unquoted(e.RateLimitText()),
 	}})
 	if err != nil {
 		return "", fmt.Errorf("write the entry: %w", err)

@@ -136,7 +136,7 @@ func TestAppend_WhatIsWrongWithATokenIsNamedAndNothingIsWritten(t *testing.T) {
 			"", Admin, nil, nil, "name: is empty; name the token's user, such as orders-worker",
 		},
 		"no UTF-8":            {"a\xff", Admin, nil, nil, "name: is not UTF-8"},
-		"no scope":            {"a", "", nil, nil, `scope: "" is not a scope; use worker, viewer, operator or admin`},
+		"no scope":            {"a", "", nil, nil, `scope: "" is not a scope; use worker, members, viewer, operator or admin`},
 		"another scope":       {"a", "root", nil, nil, `scope: "root" is not a scope`},
 		"an empty group":      {"a", Admin, []string{"x", ""}, nil, "groups: is empty; name a group"},
 		"an empty pattern":    {"a", Admin, nil, []string{""}, "instances: is empty; write an id or a pattern"},

@@ -27,19 +27,26 @@ func (p Principal) flaws() []flaw {
 	}
 	add("name", checkText(p.Name, "name the token's user, such as orders-worker"))
 	if !p.Scope.Valid() {
-		add("scope", quoted(string(p.Scope))+" is not a scope; use worker, viewer, operator or admin")
+		add("scope", quoted(string(p.Scope))+" is not a scope; use worker, members, viewer, operator or admin")
 	}
 	for _, group := range p.Groups {
 		add("groups", checkText(group, "name a group, or leave groups out for all"))
 	}
+	for _, pattern := range p.GroupPatterns {
+		add("group_patterns", checkPattern(pattern, "write a pattern such as orders-*, or leave group_patterns out"))
+	}
 	for _, pattern := range p.Instances {
-		detail := checkText(pattern, "write an id or a pattern such as orders-*, or leave instances out for all")
-		if fault := glob.Check(pattern); detail == "" && fault != "" {
-			detail = quoted(pattern) + " " + fault
-		}
-		add("instances", detail)
+		add("instances", checkPattern(pattern, "write an id or a pattern such as orders-*, or leave instances out for all"))
 	}
 	return all
+}
+
+func checkPattern(pattern, right string) string {
+	detail := checkText(pattern, right)
+	if fault := glob.Check(pattern); detail == "" && fault != "" {
+		return quoted(pattern) + " " + fault
+	}
+	return detail
 }
 
 // checkText says what is wrong with a text that people read in logs and lists, or "".

@@ -62,6 +62,8 @@ type document struct {
 	accounts  []Account
 }
 
+func (doc document) empty() bool { return len(doc.entries)+len(doc.accounts) == 0 }
+
 // decoder walks over the nodes of one file, so that every fault can name its line.
 type decoder struct {
 	// subject is what the faults are about, in front of them.
@@ -166,6 +168,9 @@ func (d *decoder) faulty(node *yaml.Node) bool {
 }
 
 func (d *decoder) field(e *entry, key, value *yaml.Node) {
+	if d.right(&e.Principal, key, value) {
+		return
+	}
 	switch key.Value {
 	case "id":
 		e.id = d.text("id", value)
@@ -175,10 +180,6 @@ func (d *decoder) field(e *entry, key, value *yaml.Node) {
 		}
 	case "name":
 		e.Name = d.text("name", value)
-	case "scope":
-		e.Scope = Scope(d.text("scope", value))
-	case "groups":
-		e.Groups = d.texts("groups", value)
 	case "instances":
 		e.Instances = d.texts("instances", value)
 	case "hash":
@@ -193,12 +194,27 @@ func (d *decoder) field(e *entry, key, value *yaml.Node) {
 		if e.ExpiresAt, err = ParseExpiry(d.text("expires_at", value)); err != nil {
 			d.fault(value, "expires_at %v", err)
 		}
-	case "rate_limit":
-		e.RateLimit = d.rateLimit(value)
 	default:
 		d.fault(key, "%s is not a key of a token; the keys are id, name, scope, groups, instances, hash, created_at, "+
-			"expires_at and rate_limit", quoted(key.Value))
+			"expires_at, group_patterns and rate_limit", quoted(key.Value))
 	}
+}
+
+// right reads one of the keys that every kind of entry has. It returns false for any other key.
+func (d *decoder) right(p *Principal, key, value *yaml.Node) bool {
+	switch key.Value {
+	case "scope":
+		p.Scope = Scope(d.text(key.Value, value))
+	case "groups":
+		p.Groups = d.texts(key.Value, value)
+	case "group_patterns":
+		p.GroupPatterns = d.texts(key.Value, value)
+	case "rate_limit":
+		p.RateLimit = d.rateLimit(value)
+	default:
+		return false
+	}
+	return true
 }
 
 func (d *decoder) rateLimit(value *yaml.Node) int {

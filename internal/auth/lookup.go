@@ -27,7 +27,7 @@ func (f *File) SpeaksFor(user, group, instance string) error {
 		return fmt.Errorf("the token file has no valid token with the name of the user-id %s", quoted(user))
 	case !p.Scope.Allows(Worker):
 		return fmt.Errorf("the token %s has the scope %s, not worker", quoted(user), p.Scope)
-	case !p.CoversGroup(group) || !p.CoversInstance(instance):
+	case !p.Team().Has(group) || !p.CoversInstance(instance):
 		return fmt.Errorf("the token %s is not bound to the instance %s of the group %s", quoted(user), quoted(instance),
 			quoted(group))
 	}

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/glob"
 )
 
@@ -14,9 +15,10 @@ import (
 type Scope string
 
 // The scopes. An admin may do what an operator may, an operator what a viewer may; both may also act as a worker, to
-// test by hand. A worker may do nothing else.
+// test by hand. A worker may do nothing else. Members is the part of an operator that lists and edits members.
 const (
 	Worker   Scope = "worker"
+	Members  Scope = "members"
 	Viewer   Scope = "viewer"
 	Operator Scope = "operator"
 	Admin    Scope = "admin"
@@ -24,7 +26,7 @@ const (
 
 // Valid tells whether it is one of the scopes.
 func (s Scope) Valid() bool {
-	return s == Worker || s == Viewer || s == Operator || s == Admin
+	return s == Worker || s == Members || s == Viewer || s == Operator || s == Admin
 }
 
 // Allows tells whether who has this scope may do what needs that one.
@@ -34,7 +36,7 @@ func (s Scope) Allows(need Scope) bool {
 		return need.Valid()
 	case Operator:
 		return need.Valid() && need != Admin
-	case Viewer, Worker:
+	case Viewer, Worker, Members:
 		return need == s
 	}
 	return false
@@ -45,8 +47,8 @@ func (s Scope) Allows(need Scope) bool {
 type Principal struct {
 	Name  string
 	Scope Scope
-	// Groups are those that it may speak of; none: all.
-	Groups []string
+	// Groups are literal, and GroupPatterns as Instances. Read them with Team.
+	Groups, GroupPatterns []string
 	// Instances are patterns of the ids that it may speak for; none: all. `*` is any run of characters, `?` any one of
 	// them, `[a-z]` one of a class; a slash is a character like any other.
 	Instances []string
@@ -85,13 +87,12 @@ func (p Principal) RateLimitText() string {
 
 // SameRights reports whether two principals may do the same, for the same groups and instances.
 func (p Principal) SameRights(other Principal) bool {
-	return p.Scope == other.Scope && sameSet(p.Groups, other.Groups) && sameSet(p.Instances, other.Instances)
+	return p.Scope == other.Scope && sameSet(p.Groups, other.Groups) && sameSet(p.Instances, other.Instances) &&
+		sameSet(p.GroupPatterns, other.GroupPatterns)
 }
 
-// CoversGroup tells whether the principal may speak of a group.
-func (p Principal) CoversGroup(group string) bool {
-	return len(p.Groups) == 0 || slices.Contains(p.Groups, group)
-}
+// Team returns the groups that the principal may speak of.
+func (p Principal) Team() model.Team { return model.Team{Groups: p.Groups, Patterns: p.GroupPatterns} }
 
 // CoversInstance tells whether the principal may speak for an instance, of whatever group.
 func (p Principal) CoversInstance(instanceID string) bool {
@@ -122,4 +123,10 @@ func With(ctx context.Context, p Principal) context.Context {
 func From(ctx context.Context) (Principal, bool) {
 	p, ok := ctx.Value(key{}).(Principal)
 	return p, ok
+}
+
+// TeamOf returns the groups of the context's principal. Without one, that is all groups.
+func TeamOf(ctx context.Context) model.Team {
+	p, _ := From(ctx)
+	return p.Team()
 }

@@ -54,8 +54,8 @@ func TestCoversGroup_APrincipalCoversItsGroupsAndInstancesOnly(t *testing.T) {
 		},
 		"a malformed pattern is nobody": {Principal{Instances: []string{"[w"}}, "orders", "w", true, false},
 	} {
-		assert.Equal(t, c.coversGroup, c.principal.CoversGroup(c.group), name)
-		assert.Equal(t, c.covers, c.principal.CoversGroup(c.group) && c.principal.CoversInstance(c.instance), name)
+		assert.Equal(t, c.coversGroup, c.principal.Team().Has(c.group), name)
+		assert.Equal(t, c.covers, c.principal.Team().Has(c.group) && c.principal.CoversInstance(c.instance), name)
 	}
 }
 

@@ -167,7 +167,7 @@ func TestImports_TheFoundationStandsOnLittle(t *testing.T) {
 	t.Parallel()
 	files, err := filepath.Glob("*.go")
 	require.NoError(t, err)
-	const patterns = "github.com/coordsvc/coordsvc/internal/model/glob" // which is looked at as well
+	const model = "github.com/coordsvc/coordsvc/internal/model"
 	more, err := filepath.Glob("../model/glob/*.go")
 	require.NoError(t, err)
 	require.NotEmpty(t, more)
@@ -181,7 +181,8 @@ func TestImports_TheFoundationStandsOnLittle(t *testing.T) {
 			name, err := strconv.Unquote(spec.Path.Value)
 			require.NoError(t, err)
 			first, _, _ := strings.Cut(name, "/")
-			assert.True(t, !strings.Contains(first, ".") || name == "go.yaml.in/yaml/v3" || name == patterns,
+			ours := name == model || name == model+"/glob"
+			assert.True(t, !strings.Contains(first, ".") || name == "go.yaml.in/yaml/v3" || ours,
 				"%s imports %s", file, name)
 			assert.NotEqual(t, "math/rand", strings.TrimSuffix(name, "/v2"), "%s: tokens come from crypto/rand", file)
 		}

@@ -76,7 +76,7 @@ func read(path string) ([]byte, os.FileInfo, error) {
 
 func parse(path string, content []byte, info os.FileInfo) (*Tokens, error) {
 	doc, faults := decode(content)
-	if len(faults) == 0 && len(doc.entries)+len(doc.accounts) == 0 {
+	if len(faults) == 0 && doc.empty() {
 		faults = []fault{
 			{
 				detail: "holds no token, so every caller would be refused; add one with `coordsvc token new --auth-file " +

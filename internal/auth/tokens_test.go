@@ -112,7 +112,7 @@ func TestLoad_WhatIsWrongInAFileIsNamedWithItsPlaceAndWhatWouldBeRight(t *testin
 		"the second entry": {
 			list([2]string{}, [2]string{"scope: worker", "scope: wroker"}),
 			[]string{
-				`tokens.yaml:11: token 2 ("orders-worker"): scope: "wroker" is not a scope; use worker, viewer, operator or admin`,
+				`tokens.yaml:11: token 2 ("orders-worker"): scope: "wroker" is not a scope; use worker, members, viewer, operator or admin`,
 			},
 		},
 		"no id": {list([2]string{"id: ab12cd34\n    ", ""}), []string{"id is missing"}},

@@ -54,8 +54,9 @@ func (f *clientFlags) hasGroup(ctx context.Context, group string) bool {
 // lacksGroup is true only if the service says that the token can see no such group.
 func (f *clientFlags) lacksGroup(ctx context.Context, group string) bool {
 	peers, err := get[page[rest.Peer]](ctx, f, "/v1/peers?limit=1&group="+url.QueryEscape(group))
-	if refused, is := errors.AsType[*refusal](err); is {
-		return refused.status == http.StatusForbidden
+	if refused, is := errors.AsType[*refusal](err); is && refused.status == http.StatusForbidden {
+		_, err = get[page[rest.Member]](ctx, f, workloadPath(group)+"/members?limit=1") // all that one scope may read
+		return err != nil
 	}
 	if err != nil || len(peers.Items) > 0 {
 		return false
@@ -75,7 +76,7 @@ func (f *clientFlags) warnOfUnknownGroups(ctx context.Context, groups ...string)
 		if !f.lacksGroup(ctx, group) {
 			continue
 		}
-		all, _ := getAll[rest.GroupSummary](ctx, f, "/v1/groups", url.Values{}) // a team's token gets no list
+		all, _ := getAll[rest.GroupSummary](ctx, f, "/v1/groups", url.Values{}) // a worker's token gets no list
 		known := make([]string, len(all))
 		for i := range all {
 			known[i] = all[i].value.Group

@@ -43,7 +43,7 @@ It is degraded while a person is needed, and down if in addition nothing works.`
 			return checkStatus(sum, groups)
 		},
 	}
-	cmd.Flags().Var(&group, "group", "only these groups, as in a,b; a team's token needs it")
+	cmd.Flags().Var(&group, "group", "only these groups, as in a,b")
 	cmd.Flags().BoolVar(&check, "check", false, "exit with 7 unless each group is fine or changing, and each part ready")
 	client.registerReading(cmd)
 	return cmd
@@ -116,7 +116,7 @@ func printStatus(ctx context.Context, client *clientFlags) (*rest.Summary, error
 	return sum, client.printJSON(answer)
 }
 
-// printGroups leaves out the service's own health, which a team's token may not read.
+// printGroups leaves out the service's own health, which an older service refuses to a team's token.
 func printGroups(ctx context.Context, client *clientFlags, names []string) (*rest.Summary, error) {
 	all, err := getAllOf[rest.GroupSummary](ctx, client, "/v1/groups", url.Values{}, names)
 	if err != nil {

@@ -1,9 +1,7 @@
 package cli
 
 import (
-	"cmp"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -17,14 +15,14 @@ import (
 
 func tokenCommand(s *streams) *cobra.Command {
 	parent := &cobra.Command{
-		Use: "token", Short: "Add tokens to the token file, and list them",
+		Use: "token", Short: "Add, list and revoke the tokens of the token file",
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
-	parent.AddCommand(tokenNewCommand(s), tokenListCommand(s))
+	parent.AddCommand(tokenNewCommand(s), tokenListCommand(s), tokenRevokeCommand(s))
 	return parent
 }
 
-// authFileFlag is the flag that both share.
+// authFileFlag is the flag that the commands share.
 type authFileFlag struct {
 	streams *streams
 	path    string
@@ -49,7 +47,7 @@ func tokenNewCommand(s *streams) *cobra.Command {
 	file := &authFileFlag{streams: s}
 	var (
 		name, scope, expires, rateLimit string
-		groups, instances               []string
+		groups, patterns, instances     []string
 	)
 	cmd := &cobra.Command{
 		Use:   "new",
@@ -57,7 +55,8 @@ func tokenNewCommand(s *streams) *cobra.Command {
 		Long: `Add a token to the token file, and print it. A missing file is created. The file keeps
 only the token's SHA-256, so it cannot be shown again. A running service accepts it within a second.
 
-To rotate a token, add a second under the same name, distribute it, and remove the old entry.
+To rotate a token, add a second under the same name, distribute it, and run
+"token revoke NAME --keep-newest".
 Tokens of one name must have the same scope, groups and instances.`,
 		Example: `  coordsvc token new --auth-file tokens.yaml --name orders-worker --scope worker --group orders --instance 'orders-*'
   coordsvc token new --auth-file tokens.yaml --name alice --scope operator --expires 90d`,
@@ -70,8 +69,14 @@ Tokens of one name must have the same scope, groups and instances.`,
 			groups = splitNames(groups, known)
 			instances = splitNames(instances, known)
 			s.warnOfOddNames(groups...)
+			if strings.Contains(strings.Join(groups, ""), "*") {
+				s.warnf("for a pattern of groups, use --group-pattern")
+			}
 			e := auth.Entry{
-				Principal: auth.Principal{Name: name, Scope: auth.Scope(scope), Groups: groups, Instances: instances},
+				Principal: auth.Principal{
+					Name: name, Scope: auth.Scope(scope), Groups: groups, GroupPatterns: splitNames(patterns, known),
+					Instances: instances,
+				},
 				CreatedAt: time.Now(), Origin: auth.ThisProcess(),
 			}
 			if err := limitToken(&e, expires, rateLimit); err != nil {
@@ -90,8 +95,10 @@ Tokens of one name must have the same scope, groups and instances.`,
 	}
 	file.register(cmd)
 	cmd.Flags().StringVar(&name, "name", "", "the token's user, as shown in logs (required)")
-	cmd.Flags().StringVar(&scope, "scope", "", "its scope: worker, operator, viewer or admin (required)")
+	cmd.Flags().StringVar(&scope, "scope", "", "its scope: worker, members, viewer, operator or admin (required)")
 	cmd.Flags().StringArrayVar(&groups, "group", nil, "the groups that it may access, as in a,b (default all)")
+	cmd.Flags().StringArrayVar(&patterns, "group-pattern", nil,
+		"a pattern of groups that it may access, such as 'orders-*'; repeat for more")
 	cmd.Flags().StringArrayVar(&instances, "instance", nil,
 		"a pattern of instance ids that it may act as, such as 'orders-*'; repeat for more (default all)")
 	cmd.Flags().StringVar(&expires, "expires", "", "when it stops working, such as 90d or 2027-01-31 (default never)")
@@ -133,114 +140,34 @@ func limitToken(e *auth.Entry, expires, rateLimit string) (err error) {
 	return nil
 }
 
-func tokenListCommand(s *streams) *cobra.Command {
+func tokenRevokeCommand(s *streams) *cobra.Command {
 	file := &authFileFlag{streams: s}
-	var output outputFormat
-	var groups []string
+	var keepNewest bool
 	cmd := &cobra.Command{
-		Use:   "list",
-		Short: "List the entries of the token file, without their secrets",
-		RunE: func(*cobra.Command, []string) error {
+		Use:   "revoke NAME",
+		Short: "Remove the tokens of a name from the token file",
+		Long: `Remove the tokens of a name from the token file. A replica that reads this file refuses them
+within a second, and ends their streams and sessions. Give the changed file to every replica.`,
+		Example: `  coordsvc token revoke --auth-file tokens.yaml alice
+  coordsvc token revoke --auth-file tokens.yaml orders-worker --keep-newest`,
+		Args: cobra.ExactArgs(1),
+		RunE: func(_ *cobra.Command, args []string) error {
 			path, err := file.get()
 			if err != nil {
 				return err
 			}
-			tokens, err := auth.Load(path)
+			name := strings.TrimSpace(args[0])
+			revoked, err := auth.Revoke(path, name, keepNewest)
 			if err != nil {
 				return tokenError(err)
 			}
-			for _, warning := range tokens.Warnings() {
-				_, _ = fmt.Fprintln(s.err, "coordsvc: warning:", warning)
-			}
-			return listTokens(s, tokens, splitNames(groups, namesInTokenFile(path)), output)
+			s.printf("%s: %d revoked\n", printable(name), revoked)
+			return nil
 		},
 	}
-	cmd.Flags().StringArrayVar(&groups, "group", nil, "only the tokens that may access these groups, as in a,b")
-	output.register(cmd)
 	file.register(cmd)
+	cmd.Flags().BoolVar(&keepNewest, "keep-newest", false, "keep the name's newest token, to finish a rotation")
 	return cmd
-}
-
-func listTokens(s *streams, tokens *auth.Tokens, groups []string, output outputFormat) error {
-	rows := table{{"NAME", "SCOPE", "GROUPS", "INSTANCES", "CREATED", "EXPIRES", "RATE LIMIT"}}
-	items := []map[string]any{}
-	for _, e := range tokens.Entries() {
-		if !overlap(groups, e.Groups) {
-			continue
-		}
-		item := map[string]any{
-			"name": e.Name, "scope": e.Scope, "groups": e.Groups, "instances": e.Instances, "created_at": e.CreatedAt,
-		}
-		expires := neverExpires
-		if !e.ExpiresAt.IsZero() {
-			item["expires_at"] = e.ExpiresAt
-			expires = timestamp(&e.ExpiresAt)
-		}
-		if e.Expired(time.Now()) {
-			expires += " (expired)"
-		}
-		rows = append(rows, []any{
-			e.Name, e.Scope, orAll(e.Groups), orAll(e.Instances), timestamp(&e.CreatedAt), expires,
-			cmp.Or(e.RateLimitText(), defaultRate),
-		})
-		items = append(items, withRateLimit(item, e.Principal))
-	}
-	answer := map[string]any{"items": items}
-	var accounts []map[string]any
-	for _, a := range tokens.Accounts() {
-		if !overlap(groups, a.Groups) {
-			continue
-		}
-		instances := orAll(nil)
-		if a.BindToPod {
-			instances = "(its pod)"
-		}
-		rows = append(rows, []any{
-			a.Name, a.Scope, orAll(a.Groups), instances, "(ServiceAccount)", neverExpires,
-			cmp.Or(a.RateLimitText(), defaultRate),
-		})
-		accounts = append(accounts, withRateLimit(map[string]any{
-			"name": a.Name, "scope": a.Scope, "groups": a.Groups, "bind_to_pod": a.BindToPod,
-		}, a.Principal))
-	}
-	if accounts != nil {
-		answer["service_accounts"] = accounts
-	}
-	if output.json {
-		return s.printJSON(answer)
-	}
-	s.printf("%s", withoutUnusedLimits(rows))
-	return nil
-}
-
-const neverExpires, defaultRate = "(never)", "(default)"
-
-// withoutUnusedLimits drops the last two columns if no entry has an expiry or a rate limit.
-func withoutUnusedLimits(rows table) table {
-	n := len(rows[0]) - 2
-	limited := func(row []any) bool { return row[n] != neverExpires || row[n+1] != defaultRate }
-	if slices.ContainsFunc(rows[1:], limited) {
-		return rows
-	}
-	for i := range rows {
-		rows[i] = rows[i][:n]
-	}
-	return rows
-}
-
-// withRateLimit adds a principal's own limit to its JSON, where 0 means off.
-func withRateLimit(item map[string]any, p auth.Principal) map[string]any {
-	if p.RateLimit != 0 {
-		item["rate_limit"] = max(p.RateLimit, 0)
-	}
-	return item
-}
-
-func orAll(list []string) string {
-	if len(list) == 0 {
-		return "(all)"
-	}
-	return strings.Join(list, ",")
 }
 
 // tokenError gives what the caller must put right the exit code of wrong usage, and leaves what the machine refused.

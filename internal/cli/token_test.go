@@ -124,7 +124,7 @@ func TestTokenError_WhatIsWrongWithATokenHasItsExitCode(t *testing.T) {
 		"no scope": {
 			[]string{"new", "--auth-file", path, "--name", "a"},
 			exitUsage,
-			`scope: "" is not a scope; use worker, viewer, operator or admin`,
+			`scope: "" is not a scope; use worker, members, viewer, operator or admin`,
 		},
 		"another scope": {
 			[]string{"new", "--auth-file", path, "--name", "a", "--scope", "root"}, exitUsage, `scope: "root" is not a scope`,

@@ -13,8 +13,8 @@ type Author struct {
 	UserAgent string `json:"user_agent,omitempty"`
 	// Action has the form peer.drain. The API and the dashboard use the same names.
 	Action string `json:"action"`
-	// Groups are the only ones that the author may change; none for all.
-	Groups []string `json:"-"`
+	// Team has the groups that the author may change.
+	Team Team `json:"-"`
 }
 
 // Via is the entrance of a change.

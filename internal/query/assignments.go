@@ -9,6 +9,7 @@ import (
 // AssignmentQuery filters and pages assignments.
 type AssignmentQuery struct {
 	model.Page
+	Team             model.Team
 	Group            string
 	TargetInstanceID string
 	State            []model.AssignmentState
@@ -24,12 +25,19 @@ func (rd *Reader) AssignmentByID(id string) (state.Assignment, error) {
 
 // Assignments returns one page of assignments, newest first.
 func (rd *Reader) Assignments(q AssignmentQuery) (model.List[state.Assignment], error) {
+	v := rd.view()
+	ofGroup := func(group string) state.List[*state.Assignment] {
+		return v.Assignments.Newest(state.NarrowestScope(group, "", ""), q.State...)
+	}
 	list := listing[*state.Assignment, state.Assignment]{
-		kind: "a", of: rd.view().Assignments.Newest(state.NarrowestScope(q.Group, q.TargetInstanceID, ""), q.State...),
+		kind: "a", of: within(v, q.Team, q.Group, ofGroup),
 		show: func(r *state.Assignment) state.Assignment { return *r },
 	}
-	if q.Group != "" && q.TargetInstanceID != "" {
-		list.matches = func(r *state.Assignment) bool { return q.Group == r.Group }
+	if q.TargetInstanceID != "" {
+		list.of = v.Assignments.Newest(state.NarrowestScope("", q.TargetInstanceID, ""), q.State...)
+		list.matches = func(r *state.Assignment) bool {
+			return (q.Group == "" || q.Group == r.Group) && q.Team.Has(r.Group)
+		}
 	}
 	return list.page(q.Page)
 }

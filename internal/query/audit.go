@@ -12,6 +12,7 @@ import (
 // AuditQuery filters and pages the audit. Empty fields match every record.
 type AuditQuery struct {
 	model.Page
+	Team               model.Team
 	Group, By, Address string
 	// Action is exact, or a pattern such as peer.*.
 	Action string
@@ -37,6 +38,7 @@ func (q *AuditQuery) matches(r *state.AuditRecord) bool {
 	found := func(c model.Change) bool { return containsFold(c.Name, q.Q) }
 	switch {
 	case q.Group != "" && r.Group != q.Group,
+		!q.Team.Has(r.Group),
 		q.By != "" && r.By != q.By,
 		q.Address != "" && r.Address != q.Address,
 		q.Action != "" && !model.MatchEventType(q.Action, model.EventType(r.Action)),

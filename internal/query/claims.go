@@ -26,6 +26,7 @@ type Claim struct {
 // ClaimQuery filters and pages claims.
 type ClaimQuery struct {
 	model.Page
+	Team         model.Team
 	Group        string
 	InstanceID   string
 	Subscription string
@@ -63,11 +64,15 @@ func (rd *Reader) ClaimByID(id string) (Claim, error) {
 // Claims returns one page of claims, newest first.
 func (rd *Reader) Claims(q ClaimQuery) (model.List[Claim], error) {
 	v := rd.view()
+	ofGroup := func(group string) state.List[*state.Claim] {
+		return v.Claims.Newest(state.NarrowestScope(group, "", ""), q.State...)
+	}
 	list := listing[*state.Claim, Claim]{
-		kind: "c", of: v.Claims.Newest(state.NarrowestScope(q.Group, q.InstanceID, q.Subscription), q.State...),
+		kind: "c", of: within(v, q.Team, q.Group, ofGroup),
 		show: func(r *state.Claim) Claim { return rd.claimWithTimes(v, r) },
 	}
 	if q.InstanceID != "" || q.Subscription != "" {
+		list.of = v.Claims.Newest(state.NarrowestScope("", q.InstanceID, q.Subscription), q.State...)
 		list.matches = func(r *state.Claim) bool { return matchesClaim(&q, r) }
 	}
 	return list.page(q.Page)
@@ -114,6 +119,6 @@ func activeClaims(v *state.State, q *ClaimQuery) (claims []*state.Claim) {
 
 func matchesClaim(q *ClaimQuery, r *state.Claim) bool {
 	return (q.Group == "" || q.Group == r.Group) && (q.InstanceID == "" || q.InstanceID == r.Holder) &&
-		(q.Subscription == "" || q.Subscription == r.Subscription) &&
+		(q.Subscription == "" || q.Subscription == r.Subscription) && q.Team.Has(r.Group) &&
 		(len(q.State) == 0 || slices.Contains(q.State, r.State))
 }

@@ -24,6 +24,7 @@ type Election struct {
 // ElectionQuery filters and pages elections. Order is by group, then name.
 type ElectionQuery struct {
 	model.Page
+	Team  model.Team
 	Group string
 	// Identity keeps only the elections that this identity leads.
 	Identity string
@@ -73,13 +74,18 @@ func (rd *Reader) AwaitElection(
 // Elections returns one page of elections, sorted by group and name.
 func (rd *Reader) Elections(q ElectionQuery) (model.List[Election], error) {
 	v := rd.view()
+	inStates := func(states ...model.ElectionState) state.List[*state.Election] {
+		return within(v, q.Team, q.Group, func(group string) state.List[*state.Election] {
+			return v.Elections.Select(group, states...)
+		})
+	}
 	list := listing[*state.Election, Election]{
-		kind: "l", of: v.Elections.Select(q.Group, q.State...), show: rd.DescribeElection,
+		kind: "l", of: inStates(q.State...), show: rd.DescribeElection,
 	}
 	if q.ByState {
 		var lists []state.List[*state.Election]
 		for i, s := range q.State {
-			lists = append(lists, v.Elections.Select(q.Group, s).Ranked(strconv.Itoa(i)))
+			lists = append(lists, inStates(s).Ranked(strconv.Itoa(i)))
 		}
 		list.of = state.Union(lists...)
 	}

@@ -54,6 +54,7 @@ type JournalEntry struct {
 // EventQuery filters and pages the journal.
 type EventQuery struct {
 	model.Page
+	Team model.Team
 	// Types are patterns: exact, "orphan.*" or "*". Empty means all.
 	Types      []string
 	Group      string
@@ -72,7 +73,7 @@ type EventQuery struct {
 // Matches reports whether an event with this type, group and instance id passes the filter.
 func (q *EventQuery) Matches(t model.EventType, group, instanceID string) bool {
 	return (q.Group == "" || group == q.Group) && (q.InstanceID == "" || instanceID == q.InstanceID) &&
-		containsFold(instanceID, q.Q) && q.MatchesType(t)
+		containsFold(instanceID, q.Q) && q.MatchesType(t) && q.Team.Has(group)
 }
 
 // MatchesType reports whether a type passes the filter.
@@ -101,7 +102,9 @@ func (rd *Reader) Events(q EventQuery) (model.List[JournalEntry], error) {
 			return list, model.Invalid("/cursor", err.Error())
 		}
 	}
-	selected := rd.view().Events.Select(q.Group, q.InstanceID, q.MatchesType).Between(q.Since, q.Until)
+	v := rd.view()
+	groups := selectedGroups(v, q.Team, q.Group)
+	selected := v.Events.Select(groups, q.InstanceID, q.MatchesType).Between(q.Since, q.Until)
 	searches := q.Q+q.Subscription != ""
 	found := eventSearch(q.Q)
 	if q.Subscription != "" {

@@ -50,6 +50,7 @@ type Orphan struct {
 // OrphanQuery filters and pages orphans, newest episode first.
 type OrphanQuery struct {
 	model.Page
+	Team         model.Team
 	Group        string
 	State        []model.OrphanState
 	Cause        model.Status
@@ -146,6 +147,18 @@ func (rd *Reader) Orphan(id string) (Orphan, error) {
 // Orphans returns one page of orphans: newest first, or by urgency if the query asks for that.
 func (rd *Reader) Orphans(q OrphanQuery) (model.List[Orphan], error) {
 	v := rd.view()
+	list := rd.orphanListing(v, q)
+	if q.Team.Bound() {
+		list.of = within(v, q.Team, q.Group, func(group string) state.List[state.OrphanRef] {
+			one := q
+			one.Group = group
+			return rd.orphanListing(v, one).of
+		})
+	}
+	return list.page(q.Page)
+}
+
+func (rd *Reader) orphanListing(v *state.State, q OrphanQuery) listing[state.OrphanRef, Orphan] {
 	inClass := func(o state.OrphanRef) bool { return matchesOrphanClass(&q, v, o) }
 	list := listing[state.OrphanRef, Orphan]{
 		kind: "o", show: func(o state.OrphanRef) Orphan { return rd.DescribeOrphan(v, o) },
@@ -183,7 +196,7 @@ func (rd *Reader) Orphans(q OrphanQuery) (model.List[Orphan], error) {
 				inClass(o) && (!q.Unattended || v.IsUnattended(o))
 		}
 	}
-	return list.page(q.Page)
+	return list
 }
 
 // orphansOfChoosers is mostUrgentOrphans without the groups in which the service places everything.

@@ -11,6 +11,7 @@ import (
 // PeerQuery filters and pages peers.
 type PeerQuery struct {
 	model.Page
+	Team         model.Team
 	Group        string
 	Status       []model.Status
 	Subscription string
@@ -39,15 +40,18 @@ type PeerQuery struct {
 func (rd *Reader) Peers(q PeerQuery) (model.List[Peer], error) {
 	v := rd.view()
 	inClass := func(r *state.Peer) bool { return matchesPeerClass(&q, r) }
+	ofGroup := func(group string) state.List[*state.Peer] { return candidates(v, group, &q, inClass) }
 	list := listing[*state.Peer, Peer]{
-		kind: "p", of: candidates(v, &q, inClass), bounded: true,
+		kind: "p", of: within(v, q.Team, q.Group, ofGroup), bounded: true,
 		show: func(r *state.Peer) Peer { return rd.describePeer(v, r) },
 	}
 	indexed := q.Q == "" && q.Subscription == "" && len(q.Labels) <= 1
 	switch {
 	case q.Order == OrderUrgency && indexed && len(q.Labels) == 0:
 		list.kind = "p/" + string(q.Order)
-		list.of = v.Peers.MostUrgent(q.Group, inClass)
+		list.of = within(v, q.Team, q.Group, func(group string) state.List[*state.Peer] {
+			return v.Peers.MostUrgent(group, inClass)
+		})
 	case q.Order != "" && list.of.Len <= MaxExamined:
 		list.kind = "p/" + string(q.Order)
 		list.of = rd.sorted(v, &q, list.of)
@@ -64,17 +68,17 @@ func (rd *Reader) Peers(q PeerQuery) (model.List[Peer], error) {
 func (rd *Reader) HasPeer(k model.PeerKey) bool { return rd.view().Peers.Get(state.PeerName(k)) != nil }
 
 // candidates returns a superset of the peers that match a query, sorted by name. It uses the most selective index.
-func candidates(v *state.State, q *PeerQuery, inClass func(*state.Peer) bool) state.List[*state.Peer] {
-	lists := []state.List[*state.Peer]{v.Peers.Select(q.Group, "", "", inClass)}
+func candidates(v *state.State, group string, q *PeerQuery, inClass func(*state.Peer) bool) state.List[*state.Peer] {
+	lists := []state.List[*state.Peer]{v.Peers.Select(group, "", "", inClass)}
 	for label, value := range q.Labels {
 		// No peer has an empty label, but the index would treat it as "any".
 		if label == "" {
 			return state.Union[*state.Peer]()
 		}
-		lists = append(lists, v.Peers.Select(q.Group, label, value, inClass))
+		lists = append(lists, v.Peers.Select(group, label, value, inClass))
 	}
 	if q.Subscription != "" {
-		lists = append(lists, peersOf(v, q.Group, q.Subscription))
+		lists = append(lists, peersOf(v, group, q.Subscription))
 	}
 	return slices.MinFunc(lists, func(a, b state.List[*state.Peer]) int { return a.Len - b.Len })
 }
@@ -87,7 +91,7 @@ func peersOf(v *state.State, group, subscription string) state.List[*state.Peer]
 func exactPeers(v *state.State, q *PeerQuery) map[string]*state.Peer {
 	hits := map[string]*state.Peer{}
 	for group := range groupsOf(v, q.Group) {
-		if p := v.Peers.Get(state.Name(group, q.Q)); p != nil {
+		if p := v.Peers.Get(state.Name(group, q.Q)); p != nil && q.Team.Has(group) {
 			hits[p.Name()] = p
 		}
 	}

@@ -80,15 +80,15 @@ func (rd *Reader) Summary() Summary {
 	return rd.summary(v, slices.Collect(groupNames(v)))
 }
 
-// Groups returns one page of the groups' summaries, sorted by name. If only is set, it has just that group.
-func (rd *Reader) Groups(only string, p model.Page) (model.List[GroupSummary], error) {
+// Groups returns one page of a team's summaries, sorted by name. If only is set, it has just that group.
+func (rd *Reader) Groups(team model.Team, only string, p model.Page) (model.List[GroupSummary], error) {
 	v := rd.view()
 	list := listing[string, GroupSummary]{
 		kind: "g", of: v.Groups(),
 		show: func(group string) GroupSummary { return rd.groupSummary(v, group) },
 	}
-	if only != "" {
-		list.matches = func(group string) bool { return group == only }
+	if only != "" || team.Bound() {
+		list.matches = func(group string) bool { return (only == "" || group == only) && team.Has(group) }
 	}
 	return list.page(p)
 }
@@ -107,19 +107,37 @@ func (rd *Reader) Glance(group string) Summary {
 	return rd.summary(v, slices.Compact(groups))
 }
 
-// SummaryOf is a Summary of some groups that counts nothing of the others. Its GroupSummary is empty.
-func (rd *Reader) SummaryOf(groups []string) Summary {
+// SummaryOf is a Summary for a team. If that is bound, it has no replicas and no reasons, because those name addresses.
+// Its GroupSummary then has only the sums of peers, orphans and claims.
+func (rd *Reader) SummaryOf(team model.Team) Summary {
+	if !team.Bound() {
+		return rd.Summary()
+	}
 	v := rd.view()
-	groups = slices.Compact(slices.Sorted(slices.Values(groups)))
-	groups = slices.DeleteFunc(groups, func(g string) bool { return !v.HasGroup(g) })
+	groups := slices.DeleteFunc(selectedGroups(v, team, ""), func(g string) bool { return !v.HasGroup(g) })
 	sum := rd.summary(v, groups)
-	sum.GroupSummary = GroupSummary{}
+	sum.Replicas = nil
+	sum.Parts = model.WithoutReasons(sum.Parts)
+	sum.GroupSummary = GroupSummary{Peers: map[model.Status]int{}}
 	sum.TotalGroups = len(groups)
 	sum.TotalPeers = 0
-	for _, group := range groups {
-		sum.TotalPeers += v.Peers.CountIn(group)
+	for i := range sum.Groups {
+		sum.AddPeers(&sum.Groups[i])
+		sum.TotalPeers += v.Peers.CountIn(groups[i])
 	}
 	return sum
+}
+
+// AddPeers adds another group's counts of peers, orphans and claims.
+func (g *GroupSummary) AddPeers(other *GroupSummary) {
+	for status, n := range other.Peers {
+		g.Peers[status] += n
+	}
+	g.Overdue += other.Overdue
+	g.Stuck += other.Stuck
+	g.Flapping += other.Flapping
+	g.OpenOrphans += other.OpenOrphans
+	g.OpenClaims += other.OpenClaims
 }
 
 func (rd *Reader) summary(v *state.State, groups []string) Summary {

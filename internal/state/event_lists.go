@@ -36,16 +36,20 @@ type EventSelection struct {
 	first, end uint64
 }
 
-// Select returns the events that match a group, an instance id and a type filter. An empty group or id matches any.
-func (e *Events) Select(group, id string, keep func(model.EventType) bool) EventSelection {
+// Select returns the events that match one of the groups, an instance id and a type filter. An empty group or id
+// matches any.
+func (e *Events) Select(groups []string, id string, keep func(model.EventType) bool) EventSelection {
 	s := EventSelection{table: e, end: math.MaxUint64}
 	s.keep = func(e *Event) bool {
-		return (group == "" || e.Group == group) && (id == "" || e.InstanceID == id) && keep(e.Type)
+		inGroup := slices.Contains(groups, "") || slices.Contains(groups, e.Group)
+		return inGroup && (id == "" || e.InstanceID == id) && keep(e.Type)
 	}
-	for t, in := range e.Span(e.byFilter, group, id).Branches() {
-		if keep(model.EventType(t)) {
-			s.Len += e.Counted(e.filterCounts, group, id, t)
-			s.types = append(s.types, in)
+	for _, group := range groups {
+		for t, in := range e.Span(e.byFilter, group, id).Branches() {
+			if keep(model.EventType(t)) {
+				s.Len += e.Counted(e.filterCounts, group, id, t)
+				s.types = append(s.types, in)
+			}
 		}
 	}
 	return s

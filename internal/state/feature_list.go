@@ -54,6 +54,15 @@ func (s *State) listFeatures() {
 		"tokens with an expiry or a rate limit", Format3, "It does not start.",
 		"Remove expires_at and rate_limit from the token file.",
 	}, func(c *Credential) bool { return c.Kind == "token" && (c.ExpiresAt != "" || c.RateLimit != "") })
+	addFeature(&s.Credentials.Table, Feature{
+		"tokens with group patterns or the scope members", Later, "It does not start.",
+		"In the token file, replace group_patterns by groups, and the scope members by operator.",
+	}, func(c *Credential) bool { return len(c.GroupPatterns) > 0 || c.Scope == "members" })
+	addFeature(&s.Webhooks.Table, Feature{
+		"teams' webhooks", Later,
+		"It also sends them the service's own events, and webhook.disabled has other teams' URLs.",
+		"Delete them, and let the teams create them again after the next upgrade.",
+	}, func(w *Webhook) bool { return w.OfTeam && !w.Deleted })
 }
 
 func (s *State) listPlacementFeatures() {

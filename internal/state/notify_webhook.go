@@ -44,7 +44,7 @@ type Webhook struct {
 
 // Owner returns the group whose account and audit have a team's webhook, and "" for any other webhook.
 func (w *Webhook) Owner() string {
-	if !w.OfTeam || len(w.Groups) == 0 {
+	if w == nil || !w.OfTeam || len(w.Groups) == 0 {
 		return ""
 	}
 	return w.Groups[0]

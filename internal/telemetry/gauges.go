@@ -73,10 +73,7 @@ func (f *groupFolder) fold(groups []query.GroupSummary) []query.GroupSummary {
 		overflow = true
 		rest.Health.Level = max(rest.Health.Level, g.Health.Level)
 		rest.Health.Troubles = append(rest.Health.Troubles, g.Health.Troubles...)
-		rest.OpenOrphans += g.OpenOrphans
-		rest.Stuck += g.Stuck
-		rest.Flapping += g.Flapping
-		rest.Overdue += g.Overdue
+		rest.AddPeers(&g)
 		rest.Stalled += g.Stalled
 		rest.PlacesUsed += g.PlacesUsed
 		rest.PlacesOffered += g.PlacesOffered
@@ -85,9 +82,6 @@ func (f *groupFolder) fold(groups []query.GroupSummary) []query.GroupSummary {
 		rest.Subscriptions.Declared += g.Subscriptions.Declared
 		rest.Subscriptions.Unserved += g.Subscriptions.Unserved
 		rest.Subscriptions.Paused += g.Subscriptions.Paused
-		for status, n := range g.Peers {
-			rest.Peers[status] += n
-		}
 	}
 	if overflow {
 		folded = append(folded, rest)

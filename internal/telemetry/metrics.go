@@ -59,16 +59,22 @@ func NewMetrics(o Options) (*Metrics, error) {
 	return m, nil
 }
 
-func (m *Metrics) start(o Options) error {
+func providerFor(registry *prometheus.Registry) (*sdkmetric.MeterProvider, error) {
 	// The names are written out as Prometheus wants them; no translation may touch them.
 	exporter, err := otelprometheus.New(
-		otelprometheus.WithRegisterer(m.registry),
+		otelprometheus.WithRegisterer(registry),
 		otelprometheus.WithTranslationStrategy(otlptranslator.NoTranslation),
 		otelprometheus.WithoutScopeInfo(), otelprometheus.WithoutTargetInfo())
 	if err != nil {
+		return nil, err
+	}
+	return sdkmetric.NewMeterProvider(sdkmetric.WithReader(exporter)), nil
+}
+
+func (m *Metrics) start(o Options) (err error) {
+	if m.provider, err = providerFor(m.registry); err != nil {
 		return err
 	}
-	m.provider = sdkmetric.NewMeterProvider(sdkmetric.WithReader(exporter))
 	meter := m.provider.Meter(scopeName)
 	return errors.Join(
 		m.instrumentCounters(meter, &o), m.instrumentHeartbeats(),
@@ -93,8 +99,10 @@ func instrumentBuild(meter metric.Meter, o *Options) error {
 func (m *Metrics) ReadState(source func() State) { m.gauges.source.Store(&source) }
 
 // Handler serves /metrics.
-func (m *Metrics) Handler() http.Handler {
-	return promhttp.HandlerFor(m.registry, promhttp.HandlerOpts{
+func (m *Metrics) Handler() http.Handler { return m.handlerFor(m.registry) }
+
+func (m *Metrics) handlerFor(source prometheus.Gatherer) http.Handler {
+	return promhttp.HandlerFor(source, promhttp.HandlerOpts{
 		ErrorLog: promLog{m.logger}, ErrorHandling: promhttp.HTTPErrorOnError,
 		EnableOpenMetrics: true, MaxRequestsInFlight: 4,
 	})

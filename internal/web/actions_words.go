@@ -76,7 +76,7 @@ func noSuch(noun string) error {
 
 // missing puts words in the place of a bare not-found.
 func missing(err error, noun string) error {
-	return pick(errors.Is(err, model.ErrNotFound), noSuch(noun), err)
+	return pick(errors.Is(err, model.ErrNotFound) || errors.Is(err, model.ErrOtherGroup), noSuch(noun), err)
 }
 
 // sayOf puts a name into a sentence of plain text.

@@ -35,8 +35,6 @@ func (p *screen) hasUseFor(path string) bool {
 		return p.usesClaims()
 	case "/elections":
 		return p.countElections() > 0
-	case "/webhooks":
-		return !p.reader.bound()
 	}
 	return true
 }

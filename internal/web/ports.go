@@ -64,7 +64,7 @@ type Reader interface {
 	Elections(q query.ElectionQuery) (model.List[query.Election], error)
 	Shares(team model.Team, most int) []query.Share
 	Glance(group string) query.Summary
-	SummaryOf(groups []string) query.Summary
+	SummaryOf(team model.Team) query.Summary
 	Events(q query.EventQuery) (model.List[query.JournalEntry], error)
 	Audit(q query.AuditQuery) (model.List[state.AuditRecord], error)
 	Invalidations(ctx context.Context, deliver func(query.Invalidation) error) error
@@ -72,6 +72,7 @@ type Reader interface {
 
 // Webhooks is the same for *webhook.Webhooks.
 type Webhooks interface {
+	For(team model.Team) *webhook.Webhooks
 	Failing() int
 	Get(id string) (webhook.Webhook, error)
 	List(page model.Page) (model.List[webhook.Webhook], error)

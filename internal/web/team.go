@@ -3,7 +3,6 @@ package web
 import (
 	"cmp"
 	"context"
-	"slices"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -15,18 +14,16 @@ import (
 // read does not compile until it is restricted here.
 type team struct {
 	all    Reader
-	groups []string
+	groups model.Team
 }
 
 // noGroup is no valid name, so it has no records.
 const noGroup = "\x01"
 
-func (t team) has(group string) bool { return slices.Contains(t.groups, group) }
-
 // own replaces another group by one without records. A list of all groups becomes that of the first.
 func (t team) own(group string) string {
-	group = cmp.Or(group, t.groups[0])
-	return pick(t.has(group), group, noGroup)
+	group = cmp.Or(group, t.groups.Names()[0])
+	return pick(t.groups.Has(group), group, noGroup)
 }
 
 func (t team) peer(k model.PeerKey) model.PeerKey {
@@ -41,7 +38,7 @@ func (t team) subscription(k model.SubscriptionKey) model.SubscriptionKey {
 
 // ifOwn hides a record that was found by its id. An unknown id has no group, so both get the same answer.
 func ifOwn[R any](t team, group string, record R, err error) (R, error) {
-	if !t.has(group) {
+	if !t.groups.Has(group) {
 		return *new(R), model.ErrNotFound
 	}
 	return record, err
@@ -49,12 +46,7 @@ func ifOwn[R any](t team, group string, record R, err error) (R, error) {
 
 func (t team) Glance(string) query.Summary { return t.SummaryOf(t.groups) }
 
-func (t team) SummaryOf(groups []string) query.Summary {
-	sum := t.all.SummaryOf(each(groups, t.own))
-	sum.Replicas = nil
-	sum.Parts = model.WithoutReasons(sum.Parts)
-	return sum
-}
+func (t team) SummaryOf(model.Team) query.Summary { return t.all.SummaryOf(t.groups) }
 
 // Shares are for the page of the system, which no team gets.
 func (team) Shares(model.Team, int) []query.Share { return nil }
@@ -167,24 +159,4 @@ func (t team) Invalidations(ctx context.Context, deliver func(query.Invalidation
 		i.Scopes = pick(len(i.Scopes) > 0, []string{"page"}, nil)
 		return deliver(i)
 	})
-}
-
-// teamWebhooks shows a team only its silences. The pages and actions of endpoints refuse it before they read.
-type teamWebhooks struct {
-	Webhooks
-
-	team team
-}
-
-func (teamWebhooks) Failing() int { return 0 }
-
-func (t teamWebhooks) ActiveSilences() []state.Silence {
-	return slices.DeleteFunc(slices.Clone(t.Webhooks.ActiveSilences()), func(s state.Silence) bool {
-		return !t.team.has(s.Group)
-	})
-}
-
-func (t teamWebhooks) Silence(id string) (state.Silence, error) {
-	s, err := t.Webhooks.Silence(id)
-	return ifOwn(t.team, s.Group, s, err)
 }

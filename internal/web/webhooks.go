@@ -18,9 +18,6 @@ const endpointsPerPage, deliveriesPerPage = 50, 20
 
 // webhooks lists the endpoints, and how their deliveries do.
 func (p *screen) webhooks() []node {
-	if p.reader.bound() {
-		return p.alarms()
-	}
 	list, err := p.Webhooks.List(p.page(endpointsPerPage))
 	p.failed(err)
 	t := table(p, "endpoints", "Endpoints", endpointColumns(), list,
@@ -46,6 +43,9 @@ func (p *screen) webhooks() []node {
 			)
 		}).or(block("text", "No webhooks yet. Add one to send alarms to Slack, Teams or PagerDuty:"),
 		views.Snippet("command", "coordsvc webhook add https://hooks.slack.com/services/… --format slack"))
+	if p.reader.bound() {
+		return []node{t.note(dim("These are your team's. The service's admin may have registered more."))}
+	}
 	return columns([]node{t},
 		p.events(eventsOf{types: "webhook.*", none: "No endpoint was disabled recently.", allGroups: true}))
 }

@@ -47,7 +47,9 @@ type Webhooks struct {
 	ledger Ledger
 	log    *slog.Logger
 	client *client
-	dues   dueIndex
+	dues   *dueIndex
+	// team is the caller's: see For.
+	team model.Team
 }
 
 // New returns webhooks that send nothing before Run runs.
@@ -56,7 +58,7 @@ func New(l Ledger, opts Options) *Webhooks {
 	g := newGuard(opts.AllowNetworks, opts.DenyNetworks)
 	return &Webhooks{
 		addresses: addresses{g, opts.Resolver}, opts: opts, ledger: l, log: opts.Logger.With("component", "webhook"),
-		client: newClient(&opts, g),
+		client: newClient(&opts, g), dues: new(dueIndex),
 	}
 }
 
@@ -98,7 +100,7 @@ func (e *Webhooks) Create(ctx context.Context, req Registration) (Webhook, error
 		w.DisabledReason = reasonRequest
 		w.DisabledAt = now
 	}
-	if err := f.err(); err != nil {
+	if err := cmp.Or(f.err(), e.bind(w)); err != nil {
 		return Webhook{}, err
 	}
 	err := e.ledger.Change(ctx, func(d *state.Draft) error {
@@ -117,16 +119,9 @@ func (e *Webhooks) Create(ctx context.Context, req Registration) (Webhook, error
 	return v, nil
 }
 
-func find(s *state.State, id string) (*state.Webhook, error) {
-	if w := s.Webhooks.Get(id); w != nil && !w.Deleted {
-		return w, nil
-	}
-	return nil, model.NotFound("webhook", id)
-}
-
 // Get reads one endpoint.
 func (e *Webhooks) Get(id string) (Webhook, error) {
-	w, err := find(e.ledger.View(), id)
+	w, err := e.find(e.ledger.View(), id)
 	if err != nil {
 		return Webhook{}, err
 	}
@@ -136,7 +131,7 @@ func (e *Webhooks) Get(id string) (Webhook, error) {
 // Failing counts the enabled endpoints whose newest attempt failed.
 func (e *Webhooks) Failing() (n int) {
 	for _, w := range e.ledger.View().Webhooks.All() {
-		if w.Enabled && !w.Deleted && !w.FailingSince.IsZero() {
+		if w.Enabled && !w.Deleted && !w.FailingSince.IsZero() && e.owns(w) {
 			n++
 		}
 	}
@@ -152,7 +147,7 @@ func (e *Webhooks) List(page model.Page) (model.List[Webhook], error) {
 	}
 	last := ""
 	for id, w := range e.ledger.View().Webhooks.All() {
-		if w.Deleted {
+		if w.Deleted || !e.owns(w) {
 			continue
 		}
 		list.Total++
@@ -174,7 +169,7 @@ func (e *Webhooks) change(
 ) (*state.Webhook, error) {
 	var changed *state.Webhook
 	err := e.ledger.Change(ctx, func(d *state.Draft) error {
-		old, err := find(&d.State, id)
+		old, err := e.find(&d.State, id)
 		if err != nil {
 			return err
 		}
@@ -195,7 +190,7 @@ func (e *Webhooks) change(
 
 // Patch changes the fields that are present.
 func (e *Webhooks) Patch(ctx context.Context, id string, req Patch) (Webhook, error) {
-	known, err := find(e.ledger.View(), id)
+	known, err := e.find(e.ledger.View(), id)
 	if err != nil {
 		return Webhook{}, err
 	}
@@ -208,7 +203,7 @@ func (e *Webhooks) Patch(ctx context.Context, id string, req Patch) (Webhook, er
 		f := slices.Clone(f)
 		patch(w, &req, now, &f)
 		checkFormat(w, &f)
-		return f.err()
+		return cmp.Or(f.err(), e.bind(w))
 	})
 	if err != nil {
 		return Webhook{}, err
@@ -329,7 +324,7 @@ func (e *Webhooks) view(w *state.Webhook) Webhook {
 func (e *Webhooks) Test(ctx context.Context, id string) (state.Delivery, error) {
 	var queued *state.Delivery
 	err := e.ledger.Change(ctx, func(d *state.Draft) error {
-		w, err := find(&d.State, id)
+		w, err := e.find(&d.State, id)
 		if err != nil {
 			return err
 		}
@@ -366,7 +361,7 @@ func (e *Webhooks) Retry(ctx context.Context, id string) (state.Delivery, error)
 	var again *state.Delivery
 	err = e.ledger.Change(ctx, func(d *state.Draft) error {
 		old := cmp.Or(d.Deliveries.Get(id), seen)
-		w, err := find(&d.State, old.WebhookID)
+		w, err := e.find(&d.State, old.WebhookID)
 		switch {
 		case err != nil:
 			return err

@@ -23,7 +23,7 @@ type dueIndex struct {
 
 // indexDues brings the index up to the newest view, and looks an id up.
 func (e *Webhooks) indexDues(id string) (s *state.State, place string) {
-	x := &e.dues
+	x := e.dues
 	x.Lock()
 	defer x.Unlock()
 	fence, _ := e.opts.Elector.Fence()
@@ -61,6 +61,9 @@ func (e *Webhooks) findDelivery(id string) (*state.Delivery, error) {
 // Delivery reads one delivery.
 func (e *Webhooks) Delivery(id string) (state.Delivery, error) {
 	d, err := e.findDelivery(id)
+	if err == nil && e.team.Bound() {
+		_, err = e.find(e.ledger.View(), d.WebhookID)
+	}
 	if err != nil {
 		return state.Delivery{}, err
 	}
@@ -84,7 +87,7 @@ func (e *Webhooks) Deliveries(
 		return list, f.err()
 	}
 	s := e.ledger.View()
-	if _, err := find(s, id); err != nil {
+	if _, err := e.find(s, id); err != nil {
 		return list, err
 	}
 	list.Total = s.Deliveries.Newest(id, strings.Fields(req.Status)...).Len

@@ -55,7 +55,9 @@ func (e *Webhooks) CreateSilence(ctx context.Context, req SilenceCreate) (state.
 func (e *Webhooks) Silences() []state.Silence {
 	list := []state.Silence{}
 	for _, s := range e.ledger.View().Silences.All() {
-		list = append(list, *s)
+		if e.team.Has(s.Group) {
+			list = append(list, *s)
+		}
 	}
 	slices.Reverse(list)
 	return list
@@ -65,7 +67,7 @@ func (e *Webhooks) Silences() []state.Silence {
 func (e *Webhooks) ActiveSilences() []state.Silence {
 	var list []state.Silence
 	for _, s := range e.ledger.View().Silences.All() {
-		if s.Active(e.opts.Now()) {
+		if s.Active(e.opts.Now()) && e.team.Has(s.Group) {
 			list = append(list, *s)
 		}
 	}
@@ -74,7 +76,7 @@ func (e *Webhooks) ActiveSilences() []state.Silence {
 
 // Silence reads one silence.
 func (e *Webhooks) Silence(id string) (state.Silence, error) {
-	if s := e.ledger.View().Silences.Get(id); s != nil {
+	if s := e.ledger.View().Silences.Get(id); s != nil && e.team.Has(s.Group) {
 		return *s, nil
 	}
 	return state.Silence{}, model.NotFound("silence", id)

@@ -83,13 +83,16 @@ func words(page fetched) string {
 func TestATeamSeesNothingOfAnotherGroup(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "tokens.yaml")
-	bound := newToken(t, file, "admin", "--group", "orders", "--group", "billing")
+	bound := newToken(t, file, "admin", "--group", "orders", "--group-pattern", "bill*")
 	s := serve(t, t.TempDir(), append([]string{"--auth-file", file}, timeless...)...)
 	all := s.with(newToken(t, file, "admin", "--name", "all"))
 	eventually(t, "the token is in force", func() bool { return all.fetch("/", nil).status == http.StatusOK })
 	team := s.with(bound)
 	all.furnish("orders", "ours")
 	all.furnish("billing", "also")
+
+	team.post(http.StatusCreated, "/v1/webhooks",
+		object{"url": "http://127.0.0.1:9/ours", "groups": []string{"orders"}, "enabled": false})
 
 	searches := []string{
 		"/", "/groups", "/peers?by=zone", "/peers?by=version", "/orphans?state=all", "/actions/drain?all=1",
@@ -181,13 +184,17 @@ func (s *service) walkCalls(ids map[string]string) {
 			}
 		}
 	}
-	assert.Equal(s.t, http.StatusForbidden, s.fetch("/metrics", nil).status)
+	metrics := s.fetch("/metrics", nil).text
+	assert.Contains(s.t, metrics, `coordsvc_peers{group="billing",status="healthy"} 2`)
+	assert.NotRegexp(s.t, `canary|"default"|go_goroutines|coordsvc_held`, metrics)
 }
 
 // assertStreamsShowOnly reads both streams while the other group changes, until the team's own change arrives.
 func (s *service) assertStreamsShowOnly(all *service) {
 	s.t.Helper()
-	for path, end := range map[string]string{"/live": `"page"`, "/v1/events?group=orders": "ours-late"} {
+	for path, end := range map[string]string{
+		"/live": `"page"`, "/v1/events?group=orders": "ours-late", "/v1/events": "ours-late",
+	} {
 		ctx, cancel := context.WithCancel(s.t.Context())
 		r, err := http.NewRequestWithContext(ctx, http.MethodGet, s.url+path, http.NoBody)
 		require.NoError(s.t, err)

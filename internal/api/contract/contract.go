@@ -43,6 +43,8 @@ type Binding struct {
 	Default string `yaml:"default"`
 	// Record is the kind of record that the path names. Group and instance are then that record's.
 	Record string `yaml:"record"`
+	// Narrows admits a bound token that names no group. The handler must then keep to auth.TeamOf.
+	Narrows bool `yaml:"narrows"`
 }
 
 // Call is one operation.
@@ -127,7 +129,7 @@ func (b *Binding) complete() bool {
 	case All, Nothing:
 		return *b == Binding{Covers: b.Covers}
 	case Group, Peers:
-		return b.Record != "" || b.Group != ""
+		return b.Narrows || b.Record != "" || b.Group != ""
 	case Instance, Candidate:
 		return b.Record != "" || b.Group != "" && b.Instance != ""
 	}

@@ -21,7 +21,7 @@ func Mark(r *http.Request, via model.Via, action string) *http.Request {
 	agent = strings.ToValidUTF8(agent[:min(len(agent), maxUserAgent)], "")
 	return r.WithContext(context.WithValue(r.Context(), key{}, &model.Author{
 		By: p.Name, Scope: string(p.Scope), Address: auth.Address(r).String(), Via: via, UserAgent: agent,
-		Action: action, Groups: p.Groups,
+		Action: action, Team: p.Team(),
 	}))
 }
 

@@ -27,7 +27,7 @@ func Record(d *state.Draft, by *model.Author, command func() error) error {
 	if by == nil {
 		return command()
 	}
-	touched := revisions{byKey: map[objectKey]*revision{}}
+	touched := revisions{webhooks: &d.Webhooks, byKey: map[objectKey]*revision{}}
 	d.OnPut = touched.add
 	defer func() { d.OnPut = nil }()
 	if err := command(); err != nil {
@@ -36,7 +36,7 @@ func Record(d *state.Draft, by *model.Author, command func() error) error {
 	group, changes := touched.changes()
 	switch {
 	case len(changes) == 0:
-	case len(by.Groups) > 0 && !slices.Contains(by.Groups, group):
+	case !by.Team.Has(group):
 		return model.ErrOtherGroup
 	default:
 		d.PutAudit(by, group, changes)
@@ -62,14 +62,18 @@ type revision struct {
 
 // revisions are in the order of the command's first writes.
 type revisions struct {
-	all   []*revision
-	byKey map[objectKey]*revision
+	webhooks *state.Webhooks
+	all      []*revision
+	byKey    map[objectKey]*revision
 }
 
 func (rs *revisions) add(old, written any) {
 	oldKey, before := describe(old)
 	newKey, after := describe(written)
 	key := cmp.Or(newKey, oldKey)
+	if delivery, _ := written.(*state.Delivery); delivery != nil {
+		key.group = rs.webhooks.Get(delivery.WebhookID).Owner()
+	}
 	if rs.byKey[key] == nil {
 		rs.byKey[key] = &revision{objectKey: key, before: before}
 		rs.all = append(rs.all, rs.byKey[key])

@@ -72,6 +72,7 @@ func RecordCredentials(d *state.Draft, changes []CredentialChange) (stored int) 
 // storable returns a credential as the store returns it, so that an unchanged one compares equal.
 func storable(c state.Credential) *state.Credential {
 	c.Groups = abridged(c.Groups)
+	c.GroupPatterns = abridged(c.GroupPatterns)
 	c.Instances = abridged(c.Instances)
 	return &c
 }

@@ -78,7 +78,7 @@ func allFields(record any) (objectKey, fields) {
 		return objectKey{"silence", r.Group, r.ID},
 			fields{"instance_id": r.InstanceID, "subscription": r.Subscription, "reason": r.Reason, "until": r.End()}
 	case *state.Webhook:
-		return objectKey{"webhook", "", r.ID}, webhookFields(r)
+		return objectKey{"webhook", r.Owner(), r.ID}, webhookFields(r)
 	case *state.Delivery:
 		return objectKey{"delivery", "", r.ID}, deliveryFields(r)
 	case *state.Credential:
@@ -169,6 +169,7 @@ func credentialFields(c *state.Credential) fields {
 	f := fields{
 		"name": c.Name, "scope": c.Scope, "groups": c.Groups, "instances": c.Instances, "rate_limit": c.RateLimit,
 		"created_at": c.CreatedAt, "expires_at": c.ExpiresAt, "secret": hide(c.Fingerprint),
+		"group_patterns": c.GroupPatterns,
 	}
 	if c.BindToPod {
 		f["bind_to_pod"] = true

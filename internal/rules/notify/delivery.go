@@ -82,9 +82,11 @@ func CountPending(s *state.State, webhook string) int {
 	return s.Unsent.Count(webhook) + s.Deliveries.Count(webhook, state.DeliveryPending)
 }
 
-// wants reports whether a webhook subscribes to an event. An event without a group passes any group filter.
+// wants reports whether a webhook subscribes to an event. An event without a group passes the group filter,
+// except a team's.
 func wants(w *state.Webhook, e *model.Event) bool {
-	if w.Deleted || len(w.Groups) > 0 && e.Data.Group != "" && !slices.Contains(w.Groups, e.Data.Group) {
+	filtered := len(w.Groups) > 0 && (e.Data.Group != "" || w.OfTeam)
+	if w.Deleted || filtered && !slices.Contains(w.Groups, e.Data.Group) {
 		return false
 	}
 	kind := e.Type

@@ -1,0 +1,39 @@
+package query
+
+import (
+	"slices"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// A query without a group is about all groups of its Team. The caller checks that a given group is the team's.
+
+// selectedGroups returns the groups whose lists a query must join. "" stands for all, as in the indexes.
+func selectedGroups(v *state.State, team model.Team, group string) []string {
+	if group != "" || !team.Bound() {
+		return []string{group}
+	}
+	groups := slices.Clone(team.Groups)
+	if len(team.Patterns) > 0 { // each listed record counts towards one of these
+		for _, resource := range []model.Resource{model.ResourceMemory, model.ResourceEvents, model.ResourceEpisodes} {
+			for name := range v.Accounts.Ranked(resource) {
+				if team.Has(name) {
+					groups = append(groups, name)
+				}
+			}
+		}
+	}
+	slices.Sort(groups)
+	return slices.Compact(groups)
+}
+
+// within joins the lists of the selected groups. A filter would cost as much as all teams' records, and could put
+// another team's name into a cursor.
+func within[R any](v *state.State, team model.Team, group string, list func(group string) state.List[R]) state.List[R] {
+	var lists []state.List[R]
+	for _, name := range selectedGroups(v, team, group) {
+		lists = append(lists, list(name))
+	}
+	return state.Union(lists...)
+}

@@ -1,0 +1,52 @@
+package webhook
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// For narrows the endpoints, deliveries and silences to those of a team.
+func (e *Webhooks) For(team model.Team) *Webhooks {
+	narrowed := *e
+	narrowed.team = team
+	return &narrowed
+}
+
+// owns is false for a webhook that the service's admin has registered, even for the team's groups. A team could
+// otherwise change its URL, and receive its secret headers.
+func (e *Webhooks) owns(w *state.Webhook) bool {
+	other := func(group string) bool { return !e.team.Has(group) }
+	return !e.team.Bound() || w.Owner() != "" && !slices.ContainsFunc(w.Groups, other)
+}
+
+// bind makes a new or changed webhook the team's. For a team, "all groups" means all of its own.
+func (e *Webhooks) bind(w *state.Webhook) error {
+	if !e.team.Bound() {
+		return nil
+	}
+	w.OfTeam = true
+	if len(w.Groups) == 0 {
+		if len(e.team.Patterns) > 0 || len(e.team.Groups) > maxGroups {
+			return model.Invalid("/groups", "is required for this token; name some of "+e.team.String())
+		}
+		w.Groups = e.team.Groups
+	}
+	if !e.owns(w) {
+		return fmt.Errorf("%w: %s", model.ErrOtherGroup, e.team)
+	}
+	return nil
+}
+
+func (e *Webhooks) find(s *state.State, id string) (*state.Webhook, error) {
+	switch w := s.Webhooks.Get(id); {
+	case w == nil || w.Deleted:
+		return nil, model.NotFound("webhook", id)
+	case !e.owns(w):
+		return nil, fmt.Errorf("another team or the service's admin has registered this webhook: %w", model.ErrOtherGroup)
+	default:
+		return w, nil
+	}
+}
