@@ -89,7 +89,7 @@ linters:
             - "!**/internal/rules/{peers,takeover,placement,elections,notify,audit,share}/*.go"
             - "!**/internal/{ledger,ledger/keyfile,ledger/file,ledger/consul,ledger/postgres,ledger/kubernetes,transport/kube}/*.go"
             - "!**/internal/{monitor,monitor/presence,coordinator,coordinator/outbox,cluster,webhook,telemetry}/*.go"
-            - "!**/internal/{auth,auth/pods,auth/author,auth/ratelimit,bus,amqpbus,redisbus,kafkabus}/*.go"
+            - "!**/internal/{auth,auth/issuers,auth/author,auth/ratelimit,bus,amqpbus,redisbus,kafkabus}/*.go"
             - "!**/internal/{api,api/contract,web/views,web,agent,app,app/memory}/*.go"
             - "!**/internal/{cli,cli/parse,cli/settings,cli/workercheck,cli/demo}/*.go"
             - "!**/{client,test/engine,test/conformance,deploy/examples/projection,deploy/examples/claims,cmd/coordsvc}/*.go"
@@ -123,10 +123,10 @@ linters:
           <<: *only
           files: ["**/internal/auth/*.go", "!$test"]
           allow: [*glob, *model]
-        auth-pods:
+        auth-issuers:
           <<: *only
-          files: ["**/internal/auth/pods/*.go", "!$test"]
-          allow: [&auth github.com/coordsvc/coordsvc/internal/auth$]
+          files: ["**/internal/auth/issuers/*.go", "!$test"]
+          allow: [&auth github.com/coordsvc/coordsvc/internal/auth$, *glob]
         author:
           <<: *only
           files: ["**/internal/auth/author/*.go", "!$test"]

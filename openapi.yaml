@@ -30,7 +30,8 @@ info:
     is durable. A 2xx on a heartbeat does not promise that.
 
     **Credentials.** With a token file (`--auth-file`), the service requires `Authorization: Bearer coordsvc_…`, or the
-    token of a Kubernetes ServiceAccount that the file admits. A token has the scope worker, members, viewer, operator or
+    token of an OpenID Connect issuer or a Kubernetes ServiceAccount that the file admits.
+    A token has the scope worker, members, viewer, operator or
     admin, and may be bound to groups and instances. For a bound token, a list of all groups has only its own.
     A missing, invalid or expired token gets 401. A token that does not allow
     the call gets 403. Only `/livez`, `/healthz` and `/readyz` without `verbose` need no token. With `--rate-limit`,

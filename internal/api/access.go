@@ -15,11 +15,11 @@ import (
 
 // Access says who sends a request.
 type Access interface {
-	// Authenticate returns the principal of a request, or false if the caller is unknown.
-	Authenticate(r *http.Request) (auth.Principal, bool)
+	// Authenticate returns the principal of a request, or why the caller is unknown.
+	Authenticate(r *http.Request) (auth.Principal, error)
 }
 
-var errUnauthenticated = errors.New("no valid credentials")
+var errUnauthenticated = errors.New("the token is refused")
 
 // forbiddenError says what a principal may not do.
 type forbiddenError struct{ reason, detail string }
@@ -31,14 +31,14 @@ func (a *API) admit(r *http.Request, path string) (*http.Request, error) {
 	if a.opts.Access == nil || needsNoToken(r, path) || (a.opts.Web != nil && !isAPI(path)) {
 		return r, nil
 	}
-	p, known := a.opts.Access.Authenticate(r)
-	if !known {
+	p, err := a.opts.Access.Authenticate(r)
+	if err != nil {
 		if limited := a.opts.Limiter.Stranger(r); limited != nil {
 			return r, limited
 		}
 		a.countRefusal(auth.RefusedUnknown)
 		a.logRefusal(r, auth.RefusedUnknown)
-		return r, errUnauthenticated
+		return r, fmt.Errorf("%w: %w", errUnauthenticated, err)
 	}
 	return r.WithContext(auth.With(r.Context(), p)), nil
 }
@@ -186,6 +186,6 @@ func (a *API) sees(r *http.Request) bool {
 	if !asked {
 		return true
 	}
-	now, known := a.opts.Access.Authenticate(r)
-	return known && now.SameRights(before)
+	now, err := a.opts.Access.Authenticate(r)
+	return err == nil && now.SameRights(before)
 }

@@ -25,12 +25,12 @@ import (
 // door is Access on a real token file.
 type door struct{ *auth.File }
 
-func (d door) Authenticate(r *http.Request) (auth.Principal, bool) {
+func (d door) Authenticate(r *http.Request) (auth.Principal, error) {
 	token, ok := auth.FromHeader(r.Header.Get("Authorization"))
 	if !ok {
-		return auth.Principal{}, false
+		return auth.Principal{}, auth.ErrRefused
 	}
-	return d.Verify(token)
+	return d.Identify(token)
 }
 
 // guarded is a service that asks for tokens; refused are the reasons of its refusals.
@@ -233,12 +233,12 @@ func TestBound_AWorkerSpeaksForItselfOnly(t *testing.T) {
 		"release as another": {
 			"POST", "/v1/elections/e/release?group=orders", fields{"identity": "other/2f6c", "epoch": 1},
 		},
-		"read another group's":        {"GET", "/v1/elections/e?group=billing", nil},
-		"list another group's peers":  {"GET", "/v1/peers?group=billing", nil},
-		"read another group's peer":   {"GET", "/v1/peers/orders-1?group=billing", nil},
-		"list the orphans of all":     {"GET", "/v1/orphans?claimable=true", nil},
-		"list another group's claims": {"GET", "/v1/claims?group=billing", nil},
-		"the map of another group":    {"GET", "/v1/orphaned-subscriptions?group=billing", nil},
+		"read another group's":         {"GET", "/v1/elections/e?group=billing", nil},
+		"list another group's peers":   {"GET", "/v1/peers?group=billing", nil},
+		"read another group's peer":    {"GET", "/v1/peers/orders-1?group=billing", nil},
+		"list another group's orphans": {"GET", "/v1/orphans?group=billing", nil},
+		"list another group's claims":  {"GET", "/v1/claims?group=billing", nil},
+		"the map of another group":     {"GET", "/v1/orphaned-subscriptions?group=billing", nil},
 	} {
 		var body any
 		if refused.body != nil {
@@ -348,9 +348,9 @@ type revocable struct {
 	open *atomic.Bool
 }
 
-func (r revocable) Authenticate(req *http.Request) (auth.Principal, bool) {
+func (r revocable) Authenticate(req *http.Request) (auth.Principal, error) {
 	if !r.open.Load() {
-		return auth.Principal{}, false
+		return auth.Principal{}, auth.ErrRefused
 	}
 	return r.door.Authenticate(req)
 }

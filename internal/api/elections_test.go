@@ -93,7 +93,7 @@ func TestAcquireElection_TheNamesOfElectionsAreLimited(t *testing.T) {
 	h := startWith(t, setup{service: func(o *coordinator.Options) { o.Rules.MaxElections = 1 }})
 	h.want(200, "POST", "/v1/elections/e/acquire", `{"identity":"a","ttl_seconds":30}`)
 	r := h.want(429, "POST", "/v1/elections/f/acquire", `{"identity":"a","ttl_seconds":30}`)
-	assert.Contains(t, r.problem(t).Detail, "election f of the group default would be one of more than 1")
+	assert.Contains(t, r.problem(t).Detail, "no more elections for the group default: --max-elections is 1")
 	assert.NotEmpty(t, r.header.Get("Retry-After"))
 }
 

@@ -15,6 +15,7 @@ import (
 	"github.com/labstack/echo/v4"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
+	"github.com/coordsvc/coordsvc/internal/auth"
 	"github.com/coordsvc/coordsvc/internal/auth/ratelimit"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/wire"
@@ -65,6 +66,9 @@ func (a *API) answerTo(err error) answer {
 	case errors.Is(err, errUnauthenticated):
 		out := newAnswer("unauthenticated",
 			"Send a token that is in the service's token file and has not expired: Authorization: Bearer coordsvc_… (`coordsvc token new` makes one).")
+		if !errors.Is(err, auth.ErrRefused) {
+			out.problem.Detail = new(err.Error())
+		}
 		out.challenge = `Bearer realm="coordsvc"`
 		return out
 	case errors.As(err, &limited):

@@ -9,6 +9,7 @@ import (
 	"os"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/auth/issuers"
 	"github.com/coordsvc/coordsvc/internal/bus"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/telemetry"
@@ -25,6 +26,7 @@ type Options struct {
 	TrustedProxies []netip.Prefix
 	// AuthFile has the callers' tokens. "" turns authentication off.
 	AuthFile string
+	OIDC     issuers.Provider
 	// InsecureNoAuth allows a listener beyond loopback without authentication.
 	InsecureNoAuth bool
 
@@ -260,6 +262,7 @@ func Defaults() Options {
 			Peers: 1_000_000, SSEClients: 1000, LongPolls: 1000,
 			Elections: 10_000,
 		},
+		OIDC:        issuers.Provider{ClientID: "coordsvc"},
 		JournalSize: 10_000,
 		AuditSize:   10_000,
 		Webhooks: WebhookOptions{

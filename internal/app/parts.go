@@ -15,7 +15,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/api/contract"
 	"github.com/coordsvc/coordsvc/internal/app/memory"
 	"github.com/coordsvc/coordsvc/internal/auth"
-	"github.com/coordsvc/coordsvc/internal/auth/pods"
+	"github.com/coordsvc/coordsvc/internal/auth/issuers"
 	"github.com/coordsvc/coordsvc/internal/auth/ratelimit"
 	"github.com/coordsvc/coordsvc/internal/cluster"
 	"github.com/coordsvc/coordsvc/internal/coordinator"
@@ -55,7 +55,9 @@ type access struct {
 	// dialTLS connects to other replicas, where certificate is set.
 	dialTLS certs.Dial
 	// tokens is nil without authentication.
-	tokens *pods.Source
+	tokens *issuers.Source
+	// publicURL is --dashboard-url without its default.
+	publicURL string
 }
 
 // Parsing openapi.yaml is most of a start's work, and worker-check starts a service for each story.
@@ -188,8 +190,14 @@ func (p *parts) buildAccess(context.Context) error {
 	if err != nil {
 		return err
 	}
-	issuer := &p.options.Kubernetes
-	p.tokens = pods.New(pods.Options{File: file, Audience: issuer.Audience, Get: issuer.get, Logger: log})
+	if _, err := p.options.OIDC.ClientSecret(); err != nil {
+		return fmt.Errorf("oidc-client-secret-file: %w", err)
+	}
+	kubernetes := &p.options.Kubernetes
+	p.tokens = issuers.New(issuers.Options{
+		File: file, Audience: kubernetes.Audience, Get: kubernetes.get, Provider: p.options.OIDC, Logger: log,
+	})
+	p.publicURL = p.options.DashboardURL
 	return nil
 }
 
@@ -314,13 +322,17 @@ func (p *parts) buildHTTP() error {
 		access = gate
 		door = gate
 	}
+	var signOn web.SignOn
+	if p.options.OIDC.Issuer != "" {
+		signOn = p.tokens
+	}
 	config := coreConfig(&p.options)
 	limiter := ratelimit.New(ratelimit.Options{
 		PerSecond: p.options.Limits.Rate, HeartbeatTimeout: config.ShortestTimeout(),
 		Logger: p.log.With("component", "http"),
 	})
 	pages, err := web.New(web.Options{
-		Login: door, Limiter: limiter, Refused: p.metrics.Refusals.Inc,
+		Login: door, SignOn: signOn, PublicURL: p.publicURL, Limiter: limiter, Refused: p.metrics.Refusals.Inc,
 		Reader: p.coordinator.Reader(), Service: p.coordinator, Webhooks: p.webhooks,
 		Logger: p.log, BasePath: p.options.BasePath,
 		Version: p.options.Build.Version, Revision: p.options.Build.Revision, GoVersion: p.options.Build.GoVersion,

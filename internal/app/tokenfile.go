@@ -27,6 +27,11 @@ func (f auditedFile) Entries() map[string]audit.TokenFileEntry {
 		c.BindToPod = a.BindToPod
 		entries[auth.Fingerprint([]byte(a.Name))] = audit.TokenFileEntry{Credential: c}
 	}
+	for _, id := range tokens.Identities() {
+		c := credential("identity", id.Principal)
+		c.Claims = id.Conditions()
+		entries[id.Key] = audit.TokenFileEntry{Credential: c}
+	}
 	return entries
 }
 

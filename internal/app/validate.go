@@ -13,6 +13,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/coordsvc/coordsvc/internal/auth"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/telemetry"
 )
@@ -70,12 +71,28 @@ func (v *validator) link(setting, value, example string) {
 	}
 }
 
+func (v *validator) oidc(o *Options) {
+	if o.OIDC.Issuer == "" {
+		return
+	}
+	if err := auth.CheckIssuerURL(o.OIDC.Issuer); err != nil {
+		v.fault("oidc-issuer", "%v", err)
+	}
+	if o.AuthFile == "" {
+		v.fault("oidc-issuer", "needs --auth-file, whose identities say who may do what")
+	}
+	if o.OIDC.ClientID == "" {
+		v.fault("oidc-client-id", "must name the client that is registered at the issuer")
+	}
+}
+
 func (v *validator) serving(o *Options) {
 	if o.BasePath != "" &&
 		(!strings.HasPrefix(o.BasePath, "/") || strings.HasSuffix(o.BasePath, "/") || !cleanPath(o.BasePath)) {
 		v.fault("base-path", "%q is not a path such as /coordination: it starts with a slash and does not end with one",
 			o.BasePath)
 	}
+	v.oidc(o)
 	v.link("advertise-url", o.AdvertiseURL, "https://replica-1.internal/")
 	v.link("dashboard-url", o.DashboardURL, "https://coordsvc.example.com/")
 	if u, err := url.Parse(bracketed(o.ReplicaURL)); o.ReplicaURL != "" &&

@@ -1,7 +1,6 @@
 package auth
 
 import (
-	"fmt"
 	"regexp"
 
 	"go.yaml.in/yaml/v3"
@@ -18,9 +17,9 @@ type Account struct {
 // AccountName is the name of a ServiceAccount's principal.
 func AccountName(namespace, account string) string { return namespace + "/" + account }
 
-// Account looks in the version in force.
-func (f *File) Account(name string) (Account, bool) {
-	a, known := f.current.Load().tokens.byAccount[name]
+// Account looks one up by its name.
+func (t *Tokens) Account(name string) (Account, bool) {
+	a, known := t.byAccount[name]
 	return a, known
 }
 
@@ -29,32 +28,8 @@ func (f *File) HasAccounts() bool { return len(f.current.Load().tokens.accounts)
 
 var objectName = regexp.MustCompile(`^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$`)
 
-// accounts reads the list service_accounts.
-func (d *decoder) accounts(list *yaml.Node) []Account {
-	if isNull(list) {
-		return nil
-	}
-	if list.Kind != yaml.SequenceNode {
-		d.fault(list, "service_accounts must be a list")
-		return nil
-	}
-	var accounts []Account
-	lines := map[string]int{}
-	for i, node := range list.Content {
-		d.subject = fmt.Sprintf("service account %d: ", i+1)
-		a := d.account(node)
-		if line, twice := lines[a.Name]; twice {
-			d.fault(node, "%s is in line %d too; keep one", quoted(a.Name), line)
-		}
-		lines[a.Name] = node.Line
-		accounts = append(accounts, a)
-		d.subject = ""
-	}
-	return accounts
-}
-
-func (d *decoder) account(node *yaml.Node) Account {
-	var a Account
+// account reads one entry of the list service_accounts.
+func (d *decoder) account(node *yaml.Node) (a Account, key string) {
 	var namespace, name string
 	fields := map[string]*yaml.Node{}
 	for _, p := range d.mapping(node, "must be a mapping with the keys namespace, name and scope") {
@@ -76,14 +51,10 @@ func (d *decoder) account(node *yaml.Node) Account {
 				"group_patterns, bind_to_pod and rate_limit", quoted(p.key.Value))
 		}
 	}
-	for _, key := range []string{"namespace", "name", "scope"} {
-		if fields[key] == nil && resolved(node).Kind == yaml.MappingNode {
-			d.fault(node, "%s is missing", key)
-		}
-	}
+	d.require(node, fields, "namespace", "name", "scope")
 	a.Name = AccountName(namespace, name)
 	d.flaws(a.Principal, fields)
-	return a
+	return a, a.Name
 }
 
 func (d *decoder) objectName(key string, node *yaml.Node) string {

@@ -16,7 +16,7 @@ func TestAccount_AFileMayHaveOnlyAccounts(t *testing.T) {
 	path := newFile(t)
 	write(t, path, "\ufeff"+strings.ReplaceAll(goodAccount, "\n", "\r\n"))
 	f, _ := open(t, path)
-	account, known := f.Account("orders/worker")
+	account, known := f.Tokens().Account("orders/worker")
 	require.True(t, known)
 	assert.Equal(t, Account{Principal{Name: "orders/worker", Scope: Worker, Groups: []string{"orders"}}, true}, account)
 }
@@ -44,7 +44,7 @@ func TestLoad_WhatIsWrongInAnAccountIsNamed(t *testing.T) {
 
 func TestAppend_KeepsAccountsBeforeAndAfterTheTokens(t *testing.T) {
 	t.Parallel()
-	accounts := "# the pods\n" + goodAccount
+	accounts := "# the pods\n" + goodAccount + goodIdentity
 	tokens := list([2]string{})
 	for _, file := range []string{accounts, accounts + tokens, tokens + accounts, "tokens:\n" + accounts} {
 		path := newFile(t)

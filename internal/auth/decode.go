@@ -58,11 +58,12 @@ type document struct {
 	entries []entry
 	list    *yaml.Node
 	// afterList is the key that follows the list, or nil.
-	afterList *yaml.Node
-	accounts  []Account
+	afterList  *yaml.Node
+	accounts   []Account
+	identities []Identity
 }
 
-func (doc document) empty() bool { return len(doc.entries)+len(doc.accounts) == 0 }
+func (doc document) empty() bool { return len(doc.entries)+len(doc.accounts)+len(doc.identities) == 0 }
 
 // decoder walks over the nodes of one file, so that every fault can name its line.
 type decoder struct {
@@ -94,17 +95,19 @@ func decode(content []byte) (document, []fault) {
 		pairs = d.mapping(root.Content[0], "the file must be a mapping with the key `tokens`")
 	}
 	for _, p := range pairs {
+		if doc.list != nil && doc.afterList == nil {
+			doc.afterList = p.key
+		}
 		switch p.key.Value {
 		case "tokens":
 			doc.list = p.value
 			doc.entries = d.entries(p.value)
 		case "service_accounts":
-			doc.accounts = d.accounts(p.value)
-			if doc.list != nil {
-				doc.afterList = p.key
-			}
+			doc.accounts = readList(d, p, "service account", d.account)
+		case "identities":
+			doc.identities = readList(d, p, "identity", d.identity)
 		default:
-			d.fault(p.key, "%s is not a key of a token file; the keys are tokens and service_accounts",
+			d.fault(p.key, "%s is not a key of a token file; the keys are tokens, service_accounts and identities",
 				quoted(p.key.Value))
 		}
 	}
@@ -235,77 +238,6 @@ func (d *decoder) hash(e *entry, value *yaml.Node) {
 	}
 	e.hash = hash(sum)
 }
-
-// pair is a key of a mapping with its value.
-type pair struct{ key, value *yaml.Node }
-
-// mapping returns the pairs of a mapping, refusing anything else and repeated keys.
-func (d *decoder) mapping(node *yaml.Node, right string) []pair {
-	mapping := resolved(node)
-	if mapping.Kind != yaml.MappingNode {
-		d.fault(node, "%s", right)
-		return nil
-	}
-	var pairs []pair
-	seen := map[string]bool{}
-	for i := 0; i+1 < len(mapping.Content); i += 2 {
-		key := mapping.Content[i]
-		value := resolved(mapping.Content[i+1])
-		if seen[key.Value] {
-			d.fault(key, "%s appears twice; keep one", quoted(key.Value))
-			continue
-		}
-		seen[key.Value] = true
-		pairs = append(pairs, pair{key, value})
-	}
-	return pairs
-}
-
-// resolved is what an alias stands for, and every other node itself.
-func resolved(node *yaml.Node) *yaml.Node {
-	if node.Kind == yaml.AliasNode {
-		return node.Alias
-	}
-	return node
-}
-
-// nameOf is the name within an entry's node as faults show it in front, if there is one.
-func nameOf(node *yaml.Node) string {
-	for i := 0; i+1 < len(node.Content) && node.Kind == yaml.MappingNode; i += 2 {
-		if node.Content[i].Value == "name" {
-			return " (" + quoted(node.Content[i+1].Value) + ")"
-		}
-	}
-	return ""
-}
-
-// text reads one plain value, whatever YAML takes it for: an id may consist of digits.
-func (d *decoder) text(key string, node *yaml.Node) string {
-	switch {
-	case isNull(node):
-		d.fault(node, "%s has no value; give it one", key)
-	case node.Kind != yaml.ScalarNode || node.ShortTag() == "!!binary":
-		d.fault(node, "%s must be a plain value", key)
-	default:
-		return node.Value
-	}
-	return ""
-}
-
-// texts reads a list. It refuses an empty one, which looks like "none", although a missing list means "all".
-func (d *decoder) texts(key string, node *yaml.Node) []string {
-	if node.Kind != yaml.SequenceNode || len(node.Content) == 0 {
-		d.fault(node, "%s must be a list with at least one item; leave it out for all", key)
-		return nil
-	}
-	items := make([]string, len(node.Content))
-	for i, item := range node.Content {
-		items[i] = d.text(key, resolved(item))
-	}
-	return items
-}
-
-func isNull(node *yaml.Node) bool { return node.Kind == yaml.ScalarNode && node.ShortTag() == "!!null" }
 
 // disagreements are what entries that are right by themselves may not have in common, and must.
 func disagreements(entries []entry) []fault {

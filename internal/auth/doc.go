@@ -20,9 +20,10 @@
 //
 // It does not decide which scope a call needs, and limits no rate.
 //
-// # ServiceAccounts
+// # Issuers
 //
-// The file may also name Kubernetes ServiceAccounts. The package pods checks their tokens, which begin no session.
+// The file may also name Kubernetes ServiceAccounts, and identities of OpenID Connect. The package issuers checks
+// their tokens, and signs people in.
 //
 // # Sessions
 //

@@ -73,6 +73,14 @@ func (f *File) Verify(token string) (Principal, bool) {
 	return f.inForce(f.current.Load().tokens.Verify(token))
 }
 
+// Identify implements TokenSource.
+func (f *File) Identify(token string) (Principal, error) {
+	if p, known := f.Verify(token); known {
+		return p, nil
+	}
+	return Principal{}, ErrRefused
+}
+
 // Tokens are those of the version in force.
 func (f *File) Tokens() *Tokens { return f.current.Load().tokens }
 
@@ -148,5 +156,5 @@ func (f *File) adopt(content []byte, tokens *Tokens) {
 	f.digest = sha256.Sum256(content)
 	f.current.Store(&state{tokens: tokens, since: f.options.Now()})
 	f.options.Logger.Info("token file loaded", "path", f.options.Path, "tokens", len(tokens.entries),
-		"names", len(tokens.byName), "service_accounts", len(tokens.accounts))
+		"names", len(tokens.byName), "service_accounts", len(tokens.accounts), "identities", len(tokens.identities))
 }

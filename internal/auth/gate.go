@@ -19,8 +19,8 @@ const (
 
 // TokenSource know who a token belongs to.
 type TokenSource interface {
-	// Verify returns the principal of a token.
-	Verify(token string) (Principal, bool)
+	// Identify returns the principal of a token. An error other than ErrRefused has a cause that the caller may read.
+	Identify(token string) (Principal, error)
 	// Lookup returns the principal of a token that was verified before, by its id.
 	Lookup(id string) (Principal, bool)
 }
@@ -47,6 +47,9 @@ type Gate struct{ opts GateOptions }
 // ErrRefused says that a token is unknown.
 var ErrRefused = errors.New("the token is unknown, was revoked, or has expired")
 
+// ErrNoIssuer says that a login could not ask its issuer. The rest of such an error is only for the log.
+var ErrNoIssuer = errors.New("the issuer is unavailable")
+
 // NewGate makes a Gate.
 func NewGate(o GateOptions) (*Gate, error) {
 	switch {
@@ -64,19 +67,19 @@ func NewGate(o GateOptions) (*Gate, error) {
 
 // Authenticate says who sends the request. A bearer token counts before a session: where both come, the
 // token was meant.
-func (g *Gate) Authenticate(r *http.Request) (Principal, bool) {
+func (g *Gate) Authenticate(r *http.Request) (Principal, error) {
 	if header := r.Header.Get("Authorization"); header != "" {
 		token, ok := FromHeader(header)
 		if !ok {
-			return Principal{}, false
+			return Principal{}, ErrRefused
 		}
-		return g.opts.Tokens.Verify(token)
+		return g.opts.Tokens.Identify(token)
 	}
 	s, p, ok := g.loggedIn(r)
 	if !ok || s.idle(g.opts.Now()) {
-		return Principal{}, false
+		return Principal{}, ErrRefused
 	}
-	return p, true
+	return p, nil
 }
 
 // loggedIn returns the request's session, unless it has ended. It may be idle: a copy of it need not be.
@@ -94,9 +97,20 @@ func (g *Gate) loggedIn(r *http.Request) (session, Principal, bool) {
 
 // Login begins a session for who has the token. The error is ErrRefused, or says that the store is away.
 func (g *Gate) Login(w http.ResponseWriter, r *http.Request, token string) (Principal, error) {
-	p, known := g.opts.Tokens.Verify(token)
 	id, formed := ID(token)
-	if !known || !formed {
+	if !formed {
+		return Principal{}, ErrRefused
+	}
+	if _, err := g.opts.Tokens.Identify(token); err != nil {
+		return Principal{}, err
+	}
+	return g.Begin(w, r, id)
+}
+
+// Begin is Login for a caller who has proved an id that the TokenSource can look up. The id has no dot.
+func (g *Gate) Begin(w http.ResponseWriter, r *http.Request, id string) (Principal, error) {
+	p, known := g.opts.Tokens.Lookup(id)
+	if !known {
 		return Principal{}, ErrRefused
 	}
 	now := g.opts.Now()
@@ -181,9 +195,14 @@ func cookieName(r *http.Request, key []byte) string {
 }
 
 func cookie(r *http.Request, key []byte, value string, maxAge int) *http.Cookie {
+	return Cookie(r, cookieName(r, key), value, maxAge)
+}
+
+// Cookie returns one that no script reads, and that other sites send only with a link.
+func Cookie(r *http.Request, name, value string, maxAge int) *http.Cookie {
 	//nolint:gosec // G124: over TLS it is secure; without, no browser would take it.
 	return &http.Cookie{
-		Name: cookieName(r, key), Value: value, MaxAge: maxAge, Path: "/", HttpOnly: true, Secure: OverTLS(r),
+		Name: name, Value: value, MaxAge: maxAge, Path: "/", HttpOnly: true, Secure: OverTLS(r),
 		SameSite: http.SameSiteLaxMode,
 	}
 }

@@ -77,7 +77,8 @@ func (s *stand) login(t *testing.T, url string) *http.Cookie {
 
 func (s *stand) knows(t *testing.T, url string, c *http.Cookie) bool {
 	t.Helper()
-	p, ok := s.Authenticate(request(t, url, func(r *http.Request) { r.AddCookie(c) }))
+	p, err := s.Authenticate(request(t, url, func(r *http.Request) { r.AddCookie(c) }))
+	ok := err == nil
 	assert.Equal(t, ok, p.Name == "ann")
 	return ok
 }
@@ -91,7 +92,8 @@ func TestAuthenticate_ABearerTokenIsKnown(t *testing.T) {
 		"Basic " + s.token: false, "Bearer " + s.token[:len(s.token)-1] + "0": strings.HasSuffix(s.token, "0"),
 		"": false,
 	} {
-		p, ok := s.Authenticate(request(t, plain, func(r *http.Request) { r.Header.Set("Authorization", header) }))
+		p, err := s.Authenticate(request(t, plain, func(r *http.Request) { r.Header.Set("Authorization", header) }))
+		ok := err == nil
 		assert.Equal(t, want, ok)
 		assert.Equal(t, want, p.Name == "ann")
 	}

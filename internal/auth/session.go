@@ -45,7 +45,7 @@ func signature(text string, key []byte) string {
 }
 
 // maxSession bounds what is looked at.
-const maxSession = 256
+const maxSession = 4 << 10
 
 // readSession reads what sign wrote with the same key; the signature is compared in constant time, and before
 // anything is read.

@@ -34,10 +34,11 @@ type Tokens struct {
 	entries []entry
 	byID    map[string]entry
 	// byName has the token of each name that expires last.
-	byName    map[string]Entry
-	accounts  []Account
-	byAccount map[string]Account
-	warnings  []string
+	byName     map[string]Entry
+	accounts   []Account
+	byAccount  map[string]Account
+	identities []Identity
+	warnings   []string
 }
 
 // Load reads a token file. An *InvalidError lists the faults of its content. A file without a token is refused, because
@@ -90,6 +91,7 @@ func parse(path string, content []byte, info os.FileInfo) (*Tokens, error) {
 	t := &Tokens{
 		entries: doc.entries, byID: make(map[string]entry, len(doc.entries)), warnings: modeWarnings(path, info.Mode()),
 		accounts: doc.accounts, byAccount: make(map[string]Account, len(doc.accounts)), byName: map[string]Entry{},
+		identities: doc.identities,
 	}
 	for _, a := range doc.accounts {
 		t.byAccount[a.Name] = a

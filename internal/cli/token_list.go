@@ -74,10 +74,7 @@ func listTokens(s *streams, tokens *auth.Tokens, groups []string, output outputF
 		if a.BindToPod {
 			instances = "(its pod)"
 		}
-		rows = append(rows, []any{
-			a.Name, a.Scope, orAll(a.Team().Names()), instances, "(ServiceAccount)", neverExpires,
-			cmp.Or(a.RateLimitText(), defaultRate),
-		})
+		rows = append(rows, issuedRow(a.Principal, instances, "(ServiceAccount)"))
 		accounts = append(accounts, withOptions(map[string]any{
 			"name": a.Name, "scope": a.Scope, "groups": a.Groups, "bind_to_pod": a.BindToPod,
 		}, a.Principal))
@@ -85,11 +82,31 @@ func listTokens(s *streams, tokens *auth.Tokens, groups []string, output outputF
 	if accounts != nil {
 		answer["service_accounts"] = accounts
 	}
+	var identities []map[string]any
+	for _, id := range tokens.Identities() {
+		if !reachesAny(id.Principal, groups) {
+			continue
+		}
+		rows = append(rows, issuedRow(id.Principal, orAll(nil), "(identity)"))
+		identities = append(identities, withOptions(map[string]any{
+			"issuer": id.Issuer, "audience": id.Audience, "claims": id.Claims, "scope": id.Scope, "groups": id.Groups,
+		}, id.Principal))
+	}
+	if identities != nil {
+		answer["identities"] = identities
+	}
 	if output.json {
 		return s.printJSON(answer)
 	}
 	s.printf("%s", withoutUnusedLimits(rows))
 	return nil
+}
+
+// issuedRow shows an entry whose tokens come from an issuer.
+func issuedRow(p auth.Principal, instances, kind string) []any {
+	return []any{
+		p.Name, p.Scope, orAll(p.Team().Names()), instances, kind, neverExpires, cmp.Or(p.RateLimitText(), defaultRate),
+	}
 }
 
 const neverExpires, defaultRate = "(never)", "(default)"

@@ -2,13 +2,14 @@ package state
 
 // Credential is an entry of the token file, as the audit has last seen it. It admits no caller.
 type Credential struct {
-	// Kind is token or service_account.
+	// Kind is token, service_account or identity.
 	Kind          string   `json:"kind"`
 	Name          string   `json:"name"`
 	Scope         string   `json:"scope"`
 	Groups        []string `json:"groups,omitempty"`
 	GroupPatterns []string `json:"group_patterns,omitempty"`
 	Instances     []string `json:"instances,omitempty"`
+	Claims        []string `json:"claims,omitempty"`
 	BindToPod     bool     `json:"bind_to_pod,omitempty"`
 	RateLimit     string   `json:"rate_limit,omitempty"`
 	// CreatedAt and ExpiresAt are texts, because JSON has no time beyond the year 9999 in UTC, and the file has.

@@ -58,6 +58,10 @@ func (s *State) listFeatures() {
 		"tokens with group patterns or the scope members", Later, "It does not start.",
 		"In the token file, replace group_patterns by groups, and the scope members by operator.",
 	}, func(c *Credential) bool { return len(c.GroupPatterns) > 0 || c.Scope == "members" })
+	addFeature(&s.Credentials.Table, Feature{
+		"single sign-on", Later, "It does not start.",
+		"Give those callers tokens. Remove identities from the token file, and the --oidc settings.",
+	}, func(c *Credential) bool { return c.Kind == "identity" })
 	addFeature(&s.Webhooks.Table, Feature{
 		"teams' webhooks", Later,
 		"It also sends them the service's own events, and webhook.disabled has other teams' URLs.",

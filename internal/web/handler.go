@@ -49,8 +49,12 @@ func (s *site) handler() http.Handler {
 		}
 		action, acts := strings.CutPrefix(p, actionsPrefix)
 		switch {
-		case p == loginPath:
+		case p == loginPath, s.SignOn == nil && (p == signOnPath || p == callbackPath):
 			s.login(w, r)
+		case p == signOnPath:
+			s.beginSignOn(w, r)
+		case p == callbackPath:
+			s.finishSignOn(w, r)
 		case p == logoutPath:
 			s.logout(w, r)
 		case r.Method != http.MethodGet && r.Method != http.MethodHead && (!acts || r.Method != http.MethodPost):

@@ -111,8 +111,8 @@ func (s *site) knows(r *http.Request) bool {
 		return true
 	}
 	before, _ := auth.From(r.Context())
-	now, known := s.Login.Authenticate(r)
-	return known && now.SameRights(before)
+	now, err := s.Login.Authenticate(r)
+	return err == nil && now.SameRights(before)
 }
 
 func flush(w http.ResponseWriter, message string) error {

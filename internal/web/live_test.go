@@ -145,8 +145,12 @@ func TestLive_StreamsEndWhenTheSiteStops(t *testing.T) {
 // session is one reader's, until it ends.
 type session struct{ over atomic.Bool }
 
-func (s *session) Authenticate(*http.Request) (auth.Principal, bool) {
-	return auth.Principal{Scope: auth.Viewer}, !s.over.Load()
+func (*session) Begin(http.ResponseWriter, *http.Request, string) (auth.Principal, error) {
+	return auth.Principal{}, errors.ErrUnsupported
+}
+
+func (s *session) Authenticate(*http.Request) (auth.Principal, error) {
+	return auth.Principal{Scope: auth.Viewer}, pick(s.over.Load(), auth.ErrRefused, nil)
 }
 
 func (*session) Login(http.ResponseWriter, *http.Request, string) (auth.Principal, error) {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"log/slog"
 	"net/http"
+	"slices"
 	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/auth"
@@ -14,10 +15,12 @@ import (
 
 // Login knows who reads the pages, and lets people in and out.
 type Login interface {
-	// Authenticate returns the principal of a request, or false if the caller is unknown.
-	Authenticate(r *http.Request) (auth.Principal, bool)
+	// Authenticate returns the principal of a request, or why the caller is unknown.
+	Authenticate(r *http.Request) (auth.Principal, error)
 	// Login begins a session for the token's principal. It returns auth.ErrRefused for an unknown token.
 	Login(w http.ResponseWriter, r *http.Request, token string) (auth.Principal, error)
+	// Begin is Login for an id that SignOn has returned.
+	Begin(w http.ResponseWriter, r *http.Request, id string) (auth.Principal, error)
 	// Renew keeps a session from running out of time.
 	Renew(w http.ResponseWriter, r *http.Request)
 	// Logout ends the session. After an error, it goes on.
@@ -35,7 +38,8 @@ const (
 
 // public reports whether a path needs no login.
 func public(p string) bool {
-	return p == loginPath || p == logoutPath || p == "/icon.svg" || strings.HasPrefix(p, "/static/")
+	return slices.Contains([]string{loginPath, logoutPath, signOnPath, callbackPath, "/icon.svg"}, p) ||
+		strings.HasPrefix(p, "/static/")
 }
 
 // admit lets a reader in, whose principal the answered request carries. Otherwise it answers.
@@ -46,7 +50,8 @@ func (s *site) admit(w http.ResponseWriter, r *http.Request, p string) (*http.Re
 	if s.Login == nil {
 		return r, !tooMany(w, s.Limiter.Request(r))
 	}
-	reader, known := s.Login.Authenticate(r)
+	reader, err := s.Login.Authenticate(r)
+	known := err == nil
 	switch {
 	case !known && r.Header.Get("Authorization") != "" && tooMany(w, s.Limiter.Stranger(r)):
 		return r, false
@@ -106,9 +111,14 @@ func (s *site) login(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	p, err := s.Login.Login(w, r, strings.TrimSpace(r.PostForm.Get(paramToken)))
+	s.finishLogin(w, r, p, r.PostForm.Get(paramNext), err)
+}
+
+// finishLogin answers an attempt to begin a session.
+func (s *site) finishLogin(w http.ResponseWriter, r *http.Request, p auth.Principal, next string, err error) {
 	switch {
 	case errors.Is(err, auth.ErrRefused):
-		s.refuseLogin(w, r)
+		s.refuseLogin(w, r, next, "No such token is known. It may be revoked, expired or incomplete.")
 	case err != nil:
 		s.Logger.Error("login failed", slog.Any("error", err))
 		s.loginPage(w, r, http.StatusServiceUnavailable,
@@ -116,19 +126,19 @@ func (s *site) login(w http.ResponseWriter, r *http.Request) {
 	default:
 		s.Logger.Info("login", slog.String("principal", p.Name), slog.String("scope", string(p.Scope)),
 			slog.String("remote", r.RemoteAddr))
-		s.goOn(w, r.PostForm.Get(paramNext))
+		s.goOn(w, next)
 	}
 }
 
-func (s *site) refuseLogin(w http.ResponseWriter, r *http.Request) {
+func (s *site) refuseLogin(w http.ResponseWriter, r *http.Request, next, reason string) {
 	if limited := s.Limiter.FailedSignIn(r); limited != nil {
 		w.Header().Set("Retry-After", limited.RetryAfter())
-		s.loginPage(w, r, http.StatusTooManyRequests, "No such token is known. "+limited.Detail)
+		s.loginPageFor(w, r, http.StatusTooManyRequests, next, reason+" "+limited.Detail)
 		return
 	}
 	s.refuse(auth.RefusedUnknown)
-	s.Logger.Warn("login refused", slog.String("remote", r.RemoteAddr))
-	s.loginPage(w, r, http.StatusUnauthorized, "No such token is known. It may be revoked, expired or incomplete.")
+	s.Logger.Warn("login refused", slog.String("remote", r.RemoteAddr), slog.String("reason", reason))
+	s.loginPageFor(w, r, http.StatusUnauthorized, next, reason)
 }
 
 // goOn leads to a page of this dashboard; not back to the login.
@@ -147,7 +157,7 @@ func (s *site) logout(w http.ResponseWriter, r *http.Request) {
 		s.fail(w, r, http.StatusNotFound, "There is no such page", "Log out with the button in the footer.")
 		return
 	}
-	if p, known := s.Login.Authenticate(r); known {
+	if p, err := s.Login.Authenticate(r); err == nil {
 		s.Logger.Info("logout", slog.String("principal", p.Name), slog.String("remote", r.RemoteAddr))
 	}
 	if err := s.Login.Logout(w, r); err != nil {
@@ -168,8 +178,13 @@ func (s *site) loginPage(w http.ResponseWriter, r *http.Request, status int, fau
 	} else if status == http.StatusForbidden { // the form stands in place of the wanted page
 		next = strings.TrimPrefix(r.URL.RequestURI(), s.BasePath)
 	}
+	s.loginPageFor(w, r, status, next, fault)
+}
+
+func (s *site) loginPageFor(w http.ResponseWriter, r *http.Request, status int, next, fault string) {
 	s.renderOnce(w, r, status, views.LoginPage(views.Login{
 		Theme: theme(r), Asset: s.assets.url, Action: s.BasePath + loginPath, Next: localPath(next), Fault: fault,
+		SignOn: s.signOnLink(next),
 	}))
 }
 

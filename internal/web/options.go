@@ -41,6 +41,10 @@ type Options struct {
 	MaxStreams int
 	// Login authenticates readers. If it is nil, every reader may do everything.
 	Login Login
+	// SignOn is nil without single sign-on. It needs Login.
+	SignOn SignOn
+	// PublicURL is the dashboard's address in a browser. Default: that of each request.
+	PublicURL string
 	// Limiter limits the rate of requests; default: only that of failed logins.
 	Limiter *ratelimit.Limiter
 	// Refused, if set, hears why a reader was not let in.
@@ -83,6 +87,7 @@ func (o Options) withDefaults() Options {
 	}
 	o.MaxStreams = cmp.Or(o.MaxStreams, defaultMaxStreams)
 	o.BasePath = strings.TrimRight(o.BasePath, "/")
+	o.PublicURL = strings.TrimRight(o.PublicURL, "/")
 	return o
 }
 

@@ -27,6 +27,7 @@ describe() {
 	generators/typescript)
 		from=npm recipe=(node_modules test/e2e/clients/typescript) inputs=(test/e2e/clients/typescript/package*.json)
 		;;
+	issuer) from=npm inputs=(test/e2e/browser/testdata/issuer/package*.json) && recipe=(node_modules "${inputs[0]%/*}") ;;
 	kafka) from="Maven Central" recipe=(kafka 4.4.0) ;;
 	japicmp) from="Maven Central" recipe=(japicmp 0.23.1) ;;
 	kubernetes) from=conda-forge recipe=(conda kubernetes-server=1.34.3 etcd) ;;

@@ -81,7 +81,7 @@ func tiers() []tier {
 			"haproxy nginx prometheus python3-pika consul kafka kubernetes python313"
 		clients = "nodejs npm default-jdk-headless maven libpostgresql-jdbc-java python3-pip openssl curl postgresql " +
 			"haproxy procps consul node python313 generators/python generators/typescript released/e4b7771 released/3a8643e"
-		browser = "chromium-headless-shell curl consul"
+		browser = "chromium-headless-shell curl consul nodejs npm issuer"
 	)
 	return []tier{
 		{name: "quick", stages: []stage{
@@ -101,7 +101,7 @@ func tiers() []tier {
 		{
 			name: "engines", needs: engines + " shellcheck actionlint",
 			inputs: "internal/ledger internal/*bus/* internal/*elector/* internal/cluster internal/transport/kube " +
-				"test/conformance internal/app internal/auth/pods deploy/haproxy.cfg deploy/observability " +
+				"test/conformance internal/app internal/auth/issuers deploy/haproxy.cfg deploy/observability " +
 				"docs/details/proxies.md docs/run/replicas.md docs/integrate/buses.md " +
 				"scripts .ci .github test/engine test/observability :(glob)test/e2e/*.go",
 			stages: []stage{
@@ -124,7 +124,7 @@ func tiers() []tier {
 		},
 		{
 			name: "browser", needs: browser + " mkdocs python",
-			inputs: "web internal/web test/e2e/browser mkdocs.yml internal/tools/site",
+			inputs: "web internal/web internal/auth test/e2e/browser mkdocs.yml internal/tools/site",
 			stages: []stage{
 				{name: "site", target: "lint-site"},
 				{

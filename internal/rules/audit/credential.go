@@ -14,7 +14,7 @@ import (
 
 // The token file changes outside the service. So the leader compares it with a stored copy, and audits the differences.
 
-// TokenFileEntry is a token or a ServiceAccount.
+// TokenFileEntry is a token, a ServiceAccount or an identity.
 type TokenFileEntry struct {
 	state.Credential
 
@@ -73,6 +73,7 @@ func RecordCredentials(d *state.Draft, changes []CredentialChange) (stored int) 
 func storable(c state.Credential) *state.Credential {
 	c.Groups = abridged(c.Groups)
 	c.GroupPatterns = abridged(c.GroupPatterns)
+	c.Claims = abridged(c.Claims)
 	c.Instances = abridged(c.Instances)
 	return &c
 }

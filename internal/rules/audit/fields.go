@@ -169,7 +169,7 @@ func credentialFields(c *state.Credential) fields {
 	f := fields{
 		"name": c.Name, "scope": c.Scope, "groups": c.Groups, "instances": c.Instances, "rate_limit": c.RateLimit,
 		"created_at": c.CreatedAt, "expires_at": c.ExpiresAt, "secret": hide(c.Fingerprint),
-		"group_patterns": c.GroupPatterns,
+		"group_patterns": c.GroupPatterns, "claims": c.Claims,
 	}
 	if c.BindToPod {
 		f["bind_to_pod"] = true

@@ -33,7 +33,9 @@ type Account struct{ Name, Scope string }
 // Login is the page that asks for a token. Fault says why the last one was refused.
 type Login struct {
 	Theme, Action, Next, Fault string
-	Asset                      func(name string) string
+	// SignOn is the link that begins single sign-on, or "".
+	SignOn string
+	Asset  func(name string) string
 }
 
 // Link leads to a page or to an action's question.

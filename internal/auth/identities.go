@@ -1,0 +1,111 @@
+package auth
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"net/netip"
+	"net/url"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+)
+
+// Identity admits the callers whose token from an OpenID Connect issuer has some claims. Its Name describes those.
+type Identity struct {
+	Principal
+
+	// Issuer has no slash at its end. It is "" for --oidc-issuer, and Audience is then "" for --oidc-client-id.
+	Issuer, Audience string
+	// Claims has the patterns of each claim. One of them must match.
+	Claims map[string][]string
+	// Key changes with issuer, audience and claims, but not with the rights.
+	Key string
+}
+
+// Identities are in the file's order. Do not change them.
+func (t *Tokens) Identities() []Identity { return t.identities }
+
+// Conditions lists what a token must have, as people read it.
+func (id *Identity) Conditions() (all []string) {
+	for _, claim := range slices.Sorted(maps.Keys(id.Claims)) {
+		all = append(all, claim+"="+strings.Join(id.Claims[claim], "|"))
+	}
+	if id.Issuer != "" {
+		all = append(all, "iss="+id.Issuer)
+	}
+	if id.Audience != "" {
+		all = append(all, "aud="+id.Audience)
+	}
+	return all
+}
+
+// CheckIssuerURL refuses an address from which keys could be forged on their way.
+func CheckIssuerURL(text string) error {
+	u, err := url.Parse(text)
+	if err != nil || u.Host == "" || u.User != nil {
+		return errors.New("is not a URL such as https://login.example.com")
+	}
+	ip, _ := netip.ParseAddr(u.Hostname())
+	local := ip.IsLoopback() || u.Hostname() == "localhost"
+	if u.Scheme != "https" && (u.Scheme != "http" || !local) {
+		return errors.New("must begin with https://, unless it is on this machine")
+	}
+	return nil
+}
+
+// IssuerName returns an issuer's URL in one form. People also paste the address of its document.
+func IssuerName(text string) string {
+	return strings.TrimRight(strings.TrimSuffix(text, "/.well-known/openid-configuration"), "/")
+}
+
+// identity reads one entry of the list identities.
+func (d *decoder) identity(node *yaml.Node) (id Identity, key string) {
+	fields := map[string]*yaml.Node{}
+	for _, p := range d.mapping(node, "must be a mapping with the keys claims and scope") {
+		fields[p.key.Value] = p.value
+		if d.right(&id.Principal, p.key, p.value) {
+			continue
+		}
+		switch p.key.Value {
+		case "issuer":
+			id.Issuer = IssuerName(d.text("issuer", p.value))
+			if err := CheckIssuerURL(id.Issuer); err != nil {
+				d.fault(p.value, "issuer %v", err)
+			}
+		case "audience":
+			id.Audience = d.text("audience", p.value)
+		case "claims":
+			id.Claims = d.claims(p.value)
+		default:
+			d.fault(p.key, "%s is not a key of an identity; the keys are issuer, audience, claims, scope, groups, "+
+				"group_patterns and rate_limit", quoted(p.key.Value))
+		}
+	}
+	d.require(node, fields, "claims", "scope")
+	if id.Issuer != "" && id.Audience == "" {
+		d.fault(node, "audience is missing; without it, the issuer's tokens for other services would pass")
+	}
+	d.flaws(id.Principal, fields)
+	conditions := strings.Join(id.Conditions(), " ")
+	id.Name = strings.ToValidUTF8(conditions[:min(len(conditions), maxText)], "")
+	id.Key = Fingerprint(fmt.Appendf(nil, "%q %q %q", id.Issuer, id.Audience, id.Claims))[:12]
+	return id, conditions
+}
+
+func (d *decoder) claims(node *yaml.Node) map[string][]string {
+	const right = "claims must name a claim and its value, such as {groups: shop-team}"
+	claims := map[string][]string{}
+	for _, p := range d.mapping(node, right) {
+		if p.value.Kind == yaml.SequenceNode {
+			claims[p.key.Value] = d.texts(p.key.Value, p.value)
+		} else {
+			claims[p.key.Value] = []string{d.text(p.key.Value, p.value)}
+		}
+	}
+	if len(claims) == 0 && !d.faulty(node) {
+		d.fault(node, right)
+	}
+	return claims
+}

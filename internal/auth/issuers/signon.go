@@ -1,0 +1,197 @@
+package issuers
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"net/url"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/coreos/go-oidc/v3/oidc"
+	"golang.org/x/oauth2"
+
+	"github.com/coordsvc/coordsvc/internal/auth"
+)
+
+// A login in progress is a cookie with the state in its name. So any replica can finish it, and two tabs can log in at
+// once. It has the nonce, the verifier of PKCE, and the page to go to.
+const (
+	loginLasts = 10 * time.Minute
+	// maxLogins and maxNext keep a browser's cookies within what proxies take.
+	maxLogins, maxNext = 3, 500
+)
+
+func loginCookieName(r *http.Request, state string) string {
+	if auth.OverTLS(r) {
+		return "__Host-coordsvc_login_" + state
+	}
+	return "coordsvc_login_" + state
+}
+
+// BeginLogin returns the provider's page, which then sends the browser to the URL callback.
+func (s *Source) BeginLogin(w http.ResponseWriter, r *http.Request, callback, next string) (string, error) {
+	config, _, err := s.oauthConfig(callback)
+	if err != nil {
+		return "", err
+	}
+	earlier := slices.DeleteFunc(r.Cookies(), func(c *http.Cookie) bool {
+		return !strings.HasPrefix(c.Name, loginCookieName(r, ""))
+	})
+	for _, c := range earlier[:max(0, len(earlier)-maxLogins+1)] {
+		http.SetCookie(w, auth.Cookie(r, c.Name, "", -1))
+	}
+	state := rand.Text()
+	nonce := rand.Text()
+	verifier := oauth2.GenerateVerifier()
+	login := url.Values{"nonce": {nonce}, "verifier": {verifier}}
+	if len(next) <= maxNext {
+		login.Set("next", next)
+	}
+	http.SetCookie(w, auth.Cookie(r, loginCookieName(r, state), login.Encode(), int(loginLasts.Seconds())))
+	return config.AuthCodeURL(state, oidc.Nonce(nonce), oauth2.S256ChallengeOption(verifier)), nil
+}
+
+// FinishLogin answers the request to callback. It returns an id for Lookup, and the page that BeginLogin got. The
+// person may read its errors.
+func (s *Source) FinishLogin(w http.ResponseWriter, r *http.Request, callback string) (id, next string, _ error) {
+	answer := r.URL.Query()
+	cookie, err := r.Cookie(loginCookieName(r, answer.Get("state")))
+	if err != nil {
+		return "", "", errors.New("this browser has no login with that state; it may be finished, or too old")
+	}
+	http.SetCookie(w, auth.Cookie(r, cookie.Name, "", -1))
+	login, _ := url.ParseQuery(cookie.Value) // a damaged one fails below
+	next = login.Get("next")
+	if answer.Has("error") {
+		return "", next, refusedByIssuer(answer.Get("error"), answer.Get("error_description"))
+	}
+	t, err := s.redeem(oidc.ClientContext(r.Context(), s.client), callback, answer.Get("code"), login)
+	if err != nil {
+		return "", next, err
+	}
+	matched, err := s.match(s.Tokens(), t)
+	if err != nil {
+		return "", next, err
+	}
+	id, err = sessionID(s.nameOf(t), matched)
+	return id, next, err
+}
+
+func refusedByIssuer(code, description string) error {
+	return fmt.Errorf("the issuer answered %.300q", strings.TrimSuffix(code+": "+description, ": "))
+}
+
+// redeem exchanges a code for the person's ID token.
+func (s *Source) redeem(ctx context.Context, callback, code string, login url.Values) (*token, error) {
+	config, document, err := s.oauthConfig(callback)
+	if err != nil {
+		return nil, err
+	}
+	tokens, err := config.Exchange(ctx, code, oauth2.VerifierOption(login.Get("verifier")))
+	if refusal, is := errors.AsType[*oauth2.RetrieveError](err); is && refusal.ErrorCode != "" {
+		return nil, refusedByIssuer(refusal.ErrorCode, refusal.ErrorDescription)
+	} else if err != nil {
+		return nil, fmt.Errorf("%w: %.300s", auth.ErrNoIssuer, err.Error())
+	}
+	text, _ := tokens.Extra("id_token").(string)
+	t, err := s.verify(text)
+	if err == nil {
+		err = s.checkIDToken(t, login.Get("nonce"))
+	}
+	if err != nil {
+		return nil, fmt.Errorf("the ID token is refused: %w", err)
+	}
+	if err := addUserInfo(ctx, t, document, tokens); err != nil {
+		s.opts.Logger.Warn("cannot read the user info; using the ID token alone", "error", err)
+	}
+	return t, nil
+}
+
+func (s *Source) checkIDToken(t *token, nonce string) error {
+	switch provider := &s.opts.Provider; {
+	case auth.IssuerName(t.Issuer) != provider.Issuer:
+		return fmt.Errorf("its issuer is %q, not %q", t.Issuer, provider.Issuer)
+	case !slices.Contains(t.Audience, provider.ClientID):
+		return wrongAudience(t, provider.ClientID)
+	case nonce == "" || t.Nonce != nonce:
+		return errors.New("its nonce is not that of this login")
+	}
+	return nil
+}
+
+// addUserInfo adds the claims that the ID token lacks. In this flow, an issuer need not put them there.
+func addUserInfo(ctx context.Context, t *token, document *keySet, tokens *oauth2.Token) error {
+	if document.UserInfoURL == "" {
+		return nil
+	}
+	provider := (&oidc.ProviderConfig{UserInfoURL: document.UserInfoURL, JWKSURL: document.KeysURL}).NewProvider(ctx)
+	info, err := provider.UserInfo(ctx, oauth2.StaticTokenSource(tokens))
+	if err != nil {
+		return err
+	}
+	if info.Subject == "" || info.Subject != t.Subject {
+		return errors.New("it is about another subject")
+	}
+	var all claims
+	if err := info.Claims(&all); err != nil {
+		return err
+	}
+	maps.Copy(all, t.claims)
+	t.claims = all
+	return nil
+}
+
+func (s *Source) oauthConfig(callback string) (*oauth2.Config, *keySet, error) {
+	provider := &s.opts.Provider
+	document := s.issuerOf(provider.Issuer).awaitKeys()
+	if document == nil {
+		return nil, nil, auth.ErrNoIssuer
+	}
+	if document.AuthURL == "" {
+		return nil, nil, errors.New("the issuer has no login page; list it under identities, and not as --oidc-issuer")
+	}
+	secret, err := provider.ClientSecret()
+	if err != nil {
+		return nil, nil, fmt.Errorf("%w: %w", auth.ErrNoIssuer, err)
+	}
+	config := &oauth2.Config{
+		ClientID: provider.ClientID, ClientSecret: secret, RedirectURL: callback,
+		Scopes:   provider.scopesAmong(document.Scopes),
+		Endpoint: oauth2.Endpoint{AuthURL: document.AuthURL, TokenURL: document.TokenURL},
+	}
+	if secret == "" {
+		config.Endpoint.AuthStyle = oauth2.AuthStyleInParams
+	}
+	return config, document, nil
+}
+
+// ClientSecret reads the file anew, so that the secret can be rotated.
+func (p *Provider) ClientSecret() (string, error) {
+	if p.ClientSecretFile == "" {
+		return "", nil
+	}
+	text, err := os.ReadFile(p.ClientSecretFile)
+	return strings.TrimSpace(strings.TrimPrefix(string(text), "\ufeff")), err
+}
+
+// scopesAmong asks for groups only where the issuer lists that scope. Some refuse a login with an unknown one.
+func (p *Provider) scopesAmong(supported []string) []string {
+	scopes := strings.Fields(strings.ReplaceAll(p.Scopes, ",", " "))
+	if len(scopes) == 0 {
+		scopes = []string{"email", "profile"}
+		if len(supported) > 0 {
+			unknown := func(scope string) bool { return !slices.Contains(supported, scope) }
+			scopes = slices.DeleteFunc(append(scopes, "groups"), unknown)
+		}
+	}
+	if !slices.Contains(scopes, oidc.ScopeOpenID) {
+		scopes = slices.Insert(scopes, 0, oidc.ScopeOpenID)
+	}
+	return scopes
+}
