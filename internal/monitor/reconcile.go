@@ -125,6 +125,7 @@ func (m *Monitor) expirePeers(d *state.Draft) {
 		slices.Sort(byGroup[group]) // so that the events do not depend on the order of simultaneous heartbeats
 		m.timedOut = append(m.timedOut, timeoutBatch{group: group, names: byGroup[group]})
 	}
+	sortByBacklog(m.timedOut)
 	for len(m.timedOut) > 0 && !d.Full() {
 		batch := &m.timedOut[0]
 		if !batch.massChecked {
@@ -139,6 +140,15 @@ func (m *Monitor) expirePeers(d *state.Draft) {
 			m.timedOut = m.timedOut[1:]
 		}
 	}
+}
+
+// sortByBacklog puts the group with the most timeouts last. A crash loop's can take a minute to store.
+func sortByBacklog(batches []timeoutBatch) {
+	backlog := map[string]int{}
+	for _, b := range batches {
+		backlog[b.group] += len(b.names)
+	}
+	slices.SortStableFunc(batches, func(a, b timeoutBatch) int { return backlog[a.group] - backlog[b.group] })
 }
 
 // expirePeer applies one peer's timeout, unless a heartbeat has arrived since it expired.
