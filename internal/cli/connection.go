@@ -164,6 +164,11 @@ func (c *connection) attempt(ctx context.Context, server string, r request, read
 		return backoff.Permanent(refused)
 	}
 	if seconds, err := strconv.Atoi(resp.Header.Get("Retry-After")); err == nil && seconds > 0 {
+		deadline, limited := ctx.Deadline()
+		tooLong := limited && time.Until(deadline).Seconds() < float64(seconds)
+		if tooLong && refused.status == http.StatusTooManyRequests { // the timeout would hide the limit's name
+			return backoff.Permanent(refused)
+		}
 		return errors.Join(refused, backoff.RetryAfter(seconds))
 	}
 	return refused
