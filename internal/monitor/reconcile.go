@@ -135,6 +135,10 @@ func (m *Monitor) expirePeers(d *state.Draft) {
 		for len(batch.names) > 0 && !d.Full() {
 			m.expirePeer(d, batch.names[0])
 			batch.names = batch.names[1:]
+			// A group's own placements wait for its timeouts, or they would go to dead workers. Others' need not.
+			if d.HalfFull() && d.PlacementsPending() && d.Placements.CountIn(batch.group, "") == 0 {
+				return
+			}
 		}
 		if len(batch.names) == 0 {
 			m.timedOut = m.timedOut[1:]

@@ -21,6 +21,7 @@ func TestExpirePeers_ACrashDoesNotWaitBehindAnotherGroupsThousands(t *testing.T)
 		}
 		m, d := leading(ids...)
 		d.PutPeer(&state.Peer{Group: "quiet", ID: "a", Status: model.StatusHealthy})
+		d.PutMember(state.Name("quiet", "s"), &state.Member{Group: "quiet"})
 		m.Begin(d.View())
 		for d.Peers.Count(model.StatusStale) == 0 {
 			time.Sleep(TickEvery)
@@ -29,6 +30,7 @@ func TestExpirePeers_ACrashDoesNotWaitBehindAnotherGroupsThousands(t *testing.T)
 			m.expirePeers(d)
 		}
 		assert.Equal(t, 1, d.Peers.CountWithStatus("quiet", model.StatusStale))
+		assert.False(t, d.Full(), "the quiet group's placement has room")
 		assert.Positive(t, d.Peers.CountWithStatus("g", model.StatusHealthy))
 	})
 }
