@@ -133,7 +133,7 @@ func anchors(text string) []string {
 func TestEveryThreatNamesTestsThatExist(t *testing.T) {
 	t.Parallel()
 	var source []byte
-	patterns := []string{"internal/*/*_test.go", "internal/*/*/*_test.go", "test/e2e/*_test.go"}
+	patterns := []string{"internal/*/*_test.go", "internal/*/*/*_test.go", "test/e2e/*_test.go", "test/e2e/*/*_test.go"}
 	for _, pattern := range patterns {
 		files, _ := filepath.Glob(pattern) // the patterns are valid
 		for _, file := range files {

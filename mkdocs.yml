@@ -45,6 +45,7 @@ nav:
       - docs/run/kubernetes.md
       - docs/run/production.md
       - docs/run/access.md
+      - docs/run/teams.md
       - docs/run/replicas.md
       - docs/run/rollouts.md
       - docs/run/alarms.md

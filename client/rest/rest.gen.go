@@ -3587,8 +3587,8 @@ type ClientInterface interface {
 	//
 	// In the stream, `event:` is the type, and `id:` the position (`<revision>-<position>`). `data:` is the event as
 	// one line of JSON. Without `Last-Event-ID`, the stream starts with the next event. With it, the stream resumes
-	// after that position, on any replica. If the journal no longer has that position, the stream sends `event: gap`
-	// and continues with its oldest event.
+	// after that position, on any replica. If the journal may have dropped later events, the stream sends `event: gap`
+	// and continues from where none is missing. Pages may have older events of quiet groups.
 	//
 	// A comment line every 15 s keeps proxies from closing the stream. The service disconnects a client that reads too
 	// slowly, which can then resume. A browser's `EventSource` gives up after any status but 200, such as 503 during a
@@ -4935,8 +4935,8 @@ func (c *Client) RenewElection(ctx context.Context, name ElectionPath, params *R
 //
 // In the stream, `event:` is the type, and `id:` the position (`<revision>-<position>`). `data:` is the event as
 // one line of JSON. Without `Last-Event-ID`, the stream starts with the next event. With it, the stream resumes
-// after that position, on any replica. If the journal no longer has that position, the stream sends `event: gap`
-// and continues with its oldest event.
+// after that position, on any replica. If the journal may have dropped later events, the stream sends `event: gap`
+// and continues from where none is missing. Pages may have older events of quiet groups.
 //
 // A comment line every 15 s keeps proxies from closing the stream. The service disconnects a client that reads too
 // slowly, which can then resume. A browser's `EventSource` gives up after any status but 200, such as 503 during a
@@ -11790,8 +11790,8 @@ type ClientWithResponsesInterface interface {
 	//
 	// In the stream, `event:` is the type, and `id:` the position (`<revision>-<position>`). `data:` is the event as
 	// one line of JSON. Without `Last-Event-ID`, the stream starts with the next event. With it, the stream resumes
-	// after that position, on any replica. If the journal no longer has that position, the stream sends `event: gap`
-	// and continues with its oldest event.
+	// after that position, on any replica. If the journal may have dropped later events, the stream sends `event: gap`
+	// and continues from where none is missing. Pages may have older events of quiet groups.
 	//
 	// A comment line every 15 s keeps proxies from closing the stream. The service disconnects a client that reads too
 	// slowly, which can then resume. A browser's `EventSource` gives up after any status but 200, such as 503 during a
@@ -23243,8 +23243,8 @@ func (c *ClientWithResponses) RenewElectionWithResponse(ctx context.Context, nam
 //
 // In the stream, `event:` is the type, and `id:` the position (`<revision>-<position>`). `data:` is the event as
 // one line of JSON. Without `Last-Event-ID`, the stream starts with the next event. With it, the stream resumes
-// after that position, on any replica. If the journal no longer has that position, the stream sends `event: gap`
-// and continues with its oldest event.
+// after that position, on any replica. If the journal may have dropped later events, the stream sends `event: gap`
+// and continues from where none is missing. Pages may have older events of quiet groups.
 //
 // A comment line every 15 s keeps proxies from closing the stream. The service disconnects a client that reads too
 // slowly, which can then resume. A browser's `EventSource` gives up after any status but 200, such as 503 during a

@@ -88,8 +88,14 @@ func TestCreateWebhook_ATeamReachesOnlyWhatItHasRegistered(t *testing.T) {
 		g.want(http.StatusAccepted, http.MethodPost, hook+"/test", nil, boss...).decode(t, &sent)
 		delivery := "/v1/deliveries/" + sent.ID
 		for _, call := range [][2]string{
-			{"GET", hook}, {"GET", hook + "/deliveries"}, {"GET", delivery}, {"POST", delivery + "/retry"},
-			{"POST", hook + "/test"}, {"POST", hook + "/rotate-secret"}, {"PATCH", hook}, {"DELETE", hook},
+			{"GET", hook},
+			{"GET", hook + "/deliveries"},
+			{"GET", delivery},
+			{"POST", delivery + "/retry"},
+			{"POST", hook + "/test"},
+			{"POST", hook + "/rotate-secret"},
+			{"PATCH", hook},
+			{"DELETE", hook},
 		} {
 			status := g.do(call[0], call[1], fields{}, team...).status
 			assert.Equal(t, []bool{allowed, !allowed}, []bool{status < 300, status == http.StatusForbidden}, call)

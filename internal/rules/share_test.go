@@ -61,7 +61,8 @@ func emptyService() (*Rules, *state.Draft) {
 
 func TestAdmit_RefusesTheLargestGroupAndLeavesRoomAfterEachGreedyOne(t *testing.T) {
 	t.Parallel()
-	for name, grow := range map[string]grower{"peers": growPeers, "elections": growElections, "silences": growSilences} {
+	growers := map[string]grower{"peers": growPeers, "elections": growElections, "silences": growSilences}
+	for name, grow := range growers {
 		r, d := emptyService()
 		r.MaxPeers, r.MaxElections = 1000, 1000
 		var got []int
@@ -136,7 +137,8 @@ func TestTrim_BusyGroupsEraseOnlyTheirOwnHistory(t *testing.T) {
 		model.ResourceRuns: {
 			func(d *state.Draft, group string) { d.EndRun(&state.Run{Group: group, Token: d.Number}) },
 			func(d *state.Draft, most int) {
-				for cut := range share.Trim(d, d.Runs.History(), share.Limit{Resource: model.ResourceRuns, Most: most}) {
+				limit := share.Limit{Resource: model.ResourceRuns, Most: most}
+				for cut := range share.Trim(d, d.Runs.History(), limit) {
 					d.ForgetRuns(cut)
 				}
 			},

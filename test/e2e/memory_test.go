@@ -66,13 +66,14 @@ func TestAtItsMemoryLimitTheServiceRefusesOnlyNewWorkers(t *testing.T) {
 	}
 	answer, text := fill()
 	assert.Equal(t, http.StatusTooManyRequests, answer.StatusCode)
-	assert.Contains(t, text, "memory limit of 64 MiB leaves no room for a new worker")
+	assert.Regexp(t, "for the group default: .* memory limit of 64 MiB", text)
 	assert.True(t, answer.Close, "a refused worker keeps no connection")
 	assert.NotEmpty(t, answer.Header.Get("Retry-After"))
 	assert.Regexp(t, `coordsvc_dropped_total\{reason="peer_limit"\} [1-9]`, s.text("/metrics"))
+	assert.Contains(t, s.text("/metrics"), `limited_total{action="refused",group="default",resource="memory"}`)
 	eventually(t, "the log names the cause", func() bool {
 		fill()
-		return strings.Contains(s.logged(), "memory is short")
+		return strings.Contains(s.logged(), "memory is short") && strings.Contains(s.logged(), "group refused")
 	})
 	assert.Greater(t, joined, 300)
 	eventually(t, "an unknown worker's notification is refused", func() bool {

@@ -93,7 +93,8 @@ func (b *Budget) Run(ctx context.Context) {
 			b.readLimit()
 			b.limitGarbage()
 			if b.exceeds(workersUpTo) {
-				b.opts.Logger.Warn("memory is short; refusing new workers of the largest groups", "limit_mib", b.limit.Load()>>20)
+				b.opts.Logger.Warn("memory is short; refusing new workers of the largest groups",
+					"limit_mib", b.limit.Load()>>20)
 				runtime.GC() // an idle process would learn only after minutes that its workers have left
 			}
 		case <-paces:
