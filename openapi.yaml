@@ -2952,7 +2952,7 @@ paths:
         In the stream, `event:` is the type, and `id:` the position (`<revision>-<position>`). `data:` is the event as
         one line of JSON. Without `Last-Event-ID`, the stream starts with the next event. With it, the stream resumes
         after that position, on any replica. If the journal may have dropped later events, the stream sends `event: gap`
-        and continues from where none is missing. Pages may have older events of quiet groups.
+        and continues with the oldest of them that is left.
 
         A comment line every 15 s keeps proxies from closing the stream. The service disconnects a client that reads too
         slowly, which can then resume. A browser's `EventSource` gives up after any status but 200, such as 503 during a

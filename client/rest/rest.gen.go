@@ -3588,7 +3588,7 @@ type ClientInterface interface {
 	// In the stream, `event:` is the type, and `id:` the position (`<revision>-<position>`). `data:` is the event as
 	// one line of JSON. Without `Last-Event-ID`, the stream starts with the next event. With it, the stream resumes
 	// after that position, on any replica. If the journal may have dropped later events, the stream sends `event: gap`
-	// and continues from where none is missing. Pages may have older events of quiet groups.
+	// and continues with the oldest of them that is left.
 	//
 	// A comment line every 15 s keeps proxies from closing the stream. The service disconnects a client that reads too
 	// slowly, which can then resume. A browser's `EventSource` gives up after any status but 200, such as 503 during a
@@ -4936,7 +4936,7 @@ func (c *Client) RenewElection(ctx context.Context, name ElectionPath, params *R
 // In the stream, `event:` is the type, and `id:` the position (`<revision>-<position>`). `data:` is the event as
 // one line of JSON. Without `Last-Event-ID`, the stream starts with the next event. With it, the stream resumes
 // after that position, on any replica. If the journal may have dropped later events, the stream sends `event: gap`
-// and continues from where none is missing. Pages may have older events of quiet groups.
+// and continues with the oldest of them that is left.
 //
 // A comment line every 15 s keeps proxies from closing the stream. The service disconnects a client that reads too
 // slowly, which can then resume. A browser's `EventSource` gives up after any status but 200, such as 503 during a
@@ -11791,7 +11791,7 @@ type ClientWithResponsesInterface interface {
 	// In the stream, `event:` is the type, and `id:` the position (`<revision>-<position>`). `data:` is the event as
 	// one line of JSON. Without `Last-Event-ID`, the stream starts with the next event. With it, the stream resumes
 	// after that position, on any replica. If the journal may have dropped later events, the stream sends `event: gap`
-	// and continues from where none is missing. Pages may have older events of quiet groups.
+	// and continues with the oldest of them that is left.
 	//
 	// A comment line every 15 s keeps proxies from closing the stream. The service disconnects a client that reads too
 	// slowly, which can then resume. A browser's `EventSource` gives up after any status but 200, such as 503 during a
@@ -23244,7 +23244,7 @@ func (c *ClientWithResponses) RenewElectionWithResponse(ctx context.Context, nam
 // In the stream, `event:` is the type, and `id:` the position (`<revision>-<position>`). `data:` is the event as
 // one line of JSON. Without `Last-Event-ID`, the stream starts with the next event. With it, the stream resumes
 // after that position, on any replica. If the journal may have dropped later events, the stream sends `event: gap`
-// and continues from where none is missing. Pages may have older events of quiet groups.
+// and continues with the oldest of them that is left.
 //
 // A comment line every 15 s keeps proxies from closing the stream. The service disconnects a client that reads too
 // slowly, which can then resume. A browser's `EventSource` gives up after any status but 200, such as 503 during a

@@ -5,8 +5,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"net/http"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -75,20 +77,21 @@ func (s *eventStream) run(ctx context.Context) error {
 		return err
 	}
 	for ctx.Err() == nil {
-		entries, err := s.wait(ctx)
+		batch, err := s.wait(ctx)
+		entries := slices.Values(batch)
 		if !s.api.sees(s.request) {
 			return nil // its token was revoked, or allows something else now
 		}
 		if errors.Is(err, model.ErrGap) {
-			s.gap()
+			entries = s.gap()
 			err = nil
 		}
 		// No event before the next sign of life is due is no error.
 		if err != nil && !errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
 			return err
 		}
-		for i := range entries {
-			s.add(&entries[i])
+		for e := range entries {
+			s.add(&e)
 			if s.buf.Len() < streamChunk {
 				continue
 			}
@@ -124,10 +127,12 @@ func (s *eventStream) wait(ctx context.Context) ([]query.JournalEntry, error) {
 	return s.api.reader.After(ctx, s.pos, s.filter, streamBatch)
 }
 
-// gap tells the client that events are missing, and goes on from where none is.
-func (s *eventStream) gap() {
+// gap tells the client that events are missing, and returns those that are left.
+func (s *eventStream) gap() iter.Seq[query.JournalEntry] {
 	fmt.Fprintf(&s.buf, "event: gap\ndata: {\"after\":\"%s\"}\n\n", s.pos)
-	s.pos = query.Position{}
+	left := s.api.reader.AcrossGap(s.pos)
+	s.pos = query.Position{} // it stays so only if the journal is empty
+	return left
 }
 
 // add appends an event if the client asked for it.

@@ -1,6 +1,7 @@
 package coordinator
 
 import (
+	"slices"
 	"strconv"
 	"testing"
 	"testing/synctest"
@@ -89,5 +90,12 @@ func TestAfter_ReportsAGapOnlyToReadersOfATrimmedGroup(t *testing.T) {
 			_, err = c.reader.After(t.Context(), first, query.EventQuery{Group: group}, 1)
 			assert.ErrorIs(t, err, model.ErrGap, group)
 		}
+		_, err = c.reader.After(t.Context(), first, query.EventQuery{Team: model.Team{Groups: []string{"quiet"}}}, 1)
+		require.NoError(t, err)
+
+		left := slices.Collect(c.reader.AcrossGap(first))
+		assert.Equal(t, before.Items[1].Position, left[0].Position)
+		_, err = c.reader.After(t.Context(), left[len(left)-1].Position, query.EventQuery{}, 1)
+		assert.NoError(t, err, "one gap is enough")
 	})
 }

@@ -49,8 +49,7 @@ func head(v *state.State) Position {
 }
 
 // After returns up to limit events that follow a position. If there are none, it waits until there is one or ctx ends.
-// It returns ErrGap if the journal may have dropped some of them, or the store was restored since. The zero Position
-// begins where no event is missing.
+// It returns ErrGap if the journal may have dropped some of them, or the store was restored since.
 //
 // The journal's newest event is included even if the filter rejects it, so that the caller's position advances. Each
 // Event has only its type, group and instance id. Raw has the complete JSON.
@@ -61,14 +60,12 @@ func (rd *Reader) After(
 		changed := rd.signals.events.on(filter.Group)
 		v := rd.view()
 		last := head(v)
-		after := pos
-		if pos == (Position{}) {
-			after = Position{Revision: v.EventsCompleteFrom(filter.Group), Index: -1}
-		} else if last.Before(pos) || !v.HasEventsSince(pos.Revision, filter.Group) {
+		complete := pos == last || pos.Before(last) && v.HasEventsSince(pos.Revision, filter.namedGroups()...)
+		if pos != (Position{}) && !complete {
 			return nil, model.ErrGap
 		}
 		var entries []JournalEntry
-		for at, e := range eventsAfter(v, after) {
+		for at, e := range eventsAfter(v, pos) {
 			if at != last && !filter.Matches(e.Type, e.Group, e.InstanceID) {
 				continue
 			}
@@ -88,6 +85,33 @@ func (rd *Reader) After(
 		// nothing, so it resumes at the last of those.
 		if quiet := rd.signals.events.quietThrough(changed); pos.Before(quiet) {
 			pos = Position{Revision: quiet.Revision, Index: quiet.Index - 1}
+		}
+	}
+}
+
+// namedGroups returns nil if the query can match groups that it does not name.
+func (q *EventQuery) namedGroups() []string {
+	switch {
+	case q.Group != "":
+		return []string{q.Group}
+	case len(q.Team.Patterns) > 0:
+		return nil
+	}
+	return q.Team.Groups
+}
+
+// AcrossGap is for a position at which After returns ErrGap. It yields the events that are left after it, up to the
+// first from which none is missing. If the position is not of this journal, it begins with the oldest event.
+func (rd *Reader) AcrossGap(pos Position) iter.Seq[JournalEntry] {
+	v := rd.view()
+	if !v.CutSince(pos.Revision) {
+		pos = Position{}
+	}
+	return func(yield func(JournalEntry) bool) {
+		for at, e := range eventsAfter(v, pos) {
+			if !yield(undecoded(at, e)) || !v.CutSince(at.Revision) {
+				return
+			}
 		}
 	}
 }

@@ -1,5 +1,7 @@
 package state
 
+import "slices"
+
 // Each group loses its events oldest first, but the groups do so at different times. So the journal is complete only
 // after the newest entry that has lost one.
 
@@ -43,20 +45,19 @@ func (d *Draft) ForgetEvents(c Cut) {
 	}
 }
 
-// EventsCompleteFrom returns a ledger entry from which on a group has lost no event. "" stands for all groups.
-func (s *State) EventsCompleteFrom(group string) uint64 {
-	from := s.JournalCuts.newest() + 1
-	if oldest := s.Events.History().OldestOf(group); group != "" && oldest != "" {
-		return min(from, EventNumber(oldest))
-	}
-	return from
-}
+// CutSince reports whether the journal has dropped events of a ledger entry, or of a later one.
+func (s *State) CutSince(entry uint64) bool { return entry <= s.JournalCuts.newest() }
 
-// HasEventsSince reports whether a ledger entry had events, and the journal has all of a group's from there on.
-func (s *State) HasEventsSince(entry uint64, group string) bool {
-	if entry > s.JournalCuts.newest() { // a released leader records no cut, and neither does a restore
+// HasEventsSince reports whether a ledger entry had events, and some groups have lost none from there on. Without
+// groups, it asks for all.
+func (s *State) HasEventsSince(entry uint64, groups ...string) bool {
+	if !s.CutSince(entry) { // a released leader records no cut, and neither does a restore
 		return s.Events.Get(EventName(entry)) != nil
 	}
+	mayHaveLost := func(group string) bool {
+		oldest := s.Events.History().OldestOf(group)
+		return oldest == "" || EventNumber(oldest) > entry
+	}
 	_, lostByRestore := s.Terms.GapOf(entry)
-	return !lostByRestore && entry >= s.EventsCompleteFrom(group)
+	return !lostByRestore && len(groups) > 0 && !slices.ContainsFunc(groups, mayHaveLost)
 }

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"iter"
 	"math"
 	"slices"
@@ -36,13 +37,13 @@ type EventSelection struct {
 	first, end uint64
 }
 
-// Select returns the events that match one of the groups, an instance id and a type filter. An empty group or id
-// matches any.
+// Select returns the events that match one of the sorted groups, an instance id and a type filter. An empty group or
+// id matches any.
 func (e *Events) Select(groups []string, id string, keep func(model.EventType) bool) EventSelection {
 	s := EventSelection{table: e, end: math.MaxUint64}
 	s.keep = func(e *Event) bool {
-		inGroup := slices.Contains(groups, "") || slices.Contains(groups, e.Group)
-		return inGroup && (id == "" || e.InstanceID == id) && keep(e.Type)
+		_, listed := slices.BinarySearch(groups, e.Group)
+		return (listed || groups[0] == "") && (id == "" || e.InstanceID == id) && keep(e.Type)
 	}
 	for _, group := range groups {
 		for t, in := range e.Span(e.byFilter, group, id).Branches() {
@@ -91,32 +92,46 @@ func (s EventSelection) Between(since, until time.Time) EventSelection {
 // have other events, so the caller must filter again.
 func (s EventSelection) Entries(from uint64, oldestFirst bool) iter.Seq2[uint64, []Event] {
 	seek := table.Span.Last
-	nearest := slices.Max[[]string]
 	step := -1
 	if !oldestFirst {
 		from = min(from, s.end-1)
 	} else {
 		seek = table.Span.First
-		nearest = slices.Min[[]string]
 		step = 1
 		from = max(from, s.first)
 	}
 	return func(yield func(uint64, []Event) bool) {
-		for number := from; ; number += uint64(step) {
-			var next []string
-			for _, in := range s.types {
-				if name, found := seek(in, EventName(number)); found {
-					next = append(next, name)
-				}
-			}
-			if len(next) == 0 {
-				return
-			}
-			name := nearest(next)
-			number = EventNumber(name)
-			if number < s.first || number >= s.end || !yield(number, s.table.Get(name).Events) {
-				return
+		var cursors []eventCursor // the nearest is last
+		advance := func(in *table.Span, to uint64) {
+			if name, found := seek(*in, EventName(to)); found {
+				next := eventCursor{in, EventNumber(name)}
+				at, _ := slices.BinarySearchFunc(cursors, next, func(a, b eventCursor) int {
+					return step * cmp.Compare(b.number, a.number)
+				})
+				cursors = slices.Insert(cursors, at, next)
 			}
 		}
+		for i := range s.types {
+			advance(&s.types[i], from)
+		}
+		var yielded uint64
+		for len(cursors) > 0 {
+			c := cursors[len(cursors)-1]
+			cursors = cursors[:len(cursors)-1]
+			if c.number < s.first || c.number >= s.end {
+				return
+			}
+			if c.number != yielded && !yield(c.number, s.table.Get(EventName(c.number)).Events) {
+				return
+			}
+			yielded = c.number
+			advance(c.in, c.number+uint64(step))
+		}
 	}
+}
+
+// eventCursor is the next ledger entry with an event of one group and type.
+type eventCursor struct {
+	in     *table.Span
+	number uint64
 }
