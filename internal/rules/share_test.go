@@ -186,3 +186,13 @@ func TestLevel_TrimsTheLargestFirst(t *testing.T) {
 		assert.Equal(t, want, share.Level(amounts, 100), amounts)
 	}
 }
+
+func TestDeclare_CountsAWorkloadsSizeAgainstTheMemoryQuota(t *testing.T) {
+	t.Parallel()
+	for names, want := range map[string]error{"s-{1..100}": nil, "s-{1..1000}": model.ErrLimit} {
+		r, d := emptyService()
+		r.Quotas = model.Quotas{{Group: "a", Resource: model.ResourceMemory}: 1 << 20}
+		d.Open(start)
+		assert.ErrorIs(t, r.Placement().Declare(d, &model.Workload{Group: "a", Subscriptions: []string{names}}), want)
+	}
+}

@@ -14,6 +14,8 @@ const (
 	// nameBytes is for a subscription or a label in a record's list.
 	nameBytes   = 256
 	orphanBytes = 640
+	// SubscriptionBytes is for one that is declared, placed, and in its worker's list.
+	SubscriptionBytes = nameBytes + plainBytes + nameBytes
 )
 
 // with adds what a record costs its group.
@@ -48,6 +50,10 @@ func (b bill) with(record any) bill {
 		return b.plus(r.Group, model.ResourceSilences, 1)
 	case *Webhook:
 		return b.plus(r.Owner(), model.ResourceWebhooks, 1)
+	case *Delivery:
+		if r.Owner != "" {
+			return b.plus(r.Owner, memory, plainBytes+len(r.Event))
+		}
 	case *PastEpisode:
 		b = b.plus(r.Group, model.ResourcePastOrphans, len(r.Episode.Orphans))
 		return b.plus(r.Group, model.ResourceEpisodes, 1)

@@ -92,6 +92,8 @@ func (d *Draft) ForgetWebhook(id string) { put(d, &d.Webhooks.Table, id, nil) }
 type Delivery struct {
 	ID        string `json:"id"`
 	WebhookID string `json:"webhook_id"`
+	// Owner is its webhook's.
+	Owner string `json:"owner,omitempty"`
 	// At is the event's position in the event log, as an EventKey. It is "" for a test delivery.
 	At             string          `json:"at,omitempty"`
 	EventID        string          `json:"event_id"`
@@ -231,8 +233,11 @@ func (t *Deliveries) Count(webhook, status string) int {
 	return t.Counted(t.counts, webhook, status)
 }
 
-// PutDelivery writes a delivery's record.
-func (d *Draft) PutDelivery(r *Delivery) { put(d, &d.Deliveries.Table, r.ID, r) }
+// PutDelivery writes a delivery's record, at the expense of its webhook's owner.
+func (d *Draft) PutDelivery(r *Delivery) {
+	r.Owner = d.Webhooks.Get(r.WebhookID).Owner()
+	put(d, &d.Deliveries.Table, r.ID, r)
+}
 
 // ForgetDelivery removes a delivery's record.
 func (d *Draft) ForgetDelivery(id string) { put(d, &d.Deliveries.Table, id, nil) }

@@ -21,7 +21,7 @@ func (p *screen) shares() node {
 	list := listOf(p.Reader.Shares(model.Team{}, largestPerResource), sharesShown)
 	t := extract(p, "shares", "Largest groups", layout, list, func(s *query.Share) views.Row {
 		return row(elementID("sh", string(s.Resource), s.Group),
-			capital(string(s.Resource)),
+			pick(s.Resource == model.ResourcePeers, "Workers", capital(string(s.Resource))),
 			all(p.linkTo(p.groupView(s.Group), name(s.Group)),
 				below(mark(warning, say("refused {}", p.ago(s.RefusedAt))))),
 			all(amountText(s.Resource, s.Amount), when(s.Quota > 0, below("quota", amountText(s.Resource, s.Quota)))),

@@ -12,7 +12,6 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules/notify"
-	"github.com/coordsvc/coordsvc/internal/rules/share"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -103,14 +102,7 @@ func (e *Webhooks) Create(ctx context.Context, req Registration) (Webhook, error
 	if err := cmp.Or(f.err(), e.bind(w)); err != nil {
 		return Webhook{}, err
 	}
-	err := e.ledger.Change(ctx, func(d *state.Draft) error {
-		limit := share.Limit{Resource: model.ResourceWebhooks, Most: e.opts.MaxWebhooks}
-		if err := limit.Admit(&d.State, e.opts.Quotas, w.Owner(), 1); err != nil {
-			return err
-		}
-		d.PutWebhook(w)
-		return nil
-	})
+	err := e.ledger.Change(ctx, func(d *state.Draft) error { return e.put(d, w) })
 	if err != nil {
 		return Webhook{}, err
 	}
@@ -178,9 +170,8 @@ func (e *Webhooks) change(
 		if err := change(&w, w.UpdatedAt); err != nil {
 			return err
 		}
-		d.PutWebhook(&w)
 		changed = &w
-		return nil
+		return e.put(d, changed)
 	})
 	if err != nil {
 		return nil, err // the writer may be at changed

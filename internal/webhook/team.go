@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/share"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -49,4 +50,16 @@ func (e *Webhooks) find(s *state.State, id string) (*state.Webhook, error) {
 	default:
 		return w, nil
 	}
+}
+
+// put stores a webhook. If it is new to its owner, that must have room for it.
+func (e *Webhooks) put(d *state.Draft, w *state.Webhook) error {
+	if old := d.Webhooks.Get(w.ID); old == nil || old.Owner() != w.Owner() {
+		limit := share.Limit{Resource: model.ResourceWebhooks, Most: e.opts.MaxWebhooks}
+		if err := limit.Admit(&d.State, e.opts.Quotas, w.Owner(), 1); err != nil {
+			return err
+		}
+	}
+	d.PutWebhook(w)
+	return nil
 }

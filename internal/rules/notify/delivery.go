@@ -64,8 +64,8 @@ func (r Rules) Recipients(d *state.Draft, e *model.Event, text json.RawMessage, 
 		if !topic.IsZero() {
 			d.SetTopic(topic)
 		}
-		full := CountPending(&d.State, id) >= r.Queue ||
-			d.Deliveries.Bytes(id, state.DeliveryPending) >= byteBudget(r.Queue)
+		full := CountPending(&d.State, id) >= partOf(d, id, r.Queue) ||
+			d.Deliveries.Bytes(id, state.DeliveryPending) >= partOf(d, id, byteBudget(r.Queue))
 		if full && !d.Full() {
 			dead := NewDelivery(d.Now, id, e, text, eventKey)
 			finish(d, dead, DeadQueueFull)
@@ -75,6 +75,16 @@ func (r Rules) Recipients(d *state.Draft, e *model.Event, text json.RawMessage, 
 		}
 		return full
 	})
+}
+
+// partOf returns a webhook's part of a limit. Those that a team has registered for one group share it, or the team
+// could multiply its memory.
+func partOf(d *state.Draft, webhook string, limit int) int {
+	owner := d.Webhooks.Get(webhook).Owner()
+	if owner == "" {
+		return limit
+	}
+	return max(1, limit/d.Accounts.Of(model.ResourceWebhooks, owner))
 }
 
 // CountPending counts a webhook's events that still need a first attempt or a retry.
@@ -136,8 +146,10 @@ func finish(d *state.Draft, r *state.Delivery, dead string) {
 // trimLog deletes a webhook's oldest finished deliveries beyond the limit, until the ledger entry is full.
 func (r Rules) trimLog(d *state.Draft, id string) {
 	log := &d.Deliveries
-	for !d.Full() && (log.Count(id, state.DeliveryDelivered)+log.Count(id, state.DeliveryDead) > r.Log ||
-		log.Bytes(id, state.DeliveryDelivered)+log.Bytes(id, state.DeliveryDead) > byteBudget(r.Log)) {
+	most := partOf(d, id, r.Log)
+	mostBytes := partOf(d, id, byteBudget(r.Log))
+	for !d.Full() && (log.Count(id, state.DeliveryDelivered)+log.Count(id, state.DeliveryDead) > most ||
+		log.Bytes(id, state.DeliveryDelivered)+log.Bytes(id, state.DeliveryDead) > mostBytes) {
 		d.ForgetDelivery(log.Oldest(id, state.DeliveryDelivered, state.DeliveryDead).ID)
 	}
 }

@@ -2,6 +2,7 @@ package notify
 
 import (
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 
@@ -16,4 +17,25 @@ func TestWants_ATeamsWebhookGetsNoEventOfTheService(t *testing.T) {
 		e := &model.Event{Type: model.EventWebhookDisabled, Data: model.EventData{Group: group}}
 		assert.Equal(t, want, wants(w, e), group)
 	}
+}
+
+func TestRecipients_ATeamsWebhooksShareOneQueue(t *testing.T) {
+	t.Parallel()
+	r := Rules{&Settings{Queue: 10, Log: 4}}
+	d := &state.Draft{State: state.New(), Recipients: r.Recipients}
+	d.Open(time.Unix(1, 0))
+	for id, ofTeam := range map[string]bool{"a": true, "b": true, "admin's": false} {
+		d.PutWebhook(&state.Webhook{
+			ID: id, Enabled: true, EventTypes: []string{"*"}, Groups: []string{"own"}, OfTeam: ofTeam,
+		})
+	}
+	for range 20 {
+		d.Open(d.Now)
+		d.Emit(model.EventPeerJoined, model.EventData{Group: "own"})
+		d.Close()
+	}
+	for id, want := range map[string][]int{"a": {5, 2}, "b": {5, 2}, "admin's": {10, 4}} {
+		assert.Equal(t, want, []int{CountPending(&d.State, id), d.Deliveries.Count(id, state.DeliveryDead)}, id)
+	}
+	assert.Positive(t, d.Accounts.Of(model.ResourceMemory, "own"))
 }

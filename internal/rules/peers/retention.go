@@ -60,9 +60,9 @@ func (r Rules) spareForMemory(d *state.Draft) *state.Peer {
 		}
 	}
 	// A peer's orphans take more memory than it was admitted with. So a crash loop grows on after its refusal, and
-	// would pass the limit within leastRetention.
-	if use.Fill > desperateFill {
-		largest, _ := d.Accounts.Largest(model.ResourceMemory)
+	// would pass the limit within leastRetention. A small group is not the cause, even if it is the largest.
+	largest, bytes := d.Accounts.Largest(model.ResourceMemory)
+	if use.Fill > desperateFill && int64(bytes) > use.Limit/10 {
 		orphaned := func(p *state.Peer) bool { return p.Gone() && !p.Leaving() && p.HasOrphans() }
 		for _, p := range d.Peers.MostUrgent(largest, orphaned).From("") {
 			return p

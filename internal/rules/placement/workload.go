@@ -32,7 +32,8 @@ func (r Rules) roomToDeclare(d *state.Draft, group string, more int) error {
 	if more <= 0 {
 		return nil
 	}
-	return cmp.Or(r.roomForNames(d, group, more), share.AdmitMemory(&d.State, r.Config, group))
+	bytes := more * state.SubscriptionBytes
+	return cmp.Or(r.roomForNames(d, group, more), share.AdmitBytes(&d.State, r.Config, group, bytes))
 }
 
 // Declare replaces a group's workload. Declaring the same workload again changes nothing.

@@ -45,11 +45,16 @@ func (l Limit) fits(s *state.State, group string, more int) bool {
 	return s.Accounts.Of(l.Resource, group)+more <= min(largest, reserve)
 }
 
-// AdmitMemory returns a *model.AccountError if a group has no memory for a new worker or subscription.
+// AdmitMemory returns a *model.AccountError if a group has no memory for one more worker or record.
 func AdmitMemory(s *state.State, c *model.Config, group string) error {
+	return AdmitBytes(s, c, group, 1)
+}
+
+// AdmitBytes is AdmitMemory for a request that can be large.
+func AdmitBytes(s *state.State, c *model.Config, group string, more int) error {
 	account := model.Account{Group: group, Resource: model.ResourceMemory}
-	if AtQuota(s, c.Quotas, account) {
-		return Refuse(account, "its quota max_memory is %.4g MiB", float64(c.Quotas[account])/(1<<20))
+	if quota, hasQuota := c.Quotas[account]; hasQuota && s.Accounts.Of(account.Resource, group)+more > quota {
+		return Refuse(account, "its quota max_memory is %.4g MiB", float64(quota)/(1<<20))
 	}
 	use := c.MemoryUse()
 	if !use.Short() {
@@ -57,7 +62,7 @@ func AdmitMemory(s *state.State, c *model.Config, group string) error {
 	}
 	// The accounts are estimates, so the limit is converted to their scale.
 	limit := Limit{Resource: account.Resource, Most: int(float64(s.Accounts.Total(account.Resource)) / use.Fill)}
-	if limit.fits(s, group, 1) {
+	if limit.fits(s, group, more) {
 		return nil
 	}
 	return Refuse(account, "it has used up its share of the service's memory limit of %d MiB", use.Limit>>20)
