@@ -77,3 +77,26 @@ func TestForget_RemovesTheLargestGroupsOrphansOnlyIfHalfTheReserveIsGone(t *test
 		assert.Equal(t, []int{1, left}, []int{d.Peers.Orphaned("quiet"), d.Peers.Orphaned("noisy")}, fill)
 	}
 }
+
+func TestAdmit_AReplacementTakesThePlaceOfACrashedWorker(t *testing.T) {
+	t.Parallel()
+	r, d := emptyService()
+	r.Quotas = model.Quotas{{Group: "g", Resource: model.ResourcePeers}: 1}
+	join := func(id string, runs ...string) error {
+		d.Open(start)
+		hb := &model.Heartbeat{Group: "g", InstanceID: id, CanServe: []string{"s"}, Subscriptions: runs}
+		_, err := r.Heartbeat(d, hb, false, model.Seen{Newest: true})
+		return err
+	}
+	require.NoError(t, join("old", "s"))
+	require.ErrorIs(t, join("new"), model.ErrLimit)
+	r.Peers().ExpirePeer(d, state.Name("g", "old"), start)
+	require.Equal(t, 1, d.Peers.Orphaned("g"))
+
+	r.Memory = func() model.MemoryUse { return model.MemoryUse{Fill: 2} }
+	r.Peers().ForgetDeparted(d)
+	require.Equal(t, 1, d.Peers.Len(), "it may only be late")
+	r.Memory = nil
+	require.NoError(t, join("new"))
+	assert.Equal(t, 1, d.Peers.Len())
+}

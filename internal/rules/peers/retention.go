@@ -63,16 +63,32 @@ func (r Rules) spareForMemory(d *state.Draft) *state.Peer {
 	// would pass the limit within leastRetention. A small group is not the cause, even if it is the largest.
 	largest, bytes := d.Accounts.Largest(model.ResourceMemory)
 	if use.Fill > desperateFill && int64(bytes) > use.Limit/10 {
-		orphaned := func(p *state.Peer) bool { return p.Gone() && !p.Leaving() && p.HasOrphans() }
-		for _, p := range d.Peers.MostUrgent(largest, orphaned).From("") {
+		return oldestCrashed(d, largest, func(p *state.Peer) bool {
+			mayBeLate := p.Worker != nil || p.LastSeen.Sub(p.FirstSeen) > leastRetention
+			return !mayBeLate || d.Now.Sub(p.Since) > leastRetention
+		})
+	}
+	return nil
+}
+
+// oldestCrashed returns a fitting one among a group's oldest peers that have gone and left orphans, or nil.
+func oldestCrashed(d *state.Draft, group string, fits func(*state.Peer) bool) *state.Peer {
+	crashed := func(p *state.Peer) bool { return p.Gone() && !p.Leaving() && p.HasOrphans() }
+	left := 100
+	for _, p := range d.Peers.MostUrgent(group, crashed).From("") {
+		if fits(p) {
 			return p
+		}
+		left--
+		if left == 0 {
+			break
 		}
 	}
 	return nil
 }
 
-// admit makes room for a new peer. If a limit of peers is reached, it removes one that has left and has no unresolved
-// orphan. It returns ErrLimit if the group gets no room.
+// admit makes room for a new peer. If a limit of peers is reached, it removes one that has left.
+// It returns ErrLimit if the group gets no room.
 func (r Rules) admit(d *state.Draft, group string) error {
 	if err := share.AdmitMemory(&d.State, r.Config, group); err != nil {
 		return err
@@ -88,15 +104,19 @@ func (r Rules) admit(d *state.Draft, group string) error {
 		largest, _ := d.Accounts.Largest(model.ResourceEndedPeers)
 		spare = d.Peers.OldestRemovable(largest)
 	}
-	switch {
-	case spare != nil:
-		trim(d, spare)
-		return nil
-	case groupFull && !hasQuota:
-		return share.Refuse(account, "--max-peers-per-group is %d, and every peer is alive or has open orphans",
-			r.MaxPeersPerGroup)
+	refusal := limit.Admit(&d.State, r.Quotas, group, 1)
+	if groupFull && !hasQuota {
+		refusal = share.Refuse(&d.State, account, "--max-peers-per-group is %d", r.MaxPeersPerGroup)
 	}
-	return limit.Admit(&d.State, r.Quotas, group, 1)
+	if spare == nil && refusal != nil {
+		// Only a replacement resolves a placed worker's orphans, and placement needs none of them.
+		spare = oldestCrashed(d, group, func(p *state.Peer) bool { return p.Worker != nil })
+	}
+	if spare == nil {
+		return refusal
+	}
+	trim(d, spare)
+	return nil
 }
 
 func trim(d *state.Draft, p *state.Peer) {

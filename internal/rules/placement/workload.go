@@ -21,7 +21,7 @@ const (
 func (r Rules) roomForNames(d *state.Draft, group string, more int) error {
 	limit := share.Limit{Resource: model.ResourceNames, Most: maxNames}
 	if more > 0 && d.Accounts.Of(limit.Resource, group)+more > maxNamesInGroup {
-		return share.Refuse(model.Account{Group: group, Resource: limit.Resource},
+		return share.Refuse(&d.State, model.Account{Group: group, Resource: limit.Resource},
 			"its workload, members and different can_serve lists may have %d names", maxNamesInGroup)
 	}
 	return limit.Admit(&d.State, r.Quotas, group, more)

@@ -22,12 +22,12 @@ func (l Limit) Admit(s *state.State, quotas model.Quotas, group string, more int
 	switch {
 	case more <= 0:
 	case hasQuota && s.Accounts.Of(l.Resource, group)+more > quota:
-		return Refuse(account, "its quota max_%s is %d", l.Resource, quota)
+		return Refuse(s, account, "its quota max_%s is %d", l.Resource, quota)
 	case l.fits(s, group, more):
 	case l.Setting == "":
-		return Refuse(account, "the service's limit is %d, and it has used up its share", l.Most)
+		return Refuse(s, account, "the service's limit is %d, and it has used up its share", l.Most)
 	default:
-		return Refuse(account, "%s is %d, and it has used up its share", l.Setting, l.Most)
+		return Refuse(s, account, "%s is %d, and it has used up its share", l.Setting, l.Most)
 	}
 	return nil
 }
@@ -54,7 +54,7 @@ func AdmitMemory(s *state.State, c *model.Config, group string) error {
 func AdmitBytes(s *state.State, c *model.Config, group string, more int) error {
 	account := model.Account{Group: group, Resource: model.ResourceMemory}
 	if quota, hasQuota := c.Quotas[account]; hasQuota && s.Accounts.Of(account.Resource, group)+more > quota {
-		return Refuse(account, "its quota max_memory is %.4g MiB", float64(quota)/(1<<20))
+		return Refuse(s, account, "its quota max_memory is %.4g MiB", float64(quota)/(1<<20))
 	}
 	use := c.MemoryUse()
 	if !use.Short() {
@@ -65,7 +65,7 @@ func AdmitBytes(s *state.State, c *model.Config, group string, more int) error {
 	if limit.fits(s, group, more) {
 		return nil
 	}
-	return Refuse(account, "it has used up its share of the service's memory limit of %d MiB", use.Limit>>20)
+	return Refuse(s, account, "it has used up its share of the service's memory limit of %d MiB", use.Limit>>20)
 }
 
 // AtQuota reports whether an account has a quota, and has reached it.
@@ -75,6 +75,11 @@ func AtQuota(s *state.State, quotas model.Quotas, a model.Account) bool {
 }
 
 // Refuse returns a *model.AccountError with a reason.
-func Refuse(a model.Account, format string, args ...any) error {
-	return &model.AccountError{Account: a, Reason: fmt.Sprintf(format, args...)}
+func Refuse(s *state.State, a model.Account, format string, args ...any) error {
+	reason := fmt.Sprintf(format, args...)
+	heldByPeers := a.Resource == model.ResourcePeers || a.Resource == model.ResourceMemory
+	if heldByPeers && s.Peers.Orphaned(a.Group) > 0 {
+		reason += "; its ended peers with open orphans count until you forget them"
+	}
+	return &model.AccountError{Account: a, Reason: reason}
 }
