@@ -195,7 +195,7 @@ func (p *parts) buildAccess(context.Context) error {
 	}
 	kubernetes := &p.options.Kubernetes
 	p.tokens = issuers.New(issuers.Options{
-		File: file, Audience: kubernetes.Audience, Get: kubernetes.get, Provider: p.options.OIDC, Logger: log,
+		File: file, Audience: kubernetes.Audience, Get: kubernetes.get, Provider: p.options.OIDC, Store: p, Logger: log,
 	})
 	p.publicURL = p.options.DashboardURL
 	return nil

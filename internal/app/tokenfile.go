@@ -1,6 +1,7 @@
 package app
 
 import (
+	"context"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/auth"
@@ -47,4 +48,27 @@ func timeText(t time.Time) string {
 		return ""
 	}
 	return t.UTC().Format(time.RFC3339Nano)
+}
+
+// IssuerKeys implements issuers.KeyStore.
+func (p *parts) IssuerKeys() (stored []byte, leads bool) {
+	if !p.coordinator.Serves() {
+		return nil, false
+	}
+	if record := p.coordinator.View().Secrets.Get(state.IssuerKeys); record != nil {
+		stored = record.Secret
+	}
+	return stored, true
+}
+
+// StoreIssuerKeys implements issuers.KeyStore.
+func (p *parts) StoreIssuerKeys(ctx context.Context, keys []byte) error {
+	var record *state.Secret
+	if keys != nil {
+		record = &state.Secret{Secret: keys}
+	}
+	return p.coordinator.Change(ctx, func(d *state.Draft) error {
+		d.PutSecret(state.IssuerKeys, record)
+		return nil
+	})
 }

@@ -147,7 +147,7 @@ func tokenRevokeCommand(s *streams) *cobra.Command {
 		Use:   "revoke NAME",
 		Short: "Remove the tokens of a name from the token file",
 		Long: `Remove the tokens of a name from the token file. A replica that reads this file refuses them
-within a second, and ends their streams and sessions. Give the changed file to every replica.`,
+within a second, and sends their streams no further event. Give the changed file to every replica.`,
 		Example: `  coordsvc token revoke --auth-file tokens.yaml alice
   coordsvc token revoke --auth-file tokens.yaml orders-worker --keep-newest`,
 		Args: cobra.ExactArgs(1),

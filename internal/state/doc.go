@@ -25,7 +25,7 @@
 //	delivery/           an attempted delivery
 //	silence/            a silence
 //	withheld/           a silenced orphan.detected
-//	secret/             the key that signs sessions
+//	secret/             the key that signs sessions, and the issuers' keys
 //	secret/workload/    a group's declaration
 //	secret/offer/       a can_serve list, shared by the healthy workers that send it
 //	secret/placement/   a declared subscription: its owner, token, pause and alarm

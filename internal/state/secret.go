@@ -1,6 +1,6 @@
 package state
 
-// Secret is a random key that is stored, so that every leader uses the same one.
+// Secret is a key that is stored, so that every leader uses the same one.
 type Secret struct {
 	Secret []byte `json:"secret"`
 }
@@ -8,7 +8,10 @@ type Secret struct {
 // SessionKey names the secret that signs the dashboard's sessions.
 const SessionKey = "sessions"
 
-// Secrets is the table of shared random keys, keyed by name.
+// IssuerKeys names the record with the public keys of the issuers of tokens.
+const IssuerKeys = "issuers"
+
+// Secrets is the table of shared keys, keyed by name.
 type Secrets struct{ Table[*Secret] }
 
 func newSecrets() Secrets {

@@ -28,7 +28,7 @@ type keySet struct {
 	UserInfoURL string   `json:"userinfo_endpoint"`
 	Scopes      []string `json:"scopes_supported"`
 
-	keys []jose.JSONWebKey
+	Keys []jose.JSONWebKey `json:"keys"`
 }
 
 type getJSON = func(ctx context.Context, address string, into any) error
@@ -39,13 +39,14 @@ func (k *keySet) readKeys(ctx context.Context, get getJSON, address string) erro
 	if err := get(ctx, address, &listed); err != nil {
 		return err
 	}
+	k.Keys = nil
 	for _, text := range listed.Keys {
 		var key jose.JSONWebKey
 		if key.UnmarshalJSON(text) == nil && key.IsPublic() && key.Use != "enc" {
-			k.keys = append(k.keys, key)
+			k.Keys = append(k.Keys, jose.JSONWebKey{Key: key.Key, KeyID: key.KeyID, Algorithm: key.Algorithm})
 		}
 	}
-	if len(k.keys) == 0 {
+	if len(k.Keys) == 0 {
 		return fmt.Errorf("%s lists no signing key", address)
 	}
 	return nil

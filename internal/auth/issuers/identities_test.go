@@ -123,3 +123,27 @@ func TestGuardedTransportRefusesKeysWithoutTLS(t *testing.T) {
 		assert.ErrorContains(t, r.Source.get(t.Context(), "http://login/keys", new(object)), "must begin with https")
 	})
 }
+
+func TestIdentifyUsesTheStoredKeysAfterARestartInAnOutage(t *testing.T) {
+	bubble(t, accounts+identities, func(t *testing.T, r *rig) {
+		pod, person := r.sign(r.key, nil), r.person(object{"groups": "shop"})
+		pass(storeEvery)
+		r.with(func() { r.down = true })
+		options := r.opts
+		var err error
+		options.File, err = auth.Open(auth.Options{Path: r.path})
+		require.NoError(t, err)
+		r.Source = New(options)
+		go func() { _ = r.Run(t.Context()) }()
+		pass(time.Minute)
+		assert.True(t, r.accepts(pod))
+		assert.True(t, r.accepts(person))
+
+		r.with(func() {
+			r.down = false
+			r.public = newKey(t, "rotated")
+		})
+		pass(2 * retryEvery)
+		assert.False(t, r.accepts(person))
+	})
+}

@@ -22,8 +22,10 @@ const (
 // issuer keeps the keys from one address. Its last keys stay in use during an outage. go-oidc's own key set would
 // send a request for each forged token, and keep a withdrawn key.
 type issuer struct {
-	fetch func(ctx context.Context) (*keySet, error)
-	log   *slog.Logger
+	name   string
+	stored func() map[string]*keySet
+	fetch  func(ctx context.Context) (*keySet, error)
+	log    *slog.Logger
 	// keys is nil before the first read. It is replaced only if they differ.
 	keys atomic.Pointer[keySet]
 
@@ -68,7 +70,7 @@ func (i *issuer) read(ctx context.Context) (ok bool) {
 	keys, err := i.fetch(ctx)
 	if err == nil && !reflect.DeepEqual(keys, i.keys.Load()) {
 		i.keys.Store(keys)
-		i.log.Info("issuer's keys loaded", "issuer", keys.Issuer, "keys", len(keys.keys))
+		i.log.Info("issuer's keys loaded", "issuer", keys.Issuer, "keys", len(keys.Keys))
 	}
 	i.mu.Lock()
 	defer i.mu.Unlock()
@@ -89,6 +91,7 @@ func (i *issuer) problem() error {
 	return i.failure
 }
 
+// awaitRead falls back on the stored keys if none can be read.
 func (i *issuer) awaitRead() {
 	i.mu.Lock()
 	if i.nextRead == nil {
@@ -100,9 +103,12 @@ func (i *issuer) awaitRead() {
 	case <-done:
 	case <-time.After(keyWait):
 	}
+	if i.keys.Load() == nil {
+		i.keys.CompareAndSwap(nil, i.stored()[i.name])
+	}
 }
 
-// awaitKeys returns nil if they have never been read, and cannot be now.
+// awaitKeys returns nil if they can be neither read nor found in the store.
 func (i *issuer) awaitKeys() *keySet {
 	if i.keys.Load() == nil {
 		i.awaitRead()

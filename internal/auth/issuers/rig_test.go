@@ -37,10 +37,11 @@ type rig struct {
 	path string
 	log  bytes.Buffer
 
-	mu    sync.Mutex
-	key   jose.JSONWebKey
-	down  bool
-	reads int
+	mu     sync.Mutex
+	key    jose.JSONWebKey
+	down   bool
+	reads  int
+	stored []byte
 	// public is the key in each issuer's own document. answers are the provider's to other paths.
 	public  jose.JSONWebKey
 	answers map[string]object
@@ -63,7 +64,7 @@ func bubble(t *testing.T, file string, test func(*testing.T, *rig)) {
 		require.NoError(t, err)
 		r.Source = New(Options{
 			File: tokens, Audience: "coordsvc", Get: r.get, Logger: slog.New(slog.NewTextHandler(&r.log, nil)),
-			Transport: r, Provider: Provider{Issuer: "https://login", ClientID: "dashboard"},
+			Transport: r, Store: r, Provider: Provider{Issuer: "https://login", ClientID: "dashboard"},
 		})
 		go func() { _ = r.Run(t.Context()) }()
 		synctest.Wait()
@@ -122,6 +123,16 @@ func (r *rig) RoundTrip(request *http.Request) (*http.Response, error) {
 	w.Header().Set("Content-Type", "application/json")
 	err := json.NewEncoder(w).Encode(answer)
 	return w.Result(), err
+}
+
+func (r *rig) IssuerKeys() (stored []byte, leads bool) {
+	r.with(func() { stored = r.stored })
+	return stored, true
+}
+
+func (r *rig) StoreIssuerKeys(_ context.Context, keys []byte) error {
+	r.with(func() { r.stored = keys })
+	return nil
 }
 
 func subject(namespace, account, pod string) object {

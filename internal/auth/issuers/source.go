@@ -29,6 +29,7 @@ type Options struct {
 	// Get reads a path of the API server as JSON. It is called only while the file names an account.
 	Get      func(ctx context.Context, path string, into any) error
 	Provider Provider
+	Store    KeyStore
 	// Transport reaches the issuers; default: net/http's.
 	Transport http.RoundTripper
 	Logger    *slog.Logger
@@ -78,11 +79,15 @@ func New(o Options) *Source {
 		listed: map[string]*issuer{}, verified: map[[sha256.Size]byte]admission{},
 		logRefusal: rate.Sometimes{Interval: time.Second},
 	}
-	s.apiServer = &issuer{fetch: s.discoverAtAPIServer, log: o.Logger}
-	s.clusterIssuer = &issuer{log: o.Logger, fetch: func(ctx context.Context) (*keySet, error) {
+	s.apiServer = s.newIssuer("API server", s.discoverAtAPIServer)
+	s.clusterIssuer = s.newIssuer("cluster", func(ctx context.Context) (*keySet, error) {
 		return s.discover(ctx, auth.IssuerName(s.apiServer.keys.Load().Issuer))
-	}}
+	})
 	return s
+}
+
+func (s *Source) newIssuer(name string, fetch func(context.Context) (*keySet, error)) *issuer {
+	return &issuer{name: name, fetch: fetch, stored: s.storedKeys, log: s.opts.Logger}
 }
 
 // Run keeps the file and the issuers' keys up to date until ctx ends.
@@ -94,6 +99,7 @@ func (s *Source) Run(ctx context.Context) error {
 		s.clusterIssuer.run(ctx, func() bool { return s.HasAccounts() && s.clusterIssuer.keys.Load() != nil })
 	})
 	beside.Go(func() { s.runListed(ctx) })
+	beside.Go(func() { s.storeKeys(ctx) })
 	return s.File.Run(ctx)
 }
 
@@ -154,7 +160,7 @@ func (s *Source) issuerOf(name string) *issuer {
 	defer s.mu.Unlock()
 	if s.listed[name] == nil {
 		fetch := func(ctx context.Context) (*keySet, error) { return s.discover(ctx, name) }
-		s.listed[name] = &issuer{fetch: fetch, log: s.opts.Logger}
+		s.listed[name] = s.newIssuer(name, fetch)
 	}
 	return s.listed[name]
 }

@@ -106,7 +106,7 @@ func (t *token) checkSignature(sources []*issuer, text string, header jose.Heade
 			continue
 		}
 		read = true
-		for _, key := range keys.keys {
+		for _, key := range keys.Keys {
 			if header.KeyID != "" && header.KeyID != key.KeyID {
 				continue
 			}
