@@ -27,9 +27,6 @@ func newMembers() Members {
 	return t
 }
 
-// CountIn counts a group's members. An empty group selects all groups.
-func (t *Members) CountIn(group string) int { return t.Span(t.byName).InGroup(group).Count() }
-
 // WithPrefix lists the members of a group whose names begin with a prefix, sorted by name.
 func (t *Members) WithPrefix(group, prefix string) List[*Member] {
 	return listOf(t.Span(t.byName).InGroup(group).WithPrefix(prefix), t.ReadName)

@@ -13,11 +13,20 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// stored is what a new leader would read.
+// stored is what a new leader would read. Its accounts must be those that the replicas have kept write by write.
 func (w *world) stored() *state.State {
 	s := state.New()
 	if err := s.Load(maps.Clone(w.store.records)); err != nil {
 		w.failf("load: %v", err)
+	}
+	for _, r := range w.replicas {
+		if v := r.View(); r.term.get() == w.store.leader.get() && v.Number == w.store.newest {
+			for _, resource := range append(model.ShownResources(), model.ResourceEndedPeers) {
+				if kept, loaded := v.Accounts.Total(resource), s.Accounts.Total(resource); kept != loaded {
+					w.failf("the accounts have %d of %s, and the store has %d", kept, resource, loaded)
+				}
+			}
+		}
 	}
 	return &s
 }
