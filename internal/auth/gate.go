@@ -102,7 +102,7 @@ func (g *Gate) Login(w http.ResponseWriter, r *http.Request, token string) (Prin
 		return Principal{}, ErrRefused
 	}
 	if _, err := g.opts.Tokens.Identify(token); err != nil {
-		return Principal{}, err
+		return Principal{}, ErrRefused
 	}
 	return g.Begin(w, r, id)
 }

@@ -243,3 +243,17 @@ func FuzzReadSession(f *testing.F) {
 		}
 	})
 }
+
+// withCause refuses every token as the package issuers does one with two dots.
+type withCause struct{ TokenSource }
+
+func (withCause) Identify(string) (Principal, error) {
+	return Principal{}, errors.New("it is not a JWT")
+}
+
+func TestLogin_ARefusalWithACauseIsNoOutage(t *testing.T) {
+	s := newStand(t)
+	s.opts.Tokens = withCause{s.file}
+	_, err := s.Login(httptest.NewRecorder(), request(t, plain, func(*http.Request) {}), s.token)
+	assert.ErrorIs(t, err, ErrRefused)
+}
