@@ -30,7 +30,7 @@ func (rd *Reader) Assignments(q AssignmentQuery) (model.List[state.Assignment], 
 		return v.Assignments.Newest(state.NarrowestScope(group, "", ""), q.State...)
 	}
 	list := listing[*state.Assignment, state.Assignment]{
-		kind: "a", of: within(v, q.Team, q.Group, ofGroup),
+		kind: "a",
 		show: func(r *state.Assignment) state.Assignment { return *r },
 	}
 	if q.TargetInstanceID != "" {
@@ -38,6 +38,8 @@ func (rd *Reader) Assignments(q AssignmentQuery) (model.List[state.Assignment], 
 		list.matches = func(r *state.Assignment) bool {
 			return (q.Group == "" || q.Group == r.Group) && q.Team.Has(r.Group)
 		}
+	} else {
+		list.of = within(v, q.Team, q.Group, ofGroup)
 	}
 	return list.page(q.Page)
 }

@@ -68,12 +68,14 @@ func (rd *Reader) Claims(q ClaimQuery) (model.List[Claim], error) {
 		return v.Claims.Newest(state.NarrowestScope(group, "", ""), q.State...)
 	}
 	list := listing[*state.Claim, Claim]{
-		kind: "c", of: within(v, q.Team, q.Group, ofGroup),
+		kind: "c",
 		show: func(r *state.Claim) Claim { return rd.claimWithTimes(v, r) },
 	}
 	if q.InstanceID != "" || q.Subscription != "" {
 		list.of = v.Claims.Newest(state.NarrowestScope("", q.InstanceID, q.Subscription), q.State...)
 		list.matches = func(r *state.Claim) bool { return matchesClaim(&q, r) }
+	} else {
+		list.of = within(v, q.Team, q.Group, ofGroup)
 	}
 	return list.page(q.Page)
 }

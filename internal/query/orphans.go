@@ -148,7 +148,7 @@ func (rd *Reader) Orphan(id string) (Orphan, error) {
 func (rd *Reader) Orphans(q OrphanQuery) (model.List[Orphan], error) {
 	v := rd.view()
 	list := rd.orphanListing(v, q)
-	if q.Team.Bound() {
+	if q.Group == "" && q.Team.Bound() {
 		list.of = within(v, q.Team, q.Group, func(group string) state.List[state.OrphanRef] {
 			one := q
 			one.Group = group

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/base64"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"unicode"
@@ -23,9 +24,7 @@ func (s *Source) match(file *auth.Tokens, t *token) (matched []auth.Identity, _ 
 		case t.claims.satisfy(id.Claims):
 			matched = append(matched, id)
 		default:
-			for path := range id.Claims {
-				compared = append(compared, fmt.Sprintf("; its claim %s is %q", path, t.claims.values(path)))
-			}
+			compared = slices.AppendSeq(compared, maps.Keys(id.Claims))
 		}
 	}
 	switch {
@@ -35,8 +34,11 @@ func (s *Source) match(file *auth.Tokens, t *token) (matched []auth.Identity, _ 
 		return nil, wrongAudience(t, otherAudiences[0])
 	}
 	slices.Sort(compared)
-	return nil, fmt.Errorf("%s is not among the token file's identities%.1000s", s.nameOf(t),
-		strings.Join(slices.Compact(compared), ""))
+	var found strings.Builder
+	for _, path := range slices.Compact(compared) {
+		fmt.Fprintf(&found, "; its claim %s is %q", path, t.claims.values(path))
+	}
+	return nil, fmt.Errorf("%s is not among the token file's identities%.1000s", s.nameOf(t), &found)
 }
 
 func wrongAudience(t *token, want string) error {

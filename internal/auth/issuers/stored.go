@@ -38,7 +38,10 @@ func (s *Source) storeKeys(ctx context.Context) {
 		case <-tick:
 		}
 		stored, leads := s.opts.Store.IssuerKeys()
-		if present := s.encodeKeys(); leads && !bytes.Equal(present, stored) {
+		if !leads {
+			continue
+		}
+		if present := s.encodeKeys(); !bytes.Equal(present, stored) {
 			_ = s.opts.Store.StoreIssuerKeys(ctx, present) // the store reports its own trouble, and this repeats
 		}
 	}
