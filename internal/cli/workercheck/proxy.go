@@ -110,7 +110,7 @@ const (
 	late
 	// deaf forwards the request, and withholds the answer.
 	deaf
-	// hanging hits the requests of one replica: the one given to hang, or else the next one that the program uses.
+	// hanging hits the requests of one replica: the one given to hang, or else that of the next vital message.
 	hanging
 	// These hit open requests too. silent withholds the answers, and cut closes the connections.
 	silent
@@ -206,7 +206,8 @@ func (p *proxy) admit(m *message, cancel context.CancelFunc) (fault, page) {
 	m.at = time.Now()
 	p.messages = append(p.messages, m)
 	p.open[m] = cancel
-	if p.fault == hanging && p.hung < 0 {
+	// If a lifeline chose the replica, the open heartbeat would time out, and no new one would ever go there.
+	if p.fault == hanging && p.hung < 0 && m.vital() {
 		p.hung = m.replica
 	}
 	switch f := p.fault; {
