@@ -6,6 +6,7 @@ import (
 	"context"
 	"crypto/rand"
 	"fmt"
+	"net"
 	"os"
 	"regexp"
 	"strconv"
@@ -30,7 +31,8 @@ func newClient(t *testing.T, url string) redis.UniversalClient {
 	t.Helper()
 	s := &server{options: bus.Options{URL: url}}
 	require.NoError(t, s.parseURL())
-	client := s.client()
+	client, err := s.client(t.Context())
+	require.NoError(t, err)
 	t.Cleanup(func() { _ = client.Close() })
 	return client
 }
@@ -257,6 +259,21 @@ func TestNew_FollowsASentinelFailover(t *testing.T) {
 	require.Error(t, l.AwaitOutage())
 	l.AwaitReady()
 	checkAllWays(t, newClient(t, url), "sentinel", l)
+}
+
+func TestDial_PassesASilentAndADeadSentinel(t *testing.T) {
+	t.Parallel()
+	silent, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
+	require.NoError(t, err)
+	defer func() { assert.NoError(t, silent.Close()) }()
+	url := strings.Replace(engine.StartRedis(t, 1).Sentinel(), "@", "@127.0.0.1:1,"+silent.Addr().String()+",", 1)
+	s := &server{options: bus.Options{URL: url, Prefix: "sentinel"}}
+	require.NoError(t, s.parseURL())
+	for range 8 { // the order of the hosts is random
+		conn, err := s.dial(t.Context())
+		require.NoError(t, err)
+		conn.Close()
+	}
 }
 
 func TestCheck_AnyFrozenMasterOfAClusterIsAnOutage(t *testing.T) {

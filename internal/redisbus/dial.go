@@ -33,12 +33,16 @@ func (s *server) parseURL() (err error) {
 	return err
 }
 
-func (s *server) client() redis.UniversalClient {
-	return s.Client(20 + 2*len(s.options.Bindings)) // each bound stream has two reads that block
+func (s *server) client(ctx context.Context) (redis.UniversalClient, error) {
+	return s.Client(ctx, 20+2*len(s.options.Bindings)) // each bound stream has two reads that block
 }
 
 func (s *server) dial(ctx context.Context) (bus.Conn, error) {
-	c := &conn{options: s.options, topics: s.options.Topics(), client: s.client(), starts: map[string]string{}}
+	client, err := s.client(ctx)
+	if err != nil {
+		return nil, s.Explain(err)
+	}
+	c := &conn{options: s.options, topics: s.options.Topics(), client: client, starts: map[string]string{}}
 	c.channels = c.client.Subscribe(ctx)
 	if err := bus.Await(ctx, func() error { return c.begin(ctx) }); err != nil {
 		c.Close()

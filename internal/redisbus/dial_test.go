@@ -43,7 +43,8 @@ func TestNew_ExplainsAWrongURL(t *testing.T) {
 func TestClient_HasAConnectionForEachReadThatBlocks(t *testing.T) {
 	s := &server{options: bus.Options{URL: "redis://127.0.0.1:1", Bindings: make([]bus.Binding, 50)}}
 	require.NoError(t, s.parseURL())
-	client := s.client()
+	client, err := s.client(t.Context())
+	require.NoError(t, err)
 	assert.Greater(t, client.(*redis.Client).Options().PoolSize, 101)
 	require.NoError(t, client.Close())
 }

@@ -47,7 +47,8 @@ func (e *engine) find(ctx context.Context) (p *primary, err error) {
 		p.Client = e.server.Node(address, connections)
 		return p, err
 	}
-	switch client := e.server.Client(connections).(type) {
+	client, err := e.server.Client(ctx, connections)
+	switch client := client.(type) {
 	case *redis.ClusterClient:
 		p.cluster = client
 		p.Client, err = client.MasterForKey(ctx, e.records)

@@ -12,14 +12,15 @@ import (
 
 const (
 	sentinelPort = "26379"
-	// stragglers is how long Master waits for a majority, after the first answer.
+	// stragglers is how long poll waits for a majority, after the first answer.
 	stragglers = 200 * time.Millisecond
 )
 
 // Sentinels asks all Sentinels of a URL. The library follows one, and misses a failover while that is silent.
 type Sentinels struct {
-	master  string
-	clients []*redis.SentinelClient
+	master string
+	// clients has them by their addresses.
+	clients map[string]*redis.SentinelClient
 }
 
 // Sentinels returns nil for another mode.
@@ -27,13 +28,13 @@ func (s *Server) Sentinels() *Sentinels {
 	if s.mode != modeSentinel {
 		return nil
 	}
-	all := &Sentinels{master: s.URL.Query.Get("master")}
+	all := &Sentinels{master: s.URL.Query.Get("master"), clients: map[string]*redis.SentinelClient{}}
 	for _, address := range s.URL.Addresses(sentinelPort) {
 		o := s.clientOptions(1).Simple()
 		o.Addr = address
 		o.DB = 0
 		o.CredentialsProvider = s.sentinelCredentials
-		all.clients = append(all.clients, redis.NewSentinelClient(o))
+		all.clients[address] = redis.NewSentinelClient(o)
 	}
 	return all
 }
@@ -45,33 +46,53 @@ func (s *Server) sentinelCredentials() (user, password string) {
 
 // Master returns the address that most of them name.
 func (s *Sentinels) Master(ctx context.Context) (address string, err error) {
-	answers := make(chan *redis.StringSliceCmd, len(s.clients))
-	for _, client := range s.clients {
-		go func() { answers <- client.GetMasterAddrByName(ctx, s.master) }()
+	winner, err := s.poll(ctx)
+	return winner.master, err
+}
+
+// vote is one Sentinel's answer. Both texts are addresses.
+type vote struct {
+	sentinel, master string
+	err              error
+}
+
+// poll returns one of the votes for the master that has most.
+func (s *Sentinels) poll(ctx context.Context) (winner vote, err error) {
+	answers := make(chan vote, len(s.clients))
+	for address, client := range s.clients {
+		go func() {
+			named, err := client.GetMasterAddrByName(ctx, s.master).Result()
+			answer := vote{sentinel: address, err: err}
+			if len(named) == 2 {
+				answer.master = net.JoinHostPort(named[0], named[1])
+			}
+			answers <- answer
+		}()
 	}
 	votes := map[string]int{}
 	var late <-chan time.Time
-	for left := len(s.clients); left > 0 && votes[address] <= len(s.clients)/2; left-- {
+	for left := len(s.clients); left > 0 && votes[winner.master] <= len(s.clients)/2; left-- {
 		select {
+		case <-ctx.Done(): // the library heeds only a deadline
+			return vote{}, fmt.Errorf("ask the sentinels: %w", context.Cause(ctx))
 		case <-late:
-			return address, nil
+			return winner, nil
 		case answer := <-answers:
-			err = errors.Join(err, answer.Err())
-			if len(answer.Val()) != 2 {
+			err = errors.Join(err, answer.err)
+			if answer.master == "" {
 				continue
 			}
-			named := net.JoinHostPort(answer.Val()[0], answer.Val()[1])
-			votes[named]++
-			if votes[named] > votes[address] {
-				address = named
+			votes[answer.master]++
+			if votes[answer.master] > votes[winner.master] {
+				winner = answer
 			}
 			late = time.After(stragglers)
 		}
 	}
-	if address == "" {
-		return "", fmt.Errorf("ask the sentinels: %w", err)
+	if winner.master == "" {
+		return winner, fmt.Errorf("ask the sentinels: %w", err)
 	}
-	return address, nil
+	return winner, nil
 }
 
 // Close implements io.Closer.

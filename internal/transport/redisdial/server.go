@@ -3,6 +3,7 @@ package redisdial
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -121,19 +122,25 @@ func (s *Server) Node(address string, connections int) *redis.Client {
 	return redis.NewClient(o)
 }
 
-// Client returns one for the URL's mode.
-func (s *Server) Client(connections int) redis.UniversalClient {
+// Client returns one for the URL's mode. Behind Sentinels, it follows one that answers now.
+func (s *Server) Client(ctx context.Context, connections int) (redis.UniversalClient, error) {
 	o := s.clientOptions(connections)
 	switch s.mode {
 	case modeCluster:
-		return redis.NewClusterClient(o.Cluster())
+		return redis.NewClusterClient(o.Cluster()), nil
 	case modeSentinel:
-		o.Addrs = s.URL.Addresses(sentinelPort)[:1] // of several, the client would wait for a silent one
-		o.MasterName = s.URL.Query.Get("master")
+		sentinels := s.Sentinels()
+		defer sentinels.Close() //nolint:errcheck // the answer counts all the same
+		winner, err := sentinels.poll(ctx)
+		if err != nil {
+			return nil, err
+		}
+		o.Addrs = []string{winner.sentinel} // of several, the client would wait for a silent one
+		o.MasterName = sentinels.master
 		o.SentinelUsername, o.SentinelPassword = s.sentinelCredentials()
-		return redis.NewFailoverClient(o.Failover())
+		return redis.NewFailoverClient(o.Failover()), nil
 	}
-	return redis.NewClient(o.Simple())
+	return redis.NewClient(o.Simple()), nil
 }
 
 func (s *Server) credentials() (user, password string) {
