@@ -88,7 +88,7 @@ linters:
             - "!**/internal/{model,model/wire,state,ports,choice,rules,health,query,elector,consulelector}/*.go"
             - "!**/internal/rules/{peers,takeover,placement,elections,notify,audit,share}/*.go"
             - "!**/internal/{ledger,ledger/keyfile,ledger/file,ledger/consul,ledger/postgres,ledger/kubernetes,transport/kube}/*.go"
-            - "!**/internal/{ledger/kv,ledger/etcd,ledger/zookeeper,ledger/redis,transport/redisdial}/*.go"
+            - "!**/internal/{ledger/kv,ledger/etcd,ledger/zookeeper,ledger/redis,transport/redisdial,transport/endpoint}/*.go"
             - "!**/internal/{monitor,monitor/presence,coordinator,coordinator/outbox,cluster,webhook,telemetry}/*.go"
             - "!**/internal/{auth,auth/issuers,auth/author,auth/ratelimit,bus,amqpbus,redisbus,kafkabus}/*.go"
             - "!**/internal/{api,api/contract,web/views,web,agent,app,app/memory}/*.go"
@@ -232,6 +232,10 @@ linters:
           <<: *only
           files: ["**/internal/ledger/postgres/*.go", "!$test"]
           allow: [*ledger, *elector, *throttle]
+        endpoint:
+          <<: *only
+          files: ["**/internal/transport/endpoint/*.go", "!$test"]
+          allow: [*certs]
         redisdial:
           <<: *only
           files: ["**/internal/transport/redisdial/*.go", "!$test"]

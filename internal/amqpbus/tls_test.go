@@ -194,7 +194,7 @@ func TestTLSChecksTheBrokerAndShowsTheClientsCertificate(t *testing.T) {
 		},
 		"a CA that is no PEM": {
 			url: secured(url.Values{"server_name_indication": {named}}), files: [3]string{"tls_test.go", cert, key},
-			refused: "holds none in PEM form",
+			refused: "holds no PEM certificate",
 		},
 		"a CA that is not there": {
 			url: secured(url.Values{"server_name_indication": {named}}), files: [3]string{"none.pem", cert, key},

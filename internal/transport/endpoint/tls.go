@@ -7,9 +7,10 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"os"
 	"slices"
 	"time"
+
+	"github.com/coordsvc/coordsvc/internal/transport/certs"
 )
 
 // TLSFiles are PEM files: the CAs that verify the server, and the client's own certificate. All are optional.
@@ -22,16 +23,11 @@ type TLSFiles struct {
 // Config reads the files. Call it for every connection, so that renewed certificates are used.
 func (f TLSFiles) Config() (*tls.Config, error) {
 	config := &tls.Config{MinVersion: tls.VersionTLS12, InsecureSkipVerify: f.Unverified} //nolint:gosec // on request
-	if f.CAFile != "" {
-		pem, err := os.ReadFile(f.CAFile)
-		if err != nil {
-			return nil, fmt.Errorf("read the CA's certificates: %w", err)
-		}
-		config.RootCAs = x509.NewCertPool()
-		if !config.RootCAs.AppendCertsFromPEM(pem) {
-			return nil, fmt.Errorf("read the CA's certificates: %s holds none in PEM form", f.CAFile)
-		}
+	roots, err := certs.OpenAuthorities(f.CAFile)
+	if err != nil {
+		return nil, fmt.Errorf("read the CA's certificates: %w", err)
 	}
+	config.RootCAs = roots.Pool()
 	if f.CertFile != "" {
 		pair, err := tls.LoadX509KeyPair(f.CertFile, f.KeyFile)
 		if err != nil {
