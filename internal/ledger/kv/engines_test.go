@@ -17,6 +17,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	clientv3 "go.etcd.io/etcd/client/v3"
+	"golang.org/x/sync/errgroup"
 
 	"github.com/coordsvc/coordsvc/internal/ledger"
 	"github.com/coordsvc/coordsvc/internal/ledger/kv"
@@ -176,4 +177,32 @@ func TestRedis_WaitsForAReplicaAndForALeaseAfterAFailover(t *testing.T) {
 func TestRedis_ConformsInACluster(t *testing.T) {
 	t.Parallel()
 	conforms(t, engine.StartRedis(t, 3).URL())
+}
+
+func TestEtcd_WarnsOfALongHistoryUntilItIsCompacted(t *testing.T) {
+	t.Parallel()
+	server, ctx := engine.StartStore(t, "etcd", 1), t.Context()
+	admin, err := clientv3.NewFromURL(server.Addr(1))
+	require.NoError(t, err)
+	defer func() { assert.NoError(t, admin.Close()) }()
+	e := newPlace(t, server.URL()).engine()
+	caution := func() string {
+		sight, err := e.Look(ctx)
+		require.NoError(t, err)
+		return sight.Caution
+	}
+	assert.Empty(t, caution())
+	var writes errgroup.Group
+	writes.SetLimit(200)
+	for range 20_000 {
+		writes.Go(func() error {
+			_, err := admin.Put(ctx, "another user's key", "")
+			return err
+		})
+	}
+	require.NoError(t, writes.Wait())
+	assert.Contains(t, caution(), "--auto-compaction-retention")
+	_, err = admin.Compact(ctx, 2)
+	require.NoError(t, err)
+	assert.Empty(t, caution())
 }
