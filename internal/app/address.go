@@ -1,6 +1,7 @@
 package app
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"net"
@@ -10,27 +11,26 @@ import (
 	"sync/atomic"
 
 	"github.com/hashicorp/consul/api"
+
+	"github.com/coordsvc/coordsvc/internal/transport/endpoint"
 )
 
 // localAddress is the address by which this machine talks to its store.
 type localAddress struct{ ip atomic.Pointer[net.IP] }
 
-type dialer func(ctx context.Context, network, address string) (net.Conn, error)
-
-func (l *localAddress) note(conn net.Conn) {
-	if tcp, ok := conn.LocalAddr().(*net.TCPAddr); ok {
-		l.ip.Store(&tcp.IP)
-	}
-}
+func (l *localAddress) newest() net.IP { return *cmp.Or(l.ip.Load(), &net.IP{}) }
 
 // noting notes it at every connection.
-func (l *localAddress) noting(dial dialer) dialer {
+func (l *localAddress) noting(dial endpoint.Dialer) endpoint.Dialer {
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
 		conn, err := dial(ctx, network, address)
-		if err == nil {
-			l.note(conn)
+		if err != nil {
+			return nil, err
 		}
-		return conn, err
+		if tcp, ok := conn.LocalAddr().(*net.TCPAddr); ok {
+			l.ip.Store(&tcp.IP)
+		}
+		return conn, nil
 	}
 }
 
@@ -53,6 +53,13 @@ func replicaURL(
 		ip = &self.Member.Addr
 	}
 	return scheme + "://" + (&net.TCPAddr{IP: *ip, Port: at.Port}).String()
+}
+
+// replicaURLBy is engines.replicaURL for a store that knows only the address from which it is reached.
+func (o *Options) replicaURLBy(listen net.Addr, local func() net.IP) func(context.Context) string {
+	return func(context.Context) string {
+		return cmp.Or(bracketed(o.ReplicaURL), o.scheme()+"://"+concrete(listen, local()))
+	}
 }
 
 // concrete replaces a wildcard by the address from which this machine reaches the database. If that is loopback, as

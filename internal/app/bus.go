@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"log/slog"
-	"os"
 	"slices"
 	"strings"
 	"time"
@@ -43,17 +42,7 @@ func (o *BusOptions) readURL() (string, error) {
 	if o.URLFile == "" {
 		return "", nil
 	}
-	return readSecret(o.URLFile)
-}
-
-// readSecret returns the one value in a file.
-func readSecret(file string) (string, error) {
-	text, err := os.ReadFile(file)
-	secret := strings.TrimSpace(strings.TrimPrefix(string(text), "\ufeff"))
-	if err == nil && secret == "" {
-		err = errors.New(file + " is empty")
-	}
-	return secret, err
+	return readURLFile(o.URLFile)
 }
 
 // newBus chooses the adapter by the URL's scheme. It does not connect.

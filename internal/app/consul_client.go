@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"os"
 	"sync/atomic"
 	"time"
 
@@ -39,12 +40,8 @@ func newConsulClient(o *Options, transport *http.Transport) (*api.Client, *api.C
 	if err != nil {
 		return nil, nil, err
 	}
-	roots, err := certs.OpenAuthorities(config.TLSConfig.CAFile)
-	if err != nil {
+	if err := followConsulCA(config); err != nil {
 		return nil, nil, fmt.Errorf("consul-ca-file: %w", err)
-	}
-	if standard, is := config.HttpClient.Transport.(*http.Transport); is {
-		config.HttpClient.Transport = roots.Transport(standard)
 	}
 	config.HttpClient.Transport = throttle.Transport{
 		Next:  redial.Transport{Next: config.HttpClient.Transport},
@@ -56,6 +53,18 @@ func newConsulClient(o *Options, transport *http.Transport) (*api.Client, *api.C
 	token := &consulToken{file: o.Consul.TokenFile, next: config.HttpClient.Transport}
 	config.HttpClient.Transport = token
 	return client, config, token.read()
+}
+
+// followConsulCA makes new connections trust a replaced CA file.
+func followConsulCA(config *api.Config) error {
+	file, _ := os.Stat(config.TLSConfig.CAFile)
+	standard, is := config.HttpClient.Transport.(*http.Transport)
+	if !is || file == nil || !file.Mode().IsRegular() { // the library has read a pipe to its end
+		return nil
+	}
+	roots, err := certs.OpenAuthorities(config.TLSConfig.CAFile)
+	config.HttpClient.Transport = roots.Transport(standard)
+	return err
 }
 
 // consulToken sends the token of a file. It reads the file again each second, because tokens expire and are rotated.

@@ -1,6 +1,7 @@
 package app_test
 
 import (
+	"encoding/pem"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -45,4 +46,18 @@ func TestRunWarnsOfAClusterNameThatNewerConsulsRefuse(t *testing.T) {
 	o := options(t)
 	o.Consul.Addr, o.Cluster = consul.URL, "prod eu"
 	assert.Contains(t, start(t, o).log.String(), "may refuse this cluster name")
+}
+
+func TestRunTakesConsulsCAFromAPipe(t *testing.T) {
+	var reached atomic.Bool
+	consul := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		reached.Store(true)
+		http.NotFound(w, r)
+	}))
+	t.Cleanup(consul.Close)
+	o := options(t)
+	o.Consul.Addr = consul.URL
+	o.Consul.CAFile = pipeWith(t, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: consul.Certificate().Raw}))
+	start(t, o)
+	assert.Eventually(t, reached.Load, time.Minute, 10*time.Millisecond)
 }

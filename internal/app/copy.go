@@ -20,6 +20,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 	"github.com/coordsvc/coordsvc/internal/state/seal"
+	"github.com/coordsvc/coordsvc/internal/transport/endpoint"
 )
 
 // StoreNames lists the stores for people.
@@ -32,6 +33,8 @@ type Copying struct {
 	ToCluster string
 	// ToURLFile holds the target's URL, if the source needs Options.Store.
 	ToURLFile string
+	// ToTLS is the target's. Options.Store.TLS stands in for it, unless that belongs to the source.
+	ToTLS endpoint.TLSFiles
 	// Replace allows a target that holds data.
 	Replace bool
 }
@@ -40,19 +43,11 @@ type Copying struct {
 // holds both elections meanwhile, so no replica leads.
 func CopyStore(ctx context.Context, o Options, c Copying) (int, error) {
 	for _, file := range []string{o.Store.URLFile, c.ToURLFile} {
-		if _, err := readSecret(file); file != "" && err != nil {
+		if _, err := readURLFile(file); file != "" && err != nil {
 			return 0, err
 		}
 	}
-	from := o.only(c.From)
-	if c.ToURLFile != "" {
-		o.Store.URL = ""
-		o.Store.URLFile = c.ToURLFile
-		o.Postgres.URL = ""
-		o.Postgres.URLFile = ""
-	}
-	to := o.only(c.To)
-	to.Cluster = cmp.Or(c.ToCluster, o.Cluster)
+	from, to := c.sides(o)
 	if err := cmp.Or(c.check(&from, &to), from.Validate(), to.Validate(), from.checkDataDir()); err != nil {
 		return 0, err
 	}
@@ -72,6 +67,24 @@ func CopyStore(ctx context.Context, o Options, c Copying) (int, error) {
 		return 0, fmt.Errorf("%w for the cluster %q; check --cluster", err, from.Cluster)
 	}
 	return n, err
+}
+
+// sides returns the options of the source and of the target.
+func (c Copying) sides(o Options) (from, to Options) {
+	from = o.only(c.From)
+	if c.ToURLFile != "" {
+		if from.Store.isSet() {
+			o.Store.TLS = endpoint.TLSFiles{}
+		}
+		o.Store.URL = ""
+		o.Store.URLFile = c.ToURLFile
+		o.Postgres.URL = ""
+		o.Postgres.URLFile = ""
+	}
+	to = o.only(c.To)
+	to.Store.TLS = cmp.Or(c.ToTLS, o.Store.TLS)
+	to.Cluster = cmp.Or(c.ToCluster, o.Cluster)
+	return from, to
 }
 
 // Origin names the service with these options.

@@ -1,7 +1,6 @@
 package app
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -27,9 +26,7 @@ func (e *engines) openKubernetes(o *Options, listen net.Addr, log *slog.Logger) 
 	e.ledger = store
 	e.storeKind = StoreKubernetes
 	e.closeStore = store.Close
-	e.replicaURL = func(context.Context) string {
-		return cmp.Or(bracketed(o.ReplicaURL), o.scheme()+"://"+concrete(listen, api.LocalIP()))
-	}
+	e.replicaURL = o.replicaURLBy(listen, api.LocalIP)
 	e.elector = store.Elector(e.electorOptions(o, log))
 	return nil
 }

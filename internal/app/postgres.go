@@ -1,7 +1,6 @@
 package app
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -28,9 +27,7 @@ func (e *engines) openPostgres(ctx context.Context, o *Options, listen net.Addr,
 	e.ledger = db
 	e.storeKind = StorePostgres
 	e.closeStore = db.Close
-	e.replicaURL = func(context.Context) string {
-		return cmp.Or(bracketed(o.ReplicaURL), o.scheme()+"://"+concrete(listen, db.LocalIP()))
-	}
+	e.replicaURL = o.replicaURLBy(listen, db.LocalIP)
 	e.elector = db.Elector(e.electorOptions(o, log))
 	return nil
 }

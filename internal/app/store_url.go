@@ -1,7 +1,6 @@
 package app
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -34,7 +33,7 @@ func (o *StoreOptions) url() (string, error) {
 	if o.URLFile == "" {
 		return strings.TrimSpace(o.URL), nil
 	}
-	return readSecret(o.URLFile)
+	return readURLFile(o.URLFile)
 }
 
 // storeUnknown is the kind of a URL that cannot be read.
@@ -93,7 +92,7 @@ func newKV(o *Options, local *localAddress, log *slog.Logger) (*kv.Store, error)
 	log = log.With("component", "store")
 	options := kv.Options{
 		Access:  endpoint.Access{URL: first, NewestURL: endpoint.Follow(first, o.Store.url, log), TLS: o.Store.TLS},
-		Cluster: o.Cluster, Lease: o.Store.Lease, Connected: local.note, Logger: log,
+		Cluster: o.Cluster, Lease: o.Store.Lease, Noting: local.noting, Logger: log,
 	}
 	engine, err := newEngine(options)
 	return kv.New(engine, options), err
@@ -111,10 +110,7 @@ func (e *engines) openKV(ctx context.Context, o *Options, listen net.Addr, log *
 	e.ledger = store
 	e.storeKind = o.store()
 	e.closeStore = store.Close
-	e.replicaURL = func(context.Context) string {
-		ip := cmp.Or(local.ip.Load(), &net.IP{})
-		return cmp.Or(bracketed(o.ReplicaURL), o.scheme()+"://"+concrete(listen, *ip))
-	}
+	e.replicaURL = o.replicaURLBy(listen, local.newest)
 	options := e.electorOptions(o, log)
 	options.Kind = e.storeKind
 	e.elector = store.Elector(options)

@@ -64,6 +64,10 @@ Set both stores' addresses as for serve: see coordsvc serve --help.`)
 	cmd.Flags().StringVar(&copying.To, "to", "", "the target: "+app.StoreNames)
 	cmd.Flags().StringVar(&copying.ToCluster, "to-cluster", "", "the target's cluster, if it differs from --cluster")
 	cmd.Flags().StringVar(&copying.ToURLFile, "to-url-file", "", "holds the target's URL, if --store-url is the source")
+	cmd.Flags().StringVar(&copying.ToTLS.CAFile, "to-ca-file", "", "as --store-ca-file, for --to-url-file")
+	cmd.Flags().StringVar(&copying.ToTLS.CertFile, "to-cert-file", "", "as --store-cert-file, for --to-url-file")
+	cmd.Flags().StringVar(&copying.ToTLS.KeyFile, "to-key-file", "", "as --store-key-file, for --to-url-file")
+	cmd.MarkFlagsRequiredTogether("to-cert-file", "to-key-file")
 	cmd.Flags().BoolVar(&copying.Replace, "replace", false, "delete what the target holds for this cluster")
 	return cmd
 }

@@ -56,15 +56,24 @@ func TestOnEachEngineTheDataMovesInAndOut(t *testing.T) {
 	from := []string{"--from", "embedded"}
 	for _, name := range append(engine.Stores(), "postgres") {
 		url, file := postgresURL(t), filepath.Join(t.TempDir(), "url")
-		if name != "postgres" {
+		var toTLS, ownTLS []string
+		switch name {
+		case "postgres":
+		case "zookeeper": // the stores before and after it have no TLS
+			server := engine.StartStore(t, name, 1)
+			address, cert, key := server.TLS()
+			url = "zks://" + address
+			toTLS = []string{"--to-ca-file", cert, "--to-cert-file", cert, "--to-key-file", key}
+			ownTLS = []string{"--store-ca-file", cert, "--store-cert-file", cert, "--store-key-file", key}
+		default:
 			url = engine.StartStore(t, name, 1).URL()
 		}
 		require.NoError(t, os.WriteFile(file, []byte("\ufeff"+url+"\r\n"), 0o600))
-		store(append([]string{"copy", "--data-dir", dir, "--to", name, "--to-url-file", file, "--cluster", "moved"},
-			from...)...)
-		hasAll("--store-url-file", file, "--cluster", "moved")
-		store("restore", backup, "--replace", "--store-url", url, "--cluster", "moved")
-		from = []string{"--from", name, "--store-url-file", file}
+		to := []string{"copy", "--data-dir", dir, "--to", name, "--to-url-file", file, "--cluster", "moved"}
+		store(slices.Concat(to, toTLS, from)...)
+		hasAll(append([]string{"--store-url-file", file, "--cluster", "moved"}, ownTLS...)...)
+		store(append([]string{"restore", backup, "--replace", "--store-url", url, "--cluster", "moved"}, ownTLS...)...)
+		from = append([]string{"--from", name, "--store-url-file", file}, ownTLS...)
 	}
 	store(append([]string{"copy", "--data-dir", dir, "--to", "embedded", "--replace", "--cluster", "moved"},
 		from...)...)

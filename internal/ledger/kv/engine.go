@@ -12,7 +12,6 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"net"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/transport/endpoint"
@@ -28,20 +27,9 @@ type Options struct {
 	Cluster string
 	// Lease is how long a silent leader keeps the lock, in whole seconds.
 	Lease time.Duration
-	// Connected hears of each new network connection.
-	Connected func(net.Conn)
-	Logger    *slog.Logger
-}
-
-// Noting returns a dialer that calls Connected.
-func (o *Options) Noting(dial endpoint.Dialer) endpoint.Dialer {
-	return func(ctx context.Context, network, address string) (net.Conn, error) {
-		conn, err := dial(ctx, network, address)
-		if err == nil {
-			o.Connected(conn)
-		}
-		return conn, err
-	}
+	// Noting wraps the engine's dialer, so that the caller learns its own address.
+	Noting func(endpoint.Dialer) endpoint.Dialer
+	Logger *slog.Logger
 }
 
 // Engine is one cluster's part of a server. It is safe for concurrent use, but only the writer calls Commit and

@@ -6,7 +6,6 @@ import (
 	"context"
 	"crypto/rand"
 	"log/slog"
-	"net"
 	"os"
 	"strings"
 	"testing"
@@ -38,7 +37,7 @@ func newPlace(t *testing.T, url string) place {
 	t.Helper()
 	return place{t: t, Options: kv.Options{
 		Access: endpoint.Access{URL: url}, Cluster: "a/{é} " + rand.Text(), Lease: 5 * time.Minute,
-		Connected: func(net.Conn) {}, Logger: slog.New(slog.DiscardHandler),
+		Noting: func(d endpoint.Dialer) endpoint.Dialer { return d }, Logger: slog.New(slog.DiscardHandler),
 	}}
 }
 

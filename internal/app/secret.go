@@ -1,0 +1,25 @@
+package app
+
+import (
+	"errors"
+	"os"
+	"strings"
+)
+
+// readSecret returns the one value in a file.
+func readSecret(file string) (string, error) {
+	text, err := os.ReadFile(file)
+	secret := strings.TrimSpace(strings.TrimPrefix(string(text), "\ufeff"))
+	if err == nil && secret == "" {
+		err = errors.New(file + " is empty")
+	}
+	return secret, err
+}
+
+// readURLFile refuses a pipe, whose second reading would find nothing or block.
+func readURLFile(file string) (string, error) {
+	if info, err := os.Stat(file); err == nil && info.Mode().Type() == os.ModeNamedPipe {
+		return "", errors.New(file + " is a pipe, but each new connection reads it again; use a regular file")
+	}
+	return readSecret(file)
+}
