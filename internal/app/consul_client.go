@@ -1,10 +1,11 @@
 package app
 
 import (
+	"cmp"
+	"crypto/tls"
 	"fmt"
 	"net"
 	"net/http"
-	"os"
 	"sync/atomic"
 	"time"
 
@@ -36,12 +37,17 @@ func newConsulClient(o *Options, transport *http.Transport) (*api.Client, *api.C
 		Address: bracketed(o.Consul.Addr), Transport: transport,
 		TLSConfig: api.TLSConfig{CAFile: o.Consul.CAFile, CertFile: o.Consul.CertFile, KeyFile: o.Consul.KeyFile},
 	}
+	secure, roots, err := consulTLS(config.TLSConfig)
+	if err != nil {
+		return nil, nil, err
+	}
+	transport.TLSClientConfig = secure
 	client, err := api.NewClient(config)
 	if err != nil {
 		return nil, nil, err
 	}
-	if err := followConsulCA(config); err != nil {
-		return nil, nil, fmt.Errorf("consul-ca-file: %w", err)
+	if standard, is := config.HttpClient.Transport.(*http.Transport); is {
+		config.HttpClient.Transport = roots.Transport(standard)
 	}
 	config.HttpClient.Transport = throttle.Transport{
 		Next:  redial.Transport{Next: config.HttpClient.Transport},
@@ -55,16 +61,21 @@ func newConsulClient(o *Options, transport *http.Transport) (*api.Client, *api.C
 	return client, config, token.read()
 }
 
-// followConsulCA makes new connections trust a replaced CA file.
-func followConsulCA(config *api.Config) error {
-	file, _ := os.Stat(config.TLSConfig.CAFile)
-	standard, is := config.HttpClient.Transport.(*http.Transport)
-	if !is || file == nil || !file.Mode().IsRegular() { // the library has read a pipe to its end
-		return nil
+// consulTLS completes the settings from the environment, as the library would. It leaves the CA file to certs.
+func consulTLS(own api.TLSConfig) (*tls.Config, *certs.Authorities, error) {
+	all := api.DefaultConfig().TLSConfig
+	all.CertFile = cmp.Or(own.CertFile, all.CertFile)
+	all.KeyFile = cmp.Or(own.KeyFile, all.KeyFile)
+	roots, err := certs.OpenAuthorities(cmp.Or(own.CAFile, all.CAFile))
+	if err != nil {
+		return nil, nil, fmt.Errorf("consul-ca-file: %w", err)
 	}
-	roots, err := certs.OpenAuthorities(config.TLSConfig.CAFile)
-	config.HttpClient.Transport = roots.Transport(standard)
-	return err
+	if roots != nil {
+		all.CAFile = ""
+		all.CAPath = ""
+	}
+	config, err := api.SetupTLSConfig(&all)
+	return config, roots, err
 }
 
 // consulToken sends the token of a file. It reads the file again each second, because tokens expire and are rotated.

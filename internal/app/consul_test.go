@@ -48,7 +48,7 @@ func TestRunWarnsOfAClusterNameThatNewerConsulsRefuse(t *testing.T) {
 	assert.Contains(t, start(t, o).log.String(), "may refuse this cluster name")
 }
 
-func TestRunTakesConsulsCAFromAPipe(t *testing.T) {
+func TestRunTakesConsulsCAFromAPipeAndWithABOM(t *testing.T) {
 	var reached atomic.Bool
 	consul := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		reached.Store(true)
@@ -57,7 +57,8 @@ func TestRunTakesConsulsCAFromAPipe(t *testing.T) {
 	t.Cleanup(consul.Close)
 	o := options(t)
 	o.Consul.Addr = consul.URL
-	o.Consul.CAFile = pipeWith(t, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: consul.Certificate().Raw}))
+	ca := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: consul.Certificate().Raw})
+	o.Consul.CAFile = pipeWith(t, append([]byte("\ufeff"), ca...))
 	start(t, o)
 	assert.Eventually(t, reached.Load, time.Minute, 10*time.Millisecond)
 }
