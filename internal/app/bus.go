@@ -42,7 +42,7 @@ func (o *BusOptions) readURL() (string, error) {
 	if o.URLFile == "" {
 		return "", nil
 	}
-	return readURLFile(o.URLFile)
+	return readRepeatable(o.URLFile)
 }
 
 // newBus chooses the adapter by the URL's scheme. It does not connect.

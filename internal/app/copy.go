@@ -10,6 +10,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync"
 	"time"
 
@@ -42,13 +43,14 @@ type Copying struct {
 // CopyStore copies a stopped service's data, and returns the number of records. o has the settings of both stores. It
 // holds both elections meanwhile, so no replica leads.
 func CopyStore(ctx context.Context, o Options, c Copying) (int, error) {
-	for _, file := range []string{o.Store.URLFile, c.ToURLFile} {
-		if _, err := readURLFile(file); file != "" && err != nil {
-			return 0, err
-		}
+	files := &validator{}
+	files.repeatable("store-url-file", o.Store.URLFile)
+	files.repeatable("to-url-file", c.ToURLFile)
+	if err := files.result(); err != nil {
+		return 0, err
 	}
 	from, to := c.sides(o)
-	if err := cmp.Or(c.check(&from, &to), from.Validate(), to.Validate(), from.checkDataDir()); err != nil {
+	if err := cmp.Or(c.check(&from, &to), from.Validate(), c.validateTarget(&to), from.checkDataDir()); err != nil {
 		return 0, err
 	}
 	source, release, err := occupy(ctx, &from)
@@ -171,7 +173,8 @@ func (c Copying) check(from, to *Options) error {
 		case StoreKubernetes:
 			v.fault(side.flag, "needs kubernetes-namespace")
 		case StoreEtcd, StoreZooKeeper, StoreRedis:
-			v.fault(side.flag, "needs a URL of %s in store-url, store-url-file or to-url-file", side.want)
+			v.fault(side.flag, "needs a URL of %s in store-url, store-url-file or to-url-file; a URL begins with %s",
+				side.want, storeSchemes)
 		default:
 			v.fault(side.flag, "%q is not a store; use %s", side.want, StoreNames)
 		}
@@ -181,6 +184,23 @@ func (c Copying) check(from, to *Options) error {
 		v.fault("to", "is the same store as the source")
 	}
 	return v.result()
+}
+
+// validateTarget names the target's own flags, where they have replaced settings.
+func (c Copying) validateTarget(to *Options) error {
+	own := map[string]string{
+		"store-url-file": c.ToURLFile,
+		"store-ca-file":  c.ToTLS.CAFile, "store-cert-file": c.ToTLS.CertFile, "store-key-file": c.ToTLS.KeyFile,
+	}
+	err := to.Validate()
+	if invalid, is := errors.AsType[*InvalidOptionsError](err); is {
+		for i, fault := range invalid.Faults {
+			if own[fault.Setting] != "" {
+				invalid.Faults[i].Setting = strings.Replace(fault.Setting, "store-", "to-", 1)
+			}
+		}
+	}
+	return err
 }
 
 // only drops the settings that would choose another store.

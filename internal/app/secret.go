@@ -16,10 +16,20 @@ func readSecret(file string) (string, error) {
 	return secret, err
 }
 
-// readURLFile refuses a pipe, whose second reading would find nothing or block.
-func readURLFile(file string) (string, error) {
+// readRepeatable refuses a pipe, whose second reading would find nothing or block.
+func readRepeatable(file string) (string, error) {
 	if info, err := os.Stat(file); err == nil && info.Mode().Type() == os.ModeNamedPipe {
 		return "", errors.New(file + " is a pipe, but each new connection reads it again; use a regular file")
 	}
 	return readSecret(file)
+}
+
+// repeatable checks a file that each new connection reads, if it is set.
+func (v *validator) repeatable(setting, file string) {
+	if file == "" {
+		return
+	}
+	if _, err := readRepeatable(file); err != nil {
+		v.fault(setting, "%v", err)
+	}
 }

@@ -21,11 +21,13 @@ func pipeWith(t *testing.T, text []byte) string {
 	return fmt.Sprint("/dev/fd/", r.Fd())
 }
 
-func TestValidateNamesAPipeAsAURLsFile(t *testing.T) {
+func TestValidateNamesAPipeThatWouldBeReadAgain(t *testing.T) {
 	o := options(t)
 	o.Bus.URLFile = pipeWith(t, []byte("redis://127.0.0.1"))
 	o.Store.URLFile = pipeWith(t, []byte("etcd://127.0.0.1"))
+	o.Store.TLS.CAFile = pipeWith(t, nil)
 	err := o.Validate()
+	assert.ErrorContains(t, err, "store-ca-file: "+o.Store.TLS.CAFile+" is a pipe")
 	assert.ErrorContains(t, err, o.Bus.URLFile+" is a pipe")
 	assert.ErrorContains(t, err, o.Store.URLFile+" is a pipe")
 }

@@ -33,8 +33,10 @@ func (o *StoreOptions) url() (string, error) {
 	if o.URLFile == "" {
 		return strings.TrimSpace(o.URL), nil
 	}
-	return readURLFile(o.URLFile)
+	return readRepeatable(o.URLFile)
 }
+
+const storeSchemes = "postgres://, etcd://, zk:// or redis://, or with etcds://, zks:// or rediss:// for TLS"
 
 // storeUnknown is the kind of a URL that cannot be read.
 const storeUnknown = "unknown"
@@ -86,8 +88,7 @@ func newKV(o *Options, local *localAddress, log *slog.Logger) (*kv.Store, error)
 		StoreEtcd: etcd.New, StoreZooKeeper: zookeeper.New, StoreRedis: redis.New,
 	}[o.Store.kind()]
 	if newEngine == nil {
-		return nil, errors.New("must begin with postgres://, etcd://, zk:// or redis://, " +
-			"or with etcds://, zks:// or rediss:// for TLS")
+		return nil, errors.New("must begin with " + storeSchemes)
 	}
 	log = log.With("component", "store")
 	options := kv.Options{
@@ -125,6 +126,11 @@ func (v *validator) storeURL(all *Options) {
 	}
 	if (o.TLS.CertFile == "") != (o.TLS.KeyFile == "") {
 		v.fault("store-cert-file", "a client certificate needs both store-cert-file and store-key-file")
+	}
+	if o.isSet() {
+		v.repeatable("store-ca-file", o.TLS.CAFile)
+		v.repeatable("store-cert-file", o.TLS.CertFile)
+		v.repeatable("store-key-file", o.TLS.KeyFile)
 	}
 	setting := "store-url"
 	if o.URLFile != "" {

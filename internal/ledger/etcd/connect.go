@@ -85,7 +85,7 @@ func (e *engine) connect(ctx context.Context, attempt int) (_ *client, err error
 		}
 	}
 	connected, err := clientv3.New(config)
-	return &client{Client: connected}, err
+	return &client{Client: connected}, explain(err)
 }
 
 // failFast gives the cause instead of a timeout, if the node is down or has no leader.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
@@ -35,7 +36,7 @@ func (e *engine) Look(ctx context.Context) (s kv.Sight, err error) {
 		answer, err := c.Txn(ctx).
 			Then(clientv3.OpGet(e.lock), clientv3.OpGet(e.head), clientv3.OpGet(e.missed)).Commit()
 		if err != nil {
-			return err
+			return explain(err)
 		}
 		lock, head, missed := found(answer, 0), found(answer, 1), found(answer, 2)
 		s = kv.Sight{Holder: string(lock.GetValue()), Head: string(head.GetValue()), Missed: string(missed.GetValue())}
@@ -88,6 +89,8 @@ func explain(err error) error {
 		return fmt.Errorf("%w: %w", ledger.ErrTooLarge, err)
 	case errors.Is(err, rpctypes.ErrNoSpace):
 		return fmt.Errorf("%w; run etcdctl compact, defrag and alarm disarm, and set --auto-compaction-retention", err)
+	case err != nil && strings.Contains(err.Error(), "error reading server preface"):
+		return fmt.Errorf("%w; a server with TLS needs etcds://, and maybe a client certificate", err)
 	}
 	return err
 }

@@ -94,6 +94,12 @@ func loadsPagesOverTLS(t *testing.T, server engine.Store) {
 	p := newPlace(t, strings.Replace(server.URLAt(address), "://", "s://", 1))
 	_, err := p.engine().Look(t.Context())
 	require.ErrorContains(t, err, "unknown authority")
+	plain := newPlace(t, server.URLAt(address))
+	scheme, _, _ := strings.Cut(p.URL, "://")
+	assert.EventuallyWithT(t, func(c *assert.CollectT) { // the error depends on when the server closes
+		_, err := plain.engine().Look(t.Context())
+		assert.ErrorContains(c, err, scheme+"://")
+	}, time.Minute, 10*time.Millisecond)
 	p.TLS = endpoint.TLSFiles{CAFile: cert, CertFile: cert, KeyFile: key}
 	w := p.lead()
 	const entries = 41
