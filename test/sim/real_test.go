@@ -163,7 +163,7 @@ func TestWhateverHappensRealWorkersHaveOneOwnerAndOneLeader(t *testing.T) {
 		f.realShare = 100 // for the spare
 		f.recover()
 		f.pass(45 * time.Second)
-		for f.leaderView().Placements.InTransition("g") > 0 && time.Since(f.processes[0].born) < time.Hour {
+		for f.movesOrProves() && time.Since(f.processes[0].born) < time.Hour {
 			f.pass(time.Second)
 		}
 		f.checkServed()
@@ -173,6 +173,17 @@ func TestWhateverHappensRealWorkersHaveOneOwnerAndOneLeader(t *testing.T) {
 		f.end()
 		return unrepeatable
 	})
+}
+
+// movesOrProves reports whether a subscription moves, or has yet to outlast its bad runs. Those have any length.
+func (f *fleet) movesOrProves() bool {
+	s := f.leaderView()
+	for _, x := range s.Placements.All() {
+		if x.Streak > 0 && time.Since(x.Since) < x.Proof()+timeout {
+			return true
+		}
+	}
+	return s.Placements.InTransition("g") > 0
 }
 
 // realScenario starts two real workers, and lets them share the work.
