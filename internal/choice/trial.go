@@ -62,14 +62,15 @@ func Rest(earlierRests int) time.Duration { return doubled(firstRest, earlierRes
 // only suspect, and another subscription must have lasted for its Proof during that streak. If everything crashes,
 // nothing rests.
 func IsKiller(s *state.State, x *state.Placement, crashedAt time.Time) bool {
-	crash := x.LastOfStreak()
-	if crash.Suspects != 1 || x.Crashes() < RestAfter {
+	if !isLoneSuspect(x) {
 		return false
 	}
+	crash := x.LastOfStreak()
 	proof := x.Proof()
 	onset := x.StreakRuns()[0].At
 	lastedMeanwhile := func(run state.BadRun) bool {
-		return !run.Failed && run.Lasted >= proof && (run.Process == crash.Process || run.StartedAt.After(onset))
+		began := run.At.Add(-run.Lasted)
+		return !run.Failed && run.Lasted >= proof && (run.Process == crash.Process || began.After(onset))
 	}
 	for _, other := range s.Placements.All(x.Group) {
 		lasted := runsFor(other, crash.Process, crashedAt) >= proof ||
@@ -79,6 +80,28 @@ func IsKiller(s *state.State, x *state.Placement, crashedAt time.Time) bool {
 		}
 	}
 	return false
+}
+
+// WasOutlived is IsKiller with the evidence that comes after the crash: a run beside the crashed one has since proved
+// healthy. A run that was granted later shows nothing, because an outage may have ended in between.
+func WasOutlived(s *state.State, x *state.Placement) bool {
+	if !isLoneSuspect(x) {
+		return false
+	}
+	proof := x.Proof()
+	for _, other := range s.Placements.All(x.Group) {
+		if other.ServingOn() == "" || other.Streak > 0 || other.Token > x.LastOfStreak().Token {
+			continue
+		}
+		if p := s.Peers.Get(state.Name(x.Group, other.Owner.ID)); p != nil && p.LastSeen.Sub(other.Since) >= proof {
+			return true
+		}
+	}
+	return false
+}
+
+func isLoneSuspect(x *state.Placement) bool {
+	return x.Blame() == state.WholeBlame && x.Crashes() >= RestAfter
 }
 
 // runsFor returns how long a subscription is known to have run when a process crashed. An unproved run elsewhere

@@ -84,7 +84,7 @@ func TestCrash_OnOneWorkerTheOthersRunSoonWhicheverIsTheKiller(t *testing.T) {
 	t.Parallel()
 	names := strings.Split("abcdefghijks", "")
 	for _, killer := range names {
-		c := alone(t, "")
+		c := alone(t, "v1")
 		c.declare(nil, names...)
 		c.send("a", func(hb *model.Heartbeat) { hb.CanServe = names })
 		var took time.Duration
@@ -116,4 +116,42 @@ func TestChangeFleet_AfterAKillerTheFirstWorkerBackWaitsForNoOther(t *testing.T)
 	require.Nil(t, c.draft.Fleets.Get(model.DefaultGroup))
 	c.joinAs("", "b", "s", "u")
 	assert.False(t, c.draft.Fleets.Gathering(model.DefaultGroup))
+}
+
+func TestPlace_ALoneSuspectRestsOnceARunBesideItHasProvedHealthy(t *testing.T) {
+	t.Parallel()
+	names := strings.Split("abcdefghijkl", "")
+	for _, killer := range names {
+		c := newCrew(t)
+		c.joinAs("", "a", names...)
+		c.joinAs("", "b", names...)
+		c.wait(gatherFor)
+		for seconds := 0; !c.record(killer).Resting; seconds++ {
+			require.Less(t, seconds, 60, killer)
+			c.obey("a", "b")
+			c.wait(time.Second)
+			if x := c.record(killer); x.Owned() {
+				c.joinAs("", x.Owner.ID, names...)
+			}
+		}
+		x := c.record(killer)
+		assert.Equal(t, 4, x.Crashes(), "%s: a first crash, and then 6, 3 and 1 suspects", killer)
+		c.wait(x.LastOfStreak().At.Add(time.Minute - 1).Sub(c.now))
+		assert.False(t, c.record(killer).Owned(), killer)
+		c.wait(1)
+		assert.True(t, c.record(killer).Owned(), killer)
+	}
+}
+
+func TestPlace_NothingRestsIfRunsLastOnlyAfterTheLastCrash(t *testing.T) {
+	t.Parallel()
+	c := newCrew(t)
+	c.joinAs("", "a", "s", "u")
+	c.wait(gatherFor)
+	c.crashes(6)
+	require.Len(t, c.list("a"), 1)
+	c.obey("a")
+	c.wait(state.LeastProof)
+	c.obey("a")
+	assert.Equal(t, []string{"s", "u"}, c.list("a"))
 }

@@ -12,7 +12,7 @@ import (
 //
 //   - If its handler fails or does not start in time, it waits: see choice.RetryWait.
 //   - If its streak has three crashes or more, and it is the only suspect in the last one, it may rest: see
-//     choice.IsKiller.
+//     choice.IsKiller and choice.WasOutlived.
 //
 // The rules compute both delays from stored counters, so they survive a failover. A worker of a version that the streak
 // has not tried ends either delay.
@@ -67,9 +67,25 @@ func (o *ownership) crash(p *state.Peer) {
 		bad.Suspects = state.WholeBlame
 	}
 	if choice.IsKiller(&o.d.State, o.Placement, run.EndedAt) {
-		o.Resting = true
-		o.NotBefore = o.d.Now.Add(choice.Rest(o.RestCount)).UTC()
-		o.RestCount++
+		o.rest()
+	}
+}
+
+// rest counts from the last crash.
+func (o *ownership) rest() {
+	o.Resting = true
+	o.NotBefore = o.LastOfStreak().At.Add(choice.Rest(o.RestCount))
+	o.RestCount++
+}
+
+// restIfOutlived spares the group the crash that would only confirm a trial's result. The search for evidence reads the
+// whole group, so it waits until a worker could take the suspect.
+func (o *ownership) restIfOutlived() {
+	if o.Owned() || o.RestCount > 0 || o.Blame() != state.WholeBlame || o.choose(choice.ToRun).Best() == nil {
+		return
+	}
+	if choice.WasOutlived(&o.d.State, o.Placement) {
+		o.rest()
 	}
 }
 

@@ -55,6 +55,7 @@ func (o *ownership) reconcile(events *batch, failures *failureBatch) {
 	o.Due = time.Time{}
 	o.dropMarks()
 	o.pardonReturned()
+	o.restIfOutlived()
 	o.endWaits(events)
 	o.followMember()
 	o.checkPreparer()
