@@ -12,7 +12,7 @@ import (
 
 const (
 	sentinelPort = "26379"
-	// stragglers is how long poll waits for a majority, after the first answer.
+	// stragglers is how long count waits for a majority, after the first answer.
 	stragglers = 200 * time.Millisecond
 )
 
@@ -56,8 +56,7 @@ type vote struct {
 	err              error
 }
 
-// poll returns one of the votes for the master that has most.
-func (s *Sentinels) poll(ctx context.Context) (winner vote, err error) {
+func (s *Sentinels) poll(ctx context.Context) (vote, error) {
 	answers := make(chan vote, len(s.clients))
 	for address, client := range s.clients {
 		go func() {
@@ -69,11 +68,19 @@ func (s *Sentinels) poll(ctx context.Context) (winner vote, err error) {
 			answers <- answer
 		}()
 	}
+	return count(ctx, answers, len(s.clients))
+}
+
+// count returns one of the votes for the master that has most. If its time ends, the votes so far decide.
+func count(ctx context.Context, answers <-chan vote, voters int) (winner vote, err error) {
 	votes := map[string]int{}
 	var late <-chan time.Time
-	for left := len(s.clients); left > 0 && votes[winner.master] <= len(s.clients)/2; left-- {
+	for left := voters; left > 0 && votes[winner.master] <= voters/2; left-- {
 		select {
 		case <-ctx.Done(): // the library heeds only a deadline
+			if winner.master != "" {
+				return winner, nil
+			}
 			return vote{}, fmt.Errorf("ask the sentinels: %w", context.Cause(ctx))
 		case <-late:
 			return winner, nil
