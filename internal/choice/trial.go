@@ -82,15 +82,16 @@ func IsKiller(s *state.State, x *state.Placement, crashedAt time.Time) bool {
 	return false
 }
 
-// WasOutlived is IsKiller with the evidence that comes after the crash: a run beside the crashed one has since proved
-// healthy. A run that was granted later shows nothing, because an outage may have ended in between.
+// WasOutlived is IsKiller with the evidence that comes after the crash: another run has outlasted the suspect's last
+// two, and has since proved healthy. One is not enough: at the end of an outage, some run is the last to crash.
 func WasOutlived(s *state.State, x *state.Placement) bool {
 	if !isLoneSuspect(x) {
 		return false
 	}
 	proof := x.Proof()
+	beforeLast := &x.StreakRuns()[x.Streak-2]
 	for _, other := range s.Placements.All(x.Group) {
-		if other.ServingOn() == "" || other.Streak > 0 || other.Token > x.LastOfStreak().Token {
+		if other.ServingOn() == "" || other.Streak > 0 || other.Token > beforeLast.Token {
 			continue
 		}
 		if p := s.Peers.Get(state.Name(x.Group, other.Owner.ID)); p != nil && p.LastSeen.Sub(other.Since) >= proof {

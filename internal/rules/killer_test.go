@@ -143,15 +143,21 @@ func TestPlace_ALoneSuspectRestsOnceARunBesideItHasProvedHealthy(t *testing.T) {
 	}
 }
 
-func TestPlace_NothingRestsIfRunsLastOnlyAfterTheLastCrash(t *testing.T) {
+func TestPlace_TheLastCrashOfAnOutageCausesNoRest(t *testing.T) {
 	t.Parallel()
+	names := strings.Split("stuv", "")
 	c := newCrew(t)
-	c.joinAs("", "a", "s", "u")
-	c.wait(gatherFor)
-	c.crashes(6)
-	require.Len(t, c.list("a"), 1)
-	c.obey("a")
-	c.wait(state.LeastProof)
-	c.obey("a")
-	assert.Equal(t, []string{"s", "u"}, c.list("a"))
+	restart := func(id string) { c.joinAs("", id, names...) }
+	for range 8 {
+		restart("a")
+		restart("b")
+		c.wait(gatherFor)
+		c.obey("a", "b")
+	}
+	c.joinAs("", "b", "other") // so its suspect waits for the run on "a"
+	for range names {
+		c.obey("a")
+		c.wait(state.LeastProof)
+	}
+	assert.Equal(t, names, c.list("a"))
 }

@@ -92,6 +92,28 @@ func TestJudgeVersion_WithoutOldWorkersTheRetriesMustFailFor20Seconds(t *testing
 	}
 }
 
+func TestMarkRest_AKillerFailsItsVersionWithoutTheWaitFor20Seconds(t *testing.T) {
+	t.Parallel()
+	for _, othersLast := range []bool{false, true} {
+		c := alone(t, "v1")
+		if othersLast {
+			c.witness("v1")
+		}
+		c.finish("a")
+		c.joinAs("v2", "a", "s")
+		c.wait(gatherFor)
+		c.crashes(3)
+		require.Equal(t, 3, c.marks("s"))
+		assert.Equal(t, othersLast, c.failing())
+
+		c.joinAs("v1", "undo", "s")
+		c.crashes(1)
+		c.obey("undo")
+		c.prove()
+		assert.Equal(t, othersLast, c.failing(), "the verdict outlasts the streak")
+	}
+}
+
 func TestJudgeVersion_ACrashCountsLikeAFailure(t *testing.T) {
 	t.Parallel()
 	c := canary(t)

@@ -18,6 +18,8 @@ type Marks struct {
 	At []time.Time `json:"at"`
 	// Proof is how long a run on the new version must last to clear them.
 	Proof time.Duration `json:"proof_ns"`
+	// Rested is true if those runs have made the subscription rest. Others lasted meanwhile, so it was no outage.
+	Rested bool `json:"rested,omitempty"`
 }
 
 // Doubt says how much the marks of one subscription weigh against a version.
@@ -45,7 +47,7 @@ func (m *Marks) Last() time.Time { return m.At[len(m.At)-1] }
 
 // Damning reports whether the marks make the version failing.
 func (m *Marks) Damning() bool {
-	return len(m.At) >= damningMarks && m.Last().Sub(m.At[0]) >= damningSpan
+	return len(m.At) >= damningMarks && (m.Rested || m.Last().Sub(m.At[0]) >= damningSpan)
 }
 
 func (x *Placement) doubtKeys(keys *table.Keys) {

@@ -178,7 +178,7 @@ var runMistakes = []mistake{
 		"any worker ends a backoff", objections,
 		"forbids: ToRetry, ranks: placing, cost: when(hasTriedVersion)", "ranks: placing, cost: when(hasTriedVersion)",
 	},
-	{"all subscriptions of a crashed worker rest", "choice/trial.go", "crash.Suspects != 1 || ", ""},
+	{"all subscriptions of a crashed worker rest", "choice/trial.go", "x.Blame() == state.WholeBlame && ", ""},
 	{
 		"no subscription is on trial", objections,
 		"when(hasEnoughSuspects)", "func(*Choice, *state.Peer) int { return 0 }",

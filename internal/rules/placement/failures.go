@@ -76,6 +76,7 @@ func (o *ownership) rest() {
 	o.Resting = true
 	o.NotBefore = o.LastOfStreak().At.Add(choice.Rest(o.RestCount))
 	o.RestCount++
+	o.markRest()
 }
 
 // restIfOutlived spares the group the crash that would only confirm a trial's result. The search for evidence reads the

@@ -47,11 +47,21 @@ func (o *ownership) judgeVersion(untestedConfig bool) {
 }
 
 func (o *ownership) addMark(r *state.Rollout, at time.Time) {
-	var times []time.Time
+	marks := state.Marks{Rollout: r.Number, NewVersion: r.NewVersion, Proof: o.Proof()}
 	if o.Marks != nil {
-		times = slices.Clone(o.Marks.At[:min(len(o.Marks.At), maxMarks-1)])
+		marks.At = slices.Clone(o.Marks.At[:min(len(o.Marks.At), maxMarks-1)])
+		marks.Rested = o.Marks.Rested
 	}
-	o.Marks = &state.Marks{Rollout: r.Number, NewVersion: r.NewVersion, At: append(times, at), Proof: o.Proof()}
+	marks.At = append(marks.At, at)
+	o.Marks = &marks
+}
+
+// markRest lets the verdict come now. The next mark would come only after the rest.
+func (o *ownership) markRest() {
+	if o.Marks != nil {
+		o.Marks = new(*o.Marks)
+		o.Marks.Rested = true
+	}
 }
 
 // judgeOldVersion looks at the streak's runs on old versions. A failed preparation there excuses nothing: the owner
@@ -118,6 +128,7 @@ func (o *ownership) keepMarks(keep func(at time.Time) bool) {
 	}
 	marks := *o.Marks
 	marks.At = slices.DeleteFunc(slices.Clone(marks.At), func(at time.Time) bool { return !keep(at) })
+	marks.Rested = marks.Rested && len(marks.At) == len(o.Marks.At)
 	o.Marks = &marks
 	if len(marks.At) == 0 {
 		o.Marks = nil
