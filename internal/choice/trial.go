@@ -62,7 +62,7 @@ func Rest(earlierRests int) time.Duration { return doubled(firstRest, earlierRes
 // only suspect, and another subscription must have lasted for its Proof during that streak. If everything crashes,
 // nothing rests.
 func IsKiller(s *state.State, x *state.Placement, crashedAt time.Time) bool {
-	if !isLoneSuspect(x) {
+	if !IsLoneSuspect(x) {
 		return false
 	}
 	crash := x.LastOfStreak()
@@ -85,7 +85,7 @@ func IsKiller(s *state.State, x *state.Placement, crashedAt time.Time) bool {
 // WasOutlived is IsKiller with the evidence that comes after the crash: another run has outlasted the suspect's last
 // two, and has since proved healthy. One is not enough: at the end of an outage, some run is the last to crash.
 func WasOutlived(s *state.State, x *state.Placement) bool {
-	if !isLoneSuspect(x) {
+	if !IsLoneSuspect(x) {
 		return false
 	}
 	proof := x.Proof()
@@ -101,7 +101,8 @@ func WasOutlived(s *state.State, x *state.Placement) bool {
 	return false
 }
 
-func isLoneSuspect(x *state.Placement) bool {
+// IsLoneSuspect reports whether a subscription has crashed often enough to rest, and last as the only suspect.
+func IsLoneSuspect(x *state.Placement) bool {
 	return x.Blame() == state.WholeBlame && x.Crashes() >= RestAfter
 }
 

@@ -83,19 +83,21 @@ func TestEndWaits_EndsTheEndlessRestOfAReleasedRecord(t *testing.T) {
 func TestCrash_OnOneWorkerTheOthersRunSoonWhicheverIsTheKiller(t *testing.T) {
 	t.Parallel()
 	names := strings.Split("abcdefghijks", "")
-	for _, killer := range names {
-		c := alone(t, "v1")
-		c.declare(nil, names...)
-		c.send("a", func(hb *model.Heartbeat) { hb.CanServe = names })
-		var took time.Duration
-		for ; !c.record(killer).Resting || len(c.list("a")) < len(names)-1; took += time.Second {
-			require.Less(t, took, 100*time.Second, killer)
-			if slices.Contains(c.list("a"), killer) {
-				c.crashes(1)
-			} else if took%(7*time.Second) == 0 { // a proof needs a heartbeat
-				c.obey("a")
+	for _, version := range []string{"", "v1"} {
+		for _, killer := range names {
+			c := alone(t, version)
+			c.declare(nil, names...)
+			c.send("a", func(hb *model.Heartbeat) { hb.CanServe = names })
+			var took time.Duration
+			for ; !c.record(killer).Resting || len(c.list("a")) < len(names)-1; took += time.Second {
+				require.Less(t, took, 100*time.Second, "%s on version %q", killer, version)
+				if slices.Contains(c.list("a"), killer) {
+					c.crashes(1)
+				} else if took%(7*time.Second) == 0 { // a proof needs a heartbeat
+					c.obey("a")
+				}
+				c.wait(time.Second)
 			}
-			c.wait(time.Second)
 		}
 	}
 }

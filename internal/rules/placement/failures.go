@@ -82,7 +82,7 @@ func (o *ownership) rest() {
 // restIfOutlived spares the group the crash that would only confirm a trial's result. The search for evidence reads the
 // whole group, so it waits until a worker could take the suspect.
 func (o *ownership) restIfOutlived() {
-	if o.Owned() || o.RestCount > 0 || o.Blame() != state.WholeBlame || o.choose(choice.ToRun).Best() == nil {
+	if o.Owned() || o.RestCount > 0 || !choice.IsLoneSuspect(o.Placement) || o.choose(choice.ToRun).Best() == nil {
 		return
 	}
 	if choice.WasOutlived(&o.d.State, o.Placement) {
