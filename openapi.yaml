@@ -162,7 +162,7 @@ paths:
       x-coordsvc-audit: none
       summary: Report that a peer is alive, and wait for changes
       description: |
-        The service answers as soon as the answer's `etag` differs from `seen`. Otherwise it answers after
+        The service answers as soon as the answer's `etag` differs from `seen`. Otherwise it answers within
         `next_heartbeat_seconds`, at most 50. Send the next heartbeat at once after each answer.
 
         To report a change, send another heartbeat and leave the first open. The service then answers the first. If the

@@ -3656,7 +3656,7 @@ type ClientInterface interface {
 
 	// PostHeldHeartbeatWithBody Report that a peer is alive, and wait for changes
 	//
-	// The service answers as soon as the answer's `etag` differs from `seen`. Otherwise it answers after
+	// The service answers as soon as the answer's `etag` differs from `seen`. Otherwise it answers within
 	// `next_heartbeat_seconds`, at most 50. Send the next heartbeat at once after each answer.
 	//
 	// To report a change, send another heartbeat and leave the first open. The service then answers the first. If the
@@ -3670,7 +3670,7 @@ type ClientInterface interface {
 
 	// PostHeldHeartbeat Report that a peer is alive, and wait for changes
 	//
-	// The service answers as soon as the answer's `etag` differs from `seen`. Otherwise it answers after
+	// The service answers as soon as the answer's `etag` differs from `seen`. Otherwise it answers within
 	// `next_heartbeat_seconds`, at most 50. Send the next heartbeat at once after each answer.
 	//
 	// To report a change, send another heartbeat and leave the first open. The service then answers the first. If the
@@ -5064,7 +5064,7 @@ func (c *Client) PostHeartbeatBatch(ctx context.Context, body PostHeartbeatBatch
 
 // PostHeldHeartbeatWithBody Report that a peer is alive, and wait for changes
 //
-// The service answers as soon as the answer's `etag` differs from `seen`. Otherwise it answers after
+// The service answers as soon as the answer's `etag` differs from `seen`. Otherwise it answers within
 // `next_heartbeat_seconds`, at most 50. Send the next heartbeat at once after each answer.
 //
 // To report a change, send another heartbeat and leave the first open. The service then answers the first. If the
@@ -5088,7 +5088,7 @@ func (c *Client) PostHeldHeartbeatWithBody(ctx context.Context, params *PostHeld
 
 // PostHeldHeartbeat Report that a peer is alive, and wait for changes
 //
-// The service answers as soon as the answer's `etag` differs from `seen`. Otherwise it answers after
+// The service answers as soon as the answer's `etag` differs from `seen`. Otherwise it answers within
 // `next_heartbeat_seconds`, at most 50. Send the next heartbeat at once after each answer.
 //
 // To report a change, send another heartbeat and leave the first open. The service then answers the first. If the
@@ -11863,7 +11863,7 @@ type ClientWithResponsesInterface interface {
 
 	// PostHeldHeartbeatWithBodyWithResponse Report that a peer is alive, and wait for changes
 	//
-	// The service answers as soon as the answer's `etag` differs from `seen`. Otherwise it answers after
+	// The service answers as soon as the answer's `etag` differs from `seen`. Otherwise it answers within
 	// `next_heartbeat_seconds`, at most 50. Send the next heartbeat at once after each answer.
 	//
 	// To report a change, send another heartbeat and leave the first open. The service then answers the first. If the
@@ -11877,7 +11877,7 @@ type ClientWithResponsesInterface interface {
 
 	// PostHeldHeartbeatWithResponse Report that a peer is alive, and wait for changes
 	//
-	// The service answers as soon as the answer's `etag` differs from `seen`. Otherwise it answers after
+	// The service answers as soon as the answer's `etag` differs from `seen`. Otherwise it answers within
 	// `next_heartbeat_seconds`, at most 50. Send the next heartbeat at once after each answer.
 	//
 	// To report a change, send another heartbeat and leave the first open. The service then answers the first. If the
@@ -23352,7 +23352,7 @@ func (c *ClientWithResponses) PostHeartbeatBatchWithResponse(ctx context.Context
 
 // PostHeldHeartbeatWithBodyWithResponse Report that a peer is alive, and wait for changes
 //
-// The service answers as soon as the answer's `etag` differs from `seen`. Otherwise it answers after
+// The service answers as soon as the answer's `etag` differs from `seen`. Otherwise it answers within
 // `next_heartbeat_seconds`, at most 50. Send the next heartbeat at once after each answer.
 //
 // To report a change, send another heartbeat and leave the first open. The service then answers the first. If the
@@ -23372,7 +23372,7 @@ func (c *ClientWithResponses) PostHeldHeartbeatWithBodyWithResponse(ctx context.
 
 // PostHeldHeartbeatWithResponse Report that a peer is alive, and wait for changes
 //
-// The service answers as soon as the answer's `etag` differs from `seen`. Otherwise it answers after
+// The service answers as soon as the answer's `etag` differs from `seen`. Otherwise it answers within
 // `next_heartbeat_seconds`, at most 50. Send the next heartbeat at once after each answer.
 //
 // To report a change, send another heartbeat and leave the first open. The service then answers the first. If the

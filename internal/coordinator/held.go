@@ -49,6 +49,10 @@ func (c *Coordinator) HeldHeartbeat(
 	if hb.Flush {
 		hold = min(hold, flushRetry)
 	}
+	// Only a heartbeat proves a suspect healthy, and the other suspects wait for that.
+	if proof := c.View().Placements.NextProofOfSuspect(hb.Group, hb.InstanceID, reply.ReceivedAt); !proof.IsZero() {
+		hold = min(hold, proof.Sub(c.opts.Now()))
+	}
 	flushed := hb.Flush && len(reply.Receipts) > 0
 	keepForReply(hb)
 	name := reply.name

@@ -14,6 +14,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/query"
+	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 // holder is a worker that sends held heartbeats in a loop, and runs the subscriptions in its list.
@@ -119,6 +120,29 @@ func TestHeldHeartbeat_ACrashedRunEndsWhenItsConnectionClosed(t *testing.T) {
 		owner.disconnect(time.Hour)
 		time.Sleep(5 * time.Second)
 		assert.Equal(t, closed.UTC(), c.View().Runs.Of(model.DefaultGroup, "s")[0].EndedAt)
+	})
+}
+
+func TestHeldHeartbeat_EndsWhenTheNextOneWouldProveASuspectHealthy(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := inMemory(t, Options{Jitter: func() float64 { return 0.9 }})
+		for _, incarnation := range []string{"first", "second", "third"} {
+			h := &holder{c: c, id: "w"}
+			hb := model.Heartbeat{InstanceID: h.id, Incarnation: incarnation, CanServe: []string{"a", "b"}}
+			go h.run(t.Context(), hb)
+			time.Sleep(4 * time.Second)
+			if incarnation != "third" {
+				h.disconnect(time.Hour)
+				time.Sleep(4 * time.Second)
+			}
+		}
+		record := func(sub string) *state.Placement {
+			return c.View().Placements.Get(state.Name(model.DefaultGroup, sub))
+		}
+		require.False(t, record("b").Owned())
+		time.Sleep(20 * time.Second)
+		assert.WithinDuration(t, record("a").Since.Add(state.LeastProof), record("b").Since, 100*time.Millisecond)
 	})
 }
 

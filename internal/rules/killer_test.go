@@ -163,3 +163,19 @@ func TestPlace_TheLastCrashOfAnOutageCausesNoRest(t *testing.T) {
 	}
 	assert.Equal(t, names, c.list("a"))
 }
+
+func TestCheckProof_AllSuspectsRunOnceALoneOneHasProvedHealthy(t *testing.T) {
+	t.Parallel()
+	names := strings.Split("stuvwx", "")
+	c := alone(t, "")
+	c.declare(nil, names...)
+	c.send("a", func(hb *model.Heartbeat) { hb.CanServe = names })
+	c.crashes(20)
+	c.obey("a")
+	c.wait(state.LeastProof - 1)
+	c.obey("a")
+	require.Len(t, c.list("a"), 1)
+	c.wait(1)
+	c.obey("a")
+	assert.Equal(t, names, c.list("a"))
+}

@@ -31,6 +31,8 @@ type placementQueues struct {
 	Unshown btree.Map[string, string]
 	// recoveries has the group and the start of each streak that has ended.
 	recoveries btree.Set[string]
+	// endedTrials has the groups whose waiting suspects are yet to be acquitted.
+	endedTrials btree.Set[string]
 	// newWeights has the measured weights that are not stored yet, by the placement's name.
 	newWeights btree.Map[string, int]
 	// The queue of placements serves the groups round-robin. turnOf is the group being served, and turnLeft is how many

@@ -94,6 +94,12 @@ func (d *Draft) Recoveries() iter.Seq2[string, time.Time] {
 	}
 }
 
+// EndTrial tells the rules to acquit a group's waiting suspects.
+func (d *Draft) EndTrial(group string) { d.endedTrials.Insert(group) }
+
+// EndedTrials pops and yields what EndTrial has queued.
+func (d *Draft) EndedTrials() iter.Seq[string] { return popAll(&d.endedTrials) }
+
 // NextCheck returns the earliest time that MarkGroupAt has noted for a group, or zero.
 func (d *Draft) NextCheck(group string) time.Time {
 	if key, found := d.nextCheck.Get(group); found {

@@ -210,9 +210,14 @@ func (x *Placement) awaitsTrial() bool {
 	return x.OnTrial() && !x.Owned() && !x.Resting && x.NotBefore.IsZero() && x.Pause == nil
 }
 
+// NextAwaitingTrial returns the least suspected of a group's suspects without an owner, or nil.
+func (t *Placements) NextAwaitingTrial(group string) *Placement {
+	return firstRecord(&t.Table, t.awaitingTrial, group)
+}
+
 // LeastBlameAwaitingTrial looks at a group's suspects without an owner. If there is none, it returns WholeBlame.
 func (t *Placements) LeastBlameAwaitingTrial(group string) int {
-	if x := firstRecord(&t.Table, t.awaitingTrial, group); x != nil {
+	if x := t.NextAwaitingTrial(group); x != nil {
 		return x.Blame()
 	}
 	return WholeBlame
@@ -236,6 +241,22 @@ func (t *Placements) Unproved(group, id string) iter.Seq[*Placement] {
 			}
 		}
 	}
+}
+
+// NextProofOfSuspect returns when the next suspect on a worker will have lasted for its Proof, or zero.
+func (t *Placements) NextProofOfSuspect(group, id string, now time.Time) (next time.Time) {
+	if t.IndexLen(t.unproved) == 0 {
+		return next
+	}
+	for x := range t.Unproved(group, id) {
+		if !x.OnTrial() {
+			continue
+		}
+		if at := x.Since.Add(x.Proof()); at.After(now) && (next.IsZero() || at.Before(next)) {
+			next = at
+		}
+	}
+	return next
 }
 
 // BacksOff reports whether the subscription waits after a failure, or rests after crashes.

@@ -44,7 +44,7 @@ func TestTroubleThatAllWorkersShare(t *testing.T) {
 		{
 			"three workers exit for 300 s",
 			trouble{workers: 3, names: 24, dies: allExit},
-			figures{ends: 300, down: 306, runs: 26, even: 36},
+			figures{ends: 300, down: 297, runs: 12, even: 36},
 		},
 		{
 			"a lone worker exits for 300 s",

@@ -1,6 +1,7 @@
 package placement
 
 import (
+	"slices"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/choice"
@@ -126,6 +127,24 @@ func wakeAfterRecoveries(d *state.Draft) (done bool) {
 			x := *old
 			x.Failures = 0
 			x.NotBefore = model.Earlier(x.NotBefore, d.Now.Add(choice.WakeWait(old)).UTC())
+			d.PutPlacement(x.Name(), &x)
+		}
+	}
+	return true
+}
+
+// acquitAfterTrials lets the waiting suspects of each ended trial run. They keep their streaks, so the next crash
+// continues the search. It returns false if the work must continue in the next ledger entry.
+func acquitAfterTrials(d *state.Draft) (done bool) {
+	for group := range d.EndedTrials() {
+		for old := d.Placements.NextAwaitingTrial(group); old != nil; old = d.Placements.NextAwaitingTrial(group) {
+			if d.Full() {
+				d.EndTrial(group)
+				return false
+			}
+			x := *old
+			x.BadRuns = slices.Clone(x.BadRuns)
+			x.LastOfStreak().Suspects = 0
 			d.PutPlacement(x.Name(), &x)
 		}
 	}

@@ -49,7 +49,7 @@ func (r Rules) Place(d *state.Draft) {
 		return true
 	}
 	d.QueueDrains()
-	if !r.reconcileFleets(d) || !reconcile() || !wakeAfterRecoveries(d) || !reconcile() {
+	if !r.reconcileFleets(d) || !reconcile() || !wakeAfterRecoveries(d) || !acquitAfterTrials(d) || !reconcile() {
 		return
 	}
 	// Workers often share a can_serve list. If no waiting subscription matches a list, remember that here, and skip the

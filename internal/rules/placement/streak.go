@@ -65,6 +65,9 @@ func (o *ownership) checkProof(owner *state.Peer) {
 	if o.Streak == 0 || !o.ProvedBy(owner.LastSeen) {
 		return
 	}
+	if o.Blame() == state.WholeBlame { // so the crashes had another cause, which has ended
+		o.d.EndTrial(o.Group)
+	}
 	o.d.QueueRecovery(o.Group, o.StreakRuns()[0].At)
 	o.Streak = 0
 	o.Failures = 0
