@@ -11,7 +11,7 @@ import (
 const (
 	// undoneFor is how long the drain of a new worker suggests an undo. It may also have been a smaller canary.
 	undoneFor = 10 * time.Minute
-	// A subscription tries a failing version again after as long as it has failed there, from firstTry to longestTry.
+	// A subscription tries a failing version again after as long as it has had marks, from firstTry to longestTry.
 	firstTry   = 30 * time.Second
 	longestTry = 10 * time.Minute
 )
@@ -36,14 +36,14 @@ func rolloutOf(s *state.State, now time.Time, group string) rollout {
 	return r
 }
 
-// TryAt returns when a marked subscription that serves on an old version tries the new one again.
-func TryAt(x *state.Placement) time.Time {
-	works := x.Since.Add(state.LeastProof)
-	last := x.Marks.Last()
+// TryAt returns when a marked subscription that serves on an old version tries the new one again. The wait for a
+// failing version counts from the start of that run, and anew from each step of an undo.
+func TryAt(x *state.Placement, r *state.Rollout) time.Time {
 	if !x.Marks.Damning() {
-		return works
+		return x.Since.Add(state.LeastProof)
 	}
-	return model.Later(works, last.Add(min(max(firstTry, last.Sub(x.Marks.At[0])), longestTry)))
+	from := model.Later(x.Marks.Last(), model.Later(x.Since, r.UndoneAt))
+	return from.Add(min(max(firstTry, from.Sub(x.Marks.At[0])), longestTry))
 }
 
 func runsFailingVersion(c *Choice, p *state.Peer) bool { return c.rollout.failing && c.rollout.Has(p) }
