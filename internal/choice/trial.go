@@ -12,7 +12,7 @@ import (
 // the group has only one worker. Suspects that fit on no worker wait until the running ones have proved healthy.
 // The less suspected go first. A version that the streak has not tried takes all suspects, as after an undo.
 //
-// If a crash's only suspect proves healthy, the cause was no subscription, as in an outage. That ends the trial.
+// If a crash's only suspect proves healthy, that crash had another cause, such as an outage. That ends the trial.
 
 // trialProofs limits the length of a trial. If the group has had no crash for trialProofs times the subscription's
 // Proof, the trial ends.

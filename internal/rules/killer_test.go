@@ -179,3 +179,20 @@ func TestCheckProof_AllSuspectsRunOnceALoneOneHasProvedHealthy(t *testing.T) {
 	c.obey("a")
 	assert.Equal(t, names, c.list("a"))
 }
+
+func TestCrash_AKillersNextTryDoesNotLengthenTheProofOfItsNeighbour(t *testing.T) {
+	t.Parallel()
+	c := alone(t, "")
+	c.witness("")
+	c.crashes(3)
+	c.declare(nil, "s", "neighbour")
+	c.send("a", func(hb *model.Heartbeat) { hb.CanServe = []string{"s", "neighbour"} })
+	c.obey("a")
+	c.wait(time.Minute)
+	c.crashes(1)
+	require.Equal(t, 1, c.record("neighbour").Streak)
+	c.obey("a")
+	c.wait(state.LeastProof)
+	c.obey("a")
+	assert.Zero(t, c.record("neighbour").Streak)
+}

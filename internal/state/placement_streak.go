@@ -86,14 +86,14 @@ const (
 )
 
 // Proof returns how long a run must last to prove healthy. That is twice as long as the longest recent bad run, and at
-// least LeastProof. It ignores runs longer than longRun. If there are several recent bad runs, it also ignores the
-// first, which was healthy until the fault began. BadRuns must not be empty.
+// least LeastProof. It ignores runs longer than longRun, and those as a bystander. If there are several recent bad
+// runs, it also ignores the first, which was healthy until the fault began. BadRuns must not be empty.
 func (x *Placement) Proof() time.Duration {
 	last := &x.BadRuns[len(x.BadRuns)-1]
 	first := slices.IndexFunc(x.BadRuns, func(run BadRun) bool { return last.At.Sub(run.At) < LoopWindow })
 	proof := LeastProof
 	for _, run := range x.BadRuns[min(first+1, len(x.BadRuns)-1):] {
-		if run.Lasted <= longRun {
+		if run.Lasted <= longRun && run.Suspects != Bystander {
 			proof = max(proof, 2*run.Lasted)
 		}
 	}
@@ -113,6 +113,9 @@ func (x *Placement) ProvedBy(arrived time.Time) bool {
 
 // WholeBlame is the total blame for one crash. The crash's suspects share it equally.
 const WholeBlame = 1_000_000
+
+// Bystander is the Suspects of a run whose crash another subscription has caused. It gives the least blame.
+const Bystander = WholeBlame
 
 // Blame returns the subscription's share of the blame for its last crash, until it proves itself.
 func (x *Placement) Blame() int {

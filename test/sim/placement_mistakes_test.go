@@ -211,7 +211,7 @@ var runMistakes = []mistake{
 		"the most suspected go first", objections,
 		"forbids: ToRun, cost: when(waitsForLessSuspected)", "cost: when(waitsForLessSuspected)",
 	},
-	{"a lone suspect takes the others down for ever", failures, "bad.Suspects = state.WholeBlame", ""},
+	{"a lone suspect takes the others down for ever", failures, "bad.Suspects = state.Bystander", ""},
 	{"balancing is not woken when a worker is calm", "choice/choice.go", "c.noteEnd(o.end(c, p))", ""},
 	{
 		"balancing moves a failing subscription", "state/placement_table.go",

@@ -65,7 +65,7 @@ func (o *ownership) crash(p *state.Peer) {
 	case suspects == 1 && most >= choice.RestAfter:
 		// The least blame keeps it apart from the suspect until it has proved healthy. Otherwise the two could crash
 		// together for ever, and no run would last to show the contrast.
-		bad.Suspects = state.WholeBlame
+		bad.Suspects = state.Bystander
 	}
 	if choice.IsKiller(&o.d.State, o.Placement, run.EndedAt) {
 		o.rest()

@@ -65,7 +65,7 @@ func (o *ownership) checkProof(owner *state.Peer) {
 	if o.Streak == 0 || !o.ProvedBy(owner.LastSeen) {
 		return
 	}
-	if o.Blame() == state.WholeBlame { // so the crashes had another cause, which has ended
+	if o.Blame() == state.WholeBlame { // so its crash had another cause, which has ended
 		o.d.EndTrial(o.Group)
 	}
 	o.d.QueueRecovery(o.Group, o.StreakRuns()[0].At)
