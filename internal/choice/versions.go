@@ -38,8 +38,9 @@ func rolloutOf(s *state.State, now time.Time, group string) rollout {
 
 // TryAt returns when a marked subscription that serves on an old version tries the new one again. The wait for a
 // failing version counts from the start of that run, and anew from each step of an undo.
-func TryAt(x *state.Placement, r *state.Rollout) time.Time {
-	if !x.Marks.Damning() {
+func TryAt(s *state.State, x *state.Placement) time.Time {
+	r := s.Rollouts.Current(x.Group)
+	if !s.Placements.Doubts(r, state.Damning) {
 		return x.Since.Add(state.LeastProof)
 	}
 	from := model.Later(x.Marks.Last(), model.Later(x.Since, r.UndoneAt))

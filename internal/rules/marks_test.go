@@ -172,40 +172,6 @@ func TestNoteOutage_DropsTheRecentMarksOfOtherSubscriptions(t *testing.T) {
 	}
 }
 
-func TestTryNewVersion_WaitsLongerAfterEachMarkOfAFailingVersion(t *testing.T) {
-	t.Parallel()
-	c := badCanary(t)
-	for _, seconds := range []int{30, 50, 100, 200, 400, 600, 600} {
-		c.wait(time.Duration(seconds)*time.Second - state.LeastProof - 1)
-		require.Equal(t, []string{"s"}, c.list("old"), seconds)
-		c.wait(1)
-		c.settle()
-		c.failOnNew()
-	}
-}
-
-func TestTryNewVersion_AnUndoSendsNothingBackToTheFailingVersion(t *testing.T) {
-	t.Parallel()
-	c := canary(t)
-	c.finish("old")
-	for began := c.now; c.now.Sub(began) < time.Minute; {
-		c.failAndRetry()
-	}
-	others := []string{"new-2", "new-3", "new-4"}
-	for _, id := range others {
-		c.joinAs("v2", id, "s")
-	}
-	c.fail("new", "s")
-	c.joinAs("v1", "undo", "s")
-	c.obey("undo")
-	c.prove()
-	for _, id := range append(others, "new") {
-		c.wait(45 * time.Second)
-		require.Equal(t, []string{"s"}, c.list("undo"), "before %s leaves", id)
-		c.finish(id)
-	}
-}
-
 func TestPlace_AVersionFailsUntilItIsCleared(t *testing.T) {
 	t.Parallel()
 	for name, clears := range map[string]func(*crew){

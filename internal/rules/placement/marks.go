@@ -143,7 +143,7 @@ func awaitsTry(x *state.Placement) bool {
 // tryNewVersion moves such a subscription to the new version. That run either clears its marks, or adds one.
 func (o *ownership) tryNewVersion() {
 	if !awaitsTry(o.Placement) || !o.PrepareAfter.IsZero() ||
-		o.waitsUntil(choice.TryAt(o.Placement, o.d.Rollouts.Current(o.Group)), "It tries the new version again.") {
+		o.waitsUntil(choice.TryAt(&o.d.State, o.Placement), "It tries the new version again.") {
 		return
 	}
 	to := o.best(choice.ToTry)

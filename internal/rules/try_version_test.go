@@ -1,0 +1,62 @@
+package rules
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+func TestTryNewVersion_WaitsLongerAfterEachMarkOfAFailingVersion(t *testing.T) {
+	t.Parallel()
+	c := badCanary(t)
+	for _, seconds := range []int{30, 50, 100, 200, 400, 600, 600} {
+		c.wait(time.Duration(seconds)*time.Second - state.LeastProof - 1)
+		require.Equal(t, []string{"s"}, c.list("old"), seconds)
+		c.wait(1)
+		c.settle()
+		c.failOnNew()
+	}
+}
+
+func TestTryNewVersion_AnUndoSendsNothingBackToTheFailingVersion(t *testing.T) {
+	t.Parallel()
+	c := canary(t)
+	c.finish("old")
+	for began := c.now; c.now.Sub(began) < time.Minute; {
+		c.failAndRetry()
+	}
+	others := []string{"new-2", "new-3", "new-4"}
+	for _, id := range others {
+		c.joinAs("v2", id, "s")
+	}
+	c.fail("new", "s")
+	c.joinAs("v1", "undo", "s")
+	c.obey("undo")
+	c.prove()
+	for _, id := range append(others, "new") {
+		c.wait(45 * time.Second)
+		require.Equal(t, []string{"s"}, c.list("undo"), "before %s leaves", id)
+		c.finish(id)
+	}
+}
+
+func TestTryNewVersion_AFailingVersionDelaysWhatHasFailedThereOnlyOnce(t *testing.T) {
+	t.Parallel()
+	c := badCanary(t)
+	offer := func(hb *model.Heartbeat) { hb.CanServe = []string{"s", "u"} }
+	c.send("new", offer)
+	c.settle()
+	c.send("old", offer)
+	c.fail("new", "u")
+	c.obey("old")
+	c.wait(30*time.Second - 1)
+	c.obey("old")
+	require.Contains(t, c.list("old"), "u")
+	c.wait(1)
+	assert.Equal(t, "new", c.record("u").Next)
+}
