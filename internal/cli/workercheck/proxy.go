@@ -6,6 +6,7 @@ import (
 	"context"
 	"encoding/json"
 	"io"
+	"net"
 	"net/http"
 	"net/http/httputil"
 	"net/url"
@@ -47,9 +48,9 @@ type message struct {
 	kind     kind
 	held     bool
 	election string
-	// replica is the index of the URL that it used, connection the address that it came from.
+	// replica is the index of the URL that it used.
 	replica    int
-	connection string
+	connection net.Conn
 	at         time.Time
 	// fault is what the proxy did to it, and hit when.
 	fault fault
@@ -73,8 +74,16 @@ func (m *message) wasOvertakenBy(other *message) bool {
 // vital reports whether the program's work depends on the answers to such messages.
 func (m *message) vital() bool { return m.kind == heartbeat || m.kind == acquire || m.kind == renew }
 
+type connectionKey struct{}
+
+// withConnection lets readMessage tell connections apart. An address cannot, because the kernel reuses ports.
+func withConnection(ctx context.Context, conn net.Conn) context.Context {
+	return context.WithValue(ctx, connectionKey{}, conn)
+}
+
 func readMessage(r *http.Request) *message {
-	m := &message{kind: otherCall, connection: r.RemoteAddr}
+	m := &message{kind: otherCall}
+	m.connection, _ = r.Context().Value(connectionKey{}).(net.Conn)
 	body, _ := io.ReadAll(r.Body) // the service refuses what is cut or malformed, and the check shows its answer
 	r.Body = io.NopCloser(bytes.NewReader(body))
 	_ = json.Unmarshal(body, m)

@@ -58,7 +58,9 @@ func newScene(ctx context.Context, c *check, s story, address string) (*scene, e
 			stage.close()
 			return nil, fmt.Errorf("listen for the worker: %w", err)
 		}
-		server := &http.Server{Handler: stage.proxy.replica(i), ReadHeaderTimeout: time.Minute}
+		server := &http.Server{
+			Handler: stage.proxy.replica(i), ConnContext: withConnection, ReadHeaderTimeout: time.Minute,
+		}
 		go func() { _ = server.Serve(listener) }()
 		stage.servers = append(stage.servers, server)
 		stage.urls = append(stage.urls, "http://"+listener.Addr().String())
