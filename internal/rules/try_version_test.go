@@ -45,8 +45,9 @@ func TestTryNewVersion_AnUndoSendsNothingBackToTheFailingVersion(t *testing.T) {
 	}
 }
 
-func TestTryNewVersion_AFailingVersionDelaysWhatHasFailedThereOnlyOnce(t *testing.T) {
-	t.Parallel()
+// badCanaryOfTwo adds u, which has just failed on "new" for the first time, and works on "old".
+func badCanaryOfTwo(t *testing.T) *crew {
+	t.Helper()
 	c := badCanary(t)
 	offer := func(hb *model.Heartbeat) { hb.CanServe = []string{"s", "u"} }
 	c.send("new", offer)
@@ -54,9 +55,25 @@ func TestTryNewVersion_AFailingVersionDelaysWhatHasFailedThereOnlyOnce(t *testin
 	c.send("old", offer)
 	c.fail("new", "u")
 	c.obey("old")
+	return c
+}
+
+func TestTryNewVersion_AFailingVersionDelaysWhatHasFailedThereOnlyOnce(t *testing.T) {
+	t.Parallel()
+	c := badCanaryOfTwo(t)
 	c.wait(30*time.Second - 1)
 	c.obey("old")
 	require.Contains(t, c.list("old"), "u")
 	c.wait(1)
+	assert.Equal(t, "new", c.record("u").Next)
+}
+
+func TestTryNewVersion_TheWaitEndsWithTheVerdict(t *testing.T) {
+	t.Parallel()
+	c := badCanaryOfTwo(t)
+	c.prove()
+	require.Empty(t, c.record("u").Next)
+	c.remedy(model.Remedy{Kind: model.RemedyResume}, "s")
+	require.False(t, c.failing())
 	assert.Equal(t, "new", c.record("u").Next)
 }

@@ -29,5 +29,6 @@ func endRolloutAlarm(d *state.Draft, group, reason string) {
 		r.FailingSince = time.Time{}
 		d.PutRollout(&r)
 		d.Emit(model.EventRolloutFailingEnded, model.EventData{Group: group, Version: r.Version, Reason: reason})
+		queueMarked(d, &r, time.Time{}) // their tries have waited because of the verdict
 	}
 }
