@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/model/ranges"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -195,4 +196,30 @@ func TestCrash_AKillersNextTryDoesNotLengthenTheProofOfItsNeighbour(t *testing.T
 	c.wait(state.LeastProof)
 	c.obey("a")
 	assert.Zero(t, c.record("neighbour").Streak)
+}
+
+func TestAcquitAfterTrials_ContinuesInTheNextEntryAndKeepsTheProofOfABystander(t *testing.T) {
+	t.Parallel()
+	c := newCrew(t)
+	c.declare(nil, "p-{1..150}", "bystander")
+	accuse := func(sub string, suspects int) {
+		c.change(sub, func(x *state.Placement) {
+			x.Streak = 1
+			x.BadRuns = []state.BadRun{{At: c.now, Lasted: 25 * time.Second, Suspects: suspects}}
+		})
+	}
+	names := ranges.Expand([]string{"p-{1..150}"})
+	for _, sub := range names {
+		accuse(sub, len(names))
+	}
+	accuse("bystander", state.Bystander)
+	require.NoError(t, c.entry(func(d *state.Draft) error {
+		d.EndTrial(model.DefaultGroup)
+		return nil
+	}))
+	c.wait(1)
+	for _, sub := range names {
+		require.Zero(t, c.record(sub).Blame(), sub)
+	}
+	assert.Equal(t, state.LeastProof, c.record("bystander").Proof())
 }

@@ -106,9 +106,12 @@ func (x *Placement) Unproved() bool {
 	return x.Phase == model.PhaseServing && x.Streak > 0 || x.TriesAgain()
 }
 
-// ProvedBy reports whether a heartbeat that lists the subscription ends its streak. The run must have lasted for Proof.
+// ProofDue returns when a serving run will have lasted for its Proof.
+func (x *Placement) ProofDue() time.Time { return x.Since.Add(x.Proof()) }
+
+// ProvedBy reports whether a heartbeat that lists the subscription ends its streak.
 func (x *Placement) ProvedBy(arrived time.Time) bool {
-	return x.Phase == model.PhaseServing && x.Streak > 0 && arrived.Sub(x.Since) >= x.Proof()
+	return x.Phase == model.PhaseServing && x.Streak > 0 && !arrived.Before(x.ProofDue())
 }
 
 // WholeBlame is the total blame for one crash. The crash's suspects share it equally.
@@ -213,14 +216,20 @@ func (x *Placement) awaitsTrial() bool {
 	return x.OnTrial() && !x.Owned() && !x.Resting && x.NotBefore.IsZero() && x.Pause == nil
 }
 
-// NextAwaitingTrial returns the least suspected of a group's suspects without an owner, or nil.
-func (t *Placements) NextAwaitingTrial(group string) *Placement {
-	return firstRecord(&t.Table, t.awaitingTrial, group)
+// NextToAcquit returns one of a group's suspects without an owner, or nil. It skips bystanders: nobody accuses them,
+// and Proof must still recognise their runs.
+func (t *Placements) NextToAcquit(group string) *Placement {
+	key, found := t.Span(t.awaitingTrial, group).First(table.After(EventName(WholeBlame / Bystander)))
+	if !found {
+		return nil
+	}
+	_, x := t.ReadSortKey(key)
+	return x
 }
 
 // LeastBlameAwaitingTrial looks at a group's suspects without an owner. If there is none, it returns WholeBlame.
 func (t *Placements) LeastBlameAwaitingTrial(group string) int {
-	if x := t.NextAwaitingTrial(group); x != nil {
+	if x := firstRecord(&t.Table, t.awaitingTrial, group); x != nil {
 		return x.Blame()
 	}
 	return WholeBlame
@@ -248,14 +257,14 @@ func (t *Placements) Unproved(group, id string) iter.Seq[*Placement] {
 
 // NextProofOfSuspect returns when the next suspect on a worker will have lasted for its Proof, or zero.
 func (t *Placements) NextProofOfSuspect(group, id string, now time.Time) (next time.Time) {
-	if t.IndexLen(t.unproved) == 0 {
+	if t.TrialOn(group, id) == 0 {
 		return next
 	}
 	for x := range t.Unproved(group, id) {
 		if !x.OnTrial() {
 			continue
 		}
-		if at := x.Since.Add(x.Proof()); at.After(now) && (next.IsZero() || at.Before(next)) {
+		if at := x.ProofDue(); at.After(now) && (next.IsZero() || at.Before(next)) {
 			next = at
 		}
 	}

@@ -137,7 +137,7 @@ func wakeAfterRecoveries(d *state.Draft) (done bool) {
 // continues the search. It returns false if the work must continue in the next ledger entry.
 func acquitAfterTrials(d *state.Draft) (done bool) {
 	for group := range d.EndedTrials() {
-		for old := d.Placements.NextAwaitingTrial(group); old != nil; old = d.Placements.NextAwaitingTrial(group) {
+		for old := d.Placements.NextToAcquit(group); old != nil; old = d.Placements.NextToAcquit(group) {
 			if d.Full() {
 				d.EndTrial(group)
 				return false

@@ -57,12 +57,12 @@ func (o *ownership) checkProof(owner *state.Peer) {
 		o.expects(o.Since.Add(o.Marks.Proof), "Its run clears its marks on the new version, with the next heartbeat.")
 	}
 	if o.Phase == model.PhaseServing && o.Streak > 0 {
-		o.expects(o.Since.Add(o.Proof()), "Its run proves healthy and ends its streak, with the next heartbeat.")
+		o.expects(o.ProofDue(), "Its run proves healthy and ends its streak, with the next heartbeat.")
 	}
 	if o.ClearedBy(owner.LastSeen) {
 		o.Marks = nil
 	}
-	if o.Streak == 0 || !o.ProvedBy(owner.LastSeen) {
+	if !o.ProvedBy(owner.LastSeen) {
 		return
 	}
 	if o.Blame() == state.WholeBlame { // so its crash had another cause, which has ended
