@@ -71,7 +71,9 @@ func For(s *state.State, now time.Time, x *state.Placement, purpose Purpose) *Ch
 	c := InGroup(s, now, x.Group)
 	c.x = x
 	c.purpose = purpose
-	c.attempts = x.Attempts()
+	if !needsSecondTry(x, now) {
+		c.attempts = x.Attempts()
+	}
 	c.trialEnds = trialUntil(s, now, x)
 	c.trialWaits = !c.trialEnds.IsZero() && s.Placements.LeastBlameAwaitingTrial(x.Group) < x.Blame()
 	return c

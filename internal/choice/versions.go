@@ -47,6 +47,16 @@ func TryAt(s *state.State, x *state.Placement) time.Time {
 	return from.Add(min(max(firstTry, from.Sub(x.Marks.At[0])), longestTry))
 }
 
+// needsSecondTry reports whether a subscription with one mark already does better on an old version. Its next move must
+// not avoid the new one, or a fast rollout would chase it through all old workers, and never pause.
+func needsSecondTry(x *state.Placement, now time.Time) bool {
+	if x.Marks == nil || len(x.Marks.At) > 1 || x.Streak == 0 {
+		return false
+	}
+	servesOnOld := x.Phase == model.PhaseServing && !x.TriesAgain()
+	return servesOnOld && now.Sub(x.Since) >= 2*x.LastOfStreak().Lasted
+}
+
 func runsFailingVersion(c *Choice, p *state.Peer) bool { return c.rollout.failing && c.rollout.Has(p) }
 func runsMarkedVersion(c *Choice, p *state.Peer) bool  { return c.rollout.marked && c.rollout.Has(p) }
 func runsOldVersion(c *Choice, p *state.Peer) bool     { return !c.rollout.Has(p) }

@@ -77,3 +77,22 @@ func TestTryNewVersion_TheWaitEndsWithTheVerdict(t *testing.T) {
 	require.False(t, c.failing())
 	assert.Equal(t, "new", c.record("u").Next)
 }
+
+func TestHandOver_TheNextDrainTriesTheNewVersionUntilTheRolloutPauses(t *testing.T) {
+	t.Parallel()
+	c := canary(t)
+	c.fail("new", "s")
+	c.obey("old")
+	c.joinAs("v1", "old-2", "s")
+	c.drainTogether([]string{"old"})
+	c.finish("old")
+	require.Equal(t, []string{"s"}, c.list("new"))
+	c.fail("new", "s")
+	assert.True(t, c.unready("new"))
+
+	c.obey("old-2")
+	c.joinAs("v1", "old-3", "s")
+	c.drainTogether([]string{"old-2"})
+	c.finish("old-2")
+	assert.Equal(t, []string{"s"}, c.list("old-3"))
+}
