@@ -50,11 +50,10 @@ func TryAt(s *state.State, x *state.Placement) time.Time {
 // needsSecondTry reports whether a subscription with one mark already does better on an old version. Its next move must
 // not avoid the new one, or a fast rollout would chase it through all old workers, and never pause.
 func needsSecondTry(x *state.Placement, now time.Time) bool {
-	if x.Marks == nil || len(x.Marks.At) > 1 || x.Streak == 0 {
+	if !x.BackOnOld() || len(x.Marks.At) > 1 || x.Streak == 0 {
 		return false
 	}
-	servesOnOld := x.Phase == model.PhaseServing && !x.TriesAgain()
-	return servesOnOld && now.Sub(x.Since) >= 2*x.LastOfStreak().Lasted
+	return now.Sub(x.Since) >= 2*x.LastOfStreak().Lasted
 }
 
 func runsFailingVersion(c *Choice, p *state.Peer) bool { return c.rollout.failing && c.rollout.Has(p) }

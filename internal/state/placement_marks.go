@@ -119,6 +119,11 @@ func (x *Placement) TriesAgain() bool {
 	return x.Marks != nil && x.Phase == model.PhaseServing && x.Marks.Includes(x.Run.Version, x.Run.StartedAt)
 }
 
+// BackOnOld reports whether the subscription has marks, and is serving on an old version.
+func (x *Placement) BackOnOld() bool {
+	return x.Marks != nil && x.Phase == model.PhaseServing && !x.TriesAgain()
+}
+
 // ClearedBy reports whether a heartbeat that lists the subscription clears its marks.
 func (x *Placement) ClearedBy(arrived time.Time) bool {
 	return x.TriesAgain() && arrived.Sub(x.Since) >= x.Marks.Proof

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/choice"
-	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -137,7 +136,7 @@ func (o *ownership) keepMarks(keep func(at time.Time) bool) {
 
 // awaitsTry reports whether a marked subscription works on an old version, and may leave it.
 func awaitsTry(x *state.Placement) bool {
-	return x.Marks != nil && x.Phase == model.PhaseServing && x.Streak == 0 && !x.TriesAgain() && x.PinnedTo == ""
+	return x.BackOnOld() && x.Streak == 0 && x.PinnedTo == ""
 }
 
 // tryNewVersion moves such a subscription to the new version. That run either clears its marks, or adds one.
