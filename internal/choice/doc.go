@@ -23,7 +23,7 @@
 // Each line is a preference, and none keeps work from running. In this order, a subscription avoids a worker that:
 //
 //  1. still runs it after a forced handover
-//  2. runs the version that is failing
+//  2. runs a version whose failures have paused its rollout
 //  3. has twice its share, in a rollout
 //  4. runs a version on which its streak has failed
 //  5. in a streak, on such a version: is not calm, or had one of its last three runs; most, if it has also just started

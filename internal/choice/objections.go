@@ -62,8 +62,8 @@ var objections = []objection{
 	// Versions. Each row that outranks an untried version forbids ToRetry, or a wait would end for a run elsewhere.
 	{words: "runs an old version", shared: byVersion, forbids: ToTry, cost: when(runsOldVersion)},
 	{
-		words: "runs the version that is failing", shared: byVersion,
-		forbids: ToRetry, ranks: placing, cost: when(runsFailingVersion),
+		words: "runs a version whose failures have paused its rollout", shared: byVersion,
+		forbids: ToRetry, ranks: placing, cost: when(runsPausedVersion),
 	},
 	{
 		words: "runs a new version on which runs have failed", shared: byVersion, ofWorker: true,

@@ -20,9 +20,9 @@ const (
 type rollout struct {
 	*state.Rollout
 
-	// marked and failing are false if no old worker could take the work instead.
-	marked, failing bool
-	undone          bool
+	// marked and paused are false if no old worker could take the work instead.
+	marked, paused bool
+	undone         bool
 }
 
 func rolloutOf(s *state.State, now time.Time, group string) rollout {
@@ -32,7 +32,7 @@ func rolloutOf(s *state.State, now time.Time, group string) rollout {
 	}
 	r.undone = now.Before(r.UndoneAt.Add(undoneFor)) && s.Peers.AnyOld(r.Rollout)
 	r.marked = s.Placements.Doubts(r.Rollout, state.Marked) && s.Peers.AnyOld(r.Rollout)
-	r.failing = r.marked && s.Placements.Doubts(r.Rollout, state.Damning)
+	r.paused = r.marked && s.Placements.Doubts(r.Rollout, state.Pausing)
 	return r
 }
 
@@ -56,9 +56,9 @@ func needsSecondTry(x *state.Placement, now time.Time) bool {
 	return now.Sub(x.Since) >= 2*x.LastOfStreak().Lasted
 }
 
-func runsFailingVersion(c *Choice, p *state.Peer) bool { return c.rollout.failing && c.rollout.Has(p) }
-func runsMarkedVersion(c *Choice, p *state.Peer) bool  { return c.rollout.marked && c.rollout.Has(p) }
-func runsOldVersion(c *Choice, p *state.Peer) bool     { return !c.rollout.Has(p) }
+func runsPausedVersion(c *Choice, p *state.Peer) bool { return c.rollout.paused && c.rollout.Has(p) }
+func runsMarkedVersion(c *Choice, p *state.Peer) bool { return c.rollout.marked && c.rollout.Has(p) }
+func runsOldVersion(c *Choice, p *state.Peer) bool    { return !c.rollout.Has(p) }
 
 func isBeingReplaced(c *Choice, p *state.Peer) bool {
 	return c.rollout.Rollout != nil && len(c.attempts) == 0 && c.rollout.Has(p) == c.rollout.undone

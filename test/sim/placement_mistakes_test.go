@@ -226,6 +226,6 @@ var runMistakes = []mistake{
 	{"a crashed version starts clean", "rules/placement/rollout.go", "r.LostAt = d.Now.UTC()", ""},
 	{
 		"a failing version ends a wait", objections,
-		"forbids: ToRetry, ranks: placing, cost: when(runsFailingVersion)", "ranks: placing, cost: when(runsFailingVersion)",
+		"forbids: ToRetry, ranks: placing, cost: when(runsPausedVersion)", "ranks: placing, cost: when(runsPausedVersion)",
 	},
 }

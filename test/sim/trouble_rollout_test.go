@@ -145,7 +145,7 @@ func TestTroubleWithABadVersion(t *testing.T) {
 		{
 			"it fails after 60 s",
 			trouble{workers: 10, names: 40, scripts: scripts{deployment{}.script}, fate: badVersion(fails(60))},
-			figures{lasts: 900, down: 360, failing: 331, oldLeft: 1},
+			figures{lasts: 900, down: 250, failing: 455, oldLeft: 1},
 		},
 		{
 			"it crashes after 20 s",
@@ -183,6 +183,14 @@ func TestTroubleWithABadVersion(t *testing.T) {
 				fate: badVersion(fails(1)),
 			},
 			figures{lasts: 900, down: 14, failing: 34, oldLeft: 8},
+		},
+		{
+			"it breaks when two old pods are left",
+			trouble{
+				workers: 10, names: 40, scripts: scripts{deployment{minReady: 10}.script},
+				fate: where(fails(1), func(a attempt) bool { return a.version == "new" && a.now >= 87 }),
+			},
+			figures{lasts: 130, down: 10, failing: 108, oldLeft: 1},
 		},
 		{
 			"all pods are replaced at once",
