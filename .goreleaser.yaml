@@ -6,7 +6,12 @@ snapshot:
   version_template: "{{ .Env.RELEASE }}"
 
 # The same commit and toolchain give the same bytes, whatever the builder's environment has.
-env: [CGO_ENABLED=0, "GOFLAGS=-trimpath -buildvcs=false -gcflags=all=-dwarf=false", GOWORK=off, GOEXPERIMENT=, TZ=UTC]
+env:
+  - CGO_ENABLED=0
+  - GOFLAGS=-trimpath -buildvcs=false -gcflags=all=-dwarf=false '-gcflags=github.com/redis/go-redis/v9=-l -dwarf=false'
+  - GOWORK=off
+  - GOEXPERIMENT=
+  - TZ=UTC
 
 # Go ignores a directory with an underscore, and so the examples' copies.
 before:

@@ -16,8 +16,8 @@ PYTHON_PROGRAMS := $(addprefix ../../,deploy/examples/python test/e2e/compat/tes
   test/e2e/clients/testdata/stories test/e2e/faults/testdata test/load/testdata)
 
 # Without paths in them, the packages of all checkouts share Go's build cache. Without the tables that only a debugger
-# reads, they compile faster.
-BUILD_FLAGS := -trimpath -gcflags=all=-dwarf=false
+# reads, they compile faster. go-redis takes twice as long if Go inlines its commands into each kind of client.
+BUILD_FLAGS := -trimpath -gcflags=all=-dwarf=false '-gcflags=github.com/redis/go-redis/v9=-l -dwarf=false'
 export GOFLAGS := $(strip $(BUILD_FLAGS) $(filter-out $(BUILD_FLAGS),$(shell $(GO) env GOFLAGS)))
 
 # Many container images set this. The tests start Python hundreds of times, and each would compile its modules again.

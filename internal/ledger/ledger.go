@@ -108,8 +108,7 @@ func (l *Ledger) note(err error) error {
 
 // view is a state, with a channel that is closed when there is a newer one.
 type view struct {
-	*state.State
-
+	state    *state.State
 	outdated chan struct{}
 }
 
@@ -148,12 +147,12 @@ func New(o Options) *Ledger {
 func (l *Ledger) OnStored(observers ...func(*state.Draft)) { l.onStored = observers }
 
 // View is the newest state that is stored. It takes no lock.
-func (l *Ledger) View() *state.State { return l.view.Load().State }
+func (l *Ledger) View() *state.State { return l.view.Load().state }
 
 // Watch is View, with a channel that is closed when there is a newer one.
 func (l *Ledger) Watch() (*state.State, <-chan struct{}) {
 	v := l.view.Load()
-	return v.State, v.outdated
+	return v.state, v.outdated
 }
 
 func (l *Ledger) publish() {

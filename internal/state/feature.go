@@ -81,9 +81,9 @@ type Use struct {
 }
 
 func (t storedTable[R]) uses() (all []Use) {
-	for _, u := range t.usages {
+	for _, u := range t.table.usages {
 		all = append(all, Use{*u.feature, u.records, func(most int) (names []string) {
-			for name, r := range t.All() {
+			for name, r := range t.table.All() {
 				if u.uses(name, r) && len(names) < most {
 					names = append(names, labelOf(name, r))
 				}

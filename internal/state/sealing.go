@@ -135,12 +135,12 @@ func ForgetSessions(records map[string][]byte) {
 
 // rewrites returns a function for each record with a secret. It writes the record as it is by then.
 func (t storedTable[R]) rewrites(d *Draft) (all []func()) {
-	if t.holdsSecret == nil {
+	if t.table.holdsSecret == nil {
 		return nil
 	}
-	for name, r := range t.All() {
-		if t.holdsSecret(r) {
-			all = append(all, func() { write(d, t.Table, name, t.Get(name)) })
+	for name, r := range t.table.All() {
+		if t.table.holdsSecret(r) {
+			all = append(all, func() { write(d, t.table, name, t.table.Get(name)) })
 		}
 	}
 	return all

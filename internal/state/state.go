@@ -114,7 +114,7 @@ func New() State {
 
 // anyTable is the part of Table that does not depend on the record's type.
 type anyTable interface {
-	Family() string
+	family() string
 	decode(name string, value []byte) (add func(*State), secret bool, err error)
 	fork()
 	encode(c *table.Codec, keys seal.Keys, yield func(key string, value []byte) bool) bool
@@ -174,7 +174,7 @@ func (s *State) decode(records map[string][]byte, decoded chan<- func(*State)) e
 func (s *State) tablesByFamily() map[string]anyTable {
 	byFamily := map[string]anyTable{}
 	for _, t := range s.tables() {
-		byFamily[t.Family()] = t
+		byFamily[t.family()] = t
 	}
 	return byFamily
 }

@@ -63,7 +63,7 @@ func (e *engine) Look(ctx context.Context) (s kv.Sight, err error) {
 		if err != nil {
 			return err
 		}
-		found, err := e.run(ctx, p, "look").StringSlice()
+		found, err := e.run(ctx, p.client, "look").StringSlice()
 		if err != nil {
 			return redisdial.ExplainMoved(err)
 		}
@@ -78,7 +78,7 @@ func (e *engine) Look(ctx context.Context) (s kv.Sight, err error) {
 
 func (e *engine) changeLock(ctx context.Context, action, session, holder string) (done bool, err error) {
 	err = e.Do(ctx, func(ctx context.Context, p *primary) (err error) {
-		done, err = e.run(ctx, p, action, session, holder).Bool()
+		done, err = e.run(ctx, p.client, action, session, holder).Bool()
 		return err
 	})
 	return done, err
@@ -122,7 +122,7 @@ func (e *engine) Commit(ctx context.Context, c kv.Commit) (done bool, err error)
 		if err != nil {
 			return err
 		}
-		conn := p.Conn()
+		conn := p.client.Conn()
 		defer conn.Close() //nolint:errcheck // it only returns to the pool
 		done, err = e.run(ctx, conn, "commit", args...).Bool()
 		if done {
@@ -141,7 +141,7 @@ func (e *engine) Commit(ctx context.Context, c kv.Commit) (done bool, err error)
 func (e *engine) Records(ctx context.Context) (records map[string][]byte, err error) {
 	err = e.Page(ctx, func(ctx context.Context, p *primary) error {
 		const pageSize = 2000
-		conn := p.Conn()
+		conn := p.client.Conn()
 		defer conn.Close() //nolint:errcheck // it only returns to the pool
 		records = map[string][]byte{}
 		for cursor, more := uint64(0), true; more; more = cursor != 0 {
@@ -162,6 +162,6 @@ func (e *engine) Records(ctx context.Context) (records map[string][]byte, err er
 // NoteMissed implements kv.Engine.
 func (e *engine) NoteMissed(ctx context.Context, missed string) error {
 	return e.Do(ctx, func(ctx context.Context, p *primary) error {
-		return p.HSet(ctx, e.notes, "missed", missed).Err()
+		return p.client.HSet(ctx, e.notes, "missed", missed).Err()
 	})
 }

@@ -18,7 +18,7 @@ const connections = 3
 
 // primary is the server that has the keys.
 type primary struct {
-	*redis.Client
+	client *redis.Client
 
 	// At most one of these is set.
 	cluster   *redis.ClusterClient
@@ -34,9 +34,9 @@ func (p *primary) Close() error {
 	case p.cluster != nil:
 		return p.cluster.Close()
 	case p.sentinels != nil:
-		return errors.Join(p.sentinels.Close(), p.Client.Close())
+		return errors.Join(p.sentinels.Close(), p.client.Close())
 	}
-	return p.Client.Close()
+	return p.client.Close()
 }
 
 // find returns a primary that must be closed, even with an error.
@@ -44,16 +44,16 @@ func (e *engine) find(ctx context.Context) (p *primary, err error) {
 	p = &primary{sentinels: e.server.Sentinels(), headcount: &e.headcount}
 	if p.sentinels != nil {
 		address, err := p.sentinels.Master(ctx)
-		p.Client = e.server.Node(address, connections)
+		p.client = e.server.Node(address, connections)
 		return p, err
 	}
 	client, err := e.server.Client(ctx, connections)
 	switch client := client.(type) {
 	case *redis.ClusterClient:
 		p.cluster = client
-		p.Client, err = client.MasterForKey(ctx, e.records)
+		p.client, err = client.MasterForKey(ctx, e.records)
 	case *redis.Client:
-		p.Client = client
+		p.client = client
 	}
 	return p, err
 }
@@ -66,7 +66,7 @@ func (p *primary) isReplaced(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, time.Second/4)
 	defer cancel()
 	address, err := p.sentinels.Master(ctx)
-	return err == nil && address != p.Options().Addr
+	return err == nil && address != p.client.Options().Addr
 }
 
 // connect refuses a server that may evict, until one has passed. A later refusal would stop all coordination.
@@ -95,14 +95,14 @@ func (p *primary) survey(ctx context.Context) (*settings, error) {
 	if known != nil && p.isReplaced(ctx) {
 		return nil, errors.New("its Sentinels name another primary")
 	}
-	info, err := p.Info(ctx).Result()
+	info, err := p.client.Info(ctx).Result()
 	if err != nil {
 		return nil, err
 	}
 	s := readSettings(info)
 	s.replicas = p.headcount.expected(s)
 	if refusedBefore := known != nil && known.fsync == ""; s.fsync == "" && !refusedBefore {
-		config, err := p.ConfigGet(ctx, "appendfsync").Result()
+		config, err := p.client.ConfigGet(ctx, "appendfsync").Result()
 		if _, refused := errors.AsType[redis.Error](err); err != nil && !refused { // managed services forbid CONFIG
 			return nil, err
 		}
