@@ -142,6 +142,10 @@ func (b *beater) next() func(context.Context) exchange {
 	if b.open && time.Since(b.newest.sent) >= b.overdue() {
 		b.w.replicas.passOver()
 	}
+	select {
+	case <-b.w.wake: // this heartbeat has that change, so it needs no second one
+	default:
+	}
 	m := b.w.message()
 	x := exchange{sent: time.Now(), seen: b.seen, vacated: b.replaced && reportsNothing(m)}
 	x.saves = m.Checkpoints != nil

@@ -57,7 +57,7 @@ func (s *Share) Own(ctx context.Context) (token int64, err error) {
 	}
 	s.w.edit(func(*state) {
 		s.awaited = true
-		if s.granted == 0 && s.w.opts.AtOnce > 0 { // it has loaded, so another may
+		if s.granted == 0 && s.w.limitsLoads() { // it has loaded, so another may
 			s.w.followList()
 		}
 	})
@@ -91,7 +91,7 @@ func (s *Share) endStart() (owned bool) {
 	owned = s.Token != 0
 	if owned && s.starting {
 		s.starting = false
-		s.w.followList()
+		s.w.followOne(s.Subscription)
 	}
 	return owned
 }

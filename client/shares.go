@@ -232,16 +232,15 @@ func (w *Worker) followList() {
 		}
 	}
 	start := func(name string, token int64) {
-		_, failed := s.failed[name]
-		queued := w.opts.Staged && w.opts.AtOnce > 0 && loading >= w.opts.AtOnce
-		if s.running[name] == nil && !failed && !queued && w.staying.Err() == nil {
+		queued := w.limitsLoads() && loading >= w.opts.AtOnce
+		if !queued && w.mayStart(name) {
 			w.startHandler(name, token)
 			loading++
 		}
 	}
 	for name, token := range s.listed {
 		start(name, token)
-		if r := s.running[name]; r != nil && !r.stopping && !r.starting {
+		if s.serves(name) {
 			serves = append(serves, name)
 		}
 	}
@@ -254,6 +253,39 @@ func (w *Worker) followList() {
 		w.hurry()
 	}
 	poke(s.changed)
+}
+
+// followOne is followList after one handler has changed. A thousand may end together, so it reads no other. The lock is
+// held.
+func (w *Worker) followOne(name string) {
+	w.hurry()
+	if w.limitsLoads() { // it may have made room for another
+		w.followList()
+		return
+	}
+	s := w.shares
+	if token := s.listed[name]; s.wants(name, token) && w.mayStart(name) {
+		w.startHandler(name, token)
+	}
+	switch at, reported := slices.BinarySearch(w.state.subscriptions, name); {
+	case reported && !s.serves(name):
+		w.state.subscriptions = slices.Delete(w.state.subscriptions, at, at+1)
+	case !reported && s.serves(name):
+		w.state.subscriptions = slices.Insert(w.state.subscriptions, at, name)
+	}
+	poke(s.changed)
+}
+
+func (w *Worker) limitsLoads() bool { return w.opts.Staged && w.opts.AtOnce > 0 }
+
+func (w *Worker) mayStart(name string) bool {
+	_, failed := w.shares.failed[name]
+	return w.shares.running[name] == nil && !failed && w.staying.Err() == nil
+}
+
+func (s *shares) serves(name string) bool {
+	r := s.running[name]
+	return s.listed[name] != 0 && r != nil && !r.stopping && !r.starting
 }
 
 func (w *Worker) startHandler(name string, token int64) {
@@ -293,9 +325,8 @@ func (w *Worker) startHandler(name string, token int64) {
 			} else if err != nil && !errors.Is(err, context.Canceled) {
 				w.opts.Logger.Warn("handler stopped with an error", "subscription", name, "error", err)
 			}
-			w.followList()
+			w.followOne(name)
 		})
-		w.hurry()
 	})
 }
 

@@ -110,7 +110,7 @@ func (l *stepLoop) awaitCheckpoints(ctx context.Context) (goesOn bool) {
 			"subscription", l.Subscription)
 		l.locked(func() {
 			l.starting = true
-			l.w.followList()
+			l.w.followOne(l.Subscription)
 		})
 	}
 	for missing() {
