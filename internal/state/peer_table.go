@@ -149,6 +149,12 @@ func (t *Peers) TransientFinishedBy(at time.Time) iter.Seq[*Peer] {
 // DelayExpired yields the peers whose postponed orphan.detected event must be emitted now.
 func (t *Peers) DelayExpired(now time.Time) iter.Seq[*Peer] { return due(&t.Table, t.byDelayEnd, now) }
 
+// Dropped reports whether a peer has dropped a subscription that is no orphan yet.
+func (t *Peers) Dropped(group, subscription string) bool {
+	_, found := t.Span(t.byDrop, group, subscription).First("")
+	return found
+}
+
 // WithDueDrop yields the peers with a dropped subscription that must become an orphan now.
 func (t *Peers) WithDueDrop(now time.Time) iter.Seq[*Peer] { return due(&t.Table, t.byDropDue, now) }
 

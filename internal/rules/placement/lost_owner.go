@@ -59,6 +59,22 @@ func (o *ownership) loseOwner(p *state.Peer) {
 	o.makeFree()
 }
 
+// noteCrashBetweenRuns keeps a subscription whose offer has ended with a crash while it waited for a retry. In an
+// outage, handlers often fail before their processes exit.
+func (o *ownership) noteCrashBetweenRuns() {
+	if o.Owned() || o.wanted || o.OfMember {
+		return
+	}
+	if last := o.peer(o.Last); last != nil && last.Status == model.StatusStale && last.Drain == nil {
+		o.Crashed = true
+	}
+}
+
+// isOrphaned includes an orphan that has yet to open.
+func (o *ownership) isOrphaned() bool {
+	return peers.PeerWithOrphan(o.d, o.key()) != nil || o.d.Peers.Dropped(o.Group, o.Subscription)
+}
+
 // lostOwnerStopsBy returns when a lost owner that may still run counts as stopped. It has not timed out if its record
 // was removed, or if a new process has its id.
 func (o *ownership) lostOwnerStopsBy(timedOut bool) time.Time {

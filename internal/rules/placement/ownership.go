@@ -59,13 +59,14 @@ func (o *ownership) reconcile(events *batch, failures *failureBatch) {
 	o.endWaits(events)
 	o.followMember()
 	o.checkPreparer()
+	o.noteCrashBetweenRuns()
 	switch {
 	case o.Owned():
 		o.checkOwner()
 	case o.Pause != nil:
 		o.Next = ""
 		d.MarkOrphans(o.Group, o.Subscription)
-	case o.wanted, o.Crashed && peers.PeerWithOrphan(d, o.key()) != nil:
+	case o.wanted, o.Crashed && o.isOrphaned():
 		o.place()
 	default:
 		o.retire(events)
