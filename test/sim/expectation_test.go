@@ -13,7 +13,8 @@ import (
 // figures are seconds. They come from a model of the rules in which no request takes time, so each has a tolerance.
 // Where many handovers add up, or a step of a rollout is just missed, the figure allows for that too.
 type figures struct {
-	// ends is when the cause ends. If it is 0, the cause is watched for lasts, or for SIM_MINUTES.
+	// ends is when the cause ends. If it is 0, the cause is watched for lasts, or for SIM_MINUTES, but at least
+	// until the verdict is due.
 	ends, lasts float64
 	// down is the longest total time for which a subscription that could run is down.
 	down float64
@@ -44,7 +45,8 @@ func playEach(t *testing.T, all []expectation) {
 
 func (e expectation) play(t *testing.T, f *fleet) {
 	t.Helper()
-	seconds := min(cmp.Or(e.lasts, forEver), float64(60*fromEnv("SIM_MINUTES", troubledMinutes)))
+	limit := max(float64(60*fromEnv("SIM_MINUTES", troubledMinutes)), tolerated(e.failing))
+	seconds := min(cmp.Or(e.lasts, forEver), limit)
 	if e.ends > 0 {
 		seconds = e.ends + tolerated(max(e.runs, e.even)) + 30
 	}
