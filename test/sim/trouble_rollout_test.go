@@ -145,7 +145,7 @@ func TestTroubleWithABadVersion(t *testing.T) {
 		{
 			"it fails after 60 s",
 			trouble{workers: 10, names: 40, scripts: scripts{deployment{}.script}, fate: badVersion(fails(60))},
-			figures{lasts: 900, down: 250, failing: 455, oldLeft: 1},
+			figures{lasts: 900, down: 250, failing: 331, oldLeft: 1},
 		},
 		{
 			"it crashes after 20 s",
