@@ -15,8 +15,9 @@
 // The wait doubles from 1 s up to 30 s. After ten minutes of failing, its limit is a twentieth of that time, at most
 // 5 min. A run of a minute resets both. A hash of the name and the token shortens each wait by up to a half.
 //
-// When a streak ends, those that began within 30 s of it start their doubling anew, and retry within 5 s. A worker of
-// a version that the streak has not tried ends a wait, a rest or a trial.
+// When a subscription works again, the streaks that began within 30 s of its own start their doubling anew, and retry
+// within 2 s. That needs the end of its streak only while others still fail. Otherwise a run of 1 s is enough, if it is
+// twice as long as the bad ones. A worker of a version that the streak has not tried ends a wait, a rest or a trial.
 //
 // # The choice
 //

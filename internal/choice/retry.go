@@ -20,7 +20,9 @@ const (
 	// SameCause is how close together streaks begin if they probably have one cause.
 	SameCause = 30 * time.Second
 	// wakeWithin is how soon a subscription retries after another one with the same cause has recovered.
-	wakeWithin = 5 * time.Second
+	wakeWithin = 2 * time.Second
+	// leastSign is the shortest run that suggests the end of an outage.
+	leastSign = time.Second
 )
 
 // RetryWait returns the wait after a failure. It is shortened by up to a half, so that subscriptions that fail together
@@ -30,6 +32,9 @@ func RetryWait(x *state.Placement, earlierFailures int, failingFor time.Duration
 	wait := doubled(firstWait, earlierFailures, limit)
 	return wait - jitter(x, wait/2)
 }
+
+// SignAt returns when a serving retry has lasted long enough to suggest that its streak's cause has ended.
+func SignAt(x *state.Placement) time.Time { return x.Since.Add(max(leastSign, 2*x.LongestBadRun())) }
 
 // WakeWait returns the wait of a subscription whose cause has probably ended.
 func WakeWait(x *state.Placement) time.Duration { return jitter(x, wakeWithin) }

@@ -52,8 +52,55 @@ func TestWakeAfterRecoveries_WakesOnlyStreaksThatBeganTogether(t *testing.T) {
 		c.obey("a")
 		require.Zero(t, c.record("s").Streak)
 		c.tick()
-		assert.Equal(t, woken, c.record("u").NotBefore.Before(c.now.Add(5*time.Second)), apart)
+		assert.Equal(t, woken, c.record("u").NotBefore.Before(c.now.Add(2*time.Second)), apart)
 	}
+}
+
+// retryAmongThree returns a crew in which the second retry of s has just begun. u waits for an hour, and v is healthy.
+func retryAmongThree(t *testing.T, firstRetry time.Duration) *crew {
+	t.Helper()
+	c := newCrew(t)
+	c.join("a", "s", "u", "v")
+	c.wait(gatherFor)
+	c.obey("a")
+	c.fail("a", "u")
+	for _, lasts := range []time.Duration{0, firstRetry} {
+		c.wait(lasts)
+		c.fail("a", "s")
+		c.change("u", func(x *state.Placement) {
+			x.Failures = 10
+			x.NotBefore = c.now.Add(time.Hour)
+		})
+		c.wait(c.record("s").NotBefore.Sub(c.now))
+		c.obey("a")
+	}
+	return c
+}
+
+func (c *crew) woken(sub string) bool { return c.record(sub).Failures == 0 }
+
+func TestWakeIfOutageEnded_TheRetryMustLastASecondAndTwiceAsLongAsBefore(t *testing.T) {
+	t.Parallel()
+	for before, needs := range map[time.Duration]time.Duration{0: time.Second, 3 * time.Second: 6 * time.Second} {
+		c := retryAmongThree(t, before)
+		c.wait(needs - 1)
+		require.False(t, c.woken("u"), before)
+		c.wait(1)
+		assert.WithinRange(t, c.record("u").NotBefore, c.now, c.now.Add(2*time.Second), before)
+	}
+}
+
+func TestWakeIfOutageEnded_WaitsForTheProofIfAnotherHasFailedMeanwhile(t *testing.T) {
+	t.Parallel()
+	c := retryAmongThree(t, 0)
+	c.wait(1)
+	c.fail("a", "v")
+	c.wait(state.LeastProof - 2)
+	c.obey("a")
+	require.False(t, c.woken("u"))
+	c.wait(1)
+	c.obey("a")
+	assert.True(t, c.woken("u"))
 }
 
 func (c *crew) change(sub string, change func(*state.Placement)) {

@@ -78,7 +78,7 @@ func (d *Draft) MarkGroupAt(group string, at time.Time) {
 	d.nextCheck.Set(group, key)
 }
 
-// QueueRecovery tells the rules that a streak has ended, and when it began.
+// QueueRecovery tells the rules that a subscription works again, and when its streak began.
 func (d *Draft) QueueRecovery(group string, onset time.Time) {
 	d.recoveries.Insert(Name(group, timeKey(onset)))
 }

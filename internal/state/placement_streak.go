@@ -85,19 +85,20 @@ const (
 	longestTrial = time.Minute
 )
 
-// Proof returns how long a run must last to prove healthy. That is twice as long as the longest recent bad run, and at
-// least LeastProof. It ignores runs longer than longRun, and those as a bystander. If there are several recent bad
-// runs, it also ignores the first, which was healthy until the fault began. BadRuns must not be empty.
-func (x *Placement) Proof() time.Duration {
+// Proof returns how long a run must last to prove healthy. BadRuns must not be empty.
+func (x *Placement) Proof() time.Duration { return max(LeastProof, 2*x.LongestBadRun()) }
+
+// LongestBadRun ignores runs longer than longRun, and those as a bystander. If there are several recent bad runs, it
+// also ignores the first, which was healthy until the fault began. BadRuns must not be empty.
+func (x *Placement) LongestBadRun() (longest time.Duration) {
 	last := &x.BadRuns[len(x.BadRuns)-1]
 	first := slices.IndexFunc(x.BadRuns, func(run BadRun) bool { return last.At.Sub(run.At) < LoopWindow })
-	proof := LeastProof
 	for _, run := range x.BadRuns[min(first+1, len(x.BadRuns)-1):] {
 		if run.Lasted <= longRun && run.Suspects != Bystander {
-			proof = max(proof, 2*run.Lasted)
+			longest = max(longest, run.Lasted)
 		}
 	}
-	return proof
+	return longest
 }
 
 // Unproved reports whether the subscription is serving, but its run has yet to prove healthy. That applies during a
@@ -135,8 +136,8 @@ func (x *Placement) OnTrial() bool { return x.Blame() > 0 && x.Proof() <= longes
 // streakIndexes are the indexes and tallies of Placements that derive from bad runs. A subscription without any has no
 // key in them.
 type streakIndexes struct {
-	unproved, backingOff, awaitingTrial, byOnset, byCrashTime, byDoubt table.Index
-	trialCounts, suspectCounts                                         table.Tally
+	unproved, backingOff, awaitingTrial, byOnset, byLastBadRun, byCrashTime, byDoubt table.Index
+	trialCounts, suspectCounts                                                       table.Tally
 }
 
 func (t *Placements) addStreakIndexes() {
@@ -158,6 +159,11 @@ func (t *Placements) addStreakIndexes() {
 	t.byOnset = addIndex(&t.Table, func(x *Placement, keys *table.Keys) {
 		if x.Streak > 0 && x.Failures > 0 && x.BacksOff() && !x.Resting {
 			keys.Add(x.Group, timeKey(x.StreakRuns()[0].At))
+		}
+	})
+	t.byLastBadRun = addIndex(&t.Table, func(x *Placement, keys *table.Keys) {
+		if last := x.LastOfStreak(); last != nil {
+			keys.Add(x.Group, timeKey(last.At))
 		}
 	})
 	t.byCrashTime = addIndex(&t.Table, func(x *Placement, keys *table.Keys) {
@@ -299,6 +305,12 @@ func (t *Placements) RetryingFrom(group string, from, to time.Time) iter.Seq[*Pl
 			}
 		}
 	}
+}
+
+// StreakGrewAfter reports whether any of a group's streaks has had a bad run after the given time.
+func (t *Placements) StreakGrewAfter(group string, after time.Time) bool {
+	_, found := t.Span(t.byLastBadRun, group).First(table.After(timeKey(after)))
+	return found
 }
 
 // FirstCrashAfter returns the time of a group's earliest crash after the given time.

@@ -9,17 +9,17 @@ func TestTroubleThatAllWorkersShare(t *testing.T) {
 		{
 			"an outage of 300 s",
 			trouble{workers: 3, names: 24, fate: outage(0, 300)},
-			figures{ends: 300, down: 313, runs: 13, even: 13},
+			figures{ends: 300, down: 305, runs: 5, even: 13},
 		},
 		{
 			"an outage of 67 s",
 			trouble{workers: 3, names: 12, fate: outage(0, 67)},
-			figures{ends: 67, down: 81, runs: 14, even: 14},
+			figures{ends: 67, down: 71, runs: 4, even: 4},
 		},
 		{
 			"an outage of 2 h",
 			trouble{workers: 3, names: 24, fate: outage(0, 7200)},
-			figures{ends: 7200, down: 7218, runs: 18, even: 24},
+			figures{ends: 7200, down: 7205, runs: 5, even: 5},
 		},
 		{
 			"an outage, one name",
@@ -34,7 +34,7 @@ func TestTroubleThatAllWorkersShare(t *testing.T) {
 		{
 			"a pod joins in an outage of 100 s",
 			trouble{workers: 3, names: 60, fate: outage(0, 100), scripts: scripts{joins("old", 90)}},
-			figures{ends: 100, down: 112, runs: 12, even: 20},
+			figures{ends: 100, down: 104, runs: 4, even: 20},
 		},
 		{
 			"an outage with timeouts",

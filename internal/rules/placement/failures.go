@@ -115,8 +115,16 @@ func (o *ownership) endBackoffEarly() {
 	}
 }
 
-// wakeAfterRecoveries shortens the waits of the subscriptions whose streaks began together with one that has ended. It
-// returns false if the work must continue in the next ledger entry.
+// wakeIfOutageEnded spares the others the wait for a serving retry's proof. Among many retries some last by chance, so
+// this one counts only if nothing in the group has failed since its start.
+func (o *ownership) wakeIfOutageEnded() {
+	if !o.waitsUntil(choice.SignAt(o.Placement), housekeeping) && !o.d.Placements.StreakGrewAfter(o.Group, o.Since) {
+		o.d.QueueRecovery(o.Group, o.StreakRuns()[0].At)
+	}
+}
+
+// wakeAfterRecoveries shortens the waits of the subscriptions whose streaks began together with one that works again.
+// It returns false if the work must continue in the next ledger entry.
 func wakeAfterRecoveries(d *state.Draft) (done bool) {
 	for group, onset := range d.Recoveries() {
 		for old := range d.Placements.RetryingFrom(group, onset.Add(-choice.SameCause), onset.Add(choice.SameCause)) {

@@ -58,6 +58,7 @@ func (o *ownership) checkProof(owner *state.Peer) {
 	}
 	if o.Phase == model.PhaseServing && o.Streak > 0 {
 		o.expects(o.ProofDue(), "Its run proves healthy and ends its streak, with the next heartbeat.")
+		o.wakeIfOutageEnded()
 	}
 	if o.ClearedBy(owner.LastSeen) {
 		o.Marks = nil
