@@ -4578,7 +4578,7 @@ components:
         stalled: {type: integer, minimum: 0, description: 'Its stalled subscriptions.'}
         failing:
           type: array
-          description: Up to 20 subscriptions that make the version failing. It is not failing if the list is empty.
+          description: Up to 20 subscriptions that fail on the version, first those that make it failing. It is not failing if the list is empty.
           items: {type: string}
     RolloutHistory:
       type: object

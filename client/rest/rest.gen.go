@@ -2118,7 +2118,7 @@ type RolloutVersion struct {
 	// BadRuns Its runs that failed or crashed in the last hour.
 	BadRuns int `json:"bad_runs"`
 
-	// Failing Up to 20 subscriptions that make the version failing. It is not failing if the list is empty.
+	// Failing Up to 20 subscriptions that fail on the version, first those that make it failing. It is not failing if the list is empty.
 	Failing []string `json:"failing"`
 
 	// Stalled Its stalled subscriptions.

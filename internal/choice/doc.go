@@ -60,6 +60,9 @@
 // A bad run on the new version is a mark. When the subscription works on an old version, it tries the new one again. A
 // run there that lasts for the proof clears its marks.
 //
+// The first to try is the scout. The others wait for it: 10 min longer if it has two marks, else their own proof
+// longer. When the scout loses its marks, they all try.
+//
 // Two marks on one subscription pause the rollout, if an old version has workers. Three over 20 s or more make it
 // failing. That subscription then waits as long as it has failed there, from 30 s to 10 min.
 //

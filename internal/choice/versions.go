@@ -47,6 +47,19 @@ func TryAt(s *state.State, x *state.Placement) time.Time {
 	return from.Add(min(max(firstTry, from.Sub(x.Marks.At[0])), longestTry))
 }
 
+// ScoutWait returns how long after TryAt a subscription still waits for the result of the rollout's scout. When a scout
+// has lost its marks, each subscription gets a try of its own.
+func ScoutWait(s *state.State, x *state.Placement) time.Duration {
+	r := s.Rollouts.Current(x.Group)
+	switch scout := s.Scout(r); {
+	case scout == nil, scout.Subscription == x.Subscription, !x.Marks.Last().After(r.ScoutedAt):
+		return 0
+	case scout.Marks.Pausing():
+		return longestTry
+	}
+	return x.Marks.Proof // the scout may have had a hiccup, and the rollout goes on meanwhile
+}
+
 // needsSecondTry reports whether a subscription with one mark already does better on an old version. Its next move must
 // not avoid the new one, or a fast rollout would chase it through all old workers, and never pause.
 func needsSecondTry(x *state.Placement, now time.Time) bool {

@@ -37,7 +37,7 @@ type VersionReport struct {
 	Workers, Subscriptions, Stalled int
 	// BadRuns counts those of the last hour.
 	BadRuns int
-	// Failing names up to 20 subscriptions that make the version failing.
+	// Failing names up to 20 subscriptions that fail on the version. It is empty unless the version is failing.
 	Failing []string
 	// Began is when the oldest of its workers started.
 	Began time.Time

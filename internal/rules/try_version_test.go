@@ -45,26 +45,73 @@ func TestTryNewVersion_AnUndoSendsNothingBackToTheFailingVersion(t *testing.T) {
 	}
 }
 
-// badCanaryOfTwo adds u, which has just failed on "new" for the first time, and works on "old".
-func badCanaryOfTwo(t *testing.T) *crew {
-	t.Helper()
-	c := badCanary(t)
+// failSecondName adds u, which fails on "new" for the first time, and then runs on "old".
+func (c *crew) failSecondName() {
 	offer := func(hb *model.Heartbeat) { hb.CanServe = []string{"s", "u"} }
 	c.send("new", offer)
 	c.settle()
 	c.send("old", offer)
 	c.fail("new", "u")
 	c.obey("old")
+}
+
+func badCanaryOfTwo(t *testing.T) *crew {
+	t.Helper()
+	c := badCanary(t)
+	c.failSecondName()
 	return c
 }
 
 func TestTryNewVersion_AFailingVersionDelaysWhatHasFailedThereOnlyOnce(t *testing.T) {
 	t.Parallel()
 	c := badCanaryOfTwo(t)
-	c.wait(30*time.Second - 1)
+	c.change("s", func(x *state.Placement) { x.PinnedTo = "old" }) // so the scout brings no result
+	c.wait(30*time.Second + 10*time.Minute - 1)
 	c.obey("old")
 	require.Contains(t, c.list("old"), "u")
 	c.wait(1)
+	assert.Equal(t, "new", c.record("u").Next)
+}
+
+// scouting returns a crew in which s and u have one mark each. s has just begun its try, and u waits on "old".
+func scouting(t *testing.T) *crew {
+	t.Helper()
+	c := canary(t)
+	c.fail("new", "s")
+	c.obey("old")
+	c.failSecondName()
+	c.prove()
+	c.settle()
+	require.Equal(t, []string{"s"}, c.list("new"))
+	require.Equal(t, []string{"u"}, c.list("old"))
+	return c
+}
+
+func TestScoutWait_OnlyTheScoutTriesAPausedVersionUntilItWorksThere(t *testing.T) {
+	t.Parallel()
+	c := scouting(t)
+	for _, wait := range []time.Duration{0, 20 * time.Second} {
+		c.fail("new", "s")
+		c.obey("old")
+		c.prove()
+		c.wait(wait)
+		c.settle()
+		require.Equal(t, []string{"s"}, c.list("new"))
+	}
+	assert.Equal(t, 1, c.marks("u"))
+	assert.Equal(t, []string{"s", "u"}, c.draft.Placements.FailingIn(c.rollout()))
+
+	c.prove()
+	assert.Equal(t, "new", c.record("u").Next)
+}
+
+func TestScoutWait_ASlowScoutDelaysThePauseOnlyByAProof(t *testing.T) {
+	t.Parallel()
+	c := scouting(t)
+	c.wait(state.LeastProof - 1)
+	require.Empty(t, c.record("u").Next)
+	c.wait(1)
+	require.Equal(t, 1, c.marks("s"))
 	assert.Equal(t, "new", c.record("u").Next)
 }
 

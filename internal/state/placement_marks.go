@@ -2,6 +2,7 @@ package state
 
 import (
 	"iter"
+	"slices"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -45,19 +46,24 @@ const (
 // Last returns the time of the newest mark.
 func (m *Marks) Last() time.Time { return m.At[len(m.At)-1] }
 
+// Pausing reports whether the marks pause the rollout.
+func (m *Marks) Pausing() bool { return len(m.At) >= pausingMarks }
+
 // Damning reports whether the marks make the version failing.
 func (m *Marks) Damning() bool {
 	return len(m.At) >= damningMarks && (m.Rested || m.Last().Sub(m.At[0]) >= damningSpan)
 }
 
+func (x *Placement) marksCount() bool { return x != nil && x.Marks != nil && x.Pause == nil }
+
 func (x *Placement) doubtKeys(keys *table.Keys) {
-	m := x.Marks
-	if m == nil || x.Pause != nil {
+	if !x.marksCount() {
 		return
 	}
+	m := x.Marks
 	rollout := EventName(m.Rollout)
 	keys.Add(x.Group, rollout, string(Marked), timeKey(m.Last()))
-	if len(m.At) >= pausingMarks {
+	if m.Pausing() {
 		keys.Add(x.Group, rollout, string(Pausing), timeKey(m.At[pausingMarks-1]))
 	}
 	if m.Damning() {
@@ -76,13 +82,20 @@ func (t *Placements) Doubting(r *Rollout, doubt Doubt, from time.Time) iter.Seq[
 	}
 }
 
-// FailingIn names up to 20 subscriptions that make a rollout failing.
+// FailingIn names up to 20 subscriptions with marks, if a rollout is failing. Those that make it so come first.
 func (t *Placements) FailingIn(r *Rollout) (names []string) {
 	const most = 20
-	for x := range t.Doubting(r, Damning, time.Time{}) {
-		names = append(names, x.Subscription)
-		if len(names) == most {
-			break
+	if !t.Doubts(r, Damning) {
+		return nil
+	}
+	for _, doubt := range []Doubt{Damning, Marked} {
+		for x := range t.Doubting(r, doubt, time.Time{}) {
+			if len(names) == most {
+				return names
+			}
+			if !slices.Contains(names, x.Subscription) {
+				names = append(names, x.Subscription)
+			}
 		}
 	}
 	return names
@@ -101,6 +114,14 @@ func (t *Placements) firstDoubting(r *Rollout, doubt Doubt) *Placement {
 		return nil
 	}
 	return firstRecord(&t.Table, t.byDoubt, r.Group, EventName(r.Number), string(doubt))
+}
+
+// Scout returns the subscription that tries a rollout's version for all. It is nil once its marks no longer count.
+func (s *State) Scout(r *Rollout) *Placement {
+	if x := s.Placements.Get(Name(r.Group, r.Scout)); x.marksCount() {
+		return x
+	}
+	return nil
 }
 
 // VersionFailing reports whether a worker must be unready, so that its rollout pauses.

@@ -39,6 +39,10 @@ type Rollout struct {
 	LostAt time.Time `json:"lost_at,omitzero"`
 	// OutageAt is when a retry on an old version last showed an outage.
 	OutageAt time.Time `json:"outage_at,omitzero"`
+	// Scout is the marked subscription that tries the new version for all, or "". ScoutedAt is when the previous one
+	// lost its marks.
+	Scout     string    `json:"scout,omitempty"`
+	ScoutedAt time.Time `json:"scouted_at,omitzero"`
 	// FailingSince is when subscription.rollout_failing was emitted. It is zero while that alarm is not open.
 	FailingSince time.Time `json:"failing_since,omitzero"`
 	// Moves counts the grants of subscriptions that had an owner before.

@@ -15,6 +15,7 @@ import (
 //	----------------------------------------------------------  -------------------------------------------
 //	a run or a preparation ends badly on the new version        gets a mark, unless it is exempt
 //	it has marks, and works on an old version                   tries the new one again: see choice.TryAt
+//	it tries, and the rollout has no scout                      becomes the scout: see choice.ScoutWait
 //	a run on the new version lasts for the marks' proof         loses its marks
 //	it fails on an old version, or crashes there twice          loses its marks, and is exempt
 //	any retry soon fails on an old version: an outage           loses the marks around that time
@@ -141,8 +142,16 @@ func awaitsTry(x *state.Placement) bool {
 
 // tryNewVersion moves such a subscription to the new version. That run either clears its marks, or adds one.
 func (o *ownership) tryNewVersion() {
-	if !awaitsTry(o.Placement) || !o.PrepareAfter.IsZero() ||
-		o.waitsUntil(choice.TryAt(&o.d.State, o.Placement), "It tries the new version again.") {
+	if !awaitsTry(o.Placement) || !o.PrepareAfter.IsZero() {
+		return
+	}
+	r := o.d.Rollouts.Current(o.Group)
+	then := "It tries the new version again."
+	wait := choice.ScoutWait(&o.d.State, o.Placement)
+	if wait > 0 {
+		then = "It tries the new version again, or sooner if " + r.Scout + " works there."
+	}
+	if o.waitsUntil(choice.TryAt(&o.d.State, o.Placement).Add(wait), then) {
 		return
 	}
 	to := o.best(choice.ToTry)
@@ -151,4 +160,22 @@ func (o *ownership) tryNewVersion() {
 		return
 	}
 	o.moveTo(o.noteChoice(to, state.ForTry), "it tries the new version again")
+	if r.Scout == "" {
+		scouted := *r
+		scouted.Scout = o.Subscription
+		o.d.PutRollout(&scouted)
+	}
+}
+
+// followScout lets the marked subscriptions try the new version when their scout no longer counts against it.
+func followScout(d *state.Draft, group string) {
+	old := d.Rollouts.Current(group)
+	if old == nil || old.Scout == "" || d.Scout(old) != nil {
+		return
+	}
+	r := *old
+	r.Scout = ""
+	r.ScoutedAt = d.Now.UTC()
+	d.PutRollout(&r)
+	queueMarked(d, &r, time.Time{})
 }

@@ -71,6 +71,7 @@ func (r Rules) Place(d *state.Draft) {
 	crowded := map[string]bool{}
 	for group := range d.DirtyBalance() {
 		followRollout(d, group)
+		followScout(d, group)
 		updateRolloutAlarm(d, group)
 		if !makeRoom(d, group, crowded) {
 			balance(d, group, immovable)
