@@ -17,7 +17,8 @@
 //
 // When a subscription works again, the streaks that began within 30 s of its own start their doubling anew, and retry
 // within 2 s. That needs the end of its streak only while others still fail. Otherwise a run of 1 s is enough, if it is
-// twice as long as the bad ones. A worker of a version that the streak has not tried ends a wait, a rest or a trial.
+// twice as long as each failed retry in the group. A worker of a version that the streak has not tried ends a wait, a
+// rest or a trial.
 //
 // # The choice
 //

@@ -34,7 +34,10 @@ func RetryWait(x *state.Placement, earlierFailures int, failingFor time.Duration
 }
 
 // SignAt returns when a serving retry has lasted long enough to suggest that its streak's cause has ended.
-func SignAt(x *state.Placement) time.Time { return x.Since.Add(max(leastSign, 2*x.LongestBadRun())) }
+// A call that hangs until its timeout looks the same, so the retry must outlast all that have failed in the group.
+func SignAt(s *state.State, x *state.Placement) time.Time {
+	return x.Since.Add(max(leastSign, 2*s.Placements.LongestFailedRetry(x.Group)))
+}
 
 // WakeWait returns the wait of a subscription whose cause has probably ended.
 func WakeWait(x *state.Placement) time.Duration { return jitter(x, wakeWithin) }

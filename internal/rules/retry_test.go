@@ -90,6 +90,19 @@ func TestWakeIfOutageEnded_TheRetryMustLastASecondAndTwiceAsLongAsBefore(t *test
 	}
 }
 
+func TestWakeIfOutageEnded_TheRetryMustOutlastThoseOfTheOthersToo(t *testing.T) {
+	t.Parallel()
+	c := retryAmongThree(t, 0)
+	c.change("u", func(x *state.Placement) {
+		x.BadRuns = append(slices.Clone(x.BadRuns), state.BadRun{At: c.now, Failed: true, Lasted: 4 * time.Second})
+		x.Streak++
+	})
+	c.wait(8*time.Second - 1)
+	require.False(t, c.woken("u"))
+	c.wait(1)
+	assert.True(t, c.woken("u"))
+}
+
 func TestWakeIfOutageEnded_WaitsForTheProofIfAnotherHasFailedMeanwhile(t *testing.T) {
 	t.Parallel()
 	c := retryAmongThree(t, 0)

@@ -85,20 +85,19 @@ const (
 	longestTrial = time.Minute
 )
 
-// Proof returns how long a run must last to prove healthy. BadRuns must not be empty.
-func (x *Placement) Proof() time.Duration { return max(LeastProof, 2*x.LongestBadRun()) }
-
-// LongestBadRun ignores runs longer than longRun, and those as a bystander. If there are several recent bad runs, it
-// also ignores the first, which was healthy until the fault began. BadRuns must not be empty.
-func (x *Placement) LongestBadRun() (longest time.Duration) {
+// Proof returns how long a run must last to prove healthy. That is twice as long as the longest recent bad run, and at
+// least LeastProof. It ignores runs longer than longRun, and those as a bystander. If there are several recent bad
+// runs, it also ignores the first, which was healthy until the fault began. BadRuns must not be empty.
+func (x *Placement) Proof() time.Duration {
 	last := &x.BadRuns[len(x.BadRuns)-1]
 	first := slices.IndexFunc(x.BadRuns, func(run BadRun) bool { return last.At.Sub(run.At) < LoopWindow })
+	proof := LeastProof
 	for _, run := range x.BadRuns[min(first+1, len(x.BadRuns)-1):] {
 		if run.Lasted <= longRun && run.Suspects != Bystander {
-			longest = max(longest, run.Lasted)
+			proof = max(proof, 2*run.Lasted)
 		}
 	}
-	return longest
+	return proof
 }
 
 // Unproved reports whether the subscription is serving, but its run has yet to prove healthy. That applies during a
@@ -136,8 +135,9 @@ func (x *Placement) OnTrial() bool { return x.Blame() > 0 && x.Proof() <= longes
 // streakIndexes are the indexes and tallies of Placements that derive from bad runs. A subscription without any has no
 // key in them.
 type streakIndexes struct {
-	unproved, backingOff, awaitingTrial, byOnset, byLastBadRun, byCrashTime, byDoubt table.Index
-	trialCounts, suspectCounts                                                       table.Tally
+	unproved, backingOff, awaitingTrial, byOnset, byCrashTime, byDoubt table.Index
+	byLastBadRun, byLongestRetry                                       table.Index
+	trialCounts, suspectCounts                                         table.Tally
 }
 
 func (t *Placements) addStreakIndexes() {
@@ -164,6 +164,11 @@ func (t *Placements) addStreakIndexes() {
 	t.byLastBadRun = addIndex(&t.Table, func(x *Placement, keys *table.Keys) {
 		if last := x.LastOfStreak(); last != nil {
 			keys.Add(x.Group, timeKey(last.At))
+		}
+	})
+	t.byLongestRetry = addIndex(&t.Table, func(x *Placement, keys *table.Keys) {
+		if lasted := x.longestFailedRetry(); lasted > 0 {
+			keys.Add(x.Group, descending(uint64(lasted)))
 		}
 	})
 	t.byCrashTime = addIndex(&t.Table, func(x *Placement, keys *table.Keys) {
@@ -311,6 +316,23 @@ func (t *Placements) RetryingFrom(group string, from, to time.Time) iter.Seq[*Pl
 func (t *Placements) StreakGrewAfter(group string, after time.Time) bool {
 	_, found := t.Span(t.byLastBadRun, group).First(table.After(timeKey(after)))
 	return found
+}
+
+// LongestFailedRetry looks at all of a group's streaks.
+func (t *Placements) LongestFailedRetry(group string) time.Duration {
+	if x := firstRecord(&t.Table, t.byLongestRetry, group); x != nil {
+		return x.longestFailedRetry()
+	}
+	return 0
+}
+
+func (x *Placement) longestFailedRetry() (longest time.Duration) {
+	for i, run := range x.StreakRuns() {
+		if i > 0 && run.Failed {
+			longest = max(longest, run.Lasted)
+		}
+	}
+	return longest
 }
 
 // FirstCrashAfter returns the time of a group's earliest crash after the given time.
