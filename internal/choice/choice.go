@@ -71,7 +71,7 @@ func For(s *state.State, now time.Time, x *state.Placement, purpose Purpose) *Ch
 	c := InGroup(s, now, x.Group)
 	c.x = x
 	c.purpose = purpose
-	if !needsSecondTry(x, now) {
+	if !x.NeedsSecondTry() { // or a fast rollout would chase it through all old workers, and never pause
 		c.attempts = x.Attempts()
 	}
 	c.trialEnds = trialUntil(s, now, x)

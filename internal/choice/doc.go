@@ -58,8 +58,9 @@
 //
 // # Rollouts
 //
-// A bad run on the new version is a mark. When the subscription works on an old version, it tries the new one again. A
-// run there that lasts for the proof clears its marks.
+// A bad run on the new version is a mark. When the subscription works on an old version, it tries the new one again.
+// After its first mark, 10 s on the old one are enough. A run on the new one that lasts for the proof clears its marks.
+// Without old workers, so does a bad run of 2 min, unless they have made the rollout failing.
 //
 // The first to try is the scout. The others wait for it: 10 min longer if it has two marks, else their own proof
 // longer. When the scout loses its marks, they all try.

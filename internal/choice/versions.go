@@ -60,15 +60,6 @@ func ScoutWait(s *state.State, x *state.Placement) time.Duration {
 	return x.Marks.Proof // the scout may have had a hiccup, and the rollout goes on meanwhile
 }
 
-// needsSecondTry reports whether a subscription with one mark already does better on an old version. Its next move must
-// not avoid the new one, or a fast rollout would chase it through all old workers, and never pause.
-func needsSecondTry(x *state.Placement, now time.Time) bool {
-	if !x.BackOnOld() || len(x.Marks.At) > 1 || x.Streak == 0 {
-		return false
-	}
-	return now.Sub(x.Since) >= 2*x.LastOfStreak().Lasted
-}
-
 func runsPausedVersion(c *Choice, p *state.Peer) bool { return c.rollout.paused && c.rollout.Has(p) }
 func runsMarkedVersion(c *Choice, p *state.Peer) bool { return c.rollout.marked && c.rollout.Has(p) }
 func runsOldVersion(c *Choice, p *state.Peer) bool    { return !c.rollout.Has(p) }

@@ -92,6 +92,32 @@ func TestJudgeVersion_WithoutOldWorkersTheRetriesMustFailFor20Seconds(t *testing
 	}
 }
 
+func TestLacksContrast_WithoutOldWorkersARunOfTwoMinutesHasWorked(t *testing.T) {
+	t.Parallel()
+	for name, tc := range map[string]struct {
+		lasts         time.Duration
+		oldStays      bool
+		before, after int
+	}{
+		"a shorter run":      {lasts: 2*time.Minute - 1, before: 1, after: 2},
+		"two minutes":        {lasts: 2 * time.Minute, before: 2, after: 0},
+		"beside an old one":  {lasts: 2 * time.Minute, oldStays: true, after: 1},
+		"after it's failing": {lasts: 2 * time.Minute, before: 3, after: 4},
+	} {
+		c := canary(t)
+		if !tc.oldStays {
+			c.finish("old")
+		}
+		for i := range tc.before {
+			c.wait(time.Duration(i) * 10 * time.Second)
+			c.failAndRetry()
+		}
+		c.wait(tc.lasts)
+		c.fail("new", "s")
+		assert.Equal(t, tc.after, c.marks("s"), name)
+	}
+}
+
 func TestMarkRest_AKillerFailsItsVersionWithoutTheWaitFor20Seconds(t *testing.T) {
 	t.Parallel()
 	for _, othersLast := range []bool{false, true} {

@@ -23,6 +23,23 @@ func TestTryNewVersion_WaitsLongerAfterEachMarkOfAFailingVersion(t *testing.T) {
 	}
 }
 
+func TestNeedsSecondTry_OnlyTheThirdTryWaitsForAFullContrast(t *testing.T) {
+	t.Parallel()
+	c := canary(t)
+	for _, onOld := range []time.Duration{state.LeastProof, time.Minute} {
+		c.wait(30 * time.Second)
+		c.fail("new", "s")
+		c.obey("old")
+		c.wait(onOld - 1)
+		c.obey("old")
+		require.Empty(t, c.record("s").Next, onOld)
+		c.wait(1)
+		c.settle()
+		require.Equal(t, []string{"s"}, c.list("new"), onOld)
+	}
+	assert.True(t, c.unready("new"))
+}
+
 func TestTryNewVersion_AnUndoSendsNothingBackToTheFailingVersion(t *testing.T) {
 	t.Parallel()
 	c := canary(t)

@@ -145,6 +145,13 @@ func (x *Placement) BackOnOld() bool {
 	return x.Marks != nil && x.Phase == model.PhaseServing && !x.TriesAgain()
 }
 
+// NeedsSecondTry reports whether the subscription is back on an old version after the run that gave its first mark.
+// Until it has a second one, the rollout goes on replacing old workers. So only later tries wait for a full contrast.
+func (x *Placement) NeedsSecondTry() bool {
+	last := x.LastOfStreak()
+	return last != nil && x.BackOnOld() && last.At.Equal(x.Marks.At[0])
+}
+
 // ClearedBy reports whether a heartbeat that lists the subscription clears its marks.
 func (x *Placement) ClearedBy(arrived time.Time) bool {
 	return x.TriesAgain() && arrived.Sub(x.Since) >= x.Marks.Proof

@@ -107,7 +107,12 @@ func (x *Placement) Unproved() bool {
 }
 
 // ProofDue returns when a serving run will have lasted for its Proof.
-func (x *Placement) ProofDue() time.Time { return x.Since.Add(x.Proof()) }
+func (x *Placement) ProofDue() time.Time {
+	if x.NeedsSecondTry() {
+		return x.Since.Add(LeastProof)
+	}
+	return x.Since.Add(x.Proof())
+}
 
 // ProvedBy reports whether a heartbeat that lists the subscription ends its streak.
 func (x *Placement) ProvedBy(arrived time.Time) bool {

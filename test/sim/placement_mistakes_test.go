@@ -222,6 +222,8 @@ var runMistakes = []mistake{
 	{"an outage leaves its marks", marks, "\t\tnoteOutage(o.d, r)\n", ""},
 	{"a marked subscription never tries again", ownership, "\t\t\to.tryNewVersion()\n", ""},
 	{"every marked subscription tries a failing version", marks, "scouted.Scout = o.Subscription", ""},
+	{"the second try waits for a full contrast", "state/placement_streak.go", "if x.NeedsSecondTry() {", "if false {"},
+	{"a long run is blamed without a contrast", marks, "case o.lacksContrast(r, bad):", "case false:"},
 	{"the others still wait after a repair", marks, "\tr.ScoutedAt = d.Now.UTC()\n", ""},
 	{
 		"a rollout ends before its work has run", "rules/placement/rollout.go",

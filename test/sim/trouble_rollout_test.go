@@ -61,9 +61,16 @@ func TestTroubleInAGoodRollout(t *testing.T) {
 			figures{lasts: 600},
 		},
 		{
+			"a tenant times out as fast as pods are replaced",
+			trouble{
+				workers: 5, names: 10, sick: 1, scripts: scripts{deployment{}.script}, fate: timeouts(50, forEver, 1),
+			},
+			figures{lasts: 400},
+		},
+		{
 			"pollers fail every 200 s",
 			trouble{workers: 10, names: 40, scripts: scripts{deployment{}.script}, fate: hiccups(200)},
-			figures{lasts: 600, down: 3},
+			figures{lasts: 900, down: 3},
 		},
 		{
 			"a broken tenant, and hiccups",
@@ -135,17 +142,17 @@ func TestTroubleWithABadVersion(t *testing.T) {
 		{
 			"it fails after 15 s",
 			trouble{workers: 10, names: 40, scripts: scripts{deployment{}.script}, fate: badVersion(fails(15))},
-			figures{lasts: 900, down: 105, failing: 136, oldLeft: 7},
+			figures{lasts: 900, down: 105, failing: 123, oldLeft: 8},
 		},
 		{
 			"it fails after 30 s",
 			trouble{workers: 10, names: 40, scripts: scripts{deployment{}.script}, fate: badVersion(fails(30))},
-			figures{lasts: 900, down: 210, failing: 241, oldLeft: 5},
+			figures{lasts: 900, down: 210, failing: 197, oldLeft: 7},
 		},
 		{
 			"it fails after 60 s",
 			trouble{workers: 10, names: 40, scripts: scripts{deployment{}.script}, fate: badVersion(fails(60))},
-			figures{lasts: 900, down: 250, failing: 331, oldLeft: 1},
+			figures{lasts: 900, down: 250, failing: 331, oldLeft: 5},
 		},
 		{
 			"it crashes after 20 s",

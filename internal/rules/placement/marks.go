@@ -17,13 +17,18 @@ import (
 //	it has marks, and works on an old version                   tries the new one again: see choice.TryAt
 //	it tries, and the rollout has no scout                      becomes the scout: see choice.ScoutWait
 //	a run on the new version lasts for the marks' proof         loses its marks
+//	a run of 2 min ends badly there, and no old worker is left  loses its marks, unless they make it failing
 //	it fails on an old version, or crashes there twice          loses its marks, and is exempt
 //	any retry soon fails on an old version: an outage           loses the marks around that time
 //	its streak ends                                             is no longer exempt
 //	the rollout ends, or an operator resumes it                 loses its marks
 
-// maxMarks limits a subscription's marks. The first ones and the newest are kept.
-const maxMarks = 8
+const (
+	// maxMarks limits a subscription's marks. The first ones and the newest are kept.
+	maxMarks = 8
+	// Without old workers, a run of workedAfter has worked on its version, however it ends.
+	workedAfter = 2 * time.Minute
+)
 
 // judgeVersion applies the newest bad run to the group's rollout.
 func (o *ownership) judgeVersion(untestedConfig bool) {
@@ -41,9 +46,18 @@ func (o *ownership) judgeVersion(untestedConfig bool) {
 	case !r.Includes(bad.Version, bad.StartedAt):
 		o.judgeOldVersion(r)
 	case o.Exempt:
+	case o.lacksContrast(r, bad):
+		o.Marks = nil
 	case onset.Sub(r.OutageAt) > choice.SameCause:
 		o.addMark(r, bad.At)
 	}
+}
+
+// lacksContrast reports whether a long run has ended too late to be compared with an old version. A poller may fail
+// every few minutes on all versions.
+func (o *ownership) lacksContrast(r *state.Rollout, bad *state.BadRun) bool {
+	hasVerdict := o.Marks != nil && o.Marks.Damning()
+	return bad.Lasted >= workedAfter && !o.d.Peers.AnyOld(r) && !hasVerdict
 }
 
 func (o *ownership) addMark(r *state.Rollout, at time.Time) {
