@@ -69,11 +69,14 @@ func (c *Choice) CalmAt(p *state.Peer) time.Time { return model.Later(c.calmTime
 // calmTimes returns when a worker has waited long enough after its start, and after its last setback.
 func (c *Choice) calmTimes(p *state.Peer) (settled, recovered time.Time) {
 	wait := doubled(CalmAfter, c.setbacks(p), longestCalm)
-	settled = model.Later(model.Later(p.StartedAt, p.Since), p.UncordonedAt).Add(wait)
+	started := model.Later(model.Later(p.StartedAt, p.Since), p.UncordonedAt)
 	if p.Setback != nil {
 		recovered = p.Setback.At.Add(wait)
 	}
-	return settled, recovered
+	if p.Setback != nil && p.Setback.At.After(started) { // or it would count twice, as in an outage after a scale-up
+		wait = CalmAfter
+	}
+	return started.Add(wait), recovered
 }
 
 // worksAt returns when a worker's oldest run has lasted long enough to show that the worker can work.

@@ -122,6 +122,13 @@ func TestBest_FollowsThePreferencesInOrder(t *testing.T) {
 		"but the one before them": {
 			func(g group) *state.Placement { return g.failed("s1", "a", "b", "b", "b") }, "a",
 		},
+		"a setback makes no worker new again": {func(g group) *state.Placement {
+			g.edit("a", func(p *state.Peer) {
+				p.StartedAt = now.Add(-45 * time.Second)
+				p.Setback = &state.Setback{Count: 1, At: now.Add(-5 * time.Second)}
+			})
+			return g.failed("s1", "b", "c", "d")
+		}, "a"},
 		"an untried version": {func(g group) *state.Placement {
 			g.label("d", "v2")
 			g.edit("d", young)
