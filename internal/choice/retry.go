@@ -33,10 +33,10 @@ func RetryWait(x *state.Placement, earlierFailures int, failingFor time.Duration
 	return wait - jitter(x, wait/2)
 }
 
-// SignAt returns when a serving retry has lasted long enough to suggest that its streak's cause has ended.
-// A call that hangs until its timeout looks the same, so the retry must outlast all that have failed in the group.
-func SignAt(s *state.State, x *state.Placement) time.Time {
-	return x.Since.Add(max(leastSign, 2*s.Placements.LongestFailedRetry(x.Group)))
+// SignAfter returns how long a retry must last to suggest that its streak's cause has ended. A call that hangs until
+// its timeout looks the same, so the retry must outlast all that have failed in the group.
+func SignAfter(s *state.State, group string) time.Duration {
+	return max(leastSign, 2*s.Placements.LongestFailedRetry(group))
 }
 
 // WakeWait returns the wait of a subscription whose cause has probably ended.

@@ -128,6 +128,8 @@ type Trouble struct {
 	Failures int `json:"failures,omitempty"`
 	// RetryingSince is the first failure since a run proved healthy or lasted a minute, or zero.
 	RetryingSince time.Time `json:"retrying_since,omitzero"`
+	// SignAt is when a serving retry suggests that the cause has ended. It is zero once the rules have looked.
+	SignAt time.Time `json:"sign_at,omitzero"`
 	// ReportedAt is when a bad run was last in the event run.failed.
 	ReportedAt time.Time `json:"reported_at,omitzero"`
 	// FailedOn and Failure are the instance id and the reason of the newest failure, for operators.

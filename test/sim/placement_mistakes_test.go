@@ -203,7 +203,7 @@ var runMistakes = []mistake{
 	{"retries stay in step", "choice/retry.go", "wait - jitter(x, wait/2)", "wait"},
 	{"a recovery wakes no other streak", streak, "o.d.QueueRecovery(o.Group, o.StreakRuns()[0].At)", ""},
 	{"the others wait for the proof after an outage", streak, "\t\to.wakeIfOutageEnded()\n", ""},
-	{"a chance run ends all waits", failures, " && !o.d.Placements.StreakGrewAfter(o.Group, o.Since)", ""},
+	{"a chance run ends all waits", failures, "!o.d.Placements.StreakGrewAfter(o.Group, o.Since)", "true"},
 	{"every retry is in the journal", "rules/placement/run.go", "End.Bad() && due {", "End.Bad() && (due || true) {"},
 	{
 		"a lone suspect rests without a contrast", "choice/trial.go",

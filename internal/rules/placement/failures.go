@@ -118,8 +118,11 @@ func (o *ownership) endBackoffEarly() {
 // wakeIfOutageEnded spares the others the wait for a serving retry's proof. Among many retries some last by chance, so
 // this one counts only if nothing in the group has failed since its start.
 func (o *ownership) wakeIfOutageEnded() {
-	sign := choice.SignAt(&o.d.State, o.Placement)
-	if !o.waitsUntil(sign, housekeeping) && !o.d.Placements.StreakGrewAfter(o.Group, o.Since) {
+	if o.SignAt.IsZero() || o.waitsUntil(o.SignAt, housekeeping) {
+		return
+	}
+	o.SignAt = time.Time{}
+	if !o.d.Placements.StreakGrewAfter(o.Group, o.Since) {
 		o.d.QueueRecovery(o.Group, o.StreakRuns()[0].At)
 	}
 }

@@ -173,6 +173,9 @@ func (o *ownership) followReport(informed, reported bool) {
 	switch {
 	case starting && informed && reported:
 		o.enter(model.PhaseServing)
+		if o.Streak > 0 {
+			o.SignAt = o.Since.Add(choice.SignAfter(&o.d.State, o.Group))
+		}
 		if o.Run.ReadyAt.IsZero() {
 			o.Run.ReadyAt = o.Since
 			o.countGap()
@@ -242,6 +245,7 @@ func (o *ownership) enter(phase model.Phase) {
 		o.StartEndedAt = o.d.Now.UTC()
 	}
 	o.Phase = phase
+	o.SignAt = time.Time{}
 	o.Since = o.d.Now.UTC()
 }
 

@@ -71,6 +71,7 @@ func (o *ownership) checkProof(owner *state.Peer) {
 	}
 	o.d.QueueRecovery(o.Group, o.StreakRuns()[0].At)
 	o.Streak = 0
+	o.SignAt = time.Time{}
 	o.Failures = 0
 	o.RetryingSince = time.Time{}
 	o.RestCount = 0
