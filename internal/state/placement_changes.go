@@ -29,7 +29,7 @@ type placementQueues struct {
 	nextCheck   btree.Map[string, string]
 	// Unshown has, by group, the first placement that may have yet to work on the new version of its rollout.
 	Unshown btree.Map[string, string]
-	// recoveries has the group and the start of each streak that has ended.
+	// recoveries has the group and the start of each streak whose subscription works again.
 	recoveries btree.Set[string]
 	// endedTrials has the groups whose waiting suspects are yet to be acquitted.
 	endedTrials btree.Set[string]

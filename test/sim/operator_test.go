@@ -61,8 +61,8 @@ func (f *fleet) checkCordon(before, after *state.State, old, x *state.Placement)
 	}
 }
 
-// imbalance names a subscription that could move to the least loaded worker, or is "". Without weights, the counts may
-// differ by one.
+// imbalance names a subscription that could move to the least loaded worker with room, or is "". Without weights, the
+// counts may differ by one.
 func (f *fleet) imbalance() string {
 	s := f.stored()
 	loads := map[string]int{}
@@ -78,7 +78,12 @@ func (f *fleet) imbalance() string {
 	} else if s.Fleets.Get("g").Relaxed {
 		return ""
 	}
-	least := slices.Min(slices.Collect(maps.Values(loads)))
+	least := slices.Max(slices.Collect(maps.Values(loads)))
+	for id, load := range loads {
+		if p := s.Peers.Get(state.Name("g", id)); !p.Placed() || s.Placements.Count("g", id) < p.Worker.Capacity {
+			least = min(least, load)
+		}
+	}
 	for _, x := range s.Placements.All() {
 		if least+x.Weight()+slack <= loads[x.Owner.ID] {
 			return fmt.Sprintf("%s with the weight %d should move; the loads are %v", x.Subscription, x.Weight(), loads)
