@@ -2,6 +2,7 @@ package state
 
 import (
 	"encoding/json"
+	"maps"
 	"slices"
 	"time"
 
@@ -239,6 +240,24 @@ func (p *Peer) orphaned() (subs []string) {
 	}
 	return subs
 }
+
+func (p *Peer) dropped() (subs []string) {
+	if p != nil {
+		for _, drop := range p.Drops {
+			subs = append(subs, drop.Subscription)
+		}
+	}
+	return subs
+}
+
+func (p *Peer) pending() []string {
+	if p == nil {
+		return nil
+	}
+	return p.Pending
+}
+
+func (p *Peer) refused() []string { return slices.Sorted(maps.Keys(p.Worker.Refusals)) }
 
 // loaded saves memory in a decoded record. Reported and Serves share one slice if they are equal.
 func (p *Peer) loaded() {

@@ -2,6 +2,7 @@ package state
 
 import (
 	"cmp"
+	"reflect"
 	"slices"
 )
 
@@ -19,16 +20,22 @@ func (d *Draft) replacePeer(name string, p *Peer) {
 	if old != nil && p != nil && (old.Incarnation != p.Incarnation || old.Drains != p.Drains) {
 		d.changedReplies = append(d.changedReplies, name)
 	}
-	old, p = narrowToResolved(old, p)
+	old, p = narrowToChanged(old, p)
 	d.markClaims(name, old, p)
 	changed := difference(old.served(), p.served())
 	d.MarkPeer(name, changed)
-	d.markPlacements(name, old, p, changed)
+	reportOnly := onlyReportChanged(old, p)
+	orphaned := slices.Concat(old.orphaned(), p.orphaned())
+	dropped := slices.Concat(old.dropped(), p.dropped())
+	if reportOnly {
+		dropped = difference(old.dropped(), p.dropped())
+	}
+	d.markPlacements(name, old, p, slices.Concat(changed, orphaned, dropped), reportOnly)
 	group := cmp.Or(p, old).Group
 	if old.episodeRef().Episode != nil || p.episodeRef().Episode != nil {
 		d.takeoverGroups = append(d.takeoverGroups, group)
 	}
-	for _, sub := range distinct(changed, old.orphaned(), p.orphaned()) {
+	for _, sub := range distinct(changed, orphaned) {
 		if by := d.Peers.OrphanOwner(group, sub); by != nil {
 			d.dirtyOrphans.Insert(Name(by.Group, by.ID, sub))
 		}
@@ -38,9 +45,37 @@ func (d *Draft) replacePeer(name string, p *Peer) {
 			d.dirtyOrphans.Insert(by)
 		}
 	}
-	if p != nil && !p.Gone() && p.Episode != nil {
+	switch {
+	case p == nil || p.Gone() || p.Episode == nil:
+	case reportOnly:
+		d.dirtyOrphans.Insert(Name(name, "")) // the peer, and none of its orphans
+	default:
 		d.dirtyOrphans.Insert(name)
 	}
+}
+
+// onlyReportChanged is true if a healthy worker has only started, stopped, refused or orphaned subscriptions, or has
+// followed a newer list. That cannot affect its other subscriptions and orphans, and it may have a thousand of them.
+func onlyReportChanged(old, p *Peer) bool {
+	if !old.Eligible() || !p.Eligible() {
+		return false
+	}
+	if old.Worker.OfferID != p.Worker.OfferID || old.Worker.Capacity != p.Worker.Capacity {
+		return false
+	}
+	if old.Worker.SeenRevision == 0 || p.Worker.SeenRevision < old.Worker.SeenRevision {
+		return false
+	}
+	withOldReport := *p
+	withOldReport.LastSeen = old.LastSeen
+	withOldReport.Reported = old.Reported
+	withOldReport.Serves = old.Serves
+	withOldReport.Pending = old.Pending
+	withOldReport.Drops = old.Drops
+	withOldReport.Episode = old.Episode
+	withOldReport.EpisodeCount = old.EpisodeCount
+	withOldReport.Worker = old.Worker
+	return reflect.DeepEqual(old, &withOldReport)
 }
 
 // markClaims queues the active claims that a change of a peer may affect. These are the peer's own claims, and the

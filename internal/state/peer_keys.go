@@ -3,7 +3,6 @@ package state
 import (
 	"cmp"
 	"math"
-	"reflect"
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state/table"
@@ -226,38 +225,4 @@ func (s *State) indexPeer(name string, old, p *Peer) {
 	if old == nil || p == nil {
 		s.indexGroup(cmp.Or(p, old).Group)
 	}
-}
-
-// narrowToResolved speeds up index updates when only a few of a peer's orphans have changed. It strips the unchanged
-// orphans from copies of the old and the new record. If other fields have changed too, it strips nothing.
-func narrowToResolved(old, p *Peer) (before, after *Peer) {
-	if old == nil || p == nil || old.Episode == nil || p.Episode == nil ||
-		len(old.Episode.Orphans) != len(p.Episode.Orphans) {
-		return old, p
-	}
-	bare := func(of Peer) *Peer {
-		of.Episode = new(*of.Episode)
-		of.Episode.Orphans = nil
-		return &of
-	}
-	before = bare(*old)
-	after = bare(*p)
-	if !reflect.DeepEqual(before, after) {
-		return old, p
-	}
-	for i, was := range old.Episode.Orphans {
-		switch is := p.Episode.Orphans[i]; {
-		case was == is:
-		case was.ID != is.ID || was.Dropped || is.Dropped:
-			return old, p
-		default:
-			before.Episode.Orphans = append(before.Episode.Orphans, was)
-			after.Episode.Orphans = append(after.Episode.Orphans, is)
-		}
-	}
-	before.Serves = nil
-	before.Reported = nil
-	after.Serves = nil
-	after.Reported = nil
-	return before, after
 }

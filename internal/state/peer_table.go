@@ -52,7 +52,7 @@ func newPeers() Peers {
 
 	t.updateJoined = (*State).indexPeer
 	wide := []table.Index{t.byServed, t.byOrphan, t.byLeaving, t.byRun}
-	table.Narrow(&t.Rows, narrowToResolved, wide, []table.Tally{t.subscriptionCounts})
+	table.Narrow(&t.Rows, narrowToChanged, wide, []table.Tally{t.subscriptionCounts})
 	return t
 }
 

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"iter"
 	"maps"
-	"reflect"
 	"slices"
 
 	"github.com/tidwall/btree"
@@ -42,8 +41,8 @@ type placementQueues struct {
 }
 
 // markPlacements queues the subscriptions and workers that placement must evaluate again after a peer has changed. The
-// parameter changed lists the subscriptions that the peer has started or stopped serving.
-func (d *Draft) markPlacements(name string, old, p *Peer, changed []string) {
+// parameter changed lists the subscriptions that the peer has started, stopped or orphaned.
+func (d *Draft) markPlacements(name string, old, p *Peer, changed []string, reportOnly bool) {
 	group := cmp.Or(p, old).Group
 	change := FleetChange{Group: group, Before: old, After: p}
 	joined := change.Joined()
@@ -67,10 +66,10 @@ func (d *Draft) markPlacements(name string, old, p *Peer, changed []string) {
 		return
 	}
 	d.markReserved(name)
-	changed = slices.Concat(changed, old.unsettledSubscriptions(), p.unsettledSubscriptions())
-	if onlyReportChanged(old, p) {
+	changed = slices.Concat(changed, old.pending(), p.pending())
+	if reportOnly {
 		d.markUnsettled(p)
-		changed = append(changed, difference(old.Reported, p.Reported)...)
+		changed = slices.Concat(changed, difference(old.Reported, p.Reported), difference(old.refused(), p.refused()))
 	} else {
 		for placement := range d.Placements.KeysUnder(d.Placements.byOwner, Parts(name)...) {
 			changed = append(changed, LastPart(placement))
@@ -78,25 +77,6 @@ func (d *Draft) markPlacements(name string, old, p *Peer, changed []string) {
 		changed = slices.Concat(changed, old.reportedForPlacement(), p.reportedForPlacement())
 	}
 	d.markSubscriptions(group, changed, p)
-}
-
-// onlyReportChanged is true if a healthy worker has only started or stopped subscriptions, or has followed a newer
-// list. That cannot affect the subscriptions which it keeps serving, and a worker may have a thousand of them.
-func onlyReportChanged(old, p *Peer) bool {
-	if !old.Eligible() || !p.Eligible() || !old.Worker.SameOffer(p.Worker) {
-		return false
-	}
-	if old.Worker.SeenRevision == 0 || p.Worker.SeenRevision < old.Worker.SeenRevision {
-		return false
-	}
-	withOldReport := *p
-	withOldReport.LastSeen = old.LastSeen
-	withOldReport.Reported = old.Reported
-	withOldReport.Serves = old.Serves
-	withOldReport.Pending = old.Pending
-	withOldReport.Drops = old.Drops
-	withOldReport.Worker = old.Worker
-	return reflect.DeepEqual(old, &withOldReport)
 }
 
 // markUnsettled queues a worker's subscriptions that are starting or stopping, or whose run has yet to prove healthy.
@@ -122,19 +102,6 @@ func (p *Peer) reportedForPlacement() []string {
 		return p.Reported
 	}
 	return nil
-}
-
-// unsettledSubscriptions returns the subscriptions whose placement must be evaluated again after any change of this
-// peer.
-func (p *Peer) unsettledSubscriptions() []string {
-	if p == nil {
-		return nil
-	}
-	subs := slices.Concat(p.Pending, p.orphaned())
-	for _, drop := range p.Drops {
-		subs = append(subs, drop.Subscription)
-	}
-	return subs
 }
 
 // markAllPlacements queues every placement for evaluation after a failover. The previous leader may have been an old

@@ -91,7 +91,7 @@ var mistakes = []mistake{
 	},
 	{
 		"only one of several orphans is resolved", "state/peer_changes.go",
-		"distinct(changed, old.orphaned(), p.orphaned())", "changed",
+		"distinct(changed, orphaned)", "changed",
 	},
 	{
 		"what a silent peer served is no orphan", "rules/peers/episode.go",
