@@ -2,6 +2,8 @@ package state
 
 import (
 	"iter"
+	"strings"
+	"time"
 
 	"github.com/coordsvc/coordsvc/internal/state/table"
 )
@@ -59,25 +61,34 @@ func (d *Draft) markHandover(name string, x *Placement) {
 // MarkPlacement queues a subscription's placement for the rules.
 func (d *Draft) MarkPlacement(name string) { d.markHandover(name, d.Placements.Get(name)) }
 
-// DirtyPlacements yields the names of the placements to evaluate: first the queued ones, and then those whose deadline
-// has passed. Writing a placement queues it again, so the caller must limit the loop.
+// DirtyPlacements pops and yields the names of the queued placements. Writing a placement queues it again, so the
+// caller must limit the loop.
 func (d *Draft) DirtyPlacements() iter.Seq[string] {
 	return func(yield func(string) bool) {
-		popAll := func() bool {
-			for name, some := d.popPlacement(); some; name, some = d.popPlacement() {
-				if !yield(name) {
-					return false
-				}
-			}
-			return true
-		}
-		if !popAll() {
-			return
-		}
-		for x := range due(&d.Placements.Table, d.Placements.byDue, d.Now) {
-			if !yield(x.Name()) || !popAll() {
+		for name, some := d.popPlacement(); some; name, some = d.popPlacement() {
+			if !yield(name) {
 				return
 			}
+		}
+	}
+}
+
+// Due yields the placements whose deadline has passed, the earliest first.
+func (t *Placements) Due(now time.Time) iter.Seq[*Placement] { return due(&t.Table, t.byDue, now) }
+
+// QueueOverdue queues the earliest placements of each group whose deadline has passed. So the deadlines of one group
+// do not wait behind thousands of another's.
+func (d *Draft) QueueOverdue() {
+	now := timeKey(d.Now)
+	queued := map[string]int{}
+	for key := range d.Placements.Span(d.Placements.byDue).From("") {
+		at, name, _ := strings.Cut(key, sep)
+		if at > now {
+			return
+		}
+		if group := GroupOf(name); queued[group] < d.Size.limits().backlog {
+			queued[group]++
+			d.MarkPlacement(name)
 		}
 	}
 }

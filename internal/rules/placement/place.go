@@ -5,58 +5,24 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/choice"
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/rules/peers"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
-
-// maxEvaluations limits how many subscriptions are evaluated for one ledger entry, so that commands need not wait long.
-// The entry's size limit is not enough for that, because most evaluations write nothing.
-const maxEvaluations = 2000
-
-// retryCost is how many evaluations a step of a retry counts as. It takes longer, and one group's outage must not make
-// the entries slow for the others.
-const retryCost = 16
-
-// judgedPerEvaluation is how many workers can be judged in the time of one evaluation.
-const judgedPerEvaluation = 4
 
 // Place gives subscriptions to workers, until the ledger entry is full. It first handles the subscriptions that
 // changed, then the workers that have free capacity, and last it rebalances.
 func (r Rules) Place(d *state.Draft) {
-	var events batch
-	defer events.emit(d, 0)
-	var failures failureBatch
-	defer failures.emit(d)
-	evaluated := 0
-	spent := func() bool { return evaluated+d.Judged/judgedPerEvaluation >= maxEvaluations || d.Full() }
-	reconcile := func() (done bool) {
-		for name := range d.DirtyPlacements() {
-			group, sub := state.SplitName(name)
-			if x := placementOf(d, group, sub); x != nil {
-				o := r.ownershipOf(d, x)
-				o.reconcile(&events, &failures)
-				if o.Failures > 0 && o.Phase != x.Phase {
-					evaluated += retryCost - 1
-				}
-			}
-			peers.EndLingeringStall(d, group, sub)
-			events.emit(d, 1)
-			evaluated++
-			if spent() {
-				return false
-			}
-		}
-		return true
-	}
+	e := &evaluator{r: r, d: d}
+	defer e.events.emit(d, 0)
+	defer e.failures.emit(d)
 	d.QueueDrains()
-	if !r.reconcileFleets(d) || !reconcile() || !wakeAfterRecoveries(d) || !acquitAfterTrials(d) || !reconcile() {
+	if !r.reconcileFleets(d) || !e.reconcile() || !wakeAfterRecoveries(d) || !acquitAfterTrials(d) || !e.reconcile() {
 		return
 	}
 	// Workers often share a can_serve list. If no waiting subscription matches a list, remember that here, and skip the
 	// other workers with the same list.
 	unneeded := map[string]bool{}
 	for name := range d.DirtyWorkers() {
-		if !fillWorker(d, d.Peers.Get(name), unneeded, reconcile) {
+		if !fillWorker(d, d.Peers.Get(name), unneeded, e.reconcile) {
 			d.MarkWorker(name)
 			return
 		}
@@ -76,10 +42,11 @@ func (r Rules) Place(d *state.Draft) {
 		if !makeRoom(d, group, crowded) {
 			balance(d, group, immovable)
 		}
-		if spent() || !reconcile() {
+		if e.spent() || !e.reconcile() {
 			return
 		}
 	}
+	d.QueueOverdue()
 }
 
 // storeWeights writes the queued weights. It returns false if the work must continue in the next ledger entry.

@@ -1,0 +1,69 @@
+package placement
+
+import (
+	"github.com/coordsvc/coordsvc/internal/rules/peers"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// maxEvaluations limits how many subscriptions are evaluated for one ledger entry, so that commands need not wait long.
+// The entry's size limit is not enough for that, because most evaluations write nothing.
+const maxEvaluations = 2000
+
+// retryCost is how many evaluations a step of a retry counts as. It takes longer, and one group's outage must not make
+// the entries slow for the others.
+const retryCost = 16
+
+// judgedPerEvaluation is how many workers can be judged in the time of one evaluation.
+const judgedPerEvaluation = 4
+
+// An evaluator evaluates subscriptions within the budget of one ledger entry.
+type evaluator struct {
+	r         Rules
+	d         *state.Draft
+	events    batch
+	failures  failureBatch
+	evaluated int
+}
+
+func (e *evaluator) used() int { return e.evaluated + e.d.Judged/judgedPerEvaluation }
+
+func (e *evaluator) spent() bool { return e.used() >= maxEvaluations || e.d.Full() }
+
+// reconcile evaluates the queued subscriptions, and then those whose deadline has passed. It returns false if the work
+// must continue in the next ledger entry.
+func (e *evaluator) reconcile() (done bool) {
+	if !e.reconcileQueued() {
+		return false
+	}
+	for x := range e.d.Placements.Due(e.d.Now) {
+		// In a large outage, some retry is always due. Half of the entry is for the rest of Place, in all groups.
+		if e.used() >= maxEvaluations/2 || e.d.HalfFull() {
+			break
+		}
+		e.d.MarkPlacement(x.Name())
+		if !e.reconcileQueued() {
+			return false
+		}
+	}
+	return true
+}
+
+func (e *evaluator) reconcileQueued() (done bool) {
+	for name := range e.d.DirtyPlacements() {
+		group, sub := state.SplitName(name)
+		if x := placementOf(e.d, group, sub); x != nil {
+			o := e.r.ownershipOf(e.d, x)
+			o.reconcile(&e.events, &e.failures)
+			if o.Failures > 0 && o.Phase != x.Phase {
+				e.evaluated += retryCost - 1
+			}
+		}
+		peers.EndLingeringStall(e.d, group, sub)
+		e.events.emit(e.d, 1)
+		e.evaluated++
+		if e.spent() {
+			return false
+		}
+	}
+	return true
+}
