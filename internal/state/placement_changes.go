@@ -66,6 +66,11 @@ func (d *Draft) markPlacements(name string, old, p *Peer, changed []string, repo
 		return
 	}
 	d.markReserved(name)
+	if joined { // a process that seemed to have crashed may be back
+		for crashed := range d.Placements.KeysUnder(d.Placements.byCrashedProcess, group, p.ID, p.Incarnation) {
+			d.dirtyPlacements.Insert(crashed)
+		}
+	}
 	changed = slices.Concat(changed, old.pending(), p.pending())
 	if reportOnly {
 		d.markUnsettled(p)

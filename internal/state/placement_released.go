@@ -16,7 +16,7 @@ func (x *Placement) fillReleasedFields() {
 	var marks []time.Time
 	if x.Marks != nil {
 		marks = x.Marks.At
-		if x.Streak > 0 && len(marks) >= pausingMarks {
+		if x.Streak > 0 && x.Marks.Pausing() {
 			x.FirstFailing = &x.Marks.Version
 		}
 	}

@@ -106,7 +106,7 @@ func (x *Placement) Unproved() bool {
 	return x.Phase == model.PhaseServing && x.Streak > 0 || x.TriesAgain()
 }
 
-// ProofDue returns when a serving run will have lasted for its Proof.
+// ProofDue returns when a serving run will have lasted for its Proof, or for LeastProof before a second try.
 func (x *Placement) ProofDue() time.Time {
 	if x.NeedsSecondTry() {
 		return x.Since.Add(LeastProof)
@@ -141,7 +141,7 @@ func (x *Placement) OnTrial() bool { return x.Blame() > 0 && x.Proof() <= longes
 // key in them.
 type streakIndexes struct {
 	unproved, backingOff, awaitingTrial, byOnset, byCrashTime, byDoubt table.Index
-	byLastBadRun, byLongestRetry                                       table.Index
+	byLastBadRun, byLongestRetry, byCrashedProcess                     table.Index
 	trialCounts, suspectCounts                                         table.Tally
 }
 
@@ -180,6 +180,13 @@ func (t *Placements) addStreakIndexes() {
 		for _, run := range x.BadRuns {
 			if !run.Failed {
 				keys.Add(x.Group, timeKey(run.At))
+			}
+		}
+	})
+	t.byCrashedProcess = addIndex(&t.Table, func(x *Placement, keys *table.Keys) {
+		for _, run := range x.BadRuns {
+			if !run.Failed {
+				keys.Add(x.Group, run.ID, run.Incarnation)
 			}
 		}
 	})
