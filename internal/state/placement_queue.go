@@ -80,15 +80,18 @@ func (t *Placements) Due(now time.Time) iter.Seq[*Placement] { return due(&t.Tab
 // do not wait behind thousands of another's.
 func (d *Draft) QueueOverdue() {
 	now := timeKey(d.Now)
-	queued := map[string]int{}
-	for key := range d.Placements.Span(d.Placements.byDue).From("") {
-		at, name, _ := strings.Cut(key, sep)
-		if at > now {
-			return
-		}
-		if group := GroupOf(name); queued[group] < d.Size.limits().backlog {
-			queued[group]++
+	if earliest, found := d.Placements.Span(d.Placements.byDue).First(""); !found || earliest > table.After(now) {
+		return
+	}
+	for _, deadlines := range d.Placements.Span(d.Placements.byDueInGroup).Branches() {
+		room := d.Size.limits().backlog
+		for key := range deadlines.From("") {
+			at, name, _ := strings.Cut(key, sep)
+			if at > now || room == 0 {
+				break
+			}
 			d.MarkPlacement(name)
+			room--
 		}
 	}
 }

@@ -13,8 +13,9 @@ type Placements struct {
 	Table[*Placement]
 	streakIndexes
 
-	byOwner, byServing, byReservation, byUnconfirmed, waiting, byDue, byCondition, byAlarm table.Index
-	conditionCounts, loadCounts                                                            table.Tally
+	byOwner, byServing, byReservation, byUnconfirmed, waiting, byCondition, byAlarm table.Index
+	byDue, byDueInGroup                                                             table.Index
+	conditionCounts, loadCounts                                                     table.Tally
 }
 
 // These are the names of the counters that the table keeps.
@@ -60,6 +61,11 @@ func newPlacements() Placements {
 	t.byDue = addIndex(&t.Table, func(x *Placement, keys *table.Keys) {
 		if !x.Due.IsZero() {
 			keys.Add(timeKey(x.Due))
+		}
+	})
+	t.byDueInGroup = addIndex(&t.Table, func(x *Placement, keys *table.Keys) {
+		if !x.Due.IsZero() {
+			keys.Add(x.Group, timeKey(x.Due))
 		}
 	})
 	t.byCondition = addIndex(&t.Table, func(x *Placement, keys *table.Keys) {
