@@ -144,6 +144,12 @@ func TestCompatReleasedTestsOfTheTypeScriptPackagePass(t *testing.T) {
 		for _, file := range r.glob("clients/typescript/test/*.test.ts") {
 			// `make timed` checks the time of a takeover. Here it would depend on the machine's load.
 			text := strings.ReplaceAll(read(r.t, file), "Date.now() - began < limit && ", "")
+			if strings.HasSuffix(file, "others.test.ts") {
+				// This test waits for ever if a busy machine lets its silent peer b time out too.
+				const start = `after start has returned", async (t) => {
+    const service = await serve(t, "--heartbeat-timeout", `
+				text = changed(r.t, text, start+`"1s"`, start+`"15s"`)
+			}
 			for _, name := range r.exceptions {
 				text = strings.ReplaceAll(text, `test("`+name, `test.skip("`+name)
 			}
