@@ -24,7 +24,8 @@ import (
 
 func TestTheDemonstrationShowsEverything(t *testing.T) {
 	t.Parallel()
-	cmd := command(t.Context(), "demo", "--join", "--listen", "127.0.0.1:0", "--heartbeat-timeout", "1s", "--rounds",
+	// With a shorter timeout, living workers turn stale on a busy machine, and scenes get lost.
+	cmd := command(t.Context(), "demo", "--join", "--listen", "127.0.0.1:0", "--heartbeat-timeout", "4s", "--rounds",
 		"1")
 	cmd.Env = append(cmd.Env, "TMPDIR="+t.TempDir())
 	var out, errOut bytes.Buffer
