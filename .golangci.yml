@@ -64,7 +64,7 @@ linters:
       rules:
         core-is-pure:
           list-mode: lax
-          files: ["**/internal/{model,state,state/table,choice,rules,rules/*}/*.go", "!$test"]
+          files: ["**/internal/{model,state,state/table,state/tree,choice,rules,rules/*}/*.go", "!$test"]
           allow: [net/url$]
           deny:
             - {pkg: context}
@@ -85,7 +85,7 @@ linters:
           deny: &ours [{pkg: github.com/coordsvc/coordsvc, desc: see depguard in .golangci.yml}]
           files:
             - "!$test"
-            - "!**/internal/{model,model/wire,state,ports,choice,rules,health,query,elector,consulelector}/*.go"
+            - "!**/internal/{model,model/wire,state,state/table,ports,choice,rules,health,query,elector,consulelector}/*.go"
             - "!**/internal/rules/{peers,takeover,placement,elections,notify,audit,share}/*.go"
             - "!**/internal/{ledger,ledger/keyfile,ledger/file,ledger/consul,ledger/postgres,ledger/kubernetes,transport/kube}/*.go"
             - "!**/internal/{ledger/kv,ledger/etcd,ledger/zookeeper,ledger/redis,transport/redisdial,transport/endpoint}/*.go"
@@ -103,7 +103,12 @@ linters:
           <<: *only
           files: ["**/internal/state/*.go", "!$test"]
           allow: [&model github.com/coordsvc/coordsvc/internal/model$, *ranges,
-            github.com/coordsvc/coordsvc/internal/state/table$, &seal github.com/coordsvc/coordsvc/internal/state/seal$]
+            github.com/coordsvc/coordsvc/internal/state/table$, &seal github.com/coordsvc/coordsvc/internal/state/seal$,
+            &tree github.com/coordsvc/coordsvc/internal/state/tree$]
+        state-table:
+          <<: *only
+          files: ["**/internal/state/table/*.go", "!$test"]
+          allow: [*tree]
         ports:
           <<: *only
           files: ["**/internal/ports/*.go", "!$test"]

@@ -5,42 +5,37 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/tidwall/btree"
-
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state/table"
+	"github.com/coordsvc/coordsvc/internal/state/tree"
 )
 
 // Accounts has how much of each shared resource each group uses. It is derived from the records: see account_costs.go.
 type Accounts struct {
 	// amounts is keyed by resource and group. The key of a resource alone has its total.
-	amounts *btree.Map[string, int]
+	amounts tree.Counts
 	// ranks sorts the groups of each resource, the largest first.
-	ranks *btree.Set[string]
+	ranks tree.Set
 }
 
-func newAccounts() Accounts {
-	return Accounts{amounts: new(btree.Map[string, int]), ranks: new(btree.Set[string])}
-}
-
-func (a Accounts) fork() Accounts { return Accounts{amounts: a.amounts.Copy(), ranks: a.ranks.Copy()} }
+func (a *Accounts) fork() Accounts { return Accounts{amounts: a.amounts.Copy(), ranks: a.ranks.Copy()} }
 
 // Of returns a group's amount.
-func (a Accounts) Of(r model.Resource, group string) int {
+func (a *Accounts) Of(r model.Resource, group string) int {
 	amount, _ := a.amounts.Get(Name(string(r), group))
 	return amount
 }
 
 // Total returns the amount of all groups together.
-func (a Accounts) Total(r model.Resource) int {
+func (a *Accounts) Total(r model.Resource) int {
 	amount, _ := a.amounts.Get(string(r))
 	return amount
 }
 
 // Ranked yields the groups that use a resource with their amounts, the largest first.
-func (a Accounts) Ranked(r model.Resource) iter.Seq2[string, int] {
+func (a *Accounts) Ranked(r model.Resource) iter.Seq2[string, int] {
 	return func(yield func(string, int) bool) {
-		for key := range table.SpanOf(a.ranks).Under(string(r)).From("") {
+		for key := range table.SpanOf(&a.ranks).Under(string(r)).From("") {
 			amount, group, _ := strings.Cut(key, sep)
 			if !yield(group, int(fromDescending(amount))) {
 				return
@@ -50,14 +45,14 @@ func (a Accounts) Ranked(r model.Resource) iter.Seq2[string, int] {
 }
 
 // Largest returns the first of Ranked. The amount is 0 if there is none.
-func (a Accounts) Largest(r model.Resource) (group string, amount int) {
+func (a *Accounts) Largest(r model.Resource) (group string, amount int) {
 	for group, amount := range a.Ranked(r) {
 		return group, amount
 	}
 	return "", 0
 }
 
-func (a Accounts) add(to model.Account, more int) {
+func (a *Accounts) add(to model.Account, more int) {
 	resource := string(to.Resource)
 	before := a.Of(to.Resource, to.Group)
 	after := before + more
@@ -72,7 +67,7 @@ func (a Accounts) add(to model.Account, more int) {
 }
 
 // replace books the difference between two versions of a record. Either may be nil.
-func (a Accounts) replace(old, written any) {
+func (a *Accounts) replace(old, written any) {
 	b := bill(make([]item, 0, 4)).with(old)
 	for i := range b {
 		b[i].amount = -b[i].amount

@@ -43,9 +43,9 @@ type Audit struct {
 
 func newAudit() Audit {
 	t := Audit{Table: newTable[AuditRecord](extension + "audit")}
-	t.holdsSecret = func(r *AuditRecord) bool { // changes of webhooks have their URLs
+	encryptIf(&t.Table, func(r *AuditRecord) bool { // changes of webhooks have their URLs
 		return r.Group == "" || slices.ContainsFunc(r.Changes, func(c model.Change) bool { return c.Kind == "webhook" })
-	}
+	})
 	t.byGroup = addIndex(&t.Table, func(r *AuditRecord, keys *table.Keys) { keys.Add(r.Group) })
 	return t
 }

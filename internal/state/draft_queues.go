@@ -4,7 +4,7 @@ import (
 	"iter"
 	"strings"
 
-	"github.com/tidwall/btree"
+	"github.com/coordsvc/coordsvc/internal/state/tree"
 )
 
 // dirty has the queues of records that the rules must evaluate again. Records that do not fit into one ledger entry
@@ -12,13 +12,13 @@ import (
 type dirty struct {
 	// dirtyOrphans queues the orphans that the rules must check again. A peer's name as the key stands for all its
 	// orphans. The peer's name joined with a subscription stands for one orphan.
-	dirtyOrphans btree.Set[string]
+	dirtyOrphans tree.Set
 	// dirtyPeers has the changed peers, in the order of their changes.
 	dirtyPeers []DirtyPeer
 	// dirtyClaims names the claims that the rules must check again, because a related record has changed.
-	dirtyClaims btree.Set[string]
+	dirtyClaims tree.Set
 	// restoredPeers names the peers whose records may be from a backup.
-	restoredPeers btree.Set[string]
+	restoredPeers tree.Set
 }
 
 // DirtyPeer is a queue element for a changed peer. It lists the subscriptions that the peer has started or stopped

@@ -95,9 +95,9 @@ type Events struct {
 
 func newEvents() Events {
 	t := Events{Table: newTable[EntryEvents]("event")}
-	t.holdsSecret = func(r *EntryEvents) bool { // that event has the URL
+	encryptIf(&t.Table, func(r *EntryEvents) bool { // that event has the URL
 		return slices.ContainsFunc(r.Events, func(e Event) bool { return e.Type == model.EventWebhookDisabled })
-	}
+	})
 	t.byFilter = addIndex(&t.Table, (*EntryEvents).filterKeys)
 	t.byGroup = addIndex(&t.Table, func(r *EntryEvents, keys *table.Keys) {
 		for i := range r.Events {

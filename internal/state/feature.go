@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/coordsvc/coordsvc/internal/state/table"
 )
 
 // Feature is something in use that an older release would refuse or lose.
@@ -42,22 +44,22 @@ func (t *FeatureLog) Lists(name string) bool {
 }
 
 // usage counts the records of a table that use a feature.
-type usage[P any] struct {
+type usage struct {
 	feature *Feature
-	uses    func(name string, r P) bool
+	uses    func(name string, r any) bool
 	records int
 }
 
 func addFeature[R any](t *Table[*R], f Feature, uses func(*R) bool) {
-	t.usages = append(t.usages, usage[*R]{feature: &f, uses: func(_ string, r *R) bool { return uses(r) }})
+	t.usages = append(t.usages, usage{feature: &f, uses: func(_ string, r any) bool { return uses(table.As[*R](r)) }})
 }
 
 // addFeatureOf adds a feature that is in use while one record exists.
 func addFeatureOf[R any](t *Table[*R], record string, f Feature) {
-	t.usages = append(t.usages, usage[*R]{feature: &f, uses: func(name string, _ *R) bool { return name == record }})
+	t.usages = append(t.usages, usage{feature: &f, uses: func(name string, _ any) bool { return name == record }})
 }
 
-func countUsages[R any](t *Table[*R], s *State, name string, old, r *R) {
+func countUsages(t *anyTable, s *State, name string, old, r any) {
 	for i := range t.usages {
 		u := &t.usages[i]
 		was := u.records > 0
@@ -80,10 +82,10 @@ type Use struct {
 	Examples func(most int) []string
 }
 
-func (t storedTable[R]) uses() (all []Use) {
-	for _, u := range t.table.usages {
+func usesOf(t *anyTable) (all []Use) {
+	for _, u := range t.usages {
 		all = append(all, Use{*u.feature, u.records, func(most int) (names []string) {
-			for name, r := range t.table.All() {
+			for name, r := range table.Tree(&t.Rows).Scan {
 				if u.uses(name, r) && len(names) < most {
 					names = append(names, labelOf(name, r))
 				}
@@ -110,7 +112,7 @@ func labelOf(name string, record any) string {
 // Uses returns each feature that this version knows, also those without records.
 func (s *State) Uses() (all []Use) {
 	for _, t := range s.tables() {
-		all = append(all, t.uses()...)
+		all = append(all, usesOf(t)...)
 	}
 	return all
 }

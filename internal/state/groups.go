@@ -14,7 +14,7 @@ func (s *State) indexGroup(group string) {
 
 // Groups lists the groups that have peers, or subscriptions that should run.
 func (s *State) Groups() List[string] {
-	return listOf(table.SpanOf(s.groups), func(group string) (string, string) { return group, group })
+	return listOf(table.SpanOf(&s.groups), func(group string) (string, string) { return group, group })
 }
 
 // HasGroup reports whether a group has peers, or subscriptions that should run.

@@ -9,6 +9,7 @@ import (
 )
 
 // List is an ordered selection of records. Reading its length or one page does not visit the other records.
+// Its methods are not inlined, for the same reason as those of Table.
 type List[T any] struct {
 	Len int
 	// From yields the records with their sort keys, in ascending order, starting at sortKey.
@@ -17,6 +18,8 @@ type List[T any] struct {
 
 // Ranked prefixes every sort key of a list with rank. If such lists are merged, all records of a lower rank come first.
 // All ranks must have the same length.
+//
+//go:noinline
 func (l List[T]) Ranked(rank string) List[T] {
 	return List[T]{l.Len, func(from string) iter.Seq2[string, T] {
 		return func(yield func(string, T) bool) {
@@ -37,6 +40,8 @@ func (l List[T]) Ranked(rank string) List[T] {
 }
 
 // First returns the first n records.
+//
+//go:noinline
 func (l List[T]) First(n int) (records []T) {
 	if l.Len == 0 {
 		return nil

@@ -5,9 +5,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/tidwall/btree"
-
 	"github.com/coordsvc/coordsvc/internal/state/table"
+	"github.com/coordsvc/coordsvc/internal/state/tree"
 )
 
 // The iterators in this file always terminate, even if the loop's body leaves a record unchanged. An endless loop in
@@ -72,7 +71,7 @@ func Consume[R comparable](d *Draft, head func() R) iter.Seq[R] {
 const maxRequeued = 10_000
 
 // popAll pops and yields the names of a set in order, including those that the caller adds meanwhile.
-func popAll(from *btree.Set[string]) iter.Seq[string] {
+func popAll(from *tree.Set) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		for range from.Len() + maxRequeued {
 			name, some := from.PopMin()

@@ -120,7 +120,7 @@ func (d *Draft) RemoveUnsent(eventKey, webhook string) {
 	}
 	if !slices.Contains(d.changedUnsent, number) {
 		d.changedUnsent = append(d.changedUnsent, number)
-		write(d, t, number, r)
+		write(d, &t.anyTable, number, table.Boxed(r))
 		// Large records are compressed, and small ones are not. So this record can need more bytes after it shrinks.
 		// Reserve space for that.
 		if !json.Valid(d.entry.Writes()[t.StoredKey(number)]) {
@@ -135,7 +135,7 @@ func (d *Draft) RemoveUnsent(eventKey, webhook string) {
 // recordUnsent queues the ledger entry's events for their webhooks, and encodes the queue records that have changed.
 func (d *Draft) recordUnsent() {
 	for _, number := range d.changedUnsent {
-		write(d, &d.Unsent.Table, number, d.Unsent.Get(number))
+		write(d, &d.Unsent.anyTable, number, table.Get(&d.Unsent.Rows, number))
 	}
 	unsent := Unsent{Number: d.Number, To: map[int][]string{}, Topics: map[int]Topic{}}
 	for i, to := range d.recipients {

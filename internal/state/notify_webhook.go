@@ -69,7 +69,7 @@ type Webhooks struct {
 
 func newWebhooks() Webhooks {
 	t := Webhooks{Table: newTable[Webhook]("webhook")}
-	t.holdsSecret = always
+	encryptIf(&t.Table, always)
 	t.deleted = addIndex(&t.Table, func(w *Webhook, keys *table.Keys) {
 		if w.Deleted {
 			keys.Add()
@@ -148,7 +148,7 @@ const (
 
 func newDeliveries() Deliveries {
 	t := Deliveries{Table: newTable[Delivery]("delivery")}
-	t.holdsSecret = always // its errors, answers and event may quote the URL
+	encryptIf(&t.Table, always) // its errors, answers and event may quote the URL
 	t.byTurn = addIndex(&t.Table, func(r *Delivery, keys *table.Keys) {
 		rank := rankScheduled
 		if r.Manual {

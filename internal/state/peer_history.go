@@ -73,9 +73,9 @@ func newPastEpisodes() PastEpisodes {
 	t := PastEpisodes{Table: newTable[PastEpisode]("past")}
 	t.byPeer = addIndex(&t.Table, func(p *PastEpisode, keys *table.Keys) { keys.Add(p.ID, p.Group) })
 	t.byGroup = addIndex(&t.Table, func(p *PastEpisode, keys *table.Keys) { keys.Add(p.Group) })
-	t.updateJoined = func(s *State, name string, old, p *PastEpisode) {
+	afterWrite(&t.Table, func(s *State, name string, old, p *PastEpisode) {
 		s.indexEpisode(name, old.episodeRef(), p.episodeRef())
-	}
+	})
 	return t
 }
 

@@ -111,7 +111,7 @@ func (o OrphanRef) indexKeys(name string, i int, taken string, list func(string)
 // orphansIn returns the range of index keys that has the orphans of the given subscription and group. An empty
 // subscription matches every subscription. If the group is empty too, the range has all orphans.
 func (s *State) orphansIn(subscription, group string) table.Span {
-	return table.SpanOf(s.orphans).Under(subscription, group)
+	return table.SpanOf(&s.orphans).Under(subscription, group)
 }
 
 // readOrphan returns a function that looks up the orphan for an index key.
@@ -267,7 +267,7 @@ func (s *State) OrphansOfSubscription(group, sub string, keep func(OrphanRef) bo
 		return s.selectOrphans(s.orphansIn(sub, group), keep, listOf)
 	}
 	var lists []List[OrphanRef]
-	for _, classes := range table.SpanOf(s.orphans).Under(sub).Branches() {
+	for _, classes := range table.SpanOf(&s.orphans).Under(sub).Branches() {
 		lists = append(lists, s.selectOrphans(classes, keep, listOf))
 	}
 	return Union(lists...)

@@ -50,7 +50,7 @@ func newPeers() Peers {
 	t.subscriptionCounts = addTally(&t.Table, (*Peer).countSubscriptions)
 	t.workerCounts = addTally(&t.Table, (*Peer).countWorkers)
 
-	t.updateJoined = (*State).indexPeer
+	afterWrite(&t.Table, (*State).indexPeer)
 	wide := []table.Index{t.byServed, t.byOrphan, t.byLeaving, t.byRun}
 	table.Narrow(&t.Rows, narrowToChanged, wide, []table.Tally{t.subscriptionCounts})
 	return t

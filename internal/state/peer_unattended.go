@@ -11,7 +11,7 @@ import (
 
 // UnattendedOrphans lists the dismissed orphans of a group ("" for all) whose subscriptions no peer works on.
 func (s *State) UnattendedOrphans(group string) List[OrphanRef] {
-	return listOf(table.SpanOf(s.unattended).InGroup(group), func(name string) (string, OrphanRef) {
+	return listOf(table.SpanOf(&s.unattended).InGroup(group), func(name string) (string, OrphanRef) {
 		in, sub, _ := strings.Cut(name, sep)
 		p := s.Peers.OrphanOwner(in, sub)
 		return name, p.RefTo(p.Episode.Find(sub))

@@ -6,34 +6,33 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/tidwall/btree"
-
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state/tree"
 )
 
 // placementQueues has the subscriptions, workers and groups that placement must evaluate again after a change.
 type placementQueues struct {
-	dirtyPlacements, dirtyBalance, dirtyOffers btree.Set[string]
+	dirtyPlacements, dirtyBalance, dirtyOffers tree.Set
 	// dirtyHandovers has those of dirtyPlacements that are between two owners. Within a group, they come first.
-	dirtyHandovers btree.Set[string]
+	dirtyHandovers tree.Set
 	// dirtyLeavers names the draining workers whose running subscriptions are yet to be queued: see QueueDrains.
-	dirtyLeavers btree.Set[string]
+	dirtyLeavers tree.Set
 	// dirtyWorkers names the workers that may have room for more subscriptions now.
-	dirtyWorkers btree.Set[string]
+	dirtyWorkers tree.Set
 	// dirtyRuns names the records of ended runs to check for deletion, because newer runs may have replaced those runs.
-	dirtyRuns    btree.Set[string]
+	dirtyRuns    tree.Set
 	fleetChanges []FleetChange
 	// groupChecks has the times and groups of MarkGroupAt. nextCheck has the same keys by group.
-	groupChecks btree.Set[string]
-	nextCheck   btree.Map[string, string]
-	// Unshown has, by group, the first placement that may have yet to work on the new version of its rollout.
-	Unshown btree.Map[string, string]
+	groupChecks tree.Set
+	nextCheck   map[string]string
+	// unshown has the names of SetUnshown by group.
+	unshown map[string]string
 	// recoveries has the group and the start of each streak whose subscription works again.
-	recoveries btree.Set[string]
+	recoveries tree.Set
 	// endedTrials has the groups whose waiting suspects are yet to be acquitted.
-	endedTrials btree.Set[string]
+	endedTrials tree.Set
 	// newWeights has the measured weights that are not stored yet, by the placement's name.
-	newWeights btree.Map[string, int]
+	newWeights tree.Counts
 	// The queue of placements serves the groups round-robin. turnOf is the group being served, and turnLeft is how many
 	// more of its placements are dequeued before the next group's turn.
 	turnOf   string

@@ -56,7 +56,7 @@ func (d *Draft) PopFleetChange() (c FleetChange, found bool) {
 func (d *Draft) DirtyBalance() iter.Seq[string] {
 	for key, found := d.groupChecks.Min(); found && !d.Now.Before(timeOfKey(key)); key, found = d.groupChecks.Min() {
 		d.groupChecks.Delete(key)
-		d.nextCheck.Delete(LastPart(key))
+		delete(d.nextCheck, LastPart(key))
 		d.MarkGroup(LastPart(key))
 	}
 	return popAll(&d.dirtyBalance)
@@ -69,13 +69,16 @@ func (d *Draft) MarkGroup(group string) { d.dirtyBalance.Insert(group) }
 // ask again at each check. A new leader checks every group.
 func (d *Draft) MarkGroupAt(group string, at time.Time) {
 	key := Name(timeKey(at), group)
-	known, found := d.nextCheck.Get(group)
+	known, found := d.nextCheck[group]
 	if at.IsZero() || found && known <= key {
 		return
 	}
 	d.groupChecks.Delete(known)
 	d.groupChecks.Insert(key)
-	d.nextCheck.Set(group, key)
+	if d.nextCheck == nil {
+		d.nextCheck = map[string]string{}
+	}
+	d.nextCheck[group] = key
 }
 
 // QueueRecovery tells the rules that a subscription works again, and when its streak began.
@@ -102,7 +105,7 @@ func (d *Draft) EndedTrials() iter.Seq[string] { return popAll(&d.endedTrials) }
 
 // NextCheck returns the earliest time that MarkGroupAt has noted for a group, or zero.
 func (d *Draft) NextCheck(group string) time.Time {
-	if key, found := d.nextCheck.Get(group); found {
+	if key, found := d.nextCheck[group]; found {
 		return timeOfKey(key)
 	}
 	return time.Time{}

@@ -52,7 +52,7 @@ func newOffers() Offers {
 			keys.Add(o.Group, strconv.Itoa(len(prefix)), prefix)
 		}
 	})
-	t.updateJoined = (*State).indexOffer
+	afterWrite(&t.Table, (*State).indexOffer)
 	return t
 }
 

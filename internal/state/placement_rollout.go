@@ -128,7 +128,7 @@ func (t *Rollouts) EndedBy(at time.Time) iter.Seq[*Rollout] { return due(&t.Tabl
 func (d *Draft) PutRollout(r *Rollout) {
 	if r.End != "" {
 		put(d, &d.Rollouts.Table, r.Group, nil)
-		d.Unshown.Delete(r.Group)
+		delete(d.unshown, r.Group)
 	}
 	put(d, &d.Rollouts.Table, r.name(), r)
 	d.MarkGroup(r.Group)
@@ -172,4 +172,15 @@ func (t *Peers) AnyOld(r *Rollout) bool {
 	first, found := open.First("")
 	_, later := open.First(table.After(r.Version))
 	return later || found && first < Name(r.Version, timeKey(r.Since))
+}
+
+// Unshown names a group's first placement that may have yet to work on the new version of its rollout, or is "".
+func (d *Draft) Unshown(group string) string { return d.unshown[group] }
+
+// SetUnshown remembers that placement, so that the next search begins there.
+func (d *Draft) SetUnshown(group, name string) {
+	if d.unshown == nil {
+		d.unshown = map[string]string{}
+	}
+	d.unshown[group] = name
 }

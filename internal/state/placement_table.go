@@ -105,7 +105,7 @@ func newPlacements() Placements {
 		}
 	})
 	t.addStreakIndexes()
-	t.updateJoined = (*State).indexPlacement
+	afterWrite(&t.Table, (*State).indexPlacement)
 	return t
 }
 

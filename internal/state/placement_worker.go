@@ -177,7 +177,7 @@ func (o *Offer) openKeys(place string, list func(string)) {
 
 // indexOffer is needed because an offer's record may be written or loaded after those of its workers.
 func (s *State) indexOffer(name string, old, o *Offer) {
-	for _, place := range slices.Collect(table.SpanOf(s.workersByLoad).Under(SplitName(name)).From("")) {
+	for _, place := range slices.Collect(table.SpanOf(&s.workersByLoad).Under(SplitName(name)).From("")) {
 		old.openKeys(place, s.workersByLoad.Delete)
 		o.openKeys(place, s.workersByLoad.Insert)
 	}
@@ -224,7 +224,7 @@ func (s *State) workerAt(group, key string) *Peer {
 func (s *State) Candidates(group, sub string) iter.Seq[iter.Seq[*Peer]] {
 	return func(yield func(iter.Seq[*Peer]) bool) {
 		for pool := range s.poolsOf(group, sub) {
-			for _, run := range table.SpanOf(s.workersByLoad).Under(group, pool).Branches() {
+			for _, run := range table.SpanOf(&s.workersByLoad).Under(group, pool).Branches() {
 				if !yield(func(yield func(*Peer) bool) {
 					run.From("")(func(key string) bool { return yield(s.workerAt(group, key)) })
 				}) {
@@ -238,7 +238,7 @@ func (s *State) Candidates(group, sub string) iter.Seq[iter.Seq[*Peer]] {
 // FullWorkers yields a group's eligible workers that have no free capacity.
 func (s *State) FullWorkers(group string) iter.Seq[*Peer] {
 	return func(yield func(*Peer) bool) {
-		for key := range table.SpanOf(s.workersByLoad).Under(group, full).From("") {
+		for key := range table.SpanOf(&s.workersByLoad).Under(group, full).From("") {
 			if !yield(s.workerAt(group, key)) {
 				return
 			}
@@ -249,7 +249,7 @@ func (s *State) FullWorkers(group string) iter.Seq[*Peer] {
 // LeastLoaded yields a group's eligible workers. The least loaded one is first.
 func (s *State) LeastLoaded(group string) iter.Seq[*Peer] {
 	return func(yield func(*Peer) bool) {
-		keys := table.SpanOf(s.workersByLoad).Under(group, "").From("")
+		keys := table.SpanOf(&s.workersByLoad).Under(group, "").From("")
 		keys(func(key string) bool { return yield(s.workerAt(group, key)) })
 	}
 }
@@ -265,7 +265,7 @@ func (s *State) LeastLoad(group string) int {
 // WorkersByLoad yields a group's eligible workers. The most loaded one is first.
 func (s *State) WorkersByLoad(group string) iter.Seq[*Peer] {
 	return func(yield func(*Peer) bool) {
-		for key := range table.SpanOf(s.workersByLoad).Under(group, "").Down("~") {
+		for key := range table.SpanOf(&s.workersByLoad).Under(group, "").Down("~") {
 			if !yield(s.workerAt(group, key)) {
 				return
 			}

@@ -40,7 +40,7 @@ func (d *Draft) UseKeys(keys seal.Keys) {
 	d.unfinished = true
 	d.unsealed = nil
 	for _, t := range d.tables() {
-		d.unsealed = append(d.unsealed, t.rewrites(d)...)
+		d.unsealed = append(d.unsealed, rewrites(d, t)...)
 	}
 	if exposed { // older backups have it in clear, so the next login creates another
 		d.PutSecret(SessionKey, nil)
@@ -134,22 +134,22 @@ func ForgetSessions(records map[string][]byte) {
 }
 
 // rewrites returns a function for each record with a secret. It writes the record as it is by then.
-func (t storedTable[R]) rewrites(d *Draft) (all []func()) {
-	if t.table.holdsSecret == nil {
+func rewrites(d *Draft, t *anyTable) (all []func()) {
+	if t.holdsSecret == nil {
 		return nil
 	}
-	for name, r := range t.table.All() {
-		if t.table.holdsSecret(r) {
-			all = append(all, func() { write(d, t.table, name, t.table.Get(name)) })
+	for name, r := range table.Tree(&t.Rows).Scan {
+		if t.holdsSecret(r) {
+			all = append(all, func() { write(d, t, name, table.Get(&t.Rows, name)) })
 		}
 	}
 	return all
 }
 
-func isSecret[R any](t *Table[*R], r *R) bool { return t.holdsSecret != nil && t.holdsSecret(r) }
+func isSecret(t *anyTable, r any) bool { return t.holdsSecret != nil && t.holdsSecret(r) }
 
 // pack encodes a record as a store has it.
-func pack[R any](t *Table[*R], c *table.Codec, keys seal.Keys, name, stored string, r *R) []byte {
+func pack(t *anyTable, c *table.Codec, keys seal.Keys, name, stored string, r any) []byte {
 	value := c.Pack(table.WithUnknown(&t.Rows, name, r))
 	if isSecret(t, r) {
 		return keys.Seal(stored, value)

@@ -17,7 +17,7 @@ type Secrets struct{ Table[*Secret] }
 func newSecrets() Secrets {
 	t := Secrets{newTable[Secret]("secret")}
 	// The records of a newer version's families are loaded here too, without content. They must not be written back.
-	t.holdsSecret = func(s *Secret) bool { return len(s.Secret) > 0 }
+	encryptIf(&t.Table, func(s *Secret) bool { return len(s.Secret) > 0 })
 	return t
 }
 

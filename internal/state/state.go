@@ -7,10 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/tidwall/btree"
-
 	"github.com/coordsvc/coordsvc/internal/state/seal"
 	"github.com/coordsvc/coordsvc/internal/state/table"
+	"github.com/coordsvc/coordsvc/internal/state/tree"
 )
 
 // State is all stored data as of one ledger entry. A State that readers have received never changes.
@@ -38,13 +37,13 @@ type State struct {
 	Keys seal.Keys
 
 	// This is the index of all orphans, current and past. It is kept here because it depends on several tables.
-	orphans *btree.Set[string]
+	orphans tree.Set
 	// This set has the subscriptions that no peer serves, but whose alarm an operator has dismissed.
-	unattended *btree.Set[string]
+	unattended tree.Set
 	// workersByLoad indexes the workers that may get more subscriptions, sorted by their current load.
-	workersByLoad *btree.Set[string]
+	workersByLoad tree.Set
 	// groups has the groups with peers, or with subscriptions that should run.
-	groups *btree.Set[string]
+	groups tree.Set
 	codec  *table.Codec
 	// keysInUse has the ids of the keys that the stored secrets are encrypted with.
 	keysInUse map[string]bool
@@ -89,11 +88,10 @@ type WebhookTables struct {
 func New() State {
 	s := State{
 		Peers: newPeers(), Past: newPastEpisodes(), StaleGroups: newStaleGroups(), Events: newEvents(),
-		Secrets: newSecrets(), orphans: new(btree.Set[string]), codec: table.NewCodec(),
-		unattended: new(btree.Set[string]), workersByLoad: new(btree.Set[string]), groups: new(btree.Set[string]),
+		Secrets: newSecrets(), codec: table.NewCodec(),
 		Terms: newTermLog(), Audit: newAudit(), Logouts: newLogoutLog(), PeerAlarms: newPeerAlarms(),
 		Credentials: newCredentials(), keysInUse: map[string]bool{}, Features: newFeatureLog(), featuresChanged: true,
-		Accounts: newAccounts(), JournalCuts: newJournalCuts(),
+		JournalCuts: newJournalCuts(),
 		PlacementTables: PlacementTables{
 			Workloads: newWorkloads(), Offers: newOffers(), Placements: newPlacements(), Fleets: newFleets(),
 			Stalls: newStalls(), Runs: newRuns(), Members: newMembers(), Rollouts: newRollouts(),
@@ -112,27 +110,17 @@ func New() State {
 	return s
 }
 
-// anyTable is the part of Table that does not depend on the record's type.
-type anyTable interface {
-	family() string
-	decode(name string, value []byte) (add func(*State), secret bool, err error)
-	fork()
-	encode(c *table.Codec, keys seal.Keys, yield func(key string, value []byte) bool) bool
-	rewrites(d *Draft) []func()
-	uses() []Use
-}
-
 // tables returns all tables of the state.
-func (s *State) tables() []anyTable {
-	return []anyTable{
-		asAny(&s.Peers.Table), asAny(&s.Past.Table), asAny(&s.StaleGroups.Table), asAny(&s.Claims.Table),
-		asAny(&s.Assignments.Table), asAny(&s.Plans.Table), asAny(&s.Conflicts.Table), asAny(&s.Elections.Table),
-		asAny(&s.Directives.Table), asAny(&s.Events.Table), asAny(&s.Webhooks.Table), asAny(&s.Unsent.Table),
-		asAny(&s.Deliveries.Table), asAny(&s.Silences.Table), asAny(&s.Withheld.Table), asAny(&s.Secrets.Table),
-		asAny(&s.Workloads.Table), asAny(&s.Offers.Table), asAny(&s.Placements.Table), asAny(&s.Fleets.Table),
-		asAny(&s.Stalls.Table), asAny(&s.Runs.Table), asAny(&s.Terms.Table), asAny(&s.Members.Table),
-		asAny(&s.Audit.Table), asAny(&s.Logouts.Table), asAny(&s.Credentials.Table), asAny(&s.Rollouts.Table),
-		asAny(&s.Features.Table), asAny(&s.PeerAlarms.Table), asAny(&s.Checkpoints.Table), asAny(&s.JournalCuts.Table),
+func (s *State) tables() []*anyTable {
+	return []*anyTable{
+		&s.Peers.anyTable, &s.Past.anyTable, &s.StaleGroups.anyTable, &s.Claims.anyTable,
+		&s.Assignments.anyTable, &s.Plans.anyTable, &s.Conflicts.anyTable, &s.Elections.anyTable,
+		&s.Directives.anyTable, &s.Events.anyTable, &s.Webhooks.anyTable, &s.Unsent.anyTable,
+		&s.Deliveries.anyTable, &s.Silences.anyTable, &s.Withheld.anyTable, &s.Secrets.anyTable,
+		&s.Workloads.anyTable, &s.Offers.anyTable, &s.Placements.anyTable, &s.Fleets.anyTable,
+		&s.Stalls.anyTable, &s.Runs.anyTable, &s.Terms.anyTable, &s.Members.anyTable,
+		&s.Audit.anyTable, &s.Logouts.anyTable, &s.Credentials.anyTable, &s.Rollouts.anyTable,
+		&s.Features.anyTable, &s.PeerAlarms.anyTable, &s.Checkpoints.anyTable, &s.JournalCuts.anyTable,
 	}
 }
 
@@ -171,16 +159,16 @@ func (s *State) decode(records map[string][]byte, decoded chan<- func(*State)) e
 	return nil
 }
 
-func (s *State) tablesByFamily() map[string]anyTable {
-	byFamily := map[string]anyTable{}
+func (s *State) tablesByFamily() map[string]*anyTable {
+	byFamily := map[string]*anyTable{}
 	for _, t := range s.tables() {
-		byFamily[t.family()] = t
+		byFamily[t.Family()] = t
 	}
 	return byFamily
 }
 
 // tableOf returns the table of a stored key, and the record's name in it.
-func tableOf(byFamily map[string]anyTable, stored string) (_ anyTable, name string, _ error) {
+func tableOf(byFamily map[string]*anyTable, stored string) (_ *anyTable, name string, _ error) {
 	family, name, err := table.ParseStoredKey(stored)
 	if err != nil {
 		return nil, "", err
@@ -196,7 +184,7 @@ func tableOf(byFamily map[string]anyTable, stored string) (_ anyTable, name stri
 	return byFamily[family], name, nil
 }
 
-func (s *State) decodeRecord(t anyTable, stored, name string, sealed []byte) (add func(*State), secret bool, _ error) {
+func (s *State) decodeRecord(t *anyTable, stored, name string, sealed []byte) (add func(*State), secret bool, _ error) {
 	value, err := s.Keys.Open(stored, sealed)
 	if err == nil {
 		value, err = s.codec.Unpack(value)
@@ -204,7 +192,7 @@ func (s *State) decodeRecord(t anyTable, stored, name string, sealed []byte) (ad
 	if err != nil {
 		return nil, false, err
 	}
-	return t.decode(name, value)
+	return decodeRow(t, name, value)
 }
 
 // Records yields all records as a store has them.
@@ -212,7 +200,7 @@ func (s *State) Records() iter.Seq2[string, []byte] {
 	return func(yield func(string, []byte) bool) {
 		own := table.NewCodec() // the ledger's writer must not wait for the shared one
 		for _, t := range s.tables() {
-			if !t.encode(own, s.Keys, yield) {
+			if !encodeRows(t, own, s.Keys, yield) {
 				return
 			}
 		}
@@ -228,7 +216,7 @@ func (s *State) View() *State {
 	v.Accounts = s.Accounts.fork()
 	v.groups = s.groups.Copy()
 	for _, t := range v.tables() {
-		t.fork()
+		fork(t)
 	}
 	return &v
 }

@@ -85,7 +85,7 @@ func newAssignments() Assignments {
 			keys.Count(1, a.Group, sub)
 		}
 	})
-	t.updateJoined = (*State).indexAssignment
+	afterWrite(&t.Table, (*State).indexAssignment)
 	return t
 }
 

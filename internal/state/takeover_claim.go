@@ -71,7 +71,7 @@ func newClaims() Claims {
 			keys.Count(1, c.Group)
 		}
 	})
-	t.updateJoined = (*State).indexClaim
+	afterWrite(&t.Table, (*State).indexClaim)
 	return t
 }
 

@@ -96,7 +96,7 @@ func (d *Draft) BeginTerm(g Gap) {
 	old := d.Terms.record()
 	kept := old.Gaps[max(0, len(old.Gaps)-keptTerms+1):]
 	terms := &Terms{Gaps: append(slices.Clone(kept), g), VoidTokens: old.VoidTokens}
-	setRecord(&d.Terms.Table, &d.State, termsName, terms)
+	setRecord(&d.Terms.anyTable, &d.State, termsName, terms)
 }
 
 // AddGap records a range of skipped entry numbers in the encoded records of a store. Copying a store uses it, because

@@ -56,6 +56,7 @@ func eachSeed(t *testing.T, oneIn uint64, run func(*testing.T, uint64) uint64) {
 	collect := debug.SetGCPercent(400)
 	t.Cleanup(func() { debug.SetGCPercent(collect) }) // a third of the time was its own
 
+	test := t.Name()
 	// The slow seeds are all even, so a fixed share for each core would leave one idle.
 	var taken atomic.Uint64
 	next := func() uint64 { return first + taken.Add(1) - 1 }
@@ -68,6 +69,9 @@ func eachSeed(t *testing.T, oneIn uint64, run func(*testing.T, uint64) uint64) {
 					return trace
 				}
 				trace := play()
+				if os.Getenv("SIM_HASHES") != "" {
+					t.Logf("hash %s %d %016x", test, seed, trace)
+				}
 				if trace != unrepeatable && seed < first+repeatedSeeds && play() != trace {
 					t.Fatalf("seed %d ran in two ways", seed)
 				}

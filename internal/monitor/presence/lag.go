@@ -49,7 +49,16 @@ type Lags struct {
 	mu     sync.Mutex
 	byPeer map[model.PeerKey]map[string]*Lag
 	// Both trees sort the lags with the furthest behind first. byGroup sorts by group before that.
-	byLag, byGroup *btree.BTreeG[*Lag]
+	byLag, byGroup sortedLags
+}
+
+// sortedLags is a B-tree. If a field named its generic type, Go would compile that again in each importing package.
+type sortedLags interface {
+	Set(lag *Lag) (replaced *Lag, found bool)
+	Delete(lag *Lag) (deleted *Lag, found bool)
+	Clear()
+	Scan(yield func(*Lag) bool)
+	Ascend(from *Lag, yield func(*Lag) bool)
 }
 
 // NewLags returns an empty Lags.

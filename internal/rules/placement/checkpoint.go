@@ -65,7 +65,7 @@ func (r Rules) save(d *state.Draft, who model.PeerKey, s *model.Save) (refused s
 	c.SavedBy = who.InstanceID
 	c.SavedAt = d.Now.UTC()
 	d.PutCheckpoint(name, &c)
-	if awaited, _ := d.Unshown.Get(who.Group); awaited == name && awaitsStep(x, old) { // a rollout may now be complete
+	if d.Unshown(who.Group) == name && awaitsStep(x, old) { // a rollout may now be complete
 		d.MarkGroup(who.Group)
 	}
 	return ""

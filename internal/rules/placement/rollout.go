@@ -205,12 +205,12 @@ func followRollout(d *state.Draft, group string) {
 // allWorkOnNew reports whether each subscription has worked on the new version, or need not. It continues where its
 // last call has stopped, so a rollout reads each subscription about once.
 func allWorkOnNew(d *state.Draft, r *state.Rollout, passed func(time.Time) bool) bool {
-	from, _ := d.Unshown.Get(r.Group)
+	from := d.Unshown(r.Group)
 	for name, x := range d.Placements.From(from, r.Group) {
 		onNew := x.Phase == model.PhaseServing && r.Includes(x.Run.Version, x.Run.StartedAt) && x.Marks == nil
 		needed := d.AnyOffer(x.Group, x.Subscription) && !IsExcused(&d.State, x, r)
 		if needed && (!onNew || !passed(WorkedAt(&d.State, x))) {
-			d.Unshown.Set(r.Group, name)
+			d.SetUnshown(r.Group, name)
 			return false
 		}
 	}

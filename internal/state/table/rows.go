@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/tidwall/btree"
+	"github.com/coordsvc/coordsvc/internal/state/tree"
 )
 
 // Rows holds the records of one kind, sorted by name, and keeps their indexes and tallies up to date.
@@ -13,11 +13,11 @@ type Rows struct {
 	// family is the first part of the stored keys, such as "peer".
 	family string
 	// rows has pointers to records of one type.
-	rows *btree.Map[string, any]
+	rows tree.Records
 	// hashed, if set, has the same records as rows, and finds one faster. Only the writer has it, and not the views.
 	hashed map[string]any
 	// unknown has an *Unknown with the stored fields that the type lacks, by the record's name.
-	unknown *btree.Map[string, any]
+	unknown tree.Records
 	indexes []index
 	tallies []tally
 	// narrow is the argument of Narrow, or nil.
@@ -31,7 +31,7 @@ type Rows struct {
 // index is a sorted set of keys that are derived from a table's records. Each key ends with the record's name.
 type index struct {
 	keys func(r any, keys *Keys)
-	set  *btree.Set[string]
+	set  tree.Set
 	// wide is true if one record can have very many keys in this index. An update then compares only the changed parts
 	// of the record: see Narrow.
 	wide bool
@@ -40,19 +40,12 @@ type index struct {
 // tally is a set of counters that are derived from a table's records.
 type tally struct {
 	amounts func(r any, keys *Keys)
-	counts  *btree.Map[string, int]
+	counts  tree.Counts
 	wide    bool
 }
 
-// degree is the branching factor of the B-trees. Each write copies a few nodes of that size.
-const degree = 32
-
 // New returns an empty table. family begins the stored keys of its records.
-func New(family string) Rows {
-	return Rows{
-		family: family, rows: btree.NewMap[string, any](degree), unknown: new(btree.Map[string, any]),
-	}
-}
+func New(family string) Rows { return Rows{family: family} }
 
 // Index identifies an index within its table.
 type Index uint8
@@ -62,14 +55,14 @@ type Tally uint8
 
 // AddIndex adds an index to the table. The argument generates the index keys of one record.
 func AddIndex[R any](t *Rows, keys func(r *R, keys *Keys)) Index {
-	t.indexes = append(t.indexes, index{keys: untyped(keys), set: new(btree.Set[string])})
+	t.indexes = append(t.indexes, index{keys: untyped(keys)})
 	return Index(len(t.indexes) - 1)
 }
 
 // AddTally adds a set of counters to the table. The table calls amounts for each record, to learn what the record adds
 // to each counter.
 func AddTally[R any](t *Rows, amounts func(r *R, keys *Keys)) Tally {
-	t.tallies = append(t.tallies, tally{amounts: untyped(amounts), counts: btree.NewMap[string, int](degree)})
+	t.tallies = append(t.tallies, tally{amounts: untyped(amounts)})
 	return Tally(len(t.tallies) - 1)
 }
 
@@ -77,7 +70,7 @@ func AddTally[R any](t *Rows, amounts func(r *R, keys *Keys)) Tally {
 // table first calls narrow to strip the unchanged parts from the old and the new version of a record.
 func Narrow[R any](t *Rows, narrow func(old, r *R) (*R, *R), indexes []Index, tallies []Tally) {
 	t.narrow = func(old, r any) (any, any) {
-		was, is := narrow(typed[R](old), typed[R](r))
+		was, is := narrow(As[*R](old), As[*R](r))
 		return Boxed(was), Boxed(is)
 	}
 	for _, i := range indexes {
@@ -110,9 +103,11 @@ func LookUp(t *Rows, group, part string) any {
 }
 
 // Tree returns the records by name, only for reading.
-func Tree(t *Rows) *btree.Map[string, any] { return t.rows }
+func Tree(t *Rows) *tree.Records { return &t.rows }
 
 // Prefix returns the beginning of all names that have the given first parts.
+//
+//go:noinline
 func Prefix(parts []string) string { return extended("", parts) }
 
 // HasKey reports whether an index has the key with the given parts, which include the record's name.
@@ -159,8 +154,7 @@ func (t *Rows) Counters(tally Tally) iter.Seq2[string, int] { return t.tallies[t
 func (t *Rows) IndexLen(index Index) int { return t.indexes[index].set.Len() }
 
 // Set replaces a record, and updates the indexes and tallies. If r is nil, it deletes the record.
-func Set[R any](t *Rows, name string, r *R) (old *R) {
-	var replaced any
+func Set(t *Rows, name string, r any) (replaced any) {
 	if r == nil {
 		replaced, _ = t.rows.Delete(name)
 		delete(t.hashed, name)
@@ -170,8 +164,8 @@ func Set[R any](t *Rows, name string, r *R) (old *R) {
 	if r != nil && t.hashed != nil {
 		t.hashed[name] = r
 	}
-	update(t, name, replaced, Boxed(r))
-	return typed[R](replaced)
+	update(t, name, replaced, r)
+	return replaced
 }
 
 // Patch is Set for a caller that knows what differs. removed and added are records with only those parts, or nil.
@@ -184,8 +178,8 @@ func Patch[R any](t *Rows, name string, r, removed, added *R) {
 }
 
 // NoteWrite records that the ledger entry with the given number writes a record. r is nil for a deletion.
-func NoteWrite[R any](t *Rows, e *Entry, number uint64, name string, r *R) {
-	pruneUnknown(t, e, name, Boxed(r))
+func NoteWrite(t *Rows, e *Entry, number uint64, name string, r any) {
+	pruneUnknown(t, e, name, r)
 	t.changed = number
 }
 
@@ -208,7 +202,8 @@ func update(t *Rows, name string, old, r any) {
 			listKeys(change, keys, old, r)
 		}
 	}
-	for _, ix := range t.indexes {
+	for i := range t.indexes {
+		ix := &t.indexes[i]
 		load(ix.keys, ix.wide)
 		change.each(func(key []byte, before, after int) {
 			if before == 0 {
@@ -218,7 +213,8 @@ func update(t *Rows, name string, old, r any) {
 			}
 		})
 	}
-	for _, ta := range t.tallies {
+	for i := range t.tallies {
+		ta := &t.tallies[i]
 		load(ta.amounts, ta.wide)
 		change.each(func(key []byte, before, after int) {
 			ta.add(strings.TrimSuffix(string(key), Sep), after-before)
@@ -251,7 +247,7 @@ func Fork(t *Rows) {
 	}
 }
 
-// Boxed returns a nil interface for a nil pointer. typed undoes it.
+// Boxed returns a nil interface for a nil pointer. As undoes it.
 func Boxed[R any](r *R) any {
 	if r == nil {
 		return nil
@@ -259,11 +255,12 @@ func Boxed[R any](r *R) any {
 	return r
 }
 
-func typed[R any](row any) *R {
-	r, _ := row.(*R)
+// As returns a record as a pointer of its type, which is nil for no record.
+func As[P any](row any) P {
+	r, _ := row.(P)
 	return r
 }
 
 func untyped[R any](list func(*R, *Keys)) func(any, *Keys) {
-	return func(row any, keys *Keys) { list(typed[R](row), keys) }
+	return func(row any, keys *Keys) { list(As[*R](row), keys) }
 }

@@ -6,15 +6,15 @@ import (
 	"sort"
 	"strings"
 
-	"github.com/tidwall/btree"
+	"github.com/coordsvc/coordsvc/internal/state/tree"
 )
 
 // sortedKeys is an index, or the names of a table's counters. The zero value has no keys. It is not an interface,
 // because every loop over a span would then allocate its body.
 type sortedKeys struct {
-	set *btree.Set[string]
+	set *tree.Set
 	// counts has no entry for a counter that is zero.
-	counts *btree.Map[string, int]
+	counts *tree.Counts
 }
 
 func (k sortedKeys) len() int {
@@ -55,16 +55,16 @@ type Span struct {
 }
 
 // SpanOf selects all keys of a set.
-func SpanOf(set *btree.Set[string]) Span { return Span{keys: sortedKeys{set: set}} }
+func SpanOf(set *tree.Set) Span { return Span{keys: sortedKeys{set: set}} }
 
 // Span selects the keys of an index that begin with the given parts.
 func (t *Rows) Span(index Index, parts ...string) Span {
-	return SpanOf(t.indexes[index].set).Under(parts...)
+	return SpanOf(&t.indexes[index].set).Under(parts...)
 }
 
 // CountedKeys selects the names of the counters that are not zero.
 func (t *Rows) CountedKeys(tally Tally) Span {
-	return Span{keys: sortedKeys{counts: t.tallies[tally].counts}}
+	return Span{keys: sortedKeys{counts: &t.tallies[tally].counts}}
 }
 
 // Under extends a span's prefix by the given key parts.

@@ -37,7 +37,7 @@ func TestSet_KeepsIndexesAndTalliesEqualToTheRecords(t *testing.T) {
 		matches := func(rows *Rows, records map[string]*sample) {
 			found := map[string]*sample{}
 			for name, row := range Tree(rows).Scan {
-				found[name] = typed[sample](row)
+				found[name] = As[*sample](row)
 			}
 			assert.Equal(t, records, found)
 			size := 0
@@ -65,12 +65,12 @@ func TestSet_KeepsIndexesAndTalliesEqualToTheRecords(t *testing.T) {
 		t.Repeat(map[string]func(*rapid.T){
 			"set": func(t *rapid.T) {
 				name, r := names.Draw(t, "name"), &sample{tags.Draw(t, "tags"), rapid.IntRange(0, 3).Draw(t, "size")}
-				assert.Same(t, records[name], Set(&rows, name, r))
+				assert.Same(t, records[name], As[*sample](Set(&rows, name, r)))
 				records[name] = r
 			},
 			"delete": func(t *rapid.T) {
 				name := names.Draw(t, "name")
-				Set[sample](&rows, name, nil)
+				Set(&rows, name, nil)
 				delete(records, name)
 			},
 			"fork": func(*rapid.T) {

@@ -27,14 +27,14 @@ type unknownElement struct {
 	rest  *Unknown
 }
 
-// Unmarshal decodes a record, and returns its unknown fields or nil.
-func Unmarshal[R any](value []byte, r *R) (*Unknown, error) {
+// Unmarshal decodes a record into the pointer r, and returns its unknown fields or nil.
+func Unmarshal(value []byte, r any) (*Unknown, error) {
 	err := jsonv2.Unmarshal(value, r, jsonv1.DefaultOptionsV1(), jsonv2.RejectUnknownMembers(true),
 		jsonv1.ReportErrorsWithLegacySemantics(false))
 	if !errors.Is(err, jsonv2.ErrUnknownName) {
 		return nil, err
 	}
-	*r = *new(R)
+	reflect.ValueOf(r).Elem().SetZero()
 	if err := jsonv1.Unmarshal(value, r); err != nil {
 		return nil, err
 	}
@@ -102,7 +102,7 @@ func (u *Unknown) addTo(value any) {
 
 func unknownOf(t *Rows, name string) *Unknown {
 	u, _ := t.unknown.Get(name)
-	return typed[Unknown](u)
+	return As[*Unknown](u)
 }
 
 // WithUnknown returns what to encode for a record: the record itself, unless it has unknown fields.
