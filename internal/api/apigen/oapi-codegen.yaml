@@ -7,3 +7,6 @@ generate:
   strict-server: true
 output-options:
   name-normalizer: ToCamelCaseWithInitialisms
+  overlay: {path: overlay.yaml}
+  # Keep the types of errors, which no response refers to after the overlay.
+  skip-prune: true
