@@ -52,10 +52,20 @@ func (w *watch) checkNoScar() {
 	w.await(time.Minute+w.longestWait(), w.scar)
 }
 
+// await plays until a fault has been absent for longer than the heartbeat timeout. It must not occur after the limit.
+// One good instant proves nothing. The records look healthy until a killed worker has timed out, and balancing may
+// still improve a spread that imbalance accepts.
 func (w *watch) await(limit time.Duration, fault func() string) {
-	for end := time.Now().Add(limit); fault() != ""; w.play(time.Second) {
-		if time.Now().After(end) {
-			w.failf("%.0f s after the troubles: %s", w.now()-troublesEnd, fault())
+	end := time.Now().Add(limit)
+	for seen := time.Now(); ; w.play(time.Second) {
+		found := fault()
+		switch {
+		case found != "" && time.Now().After(end):
+			w.failf("%.0f s after the troubles: %s", w.now()-troublesEnd, found)
+		case found != "":
+			seen = time.Now()
+		case time.Since(seen) > timeout:
+			return
 		}
 	}
 }
@@ -78,7 +88,7 @@ func (w *watch) longestWait() (longest time.Duration) {
 func (w *watch) scar() string {
 	s := w.leaderView()
 	for _, x := range s.Placements.All("g") {
-		if x.Condition() != state.Served || x.Preparation != nil {
+		if x.Condition() != state.Served || x.Phase != model.PhaseServing || x.Preparation != nil {
 			return fmt.Sprintf("%+v is not served", x)
 		}
 	}

@@ -182,10 +182,9 @@ func TestWhateverHappensEachSubscriptionHasOneOwner(t *testing.T) {
 		w := f.watch(f.drawTrouble())
 		w.play((troublesEnd + 1) * time.Second)
 		w.checkNoScar()
-		f.pass(2 * time.Second)
 		f.checkServed()
-		f.checkOwners()
 		f.checkAtRest()
+		f.checkOwners() // time passes in it, so a deadline may end the rest
 		f.checkCordonEmpties()
 		return f.end()
 	})
