@@ -1,7 +1,6 @@
 package rules
 
 import (
-	"strings"
 	"testing"
 	"time"
 
@@ -34,36 +33,6 @@ func (c *crew) checkpoint() string {
 		return stored.Value
 	}
 	return "no record"
-}
-
-func TestSaveCheckpoints(t *testing.T) {
-	t.Parallel()
-	largest := `"` + strings.Repeat("x", model.MaxCheckpointBytes-2) + `"`
-	for name, c := range map[string]struct {
-		id              string
-		otherToken      uint64
-		sequence        int64
-		json            string
-		refused, stored string
-	}{
-		"a newer save":   {"a", 0, 3, "2", "", "2"},
-		"a late one":     {"a", 0, 1, "2", "", "1"},
-		"null":           {"a", 0, 3, " null", "", ""},
-		"the largest":    {"a", 0, 3, largest, "", largest},
-		"one byte more":  {"a", 0, 3, largest + " ", "a checkpoint may have 1024", "1"},
-		"no JSON":        {"a", 0, 3, "abc", "is not JSON", "1"},
-		"no sequence":    {"a", 0, 0, "2", "at least 1", "1"},
-		"another worker": {"b", 0, 3, "2", "newer owner", "1"},
-		"another token":  {"a", 1, 3, "2", "newer owner", "1"},
-	} {
-		crew := serving2(t, nil)
-		token := crew.record("s").Token
-		require.Empty(t, crew.save("a", token, 2, "1"))
-		refused := crew.save(c.id, token+c.otherToken, c.sequence, c.json)
-		assert.Contains(t, refused, c.refused, name)
-		assert.Equal(t, c.refused == "", refused == "", name)
-		assert.Equal(t, c.stored, crew.checkpoint(), name)
-	}
 }
 
 func TestSetCheckpoint_RestartsTheHandlerAndRefusesItsLastSave(t *testing.T) {

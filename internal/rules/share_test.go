@@ -180,13 +180,6 @@ func TestTrim_KeepsABurstAmongManySmallGroups(t *testing.T) {
 	assert.Equal(t, 50, d.Accounts.Of(model.ResourceEvents, "1000"))
 }
 
-func TestLevel_TrimsTheLargestFirst(t *testing.T) {
-	t.Parallel()
-	for want, amounts := range map[int][]int{100: {60, 40}, 99: {500, 1, 0}, 45: {10, 80, 500}} {
-		assert.Equal(t, want, share.Level(amounts, 100), amounts)
-	}
-}
-
 func TestDeclare_CountsAWorkloadsSizeAgainstTheMemoryQuota(t *testing.T) {
 	t.Parallel()
 	for names, want := range map[string]error{"s-{1..100}": nil, "s-{1..1000}": model.ErrLimit} {

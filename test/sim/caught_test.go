@@ -32,10 +32,7 @@ func suitesFor(m mistake) []suite {
 	switch {
 	case slices.Contains(gateMistakes, m):
 		own := path.Join("../../internal", path.Dir(m.file))
-		if strings.HasPrefix(own, rules) { // the subjects' tests are in their parent
-			own = rules
-		}
-		return []suite{{own, ".", gateSeeds}, {".", ".", gateSeeds}}
+		return []suite{{own, ".", gateSeeds}, {rules + "/...", ".", gateSeeds}, {".", ".", gateSeeds}}
 	case slices.Contains(runMistakes, m):
 		return []suite{{"../../internal/choice", ".", seeds}, {rules, ".", seeds}, {".", "Trouble", gateSeeds}}
 	case slices.Contains(placementMistakes, m):

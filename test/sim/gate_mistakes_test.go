@@ -1,7 +1,7 @@
 package sim
 
 // gateMistakes are in every layer from the rules to the Go package. The tests of the changed package must catch each,
-// or else the simulation with the 32 seeds of `make test`.
+// or else those of the rules, or the simulation with the 32 seeds of `make test`.
 var gateMistakes = []mistake{
 	{"a replaced process gets no time to stop", "rules/placement/lost_owner.go", "if timedOut {", "if true {"},
 	{"an old epoch ends the holder's new term", "rules/elections/election.go", ", e.Epoch != epoch:", ":"},
@@ -24,4 +24,40 @@ var gateMistakes = []mistake{
 		"e.set(leading.epoch, sent)", "e.set(leading.epoch, sent.Add(time.Since(sent)))",
 	},
 	{"a cut-off worker counts from the answer", "../client/beat.go", "AnsweredAt = x.sent", "AnsweredAt = time.Now()"},
+	{
+		"a reset of a lifeline is a crash", "cluster/lifeline.go",
+		"errors.Is(err, io.EOF)", "errors.Is(err, io.EOF) || err != nil",
+	},
+	{"a local proxy's lifeline is direct", "api/lifelines.go", " && r.Body.LocalPort == int(socket.Port())", ""},
+	{"stalled subscriptions count as working", "health/group.go", "working-s.Stalls.CountIn(group)", "working"},
+
+	// Checkpoints
+	{"a receipt confirms later saves", "../client/checkpoint_outbox.go", "= receipt.Sequence", "= c.sequence"},
+	{"a period counts from a step's end", "../client/step.go", "began.Add(l.every)", "time.Now().Add(l.every)"},
+	{"a refused flush succeeds", "../client/checkpoint.go", `c.refusal != ""`, "false"},
+	{"an operator's value erases the schedule", "rules/placement/checkpoint.go", "old.SteppedAt", "time.Time{}"},
+	{"a token from before a restore saves", "rules/placement/checkpoint.go", " || token <= d.VoidUpTo(who.Group)", ""},
+	{
+		"a save erases what it omits", "rules/placement/checkpoint.go",
+		"c.Token = token\n", "c.Token = token\nif s.JSON == nil {\nc.Value = ``\n}\n",
+	},
+	{"a full quota refuses every save", "rules/placement/checkpoint.go", "(d, who.Group, old)", "(d, who.Group, nil)"},
+
+	// Accounts
+	{"one large request passes a quota", "rules/share/admit.go", "l.Resource, group)+more >", "l.Resource, group) >="},
+	{"a group above its quota cannot shrink", "rules/share/admit.go", "case more <= 0:", ""},
+	{"a trimmed group learns another's operator", "rules/share/trim.go", `d.Actor = ""`, ""},
+	{"a checkpoint's value costs no memory", "state/account_costs.go", "nameBytes+len(r.Value)", "nameBytes"},
+
+	// Sign-on
+	{
+		"an identity admits every listed issuer", "auth/issuers/identities.go",
+		"id.Issuer, s.opts.Provider.Issuer", "id.Issuer, auth.IssuerName(t.Issuer)",
+	},
+	{"any nonce finishes a login", "auth/issuers/signon.go", "t.Nonce != nonce", `t.Nonce == ""`},
+	{
+		"user info overrides the ID token", "auth/issuers/signon.go",
+		"maps.Copy(all, t.claims)\n\tt.claims = all", "maps.Copy(t.claims, all)",
+	},
+	{"a session outlasts sign-on", "auth/issuers/identities.go", ` || s.opts.Provider.Issuer == ""`, ""},
 }

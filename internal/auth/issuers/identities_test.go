@@ -88,6 +88,7 @@ func TestFinishLoginRefusesAWrongIDTokenWithTheCause(t *testing.T) {
 	bubble(t, identities, func(t *testing.T, r *rig) {
 		for want, changes := range map[string]object{
 			"its nonce":                  {"nonce": nil},
+			"not that of this login":     {"nonce": "of another login"},
 			`its audience is ["wiki"]`:   {"aud": "wiki"},
 			`its issuer is "https://ci"`: {"iss": "https://ci"},
 			"has expired":                {"exp": time.Now().Unix()},
@@ -96,6 +97,26 @@ func TestFinishLoginRefusesAWrongIDTokenWithTheCause(t *testing.T) {
 			_, err := r.login(changes, object{"sub": "u1", "groups": "shop"})
 			assert.ErrorContains(t, err, want)
 		}
+	})
+}
+
+func TestFinishLoginPrefersTheSignedClaimsToTheUserInfo(t *testing.T) {
+	bubble(t, identities, func(t *testing.T, r *rig) {
+		id, err := r.login(object{"groups": "shop"}, object{"sub": "u1", "groups": "bank", "email": "a@example.org"})
+		require.NoError(t, err)
+		p, _ := r.Lookup(id)
+		assert.Equal(t, auth.Principal{Name: "oidc:a@example.org", Scope: auth.Operator, Groups: []string{"shop"}}, p)
+	})
+}
+
+func TestLookupEndsSessionsWhenSignOnIsTurnedOff(t *testing.T) {
+	bubble(t, identities, func(t *testing.T, r *rig) {
+		id, err := r.login(object{"groups": "shop"}, nil)
+		require.NoError(t, err)
+		options := r.opts
+		options.Provider = Provider{}
+		_, known := New(options).Lookup(id)
+		assert.False(t, known)
 	})
 }
 
