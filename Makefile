@@ -8,6 +8,11 @@ SHELL       := /usr/bin/env bash
 .DELETE_ON_ERROR:
 .DEFAULT_GOAL := help
 
+# The linters run side by side, and must not mix their lines. macOS has make 3.81, which lacks the option.
+ifeq ($(MAKECMDGOALS) $(filter output-sync,$(.FEATURES)),lint output-sync)
+MAKEFLAGS += --output-sync
+endif
+
 BIN   := bin
 TOOLS := internal/tools
 GO    ?= go

@@ -2,7 +2,7 @@
 # Sourced by scripts/install and scripts/services.
 
 # with_lock FILE COMMAND...: one process of this machine at a time. What the command starts does not inherit the lock.
-# The file is gone afterwards, so that whoever waited for it looks whether it holds the present one.
+# The file is gone afterwards. Its holder writes into it once it is unlinked, so a waiter sees that it must open a new one.
 with_lock() {
 	local file=$1
 	shift
@@ -12,11 +12,11 @@ with_lock() {
 	fi
 	(
 		while :; do
-			exec 9>"$file"
+			exec 9<>"$file"
 			flock 9
-			[[ /proc/self/fd/9 -ef $file ]] && break
+			read -r -u 9 _ || break
 		done
-		trap 'rm -f "$file"' EXIT
+		trap 'rm -f "$file" && echo unlinked >&9' EXIT
 		"$@" 9>&-
 	)
 }

@@ -4,7 +4,7 @@
 # describe TOOL says where it comes from, how it is made, and of which files. It fails for an unknown name.
 describe() {
 	local pinned=(internal/tools/go.{mod,sum}) compat=(internal/tools/compat/go.{mod,sum})
-	local requirements=clients/python/requirements
+	local requirements=clients/python/requirements file
 	from="built with Go" inputs=()
 	case $1 in
 	gotestsum) recipe=(go_tool . gotest.tools/gotestsum) inputs=("${pinned[@]}") ;;
@@ -17,7 +17,7 @@ describe() {
 	# These two cannot read the packages of a newer Go than the one that built them.
 	apidiff) recipe=(go_tool compat golang.org/x/exp/cmd/apidiff "$(go env GOVERSION)") inputs=("${compat[@]}") ;;
 	golangci-lint) recipe=(linter 2.12.2 "$(go env GOVERSION)") ;;
-	consul) recipe=(consul) && mapfile -t inputs < <(find internal/tools/consul -type f | sort) ;;
+	consul) recipe=(consul) && while read -r file; do inputs+=("$file"); done < <(find internal/tools/consul -type f | sort) ;;
 	released/*) recipe=(release "$1") inputs=("testdata/$1/source.tar.gz") ;;
 	python) from=PyPI recipe=(venv "$requirements-dev.txt") inputs=("$requirements-dev.txt") ;;
 	mkdocs) from=PyPI inputs=(internal/tools/site/requirements.txt) && recipe=(venv "${inputs[0]}") ;;

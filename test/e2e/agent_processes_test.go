@@ -6,7 +6,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"syscall"
 	"testing"
@@ -24,9 +23,7 @@ var agentModes = map[string][]string{
 // slowJob writes a script that needs a second to stop, and then creates a file. It returns the paths of both.
 func slowJob(t *testing.T) (script, finished string) {
 	t.Helper()
-	if runtime.GOOS != "linux" {
-		program.LeaveOut(t, "Linux")
-	}
+	program.NeedLinux(t)
 	dir := t.TempDir()
 	script, finished = filepath.Join(dir, "job"), filepath.Join(dir, "finished")
 	text := `trap 'trap "" TERM; sleep 1; touch ` + finished + `; exit' TERM; sleep 120 & echo up; wait`
@@ -86,6 +83,7 @@ func TestNoProcessOutlivesItsAgent(t *testing.T) {
 
 func TestAProgramWritesToStderrWhileItsAgentIsPausedOrKilled(t *testing.T) {
 	t.Parallel()
+	program.NeedLinux(t)
 	for _, signal := range []string{"STOP", "KILL"} {
 		t.Run(signal, func(t *testing.T) {
 			t.Parallel()
@@ -99,6 +97,7 @@ func TestAProgramWritesToStderrWhileItsAgentIsPausedOrKilled(t *testing.T) {
 
 func TestNoProcessOutlivesAKilledKeeper(t *testing.T) {
 	t.Parallel()
+	program.NeedLinux(t)
 	for name, c := range map[string]struct{ first, victims string }{
 		"alone": {"setsid -f sleep 300", "$PPID"},
 		// The keeper is last, because the program dies with it.

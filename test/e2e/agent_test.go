@@ -217,6 +217,7 @@ func TestAKilledAgentsChildIsSeenStaleAndDoesNotOutliveIt(t *testing.T) {
 // What it adds to a machine, with as many subscriptions as there may be.
 func TestAnAgentNeedsLittleMemory(t *testing.T) {
 	t.Parallel()
+	program.NeedLinux(t)
 	s := serve(t, t.TempDir())
 	var many []string
 	for i := range 1000 {

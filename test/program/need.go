@@ -3,6 +3,7 @@ package program
 import (
 	"os"
 	"os/exec"
+	"runtime"
 	"testing"
 )
 
@@ -14,6 +15,14 @@ func LeaveOut(tb testing.TB, missing string) {
 		tb.Fatalf("%s is not installed; the make target of its tier installs it", missing)
 	}
 	tb.Skipf("left out: %s is not installed", missing)
+}
+
+// NeedLinux leaves a test out on other systems, which have no /proc.
+func NeedLinux(tb testing.TB) {
+	tb.Helper()
+	if runtime.GOOS != "linux" {
+		LeaveOut(tb, "Linux")
+	}
 }
 
 // Find returns the path of the first of these programs that is installed, or "".

@@ -65,7 +65,7 @@ func (r *runner) timeStage(cmd *exec.Cmd) error {
 func (r *runner) run(s stage) (found results) {
 	_, _ = fmt.Fprintf(r.out, "\n--- %s\n", s.name)
 	if s.target != "" {
-		if r.timeStage(r.command("make", "--silent", "--keep-going", "--jobs=2", "--output-sync", s.target)) != nil {
+		if r.timeStage(r.command("make", "--silent", "--keep-going", "--jobs=2", s.target)) != nil {
 			found.failed = []string{"make " + s.target}
 		}
 		return found
