@@ -9,11 +9,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/client/rest"
-	"github.com/coordsvc/coordsvc/test/engine"
+	"github.com/coordsvc/coordsvc/test/loopback"
 )
 
 func TestNewClient_GivesUpAnHTTP2ConnectionThatHasGoneSilent(t *testing.T) {
-	server, proxy := engine.NewTLSServer(t, true, func(http.ResponseWriter, *http.Request) {})
+	server, proxy := loopback.NewTLSServer(t, true, func(http.ResponseWriter, *http.Request) {})
 	standard := http.DefaultTransport
 	http.DefaultTransport = server.Client().Transport // it trusts the server
 	t.Cleanup(func() { http.DefaultTransport = standard })

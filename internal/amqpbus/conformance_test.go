@@ -17,6 +17,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/test/conformance"
 	"github.com/coordsvc/coordsvc/test/engine"
+	"github.com/coordsvc/coordsvc/test/loopback"
 )
 
 var exchanges atomic.Int64
@@ -25,7 +26,7 @@ var exchanges atomic.Int64
 func unique(t *testing.T) string { return fmt.Sprintf("%s-%d", t.Name(), exchanges.Add(1)) }
 
 // through is the broker's URL by way of a proxy.
-func through(t *testing.T, broker string, proxy *engine.Proxy) string {
+func through(t *testing.T, broker string, proxy *loopback.Proxy) string {
 	t.Helper()
 	u, err := url.Parse(broker)
 	if err != nil {
@@ -100,7 +101,7 @@ func (w *worker) publishConfirmed(exchange, topic string, body []byte) {
 func TestBusConformance(t *testing.T) {
 	conformance.Bus(t, func(t *testing.T) conformance.BusBackend {
 		broker := engine.SharedRabbitMQ(t).URL(1)
-		proxy := engine.NewProxy(t, target(t, broker))
+		proxy := loopback.NewProxy(t, target(t, broker))
 		name := unique(t)
 		exchange := name[strings.LastIndex(name, "/")+1:]
 		announcer := newWorker(t, broker)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/test/engine"
+	"github.com/coordsvc/coordsvc/test/loopback"
 	"github.com/coordsvc/coordsvc/test/timed"
 )
 
@@ -69,7 +70,7 @@ func workerName(n int) string { return "worker-" + string(rune('a'+n)) }
 // confirmation's limit, and a stop does not wait for it.
 func TestRun_ADeadPathIsNoticedAndRecovered(t *testing.T) {
 	broker := engine.SharedRabbitMQ(t).URL(1)
-	proxy := engine.NewProxy(t, target(t, broker))
+	proxy := loopback.NewProxy(t, target(t, broker))
 	name := unique(t)
 	slow := func(o *Options, _ *recorder) { o.ConfirmTimeout, o.HeartbeatTimeout = time.Second, 5*time.Minute }
 	cut, other := up(t, through(t, broker, proxy), name, "replica-a", slow), up(t, broker, name, "replica-b", nil)
@@ -99,7 +100,7 @@ func TestRun_AStopDoesNotWaitForADeadPath(t *testing.T) {
 	broker := engine.SharedRabbitMQ(t).URL(1)
 	for _, holding := range []bool{false, true} {
 		t.Run(fmt.Sprintf("holding a shutdown: %v", holding), func(t *testing.T) {
-			proxy := engine.NewProxy(t, target(t, broker))
+			proxy := loopback.NewProxy(t, target(t, broker))
 			offered := make(chan string, 100)
 			r := up(t, through(t, broker, proxy), strings.NewReplacer("/", ".").Replace(unique(t)), "replica-a",
 				func(_ *Options, r *recorder) {

@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/consul/api"
 
 	"github.com/coordsvc/coordsvc/test/engine"
+	"github.com/coordsvc/coordsvc/test/loopback"
 	"github.com/coordsvc/coordsvc/test/timed"
 )
 
@@ -20,7 +21,7 @@ func TestCheck_AReplicaThatIsGoneIsReplacedByItsCheckNotItsTTL(t *testing.T) {
 	consul, key, epochs := engine.SharedConsul(t), keyOf(t), counter()
 	var took []time.Duration
 	for range 2 {
-		proxy := engine.NewProxy(t, consul.Addr(1))
+		proxy := loopback.NewProxy(t, consul.Addr(1))
 		a, gainedA, stopA := started(t, Options{
 			Client: clientAt(t, proxy.Addr(), consul.Token()), Key: key, Identity: "a", Epoch: epochs,
 			CheckListen: "127.0.0.1:0", SessionTTL: time.Hour, // so only the check can end the session

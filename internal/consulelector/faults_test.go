@@ -17,6 +17,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/test/conformance"
 	"github.com/coordsvc/coordsvc/test/engine"
+	"github.com/coordsvc/coordsvc/test/loopback"
 	"github.com/coordsvc/coordsvc/test/timed"
 )
 
@@ -94,7 +95,7 @@ func until(t *testing.T, what string, holds func() bool) {
 // A path that is cut gives no error: the leader must stop by its own clock, before the session's end lets another lead.
 func TestRenew_ALeaderThatIsCutOffStopsBeforeAnotherLeads(t *testing.T) {
 	consul, key, epochs := engine.SharedConsul(t), keyOf(t), counter()
-	proxy := engine.NewProxy(t, consul.Addr(1))
+	proxy := loopback.NewProxy(t, consul.Addr(1))
 	a, gainedA, _ := started(t, Options{
 		Client: clientAt(t, proxy.Addr(), consul.Token()), Key: key, Identity: "a", Epoch: epochs,
 	})
@@ -132,7 +133,7 @@ func TestRenew_ALeaderThatIsCutOffStopsBeforeAnotherLeads(t *testing.T) {
 // A silence shorter than the session's life ends in the same term.
 func TestRenew_ALeaderInDoubtResumesItsTerm(t *testing.T) {
 	consul := engine.SharedConsul(t)
-	proxy := engine.NewProxy(t, consul.Addr(1))
+	proxy := loopback.NewProxy(t, consul.Addr(1))
 	e, gained, _ := started(t, Options{
 		Client: clientAt(t, proxy.Addr(), consul.Token()), Key: keyOf(t), Identity: "a", Epoch: counter(),
 	})

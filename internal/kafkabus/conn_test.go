@@ -25,6 +25,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/test/conformance"
 	"github.com/coordsvc/coordsvc/test/engine"
+	"github.com/coordsvc/coordsvc/test/loopback"
 )
 
 func newClient(t *testing.T, broker *engine.Kafka, more ...kgo.Opt) *kgo.Client {
@@ -58,7 +59,7 @@ func TestBusConformance(t *testing.T) {
 	conformance.Bus(t, func(t *testing.T) conformance.BusBackend {
 		t.Helper()
 		broker, name := engine.SharedKafka(t), rand.Text()
-		proxy := engine.NewProxy(t, broker.Addrs()[0])
+		proxy := loopback.NewProxy(t, broker.Addrs()[0])
 		client := newClient(t, broker)
 		return conformance.BusBackend{
 			New: func(t *testing.T, identity string) bus.Adapter {

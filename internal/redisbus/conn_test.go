@@ -25,6 +25,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/transport/endpoint"
 	"github.com/coordsvc/coordsvc/test/conformance"
 	"github.com/coordsvc/coordsvc/test/engine"
+	"github.com/coordsvc/coordsvc/test/loopback"
 )
 
 func newClient(t *testing.T, url string) redis.UniversalClient {
@@ -87,7 +88,7 @@ func TestBusConformance(t *testing.T) {
 		t.Helper()
 		url, name := engine.SharedRedis(t).URL(), rand.Text()
 		login, address, _ := strings.Cut(url, "@")
-		proxy := engine.NewProxy(t, address)
+		proxy := loopback.NewProxy(t, address)
 		client := newClient(t, url)
 		return conformance.BusBackend{
 			New: func(t *testing.T, identity string) bus.Adapter {

@@ -10,14 +10,14 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/coordsvc/coordsvc/test/engine"
+	"github.com/coordsvc/coordsvc/test/loopback"
 )
 
 func TestNewTracing_SpansArriveAfterAConnectionHasGoneSilent(t *testing.T) {
 	for _, protocol := range []string{"http/protobuf", "grpc"} {
 		t.Run(protocol, func(t *testing.T) {
 			arrived := make(chan bool, 100)
-			collector, proxy := engine.NewTLSServer(t, true, func(w http.ResponseWriter, _ *http.Request) {
+			collector, proxy := loopback.NewTLSServer(t, true, func(w http.ResponseWriter, _ *http.Request) {
 				arrived <- true
 				if protocol == "grpc" { // an empty message, and the status OK
 					w.Header().Set("Content-Type", "application/grpc")

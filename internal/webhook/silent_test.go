@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/state"
-	"github.com/coordsvc/coordsvc/test/engine"
+	"github.com/coordsvc/coordsvc/test/loopback"
 )
 
 func TestSend_SilentConnectionsCostOneAttempt(t *testing.T) {
@@ -21,7 +21,7 @@ func TestSend_SilentConnectionsCostOneAttempt(t *testing.T) {
 			const together = 3
 			var arrived sync.WaitGroup
 			arrived.Add(together)
-			server, proxy := engine.NewTLSServer(t, http2, func(_ http.ResponseWriter, r *http.Request) {
+			server, proxy := loopback.NewTLSServer(t, http2, func(_ http.ResponseWriter, r *http.Request) {
 				if r.URL.Path == "/together" {
 					arrived.Done()
 					arrived.Wait()

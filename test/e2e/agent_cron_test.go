@@ -15,14 +15,14 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/coordsvc/coordsvc/test/engine"
+	"github.com/coordsvc/coordsvc/test/loopback"
 	"github.com/coordsvc/coordsvc/test/program"
 )
 
 func TestACronJobRunsOnceDespiteAnOutageAndLeavesNoPeer(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir(), hasty)
-	proxy := engine.NewProxy(t, strings.TrimPrefix(s.url, "http://"))
+	proxy := loopback.NewProxy(t, strings.TrimPrefix(s.url, "http://"))
 	proxy.Cut()
 	var machines []*wrapped
 	for _, id := range []string{"a", "b", "c"} {

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"github.com/coordsvc/coordsvc/test/engine"
+	"github.com/coordsvc/coordsvc/test/loopback"
 	"github.com/coordsvc/coordsvc/test/program"
 	"github.com/coordsvc/coordsvc/test/timed"
 )
@@ -28,17 +29,17 @@ func TestAProgramEndsBeforeTheNextOwnerStarts(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		whenCutOff string
-		fault      func(*wrapped, *engine.Proxy)
+		fault      func(*wrapped, *loopback.Proxy)
 	}{
-		"its agent is killed":  {"continue", func(w *wrapped, _ *engine.Proxy) { w.signal(syscall.SIGKILL) }},
-		"its agent is cut off": {"stop", func(_ *wrapped, p *engine.Proxy) { p.Cut() }},
+		"its agent is killed":  {"continue", func(w *wrapped, _ *loopback.Proxy) { w.signal(syscall.SIGKILL) }},
+		"its agent is cut off": {"stop", func(_ *wrapped, p *loopback.Proxy) { p.Cut() }},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			s, job := serve(t, t.TempDir(), "--heartbeat-timeout", "6s"), stubborn(t)
 			s.call(http.StatusOK, http.MethodPut, "/v1/workloads/default",
 				object{"subscriptions": []string{"s"}, "when_cut_off": c.whenCutOff})
-			proxy := engine.NewProxy(t, strings.TrimPrefix(s.url, "http://"))
+			proxy := loopback.NewProxy(t, strings.TrimPrefix(s.url, "http://"))
 			first := wrap(t, "http://"+proxy.Addr(), "a", job, "--each", "s")
 			first.awaitLine("runs alone")
 			second := wrap(t, s.url, "b", job, "--each", "s")
@@ -99,7 +100,7 @@ func TestAnAgentOverTLSReplacesConnectionsThatHaveGoneSilent(t *testing.T) {
 	cert := engine.NewCertificate(t)
 	s := serve(t, t.TempDir(), "--heartbeat-timeout", timeout.String(),
 		"--tls-cert-file", cert.File, "--tls-key-file", cert.KeyFile)
-	proxy := engine.NewProxy(t, strings.TrimPrefix(s.url, "http://"))
+	proxy := loopback.NewProxy(t, strings.TrimPrefix(s.url, "http://"))
 	s.secure(cert)
 	wrap(t, "https://"+proxy.Addr(), "held", shard, "--tls-ca-file", cert.File, "--each", "s").awaitLine("s  s")
 	wrap(t, "https://"+proxy.Addr(), "plain", "exec sleep 600", "--tls-ca-file", cert.File)

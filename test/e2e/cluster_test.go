@@ -18,6 +18,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/test/engine"
+	"github.com/coordsvc/coordsvc/test/loopback"
 	"github.com/coordsvc/coordsvc/test/timed"
 )
 
@@ -238,7 +239,7 @@ func TestASecondInstallationIsToldSoThoughItCannotReachTheFirst(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, consulOf(t).Addr(1), "--consul-trust-window", "50s", "--consul-lock-delay", "55s",
 		"--consul-session-ttl", "2m")
-	first := c.start(0, "--installation", "production", "--replica-url", "http://"+engine.ReserveAddr(t))
+	first := c.start(0, "--installation", "production", "--replica-url", "http://"+loopback.ReserveAddr(t))
 	eventually(t, "the first leads", func() bool { return leads(first) })
 	second := c.start(0, "--installation", "staging")
 	eventually(t, "the second names both", func() bool {

@@ -22,6 +22,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/test/engine"
+	"github.com/coordsvc/coordsvc/test/loopback"
 	"github.com/coordsvc/coordsvc/test/timed"
 )
 
@@ -97,7 +98,7 @@ func TestADestroyedSessionMovesOrRenewsLeadershipAtOnce(t *testing.T) {
 func TestALeaderCutOffFromConsulStopsBeforeAnotherLeads(t *testing.T) {
 	t.Parallel()
 	consul := consulOf(t)
-	proxy := engine.NewProxy(t, consul.Addr(1))
+	proxy := loopback.NewProxy(t, consul.Addr(1))
 	c := newCluster(t, proxy.Addr())
 	c.replicas = append(c.replicas, c.start(0))
 	c.leader()
@@ -304,12 +305,12 @@ func TestTheDocumentedPolicySuffices(t *testing.T) {
 // Consul's check still reaches the leader. If only the answers are lost, its renewals reach Consul too.
 func TestALeaderThatCannotReachConsulIsReplacedBeforeItsSessionEnds(t *testing.T) {
 	t.Parallel()
-	for name, fault := range map[string]func(*engine.Proxy){
-		"refused": (*engine.Proxy).Refuse, "answers lost": (*engine.Proxy).LoseAnswers,
+	for name, fault := range map[string]func(*loopback.Proxy){
+		"refused": (*loopback.Proxy).Refuse, "answers lost": (*loopback.Proxy).LoseAnswers,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			path := engine.NewProxy(t, consulOf(t).Addr(1))
+			path := loopback.NewProxy(t, consulOf(t).Addr(1))
 			c := startCluster(t, path.Addr(), 1, "--consul-session-ttl", "1h")
 			c.store = consulOf(t).Addr(1)
 			standby := c.start(1)

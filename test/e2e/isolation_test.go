@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/coordsvc/coordsvc/test/engine"
+	"github.com/coordsvc/coordsvc/test/loopback"
 )
 
 func (s *service) ready() bool {
@@ -33,7 +33,7 @@ func (s *service) awaitIsolation() (reasons string) {
 }
 
 // through returns the address of a store behind a new proxy.
-func through(t *testing.T, store string) (string, *engine.Proxy) {
+func through(t *testing.T, store string) (string, *loopback.Proxy) {
 	t.Helper()
 	host := store
 	if strings.Contains(store, "://") {
@@ -41,7 +41,7 @@ func through(t *testing.T, store string) (string, *engine.Proxy) {
 		require.NoError(t, err)
 		host = u.Host
 	}
-	proxy := engine.NewProxy(t, host)
+	proxy := loopback.NewProxy(t, host)
 	return strings.Replace(store, host, proxy.Addr(), 1), proxy
 }
 
@@ -61,9 +61,9 @@ func TestNoWorkMovesWhenOneReplicaOfThreeLosesTheStore(t *testing.T) {
 			t.Parallel()
 			store := stores[c.store](t)
 			all := newCluster(t, store, "--heartbeat-timeout", timeout.String())
-			var paths []*engine.Proxy
+			var paths []*loopback.Proxy
 			for i := range 3 {
-				var path *engine.Proxy
+				var path *loopback.Proxy
 				all.store, path = through(t, store)
 				paths = append(paths, path)
 				all.replicas = append(all.replicas, all.start(i))
@@ -110,7 +110,7 @@ func TestOneOfTwoReplicasOnPostgresIsIsolatedWhenItCannotReachTheLeader(t *testi
 	c := startCluster(t, postgresURL(t), 1)
 	address := strings.TrimPrefix(c.replicas[0].url, "http://")
 	c.replicas[0].terminate()
-	path := engine.NewProxy(t, address)
+	path := loopback.NewProxy(t, address)
 	c.replicas[0] = c.start(0, "--listen", address, "--replica-url", "http://"+path.Addr())
 	c.leader()
 	standby := c.start(1)

@@ -14,7 +14,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/coordsvc/coordsvc/test/engine"
+	"github.com/coordsvc/coordsvc/test/loopback"
 )
 
 // openLifeline registers a worker with a plain heartbeat, so that only its lifeline can make it stale.
@@ -45,7 +45,7 @@ func TestALifelineAtAStandbyShowsOnlyTheWorkersOwnCrash(t *testing.T) {
 	leader, standby, doomed := c.replicas[at], c.replicas[(at+1)%3], c.replicas[(at+2)%3]
 	address := strings.TrimPrefix(standby.url, "http://")
 
-	line, direct := standby.openLifeline("proxied", engine.NewProxy(t, address).Addr(), "")
+	line, direct := standby.openLifeline("proxied", loopback.NewProxy(t, address).Addr(), "")
 	assert.False(t, direct, "a proxy on the worker's host has another port")
 	require.NoError(t, line.Close())
 	_, direct = standby.openLifeline("named", address, "X-Forwarded-For: 127.0.0.1\r\n")

@@ -18,7 +18,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/client"
-	"github.com/coordsvc/coordsvc/test/engine"
+	"github.com/coordsvc/coordsvc/test/loopback"
 	"github.com/coordsvc/coordsvc/test/program"
 	"github.com/coordsvc/coordsvc/test/timed"
 )
@@ -156,7 +156,7 @@ func TestWorkloadCommandsDeclareShowAndPauseAndAWebhookHearsOfWhatIsUnserved(t *
 func TestAnAgentRunsItsProgramOnlyWhileItIsElected(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
-	proxy := engine.NewProxy(t, strings.TrimPrefix(s.url, "http://"))
+	proxy := loopback.NewProxy(t, strings.TrimPrefix(s.url, "http://"))
 	program.Need(t, "flock")
 	// The lock shows two at once. The first program ignores SIGTERM, so only SIGKILL ends it in time.
 	job := `exec 9>` + t.TempDir() + `/lock; flock -n 9 || exit 9; echo leads; exec sleep 600`

@@ -13,16 +13,16 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"github.com/coordsvc/coordsvc/client"
-	"github.com/coordsvc/coordsvc/test/engine"
+	"github.com/coordsvc/coordsvc/test/loopback"
 )
 
 func TestNoLiveWorkerTurnsStaleBehindProxiesThatDropConnections(t *testing.T) {
 	t.Parallel()
 	s, o := serve(t, t.TempDir(), "--heartbeat-timeout", "15s"), newOwners(t)
-	var proxies []*engine.Proxy
+	var proxies []*loopback.Proxy
 	var workers []*client.Worker
 	for i := range 30 {
-		proxy, id := engine.NewProxy(t, strings.TrimPrefix(s.url, "http://")), fmt.Sprint("w", i)
+		proxy, id := loopback.NewProxy(t, strings.TrimPrefix(s.url, "http://")), fmt.Sprint("w", i)
 		w, _ := goWorker(t, id, o.placed(id, "p{1..30}"), &service{url: "http://" + proxy.Addr()})
 		proxies, workers = append(proxies, proxy), append(workers, w)
 	}

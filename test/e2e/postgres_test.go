@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/test/engine"
+	"github.com/coordsvc/coordsvc/test/loopback"
 	"github.com/coordsvc/coordsvc/test/timed"
 )
 
@@ -27,7 +28,7 @@ func postgresURL(t *testing.T) string {
 func TestALeaderCutOffFromPostgresStopsBeforeAnotherLeadsBehindPgBouncer(t *testing.T) {
 	t.Parallel()
 	db := postgresOf(t)
-	proxy := engine.NewProxy(t, db.Bouncer(t))
+	proxy := loopback.NewProxy(t, db.Bouncer(t))
 	c := startCluster(t, db.URL(proxy.Addr()), 1)
 	c.store = db.URL(db.Bouncer(t))
 	cutOff, other := c.replicas[0], c.start(1)

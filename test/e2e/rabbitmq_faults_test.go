@@ -19,6 +19,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/test/engine"
+	"github.com/coordsvc/coordsvc/test/loopback"
 )
 
 const (
@@ -157,11 +158,11 @@ func TestAHandoffMovesLeadership(t *testing.T) {
 }
 
 // throughProxy returns a URL of the broker whose connections the test can break.
-func throughProxy(t *testing.T, rabbit *engine.RabbitMQ) (string, *engine.Proxy) {
+func throughProxy(t *testing.T, rabbit *engine.RabbitMQ) (string, *loopback.Proxy) {
 	t.Helper()
 	broker, err := url.Parse(rabbit.URL(1))
 	require.NoError(t, err)
-	proxy := engine.NewProxy(t, broker.Host)
+	proxy := loopback.NewProxy(t, broker.Host)
 	broker.Host = proxy.Addr()
 	return broker.String(), proxy
 }

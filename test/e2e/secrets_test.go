@@ -21,7 +21,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/coordsvc/coordsvc/test/engine"
+	"github.com/coordsvc/coordsvc/test/loopback"
 )
 
 const resealed = "all secrets are stored with the first key"
@@ -121,7 +121,7 @@ func TestNoSecretIsEmittedOrStored(t *testing.T) {
 	traces := newCollector(t)
 	s, err := tryServeIn(t, []string{"OTEL_EXPORTER_OTLP_ENDPOINT=" + traces.URL, "OTEL_TRACES_SAMPLER=always_on"}, dir,
 		"--auth-file", tokens, "--secret-key-file", keys, "--log-level", "debug",
-		"--bus-url", "amqp://ann:CANARY@"+engine.ReserveAddr(t))
+		"--bus-url", "amqp://ann:CANARY@"+loopback.ReserveAddr(t))
 	require.NoError(t, err)
 	admin, viewer := s.with(adminToken), s.with(viewerToken)
 	clearSession := s.logIn(adminToken)

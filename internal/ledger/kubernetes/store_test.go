@@ -23,6 +23,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/ledger"
 	"github.com/coordsvc/coordsvc/internal/transport/kube"
 	"github.com/coordsvc/coordsvc/test/engine"
+	"github.com/coordsvc/coordsvc/test/loopback"
 )
 
 // onePart is a value that ends the tail.
@@ -72,7 +73,7 @@ func TestAppendAfterALostAnswerWritesOnce(t *testing.T) {
 func TestAppendRecoversFromASilentConnection(t *testing.T) {
 	t.Parallel()
 	p := newPlace(t)
-	proxy := engine.NewProxy(t, strings.TrimPrefix(p.url, "https://"))
+	proxy := loopback.NewProxy(t, strings.TrimPrefix(p.url, "https://"))
 	p.url = "https://" + proxy.Addr()
 	p.silenceLimit = 10 * kube.SilenceLimit // a busy API server must not count as silent
 	w := lead(t, p.open())

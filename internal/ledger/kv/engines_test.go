@@ -22,6 +22,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/ledger"
 	"github.com/coordsvc/coordsvc/internal/ledger/kv"
 	"github.com/coordsvc/coordsvc/test/engine"
+	"github.com/coordsvc/coordsvc/test/loopback"
 )
 
 // inManual returns the first group of a pattern in the page on stores.
@@ -154,7 +155,7 @@ func TestRedis_WaitsForAReplicaAndForALeaseAfterAFailover(t *testing.T) {
 	server := engine.StartRedis(t, 1)
 	p := newPlace(t, server.Sentinel())
 	conforms(t, p.URL)
-	silent := engine.NewProxy(t, server.Addr(1))
+	silent := loopback.NewProxy(t, server.Addr(1))
 	silent.Cut()
 	p.URL = strings.Replace(p.URL, "@", "@"+silent.Addr()+",", 1) // a Sentinel on a lost node
 	w, e := p.lead(), p.engine()

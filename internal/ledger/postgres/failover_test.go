@@ -14,6 +14,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/elector"
 	"github.com/coordsvc/coordsvc/internal/ledger"
 	"github.com/coordsvc/coordsvc/test/engine"
+	"github.com/coordsvc/coordsvc/test/loopback"
 )
 
 func replicated(t *testing.T, server *engine.Postgres, node int, w *writer) {
@@ -137,7 +138,7 @@ func TestAppendIsDurableThoughTheDatabaseCommitsAsynchronously(t *testing.T) {
 
 func TestUseLeavesAHostThatFellSilent(t *testing.T) {
 	t.Parallel()
-	proxy := engine.NewProxy(t, shared(t).Addr(1))
+	proxy := loopback.NewProxy(t, shared(t).Addr(1))
 	w := lead(t, newPlace(t, shared(t).URL(proxy.Addr(), shared(t).Addr(1))).open())
 	w.opts.Lease = patience
 	proxy.Cut()

@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/elector"
-	"github.com/coordsvc/coordsvc/test/engine"
+	"github.com/coordsvc/coordsvc/test/loopback"
 )
 
 // holder has a lease, and renews it only when the test does.
@@ -58,7 +58,7 @@ func TestReadTimesTheHoldersLeaseAndTakeLosesToALateRenewal(t *testing.T) {
 
 func TestReadGivesTheHolderAWholeLeaseAfterAnOutage(t *testing.T) {
 	t.Parallel()
-	p, proxy := newPlace(t, direct(shared(t))), engine.NewProxy(t, shared(t).Addr(1))
+	p, proxy := newPlace(t, direct(shared(t))), loopback.NewProxy(t, shared(t).Addr(1))
 	leader, _ := holder(p, 300*time.Millisecond)
 	p.url = shared(t).URL(proxy.Addr())
 	follower := &lease{db: p.open()}

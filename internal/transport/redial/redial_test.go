@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/transport/redial"
-	"github.com/coordsvc/coordsvc/test/engine"
+	"github.com/coordsvc/coordsvc/test/loopback"
 )
 
 func TestTransport_OneTimeoutGivesUpAllSilentConnections(t *testing.T) {
@@ -22,7 +22,7 @@ func TestTransport_OneTimeoutGivesUpAllSilentConnections(t *testing.T) {
 			const callers = 3
 			var arrived sync.WaitGroup
 			arrived.Add(callers)
-			server, proxy := engine.NewTLSServer(t, http2, func(w http.ResponseWriter, r *http.Request) {
+			server, proxy := loopback.NewTLSServer(t, http2, func(w http.ResponseWriter, r *http.Request) {
 				switch r.URL.Path {
 				case "/together":
 					arrived.Done()

@@ -20,6 +20,7 @@ import (
 	"golang.org/x/oauth2/clientcredentials"
 
 	"github.com/coordsvc/coordsvc/test/engine"
+	"github.com/coordsvc/coordsvc/test/loopback"
 	"github.com/coordsvc/coordsvc/test/program"
 )
 
@@ -28,7 +29,7 @@ const clientSecret = "a secret of the test, long enough"
 // issuerURL is on another site than the service's 127.0.0.1, so the browser applies SameSite.
 func issuerURL(t *testing.T) string {
 	t.Helper()
-	return "http://" + strings.Replace(engine.ReserveAddr(t), "127.0.0.1", "localhost", 1)
+	return "http://" + strings.Replace(loopback.ReserveAddr(t), "127.0.0.1", "localhost", 1)
 }
 
 // startIssuer runs npm's oidc-provider, with a new key.

@@ -11,12 +11,13 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/test/engine"
+	"github.com/coordsvc/coordsvc/test/loopback"
 	"github.com/coordsvc/coordsvc/test/program"
 )
 
 func TestEveryClientFollowsItsCAFile(t *testing.T) {
 	t.Parallel()
-	address, caFile := engine.ReserveAddr(t), filepath.Join(t.TempDir(), "ca.crt")
+	address, caFile := loopback.ReserveAddr(t), filepath.Join(t.TempDir(), "ca.crt")
 	// Each service is empty, so it lists only the workers that have verified its certificate.
 	allConnectTo := func(c *engine.Certificate) {
 		_, stop := serveWith(t, program.Current(t), "--listen", address, briefly,

@@ -8,7 +8,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/coordsvc/coordsvc/test/engine"
+	"github.com/coordsvc/coordsvc/test/loopback"
 )
 
 // serviceFault hits the replicas or their store.
@@ -33,7 +33,7 @@ func afterOutage(group string) promise {
 // afterRestore is the promise for a restore. The backup may name an owner that has ended since, which must time out.
 func afterRestore(group string) promise { return promise{gap: silent(group).gap + heartbeatTimeout/3} }
 
-var linkFaults = []func(*engine.Proxy){(*engine.Proxy).Refuse, (*engine.Proxy).Cut, (*engine.Proxy).LoseAnswers}
+var linkFaults = []func(*loopback.Proxy){(*loopback.Proxy).Refuse, (*loopback.Proxy).Cut, (*loopback.Proxy).LoseAnswers}
 
 var serviceFaults = []serviceFault{
 	{"a replica gets SIGTERM", unnoticed, func(_ *world, r *replica, rng *rand.Rand) {
@@ -46,10 +46,10 @@ var serviceFaults = []serviceFault{
 		r.freeze(oneOf(rng, time.Second, shortOutage, longOutage))
 	}},
 	{"a replica loses the store for up to 20 s", unnoticed, func(_ *world, r *replica, rng *rand.Rand) {
-		disturb([]*engine.Proxy{r.toStore}, oneOf(rng, linkFaults...), oneOf(rng, shortOutage, longOutage))
+		disturb([]*loopback.Proxy{r.toStore}, oneOf(rng, linkFaults...), oneOf(rng, shortOutage, longOutage))
 	}},
 	{"the others cannot reach a replica for up to 20 s", unnoticed, func(_ *world, r *replica, rng *rand.Rand) {
-		disturb([]*engine.Proxy{r.fromPeers}, oneOf(rng, linkFaults...), oneOf(rng, shortOutage, longOutage))
+		disturb([]*loopback.Proxy{r.fromPeers}, oneOf(rng, linkFaults...), oneOf(rng, shortOutage, longOutage))
 	}},
 	{"the leader hands off twice", unnoticed, func(w *world, _ *replica, rng *rand.Rand) {
 		for range 2 {
@@ -66,13 +66,13 @@ var serviceFaults = []serviceFault{
 	{"all proxied connections are reset", unnoticed, func(w *world, _ *replica, _ *rand.Rand) {
 		for _, slots := range w.slots {
 			for _, s := range slots {
-				disturb(s.links, (*engine.Proxy).Reset, 0)
+				disturb(s.links, (*loopback.Proxy).Reset, 0)
 			}
 		}
 	}},
 	{"the store is slow", unnoticed, func(w *world, _ *replica, rng *rand.Rand) {
 		delay := oneOf(rng, 20*time.Millisecond, 100*time.Millisecond)
-		disturb(w.linksToStore(), func(p *engine.Proxy) { p.Delay(delay) }, 10*time.Second)
+		disturb(w.linksToStore(), func(p *loopback.Proxy) { p.Delay(delay) }, 10*time.Second)
 	}},
 	{"the store is away for 4 s", unnoticed, storeAway(shortOutage)},
 	{"the store is away for 20 s", afterOutage, storeAway(longOutage)},
@@ -91,7 +91,7 @@ func (r *replica) restart(signal syscall.Signal, down time.Duration) {
 	r.awaitReady()
 }
 
-func (w *world) linksToStore() (links []*engine.Proxy) {
+func (w *world) linksToStore() (links []*loopback.Proxy) {
 	for _, r := range w.replicas {
 		links = append(links, r.toStore)
 	}

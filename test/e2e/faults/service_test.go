@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/test/engine"
+	"github.com/coordsvc/coordsvc/test/loopback"
 )
 
 type object = map[string]any
@@ -52,7 +53,7 @@ type replica struct {
 	w          *world
 	name, addr string
 	// toStore carries its connections to the store, and fromPeers those of the other replicas.
-	toStore, fromPeers *engine.Proxy
+	toStore, fromPeers *loopback.Proxy
 	// client is for the test's own requests, which pass through no proxy.
 	client *http.Client
 }
@@ -67,9 +68,9 @@ func (w *world) url(addr string) string {
 func (w *world) startReplicas() {
 	var urls []string
 	for i := range 3 {
-		r := &replica{w: w, name: fmt.Sprint("replica-", i), addr: engine.ReserveAddr(w.t)}
-		r.toStore = engine.NewProxy(w.t, w.store.node.Addr(1))
-		r.fromPeers = engine.NewProxy(w.t, r.addr)
+		r := &replica{w: w, name: fmt.Sprint("replica-", i), addr: loopback.ReserveAddr(w.t)}
+		r.toStore = loopback.NewProxy(w.t, w.store.node.Addr(1))
+		r.fromPeers = loopback.NewProxy(w.t, r.addr)
 		transport := &http.Transport{}
 		if w.cert != nil {
 			transport = w.cert.Transport()

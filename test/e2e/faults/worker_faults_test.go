@@ -7,7 +7,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/coordsvc/coordsvc/test/engine"
+	"github.com/coordsvc/coordsvc/test/loopback"
 )
 
 // workerFault hits one worker that has work.
@@ -104,30 +104,30 @@ var workerFaults = []workerFault{
 	}},
 	{row: "a worker's link is slow", ofLink: true, promise: unnoticed, play: func(s *slot, rng *rand.Rand) {
 		delay := oneOf(rng, 100*time.Millisecond, 300*time.Millisecond)
-		disturb(s.links, func(p *engine.Proxy) { p.Delay(delay) }, 8*time.Second)
+		disturb(s.links, func(p *loopback.Proxy) { p.Delay(delay) }, 8*time.Second)
 	}},
 	{row: "a worker's link is reset for up to 2 s", ofLink: true, promise: unnoticed, play: resetLinks},
-	cutOff("a worker's link refuses for 9 or 22 s", silent, (*engine.Proxy).Refuse, 22),
-	cutOff("a worker's link stalls for 9 or 22 s", silent, (*engine.Proxy).Cut, 22),
-	cutOff("a worker's answers are lost for 9 or 33 s", deaf, (*engine.Proxy).LoseAnswers, 33),
+	cutOff("a worker's link refuses for 9 or 22 s", silent, (*loopback.Proxy).Refuse, 22),
+	cutOff("a worker's link stalls for 9 or 22 s", silent, (*loopback.Proxy).Cut, 22),
+	cutOff("a worker's answers are lost for 9 or 33 s", deaf, (*loopback.Proxy).LoseAnswers, 33),
 }
 
 func resetLinks(s *slot, rng *rand.Rand) {
 	s.suffer(func() {
-		disturb(s.links, (*engine.Proxy).Refuse, oneOf(rng, time.Second/5, time.Second, 2*time.Second))
+		disturb(s.links, (*loopback.Proxy).Refuse, oneOf(rng, time.Second/5, time.Second, 2*time.Second))
 	})
 	hold(disconnectTimeout)
 }
 
 // cutOff breaks a worker's links, for less than its timeout or for the given seconds.
-func cutOff(row string, promised func(string) promise, fault func(*engine.Proxy), longSeconds int) workerFault {
+func cutOff(row string, promised func(string) promise, fault func(*loopback.Proxy), longSeconds int) workerFault {
 	return workerFault{row: row, ofLink: true, promise: promised, play: func(s *slot, rng *rand.Rand) {
 		lasts := time.Duration(oneOf(rng, 9, longSeconds)) * time.Second
 		s.suffer(func() { disturb(s.links, fault, lasts) })
 	}}
 }
 
-func disturb(links []*engine.Proxy, fault func(*engine.Proxy), d time.Duration) {
+func disturb(links []*loopback.Proxy, fault func(*loopback.Proxy), d time.Duration) {
 	for _, link := range links {
 		fault(link)
 	}

@@ -13,7 +13,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/coordsvc/coordsvc/test/engine"
+	"github.com/coordsvc/coordsvc/test/loopback"
 	"github.com/coordsvc/coordsvc/test/program"
 )
 
@@ -66,7 +66,7 @@ type slot struct {
 	name, group, language string
 	urls                  []string
 	// links carry its connections: one to each replica, one to HAProxy, or none on the direct route.
-	links []*engine.Proxy
+	links []*loopback.Proxy
 	// generation is part of the instance id, and version the worker's label.
 	generation, version int
 }
@@ -82,7 +82,7 @@ func (w *world) newSlot(group string, index int, r route, rng *rand.Rand) *slot 
 	}
 	for _, target := range targets {
 		if r != direct {
-			link := engine.NewProxy(w.t, target)
+			link := loopback.NewProxy(w.t, target)
 			s.links = append(s.links, link)
 			target = link.Addr()
 		}

@@ -19,6 +19,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/coordsvc/coordsvc/test/engine"
+	"github.com/coordsvc/coordsvc/test/loopback"
 	"github.com/coordsvc/coordsvc/test/program"
 )
 
@@ -75,7 +76,7 @@ func BenchmarkVersus(b *testing.B) {
 
 func startService(b *testing.B, short bool) (address string) {
 	b.Helper()
-	address = engine.ReserveAddr(b)
+	address = loopback.ReserveAddr(b)
 	args := []string{"serve", "--listen", address, "--data-dir", b.TempDir()}
 	if short {
 		args = append(args, "--heartbeat-timeout", shortSession.String())

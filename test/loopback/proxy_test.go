@@ -1,4 +1,4 @@
-package engine_test
+package loopback_test
 
 import (
 	"bufio"
@@ -16,7 +16,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/coordsvc/coordsvc/test/engine"
+	"github.com/coordsvc/coordsvc/test/loopback"
 )
 
 // silence is how long nothing must arrive for a way to count as cut; soon is more than anything here takes.
@@ -82,7 +82,7 @@ func requireEcho(t *testing.T, conn net.Conn, line string) {
 
 func TestProxyPassesAllBytesAndTheEndOfEitherSide(t *testing.T) {
 	t.Parallel()
-	conn := dial(t, engine.NewProxy(t, echo(t)).Addr())
+	conn := dial(t, loopback.NewProxy(t, echo(t)).Addr())
 	sent := bytes.Repeat([]byte("0123456789abcdef"), 256<<10) // 4 MiB, more than the buffers between hold
 	wrote := make(chan error, 1)
 	go func() {
@@ -98,7 +98,7 @@ func TestProxyPassesAllBytesAndTheEndOfEitherSide(t *testing.T) {
 
 func TestCutPassesNothingAndEndsNothing(t *testing.T) {
 	t.Parallel()
-	proxy := engine.NewProxy(t, echo(t))
+	proxy := loopback.NewProxy(t, echo(t))
 	old := dial(t, proxy.Addr())
 	requireEcho(t, old, "before")
 	proxy.Cut()
@@ -124,7 +124,7 @@ func TestCutHidesThatTheTargetEnded(t *testing.T) {
 	listener, err := (&net.ListenConfig{}).Listen(t.Context(), "tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	defer func() { _ = listener.Close() }()
-	proxy := engine.NewProxy(t, listener.Addr().String())
+	proxy := loopback.NewProxy(t, listener.Addr().String())
 	conn := dial(t, proxy.Addr())
 	server, err := listener.Accept()
 	require.NoError(t, err)
@@ -139,7 +139,7 @@ func TestCutHidesThatTheTargetEnded(t *testing.T) {
 
 func TestResetEndsOpenConnectionsAndTakesNewOnes(t *testing.T) {
 	t.Parallel()
-	proxy := engine.NewProxy(t, echo(t))
+	proxy := loopback.NewProxy(t, echo(t))
 	conn := dial(t, proxy.Addr())
 	requireEcho(t, conn, "before")
 	proxy.Reset()
@@ -150,7 +150,7 @@ func TestResetEndsOpenConnectionsAndTakesNewOnes(t *testing.T) {
 
 func TestResetReachesConnectionsThatACutHolds(t *testing.T) {
 	t.Parallel()
-	proxy := engine.NewProxy(t, echo(t))
+	proxy := loopback.NewProxy(t, echo(t))
 	conn := dial(t, proxy.Addr())
 	requireEcho(t, conn, "before")
 	proxy.Cut()
@@ -162,7 +162,7 @@ func TestResetReachesConnectionsThatACutHolds(t *testing.T) {
 
 func TestRefuseRefusesUntilRestoreUnderTheSameAddress(t *testing.T) {
 	t.Parallel()
-	proxy := engine.NewProxy(t, echo(t))
+	proxy := loopback.NewProxy(t, echo(t))
 	conn := dial(t, proxy.Addr())
 	requireEcho(t, conn, "before")
 	for range 3 {
@@ -183,7 +183,7 @@ func TestATargetThatIsAwayIsABrokenConnection(t *testing.T) {
 	require.NoError(t, err)
 	require.NoError(t, listener.Close())
 	conn, err := (&net.Dialer{Timeout: soon}).DialContext(t.Context(), "tcp",
-		engine.NewProxy(t, listener.Addr().String()).Addr())
+		loopback.NewProxy(t, listener.Addr().String()).Addr())
 	if err == nil { // the reset may come before the client has noticed that it is connected
 		t.Cleanup(func() { _ = conn.Close() })
 		_, err = hear(conn, soon)
@@ -194,7 +194,7 @@ func TestATargetThatIsAwayIsABrokenConnection(t *testing.T) {
 // Between fork and exec, a child of this process holds a copy of every socket.
 func TestRefuseRefusesWhileAChildProcessIsStarting(t *testing.T) {
 	t.Parallel()
-	proxy := engine.NewProxy(t, echo(t))
+	proxy := loopback.NewProxy(t, echo(t))
 	started := make(chan struct{})
 	go func() {
 		defer close(started)
@@ -221,7 +221,7 @@ func TestLoseAnswersPassesRequestsAndHoldsAnswersUntilRestore(t *testing.T) {
 	listener, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	defer listener.Close() //nolint:errcheck // the test is over
-	proxy := engine.NewProxy(t, listener.Addr().String())
+	proxy := loopback.NewProxy(t, listener.Addr().String())
 	proxy.LoseAnswers()
 	client := dial(t, proxy.Addr())
 	say(t, client, "request")
@@ -243,7 +243,7 @@ func TestLoseAnswersPassesRequestsAndHoldsAnswersUntilRestore(t *testing.T) {
 
 func TestDelayHoldsBothDirectionsBack(t *testing.T) {
 	t.Parallel()
-	proxy := engine.NewProxy(t, echo(t))
+	proxy := loopback.NewProxy(t, echo(t))
 	conn := dial(t, proxy.Addr())
 	requireEcho(t, conn, "connected")
 	proxy.Delay(silence)

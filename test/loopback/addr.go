@@ -1,4 +1,4 @@
-package engine
+package loopback
 
 import (
 	"math/rand/v2"
