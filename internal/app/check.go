@@ -82,7 +82,7 @@ func lacksIn(ctx context.Context, source ledger.Term, store string, release stat
 func storeFeatures(store string) []Lack {
 	since, newer := map[string]state.Release{
 		StorePostgres: state.Format2, StoreKubernetes: state.Format3,
-		StoreEtcd: state.Later, StoreZooKeeper: state.Later, StoreRedis: state.Later,
+		StoreEtcd: state.Format4, StoreZooKeeper: state.Format4, StoreRedis: state.Format4,
 	}[store]
 	if !newer {
 		return []Lack{}

@@ -14,12 +14,13 @@ const (
 	Format1 Release = "4dae72d"
 	Format2 Release = "e4b7771"
 	Format3 Release = "3a8643e"
+	Format4 Release = "c0572bf"
 	// Later stands for the versions after the newest release.
-	Later Release = "after 3a8643e"
+	Later Release = "after c0572bf"
 )
 
 // Releases returns the releases, the oldest first.
-func Releases() []Release { return []Release{Format1, Format2, Format3} }
+func Releases() []Release { return []Release{Format1, Format2, Format3, Format4} }
 
 // Has reports whether a release has a feature. A feature of an unknown release is newer than all.
 func (r Release) Has(f Feature) bool {
@@ -55,20 +56,20 @@ func (s *State) listFeatures() {
 		"Remove expires_at and rate_limit from the token file.",
 	}, func(c *Credential) bool { return c.Kind == "token" && (c.ExpiresAt != "" || c.RateLimit != "") })
 	addFeature(&s.Credentials.Table, Feature{
-		"tokens with group patterns or the scope members", Later, "It does not start.",
+		"tokens with group patterns or the scope members", Format4, "It does not start.",
 		"In the token file, replace group_patterns by groups, and the scope members by operator.",
 	}, func(c *Credential) bool { return len(c.GroupPatterns) > 0 || c.Scope == "members" })
 	addFeature(&s.Credentials.Table, Feature{
-		"single sign-on", Later, "It does not start.",
+		"single sign-on", Format4, "It does not start.",
 		"Give those callers tokens. Remove identities from the token file, and the --oidc settings.",
 	}, func(c *Credential) bool { return c.Kind == "identity" })
 	addFeature(&s.Webhooks.Table, Feature{
-		"teams' webhooks", Later,
+		"teams' webhooks", Format4,
 		"It also sends them the service's own events, and webhook.disabled has other teams' URLs.",
 		"Delete them, and let the teams create them again after the next upgrade.",
 	}, func(w *Webhook) bool { return w.OfTeam && !w.Deleted })
 	addFeatureOf(&s.JournalCuts.Table, journalCutName, Feature{
-		"a journal that is trimmed by group", Later,
+		"a journal that is trimmed by group", Format4,
 		"A stream that resumes at an old event may miss events without a gap. Let it read the lists again.", "",
 	})
 }
@@ -104,7 +105,7 @@ func (s *State) listPlacementFeatures() {
 		"weights", Format3, "It balances by the number of subscriptions.", "",
 	}, func(x *Placement) bool { return x.StoredWeight != 0 })
 	addFeature(&s.Checkpoints.Table, Feature{
-		"checkpoints", Later,
+		"checkpoints", Format4,
 		"It keeps their records, but neither stores new ones nor passes any on. A step that moves stops until the " +
 			"next upgrade, and then repeats its work since the rollback.", "",
 	}, always)

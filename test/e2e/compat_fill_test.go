@@ -122,7 +122,7 @@ func continueHistory(s *service) {
 	member := s.get(tenants + "/subscriptions/t-1")
 	assert.Equal(s.t, object{"url": "https://ü.example", "n": 1.0}, member["config"])
 	assert.Subset(s.t, asList(member["runs"])[0], object{"instance_id": "poller", "version": "7"})
-	assert.EqualValues(s.t, 2, s.get("/v1/audit?action=webhook.create")["total"])
+	assert.EqualValues(s.t, len(items(s.t, s.get("/v1/webhooks"))), s.get("/v1/audit?action=webhook.create")["total"])
 	receiver := newReceiver(s.t)
 	for _, hook := range items(s.t, s.get("/v1/webhooks")) {
 		if hook["description"] == "signed" {
@@ -151,10 +151,15 @@ func contents(s *service, writer program.Release) map[string][]object {
 		all["workload"] = []object{only(s, s.get("/v1/workloads/shop"),
 			"subscriptions alert_after_seconds start_within_seconds return_within_seconds place when_cut_off updated_at")}
 	}
-	if writer == program.Newest {
+	if writer.AtLeast(program.Third) {
 		lists["workloads/tenants/members"] = "subscription"
 		lists["audit"] = "id at via action group changes"
 		all["member"] = []object{only(s, s.get(tenants+"/subscriptions/t-1"), "config runs pause")}
+	}
+	if writer.AtLeast(program.Fourth) {
+		lists["webhooks"] += " groups"
+		lists["workloads/feeds/checkpoints"] = "subscription value stepped_at saved_at saved_by"
+		all["rollout"] = []object{currentRollout(s)}
 	}
 	for list, fields := range lists {
 		for _, item := range items(s.t, s.get("/v1/"+list)) {

@@ -21,13 +21,13 @@ import (
 	"github.com/coordsvc/coordsvc/test/program"
 )
 
-var recordRelease = flag.Bool("record-release", false, "write the stores in testdata/released with the released program")
+var recordRelease = flag.Bool("record-release", false, "write the files in testdata/released with the released program")
 
 // storeCopy is an empty store that belongs to one test.
 type storeCopy struct {
 	// flags make the service use the store.
 	flags []string
-	// save writes the store into a file, and load reads it from one.
+	// save writes the store into a file, and load reads it from one. save may be nil.
 	save, load func(file string)
 }
 
@@ -146,47 +146,71 @@ func (c storeCopy) serve(t *testing.T, build string, flags ...string) *service {
 	return s
 }
 
+// engineCopy has no recording of its own. The release copies its recorded embedded store into the engine.
+func engineCopy(name string) func(*testing.T, program.Release) storeCopy {
+	return func(t *testing.T, release program.Release) storeCopy {
+		t.Helper()
+		flags := []string{"--store-url", engine.StartStore(t, name, 1).URL()}
+		return storeCopy{flags: flags, load: func(file string) {
+			from := embeddedCopy(t, release)
+			from.load(file)
+			args := slices.Concat([]string{"store", "copy", "--from", "embedded", "--to", name}, from.flags, flags)
+			out, err := exec.CommandContext(t.Context(), release.Coordsvc(t), args...).CombinedOutput()
+			require.NoError(t, err, "%s", out)
+		}}
+	}
+}
+
+// storeKinds has the first release of each store, and its file in testdata/released.
+var storeKinds = map[string]struct {
+	since  program.Release
+	file   string
+	create func(*testing.T, program.Release) storeCopy
+}{
+	"embedded":   {program.Oldest, "file-store.tar.gz", embeddedCopy},
+	"consul":     {program.Oldest, "consul-store.json", consulCopy},
+	"postgres":   {program.Second, "postgres-store.json", postgresCopy},
+	"kubernetes": {program.Third, "kubernetes-store.json", kubernetesCopy},
+	"etcd":       {program.Fourth, "file-store.tar.gz", engineCopy("etcd")},
+	"zookeeper":  {program.Fourth, "file-store.tar.gz", engineCopy("zookeeper")},
+	"redis":      {program.Fourth, "file-store.tar.gz", engineCopy("redis")},
+}
+
 func TestCompatReleasedStore(t *testing.T) {
 	t.Parallel()
-	for _, c := range []struct {
-		release program.Release
-		file    string
-		create  func(*testing.T, program.Release) storeCopy
-	}{
-		{program.Oldest, "file-store.tar.gz", embeddedCopy},
-		{program.Oldest, "consul-store.json", consulCopy},
-		{program.Second, "file-store.tar.gz", embeddedCopy},
-		{program.Second, "consul-store.json", consulCopy},
-		{program.Second, "postgres-store.json", postgresCopy},
-		{program.Newest, "file-store.tar.gz", embeddedCopy},
-		{program.Newest, "consul-store.json", consulCopy},
-		{program.Newest, "postgres-store.json", postgresCopy},
-		{program.Newest, "kubernetes-store.json", kubernetesCopy},
-	} {
-		t.Run(string(c.release)+" "+c.file, func(t *testing.T) {
-			t.Parallel()
-			file := c.release.Recorded(t, c.file)
-			create := func() storeCopy {
-				store := c.create(t, c.release)
-				if c.release == program.Newest {
-					store.flags = append(store.flags, "--secret-key-file", c.release.Recorded(t, "secret-key"))
+	program.EachSince(t, program.Oldest, func(t *testing.T, release program.Release) {
+		for name, kind := range storeKinds {
+			if !release.AtLeast(kind.since) {
+				continue
+			}
+			t.Run(name, func(t *testing.T) {
+				t.Parallel()
+				store, file := kind.create(t, release), release.Recorded(t, kind.file)
+				if release.AtLeast(program.Third) {
+					store.flags = append(store.flags, "--secret-key-file", release.Recorded(t, "secret-key"))
 				}
-				return store
-			}
-			if *recordRelease {
-				store := create()
-				s := store.serve(t, c.release.Coordsvc(t), "--stuck-after", "2s")
-				fillWorkload(s)
-				fillStore(s)
-				fillHistory(s)
-				s.terminate()
-				store.save(file)
-			}
-			store := create()
-			store.load(file)
-			checkReleasedStore(t, c.release, store)
-		})
-	}
+				switch {
+				case !*recordRelease:
+					store.load(file)
+					checkReleasedStore(t, release, store)
+				case store.save != nil:
+					fillAll(t, store, release.Coordsvc(t))
+					store.save(file)
+				}
+			})
+		}
+	})
+}
+
+func fillAll(t *testing.T, store storeCopy, build string) {
+	t.Helper()
+	fillTeam(t, store, build)
+	s := store.serve(t, build, "--stuck-after", "2s")
+	fillWorkload(s)
+	fillStore(s)
+	fillHistory(s)
+	fillSteps(s)
+	s.terminate()
 }
 
 // checkReleasedStore opens a store with this build, changes it, and opens it with the release again.
@@ -213,8 +237,11 @@ func checkReleasedStore(t *testing.T, release program.Release, store storeCopy) 
 	if release != program.Oldest {
 		continueWorkload(s)
 	}
-	if release == program.Newest {
+	if release.AtLeast(program.Third) {
 		continueHistory(s)
+	}
+	if release.AtLeast(program.Fourth) {
+		continueSteps(s)
 	}
 	reopen(s, release.Coordsvc(t))
 }

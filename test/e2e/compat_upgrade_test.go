@@ -40,9 +40,12 @@ func TestCompatRollingUpgradeUnderLoad(t *testing.T) {
 		{program.Oldest, "Consul"},
 		{program.Second, "Consul"},
 		{program.Second, "PostgreSQL"},
-		{program.Newest, "Consul"},
-		{program.Newest, "PostgreSQL"},
-		{program.Newest, "Kubernetes"},
+		{program.Third, "Consul"},
+		{program.Third, "PostgreSQL"},
+		{program.Third, "Kubernetes"},
+		{program.Fourth, "Consul"},
+		{program.Fourth, "PostgreSQL"},
+		{program.Fourth, "Kubernetes"},
 	} {
 		t.Run(string(c.release)+" on "+c.store, func(t *testing.T) {
 			t.Parallel()

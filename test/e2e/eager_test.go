@@ -21,7 +21,11 @@ import (
 // advises a third of its timeout, so a proxy changes that advice.
 func serveEagerly(t *testing.T) *service {
 	t.Helper()
-	s := serve(t, t.TempDir())
+	return eager(serve(t, t.TempDir()))
+}
+
+func eager(s *service) *service {
+	t := s.t
 	target, err := url.Parse(s.url)
 	require.NoError(t, err)
 	proxy := httptest.NewServer(&httputil.ReverseProxy{

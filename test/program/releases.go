@@ -2,6 +2,7 @@ package program
 
 import (
 	"path/filepath"
+	"slices"
 	"testing"
 )
 
@@ -13,14 +14,32 @@ const (
 	Oldest Release = "4dae72d"
 	// Second wrote store format 2: workloads, and PostgreSQL.
 	Second Release = "e4b7771"
-	// Newest wrote store format 3: runs, members, the audit, encrypted secrets, and Kubernetes.
-	Newest Release = "3a8643e"
+	// Third wrote store format 3: runs, members, the audit, encrypted secrets, and Kubernetes.
+	Third Release = "3a8643e"
+	// Fourth wrote store format 4: checkpoints, rollouts, teams' webhooks, and etcd, ZooKeeper and Redis.
+	Fourth Release = "c0572bf"
+	// Newest is the release beside which the benchmarks run.
+	Newest = Fourth
 )
+
+// Releases returns all releases, the oldest first.
+func Releases() []Release { return []Release{Oldest, Second, Third, Fourth} }
+
+// AtLeast reports whether r is the other release, or a later one.
+func (r Release) AtLeast(other Release) bool {
+	return slices.Index(Releases(), r) >= slices.Index(Releases(), other)
+}
 
 // EachBaseline runs a parallel subtest for each release whose interfaces must keep working.
 func EachBaseline(t *testing.T, test func(*testing.T, Release)) {
 	t.Helper()
-	for _, r := range []Release{Second, Newest} {
+	EachSince(t, Second, test)
+}
+
+// EachSince runs a parallel subtest for a release, and for each later one.
+func EachSince(t *testing.T, first Release, test func(*testing.T, Release)) {
+	t.Helper()
+	for _, r := range Releases()[slices.Index(Releases(), first):] {
 		t.Run(string(r), func(t *testing.T) {
 			t.Parallel()
 			test(t, r)

@@ -53,7 +53,7 @@ func TestEveryClientsStepWaitsUnderAReleasedLeaderWhichKeepsItsCheckpoint(t *tes
 			f.call("PUT", "/v1/workloads/default/checkpoints/s", `{"value":41}`, new(any))
 			stop()
 
-			_, stop = serveWith(t, program.Newest.Coordsvc(t), flags...)
+			_, stop = serveWith(t, program.Third.Coordsvc(t), flags...)
 			var w output
 			w.run(t, command(t, "stepping"), "COORDSVC_SERVER="+server, "COORDSVC_WORKER_STOP_SECONDS=0")
 			soon(t, "it says why it waits", func() bool { return strings.Contains(w.all(), "upgrade the service") })
@@ -72,7 +72,7 @@ func TestEveryClientsStepWaitsUnderAReleasedLeaderWhichKeepsItsCheckpoint(t *tes
 			stop()
 
 			// The running step goes on, and its saves must not hold up its stop.
-			serveWith(t, program.Newest.Coordsvc(t), flags...)
+			serveWith(t, program.Third.Coordsvc(t), flags...)
 			before := from()
 			soon(t, "it steps on", func() bool { return from() > before })
 			f.call("POST", "/v1/workloads/default/subscriptions/s/pause", `{"reason":"r"}`, new(any))

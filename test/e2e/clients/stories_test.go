@@ -128,7 +128,7 @@ func TestWorkerCheckOnlyWarnsOfTheReleasedClients(t *testing.T) {
 		"newer Python": {
 			func(t *testing.T) []string {
 				t.Helper()
-				return pythonWorker(t, program.Newest.Source(t, "clients/python"), "placed")
+				return pythonWorker(t, program.Third.Source(t, "clients/python"), "placed")
 			},
 			[]string{"stop in outage"},
 		},

@@ -108,18 +108,8 @@ func javaJars(t *testing.T, source string, plants ...plant) string {
 	return strings.Join(jars, ";")
 }
 
-// Only the newest release has a Java package.
 func TestCompatJavaAPI(t *testing.T) {
 	t.Parallel()
-	released := javaJars(t, program.Newest.Source(t, "clients/java"))
-	breaks := func(plants ...plant) []string {
-		japicmp := program.Java("-jar", program.Built(t, "japicmp"), "--only-incompatible", "--ignore-missing-classes",
-			"--old", released, "--new", javaJars(t, program.Path(t, "clients/java"), plants...))
-		// japicmp marks a break of binaries with ! and one of sources with *.
-		marked := regexp.MustCompile(`(?m)^\s*[-+*=]{3}[!*].*`)
-		return marked.FindAllString(run(t, ".", japicmp[0], japicmp[1:]...), -1)
-	}
-	assert.Empty(t, breaks())
 	plants := []plant{
 		{
 			"coordsvc-client/src/main/java/io/github/coordsvc/client/Elector.java",
@@ -130,10 +120,23 @@ func TestCompatJavaAPI(t *testing.T) {
 			"public final class", "final class", "WorkerLifecycle",
 		},
 	}
-	found := strings.Join(breaks(plants...), "\n")
-	for _, p := range plants {
-		assert.Contains(t, found, p.report)
-	}
+	source := program.Path(t, "clients/java")
+	current, broken := javaJars(t, source), javaJars(t, source, plants...)
+	program.EachSince(t, program.Third, func(t *testing.T, release program.Release) {
+		released := javaJars(t, release.Source(t, "clients/java"))
+		breaks := func(jars string) string {
+			japicmp := program.Java("-jar", program.Built(t, "japicmp"), "--only-incompatible",
+				"--ignore-missing-classes", "--old", released, "--new", jars)
+			// japicmp marks a break of binaries with ! and one of sources with *.
+			marked := regexp.MustCompile(`(?m)^\s*[-+*=]{3}[!*].*`)
+			return strings.Join(marked.FindAllString(run(t, ".", japicmp[0], japicmp[1:]...), -1), "\n")
+		}
+		assert.Empty(t, breaks(current))
+		found := breaks(broken)
+		for _, p := range plants {
+			assert.Contains(t, found, p.report)
+		}
+	})
 }
 
 func TestCompatThePythonPackageWorksWithEveryReleasedService(t *testing.T) {

@@ -38,20 +38,21 @@ func encode[R any](t *testing.T, all map[string]any, family string, records iter
 
 func TestCompatRecordsLoadWithEveryField(t *testing.T) {
 	t.Parallel()
-	for _, release := range []program.Release{program.Oldest, program.Second, program.Newest} {
-		t.Run(string(release), func(t *testing.T) { checkRecords(t, release.Recorded(t, "consul-store.json")) })
-	}
+	program.EachSince(t, program.Oldest, checkRecords)
 }
 
-func checkRecords(t *testing.T, store string) {
+func checkRecords(t *testing.T, release program.Release) {
 	t.Helper()
 	var exported map[string][]byte
-	require.NoError(t, json.Unmarshal([]byte(read(t, store)), &exported))
+	require.NoError(t, json.Unmarshal([]byte(read(t, release.Recorded(t, "consul-store.json"))), &exported))
 	unpacker, err := zstd.NewReader(nil)
 	require.NoError(t, err)
 	defer unpacker.Close()
-	keys, err := seal.Parse([]byte(read(t, program.Newest.Recorded(t, "secret-key"))))
-	require.NoError(t, err)
+	var keys seal.Keys
+	if release.AtLeast(program.Third) {
+		keys, err = seal.Parse([]byte(read(t, release.Recorded(t, "secret-key"))))
+		require.NoError(t, err)
+	}
 	records, released := map[string][]byte{}, map[string]any{}
 	for key, value := range exported {
 		if key, is := strings.CutPrefix(key, "record/"); is {
@@ -94,6 +95,11 @@ func checkRecords(t *testing.T, store string) {
 	encode(t, current, "secret/member", s.Members.All())
 	encode(t, current, "secret/runs", s.Runs.All())
 	encode(t, current, "secret/audit", s.Audit.All())
+	encode(t, current, "secret/credential", s.Credentials.All())
+	encode(t, current, "secret/features", s.Features.All())
+	encode(t, current, "secret/peer-alarm", s.PeerAlarms.All())
+	encode(t, current, "secret/checkpoint", s.Checkpoints.All())
+	encode(t, current, "secret/rollout", s.Rollouts.All())
 	require.Greater(t, len(released), 20)
 	assert.Empty(t, missing("", released, current))
 }

@@ -31,6 +31,8 @@ var installations = map[string]string{
 	"consul":     "store=consul,consul.tokenSecret=consul",
 }
 
+const urlInstallation = "store=url,storeURL.existingSecret=store,networkPolicy.restrictEgress=true"
+
 func render(t *testing.T, dir, values string) string {
 	t.Helper()
 	return run(t, ".", program.Built(t, "kubernetes-tools/bin/helm"), "template", "coordsvc", dir,
@@ -53,30 +55,38 @@ func objects(t *testing.T, rendering string) map[string]any {
 	}
 }
 
-// With the same values, an upgrade may add objects and fields. It removes and changes none. The one corrected
-// result is the default of the egress rules, and one value brings them back.
+// With the same values, an upgrade may add objects and fields. It removes and changes none.
 func TestCompatChartRendersWhatTheReleaseRendered(t *testing.T) {
 	t.Parallel()
-	for name, values := range installations {
-		t.Run(string(program.Newest)+" "+name, func(t *testing.T) {
-			t.Parallel()
-			file := program.Newest.Recorded(t, "chart-"+name+".yaml")
-			if *recordRelease {
-				recorded := render(t, program.Newest.Source(t, chart), values)
-				require.NoError(t, os.WriteFile(file, []byte(recorded), 0o600))
-			}
-			released, current := objects(t, read(t, file)), render(t, program.Path(t, chart), values)
-			require.Contains(t, released, "StatefulSet coordsvc")
-			const policy = "/NetworkPolicy coordsvc/spec/"
-			assert.Equal(t, []string{policy + "egress", policy + "policyTypes"},
-				slices.Compact(slices.Sorted(slices.Values(missing("", released, objects(t, current))))))
-			for _, set := range []string{"restrictEgress=true", "extraEgress[0].ports[0].port=4318"} {
-				restricted := render(t, program.Path(t, chart), values+",networkPolicy."+set)
-				assert.Empty(t, missing("", released, objects(t, restricted)), set)
-			}
-			renamed := objects(t, changed(t, current, "serviceName: ", "serviceName: x"))
-			assert.Contains(t, missing("", released, renamed), "/StatefulSet coordsvc/spec/serviceName",
-				"the check detects a change that Kubernetes would refuse")
-		})
+	program.EachSince(t, program.Third, func(t *testing.T, release program.Release) {
+		for name, values := range installations {
+			t.Run(name, func(t *testing.T) { checkRendering(t, release, name, values) })
+		}
+		if release.AtLeast(program.Fourth) {
+			t.Run("url", func(t *testing.T) { checkRendering(t, release, "url", urlInstallation) })
+		}
+	})
+}
+
+func checkRendering(t *testing.T, release program.Release, name, values string) {
+	t.Helper()
+	file := release.Recorded(t, "chart-"+name+".yaml")
+	if *recordRelease {
+		require.NoError(t, os.WriteFile(file, []byte(render(t, release.Source(t, chart), values)), 0o600))
 	}
+	released, current := objects(t, read(t, file)), render(t, program.Path(t, chart), values)
+	require.Contains(t, released, "StatefulSet coordsvc")
+	var corrected []string
+	if release == program.Third { // its default egress rules were wrong, and one value brings them back
+		const policy = "/NetworkPolicy coordsvc/spec/"
+		corrected = []string{policy + "egress", policy + "policyTypes"}
+		for _, set := range []string{"restrictEgress=true", "extraEgress[0].ports[0].port=4318"} {
+			restricted := render(t, program.Path(t, chart), values+",networkPolicy."+set)
+			assert.Empty(t, missing("", released, objects(t, restricted)), set)
+		}
+	}
+	assert.Equal(t, corrected, slices.Compact(slices.Sorted(slices.Values(missing("", released, objects(t, current))))))
+	renamed := objects(t, changed(t, current, "serviceName: ", "serviceName: x"))
+	assert.Contains(t, missing("", released, renamed), "/StatefulSet coordsvc/spec/serviceName",
+		"the check detects a change that Kubernetes would refuse")
 }

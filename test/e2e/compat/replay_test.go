@@ -25,8 +25,9 @@ import (
 
 // replay is a copy of a release with its tests.
 type replay struct {
-	t   *testing.T
-	dir string
+	t       *testing.T
+	dir     string
+	release program.Release
 	// exceptions are the names of the tests that do not run.
 	exceptions []string
 }
@@ -34,7 +35,7 @@ type replay struct {
 func eachReplay(t *testing.T, kind string, test func(replay)) {
 	t.Helper()
 	program.EachBaseline(t, func(t *testing.T, release program.Release) {
-		r := replay{t: t, dir: t.TempDir()}
+		r := replay{t: t, dir: t.TempDir(), release: release}
 		for _, archive := range []string{"source.tar.gz", "tests.tar.gz"} {
 			run(t, r.dir, "tar", "-xzf", release.Recorded(t, archive))
 		}
@@ -144,7 +145,7 @@ func TestCompatReleasedTestsOfTheTypeScriptPackagePass(t *testing.T) {
 		for _, file := range r.glob("clients/typescript/test/*.test.ts") {
 			// `make timed` checks the time of a takeover. Here it would depend on the machine's load.
 			text := strings.ReplaceAll(read(r.t, file), "Date.now() - began < limit && ", "")
-			if strings.HasSuffix(file, "others.test.ts") {
+			if strings.HasSuffix(file, "others.test.ts") && !r.release.AtLeast(program.Fourth) {
 				// This test waits for ever if a busy machine lets its silent peer b time out too.
 				const start = `after start has returned", async (t) => {
     const service = await serve(t, "--heartbeat-timeout", `
