@@ -9,7 +9,7 @@ SHELL       := /usr/bin/env bash
 .DEFAULT_GOAL := help
 
 # The linters run side by side, and must not mix their lines. macOS has make 3.81, which lacks the option.
-ifeq ($(MAKECMDGOALS) $(filter output-sync,$(.FEATURES)),lint output-sync)
+ifeq ($(MAKECMDGOALS) $(filter output-sync,$(.FEATURES)),lint-gate output-sync)
 MAKEFLAGS += --output-sync
 endif
 
@@ -99,18 +99,19 @@ docs: ## The manual as a site with search, in bin/site; a broken link fails it
 SUITE := MAY_LEAVE_OUT=$(or $(MAY_LEAVE_OUT),yes) GOGC=$(or $(GOGC),400) GOMEMLIMIT=$(or $(GOMEMLIMIT),3GiB) $(GO) run ./test/suite
 
 .PHONY: test
-test: ## The gate: quick, the linters, and the end-to-end tests without an engine; names the tiers to run next
+test: ## The gate: quick, Go's linter, and the end-to-end tests without an engine; names the tiers to run next
 	@$(SUITE) -since '$(BASE)' quick checks
 
-.PHONY: quick engines clients browser race compat timed
+.PHONY: quick core engines clients browser race compat timed
 quick: ## The gate's first part: the rules, the unit tests and 32 seeds of the simulation; needs only Go
+core: ## What CI runs after the gate: a fixed sample of each tier, and all comparisons with the releases
 engines: ## Stores, buses and replicas on real PostgreSQL, Consul, Kubernetes, etcd, ZooKeeper, RabbitMQ, Redis and Kafka
 clients: ## The packages for Go, Python, TypeScript and Java, and the agent: every story, and random faults
 browser: ## The dashboard in Chromium
-race: ## The unit tests with the race detector, the tests at scale, and 500 seeds
+race: ## The unit tests with the race detector, the slow tests, and 500 seeds
 compat: ## Compare with the releases in testdata/released, and run beside them
 timed: ## Real durations, such as of a handover and a failover; run nothing else meanwhile
-quick engines clients browser race compat timed:
+quick core engines clients browser race compat timed:
 	@$(SUITE) $@
 
 .PHONY: tiers
@@ -123,7 +124,7 @@ mistakes: ## Plant known bugs one at a time; a named test must fail for each
 
 .PHONY: bench
 bench: ## Measure the figures of docs/performance.md
-	scripts/install consul postgresql rabbitmq-server redis-server maven kafka zookeeper kubernetes python released/3a8643e
+	scripts/install consul postgresql rabbitmq-server redis-server maven kafka zookeeper kubernetes python released/c0572bf
 	$(GO) test -tags load -run '^$$' -bench . -benchtime $(BENCH_TURNS) -timeout 90m ./test/load
 
 .PHONY: stress
@@ -145,7 +146,8 @@ fuzz: # All fuzz targets, ten minutes in total
 
 .PHONY: sim
 sim: # The simulation from 10,000 seeds; SIM_START=N SIM_SEEDS=1 for one again
-	SIM_SEEDS=$${SIM_SEEDS:-10000} $(GO) test -count=1 -timeout 0 ./test/sim
+	export SIM_START=$${SIM_START:-1} SIM_SEEDS=$${SIM_SEEDS:-10000}; echo "SIM_START=$$SIM_START SIM_SEEDS=$$SIM_SEEDS"; \
+	  $(GO) test -count=1 -timeout 0 ./test/sim
 
 .PHONY: crash
 crash: # kill -9 at 200 random instants under load, and of 100 leaders each on Consul and PostgreSQL
@@ -227,14 +229,16 @@ dist-check: # The same for every platform, without a shared build cache; runs ar
 
 ##@ Keep clean
 
-.PHONY: lint lint-go lint-python verify lint-contract lint-shell lint-site
-lint: lint-go lint-python verify ## golangci-lint, ruff and mypy; fails if a generated file is out of date
+.PHONY: lint lint-gate lint-go lint-python verify lint-contract lint-shell lint-site
+lint: lint-gate lint-python ## golangci-lint, ruff and mypy; fails if a generated file is out of date
+
+lint-gate: lint-go verify
 
 lint-go:
 	scripts/install golangci-lint
 	$(BIN)/golangci-lint run ./...
 
-lint-python:
+lint-python: # Part of core and clients
 	scripts/install python
 	cd clients/python && PATH="$$OLDPWD/$(BIN)/python/bin:$$PATH" && ruff check -q . $(PYTHON_PROGRAMS) && \
 	  ruff format -q --check && mypy --exclude 'eventsource|_bus|_feed|_fence'

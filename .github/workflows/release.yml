@@ -7,8 +7,10 @@ permissions:
 jobs:
   ci:
     uses: ./.github/workflows/ci.yml
+  tiers:
+    uses: ./.github/workflows/tiers.yml
   draft:
-    needs: ci
+    needs: [ci, tiers]
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     permissions:

@@ -16,7 +16,7 @@ describe() {
 		;;
 	# These two cannot read the packages of a newer Go than the one that built them.
 	apidiff) recipe=(go_tool compat golang.org/x/exp/cmd/apidiff "$(go env GOVERSION)") inputs=("${compat[@]}") ;;
-	golangci-lint) recipe=(linter 2.12.2 "$(go env GOVERSION)") ;;
+	golangci-lint) from="conda-forge, or $from" recipe=(linter 2.12.2 "$(go env GOVERSION)") ;;
 	consul) recipe=(consul) && while read -r file; do inputs+=("$file"); done < <(find internal/tools/consul -type f | sort) ;;
 	released/*) recipe=(release "$1") inputs=("testdata/$1/source.tar.gz") ;;
 	python) from=PyPI recipe=(venv "$requirements-dev.txt") inputs=("$requirements-dev.txt") ;;
@@ -49,7 +49,15 @@ build_quickly() { go -C "$1" build -gcflags="all=$unoptimised" -gcflags=std=-dwa
 
 go_tool() { build_quickly "internal/tools/$1" "$2"; }
 
-linter() { GOBIN=${out%/*} go install -ldflags=-s "github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v$1"; }
+# linter VERSION GO saves minutes with conda-forge's build, if that was made by the same minor version of Go.
+linter() {
+	local ready=$out.conda/bin/golangci-lint
+	if (out=$out.conda && conda "golangci-lint=$1") 2>/dev/null && [[ $("$ready" version) == *"built with ${2%.*}."* ]]; then
+		ln -s "$ready" "$out"
+	else
+		GOBIN=${out%/*} go install -ldflags=-s "github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v$1"
+	fi
+}
 
 # consul is the last release under the MPL.
 consul() {

@@ -14,6 +14,7 @@ import (
 	"sync"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -130,10 +131,10 @@ func TestEverySurfaceGivesOneAnswerToIsItWorking(t *testing.T) {
 				object{"subscriptions": []string{"s", "u"}, "alert_after_seconds": 6})
 			var wrong []string
 			defer func() { assert.Empty(t, wrong) }()
-			eventually(t, "all surfaces agree", func() bool {
+			require.Eventually(t, func() bool {
 				wrong = want.disagreements(s, chat())
 				return wrong == nil
-			})
+			}, patience, 250*time.Millisecond, "all surfaces agree") // each look starts several processes
 		})
 	}
 }

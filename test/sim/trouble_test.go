@@ -4,6 +4,16 @@ import "testing"
 
 // With -v, these tests print the figures of docs/performance.md.
 
+func TestTroubleOfTwoHours(t *testing.T) {
+	playEach(t, []expectation{
+		{
+			"an outage of 2 h",
+			trouble{workers: 3, names: 24, fate: outage(0, 7200)},
+			figures{ends: 7200, down: 7205, runs: 5, even: 5},
+		},
+	})
+}
+
 func TestTroubleThatAllWorkersShare(t *testing.T) {
 	playEach(t, []expectation{
 		{
@@ -15,11 +25,6 @@ func TestTroubleThatAllWorkersShare(t *testing.T) {
 			"an outage of 67 s",
 			trouble{workers: 3, names: 12, fate: outage(0, 67)},
 			figures{ends: 67, down: 71, runs: 4, even: 4},
-		},
-		{
-			"an outage of 2 h",
-			trouble{workers: 3, names: 24, fate: outage(0, 7200)},
-			figures{ends: 7200, down: 7205, runs: 5, even: 5},
 		},
 		{
 			"an outage, one name",

@@ -11,7 +11,7 @@ type tier struct {
 	name string
 	// needs are names for scripts/install.
 	needs string
-	// inputs are Git's pathspecs of the files that only this tier tests in full. The gate's tiers have none.
+	// inputs are Git's pathspecs of the files that only this tier tests in full. The gate and the core have none.
 	inputs string
 	stages []stage
 }
@@ -37,9 +37,10 @@ type stage struct {
 // sharedInputs can break every tier.
 const sharedInputs = "go.mod Makefile scripts/install scripts/install.d test/program test/suite test/timed"
 
-// Each of these sends thousands of requests, one after the other. Other tests make the same calls.
-func isScale(t test) bool {
+// isSlow is true for the tests that need no engine, and cost the gate more than they tell it.
+func isSlow(t test) bool {
 	return slices.Contains([]string{
+		// Each of these sends thousands of requests, one after the other. Other tests make the same calls.
 		"TestEvents_SearchStopsAtItsLimitAndResumes",
 		"TestHeartbeat_CostDoesNotGrowWithTheFleet",
 		"TestOrphans_FindsExactNameBeyondTheSearchLimit",
@@ -47,10 +48,18 @@ func isScale(t test) bool {
 		"TestPeers_SearchStopsAtItsLimitAndResumes",
 		"TestServeHTTP_AMillionStrangersLeaveMemoryAndMetricsFlat",
 		"TestServeHTTP_NoExtremeValueInAnyFieldBreaksTheService",
+		// The gate has a shorter form of these.
+		"TestTroubleOfTwoHours",
+		"TestWorkloadWaitEndsWithTheRolloutsVerdict",
+		// These check only this program.
+		"TestRunOnce",
+		"TestRunUnderStress_CountsEveryFailure",
+		"TestTiers_RunEveryTestAndTheGateRunsNoneTwice",
 	}, t.name)
 }
 
-const rulePackages = "./internal/rules ./internal/rules/notify ./internal/choice ./internal/model"
+const rulePackages = "./internal/rules ./internal/rules/notify ./internal/rules/placement ./internal/rules/share " +
+	"./internal/choice ./internal/health ./internal/model"
 
 func isRule(t test) bool { return slices.Contains(strings.Fields(rulePackages), t.pkg) }
 
@@ -74,13 +83,17 @@ func tagged(tag string) func(test) bool {
 	return func(t test) bool { return slices.Contains(t.tags, tag) }
 }
 
+const compatNeeds = "postgresql redis-server openssl procps curl nodejs npm default-jdk-headless maven consul zookeeper " +
+	"kubernetes kubernetes-tools node python golangci-lint oasdiff apidiff japicmp " +
+	"released/4dae72d released/e4b7771 released/3a8643e released/c0572bf"
+
 func tiers() []tier {
 	const (
 		all     = "./..."
 		engines = "postgresql pgbouncer rabbitmq-server redis-server maven default-jdk-headless openssl procps curl " +
 			"haproxy nginx prometheus python3-pika consul kafka zookeeper kubernetes python313"
 		clients = "nodejs npm default-jdk-headless maven libpostgresql-jdbc-java python3-pip openssl curl postgresql " +
-			"haproxy procps consul node python313 generators/python generators/typescript released/e4b7771 released/3a8643e"
+			"haproxy procps consul node python python313 generators/python generators/typescript released/e4b7771 released/3a8643e"
 		browser = "chromium-headless-shell curl consul nodejs npm issuer"
 	)
 	return []tier{
@@ -88,16 +101,17 @@ func tiers() []tier {
 			{name: "rules", packages: rulePackages, takes: isRule, cached: true},
 			{
 				name: "unit", packages: all, cached: true, env: "SIM_SEEDS=32 SIM_MINUTES=6", flags: "-p 3 -parallel 8",
-				takes: func(t test) bool { return !isRule(t) && !isScale(t) && !t.startsProcesses },
+				takes: func(t test) bool { return !isRule(t) && !isSlow(t) && !t.startsProcesses },
 			},
 		}},
-		{name: "checks", needs: "golangci-lint oapi-codegen templ python", stages: []stage{
-			{name: "lint", target: "lint"},
+		{name: "checks", needs: "golangci-lint oapi-codegen templ", stages: []stage{
+			{name: "lint", target: "lint-gate"},
 			{
 				name: "processes", packages: all, tags: "e2e", flags: "-p 4 -parallel 16",
-				takes: func(t test) bool { return t.startsProcesses && !isScale(t) },
+				takes: func(t test) bool { return t.startsProcesses && !isSlow(t) },
 			},
 		}},
+		core(),
 		{
 			name: "engines", needs: engines + " shellcheck actionlint",
 			inputs: "internal/ledger internal/*bus/* internal/*elector/* internal/cluster internal/transport " +
@@ -117,10 +131,13 @@ func tiers() []tier {
 			name: "clients", needs: clients,
 			inputs: "client clients internal/agent internal/cli/workercheck openapi.yaml deploy/examples " +
 				"test/e2e/clients test/e2e/faults docs/integrate/frameworks.md docs/integrate/eventsource.md",
-			stages: []stage{{
-				name: "clients", packages: all, tags: "clients", takes: tagged("clients"),
-				repeat: true, flags: "-p 2 -parallel 10",
-			}},
+			stages: []stage{
+				{name: "python", target: "lint-python"},
+				{
+					name: "clients", packages: all, tags: "clients", takes: tagged("clients"),
+					repeat: true, flags: "-p 2 -parallel 10",
+				},
+			},
 		},
 		{
 			name: "browser", needs: browser + " mkdocs python",
@@ -138,26 +155,21 @@ func tiers() []tier {
 			stages: []stage{
 				{
 					name: "race", packages: all, race: true, flags: "-p 3", env: "GORACE=atexit_sleep_ms=0",
-					takes: func(t test) bool { return canRace(t) && !isScale(t) },
+					takes: func(t test) bool { return canRace(t) && !isSlow(t) },
 				},
 				{
-					name: "scale", packages: all, env: "SIM_MINUTES=15",
-					takes: func(t test) bool { return isScale(t) || growsWithSettings(t) },
+					name: "slow", packages: all, tags: "e2e", env: "SIM_MINUTES=15",
+					takes: func(t test) bool { return isSlow(t) || growsWithSettings(t) },
 				},
 			},
 		},
 		{
-			name: "compat",
-			needs: "postgresql openssl procps curl nodejs npm default-jdk-headless maven consul kubernetes kubernetes-tools " +
-				"node python golangci-lint oasdiff apidiff japicmp released/4dae72d released/e4b7771 released/3a8643e",
+			name: "compat", needs: compatNeeds,
 			inputs: "openapi.yaml internal/state internal/ledger internal/telemetry internal/webhook/schema internal/tools " +
 				"cmd internal/cli client clients deploy/helm testdata/released test/e2e/compat* test/e2e/testdata",
 			stages: []stage{
 				{name: "contract", target: "lint-contract"},
-				{
-					name: "compat", packages: all, tags: "e2e,engines,compat", takes: tagged("compat"),
-					repeat: true, flags: "-parallel 8",
-				},
+				compatStage(),
 			},
 		},
 		{

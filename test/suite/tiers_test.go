@@ -33,13 +33,16 @@ func TestTiers_RunEveryTestAndTheGateRunsNoneTwice(t *testing.T) {
 			}
 		}
 	}
+	for _, name := range coreTests() {
+		assert.Contains(t, runs[name], "core", name)
+	}
 	for _, x := range list(stage{packages: "./...", tags: "e2e,engines,clients,browser,compat,timed"}) {
-		in := strings.Join(slices.Compact(runs[x.pkg+" "+x.name]), " ")
+		in := strings.Replace(strings.Join(slices.Compact(runs[x.pkg+" "+x.name]), " "), "core ", "", 1)
 		assert.Regexp(t, `^((quick|checks)( race)?|engines|clients|browser|race|compat)( timed)?$|^timed$`, in,
 			"%s %s", x.pkg, x.name)
 		assert.Equal(t, x.timed, strings.HasSuffix(in, "timed"), x.name)
 	}
-	assert.Equal(t, []string{"engines", "timed"}, runs["./test/e2e TestNobodySeesTheLeaderGo"])
+	assert.Equal(t, []string{"core", "engines", "timed"}, runs["./test/e2e TestNobodySeesTheLeaderGo"])
 }
 
 func TestTiers_NameOnlyInputsThatExist(t *testing.T) {

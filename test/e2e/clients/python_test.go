@@ -16,7 +16,17 @@ import (
 
 const pythonPackage = root + "/clients/python"
 
-// The gate runs the tests that do not need eventsource-py.
+// The tier compat runs the tests that need a released service.
+func TestThePythonPackagePassesItsOwnTests(t *testing.T) {
+	t.Parallel()
+	args := []string{"-n", "5", "--dist", "worksteal"}
+	if timed.On() {
+		args = []string{"-m", "timed"}
+	}
+	args = append(args, "--ignore=tests/eventsource_py", "--ignore=tests/test_released.py")
+	program.Pytest(t, program.ToolsPython(t), args...)
+}
+
 func TestThePythonPackageWorksWithEventsource(t *testing.T) {
 	t.Parallel()
 	python := program.EventsourcePython(t)

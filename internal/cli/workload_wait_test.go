@@ -1,0 +1,29 @@
+package cli
+
+import (
+	"fmt"
+	"net/http"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+)
+
+func TestWorkloadWait_ExitsWithTheVerdict(t *testing.T) {
+	const rollout = `{"verdict": %q, "counts": {"declared": 4, "served": 4},
+		"versions": [{"version": "v1", "workers": 1}, {"version": "v2", "workers": 2, "failing": ["s-1"]}]}`
+	for verdict, want := range map[string]struct {
+		limit  string
+		code   int
+		prints string
+	}{
+		"complete":    {"1m", 0, "v2 is complete: 2 workers serve 4 of 4 subscriptions"},
+		"failing":     {"1m", 6, "v2 is failing\n  s-1"},
+		"progressing": {"200ms", 5, "after 200ms"},
+	} {
+		service := newFakeService(t, answer{status: http.StatusOK, body: fmt.Sprintf(rollout, verdict)})
+		code, out, errOut := execute(t, nil, "workload", "wait", "g", "--version", "v2", "--wait-timeout", want.limit,
+			"--server", service.URL)
+		assert.Equal(t, want.code, code, verdict)
+		assert.Contains(t, out+errOut, want.prints)
+	}
+}

@@ -1,0 +1,59 @@
+package main
+
+import "slices"
+
+// coreTests are a sample of the tiers engines, browser and clients. Each has its package and its name.
+func coreTests() []string {
+	return []string{
+		// Three replicas on Consul and RabbitMQ.
+		"./test/e2e TestHeartbeatsAndShutdownsComeInAnywhereAndShowEverywhere",
+		"./test/e2e TestAHandoffMovesLeadership",
+		"./test/e2e TestNobodySeesTheLeaderGo",
+
+		"./internal/ledger/postgres TestConformance",
+
+		// A walk through every page, and one that updates itself.
+		"./test/e2e/browser TestEveryRealPageIsAccessible",
+		"./test/e2e/browser TestAnOrphanAppearsIsClaimedAndGoes",
+
+		// The last two also run their package's linter and compiler.
+		"./test/e2e/clients TestThePythonPackagePassesItsOwnTests",
+		"./test/e2e/clients TestTheTypeScriptPackagePassesItsOwnTests",
+		"./test/e2e/clients TestTheJavaPackagesPassTheirLintersAndTests",
+
+		// It fails if a test of this list has been renamed.
+		"./test/suite TestTiers_RunEveryTestAndTheGateRunsNoneTwice",
+	}
+}
+
+// concurrentPackages share memory between goroutines, and their tests need no engine to show that.
+const concurrentPackages = "./client ./internal/agent ./internal/app ./internal/auth/... ./internal/bus " +
+	"./internal/cluster ./internal/coordinator ./internal/elector ./internal/ledger ./internal/ledger/file " +
+	"./internal/monitor/... ./internal/state ./internal/transport/... ./internal/webhook ./internal/api"
+
+// core is what CI runs after the gate, whatever has changed. Each of its tests belongs to another tier too.
+func core() tier {
+	return tier{
+		name: "core", needs: compatNeeds + " rabbitmq-server chromium-headless-shell",
+		stages: []stage{
+			{name: "python", target: "lint-python"},
+			{
+				name: "race", packages: concurrentPackages, race: true, flags: "-p 3", env: "GORACE=atexit_sleep_ms=0",
+				takes: func(t test) bool { return !isSlow(t) },
+			},
+			{
+				name: "sample", packages: "./...", tags: "e2e,engines,clients,browser,compat",
+				takes:  func(t test) bool { return slices.Contains(coreTests(), t.pkg+" "+t.name) },
+				repeat: true, flags: "-p 3 -parallel 6",
+			},
+			compatStage(),
+		},
+	}
+}
+
+func compatStage() stage {
+	return stage{
+		name: "compat", packages: "./...", tags: "e2e,engines,compat", takes: tagged("compat"),
+		repeat: true, flags: "-parallel 8",
+	}
+}
