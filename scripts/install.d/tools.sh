@@ -52,7 +52,7 @@ go_tool() { build_quickly "internal/tools/$1" "$2"; }
 # linter VERSION GO saves minutes with conda-forge's build, if that was made by the same minor version of Go.
 linter() {
 	local ready=$out.conda/bin/golangci-lint
-	if (out=$out.conda && conda "golangci-lint=$1") 2>/dev/null && [[ $("$ready" version) == *"built with ${2%.*}."* ]]; then
+	if out=$out.conda conda "golangci-lint=$1" 2>/dev/null && [[ $("$ready" version) == *"built with ${2%.*}."* ]]; then
 		ln -s "$ready" "$out"
 	else
 		GOBIN=${out%/*} go install -ldflags=-s "github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v$1"

@@ -27,12 +27,12 @@ type suite struct{ dir, tests, env string }
 
 // suitesFor returns the tests that must catch a mistake, the quickest first.
 func suitesFor(m mistake) []suite {
-	const rules, gateSeeds = "../../internal/rules", "SIM_SEEDS=32 SIM_MINUTES=6"
+	const rules, gateSeeds = "../../internal/rules/...", "SIM_SEEDS=32 SIM_MINUTES=6"
 	seeds := "SIM_SEEDS=" + cmp.Or(os.Getenv("SIM_SEEDS"), "1000")
 	switch {
 	case slices.Contains(gateMistakes, m):
 		own := path.Join("../../internal", path.Dir(m.file))
-		return []suite{{own, ".", gateSeeds}, {rules + "/...", ".", gateSeeds}, {".", ".", gateSeeds}}
+		return []suite{{own, ".", gateSeeds}, {rules, ".", gateSeeds}, {".", ".", gateSeeds}}
 	case slices.Contains(runMistakes, m):
 		return []suite{{"../../internal/choice", ".", seeds}, {rules, ".", seeds}, {".", "Trouble", gateSeeds}}
 	case slices.Contains(placementMistakes, m):

@@ -34,7 +34,7 @@ const concurrentPackages = "./client ./internal/agent ./internal/app ./internal/
 // core is what CI runs after the gate, whatever has changed. Each of its tests belongs to another tier too.
 func core() tier {
 	return tier{
-		name: "core", needs: compatNeeds + " rabbitmq-server chromium-headless-shell",
+		name: "core", needs: compatNeeds + " pgbouncer rabbitmq-server chromium-headless-shell",
 		stages: []stage{
 			{name: "python", target: "lint-python"},
 			{

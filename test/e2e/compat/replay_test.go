@@ -23,6 +23,9 @@ import (
 // Names and signatures do not show a change of behaviour. So each release's own tests run against the current program
 // and the current packages.
 
+// asInstalled compiles a release's packages as scripts/install has done, so Go's cache has them.
+const asInstalled = "-gcflags=github.com/coordsvc/coordsvc/...=-N -l -dwarf=false"
+
 // replay is a copy of a release with its tests.
 type replay struct {
 	t       *testing.T
@@ -84,7 +87,11 @@ func TestCompatReleasedTestsOfTheAPIPass(t *testing.T) {
 	t.Parallel()
 	eachReplay(t, "api", func(r replay) {
 		const harness = "internal/api/harness_test.go"
-		text := changed(r.t, read(r.t, filepath.Join(r.dir, harness)), "h.serve(with.server)", "h.serveCurrent(with)")
+		serve := "h.serve(with.server)"
+		if r.release.AtLeast(program.Fourth) {
+			serve = "h.serve(with)"
+		}
+		text := changed(r.t, read(r.t, filepath.Join(r.dir, harness)), serve, "h.serveCurrent(with)")
 		r.write(harness, changed(r.t, text, ") awaitEvent(want", ") awaitEventInProcess(want"))
 		r.write("internal/api/current_test.go", read(r.t, "testdata/replay_harness.go"))
 		var names []string
@@ -98,7 +105,7 @@ func TestCompatReleasedTestsOfTheAPIPass(t *testing.T) {
 		}
 		require.Greater(r.t, len(names), 30)
 		r.passes("internal/api", "PASS", "go", "test", "-vet=off", "-count=1", "-parallel=4", "-timeout=3m",
-			"-run", "^("+strings.Join(names, "|")+")$")
+			asInstalled, "-run", "^("+strings.Join(names, "|")+")$")
 	})
 }
 
