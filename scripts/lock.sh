@@ -14,7 +14,7 @@ with_lock() {
 		while :; do
 			exec 9<>"$file"
 			flock 9
-			read -r -u 9 _ || break
+			grep -q unlinked <&9 || break
 		done
 		trap 'rm -f "$file" && echo unlinked >&9' EXIT
 		"$@" 9>&-

@@ -3,8 +3,8 @@
 
 # describe TOOL says where it comes from, how it is made, and of which files. It fails for an unknown name.
 describe() {
-	local pinned=(internal/tools/go.{mod,sum}) compat=(internal/tools/compat/go.{mod,sum})
-	local requirements=clients/python/requirements file
+	local requirements=clients/python/requirements file pinned compat
+	pinned=(internal/tools/go.{mod,sum}) compat=(internal/tools/compat/go.{mod,sum}) # after local, Bash 3.2 misreads braces
 	from="built with Go" inputs=()
 	case $1 in
 	gotestsum) recipe=(go_tool . gotest.tools/gotestsum) inputs=("${pinned[@]}") ;;
