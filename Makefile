@@ -124,7 +124,7 @@ mistakes: ## Plant known bugs one at a time; a named test must fail for each
 
 .PHONY: bench
 bench: ## Measure the figures of docs/performance.md
-	scripts/install consul postgresql rabbitmq-server redis-server maven kafka zookeeper kubernetes python released/c0572bf
+	scripts/install consul postgresql rabbitmq-server redis-server maven kafka zookeeper kubernetes python released/3a8643e
 	$(GO) test -tags load -run '^$$' -bench . -benchtime $(BENCH_TURNS) -timeout 90m ./test/load
 
 .PHONY: stress

@@ -85,7 +85,7 @@ func (term terminal) bash(ctx context.Context, line string) *exec.Cmd {
 
 func (term terminal) run(l scriptLine) (results []string) {
 	t := term.t
-	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute) // a rollout takes half a minute to fail
 	defer cancel()
 	switch l.kind {
 	case "start":
@@ -94,7 +94,10 @@ func (term terminal) run(l scriptLine) (results []string) {
 		t.Cleanup(func() { _ = cmd.Wait() }) // it reports the kill
 		return nil
 	case "await":
-		require.NoError(t, term.bash(ctx, "until "+l.command+"; do sleep 0.3; done").Run(), l.command)
+		require.EventuallyWithT(t, func(c *assert.CollectT) {
+			out, err := term.bash(ctx, l.command).CombinedOutput()
+			assert.NoError(c, err, "%s", out)
+		}, patience, 300*time.Millisecond, "this line succeeded with the release: %s", l.command)
 		return nil
 	}
 	cmd := term.bash(ctx, l.command)
@@ -104,7 +107,7 @@ func (term terminal) run(l scriptLine) (results []string) {
 }
 
 var (
-	headingLine = regexp.MustCompile(`(?m)^[A-Z][A-Z -]*  [A-Z -]+$`)
+	headingLine = regexp.MustCompile(`(?m)^[A-Z][A-Z -]* {2}[A-Z -]+$`)
 	heading     = regexp.MustCompile(`\S+( \S+)*`)
 )
 
@@ -184,7 +187,10 @@ func TestCompatScriptsReadTheSame(t *testing.T) {
 				term := newTerminal(t, binary)
 				for _, l := range s.lines {
 					got := term.run(l)
-					assert.Empty(t, lost(l.results, got), "%s\nnow gives %q", l.command, got)
+					if gone := lost(l.results, got); len(gone) > 0 {
+						t.Errorf("%s\n%s gave: %s\nthis tree gives: %s\nsee docs/compatibility.md", l.command, release,
+							strings.Join(gone, "; "), strings.Join(lost(got, l.results), "; "))
+					}
 				}
 			})
 		}

@@ -166,7 +166,7 @@ func heldBesideRelease(b *testing.B, disconnectTimeout string) {
 	for b.Loop() {
 		var cpu, memory [2]float64
 		var both sync.WaitGroup
-		for i, path := range []string{program.Current(b), program.Newest.Coordsvc(b)} {
+		for i, path := range []string{program.Current(b), program.Third.Coordsvc(b)} {
 			server := spawnProgram(b, path, "--heartbeat-timeout", "15s", "--disconnect-timeout", disconnectTimeout)
 			both.Go(func() { cpu[i], memory[i] = atRest(b, server, workers) })
 		}

@@ -34,7 +34,7 @@ func spawn(b *testing.B, args ...string) process {
 func besideRelease(b *testing.B, measure func(b *testing.B, path string)) {
 	b.Helper()
 	b.Run("current", func(b *testing.B) { measure(b, program.Current(b)) })
-	b.Run("release", func(b *testing.B) { measure(b, program.Newest.Coordsvc(b)) })
+	b.Run("release", func(b *testing.B) { measure(b, program.Third.Coordsvc(b)) })
 }
 
 func spawnProgram(b *testing.B, path string, args ...string) process {

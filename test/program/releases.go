@@ -18,8 +18,6 @@ const (
 	Third Release = "3a8643e"
 	// Fourth wrote store format 4: checkpoints, rollouts, teams' webhooks, and etcd, ZooKeeper and Redis.
 	Fourth Release = "c0572bf"
-	// Newest is the release beside which the benchmarks run.
-	Newest = Fourth
 )
 
 // Releases returns all releases, the oldest first.

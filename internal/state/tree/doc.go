@@ -1,5 +1,5 @@
 // Package tree has the state's sorted collections. They are B-trees that are copied on write. A zero value is empty.
-// Reading changes nothing, so readers may share a copy without a lock.
+// Reading changes nothing, so readers may share a copy without a lock. An assignment is no copy: call Copy.
 //
 // The package exists to keep builds short. Go compiles every method of a generic type again in each package that can
 // reach the type, even through a private field or an inlined function. So the types here are not generic, their field
