@@ -54,18 +54,14 @@ func (s *engine) Append(_ context.Context, term string, e ledger.Entry) error {
 	if s.w.faults.Load() && s.w.chance(3) {
 		return ledger.ErrUnavailable // before it was written
 	}
-	size := 0
+	s.checkSize(e)
 	for _, key := range slices.Sorted(maps.Keys(e.Writes)) {
 		value := e.Writes[key]
-		size += len(key) + len(value)
 		s.records[key] = value
 		if value == nil {
 			delete(s.records, key)
 		}
 		s.w.trace.Write(fmt.Appendf(nil, "%d %s %s\n", e.Number, key, value))
-	}
-	if len(e.Writes) > ledger.MostRecords || size > ledger.MostBytes {
-		s.w.failf("entry %d has %d records and %d bytes", e.Number, len(e.Writes), size)
 	}
 	s.newest, s.entry, s.highest, s.last = e.Number, e.Number, e.Number, e
 	s.remember(e)
@@ -73,6 +69,21 @@ func (s *engine) Append(_ context.Context, term string, e ledger.Entry) error {
 		return ledger.ErrUnavailable // after it was written
 	}
 	return nil
+}
+
+// checkSize holds an entry to its store's limits. A store with large entries has none. Each of its records must still
+// fit into a usual entry, or it could not be copied to another kind of store.
+func (s *engine) checkSize(e ledger.Entry) {
+	size := 0
+	for key, value := range e.Writes {
+		size += len(key) + len(value)
+		if len(key)+len(value) > ledger.MostBytes {
+			s.w.failf("the record %s of entry %d has %d bytes", key, e.Number, len(value))
+		}
+	}
+	if s.size != ledger.LargeEntries && (len(e.Writes) > ledger.MostRecords || size > ledger.MostBytes) {
+		s.w.failf("entry %d has %d records and %d bytes", e.Number, len(e.Writes), size)
+	}
 }
 
 // remember checks that whoever gets something gets a larger number than everybody before, and that nobody
