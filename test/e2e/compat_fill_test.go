@@ -118,11 +118,15 @@ func fillHistory(s *service) {
 }
 
 // continueHistory checks the recorded values, and that the encrypted secret still signs a delivery.
-func continueHistory(s *service) {
+func continueHistory(s *service, writer program.Release) {
 	member := s.get(tenants + "/subscriptions/t-1")
 	assert.Equal(s.t, object{"url": "https://ü.example", "n": 1.0}, member["config"])
 	assert.Subset(s.t, asList(member["runs"])[0], object{"instance_id": "poller", "version": "7"})
-	assert.EqualValues(s.t, len(items(s.t, s.get("/v1/webhooks"))), s.get("/v1/audit?action=webhook.create")["total"])
+	webhooks := 2
+	if writer.AtLeast(program.Fourth) {
+		webhooks = 3 // with a team's
+	}
+	assert.EqualValues(s.t, webhooks, s.get("/v1/audit?action=webhook.create")["total"])
 	receiver := newReceiver(s.t)
 	for _, hook := range items(s.t, s.get("/v1/webhooks")) {
 		if hook["description"] == "signed" {

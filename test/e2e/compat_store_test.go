@@ -238,7 +238,7 @@ func checkReleasedStore(t *testing.T, release program.Release, store storeCopy) 
 		continueWorkload(s)
 	}
 	if release.AtLeast(program.Third) {
-		continueHistory(s)
+		continueHistory(s, release)
 	}
 	if release.AtLeast(program.Fourth) {
 		continueSteps(s)

@@ -12,7 +12,7 @@ func coreTests() []string {
 
 		"./internal/ledger/postgres TestConformance",
 
-		// A walk through every page, and one that updates itself.
+		// A walk through the pages, and one page that updates itself.
 		"./test/e2e/browser TestEveryRealPageIsAccessible",
 		"./test/e2e/browser TestAnOrphanAppearsIsClaimedAndGoes",
 
@@ -29,7 +29,8 @@ func coreTests() []string {
 // concurrentPackages share memory between goroutines, and their tests need no engine to show that.
 const concurrentPackages = "./client ./internal/agent ./internal/app ./internal/auth/... ./internal/bus " +
 	"./internal/cluster ./internal/coordinator ./internal/elector ./internal/ledger ./internal/ledger/file " +
-	"./internal/monitor/... ./internal/state ./internal/transport/... ./internal/webhook ./internal/api"
+	"./internal/monitor/... ./internal/state ./internal/transport/... ./internal/webhook ./internal/api " +
+	"./internal/query ./internal/telemetry"
 
 // core is what CI runs after the gate, whatever has changed. Each of its tests belongs to another tier too.
 func core() tier {

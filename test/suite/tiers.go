@@ -35,7 +35,8 @@ type stage struct {
 }
 
 // sharedInputs can break every tier.
-const sharedInputs = "go.mod Makefile scripts/install scripts/install.d test/program test/suite test/timed"
+const sharedInputs = "go.mod Makefile scripts/install scripts/install.d " +
+	"test/loopback test/program test/suite test/timed"
 
 // isSlow is true for the tests that need no engine, and cost the gate more than they tell it.
 func isSlow(t test) bool {
