@@ -124,7 +124,7 @@ linters:
         wire:
           <<: *only
           files: ["**/internal/model/wire/*.go", "!$test"]
-          allow: [*model]
+          allow: [*model, &spelling github.com/coordsvc/coordsvc/internal/model/spelling$]
         auth:
           <<: *only
           files: ["**/internal/auth/*.go", "!$test"]
@@ -186,7 +186,7 @@ linters:
         health:
           <<: *only
           files: ["**/internal/health/*.go", "!$test"]
-          allow: [*model, *state, *rules, &spelling github.com/coordsvc/coordsvc/internal/model/spelling$]
+          allow: [*model, *state, *rules, *spelling]
         ledger:
           <<: *only
           files: ["**/internal/ledger/*.go", "!$test"]

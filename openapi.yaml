@@ -13,6 +13,7 @@ info:
 
     **Warnings.** An answer has a `Warning` header, such as `299 - "grop is not known; did you mean group? It was
     ignored."`, if the request may not do what was meant. A call with `x-coordsvc-strict` refuses such a name instead.
+    The answer to a heartbeat or a shutdown notification also has its mistyped keys in `warnings`.
 
     **Errors** are `application/problem+json` (RFC 9457). Match on `type`. The Problem schema lists its values.
 
@@ -4280,6 +4281,10 @@ components:
           description: >-
             True if `POST /v1/lifelines` may show this peer's crash sooner, and otherwise absent. Only held heartbeats
             with `Coordsvc-Keep-Alive` get it.
+        warnings:
+          type: array
+          description: One sentence for each ignored key that looks mistyped. Absent if there is none.
+          items: {type: string}
     LifelineRequest:
       type: object
       required: [instance_id, incarnation, local_ip, local_port]
@@ -5008,6 +5013,10 @@ components:
         never_seen:
           type: boolean
           description: True if the service has no heartbeat from this peer. Its `group` or `instance_id` may be wrong.
+        warnings:
+          type: array
+          description: One sentence for each ignored key that looks mistyped. Absent if there is none.
+          items: {type: string}
     NodeTermination:
       type: object
       description: The handler's event, in the form of the template in docs/integrate/aws.md.

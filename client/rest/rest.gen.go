@@ -1337,6 +1337,9 @@ type HeartbeatReply struct {
 	// VersionFailing True if runs keep failing on the sender's version during its rollout, and otherwise absent. Fail a readiness probe then, so that the rollout pauses.
 	VersionFailing *bool `json:"version_failing,omitempty"`
 
+	// Warnings One sentence for each ignored key that looks mistyped. Absent if there is none.
+	Warnings *[]string `json:"warnings,omitempty"`
+
 	// WhenCutOff A worker's behaviour while its heartbeats get no answer. With `continue` (the default), it keeps working, and
 	// the fencing token protects the data. With `stop`, it stops everything one heartbeat timeout after it sent the
 	// last heartbeat that was answered.
@@ -2220,6 +2223,9 @@ type ShutdownReply struct {
 
 	// TimeRemainingSeconds Until the deadline, in the service's clock; null when there is no drain.
 	TimeRemainingSeconds *float64 `json:"time_remaining_seconds"`
+
+	// Warnings One sentence for each ignored key that looks mistyped. Absent if there is none.
+	Warnings *[]string `json:"warnings,omitempty"`
 }
 
 // ShutdownReplyOutcome `accepted` began a drain. `merged` updated a running one. `ignored_stale` is outdated, and was only

@@ -63,12 +63,18 @@ func (b *bodies) Bind(into any, c echo.Context) error {
 	if len(buf.data) == 0 {
 		return fmt.Errorf("%w: %w", wire.Malformed("", "the body is empty; send a JSON object"), io.EOF)
 	}
-	names := b.vocabularies[c.Request().Method+c.Path()]
-	if err := names.checkObject(c.Response().Header(), "", buf.data); err != nil {
-		c.Set(nearMissKey, err)
-	}
 	if lease, is := into.(*apigen.TermRequest); is {
 		lease.Epoch = -1 // a missing epoch must not read as 0, which releases any term
+	}
+	names, ofOperator := b.vocabularies[c.Request().Method+c.Path()]
+	if !ofOperator {
+		typos, err := wire.UnmarshalWithTypos(buf.data, into)
+		addWarnings(c.Response().Header(), typos)
+		c.SetRequest(withTypos(c.Request(), typos))
+		return err
+	}
+	if err := names.checkObject(c.Response().Header(), "", buf.data); err != nil {
+		c.Set(nearMissKey, err)
 	}
 	return wire.Unmarshal(buf.data, into)
 }

@@ -53,7 +53,7 @@ func appendHeartbeatReply(dst []byte, reply *coordinator.HeartbeatReply) ([]byte
 // isUsual reports whether a reply has no other orders than subscriptions to serve, and no text that needs an escape.
 func isUsual(reply *coordinator.HeartbeatReply) bool {
 	orders := len(reply.Claims) + len(reply.Assignments) + len(reply.Directives) + len(reply.Lost)
-	if orders > 0 || reply.VersionFailing || reply.Receipts != nil || !plain(reply.Leader) {
+	if orders > 0 || reply.VersionFailing || reply.Receipts != nil || reply.Typos != nil || !plain(reply.Leader) {
 		return false
 	}
 	unusualGrant := func(g model.Grant) bool {
@@ -161,6 +161,9 @@ func heartbeatReply(reply *coordinator.HeartbeatReply) apigen.HeartbeatReply {
 	}
 	if reply.Lifeline {
 		out.Lifeline = new(true)
+	}
+	if reply.Typos != nil {
+		out.Warnings = new(reply.Typos)
 	}
 	if reply.VersionFailing {
 		out.VersionFailing = new(true)

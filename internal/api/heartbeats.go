@@ -83,7 +83,9 @@ func (a *API) readHeartbeat(w http.ResponseWriter, r *http.Request, operation st
 	if err := a.bodies.read(w, r, a.bodies.limit, buf); err != nil {
 		return err
 	}
-	if err := wire.DecodeHeartbeat(buf.data, hb); err != nil {
+	err := wire.DecodeHeartbeat(buf.data, hb)
+	addWarnings(w.Header(), hb.Typos)
+	if err != nil {
 		return err
 	}
 	return a.mayBeat(r, operation, hb)
@@ -123,6 +125,7 @@ func (a *API) heartbeatBatch(w http.ResponseWriter, r *http.Request) error {
 	reply := apigen.HeartbeatBatchReply{Rejected: []apigen.RejectedHeartbeat{}}
 	fates := a.applyBatch(r, items)
 	for i, err := range fates {
+		addWarnings(w.Header(), items[i].hb.Typos)
 		switch {
 		case err == nil:
 			reply.Accepted++

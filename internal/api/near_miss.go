@@ -1,8 +1,6 @@
 package api
 
 import (
-	"cmp"
-	"fmt"
 	"maps"
 	"net/http"
 	"net/url"
@@ -23,6 +21,7 @@ import (
 // Unknown keys are ignored, so that a newer client works with an older service. But an operator who mistypes a key
 // would get something else than they asked for. So their calls warn of a near miss. They refuse one that was meant to
 // limit a change, such as the end of a pause, and each one in a call that the contract marks as strict.
+// Workers' calls only warn, as on a bus: see wire.UnmarshalWithTypos.
 
 // nearMissKey keeps the refusal of a body in echo's context, until the caller's access has been checked.
 const nearMissKey = "near_miss"
@@ -113,7 +112,7 @@ func (v *vocabulary) checkQuery(answer http.Header, raw string) (name, detail st
 // checkObject is checkQuery for the keys of a body. It leaves other mistakes to the decoder.
 func (v *vocabulary) checkObject(answer http.Header, pointer string, body []byte) error {
 	var object map[string]jsontext.Value
-	if v == nil || json.Unmarshal(body, &object, jsontext.AllowDuplicateNames(true)) != nil {
+	if json.Unmarshal(body, &object, jsontext.AllowDuplicateNames(true)) != nil {
 		return nil //nolint:nilerr // the decoder words it better
 	}
 	maps.DeleteFunc(object, func(key string, _ jsontext.Value) bool {
@@ -140,20 +139,18 @@ const mostCompared = 100
 // The names that limit a change.
 const dryRun, pauseDuration = "dry_run", "duration_seconds"
 
-// nearMiss finds a given name that means a known one. A synonym may mean something else if the known name is given too.
+// nearMiss finds a given name that means a known one.
 func (v *vocabulary) nearMiss(answer http.Header, given, known []string) (name, detail string) {
-	absent := slices.DeleteFunc(slices.Clone(known), func(k string) bool { return slices.Contains(given, k) })
 	for _, name := range given[:min(len(given), mostCompared)] {
 		if slices.Contains(known, name) {
 			continue
 		}
-		meant := cmp.Or(spelling.Respelt(name, known), spelling.NearMiss(name, absent))
-		hint := "is not known; did you mean " + meant + unitOf(meant) + "?"
+		meant := spelling.MeantKey(name, given, known)
 		switch misplaced := v.misplaced(name); {
 		case meant != "" && (v.strict || v.limits(meant)):
-			return name, hint
+			return name, spelling.NotKnown(meant)
 		case meant != "":
-			addWarning(answer, fmt.Sprintf("%.80s %s It was ignored.", name, hint))
+			addWarning(answer, spelling.IgnoredKey(name, meant))
 		case misplaced != "":
 			return name, misplaced
 		case v.closed && slices.Equal(known, v.keys):
@@ -177,13 +174,6 @@ func (v *vocabulary) misplaced(name string) string {
 		return "is not known here; did you mean " + dryRun + " in the URL's query?"
 	case v.changes && spelling.Respelt(name, []string{dryRun}) != "":
 		return "is not known; this call has no dry run"
-	}
-	return ""
-}
-
-func unitOf(key string) string {
-	if strings.HasSuffix(key, "_seconds") {
-		return ", a number"
 	}
 	return ""
 }

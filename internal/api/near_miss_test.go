@@ -68,3 +68,28 @@ func TestNearMiss_OtherUnknownNamesStayIgnored(t *testing.T) {
 	h.want(http.StatusAccepted, http.MethodPost, "/v1/shutdowns",
 		`{"instance_id":"a","intent":"graceful","drain_timeout":5}`)
 }
+
+func TestUnmarshalWithTypos_WorkersCallsAreAcceptedWithAWarning(t *testing.T) {
+	t.Parallel()
+	h := start(t)
+	const beat = `{"instance_id":"a","subscription":"s"}`
+	for _, c := range []struct {
+		status            int
+		path, body, meant string
+		inBody            bool
+	}{
+		{200, "/v1/heartbeats", beat, "subscriptions", true},
+		{200, "/v1/heartbeats/held", beat, "subscriptions", true},
+		{200, "/v1/heartbeats/batch", `{"heartbeats":[` + beat + `,` + beat + `]}`, "subscriptions", false},
+		{422, "/v1/heartbeats", `{"instanceId":"a"}`, "instance_id", false},
+		{201, "/v1/claims", `{"instance_id":"a","subscription":"s","grop":"g"}`, "group", false},
+		{202, "/v1/shutdowns", `{"instance_id":"a","intent":"graceful","drain_timeout":5}`, "drain_timeout_seconds", true},
+	} {
+		got := h.want(c.status, http.MethodPost, c.path, c.body)
+		assert.Len(t, got.header.Values("Warning"), 1, c)
+		assert.Contains(t, got.header.Get("Warning"), "did you mean "+c.meant, c)
+		if c.inBody {
+			assert.Regexp(t, `"warnings":\["\w+ is not known; did you mean `+c.meant, string(got.body), c)
+		}
+	}
+}

@@ -18,6 +18,7 @@ func (h *handlers) PostShutdown(
 		return nil, err
 	}
 	n.ReceivedAt = cluster.ReceivedAt(ctx)
+	n.Typos = typosOf(ctx)
 	reply, err := h.service.HandleShutdown(ctx, n)
 	if err != nil {
 		return nil, err
@@ -29,6 +30,9 @@ func (h *handlers) PostShutdown(
 	}
 	if reply.Status == model.StatusDraining || reply.Status == model.StatusTerminated {
 		out.TimeRemainingSeconds = seconds(&reply.TimeRemaining)
+	}
+	if n.Typos != nil {
+		out.Warnings = &n.Typos
 	}
 	if reply.NeverSeen {
 		out.NeverSeen = new(true)

@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -22,7 +23,30 @@ func addWarning(answer http.Header, text string) {
 		}
 		return r
 	}, text)
-	answer.Add("Warning", "299 - "+strconv.Quote(ascii))
+	if warning := "299 - " + strconv.Quote(ascii); !slices.Contains(answer["Warning"], warning) {
+		answer.Add("Warning", warning)
+	}
+}
+
+func addWarnings(answer http.Header, texts []string) {
+	for _, text := range texts {
+		addWarning(answer, text)
+	}
+}
+
+type typosKey struct{}
+
+// withTypos carries the warnings about a body's keys from its decoder to its handler.
+func withTypos(r *http.Request, typos []string) *http.Request {
+	if typos == nil {
+		return r
+	}
+	return r.WithContext(context.WithValue(r.Context(), typosKey{}, typos))
+}
+
+func typosOf(ctx context.Context) []string {
+	typos, _ := ctx.Value(typosKey{}).([]string)
+	return typos
 }
 
 type answerHeaderKey struct{}

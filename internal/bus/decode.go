@@ -51,13 +51,16 @@ type grantForm struct {
 }
 
 // decodeForm reads a form and converts it. The error is a *model.InvalidError.
-func decodeForm[Form, Message any](data []byte, convert func(*Form, *wire.Fields) Message) (none Message, err error) {
+func decodeForm[Form, Message any](
+	data []byte, convert func(form *Form, wrong *wire.Fields, typos []string) Message,
+) (none Message, _ error) {
 	var form Form
-	if err := wire.Unmarshal(data, &form); err != nil {
+	typos, err := wire.UnmarshalWithTypos(data, &form)
+	if err != nil {
 		return none, err
 	}
 	var f wire.Fields
-	m := convert(&form, &f)
+	m := convert(&form, &f, typos)
 	if err := f.Err(); err != nil {
 		return none, err
 	}
@@ -74,16 +77,18 @@ func DecodeHeartbeat(data []byte) (model.Heartbeat, error) {
 }
 
 func decodeAnyHeartbeat(data []byte) (model.Heartbeat, error) {
-	return decodeForm(data, func(h *wire.Heartbeat, f *wire.Fields) model.Heartbeat {
+	return decodeForm(data, func(h *wire.Heartbeat, f *wire.Fields, typos []string) model.Heartbeat {
 		f.Require("/instance_id", h.InstanceID != nil)
 		f.Require("/timestamp", h.Timestamp != nil)
-		return h.Message(f)
+		hb := h.Message(f)
+		hb.Typos = typos
+		return hb
 	})
 }
 
 // DecodeShutdown reads a shutdown notification. A completion before its start is kept: it is a drain of no time.
 func DecodeShutdown(data []byte) (model.Shutdown, error) {
-	return decodeForm(data, func(n *shutdownForm, f *wire.Fields) model.Shutdown {
+	return decodeForm(data, func(n *shutdownForm, f *wire.Fields, typos []string) model.Shutdown {
 		f.Require("/instance_id", n.InstanceID != nil)
 		f.Require("/intent", n.Intent != nil)
 		f.Require("/initiated_at", n.InitiatedAt != nil)
@@ -100,14 +105,14 @@ func DecodeShutdown(data []byte) (model.Shutdown, error) {
 			InitiatedAt:          f.Time("/initiated_at", n.InitiatedAt),
 			ExpectedCompletionAt: f.Time("/expected_completion_at", n.ExpectedCompletionAt),
 			Subscriptions:        n.Subscriptions, HasSubscriptions: n.Subscriptions != nil,
-			InFlightCount: wire.Value(n.InFlightCount), HasInFlight: n.InFlightCount != nil,
+			InFlightCount: wire.Value(n.InFlightCount), HasInFlight: n.InFlightCount != nil, Typos: typos,
 		}
 	})
 }
 
 // DecodeAssignment reads a work assignment.
 func DecodeAssignment(data []byte) (model.Assignment, error) {
-	return decodeForm(data, func(a *assignmentForm, f *wire.Fields) model.Assignment {
+	return decodeForm(data, func(a *assignmentForm, f *wire.Fields, _ []string) model.Assignment {
 		f.Require("/target_instance_id", a.TargetInstanceID != nil)
 		f.Require("/subscriptions", a.Subscriptions != nil)
 		f.Require("/source_instance_id", a.SourceInstanceID != nil)

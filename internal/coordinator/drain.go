@@ -86,6 +86,7 @@ func (c *Coordinator) announce(ctx context.Context, n *model.Shutdown) (reply Sh
 		return reply, err
 	}
 	c.opts.Metrics.Shutdown(done.outcome)
+	c.monitor.NoteTypos(n.Key(), n.Typos)
 	p := done.peer
 	now := c.opts.Now()
 	reply.Outcome = done.outcome

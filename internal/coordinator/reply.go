@@ -45,6 +45,8 @@ type HeartbeatReply struct {
 	VersionFailing bool
 	// CappedAt is the service's --max-subscriptions if the worker's capacity is higher, and otherwise 0.
 	CappedAt int
+	// Typos are those of the heartbeat.
+	Typos []string
 	// ETag is a hash of the parts of this reply that the worker must act on. It is set only if the heartbeat is a long
 	// poll.
 	ETag string
@@ -59,7 +61,7 @@ func (c *Coordinator) newReply(hb *model.Heartbeat, received time.Time) Heartbea
 	timeout := c.rules.Timeout(groupOf(hb))
 	reply := HeartbeatReply{
 		ReceivedAt: received, HeartbeatTimeout: timeout, NextHeartbeat: c.nextHeartbeat(hb, timeout),
-		Leader: c.opts.Elector.CurrentLeader(), name: state.Name(groupOf(hb), hb.InstanceID),
+		Leader: c.opts.Elector.CurrentLeader(), name: state.Name(groupOf(hb), hb.InstanceID), Typos: hb.Typos,
 	}
 	if hb.CanServe != nil {
 		reply.term = c.View().Terms.LastSkipped()

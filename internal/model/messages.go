@@ -101,6 +101,8 @@ type Heartbeat struct {
 	OverBus bool
 	// LastHop is the host from which a held heartbeat has reached the leader. It is no part of the message.
 	LastHop string
+	// Typos has a warning for each ignored key that very likely means a known one.
+	Typos []string
 }
 
 // Key is the peer the heartbeat belongs to.
@@ -133,6 +135,8 @@ type Shutdown struct {
 	OnBehalf bool
 	// ReceivedAt is when another replica received it and passed it on, by which a repeat is known; zero where none did.
 	ReceivedAt time.Time
+	// Typos are as in a Heartbeat.
+	Typos []string
 }
 
 // Key is the peer the notification belongs to.

@@ -46,6 +46,7 @@ type Monitor struct {
 	badRuns badRunCounts
 	limits  limitCounts
 	scales  scales
+	typos   typoLog
 
 	// stalls times each subscription that is behind, since its position last advanced.
 	stalls *timers.Set
@@ -86,6 +87,7 @@ func New(o Options) *Monitor {
 		peers:       peerCache{byName: map[string]cachedPeer{}},
 		badRuns:     badRunCounts{byGroup: map[string]BadRuns{}},
 		limits:      limitCounts{counts: map[Limited]LimitCount{}},
+		typos:       typoLog{byPeer: map[string]map[string]time.Time{}},
 		stalls:      timers.NewSet(o.Now),
 		disconnects: timers.NewSet(o.Now),
 		lifelines:   timers.NewSet(o.Now),
@@ -101,6 +103,7 @@ func (m *Monitor) Reset() {
 	m.Presence.Reset()
 	m.Lags.Reset()
 	m.scales.reset()
+	m.typos.reset()
 	for _, set := range m.timerSets() {
 		set.Reset()
 	}

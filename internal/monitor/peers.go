@@ -22,6 +22,7 @@ func (m *Monitor) track(name string, p *state.Peer) {
 // Record notes a heartbeat in memory, and restarts the timeouts that it affects. v is the newest stored state.
 func (m *Monitor) Record(v *state.State, now time.Time, name string, hb *model.Heartbeat) presence.Arrival {
 	a := m.Presence.Record(now, name, hb, m.rules.Timeout(hb.Group), hb.OverBus)
+	m.NoteTypos(hb.Key(), hb.Typos)
 	if a.Newest {
 		m.timeProgress(name, hb, a.Progressed)
 		m.recordWork(v, now, hb)

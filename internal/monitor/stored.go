@@ -39,6 +39,7 @@ func (m *Monitor) updatePeer(d *state.Draft, name string) {
 		m.peers.delete(name)
 		m.Presence.Remove(name)
 		m.Progress.Remove(name)
+		m.typos.remove(name)
 		return
 	}
 	if p.Status == model.StatusTerminated && p.Since.Equal(d.Now) {

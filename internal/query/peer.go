@@ -87,6 +87,8 @@ type Peer struct {
 	Directives  []state.Directive
 	// Assigned counts the peer's open assignments.
 	Assigned int
+	// Typos has the warnings about mistyped keys in its recent heartbeats, and in its shutdown notification.
+	Typos []string
 }
 
 // Cordon is a worker's cordon. Remaining counts the subscriptions that the worker still owns.
@@ -141,7 +143,9 @@ func (rd *Reader) describePeer(v *state.State, r *state.Peer) Peer {
 	for range r.Episode.Open() {
 		p.OpenOrphans++
 	}
+	recent := p.LastSeen.Add(-p.HeartbeatTimeout)
 	if r.Drain != nil {
+		recent = model.Earlier(recent, r.Drain.ReceivedAt)
 		left := time.Duration(0)
 		if r.Status == model.StatusDraining {
 			left = max(r.Drain.Deadline.Sub(now), 0)
@@ -152,6 +156,7 @@ func (rd *Reader) describePeer(v *state.State, r *state.Peer) Peer {
 			p.OverdueSince = r.Drain.Deadline
 		}
 	}
+	p.Typos = rd.monitor.Typos(r.Name(), recent)
 	return p
 }
 

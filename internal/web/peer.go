@@ -34,6 +34,7 @@ func (p *screen) peer() []node {
 	detail := views.Detail("peer", all(name(p.id), below(name(x.Group))),
 		block("state", views.Badge(peerStatus(&x)), span("big", p.drainTime(&x)), dim(spaced(n.Intent)),
 			span("", inFlightText(&x)), flags(&x)),
+		when(len(x.Typos) > 0, banner("typos", views.ToneWarn, say("Check its messages"), join(" ", each(x.Typos, name)))),
 		views.Buttons(p.peerActions(&x)), views.Facts(p.peerFacts(&x)...), intervals,
 		section("Subscriptions", cmp.Or(items("tags", subs), dim("None reported."))),
 		section("Pinned here", p.subscriptionLinks(x.Group, p.Reader.Pinned(key), namedInList)),

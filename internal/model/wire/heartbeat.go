@@ -1,6 +1,10 @@
 package wire
 
-import "github.com/coordsvc/coordsvc/internal/model"
+import (
+	"cmp"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+)
 
 // Heartbeat has the same form over HTTP and RabbitMQ. nil is an absent key: only present ones can end a drain.
 type Heartbeat struct {
@@ -100,7 +104,7 @@ func (h *Heartbeat) Message(f *Fields) model.Heartbeat {
 	}
 }
 
-// DecodeHeartbeat reads the body of an HTTP request.
+// DecodeHeartbeat reads the body of an HTTP request. It sets hb.Typos even if it returns an error.
 func DecodeHeartbeat(data []byte, hb *model.Heartbeat) error {
 	if DecodePlain(data, hb) {
 		return nil
@@ -110,10 +114,9 @@ func DecodeHeartbeat(data []byte, hb *model.Heartbeat) error {
 
 func decodeAny(data []byte, hb *model.Heartbeat) error {
 	var h Heartbeat
-	if err := Unmarshal(data, &h); err != nil {
-		return err
-	}
+	typos, err := UnmarshalWithTypos(data, &h)
 	var f Fields
 	*hb = h.Message(&f)
-	return f.Err()
+	hb.Typos = typos
+	return cmp.Or(err, f.Err())
 }

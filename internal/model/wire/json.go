@@ -36,22 +36,25 @@ func Malformed(pointer, detail string) error {
 // Unmarshal decodes one JSON object into a struct. Keys must match exactly, unknown ones are ignored, and null means
 // that a field is absent. The result does not point into data. The error is an *Error.
 func Unmarshal(data []byte, into any) error {
-	isObject := jsontext.Value(data).Kind() == '{'
-	shallow := bytes.Count(data, []byte("{"))+bytes.Count(data, []byte("[")) <= MaxDepth
-	if isObject && shallow && json.Unmarshal(data, into, valueRules) == nil {
+	if isShallowObject(data) && json.Unmarshal(data, into, valueRules) == nil {
 		return nil
 	}
 	if err := checkSyntax(data); err != nil {
 		return err
 	}
 	wrong := model.FieldErrors{{Detail: "must be an object, not " + kindName(jsontext.Value(data).Kind())}}
-	if isObject {
+	if jsontext.Value(data).Kind() == '{' {
 		wrong = unmarshalFields(data, into)
 	}
 	if len(wrong) == 0 {
 		return nil
 	}
 	return &Error{InvalidError: model.InvalidError{Fields: wrong}}
+}
+
+// isShallowObject is a quick test. It is false for a wide object too.
+func isShallowObject(data []byte) bool {
+	return jsontext.Value(data).Kind() == '{' && bytes.Count(data, []byte("{"))+bytes.Count(data, []byte("[")) <= MaxDepth
 }
 
 func checkSyntax(data []byte) error {
