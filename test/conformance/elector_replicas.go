@@ -87,6 +87,10 @@ func theNextLeaderTakesOverAfterARelease(t *testing.T, b ElectorBackend) {
 			return false
 		})
 		last = leader.Identity()
+		// A former leader stands back until it has seen a successor. If all did so at once, any could win.
+		eventually(t, b.Within, "all replicas know the leader", func() bool {
+			return !slices.ContainsFunc(electors, func(e Candidate) bool { return e.CurrentLeader() != last })
+		})
 		release(t, leader)
 	}
 }
