@@ -47,6 +47,8 @@ A subscription is a named unit of work. A peer is a worker process. To drain is 
 
   coordsvc serve                      starts the service on http://127.0.0.1:8080; needs no settings
   coordsvc demo                       starts it with a simulated fleet
+  coordsvc orphans                    lists the subscriptions that have lost their worker
+  coordsvc webhook listen             prints the webhook calls about them
   coordsvc agent --group orders --each 'invoices-{0..7}' -- ./worker --shard {index}
                                       runs a program once for each subscription that this agent gets
   coordsvc status                     shows how much of each group runs
@@ -79,7 +81,7 @@ The agent exits with its program's code instead.`,
 		heartbeatCommand(s), shutdownCommand(s), agentCommand(s), tokenCommand(s), installCommand(s),
 		demoCommand(s, build), workloadCommand(s), workerCheckCommand(s, build), storeCommand(s), statusCommand(s),
 		peersCommand(s), drainCommand(s), cordonCommand(s), uncordonCommand(s), eventsCommand(s),
-		webhookCommand(s), silenceCommand(s))
+		orphansCommand(s), webhookCommand(s), silenceCommand(s))
 	root.AddCommand(more...)
 	wrapArgs(root)
 	return root

@@ -17,10 +17,10 @@ const webhooksPath = "/v1/webhooks"
 
 func webhookCommand(s *streams) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "webhook", Short: "Add, list and remove webhooks",
+		Use: "webhook", Short: "Add, list and remove webhooks, or receive their calls",
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
-	cmd.AddCommand(webhookAddCommand(s), webhookListCommand(s),
+	cmd.AddCommand(webhookAddCommand(s), webhookListCommand(s), webhookListenCommand(s),
 		deleteCommand(s, "remove ID", "Remove a webhook and its deliveries", webhooksPath))
 	return cmd
 }

@@ -1,0 +1,145 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"github.com/coordsvc/coordsvc/client/rest"
+	"github.com/coordsvc/coordsvc/internal/model/ranges"
+	"github.com/coordsvc/coordsvc/internal/model/spelling"
+)
+
+const orphansPath = "/v1/orphans"
+
+type orphan = decoded[rest.Orphan]
+
+func orphansCommand(s *streams) *cobra.Command {
+	cmd := orphanListCommand(s, "orphans")
+	list := orphanListCommand(s, "list") // as in webhook list
+	list.Hidden = true
+	cmd.AddCommand(list, orphanDismissCommand(s))
+	return cmd
+}
+
+func orphanListCommand(s *streams, name string) *cobra.Command {
+	client := &clientFlags{streams: s}
+	var group repeated
+	withResolved := false
+	cmd := &cobra.Command{
+		Use: name, Short: "List the subscriptions that a worker has left, and no other has taken over",
+		Example: "  coordsvc orphans --group orders",
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			all, err := fetchOrphans(cmd.Context(), client, group, withResolved)
+			if err != nil {
+				return err
+			}
+			return printOrphans(client, all)
+		},
+	}
+	cmd.Flags().Var(&group, "group", "only these groups, as in a,b")
+	cmd.Flags().BoolVar(&withResolved, "all", false, "also list the resolved ones")
+	client.registerReading(cmd)
+	return cmd
+}
+
+func orphanDismissCommand(s *streams) *cobra.Command {
+	client := &clientFlags{streams: s}
+	var group repeated
+	var reason string
+	cmd := &cobra.Command{
+		Use: "dismiss SUBSCRIPTION|ID...", Short: "Declare that orphans need no new owner, which ends their alarm",
+		Args:    cobra.MinimumNArgs(1),
+		Example: "  coordsvc orphans dismiss old-export --group orders --reason 'retired with v2'",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			open, err := fetchOrphans(cmd.Context(), client, group, false)
+			if err != nil {
+				return err
+			}
+			chosen, err := chooseOrphans(open, args)
+			if err != nil {
+				return err
+			}
+			for i := range chosen {
+				path := orphansPath + "/" + url.PathEscape(chosen[i].value.ID) + "/dismiss"
+				chosen[i], err = callFor[orphan](cmd.Context(), client,
+					request{method: http.MethodPost, path: path, body: rest.DismissRequest{Reason: given(reason)}})
+				if err != nil {
+					return fmt.Errorf("%d of %d orphans are dismissed: %w", i, len(chosen), err)
+				}
+			}
+			return printOrphans(client, chosen)
+		},
+	}
+	cmd.Flags().Var(&group, "group", "the group; needed if several have an orphan of that name")
+	cmd.Flags().StringVar(&reason, "reason", "", "the reason, for other operators")
+	client.registerReading(cmd)
+	return cmd
+}
+
+func fetchOrphans(ctx context.Context, client *clientFlags, group repeated, withResolved bool) ([]orphan, error) {
+	query := url.Values{}
+	if !withResolved {
+		query["state"] = []string{"open", "held"}
+	}
+	groups := client.groupsIn(ctx, group)
+	client.warnOfUnknownGroups(ctx, groups...)
+	return getAllOf[rest.Orphan](ctx, client, orphansPath, query, groups)
+}
+
+// chooseOrphans finds the orphans for all names and ids, or none.
+func chooseOrphans(open []orphan, typed []string) (chosen []orphan, _ error) {
+	byName := map[string][]orphan{}
+	names := make([]string, 0, len(open))
+	for _, o := range open {
+		byName[o.value.ID] = append(byName[o.value.ID], o)
+		byName[o.value.Subscription] = append(byName[o.value.Subscription], o)
+		names = append(names, o.value.Subscription)
+	}
+	for _, name := range splitNames(typed, func(name string) bool { return byName[name] != nil }) {
+		found := byName[name]
+		if found == nil {
+			return nil, &exitError{exitRefused, fmt.Errorf("nothing was dismissed, because %q is no open orphan%s",
+				name, cmp.Or(spelling.DidYouMean(name, names), "; `coordsvc orphans` lists them"))}
+		}
+		if slices.ContainsFunc(found, func(o orphan) bool { return o.value.Group != found[0].value.Group }) {
+			return nil, usageError("nothing was dismissed, because several groups have %q; give one with --group", name)
+		}
+		chosen = append(chosen, found...)
+	}
+	return chosen, nil
+}
+
+func printOrphans(client *clientFlags, all []orphan) error {
+	slices.SortStableFunc(all, func(a, b orphan) int {
+		return cmp.Or(cmp.Compare(a.value.Group, b.value.Group), ranges.Compare(a.value.Subscription, b.value.Subscription))
+	})
+	rows := table{{"GROUP", "SUBSCRIPTION", "WORKER", "CAUSE", "SINCE", "ID", "NOTE"}}
+	for i := range all {
+		o := &all[i].value
+		rows = append(rows, []any{o.Group, o.Subscription, o.InstanceID, o.Cause, timestamp(&o.OpenedAt), o.ID, orphanNote(o)})
+	}
+	client.printf("%s", rows)
+	return client.printJSON(map[string]any{"items": all})
+}
+
+func orphanNote(o *rest.Orphan) string {
+	switch {
+	case o.DismissReason != nil:
+		return "dismissed: " + *o.DismissReason
+	case o.Resolution != nil:
+		return string(*o.Resolution)
+	case o.Claim != nil:
+		return "claimed by " + o.Claim.InstanceID
+	case o.HeldUntil != nil:
+		return "its webhook call waits until " + timestamp(o.HeldUntil)
+	case o.Cause == "draining":
+		return timeLeft(o.Deadline) + " left"
+	}
+	return ""
+}
