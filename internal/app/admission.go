@@ -48,6 +48,7 @@ func connectionLimit(forwards bool) int {
 
 // admission applies the limit to one server.
 type admission struct {
+	basePath    string
 	limit       func() int
 	outOfMemory func() bool
 	// exempt reports whether a surplus connection may ask for a path. Such requests need no further connection.
@@ -117,7 +118,8 @@ func (a *admission) refuseSurplus(next http.Handler) http.Handler {
 		if !strings.HasSuffix(r.URL.Path, cluster.LifelinePath) { // its worker's heartbeats do get in
 			a.refused()
 		}
-		cluster.Refuse(w, r, "Nothing was done: this replica has as many connections as its limit of open files allows.")
+		const detail = "Nothing was done: this replica has as many connections as its limit of open files allows."
+		cluster.Refusal{Detail: detail, BasePath: a.basePath}.ServeHTTP(w, r)
 	})
 }
 

@@ -54,8 +54,9 @@ type access struct {
 	certificate *certs.Pair
 	// dialTLS connects to other replicas, where certificate is set.
 	dialTLS certs.Dial
-	// tokens is nil without authentication.
+	// tokens and gate are nil without authentication.
 	tokens *issuers.Source
+	gate   *auth.Gate
 	// publicURL is --dashboard-url without its default.
 	publicURL string
 }
@@ -109,7 +110,7 @@ func build(ctx context.Context, o Options, listen net.Addr, log *slog.Logger) (_
 		Elector: p.elector, Coordinator: p.coordinator, Contract: p.contract, BasePath: o.BasePath,
 		Clustered: p.clustered(), ReadOnly: o.ReadOnly, Wait: o.LeaderWait, DialTLS: p.dialTLS, URL: p.replicaURL,
 		Logger: log.With("component", "standby"), Tracer: p.tracing.Tracer(), Forwarded: p.metrics.Forwarded,
-		Refused: func() { p.metrics.Dropped(dropConnection, 1) },
+		Refused: func() { p.metrics.Dropped(dropConnection, 1) }, Causes: p.causesOfOutage,
 		Self: cluster.Status{
 			Identity: o.Identity, Run: rand.Text(), Version: o.Build.Version, StartedAt: time.Now().UTC(),
 			URL: advertised,
@@ -326,6 +327,7 @@ func (p *parts) buildHTTP() error {
 		}
 		access = gate
 		door = gate
+		p.gate = gate
 	}
 	var signOn web.SignOn
 	if p.options.OIDC.Issuer != "" {

@@ -52,6 +52,7 @@ func Run(ctx context.Context, o Options) error {
 	handler := behindProxies(atRootToo(p.replica, o.BasePath), o.TrustedProxies)
 	r := &running{parts: p, server: NewServer(handler, log), failed: make(chan error, 1)}
 	r.listener = admit(r.server, listener, &admission{
+		basePath:    o.BasePath,
 		limit:       func() int { return connectionLimit(!p.replica.Active() && p.clustered()) },
 		outOfMemory: p.memory.Exhausted,
 		exempt:      func(path string) bool { return p.contract.Local(strings.TrimPrefix(path, o.BasePath)) },

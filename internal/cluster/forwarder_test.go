@@ -117,23 +117,23 @@ func TestFail_ABodyThatBreaksOffIsTheCallersFault(t *testing.T) {
 }
 
 // What a refusal says may quote the caller.
-func TestRefuse_ARefusalIsWellFormedWhateverItQuotes(t *testing.T) {
+func TestRefusal_ARefusalIsWellFormedWhateverItQuotes(t *testing.T) {
 	t.Parallel()
 	const detail = `switch to "<b>"`
 	in := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/", http.NoBody)
 	w := httptest.NewRecorder()
-	Refuse(w, in, detail)
+	Refusal{Detail: detail}.ServeHTTP(w, in)
 	var problem struct{ Detail string }
 	require.NoError(t, json.Unmarshal(w.Body.Bytes(), &problem))
 	assert.Equal(t, detail, problem.Detail)
 
 	in.Header.Set("Accept", "text/html")
 	w = httptest.NewRecorder()
-	Refuse(w, in, detail)
+	Refusal{Detail: detail}.ServeHTTP(w, in)
 	assert.Contains(t, w.Body.String(), "&lt;b&gt;")
 }
 
-func TestRefuse_APageThatNobodyAnswersAsksAgain(t *testing.T) {
+func TestRefusal_APageThatNobodyAnswersAsksAgain(t *testing.T) {
 	bubble(t, func(t *testing.T, r *rig) {
 		in := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/peers", http.NoBody)
 		in.Header.Set("Accept", "text/html,application/xhtml+xml")

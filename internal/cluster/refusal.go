@@ -2,8 +2,7 @@ package cluster
 
 import (
 	"errors"
-	"fmt"
-	"html"
+	"html/template"
 	"net/http"
 	"strings"
 
@@ -38,37 +37,64 @@ func (s *forwarder) fail(w http.ResponseWriter, r *http.Request, err error) {
 		})
 	}
 	if errors.Is(err, errLost) {
-		Refuse(w, r, "The leader was lost before it answered. The request may or may not have been applied.")
+		s.refuse(w, r, "The leader was lost before it answered. The request may or may not have been applied.")
 		return
 	}
-	Refuse(w, r, "Nothing was done: "+err.Error()+".")
+	s.refuse(w, r, "Nothing was done: "+err.Error()+".")
 }
 
-// Refuse answers that the service cannot help now. A page asks again by itself.
-func Refuse(w http.ResponseWriter, r *http.Request, detail string) {
+func (s *forwarder) refuse(w http.ResponseWriter, r *http.Request, detail string) {
+	refusal := Refusal{Detail: detail, BasePath: s.opts.BasePath}
+	if s.opts.Causes != nil && readsHTML(r) {
+		refusal.Causes = s.opts.Causes(r)
+	}
+	refusal.ServeHTTP(w, r)
+}
+
+func readsHTML(r *http.Request) bool { return strings.Contains(r.Header.Get("Accept"), "text/html") }
+
+// Refusal answers that the service cannot help now. A browser gets a page with the Causes, which asks again by itself.
+type Refusal struct {
+	Detail, BasePath string
+	Causes           []string
+}
+
+// ServeHTTP implements http.Handler.
+func (f Refusal) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	h := w.Header()
 	h.Set("Retry-After", "1")
 	h.Set("Connection", "close") // a balancer of connections may lead the next one to another replica
 	h.Set("Cache-Control", "no-store")
-	if strings.Contains(r.Header.Get("Accept"), "text/html") {
-		h.Set("Content-Type", "text/html; charset=utf-8")
-		h.Set("Content-Security-Policy", "default-src 'none'; frame-ancestors 'none'")
-		h.Set("Refresh", "2")
-		w.WriteHeader(http.StatusServiceUnavailable)
-		_, _ = fmt.Fprintf(w, refusalPage, html.EscapeString(detail))
+	if !readsHTML(r) {
+		wire.WriteProblem(w, http.StatusServiceUnavailable, "urn:coordsvc:problem:unavailable",
+			"The service is unavailable", f.Detail)
 		return
 	}
-	wire.WriteProblem(w, http.StatusServiceUnavailable, "urn:coordsvc:problem:unavailable",
-		"The service is unavailable", detail)
+	if reason, found := strings.CutPrefix(f.Detail, "Nothing was done: "); found && r.Method == http.MethodGet {
+		f.Detail = "This page cannot be shown, because " + reason
+	}
+	h.Set("Content-Type", "text/html; charset=utf-8")
+	h.Set("Content-Security-Policy", "default-src 'none'; style-src 'self'; img-src 'self'; frame-ancestors 'none'")
+	h.Set("Refresh", "2")
+	w.WriteHeader(http.StatusServiceUnavailable)
+	_ = refusalPage.Execute(w, f) // the caller may have gone
 }
 
-const refusalPage = `<!doctype html>
+// refusalPage needs only the dashboard's static files and the manual, which each replica serves itself.
+//
+//nolint:gochecknoglobals // constant
+var refusalPage = template.Must(template.New("").Parse(`<!doctype html>
 <html lang="en">
 <meta name="viewport" content="width=device-width">
-<meta name="color-scheme" content="light dark">
 <title>No answer at the moment · coordsvc</title>
-<h1>No answer at the moment</h1>
-<p>%s</p>
-<p>This page reloads by itself. Workers keep running, and the outage does not mark them stale.</p>
+<link rel="stylesheet" href="{{.BasePath}}/static/app.css">
+<link rel="icon" href="{{.BasePath}}/static/icon.svg">
+<main class="empty outage">
+<h1>coordsvc cannot answer at the moment</h1>
+<p>{{.Detail}}</p>
+{{range .Causes}}<p class="banner" data-tone="warn">{{.}}</p>{{end}}
+<p>Workers keep running, and the outage does not mark them stale. This page reloads by itself.</p>
+<p><a class="button" href="{{.BasePath}}/docs/runbooks.md#coordsvcnoleader">What to do</a></p>
+</main>
 </html>
-`
+`))

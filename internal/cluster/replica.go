@@ -20,7 +20,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/ports"
 )
 
-// Options configures New. Tracer, DialTLS and URL may be nil.
+// Options configures New. Tracer, DialTLS, URL and Causes may be nil.
 type Options struct {
 	Elector     ports.Elector
 	Coordinator *coordinator.Coordinator
@@ -42,6 +42,8 @@ type Options struct {
 	Forwarded func(answered bool)
 	// Refused counts a caller that a limit of this replica has kept out.
 	Refused func()
+	// Causes returns what a caller may know about why there is no leader, in sentences.
+	Causes func(*http.Request) []string
 	// DialTLS connects to replicas with https:// URLs.
 	DialTLS func(ctx context.Context, network, address string) (net.Conn, error)
 }
@@ -99,7 +101,7 @@ func (r *Replica) route(w http.ResponseWriter, in *http.Request, path string) {
 		}
 		r.Handler.ServeHTTP(w, in)
 	case r.opts.Clustered && r.pauses.recent():
-		Refuse(w, in, "Nothing was done: "+errPaused.Error()+".")
+		r.refuse(w, in, "Nothing was done: "+errPaused.Error()+".")
 	case r.Leads(), readsPage && r.Active() && r.opts.Elector.Address() == ports.Address{}: // see AsOf
 		r.Handler.ServeHTTP(w, in)
 	case path == shutdownPath: // its sender may exit while it waits for a leader
