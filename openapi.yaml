@@ -543,7 +543,9 @@ paths:
       x-coordsvc-scopes: [viewer, worker]
       x-coordsvc-binding: {covers: peers, group: path.group}
       summary: Judge a rollout
-      description: It compares the values of the label `version` among the workers that send `can_serve`.
+      description: |
+        It compares the values of the label `version` among the workers that send `can_serve`. In a group without any,
+        it compares the workers that choose their own work. Their verdict is never `failing`.
       parameters:
         - name: version
           in: query
@@ -2894,6 +2896,97 @@ paths:
         '429': {$ref: '#/components/responses/Limited'}
         '500': {$ref: '#/components/responses/Internal'}
         '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/groups/{group}:
+    parameters:
+      - {$ref: '#/components/parameters/GroupPath'}
+    get:
+      tags: [workloads]
+      operationId: getGroup
+      x-coordsvc-strict: true
+      x-coordsvc-scopes: [viewer, worker]
+      x-coordsvc-binding: {covers: peers, group: path.group}
+      summary: Read any group's settings, counts and health
+      description: |
+        Unlike `GET /v1/workloads/{group}`, this also finds a group whose workers choose their own work. If nothing is
+        declared or offered there, `counts` has the subscriptions that they report or have left.
+      responses:
+        '200':
+          description: The workload, or the defaults.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Workload'}
+              examples:
+                one: {$ref: '#/components/examples/Workload'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '422': {$ref: '#/components/responses/Invalid'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/groups/{group}/subscriptions:
+    parameters:
+      - {$ref: '#/components/parameters/GroupPath'}
+    get:
+      tags: [workloads]
+      operationId: listGroupSubscriptions
+      x-coordsvc-strict: true
+      x-coordsvc-scopes: [viewer, worker]
+      x-coordsvc-binding: {covers: peers, group: path.group}
+      summary: List any group's subscriptions
+      description: |
+        The declared and offered ones come first. Those that workers have chosen follow, orphans included. If a group
+        with such workers has over 10,000 subscriptions, `total` may count only a part.
+      parameters:
+        - {$ref: '#/components/parameters/Limit'}
+        - {$ref: '#/components/parameters/Cursor'}
+      responses:
+        '200':
+          description: One page.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/PlacementList'}
+              examples:
+                one: {value: {items: [], next_cursor: null, total: 0}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '422': {$ref: '#/components/responses/Invalid'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/groups/{group}/subscriptions/{name}:
+    parameters:
+      - {$ref: '#/components/parameters/GroupPath'}
+      - {$ref: '#/components/parameters/SubscriptionPath'}
+    get:
+      tags: [workloads]
+      operationId: getGroupSubscription
+      x-coordsvc-strict: true
+      x-coordsvc-scopes: [viewer, worker]
+      x-coordsvc-binding: {covers: peers, group: path.group}
+      summary: Read any subscription, with its runs
+      description: |
+        If workers choose their own work, the service derives the runs from the orphans that it still has. Their starts
+        are estimates, and a move between two healthy workers leaves no run.
+      responses:
+        '200':
+          description: The subscription, with `runs`.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Placement'}
+              examples:
+                one: {$ref: '#/components/examples/Placement'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '422': {$ref: '#/components/responses/Invalid'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
   /v1/summary:
     get:
       tags: [peers]
@@ -4736,6 +4829,8 @@ components:
           description: The progress in the newest heartbeat; null if it has none.
           allOf: [{$ref: '#/components/schemas/Work'}]
         stalled: {type: boolean, description: 'It is behind and its position does not move, or its handler has stopped reporting.'}
+        undeclared: {type: boolean, description: 'True if the service knows it only from workers that have chosen it.'}
+        left_by: {type: string, description: 'The worker that had chosen it, while it needs a new owner.'}
         pinned_to: {type: string, description: 'The worker to which an operator has moved it, or is moving it. Balancing leaves it there.'}
         weight: {type: number, format: double, description: 'Its load over the last minutes, where 1 is the group''s average. Absent unless it reports `load`.'}
         member: {type: boolean, description: 'True if it was added by itself, apart from the workload.'}

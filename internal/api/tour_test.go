@@ -39,6 +39,7 @@ func TestTourOfEveryOperation(t *testing.T) {
 	tourWebhooks(h)
 	tourReads(h, orphanID, claimID)
 	tourWorkloads(h)
+	tourWatchedGroup(h)
 	tourMembers(h)
 	tourCheckpoints(h)
 	h.want(200, "GET", pollers+"/owners?version=0&wait=1s", nil)

@@ -115,6 +115,10 @@ func placement(p query.Placement) apigen.Placement {
 		out.Member = new(true)
 		out.Config = configBody(p.Member.Config)
 	}
+	if p.Undeclared {
+		out.Undeclared = new(true)
+	}
+	out.LeftBy = orNull(p.LeftBy)
 	out.PinnedTo = orNull(p.PinnedTo)
 	if p.StoredWeight != 0 {
 		out.Weight = new(float64(p.StoredWeight) / state.AverageWeight)

@@ -46,6 +46,18 @@ func (f *clientFlags) registerInGroup(cmd *cobra.Command) {
 	f.takeGroup(cmd)
 }
 
+// getOfGroup reads a group of either kind, or something below it, and returns the path that it has used. An older
+// service has only the paths of workloads.
+func getOfGroup[T any](ctx context.Context, f *clientFlags, group, below string) (_ decoded[T], path string, _ error) {
+	path = "/v1/groups/" + url.PathEscape(group) + below
+	got, err := get[decoded[T]](ctx, f, path)
+	if refusedAs(err, "no-such-path") {
+		path = workloadPath(group) + below
+		got, err = get[decoded[T]](ctx, f, path)
+	}
+	return got, path, err
+}
+
 func (f *clientFlags) hasGroup(ctx context.Context, group string) bool {
 	_, err := get[rest.Workload](ctx, f, workloadPath(group))
 	return err == nil

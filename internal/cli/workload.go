@@ -45,8 +45,7 @@ func workloadShowCommand(s *streams) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			path := workloadPath(args[0])
-			w, err := get[decoded[rest.Workload]](cmd.Context(), client, path)
+			w, path, err := getOfGroup[rest.Workload](cmd.Context(), client, args[0], "")
 			if err != nil {
 				return err
 			}
@@ -54,11 +53,12 @@ func workloadShowCommand(s *streams) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			title := heading(&w.value, all)
 			all = slices.DeleteFunc(all, func(p decoded[rest.Placement]) bool { return !wanted(&p.value) })
 			slices.SortFunc(all, func(a, b decoded[rest.Placement]) int {
 				return ranges.Compare(a.value.Subscription, b.value.Subscription)
 			})
-			client.printf("%s%s\n%s", heading(&w.value), shortage(&w.value), placementTable(all...))
+			client.printf("%s%s\n%s", title, shortage(&w.value), placementTable(all...))
 			return client.printJSON(map[string]any{"workload": w, "items": all})
 		},
 	}
@@ -85,12 +85,15 @@ func inAnyOf(words []string) (func(*rest.Placement) bool, error) {
 	}, nil
 }
 
-func heading(w *rest.Workload) string {
+func heading(w *rest.Workload, declaredFirst []decoded[rest.Placement]) string {
 	c := w.Counts
+	kind := "declared"
+	if len(declaredFirst) > 0 && declaredFirst[0].value.Undeclared != nil {
+		kind = "reported"
+	}
 	counts := func(served int) string {
-		return fmt.Sprintf("%s: %d declared, %d served, %d missing, %d paused\n", w.Group, c.Declared, served,
-			c.Missing,
-			c.Paused)
+		return fmt.Sprintf("%s: %d %s, %d served, %d missing, %d paused\n", w.Group, c.Declared, kind, served,
+			c.Missing, c.Paused)
 	}
 	if w.Health == nil { // an older service
 		return counts(c.Served)
@@ -137,6 +140,7 @@ func placementNote(p *rest.Placement) string {
 		}
 	}
 	note(p.Condition == rest.ConditionUnserved, "unserved")
+	note(p.LeftBy != nil, "left by "+textOr(p.LeftBy, ""))
 	note(p.RetryAt != nil, "waits until "+timestamp(p.RetryAt))
 	if p.Pause != nil {
 		note(p.Pause.Reason != cause, fmt.Sprintf("paused: %q", p.Pause.Reason))
@@ -170,10 +174,11 @@ func workloadHistoryCommand(s *streams) *cobra.Command {
 	client := &clientFlags{streams: s}
 	cmd := &cobra.Command{
 		Use: "history GROUP SUBSCRIPTION", Short: "List who ran a subscription, and how each run ended",
-		Long: `List a subscription's last 20 runs, the oldest first. GAP is the time for which it did not run before a run.`,
+		Long: `List a subscription's last 20 runs, the oldest first. GAP is the time for which it did not run before a run.
+If the workers choose their own work, the runs come from its orphans, and FROM is an estimate.`,
 		Args: cobra.ExactArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			p, err := get[decoded[rest.Placement]](cmd.Context(), client, placementPath(args[0], args[1]))
+			p, _, err := getOfGroup[rest.Placement](cmd.Context(), client, args[0], "/subscriptions/"+url.PathEscape(args[1]))
 			if err != nil {
 				return err
 			}
@@ -192,7 +197,7 @@ func runTable(newestFirst []rest.Run) table {
 		gap := ""
 		if run.ReadyAt != nil {
 			if stopped != nil {
-				gap = run.ReadyAt.Sub(*stopped).Round(time.Millisecond).String()
+				gap = max(run.ReadyAt.Sub(*stopped), 0).Round(time.Millisecond).String()
 			}
 			stopped = run.EndedAt
 		}

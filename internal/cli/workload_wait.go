@@ -22,7 +22,7 @@ func workloadWaitCommand(s *streams) *cobra.Command {
 		Use:   "wait GROUP --version V",
 		Short: "Wait until a rollout is complete, or fails",
 		Args:  cobra.ExactArgs(1),
-		Long: `Wait until only workers with the label version=V have or can get work, and no work moves.
+		Long: `Wait until only workers with the label version=V have or can get work, and no work moves or is orphaned.
 The exit code is 0 then, 6 as soon as that version is failing, and 5 when --wait-timeout runs out.
 Without --wait-timeout, --timeout limits the wait. With -o json, the command prints the last verdict.`,
 		Example: `  coordsvc workload wait orders --version "$TAG" --wait-timeout 15m`,
@@ -61,7 +61,7 @@ func (w *rolloutWait) look(ctx context.Context) error {
 	path := workloadPath(w.group) + "/rollout?version=" + url.QueryEscape(w.version)
 	got, err := get[decoded[rest.Rollout]](ctx, w.client, path)
 	if notFound(err) { // its first rollout creates a group
-		return pending("the group %q has no workload and no placed worker", w.group)
+		return pending("the group %q has no workload and no worker", w.group)
 	} else if err != nil {
 		return err
 	}

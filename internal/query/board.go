@@ -15,10 +15,11 @@ import (
 type Board struct {
 	// Workload has the group's settings, counts and health.
 	Workload
-	// Versions and Verdict are those of JudgeRollout. FailedRuns has the newest bad run of some of the subscriptions
-	// that make the judged version failing.
+	// Versions, Verdict and LongestGap are those of a RolloutReport. FailedRuns has the newest bad run of some of the
+	// subscriptions that make the judged version failing.
 	Versions   []VersionReport
 	Verdict    Verdict
+	LongestGap time.Duration
 	FailedRuns []Run
 	Rollouts   []RolloutRecord
 	// Troubles are sorted by urgency.
@@ -66,13 +67,13 @@ const staleShownFor = 10 * time.Minute
 func (rd *Reader) Board(group string, period Period) (Board, error) {
 	v := rd.view()
 	now := rd.now()
-	if !v.HasGroup(group) && v.Workloads.Get(group) == nil {
-		return Board{}, model.NotFound("group", group)
+	if err := checkGroup(v, group); err != nil {
+		return Board{}, err
 	}
-	report := judge(v, group, "", now)
+	report := rd.judge(v, group, "", now)
 	b := Board{
 		Workload: rd.DescribeWorkload(v, group), Versions: report.Versions, Verdict: report.Verdict,
-		Troubles: rd.troubles(v, group, now), Rollouts: rolloutRecords(v, group),
+		Troubles: rd.troubles(v, group, now), Rollouts: rolloutRecords(v, group), LongestGap: report.LongestGap,
 	}
 	if b.Verdict == VerdictFailing {
 		b.FailedRuns = failedRuns(v, now, group, &b.Versions[len(b.Versions)-1])

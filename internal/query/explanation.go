@@ -32,10 +32,13 @@ const maxCandidates = 100
 
 // Explain runs the rules again for a subscription, or for the balancing of its group if k.Subscription is "".
 func (rd *Reader) Explain(k model.SubscriptionKey) (Explanation, error) {
-	if _, err := rd.Workload(k.Group); err != nil {
+	v := rd.view()
+	if err := checkGroup(v, k.Group); err != nil {
 		return Explanation{}, err
 	}
-	v := rd.view()
+	if choosesNoOwner(v, k) {
+		return explainWatched(v, rd.now(), k), nil
+	}
 	d := rd.scratch(v)
 	d.QuietUntil = rd.monitor.GraceUntil(d.Now)
 	var e placement.Explanation

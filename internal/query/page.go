@@ -12,6 +12,9 @@ import (
 // cursor. The total then counts only the matches that were found.
 const MaxExamined = 20_000
 
+// sampled bounds the lists that are read for an estimate, so that it stays cheap during a mass failure.
+const sampled = 1000
+
 // listing describes how to cut one page out of a sorted list of records.
 type listing[R, T any] struct {
 	// kind says which list a cursor belongs to.
@@ -79,6 +82,15 @@ func exactFirst[R any](of state.List[R], hits map[string]R, name func(string, R)
 	}}
 	const beforeAnyKey = "\x00"
 	return state.Union(state.Sorted(hits).Ranked(beforeAnyKey), others)
+}
+
+// mapped converts the records of a list.
+func mapped[A, B any](of state.List[A], convert func(A) B) state.List[B] {
+	return state.List[B]{Len: of.Len, From: func(from string) iter.Seq2[string, B] {
+		return func(yield func(string, B) bool) {
+			of.From(from)(func(key string, a A) bool { return yield(key, convert(a)) })
+		}
+	}}
 }
 
 func ownKey[R any](key string, _ R) string { return key }

@@ -18,7 +18,7 @@ type RolloutRecord struct {
 // Rollouts returns a group's rollouts, the newest first.
 func (rd *Reader) Rollouts(group string) ([]RolloutRecord, error) {
 	records := rolloutRecords(rd.view(), group)
-	if _, err := rd.Workload(group); err != nil && (group == "" || len(records) == 0) {
+	if err := checkGroup(rd.view(), group); err != nil && (group == "" || len(records) == 0) {
 		return nil, err
 	}
 	return records, nil

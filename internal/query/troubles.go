@@ -25,7 +25,7 @@ type Trouble struct {
 	TroubleKey
 
 	Names []string
-	// First describes the first few names in numeric order. One that is not declared has only a Status and ServedBy.
+	// First describes the first few names in numeric order.
 	First []Placement
 	// Since is the earliest of the names, and NeedsPerson is true if that holds for any.
 	Since       time.Time
@@ -81,17 +81,6 @@ func troubledRuns(v *state.State, group string) map[string]bool {
 		names[c.Subscription] = true
 	}
 	return names
-}
-
-func (rd *Reader) describeAny(v *state.State, now time.Time, k model.SubscriptionKey) Placement {
-	if x := v.Placements.Get(state.Name(k.Group, k.Subscription)); x != nil {
-		return rd.DescribePlacement(v, x)
-	}
-	p := Placement{Status: health.Of(v, now, k)}
-	p.Group = k.Group
-	p.Subscription = k.Subscription
-	p.ServedBy, _ = named(v.Peers.Serving(k.Group, k.Subscription))
-	return p
 }
 
 type troubleSet map[TroubleKey]*Trouble

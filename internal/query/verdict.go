@@ -2,10 +2,10 @@ package query
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/health"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules/placement"
 	"github.com/coordsvc/coordsvc/internal/state"
@@ -21,7 +21,7 @@ const (
 	VerdictComplete    Verdict = "complete"
 )
 
-// RolloutReport judges the newest version of a group's placed workers.
+// RolloutReport judges the newest version of a group's workers.
 type RolloutReport struct {
 	Verdict Verdict
 	// Versions are sorted by when they began. The last one is judged.
@@ -31,35 +31,20 @@ type RolloutReport struct {
 	Counts     Counts
 }
 
-// VersionReport describes the workers that have one value of the label "version".
-type VersionReport struct {
-	Name                            string
-	Workers, Subscriptions, Stalled int
-	// BadRuns counts those of the last hour.
-	BadRuns int
-	// Failing names up to 20 subscriptions that fail on the version. It is empty unless the version is failing.
-	Failing []string
-	// Began is when the oldest of its workers started.
-	Began time.Time
-	// open is true if one of its workers can get work.
-	open bool
-}
-
 // JudgeRollout returns the verdict on a version of a group, or on its newest if the version is "". The cost grows with
 // the group's workers and subscriptions.
 func (rd *Reader) JudgeRollout(group, version string) (RolloutReport, error) {
-	if _, err := rd.Workload(group); err != nil {
+	v := rd.view()
+	if err := checkGroup(v, group); err != nil {
 		return RolloutReport{}, err
 	}
-	v := rd.view()
 	now := rd.now()
-	report := judge(v, group, version, now)
-	since := now
-	if n := len(report.Versions); n > 0 {
-		since = cmp.Or(report.Versions[n-1].Began, now)
+	report := rd.judge(v, group, version, now)
+	if !isWatched(v, group) { // the runs also have the open gaps, and those of any version
+		report.LongestGap = 0
 	}
 	for _, x := range v.Placements.All(group) {
-		report.LongestGap = max(report.LongestGap, longestGap(v, x, since, now))
+		report.LongestGap = max(report.LongestGap, longestGap(v, x, report.began(now), now))
 	}
 	counts := badRunsByVersion(v, group, now.Add(-time.Hour))
 	for i := range report.Versions {
@@ -88,20 +73,36 @@ func badRunsByVersion(v *state.State, group string, since time.Time) map[string]
 	return counts
 }
 
-// judge returns a report without the figures from the history, which take most of the time.
-func judge(v *state.State, group, version string, now time.Time) RolloutReport {
+// judge returns a report without the figures from the history of runs, which take most of the time. For placed work,
+// its LongestGap is the one that the current rollout has recorded.
+func (rd *Reader) judge(v *state.State, group, version string, now time.Time) RolloutReport {
 	report := RolloutReport{
-		Verdict: VerdictProgressing, Versions: versionReports(v, group, version), Counts: countsOf(v, group),
+		Verdict: VerdictProgressing, Versions: versionReports(v, group, version, now), Counts: countsOfAny(v, now, group),
+	}
+	watched := isWatched(v, group)
+	if watched {
+		report.LongestGap = longestOrphanGap(v, group, report.began(now), now)
+	} else if current := v.Rollouts.Current(group); current != nil {
+		report.LongestGap = current.LongestGap
 	}
 	n := len(report.Versions)
 	switch {
 	case n == 0:
 	case len(report.Versions[n-1].Failing) > 0:
 		report.Verdict = VerdictFailing
-	case report.hasReplacedAll(v, group) && isSettled(v, group, &report.Versions[n-1], now):
+	case !report.hasReplacedAll(v, group):
+	case watched && rd.isWatchedSettled(v, group, now), !watched && isSettled(v, group, &report.Versions[n-1], now):
 		report.Verdict = VerdictComplete
 	}
 	return report
+}
+
+// began returns when the judged version began, or now if it has not.
+func (r *RolloutReport) began(now time.Time) time.Time {
+	if len(r.Versions) == 0 {
+		return now
+	}
+	return cmp.Or(r.Versions[len(r.Versions)-1].Began, now)
 }
 
 // hasReplacedAll reports whether only the judged version has work, or can get any. Cordoned workers may stand by.
@@ -134,60 +135,22 @@ func isSettled(v *state.State, group string, judged *VersionReport, now time.Tim
 	return true
 }
 
-// versionReports returns the versions of a group's workers, and that of its rollout. The one to judge is the last.
-func versionReports(v *state.State, group, judged string) []VersionReport {
-	byName := map[string]*VersionReport{}
-	named := judged != ""
-	current := v.Rollouts.Current(group)
-	if current != nil && (!named || judged == current.Version) {
-		judged = current.Version
-		named = true
-	}
-	if named {
-		byName[judged] = &VersionReport{Name: judged}
+// isWatchedSettled reports whether no subscription needs an owner, and each owner's heartbeats have lasted. A worker
+// that crashes at its start would otherwise pass until its timeout.
+func (rd *Reader) isWatchedSettled(v *state.State, group string, now time.Time) bool {
+	for status := range undeclaredIn(v, now, group) {
+		if status.State == health.Waiting || status.State == health.Stopping {
+			return false
+		}
 	}
 	for _, p := range v.Peers.All(group) {
-		if p.Placed() {
-			r := cmp.Or(byName[p.Version()], &VersionReport{Name: p.Version()})
-			byName[r.Name] = r
-			r.addWorker(v, p)
+		lastSeen := model.Later(p.LastSeen, rd.monitor.Presence.LastSeen(p.Name()))
+		unproved := !p.Gone() && len(p.Serves) > 0 && lastSeen.Sub(model.Later(startOf(p), p.Since)) < state.LeastProof
+		if unproved || p.Leaving() || len(p.Drops) > 0 { // a drop becomes an orphan after a timeout
+			return false
 		}
 	}
-	var reports []VersionReport
-	for _, name := range slices.Sorted(maps.Keys(byName)) {
-		r := *byName[name]
-		if current != nil && current.Version == name {
-			r.Began = cmp.Or(r.Began, current.BeganAt)
-			r.Failing = v.Placements.FailingIn(current)
-		}
-		reports = append(reports, r)
-	}
-	rank := func(r VersionReport) int {
-		switch {
-		case named && r.Name == judged:
-			return 2
-		case r.open:
-			return 1
-		}
-		return 0
-	}
-	slices.SortStableFunc(reports, func(a, b VersionReport) int {
-		return cmp.Or(cmp.Compare(rank(a), rank(b)), a.Began.Compare(b.Began))
-	})
-	return reports
-}
-
-func (r *VersionReport) addWorker(v *state.State, p *state.Peer) {
-	if r.Began.IsZero() || p.StartedAt.Before(r.Began) {
-		r.Began = p.StartedAt
-	}
-	owned, _ := v.Placements.ListSize(p.Group, p.ID)
-	r.Workers++
-	r.Subscriptions += owned
-	r.open = r.open || p.Open()
-	for range v.Stalls.All(p.Group, p.ID) {
-		r.Stalled++
-	}
+	return countsOf(v, group).Missing == 0
 }
 
 // longestGap returns the longest time for which a subscription did not run, among the gaps that are open or ended after

@@ -44,6 +44,10 @@ type Placement struct {
 	Status health.Status
 	// Placed is true if the service chooses the subscription's owner. Otherwise it only watches.
 	Placed bool
+	// Undeclared is true if the service knows the subscription only from peers that have chosen it.
+	Undeclared bool
+	// LeftBy is the former owner of a subscription that is not placed, and needs a new one. It is "" otherwise.
+	LeftBy string
 	// ServedBy names up to 20 healthy peers that report the subscription. Lag is the largest lag among them and the
 	// owner.
 	ServedBy []string
@@ -75,15 +79,26 @@ func (rd *Reader) DescribeWorkload(v *state.State, group string) Workload {
 func (rd *Reader) DescribePlacement(v *state.State, x *state.Placement) Placement {
 	p := Placement{Placement: *x, Status: health.OfPlacement(v, rd.now(), x), Member: v.Members.Get(x.Name())}
 	p.Checkpoint = v.Checkpoints.Get(x.Name())
-	p.ServedBy, _ = named(v.Peers.Serving(x.Group, x.Subscription))
 	p.Placed = isPlaced(v, x)
-	for _, id := range append([]string{x.Owner.ID}, p.ServedBy...) {
-		lag, known := rd.monitor.Lags.Of(model.PeerKey{Group: x.Group, InstanceID: id}, x.Subscription)
+	rd.addPeers(v, &p)
+	return p
+}
+
+// addPeers sets what the peers tell of a subscription.
+func (rd *Reader) addPeers(v *state.State, p *Placement) {
+	p.ServedBy, _ = named(v.Peers.Serving(p.Group, p.Subscription))
+	for _, id := range append([]string{p.Owner.ID}, p.ServedBy...) {
+		lag, known := rd.monitor.Lags.Of(model.PeerKey{Group: p.Group, InstanceID: id}, p.Subscription)
 		if known && (p.Lag == nil || lag.BehindSeconds > p.Lag.BehindSeconds) {
 			p.Lag = new(lagIn(v, &lag))
 		}
 	}
-	return p
+	if p.Placed || len(p.ServedBy) > 0 {
+		return
+	}
+	if former := leftBy(v, model.SubscriptionKey{Group: p.Group, Subscription: p.Subscription}); former != nil {
+		p.LeftBy = former.ID
+	}
 }
 
 func isPlaced(v *state.State, x *state.Placement) bool {
@@ -143,9 +158,13 @@ func withLogs(v *state.State, now time.Time, run *state.Run) Run {
 }
 
 // Runs returns a subscription's runs, the newest first. The first may be still open.
-func (rd *Reader) Runs(k model.SubscriptionKey) (runs []Run) {
+func (rd *Reader) Runs(k model.SubscriptionKey) []Run {
 	v := rd.view()
-	for _, run := range runsOf(v, k) {
+	return rd.allWithLogs(v, runsOf(v, k))
+}
+
+func (rd *Reader) allWithLogs(v *state.State, stored []state.Run) (runs []Run) {
+	for _, run := range stored {
 		runs = append(runs, withLogs(v, rd.now(), &run))
 	}
 	return runs

@@ -98,6 +98,7 @@ func actions() map[string]actionKind {
 		"clear-checkpoint": {"checkpoint.clear", (*form).askClearCheckpoint},
 		"unpin":            {"subscription.unpin", (*form).askUnpin},
 		"hand-over":        {"leader.hand_over", (*form).askHandOver},
+		"add-webhook":      {"webhook.create", (*form).askAddWebhook},
 		"test":             {"webhook.test", (*form).askTest},
 		"rotate-secret":    {"webhook.rotate_secret", (*form).askRotate},
 		"enable":           {"webhook.update", (*form).askEnable},

@@ -57,23 +57,10 @@ func (f *form) askRotate() (*question, error) {
 			return outcome{}, err
 		}
 		rotated, err := f.Webhooks.RotateSecret(ctx, w.ID, webhook.RotateSecret{Overlap: &overlap})
-		return outcome{objects: 1, secret: block("confirm", views.Detail(
-			"secret",
-			say("The new secret of {}", w.URL),
-			block(
-				"text",
-				"It is shown here and never again. Give it to the receiver now.",
-			),
-			views.Snippet("secret", rotated.Secret),
-			block(
-				"text",
-				cmp.Or(
-					say("The old one also signs until {}.", f.clock(rotated.OldSecretExpiresAt)),
-					say("The old one is revoked."),
-				),
-			),
-			views.Buttons([]views.Link{{Label: "I have it", Href: f.BasePath + f.back}}),
-		))}, err
+		old := cmp.Or(say("The old one also signs until {}.", f.clock(rotated.OldSecretExpiresAt)),
+			say("The old one is revoked."))
+		next := []views.Link{{Label: "I have it", Href: f.BasePath + f.back}}
+		return outcome{objects: 1, secret: secretOnce(say("The new secret of {}", w.URL), rotated.Secret, old, next)}, err
 	}
 	return q, err
 }

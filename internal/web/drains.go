@@ -26,6 +26,23 @@ func (p *screen) drains() []node {
 		p.events(eventsOf{types: "peer.terminated peer.rejoined", title: "Deadlines and returns"}))
 }
 
+// deadlinesShown fits the height that the style sheet gives the panel.
+const deadlinesShown = 4
+
+// nextDeadlines is the extract of drains for the overview.
+func (p *screen) nextDeadlines() node {
+	list, err := p.Reader.Peers(query.PeerQuery{
+		Page: model.Page{Limit: deadlinesShown}, Group: p.group(), Leaving: true, Order: query.OrderUrgency,
+	})
+	p.failed(err)
+	return extract(p, "deadlines", "Draining", nil, list, func(x *query.Peer) views.Row {
+		r := row(elementID("d", x.Group, x.InstanceID),
+			all(p.peerLink(x.Group, x.InstanceID), p.inGroup(x.Group), span("when", p.drainTime(x))))
+		r.Key = peerStatus(x).Key
+		return r
+	}).links(p.to("all drains", p.beside("/drains"))).or("No worker is draining.")
+}
+
 func drainColumns() []views.Column {
 	return []views.Column{
 		{Name: "Worker"},

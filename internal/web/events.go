@@ -3,7 +3,6 @@ package web
 import (
 	"cmp"
 	"strings"
-	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/query"
@@ -20,7 +19,11 @@ func (p *screen) journal() []node {
 		Types: strings.Fields(p.get(paramType)), Since: period.From, Until: period.To,
 	})
 	p.failed(err)
-	t := table(p, "events", "Events", nil, list, p.eventRow)
+	rows := model.List[happening]{
+		Items: happenings(list.Items, p.get(paramInstance)), NextCursor: list.NextCursor, Partial: list.Partial,
+	}
+	t := table(p, "events", "Events", nil, rows, p.journalRow)
+	t.Count = partOf(len(list.Items), list.Total)
 	t.Title = all(t.Title, dim(say("from {}", p.clock(period.From)), say("to {}", p.clock(period.To))))
 	return []node{
 		p.filter(searchPeers, paramType, paramFrom, paramTo), periodFault(fault),
@@ -43,7 +46,7 @@ type eventsOf struct {
 func (p *screen) groupOf(only eventsOf) string { return pick(only.allGroups, "", p.group()) }
 
 func (p *screen) events(only eventsOf) node {
-	return p.eventPanel(only, p.newestEvents(only, eventsPerPage))
+	return p.eventPanel(only, p.newestEvents(only, journalPerPage))
 }
 
 func (p *screen) newestEvents(only eventsOf, most int) []query.JournalEntry {
@@ -57,7 +60,8 @@ func (p *screen) newestEvents(only eventsOf, most int) []query.JournalEntry {
 
 // eventPanel shows the first of the events.
 func (p *screen) eventPanel(only eventsOf, events []query.JournalEntry) node {
-	t := extract(p, "events", cmp.Or(only.title, "Recent events"), nil, listOf(events, eventsPerPage), p.eventRow)
+	rows := listOf(happenings(events, only.instance), eventsPerPage)
+	t := extract(p, "events", cmp.Or(only.title, "Recent events"), nil, rows, p.eventRow)
 	t.Count = ""
 	if len(events) > 0 {
 		journal := p.at("/events", paramGroup, p.groupOf(only), paramInstance, only.instance, paramQ, only.subscription)
@@ -66,74 +70,34 @@ func (p *screen) eventPanel(only eventsOf, events []query.JournalEntry) node {
 	return t.or(cmp.Or(only.none, "No events in the journal."))
 }
 
-func (p *screen) eventRow(entry *query.JournalEntry) views.Row {
-	e := &entry.Event
-	d := &entry.Event.Data
-	key := tone(e)
-	what := p.eventText(e)
-	if e.Type == model.EventPeerTerminated && p.stillLeaving(e) {
-		key = amber
-		what = say("deadline passed, may still be working")
+// happenings shows one worker's events one by one, because a reader has come for those.
+func happenings(entries []query.JournalEntry, instance string) []happening {
+	if instance != "" {
+		return oneByOne(entries)
 	}
-	ownPage := p.under("/peers") && d.InstanceID == p.id
-	return row(elementID("e", e.ID), all(span("at", p.clock(e.Timestamp)), span("event", mark(key, e.Type),
-		when(!ownPage, p.peerLink(d.Group, d.InstanceID)), p.inGroup(d.Group),
-		dim(join(" · ", []node{what, say("by {}", d.By)})))))
+	return foldHandovers(entries)
 }
 
-// stillLeaving reports whether the drain that an event is about goes on past its deadline.
-func (p *screen) stillLeaving(e *model.Event) bool {
-	x, err := p.Reader.Peer(model.PeerKey{Group: e.Data.Group, InstanceID: e.Data.InstanceID})
-	return err == nil && (x.EndUncertain || x.Overdue) && x.Shutdown.ReceivedAt.Sub(e.Timestamp) < time.Microsecond
+func (p *screen) eventRow(h *happening) views.Row {
+	first := (*h)[0]
+	w, e := p.wordingOf(first), *first
+	if len(*h) > 1 {
+		w, e = p.handover(*h)
+	}
+	r := row(elementID("e", first.ID), all(span("at", p.clock(first.Timestamp)),
+		span("event", p.sentence(w.sentence, &e.Data), dim(p.eventDetails(&e)))))
+	r.Key = w.key
+	return r
 }
 
-// tone is an event's colour. It is never red, because the trouble may be over.
-func tone(e *model.Event) string {
-	switch e.Type {
-	case model.EventPeerJoined, model.EventPeerRecovered, model.EventPeerRejoined,
-		model.EventOrphanResolved, model.EventPeerStuckEnded, model.EventPeerFlappingEnded,
-		model.EventSubscriptionServed, model.EventSubscriptionStallEnded, model.EventRolloutFailingEnded,
-		model.EventSubscriptionOrphanedEnded, model.EventSubscriptionOverdueEnded, model.EventSubscriptionStuckEnded:
-		return green
-	case model.EventPeerDraining, model.EventPeerDrainRequested:
-		return blue
-	case model.EventPeerStale, model.EventGroupMassStaleness, model.EventPeerIDConflict,
-		model.EventSubscriptionConflict, model.EventPeerStuck, model.EventPeerFlapping, model.EventSubscriptionStalled,
-		model.EventOrphanDetected, model.EventOrphanEscalated, model.EventWebhookDisabled,
-		model.EventSubscriptionUnserved, model.EventStoreRolledBack, model.EventRunFailed, model.EventRolloutFailing,
-		model.EventSubscriptionOrphaned, model.EventSubscriptionOverdue, model.EventSubscriptionStuck:
-		return pick(e.Data.Cause == model.StatusDraining, blue, amber)
-	default:
-		return ""
+// journalRow adds the type that a webhook gets, or a link to the single events.
+func (p *screen) journalRow(h *happening) views.Row {
+	first := (*h)[0]
+	kind := nodeOf(first.Type)
+	if len(*h) > 1 {
+		kind = p.linkTo(p.with(paramGroup, first.Data.Group, paramInstance, first.Data.InstanceID), say("{} events", len(*h)))
 	}
-}
-
-// eventText shows the fields that an event has.
-func (p *screen) eventText(e *model.Event) node {
-	d := &e.Data
-	subs := e.Data.Subscriptions
-	switch e.Type {
-	case model.EventOrphanDetected, model.EventOrphanEscalated:
-		subs = d.Uncovered
-	case model.EventPeerDraining, model.EventPeerTerminated, model.EventPeerStale, model.EventPeerRemoved:
-		subs = nil // the events of its orphans name them
-	case model.EventGroupMassStaleness, model.EventGroupMassStalenessEnded:
-		return say("{} of {} workers", d.StaleCount, d.PeerCount)
-	case model.EventLeaderChanged:
-		return say("{} leads epoch {}", d.Identity, d.Epoch)
-	case model.EventStoreRolledBack:
-		return cmp.Or(
-			say("changes after {} are lost", p.clock(*cmp.Or(d.LostSince, &time.Time{}))),
-			say("all changes are lost"),
-		)
-	default:
-	}
-	return join(" · ", nodes(
-		p.subscriptionLinks(d.Group, subs, 2), p.subscriptionLink(d.Group, d.Subscription), name(d.URL),
-		cmp.Or(spaced(d.Resolution), string(d.Cause), spaced(d.Intent)), name(d.Reason),
-		spaced(d.End), say("on version {}", name(d.Version)), name(d.Detail),
-		say("to {}", p.peerLink(d.Group, d.Claimant)), say("served by {}", p.peerLinks(d.Group, d.Peers, len(d.Peers))),
-		say("incarnations {}", some(d.Incarnations, 2)), say("{} in flight", given(d.InFlightCount)),
-		say("progress {}", given(d.Progress)), plural(d.Swings, "1 swing", "{} swings"),
-		when(d.BehindSeconds > 0, say("{} behind", behindText(d.BehindSeconds)))))
+	r := p.eventRow(h)
+	r.Cells[0] = all(r.Cells[0], span("when", kind))
+	return r
 }

@@ -33,8 +33,6 @@ func (s *stage) Runs(k model.SubscriptionKey) []query.Run {
 
 func (s *stage) Timeline(model.SubscriptionKey, query.Period) query.Timeline { return query.Timeline{} }
 
-func (s *stage) LastDeadline(string) time.Time { return now.Add(23 * time.Second) }
-
 // LastHour has no record of its first minutes, and ends with the group's health of now.
 func (s *stage) LastHour(group string) (hour query.Hour) {
 	for i := 5; i < len(hour); i++ {

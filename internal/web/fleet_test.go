@@ -138,7 +138,7 @@ func TestOverview_PagesShowCrashedWorkFirstAndThenWhoEndsNext(t *testing.T) {
 			assert.Equal(t, "work-z", regexp.MustCompile(`work-\w+`).FindString(f.reads(path)), path)
 		}
 		f.shows("/", "default is changing. 70 workers are draining; 1 subscription is waiting for a new owner",
-			"70 drain until 01:40:16")
+			"70 drain", "Draining 4 of 70 all drains w69 until 00:31:16 w68")
 	})
 }
 
@@ -148,12 +148,12 @@ func TestPeerStatus_PagesDoNotCallALateWorkerDead(t *testing.T) {
 		f.shows("/subscriptions", "work-a Stopping for under a minute a until 00:00:05")
 		time.Sleep(6 * time.Second)
 		f.shows("/drains", "due now", "may still be working")
-		f.shows("/?status=draining", "1 Draining Search", "a Due", "due now 10 in flight")
+		f.shows("/?status=draining", "1 Draining 0 Stale 0 Terminated", "a Due", "due now 10 in flight")
 		f.shows("/orphans", "a Due")
 		f.shows("/subscriptions", "a due now")
 		f.beat("a", "work-a")
 		f.shows("/drains", "since 00:00:05 Overdue")
-		f.shows("/?flag=overdue", "1 Workers 1 Overdue Search", "a Overdue")
+		f.shows("/?flag=overdue", "1 Workers 0 Healthy 0 Draining 0 Stale 0 Terminated 1 Overdue", "a Overdue")
 		f.shows("/peers?status=terminated", "No worker matches")
 		f.shows("/orphans", "a Overdue")
 		f.shows("/subscriptions", "work-a Stopping for under a minute a since 00:00:05")

@@ -103,7 +103,7 @@ func TestFleet_ACrashAmong340WorkersIsNotHiddenByARollout(t *testing.T) {
 			assert.Contains(t, get(t, f.site, path).Body.String(), `href="/icon.svg?n=15"`, path)
 		}
 		f.shows("/", "(15) coordsvc", "340 Workers 250 Healthy 84 Draining 6 Stale")
-		assert.Regexp(t, "billing .* Degraded .* 135 of 150 54 6 stale 1 orders .* 225 of 225 90 84 drain until 00:07:43 1 mail",
+		assert.Regexp(t, "billing .* Degraded .* 135 of 150 54 6 stale 1 mail .* orders .* 225 of 225 90 84 drain 1 pay",
 			f.reads("/#fleet"))
 		assert.Len(t, names(t, f.site, "/orphans?work=still"), 15)
 		f.shows("/orphans?work=moving", "Orphans 50 of 210")
@@ -118,7 +118,7 @@ func TestFleet_AnOrderlyRolloutOfTwelvePodsIsNeverRed(t *testing.T) {
 			f.start("orders", fmt.Sprint("old", i), "2.0", fmt.Sprint("p", i))
 		}
 		f.live(time.Minute)
-		assert.NotContains(t, f.reads("/"), "Rollouts")
+		assert.NotContains(t, f.reads("/"), "→")
 		for i := range 12 {
 			old, sub := fmt.Sprint("old", i), fmt.Sprint("p", i)
 			f.leave(old, time.Minute)
@@ -127,15 +127,16 @@ func TestFleet_AnOrderlyRolloutOfTwelvePodsIsNeverRed(t *testing.T) {
 				assert.Zero(t, f.red(path), path)
 			}
 			if i == 9 { // the newer version is the one that began later, whatever its name
-				f.shows("/#rollouts", "orders 2.0 → 1.9 9 of 12 workers began 1 min ago 9 of 12 subscriptions "+
-					"longest gap 2.0 s 1 worker drains")
+				f.shows("/#fleet", "2.0 → 1.9 9 of 12 workers")
+				f.shows("/groups/orders", "12 workers Rollout 2.0 → 1.9 9 of 12 workers · 9 of 12 subscriptions · "+
+					"began 1 min ago · longest gap 2.0 s · 1 worker drains Where it runs")
 			}
 			f.leave(old, 0)
 			f.live(pick(i == 3, 2*time.Second, time.Second))
 			f.start("orders", fmt.Sprint("new", i), "1.9", sub)
 		}
 		f.shows("/", "orders is fine.", "12 Workers +12 ended", "12 ended workers")
-		assert.NotContains(t, f.reads("/"), "Rollouts")
+		assert.NotContains(t, f.reads("/"), "→")
 		f.shows(
 			"/subscriptions/p3?group=orders",
 			"Served Runs on new3 Since 00:01:45",
@@ -152,10 +153,11 @@ func TestFleet_ARolloutThatDoesNotFinishNamesWhatItWaitsFor(t *testing.T) {
 		f.live(time.Second)
 		f.start("default", "b", "2", "u") // a StatefulSet keeps its names
 		f.live(3 * time.Minute)
-		f.shows("/#rollouts", "1 → 2 1 of 2 workers", "No new worker has started for 3 min.")
+		f.shows("/groups/default#rollout", "1 → 2 1 of 2 workers", "No new worker has started for 3 min.")
 		f.leave("a", 5*time.Second)
 		f.live(6 * time.Second)
-		f.shows("/", "default is changing. 1 worker is draining", "1 is past its deadline: a", "1 overdue")
+		f.shows("/", "default is changing. 1 worker is draining", "1 overdue")
+		f.shows("/groups/default#rollout", "1 is past its deadline: a")
 		assert.Zero(t, f.red("/"))
 	})
 }
@@ -168,14 +170,14 @@ func TestFleet_ARolloutKeepsItsDirectionAndShowsAFailedCanary(t *testing.T) {
 		}
 		f.leave("o1", 0)
 		f.beat("plain")
-		f.shows("/#rollouts", "1 → 2 1 of 2 workers", "1 more has no version")
+		f.shows("/groups/default#rollout", "1 → 2 1 of 2 workers")
 		delete(f.running, "n1")
 		f.live(20 * time.Second)
-		f.shows("/#rollouts", "1 → 2 0 of 1 workers", "1 new worker is stale")
+		f.shows("/groups/default#rollout", "1 → 2 0 of 1 workers", "1 new worker is stale")
 		f.start("default", "n2", "2")
 		delete(f.running, "o2")
 		f.live(20 * time.Second)
-		assert.NotContains(t, f.reads("/"), "Rollouts", "a crashed worker of the old version does not prolong it")
+		assert.NotContains(t, f.reads("/"), "→", "a crashed worker of the old version does not prolong it")
 	})
 }
 
@@ -189,9 +191,9 @@ func TestFormerPeer_IsToldFromItsEventsWithWhoForgotIt(t *testing.T) {
 			"/peers/a",
 			"a default Gone",
 			"Joined 00:00:00 Forgotten 00:00:01 Subscriptions s",
-			"peer.removed removed · by ann",
+			"a was forgotten. removed · by ann",
 		)
-		f.shows("/subscriptions/s", "Runs on none", "peer.joined a")
+		f.shows("/subscriptions/s", "Runs on none", "a joined.")
 		assert.Equal(t, http.StatusNotFound, get(t, f.site, "/peers/b").Code)
 		assert.Equal(
 			t,
@@ -231,7 +233,7 @@ func TestSubscription_ShowsItsOwnerAndSuccessorAndCanBePaused(t *testing.T) {
 			"Paused x/y",
 			resultOf(t, f.site, do(t, f.site, "/actions/pause"+object, "reason", "new schema")),
 		)
-		f.shows(page, "Resume", "Paused new schema until 01:00:10", "subscription.paused", "paused, but still running")
+		f.shows(page, "Resume", "Paused new schema until 01:00:10", "An operator paused x/y.", "paused, but still running")
 		assert.Equal(t, "Resumed x/y", resultOf(t, f.site, do(t, f.site, "/actions/resume"+object)))
 		f.shows("/actions/resume"+object, "is not paused")
 

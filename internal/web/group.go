@@ -9,7 +9,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
-// groupPage shows one group: what is wrong and what to do about it, where its subscriptions run, and who ran them.
+// groupPage shows one group: its rollout, what is wrong and what to do, where its subscriptions run, and who ran them.
 func (p *screen) groupPage() []node {
 	group := pick(p.id == "", p.group(), p.id)
 	if group == "" {
@@ -24,12 +24,13 @@ func (p *screen) groupPage() []node {
 	}
 	return []node{
 		views.Title(name(group), groupTotals(&b), p.groupActions(&b)),
+		p.runningRollout(&b),
 		p.verdict(&b),
 		p.seats(&b),
+		p.unplacedOrphans(),
 		p.behind(p.lagPlot(group)),
 		p.timeline("Who ran what", group, &b.Timeline, b.Declared),
 		p.rolloutHistory(b.Rollouts),
-		p.unplacedOrphans(),
 		p.groupSettings(&b.Workload),
 	}
 }

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -10,30 +11,18 @@ import (
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
-// groupFigure is what the overview says of a group.
-type groupFigure struct {
-	query.GroupSummary
-	query.Rollout
-
-	workers int
-}
-
 // groupsListed are the view's groups. A bound reader has no view of all groups, so it always gets all of its own.
 func (p *screen) groupsListed() []query.GroupSummary {
 	return pick(p.reader.bound(), p.sum.Groups, p.groups())
 }
 
-// groupFigures are sorted by health, the worst first.
-func (p *screen) groupFigures() []groupFigure {
-	return each(worstFirst(p.groupsListed()), func(g query.GroupSummary) groupFigure {
-		counts, _ := p.counts(g.Group)
-		workers := counts.Peers[model.StatusHealthy] + counts.Peers[model.StatusDraining] + counts.Overdue
-		return groupFigure{counts, p.Reader.Rollout(g.Group), workers}
-	})
-}
-
-func (p *screen) groupTable(groups []groupFigure) node {
+// groupTable has the worst groups. Those that need no person are sorted by name, so that a rollout moves no row.
+func (p *screen) groupTable() node {
+	groups := worstFirst(p.groupsListed())
 	list := listOf(groups, pick(p.has(paramShow), len(groups), groupsShown))
+	if i := slices.IndexFunc(list.Items, func(g query.GroupSummary) bool { return !g.Health.Level.NeedsPerson() }); i >= 0 {
+		slices.SortFunc(list.Items[i:], func(a, b query.GroupSummary) int { return strings.Compare(a.Group, b.Group) })
+	}
 	t := extract(p, "fleet", "Groups", groupColumns(), list, p.groupRow)
 	if len(groups) > groupsShown {
 		t.links(p.toggle(paramShow, "all groups", "fewer groups"))
@@ -45,40 +34,37 @@ func groupColumns() []views.Column {
 	return []views.Column{
 		{Name: "Group"},
 		{Name: "Health", Width: views.WidthStatus},
-		{Name: "Last hour", Width: views.WidthWhen, Wide: true},
-		{Name: "Working", Width: views.WidthShare},
+		{Name: "Last hour", Width: views.WidthAge, Wide: true},
+		{Name: "Working", Width: views.WidthShare, Steady: true},
 		{Name: "Workers", Width: views.WidthDrain},
-		{Name: "Version", Width: views.WidthVersion},
-		{Name: "Behind", Width: views.WidthCount},
+		{Name: "Version", Width: views.WidthRollout, Wide: true},
 	}
 }
 
-func (p *screen) groupRow(g *groupFigure) views.Row {
+func (p *screen) groupRow(g *query.GroupSummary) views.Row {
 	h := &g.Health
 	var behind node
 	if lags := p.Reader.Lags(g.Group, 1); len(lags) > 0 && lags[0].BehindSeconds > 0 {
-		behind = all(behindText(lags[0].BehindSeconds))
+		behind = below(say("{} behind", behindText(lags[0].BehindSeconds)))
 	}
-	versions := each(g.Versions, func(v query.Version) string { return v.Name })
 	r := row(elementID("g", g.Group),
-		all(p.groupLink(g.Group), when(h.Level != health.Fine || h.Working < h.Total, below(name(capital(h.Reason))))),
+		all(p.groupLink(g.Group), below(views.Clipped(capital(h.Reason)))),
 		all(views.Badge(levelStatus(h.Level)), below(say("for {}", p.age(h.Since)))),
 		views.DrawTrack(p.strip(p.Reader.LastHour(g.Group), h.Level)),
-		when(h.Total > 0, say("{} of {}", h.Working, h.Total)), p.groupWorkers(g),
-		span("ver", few(versions, len(versions), namesShown, name)), behind)
+		all(when(h.Total > 0, say("{} of {}", h.Working, h.Total)), behind), p.groupWorkers(g.Group),
+		versionCell(p.Reader.Versions(g.Group)))
 	r.Key = levelStatus(h.Level).Key
 	r.Urgent = h.Level.NeedsPerson()
 	return r
 }
 
-func (p *screen) groupWorkers(g *groupFigure) node {
-	var draining node
-	if n := g.Peers[model.StatusDraining]; n > 0 {
-		draining = all(mark(blue, plural(n, "1 drains", "{} drain")),
-			p.countdown(p.Reader.LastDeadline(g.Group), false))
-	}
-	return all(g.workers, below(draining), below(mark(warning, plural(g.Overdue, "1 overdue", "{} overdue"))),
-		below(mark(amber, plural(g.Peers[model.StatusStale], "1 stale", "{} stale"))))
+func (p *screen) groupWorkers(group string) node {
+	g, _ := p.counts(group)
+	draining := g.Peers[model.StatusDraining]
+	return all(g.Peers[model.StatusHealthy]+draining+g.Overdue, below(join(", ", []node{
+		mark(amber, plural(g.Peers[model.StatusStale], "1 stale", "{} stale")),
+		mark(warning, plural(g.Overdue, "1 overdue", "{} overdue")), mark(blue, plural(draining, "1 drains", "{} drain")),
+	})))
 }
 
 // strip draws a group's health by the minute.

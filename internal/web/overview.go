@@ -17,16 +17,21 @@ const peersPerPage, orphansPerPage, eventsPerPage, groupsShown = 40, 12, 15, 12
 // peersInOverview leaves most of the overview to the groups.
 const peersInOverview = 12
 
-// overview names a placed subscription only among what needs attention, so its events are those of the workers.
+// overview stays in place during a rollout: its rows and side panels have fixed heights, and only an alarm adds a
+// panel. It names a placed subscription only there, so its events are those of the workers.
 func (p *screen) overview() []node {
 	if p.sum.TotalGroups == 0 && !p.has(narrowing()...) {
 		return p.firstSteps()
 	}
-	groups := p.groupFigures()
-	return slices.Concat(
-		[]node{p.groupTable(groups), p.worstTroubles(p.groupsListed(), false), p.rollouts(groups), p.tiles()},
-		columns([]node{p.filter(searchPeers, paramStatus), p.peers(peersInOverview)},
-			p.unplacedOrphans(), p.events(eventsOf{types: "peer.* group.* leader.* store.*"})))
+	troubled := slices.DeleteFunc(slices.Clone(p.groupsListed()), func(g query.GroupSummary) bool {
+		return !g.Health.Level.NeedsPerson()
+	})
+	lead := []node{
+		p.tiles(), p.groupTable(), p.worstTroubles(troubled, false), p.filter(searchPeers, paramStatus),
+		p.peers(peersInOverview),
+	}
+	return []node{views.Block("overview", columns(lead,
+		p.nextDeadlines(), p.unplacedOrphans(), p.events(eventsOf{types: "peer.* group.* leader.* store.*"}))...)}
 }
 
 // firstSteps stands in place of a page while there is nothing to show.
@@ -66,7 +71,7 @@ func (p *screen) tiles() node {
 	add := func(key, label string, n int, to view, ended int) {
 		filter := p.get(paramStatus) + p.get(paramFlag)
 		active := to.get(paramStatus)+to.get(paramFlag) == filter
-		if n+ended > 0 || active && filter != "" {
+		if n > 0 || active || !to.has(paramFlag) { // a status keeps its place
 			tiles = append(tiles, views.Tile{
 				Status: status(key, label), Count: grouped(n), Href: p.url(to), Active: active,
 				Note: pick(ended > 0, "+"+grouped(ended)+" ended", ""),
@@ -84,7 +89,7 @@ func (p *screen) tiles() node {
 	only(paramFlag, flagOverdue, g.Overdue)
 	only(paramFlag, flagStuck, g.Stuck)
 	only(paramFlag, flagFlapping, g.Flapping)
-	return when(tiles != nil, views.Tiles(tiles))
+	return views.Tiles(tiles)
 }
 
 // plainHost matches what may stand in a command that a reader pastes into a shell.

@@ -21,7 +21,7 @@ func (t *panel) Render(ctx context.Context, w io.Writer) error {
 // dropEmptyColumns keeps the first column, which names the rows.
 func (t *panel) dropEmptyColumns() {
 	for c := len(t.Columns) - 1; c > 0; c-- {
-		if slices.ContainsFunc(t.Rows, func(r views.Row) bool { return r.Cells[c] != nil }) {
+		if t.Columns[c].Steady || slices.ContainsFunc(t.Rows, func(r views.Row) bool { return r.Cells[c] != nil }) {
 			continue
 		}
 		t.Columns = slices.Delete(t.Columns, c, c+1)
@@ -35,10 +35,7 @@ func (t *panel) dropEmptyColumns() {
 func table[R any](
 	p *screen, id, title string, columns []views.Column, list model.List[R], row func(*R) views.Row,
 ) *panel {
-	t := &panel{views.Panel{ID: id, Title: nodeOf(title), Count: grouped(list.Total), Columns: columns}}
-	if len(list.Items) != list.Total {
-		t.Count = grouped(len(list.Items)) + " of " + t.Count
-	}
+	t := &panel{views.Panel{ID: id, Title: nodeOf(title), Count: partOf(len(list.Items), list.Total), Columns: columns}}
 	for i := range list.Items {
 		t.Rows = append(t.Rows, row(&list.Items[i]))
 	}
@@ -51,6 +48,10 @@ func table[R any](
 		t.Pages = append(t.Pages, p.to("Next page", p.set(cursor, list.NextCursor)))
 	}
 	return t
+}
+
+func partOf(shown, total int) string {
+	return pick(shown == total, "", grouped(shown)+" of ") + grouped(total)
 }
 
 // extract is a table without further pages.

@@ -52,7 +52,7 @@ func peerColumns() []views.Column {
 		{Name: "Worker"},
 		{Name: "Status", Width: views.WidthStatus},
 		{Name: "Heartbeat", Width: views.WidthSeen},
-		{Name: "Drain", Width: views.WidthDrain},
+		{Name: "Drain", Width: views.WidthDrain, Steady: true},
 		{Name: "Subscriptions", Width: views.WidthSubscriptions, Wide: true},
 		{Name: "Load", Width: views.WidthLoad},
 		{Name: "Version", Width: views.WidthVersion},
@@ -76,7 +76,7 @@ func (p *screen) peerRow(x *query.Peer) views.Row {
 	}
 	st := peerStatus(x)
 	r := row(elementID("p", x.Group, x.InstanceID),
-		all(p.peerLink(x.Group, x.InstanceID), p.inGroup(x.Group), flags(x)),
+		all(p.peerLink(x.Group, x.InstanceID), below(p.inGroup(x.Group), flags(x))),
 		all(views.Badge(st), below(mark(pick(isLeaving(x), blue, amber), plural(orphans, "1 orphan", "{} orphans")))),
 		cmp.Or(p.age(x.LastSeen), dim("never")), all(p.drainTime(x), below(inFlightText(x))),
 		span("subs", p.subscriptionLinks(x.Group, subs, 2)),

@@ -48,8 +48,8 @@ func TestPeriod_NarrowsTheJournalAndTheTimeline(t *testing.T) {
 			assert.NotContains(t, timeline, want[1]+" for ")
 		}
 		c.shows("/events?type=peer.joined&from=00:01&to=00:03#events",
-			"from 00:01:00 to 00:03:00 1 ", "peer.joined late")
-		c.shows("/events?type=peer.joined&to=3m#events", " 1 ", "peer.joined early")
-		c.shows("/events?type=peer.joined&from=soon", "The time range is ignored", "peer.joined early")
+			"from 00:01:00 to 00:03:00 1 ", "late joined.")
+		c.shows("/events?type=peer.joined&to=3m#events", " 1 ", "early joined.")
+		c.shows("/events?type=peer.joined&from=soon", "The time range is ignored", "early joined.")
 	})
 }

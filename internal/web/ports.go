@@ -2,7 +2,6 @@ package web
 
 import (
 	"context"
-	"time"
 
 	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -48,8 +47,7 @@ type Reader interface {
 	Board(group string, period query.Period) (query.Board, error)
 	Troubles(group string) []query.Trouble
 	LastHour(group string) query.Hour
-	LastDeadline(group string) time.Time
-	Rollout(group string) query.Rollout
+	Versions(group string) []query.VersionReport
 	Successors(key model.PeerKey) []query.Move
 	Explain(k model.SubscriptionKey) (query.Explanation, error)
 	Pinned(key model.PeerKey) []string
@@ -74,6 +72,7 @@ type Reader interface {
 type Webhooks interface {
 	For(team model.Team) *webhook.Webhooks
 	Failing() int
+	Create(ctx context.Context, req webhook.Registration) (webhook.Webhook, error)
 	Get(id string) (webhook.Webhook, error)
 	List(page model.Page) (model.List[webhook.Webhook], error)
 	Patch(ctx context.Context, id string, req webhook.Patch) (webhook.Webhook, error)

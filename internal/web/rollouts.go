@@ -2,10 +2,8 @@ package web
 
 import (
 	"fmt"
-	"slices"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/health"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/web/views"
@@ -38,65 +36,74 @@ func (p *screen) rolloutHistory(records []query.RolloutRecord) node {
 // rolloutStalls is how long a rollout may go without a drain or a new worker.
 const rolloutStalls = 2 * time.Minute
 
-// rollouts lists the groups that run several versions.
-func (p *screen) rollouts(groups []groupFigure) node {
-	groups = slices.DeleteFunc(slices.Clone(groups), func(g groupFigure) bool { return len(g.Versions) < 2 })
-	t := extract(p, "rollouts", "Rollouts", rolloutColumns(),
-		listOf(groups, groupsShown), func(g *groupFigure) views.Row {
-			newest := g.Versions[len(g.Versions)-1]
-			workers := 0
-			subs := 0
-			for _, v := range g.Versions {
-				workers += v.Peers
-				subs += v.Subscriptions
-			}
-			subs = max(subs, g.Subscriptions.Declared-g.Subscriptions.Paused) // with those that are down
-			unlabelled := max(g.workers-g.Peers[model.StatusStale]-workers, 0)
-			older := each(g.Versions[:len(g.Versions)-1], func(v query.Version) string { return v.Name })
-			return row(elementID("v", g.Group),
-				all(p.groupLink(g.Group),
-					below(say("{} → {}", few(older, len(older), namesShown, name), newest.Name))),
-				all(say("{} of {} workers", newest.Peers, workers), bar(newest.Peers, workers, false),
-					below(say("began {}", p.ago(newest.Began))),
-					below(plural(unlabelled, "1 more has no version", "{} more have no version"))),
-				all(say("{} of {} subscriptions", newest.Subscriptions, subs),
-					when(g.LongestGap > 0, below(say("longest gap {}", length(g.LongestGap))))),
-				p.rolloutWaits(g, newest))
-		})
-	return when(len(groups) > 0, t)
+// progress is how far the last of several versions has come.
+type progress struct {
+	newest query.VersionReport
+	older  []string
+	// workers and subscriptions are those of all versions.
+	workers, subscriptions int
 }
 
-func rolloutColumns() []views.Column {
-	return []views.Column{
-		{Name: "Group"},
-		{Name: "Progress", Width: views.WidthEvents, Wide: true},
-		{Name: "Moved", Width: views.WidthEvents, Wide: true},
-		{Name: "Waiting for", Width: views.WidthFate, Wide: true},
+func progressOf(versions []query.VersionReport) progress {
+	last := len(versions) - 1
+	r := progress{newest: versions[last], older: each(versions[:last], func(v query.VersionReport) string { return v.Name })}
+	for i := range versions {
+		r.workers += versions[i].Workers
+		r.subscriptions += versions[i].Subscriptions
 	}
+	return r
 }
 
-func (p *screen) rolloutWaits(g *groupFigure, newest query.Version) node {
-	late, err := p.Reader.Peers(
-		query.PeerQuery{Page: model.Page{Limit: namesShown}, Group: g.Group, Overdue: true},
-	)
+func (r *progress) direction() node {
+	return say("{} → {}", few(r.older, len(r.older), namesShown, versionName), versionName(r.newest.Name))
+}
+
+func (r *progress) bar() node {
+	return bar(r.newest.Workers, r.workers, r.newest.Stale > 0 || len(r.newest.Failing) > 0)
+}
+
+// versionCell is a group's version, or its rollout in two lines.
+func versionCell(versions []query.VersionReport) node {
+	switch len(versions) {
+	case 0:
+		return nil
+	case 1:
+		return name(versions[0].Name)
+	}
+	r := progressOf(versions)
+	return all(r.direction(), below(r.bar(), say("{} of {} workers", r.newest.Workers, r.workers)))
+}
+
+// runningRollout is nil unless a group has several versions.
+func (p *screen) runningRollout(b *query.Board) node {
+	if len(b.Versions) < 2 {
+		return nil
+	}
+	r := progressOf(b.Versions)
+	subs := max(r.subscriptions, b.Health.Total-b.Paused) // with those that are down
+	return &panel{views.Panel{
+		ID: "rollout", Title: say("Rollout {}", r.direction()),
+		Form: block("progress", r.bar(), block("", join(" · ", nodes(
+			span("name", say("{} of {} workers", r.newest.Workers, r.workers)),
+			say("{} of {} subscriptions", r.newest.Subscriptions, subs), say("began {}", p.ago(r.newest.Began)),
+			when(b.LongestGap > 0, say("longest gap {}", length(b.LongestGap))), p.rolloutWaits(b, &r.newest))))),
+	}}
+}
+
+func (p *screen) rolloutWaits(b *query.Board, newest *query.VersionReport) node {
+	late, err := p.Reader.Peers(query.PeerQuery{Page: model.Page{Limit: namesShown}, Group: b.Group, Overdue: true})
 	p.failed(err)
-	ids := each(
-		late.Items,
-		func(x query.Peer) string { return x.InstanceID },
-	)
-	failing := func(t health.Trouble) bool { return t.Event == model.EventRolloutFailing }
+	ids := each(late.Items, func(x query.Peer) string { return x.InstanceID })
+	g, _ := p.counts(b.Group)
 	draining := g.Peers[model.StatusDraining]
-	return all(
-		when(slices.ContainsFunc(g.Health.Troubles, failing),
-			block("late", say("{} is failing. Do not go on.", newest.Name))),
-		block(
-			"",
-			p.linkTo(p.at("/drains", paramGroup, g.Group), plural(draining, "1 worker drains", "{} workers drain")),
-		),
-		block("late", plural(late.Total, "1 is past its deadline: {}", "{} are past their deadline: {}",
-			p.peerLinks(g.Group, ids, late.Total))),
-		block("late", plural(newest.Stale, "1 new worker is stale", "{} new workers are stale")),
-		when(draining+late.Total == 0 && p.sum.Now.Sub(newest.LastStart) > rolloutStalls,
+	idle := b.Verdict == query.VerdictProgressing && draining+late.Total == 0
+	return join(" · ", nodes(
+		when(b.Verdict == query.VerdictFailing, span("late", "It is failing. Do not go on.")),
+		p.linkTo(p.beside("/drains"), plural(draining, "1 worker drains", "{} workers drain")),
+		span("late", plural(late.Total, "1 is past its deadline: {}", "{} are past their deadline: {}",
+			p.peerLinks(b.Group, ids, late.Total))),
+		span("late", plural(newest.Stale, "1 new worker is stale", "{} new workers are stale")),
+		when(idle && p.now.Sub(newest.LastStart) > rolloutStalls,
 			mark(amber, say("No new worker has started for {}.", p.age(newest.LastStart)))),
-	)
+	))
 }

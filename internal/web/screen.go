@@ -137,7 +137,7 @@ func (p *screen) vitals() node {
 	if leader == nil {
 		leader = span("no-leader", mark(warning, "no leader"))
 	}
-	return all(block("vital", leader, dim(say("epoch {}", l.Epoch))), partsOf(p.sum.Parts))
+	return block("vital", leader)
 }
 
 func partsOf(parts []model.PartHealth) node {

@@ -92,6 +92,9 @@ func (s *stage) Peers(q query.PeerQuery) (model.List[query.Peer], error) {
 		return cmp.Or(compareBy(&q, &a, &b), cmp.Compare(a.Group, b.Group), cmp.Compare(a.InstanceID, b.InstanceID))
 	})
 	l.Total = len(l.Items)
+	if q.Leaving {
+		l.Items = l.Items[:min(l.Total, q.Limit)]
+	}
 	return paged(s, q.Cursor, l)
 }
 

@@ -107,6 +107,7 @@ var stories = []story{
 	{"act-pause-group", "/actions/pause?group=orders&all=1", failingCanary, "Only these"},
 	{"act-pause", "/actions/pause?subscription=orders%2Forders.stock", declaring, "Until it is resumed"},
 	{"act-resume", "/actions/resume?subscription=orders%2Forders.tax", declaring, "Cause new tax table"},
+	{"act-add-webhook", "/actions/add-webhook", hooked, "Only for PagerDuty"},
 	{"act-retry-all", "/actions/retry-all?webhook=wh_1", hooked, "Retry the dead deliveries of"},
 	{
 		"peer-gone",

@@ -3,7 +3,6 @@ package web
 import (
 	"cmp"
 	"context"
-	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/query"
@@ -110,13 +109,12 @@ func (t team) LabelCounts(group, label string, limit int) ([]query.LabelCount, i
 	return t.all.LabelCounts(t.own(group), label, limit)
 }
 
-func (t team) Lags(group string, most int) []query.Lag { return t.all.Lags(t.own(group), most) }
-func (t team) Names(group string) ([]string, error)    { return t.all.Names(t.own(group)) }
-func (t team) LastHour(group string) query.Hour        { return t.all.LastHour(t.own(group)) }
-func (t team) LastDeadline(group string) time.Time     { return t.all.LastDeadline(t.own(group)) }
-func (t team) Troubles(group string) []query.Trouble   { return t.all.Troubles(t.own(group)) }
-func (t team) Rollout(group string) query.Rollout      { return t.all.Rollout(t.own(group)) }
-func (t team) Plans(group string) []state.Plan         { return t.all.Plans(t.own(group)) }
+func (t team) Lags(group string, most int) []query.Lag     { return t.all.Lags(t.own(group), most) }
+func (t team) Names(group string) ([]string, error)        { return t.all.Names(t.own(group)) }
+func (t team) LastHour(group string) query.Hour            { return t.all.LastHour(t.own(group)) }
+func (t team) Troubles(group string) []query.Trouble       { return t.all.Troubles(t.own(group)) }
+func (t team) Versions(group string) []query.VersionReport { return t.all.Versions(t.own(group)) }
+func (t team) Plans(group string) []state.Plan             { return t.all.Plans(t.own(group)) }
 
 func (t team) Peer(k model.PeerKey) (query.Peer, error)   { return t.all.Peer(t.peer(k)) }
 func (t team) Lag(k model.PeerKey, sub string) *query.Lag { return t.all.Lag(t.peer(k), sub) }

@@ -26,7 +26,7 @@ func attention(rows []views.Row, notes ...node) node {
 
 // worstTroubles is attention for the first of some groups.
 func (p *screen) worstTroubles(groups []query.GroupSummary, withPaused bool) node {
-	several := len(groups) > 1
+	several := len(p.groupsListed()) > 1
 	groups = slices.DeleteFunc(worstFirst(groups), func(g query.GroupSummary) bool {
 		return g.Health.Level == health.Fine && (!withPaused || g.Subscriptions.Paused == 0)
 	})

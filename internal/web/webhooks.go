@@ -38,11 +38,13 @@ func (p *screen) webhooks() []node {
 						below(p.nextAttempt(c.NextAttemptAt)),
 					),
 					below(mark(warning, plural(c.Dead, "1 dead", "{} dead"))),
-					rowActions(p.retryAllAction(w), w.URL),
+					rowActions(slices.Concat(p.retryAllAction(w),
+						p.action("Send a test", "test", paramWebhook, w.ID, paramBack, p.endpointAt(w.ID).String())), w.URL),
 				),
 			)
-		}).or(block("text", "No webhooks yet. Add one to send alarms to Slack, Teams or PagerDuty:"),
+		}).or(block("text", "No webhooks yet. One sends orphans to your program, or alarms to Slack, Teams or PagerDuty:"),
 		views.Snippet("command", "coordsvc webhook add https://hooks.slack.com/services/… --format slack"))
+	t.Form = views.Buttons(p.action("Add a webhook", "add-webhook"))
 	if p.reader.bound() {
 		return []node{t.note(dim("These are your team's. The service's admin may have registered more."))}
 	}

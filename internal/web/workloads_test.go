@@ -32,7 +32,10 @@ func (s *stage) Lag(_ model.PeerKey, subscription string) *query.Lag {
 	return nil
 }
 
-func (s *stage) Rollout(string) query.Rollout { return query.Rollout{} }
+func (s *stage) Versions(group string) []query.VersionReport {
+	b, _ := s.Board(group, query.Period{})
+	return b.Versions
+}
 
 func (h *hooks) Failing() (n int) {
 	for _, w := range h.endpoints {
@@ -110,7 +113,7 @@ func TestWorkloads_PagesShowWhatIsDeclaredMissingAndBehind(t *testing.T) {
 			}))
 			time.Sleep(4 * time.Second)
 		}
-		f.shows("/", "default is degraded. 1 subscription is not served", "2 of 3 1 1 min 30 s")
+		f.shows("/", "default is degraded. 1 subscription is not served", "2 of 3 1 min 30 s behind")
 		f.shows("/subscriptions#verdict", "p2 Waiting for under a minute no healthy worker offers this work")
 		f.shows("/subscriptions#subscriptions", "Subscriptions 3", "p1 Served a p2 Waiting")
 		f.shows("/groups/default#behind", "at most 1 min 30 s behind", "p1 1 min 30 s a p0 3")

@@ -354,6 +354,8 @@
       const zone = page().dataset.time === "local" ? "" : " UTC";
       el.textContent = what + ", showing data from " + clock(new Date(Math.min(lastGood || since, since))) + zone;
       el.hidden = false;
+      document.title = "Out of date · " + document.title;
+      etag = ""; // the next answer brings the title back
     }
     renderConn();
   }

@@ -1847,6 +1847,9 @@ type Placement struct {
 	FencingToken int64  `json:"fencing_token"`
 	Group        string `json:"group"`
 
+	// LeftBy The worker that had chosen it, while it needs a new owner.
+	LeftBy *string `json:"left_by,omitempty"`
+
 	// Member True if it was added by itself, apart from the workload.
 	Member *bool `json:"member,omitempty"`
 
@@ -1894,6 +1897,9 @@ type Placement struct {
 	// StateSince When it last worked. If it is served or paused, when that began. Absent if no record tells.
 	StateSince   *time.Time `json:"state_since,omitempty"`
 	Subscription string     `json:"subscription"`
+
+	// Undeclared True if the service knows it only from workers that have chosen it.
+	Undeclared *bool `json:"undeclared,omitempty"`
 
 	// Weight Its load over the last minutes, where 1 is the group's average. Absent unless it reports `load`.
 	Weight *float64 `json:"weight,omitempty"`
@@ -2949,6 +2955,15 @@ type ListGroupsParams struct {
 	Cursor *Cursor `form:"cursor,omitempty" json:"cursor,omitempty"`
 }
 
+// ListGroupSubscriptionsParams defines parameters for ListGroupSubscriptions.
+type ListGroupSubscriptionsParams struct {
+	// Limit The most records in a page.
+	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
+
+	// Cursor `next_cursor` of the previous page.
+	Cursor *Cursor `form:"cursor,omitempty" json:"cursor,omitempty"`
+}
+
 // PostHeldHeartbeatParams defines parameters for PostHeldHeartbeat.
 type PostHeldHeartbeatParams struct {
 	// Seen The `etag` of the newest answer. Without it, the service answers at once.
@@ -3353,6 +3368,15 @@ type ServerInterface interface {
 	// ListGroups List groups with their counts
 	// (GET /v1/groups)
 	ListGroups(ctx echo.Context, params ListGroupsParams) error
+	// GetGroup Read any group's settings, counts and health
+	// (GET /v1/groups/{group})
+	GetGroup(ctx echo.Context, group GroupPath) error
+	// ListGroupSubscriptions List any group's subscriptions
+	// (GET /v1/groups/{group}/subscriptions)
+	ListGroupSubscriptions(ctx echo.Context, group GroupPath, params ListGroupSubscriptionsParams) error
+	// GetGroupSubscription Read any subscription, with its runs
+	// (GET /v1/groups/{group}/subscriptions/{name})
+	GetGroupSubscription(ctx echo.Context, group GroupPath, name SubscriptionPath) error
 	// PostHeartbeat Report that a peer is alive
 	// (POST /v1/heartbeats)
 	PostHeartbeat(ctx echo.Context) error
@@ -4204,6 +4228,78 @@ func (w *ServerInterfaceWrapper) ListGroups(ctx echo.Context) error {
 
 	// Invoke the callback with all the unmarshaled arguments
 	err = w.Handler.ListGroups(ctx, params)
+	return err
+}
+
+// GetGroup converts echo context to params.
+func (w *ServerInterfaceWrapper) GetGroup(ctx echo.Context) error {
+	var err error
+	// ------------- Path parameter "group" -------------
+	var group GroupPath
+
+	err = runtime.BindStyledParameterWithOptions("simple", "group", ctx.Param("group"), &group, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: ctx.Request().URL.RawPath == ""})
+	if err != nil {
+		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter group: %s", err))
+	}
+
+	// Invoke the callback with all the unmarshaled arguments
+	err = w.Handler.GetGroup(ctx, group)
+	return err
+}
+
+// ListGroupSubscriptions converts echo context to params.
+func (w *ServerInterfaceWrapper) ListGroupSubscriptions(ctx echo.Context) error {
+	var err error
+	// ------------- Path parameter "group" -------------
+	var group GroupPath
+
+	err = runtime.BindStyledParameterWithOptions("simple", "group", ctx.Param("group"), &group, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: ctx.Request().URL.RawPath == ""})
+	if err != nil {
+		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter group: %s", err))
+	}
+
+	// Parameter object where we will unmarshal all parameters from the context
+	var params ListGroupSubscriptionsParams
+	// ------------- Optional query parameter "limit" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "limit", ctx.QueryParams(), &params.Limit, runtime.BindQueryParameterOptions{Type: "integer", Format: ""})
+	if err != nil {
+		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter limit: %s", err))
+	}
+
+	// ------------- Optional query parameter "cursor" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "cursor", ctx.QueryParams(), &params.Cursor, runtime.BindQueryParameterOptions{Type: "string", Format: ""})
+	if err != nil {
+		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter cursor: %s", err))
+	}
+
+	// Invoke the callback with all the unmarshaled arguments
+	err = w.Handler.ListGroupSubscriptions(ctx, group, params)
+	return err
+}
+
+// GetGroupSubscription converts echo context to params.
+func (w *ServerInterfaceWrapper) GetGroupSubscription(ctx echo.Context) error {
+	var err error
+	// ------------- Path parameter "group" -------------
+	var group GroupPath
+
+	err = runtime.BindStyledParameterWithOptions("simple", "group", ctx.Param("group"), &group, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: ctx.Request().URL.RawPath == ""})
+	if err != nil {
+		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter group: %s", err))
+	}
+
+	// ------------- Path parameter "name" -------------
+	var name SubscriptionPath
+
+	err = runtime.BindStyledParameterWithOptions("simple", "name", ctx.Param("name"), &name, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: ctx.Request().URL.RawPath == ""})
+	if err != nil {
+		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter name: %s", err))
+	}
+
+	// Invoke the callback with all the unmarshaled arguments
+	err = w.Handler.GetGroupSubscription(ctx, group, name)
 	return err
 }
 
@@ -5662,6 +5758,9 @@ func RegisterHandlersWithOptions(router EchoRouter, si ServerInterface, options 
 	router.POST(options.BaseURL+"/v1/elections/:name/renew", wrapper.RenewElection, options.OperationMiddlewares["renewElection"]...)
 	router.GET(options.BaseURL+"/v1/events", wrapper.ListEvents, options.OperationMiddlewares["listEvents"]...)
 	router.GET(options.BaseURL+"/v1/groups", wrapper.ListGroups, options.OperationMiddlewares["listGroups"]...)
+	router.GET(options.BaseURL+"/v1/groups/:group", wrapper.GetGroup, options.OperationMiddlewares["getGroup"]...)
+	router.GET(options.BaseURL+"/v1/groups/:group/subscriptions", wrapper.ListGroupSubscriptions, options.OperationMiddlewares["listGroupSubscriptions"]...)
+	router.GET(options.BaseURL+"/v1/groups/:group/subscriptions/:name", wrapper.GetGroupSubscription, options.OperationMiddlewares["getGroupSubscription"]...)
 	router.POST(options.BaseURL+"/v1/heartbeats", wrapper.PostHeartbeat, options.OperationMiddlewares["postHeartbeat"]...)
 	router.POST(options.BaseURL+"/v1/heartbeats/batch", wrapper.PostHeartbeatBatch, options.OperationMiddlewares["postHeartbeatBatch"]...)
 	router.POST(options.BaseURL+"/v1/heartbeats/held", wrapper.PostHeldHeartbeat, options.OperationMiddlewares["postHeldHeartbeat"]...)
@@ -6552,6 +6651,74 @@ type ListGroupsResponseObject interface {
 type ListGroups200JSONResponse GroupList
 
 func (response ListGroups200JSONResponse) VisitListGroupsResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/json")
+	w.WriteHeader(200)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type GetGroupRequestObject struct {
+	Group GroupPath `json:"group"`
+}
+
+type GetGroupResponseObject interface {
+	VisitGetGroupResponse(w http.ResponseWriter) error
+}
+
+type GetGroup200JSONResponse Workload
+
+func (response GetGroup200JSONResponse) VisitGetGroupResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/json")
+	w.WriteHeader(200)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type ListGroupSubscriptionsRequestObject struct {
+	Group  GroupPath `json:"group"`
+	Params ListGroupSubscriptionsParams
+}
+
+type ListGroupSubscriptionsResponseObject interface {
+	VisitListGroupSubscriptionsResponse(w http.ResponseWriter) error
+}
+
+type ListGroupSubscriptions200JSONResponse PlacementList
+
+func (response ListGroupSubscriptions200JSONResponse) VisitListGroupSubscriptionsResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/json")
+	w.WriteHeader(200)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type GetGroupSubscriptionRequestObject struct {
+	Group GroupPath        `json:"group"`
+	Name  SubscriptionPath `json:"name"`
+}
+
+type GetGroupSubscriptionResponseObject interface {
+	VisitGetGroupSubscriptionResponse(w http.ResponseWriter) error
+}
+
+type GetGroupSubscription200JSONResponse Placement
+
+func (response GetGroupSubscription200JSONResponse) VisitGetGroupSubscriptionResponse(w http.ResponseWriter) error {
 
 	var buf bytes.Buffer
 	if err := json.NewEncoder(&buf).Encode(response); err != nil {
@@ -8075,6 +8242,15 @@ type StrictServerInterface interface {
 	// ListGroups List groups with their counts
 	// (GET /v1/groups)
 	ListGroups(ctx context.Context, request ListGroupsRequestObject) (ListGroupsResponseObject, error)
+	// GetGroup Read any group's settings, counts and health
+	// (GET /v1/groups/{group})
+	GetGroup(ctx context.Context, request GetGroupRequestObject) (GetGroupResponseObject, error)
+	// ListGroupSubscriptions List any group's subscriptions
+	// (GET /v1/groups/{group}/subscriptions)
+	ListGroupSubscriptions(ctx context.Context, request ListGroupSubscriptionsRequestObject) (ListGroupSubscriptionsResponseObject, error)
+	// GetGroupSubscription Read any subscription, with its runs
+	// (GET /v1/groups/{group}/subscriptions/{name})
+	GetGroupSubscription(ctx context.Context, request GetGroupSubscriptionRequestObject) (GetGroupSubscriptionResponseObject, error)
 	// PostHeartbeat Report that a peer is alive
 	// (POST /v1/heartbeats)
 	PostHeartbeat(ctx context.Context, request PostHeartbeatRequestObject) (PostHeartbeatResponseObject, error)
@@ -9023,6 +9199,83 @@ func (sh *strictHandler) ListGroups(ctx echo.Context, params ListGroupsParams) e
 		return err
 	} else if validResponse, ok := response.(ListGroupsResponseObject); ok {
 		return validResponse.VisitListGroupsResponse(ctx.Response())
+	} else if response != nil {
+		return fmt.Errorf("unexpected response type: %T", response)
+	}
+	return nil
+}
+
+// GetGroup operation middleware
+func (sh *strictHandler) GetGroup(ctx echo.Context, group GroupPath) error {
+	var request GetGroupRequestObject
+
+	request.Group = group
+
+	handler := func(ctx echo.Context, request interface{}) (interface{}, error) {
+		return sh.ssi.GetGroup(ctx.Request().Context(), request.(GetGroupRequestObject))
+	}
+	for _, middleware := range sh.middlewares {
+		handler = middleware(handler, "GetGroup")
+	}
+
+	response, err := handler(ctx, request)
+
+	if err != nil {
+		return err
+	} else if validResponse, ok := response.(GetGroupResponseObject); ok {
+		return validResponse.VisitGetGroupResponse(ctx.Response())
+	} else if response != nil {
+		return fmt.Errorf("unexpected response type: %T", response)
+	}
+	return nil
+}
+
+// ListGroupSubscriptions operation middleware
+func (sh *strictHandler) ListGroupSubscriptions(ctx echo.Context, group GroupPath, params ListGroupSubscriptionsParams) error {
+	var request ListGroupSubscriptionsRequestObject
+
+	request.Group = group
+	request.Params = params
+
+	handler := func(ctx echo.Context, request interface{}) (interface{}, error) {
+		return sh.ssi.ListGroupSubscriptions(ctx.Request().Context(), request.(ListGroupSubscriptionsRequestObject))
+	}
+	for _, middleware := range sh.middlewares {
+		handler = middleware(handler, "ListGroupSubscriptions")
+	}
+
+	response, err := handler(ctx, request)
+
+	if err != nil {
+		return err
+	} else if validResponse, ok := response.(ListGroupSubscriptionsResponseObject); ok {
+		return validResponse.VisitListGroupSubscriptionsResponse(ctx.Response())
+	} else if response != nil {
+		return fmt.Errorf("unexpected response type: %T", response)
+	}
+	return nil
+}
+
+// GetGroupSubscription operation middleware
+func (sh *strictHandler) GetGroupSubscription(ctx echo.Context, group GroupPath, name SubscriptionPath) error {
+	var request GetGroupSubscriptionRequestObject
+
+	request.Group = group
+	request.Name = name
+
+	handler := func(ctx echo.Context, request interface{}) (interface{}, error) {
+		return sh.ssi.GetGroupSubscription(ctx.Request().Context(), request.(GetGroupSubscriptionRequestObject))
+	}
+	for _, middleware := range sh.middlewares {
+		handler = middleware(handler, "GetGroupSubscription")
+	}
+
+	response, err := handler(ctx, request)
+
+	if err != nil {
+		return err
+	} else if validResponse, ok := response.(GetGroupSubscriptionResponseObject); ok {
+		return validResponse.VisitGetGroupSubscriptionResponse(ctx.Response())
 	} else if response != nil {
 		return fmt.Errorf("unexpected response type: %T", response)
 	}

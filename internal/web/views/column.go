@@ -9,6 +9,8 @@ type Column struct {
 	Width Width
 	// Wide makes the column's cells take a whole line on a phone.
 	Wide bool
+	// Steady keeps a column without content, so that the others stay in place when it gets some.
+	Steady bool
 }
 
 // Class returns the column's class in the style sheet.
@@ -37,6 +39,7 @@ const (
 	WidthState         Width = "state"
 	WidthWhen          Width = "when"
 	WidthEvents        Width = "events"
+	WidthRollout       Width = "rollout"
 	WidthPart          Width = "part"
 	WidthParts         Width = "parts"
 )

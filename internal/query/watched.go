@@ -1,0 +1,145 @@
+package query
+
+import (
+	"cmp"
+	"iter"
+	"slices"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/health"
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// The service only watches the work that peers choose themselves. Unless a workload declares such a subscription, it
+// has no record of its own. The reads here derive one from the peers and their orphans.
+
+// isWatched reports whether the service chooses no owner in a group.
+func isWatched(v *state.State, group string) bool {
+	places := v.Peers.Workers(group) > 0 || v.Rollouts.Current(group) != nil
+	return v.Workloads.Of(group).WatchOnly || v.UsesClaims(group) && !places
+}
+
+// isUndeclared reports whether a subscription without a record runs, or needs an owner.
+func isUndeclared(v *state.State, k model.SubscriptionKey) bool {
+	return v.UsesClaims(k.Group) && v.Placements.Get(state.Name(k.Group, k.Subscription)) == nil &&
+		(v.Peers.Served(k.Group, k.Subscription, "") || v.Peers.Dropped(k.Group, k.Subscription) || leftBy(v, k) != nil)
+}
+
+// leftBy returns the peer that has an unresolved orphan of a subscription, or nil.
+func leftBy(v *state.State, k model.SubscriptionKey) *state.Peer {
+	p := v.Peers.OrphanOwner(k.Group, k.Subscription)
+	if p != nil && p.Episode.Find(k.Subscription).State != model.OrphanResolved {
+		return p
+	}
+	return nil
+}
+
+// undeclaredIn yields the status of each subscription of a group for which isUndeclared holds.
+func undeclaredIn(v *state.State, now time.Time, group string) iter.Seq[health.Status] {
+	return func(yield func(health.Status) bool) {
+		for _, k := range v.Peers.Subscriptions(group).From("") {
+			if isUndeclared(v, k) && !yield(health.Of(v, now, k)) {
+				return
+			}
+		}
+	}
+}
+
+// countsOfAny is countsOf. In a group that neither declares nor offers anything, it counts what the peers have chosen.
+func countsOfAny(v *state.State, now time.Time, group string) Counts {
+	c := countsOf(v, group)
+	if c.Declared > 0 {
+		return c
+	}
+	for status := range undeclaredIn(v, now, group) {
+		c.Declared++
+		switch {
+		case status.State != health.Waiting:
+			c.Served++
+		case status.NeedsPerson:
+			c.Missing++
+			c.Unserved++
+		default:
+			c.Missing++
+		}
+	}
+	return c
+}
+
+// checkGroup returns ErrNotFound unless a group has a peer, a subscription or a workload.
+func checkGroup(v *state.State, group string) error {
+	if group == "" || !v.HasGroup(group) && v.Workloads.Get(group) == nil && v.Fleets.Get(group) == nil {
+		return model.NotFound("group", group)
+	}
+	return nil
+}
+
+// AnyWorkload is Workload for a group of either kind.
+func (rd *Reader) AnyWorkload(group string) (Workload, error) {
+	v := rd.view()
+	if err := checkGroup(v, group); err != nil {
+		return Workload{}, err
+	}
+	w := rd.DescribeWorkload(v, group)
+	w.Counts = countsOfAny(v, rd.now(), group)
+	return w, nil
+}
+
+// AnyPlacement is Placement together with Runs, for a subscription of either kind.
+func (rd *Reader) AnyPlacement(k model.SubscriptionKey) (Placement, []Run, error) {
+	v := rd.view()
+	if _, err := rd.Placement(k); err != nil && !isUndeclared(v, k) {
+		return Placement{}, nil, err
+	}
+	p := rd.describeAny(v, rd.now(), k)
+	runs := runsOf(v, k)
+	if v.UsesClaims(k.Group) {
+		runs = slices.Concat(runs, watchedRuns(v, k, runs))
+		slices.SortStableFunc(runs, func(a, b state.Run) int { return b.GrantedAt.Compare(a.GrantedAt) })
+	}
+	return p, rd.allWithLogs(v, runs), nil
+}
+
+// AnyPlacements is Placements, followed by the undeclared subscriptions that peers have chosen.
+func (rd *Reader) AnyPlacements(group string, p model.Page) (model.List[Placement], error) {
+	v := rd.view()
+	if err := checkGroup(v, group); err != nil {
+		return model.List[Placement]{}, err
+	}
+	type entry struct {
+		key       model.SubscriptionKey
+		hasRecord bool
+	}
+	recorded := mapped(v.Placements.Select(group), func(x *state.Placement) entry {
+		return entry{key: model.SubscriptionKey{Group: group, Subscription: x.Subscription}, hasRecord: true}
+	})
+	list := listing[entry, Placement]{
+		kind: "g", of: recorded.Ranked("0"), bounded: true,
+		show: func(e entry) Placement { return rd.describeAny(v, rd.now(), e.key) },
+	}
+	if v.UsesClaims(group) {
+		reported := mapped(v.Peers.Subscriptions(group), func(k model.SubscriptionKey) entry { return entry{key: k} })
+		list.of = state.Union(list.of, reported.Ranked("1"))
+		list.matches = func(e entry) bool { return e.hasRecord || isUndeclared(v, e.key) }
+	}
+	return list.page(p)
+}
+
+// describeAny is DescribePlacement for a subscription that may have no record.
+func (rd *Reader) describeAny(v *state.State, now time.Time, k model.SubscriptionKey) Placement {
+	if x := v.Placements.Get(state.Name(k.Group, k.Subscription)); x != nil {
+		return rd.DescribePlacement(v, x)
+	}
+	p := Placement{Status: health.Of(v, now, k), Undeclared: true}
+	p.Group = k.Group
+	p.Subscription = k.Subscription
+	p.Phase = model.PhaseFree
+	p.Since = cmp.Or(p.Status.Since, now)
+	if p.Status.State == health.Waiting {
+		p.DownSince = p.Since
+		p.Unserved = p.Status.NeedsPerson
+	}
+	rd.addPeers(v, &p)
+	return p
+}

@@ -1,0 +1,81 @@
+package query
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/health"
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// choosesNoOwner reports whether a subscription, or its group if it has no name, is left to the peers.
+func choosesNoOwner(v *state.State, k model.SubscriptionKey) bool {
+	if x := v.Placements.Get(state.Name(k.Group, k.Subscription)); x != nil {
+		return isWatched(v, k.Group) && !isPlaced(v, x) && x.Pause == nil
+	}
+	return k.Subscription == "" && isWatched(v, k.Group) || isUndeclared(v, k)
+}
+
+// explainWatched says what the service sees. It has made no decision that it could explain.
+func explainWatched(v *state.State, now time.Time, k model.SubscriptionKey) Explanation {
+	healthy := v.Peers.Select(k.Group, "", "", func(p *state.Peer) bool { return p.Status == model.StatusHealthy })
+	e := Explanation{
+		Summary: "The workers of this group choose their own work, so coordsvc moves nothing.", WorkerCount: healthy.Len,
+	}
+	for _, p := range healthy.First(maxCandidates) {
+		c := Candidate{ID: p.ID, Version: p.Version(), Subscriptions: len(p.Serves), Forbids: true}
+		c.Objection = "chooses its own work"
+		if slices.Contains(p.Serves, k.Subscription) {
+			c.Objection = "reports it"
+		}
+		e.Workers = append(e.Workers, c)
+	}
+	if k.Subscription != "" {
+		status := health.Of(v, now, k)
+		e.Summary = watchedSummary(v, k, &status) + " " + e.Summary
+		e.Next = watchedSteps(v, k, &status)
+	}
+	return e
+}
+
+func watchedSummary(v *state.State, k model.SubscriptionKey, status *health.Status) string {
+	ids, _ := named(v.Peers.Serving(k.Group, k.Subscription))
+	former := leftBy(v, k)
+	switch {
+	case len(ids) > 0 && status.Cause != "":
+		return fmt.Sprintf("It runs on %s, but %s.", strings.Join(ids, ", "), status.Cause)
+	case len(ids) > 0:
+		return fmt.Sprintf("It runs on %s.", strings.Join(ids, ", "))
+	case former == nil:
+		return "No worker reports it."
+	case former.Leaving():
+		return fmt.Sprintf("It needs a new owner, because %s is draining.", former.ID)
+	case former.Status == model.StatusStale:
+		return fmt.Sprintf("It is orphaned, because the heartbeats of %s have timed out.", former.ID)
+	case former.Status == model.StatusTerminated:
+		return fmt.Sprintf("It is orphaned, because %s has shut down.", former.ID)
+	}
+	return fmt.Sprintf("It needs a new owner, because %s no longer reports it.", former.ID)
+}
+
+func watchedSteps(v *state.State, k model.SubscriptionKey, status *health.Status) (next []Step) {
+	if v.Peers.Served(k.Group, k.Subscription, "") {
+		return nil
+	}
+	if former := leftBy(v, k); former != nil && former.Status == model.StatusDraining {
+		next = append(next, Step{What: "The drain of " + former.ID + " ends.", At: former.Drain.Deadline})
+	}
+	if status.State == health.Waiting && !status.NeedsPerson && !status.Since.IsZero() {
+		next = append(next, Step{What: "An alarm is raised.", At: status.Since.Add(v.Workloads.Of(k.Group).AlertAfter)})
+	}
+	switch c := v.Claims.Get(state.Name(k.Group, k.Subscription)); {
+	case c.Active():
+		return append(next, Step{What: c.Holder + " has claimed it, and should start it."})
+	case v.Declared(k.Group, k.Subscription):
+		return append(next, Step{What: "Start a worker that reports it, or remove it from the workload."})
+	}
+	return append(next, Step{What: "Start a worker that reports it, or run `coordsvc orphans dismiss`."})
+}

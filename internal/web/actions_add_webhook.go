@@ -1,0 +1,62 @@
+package web
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/coordsvc/coordsvc/internal/query"
+	"github.com/coordsvc/coordsvc/internal/web/views"
+	"github.com/coordsvc/coordsvc/internal/webhook"
+)
+
+// The fields of a new webhook.
+const (
+	paramURL, paramFormat, paramEvents = "url", "format", "events"
+	paramRoutingKey, paramDescription  = "routing_key", "description"
+)
+
+func (f *form) askAddWebhook() (*question, error) {
+	q := asking("Add the webhook", say("Add a webhook"))
+	q.once = true
+	q.Effects = nodes("The service calls it from now on. You can send it a test next.")
+	q.Fields = []views.Field{
+		{Name: paramURL, Label: "URL", Placeholder: "https://", Required: true, Max: "2048"},
+		field(paramFormat, "Receiver", "", "A program: signed JSON", "slack", "", "teams", "", "pagerduty", "PagerDuty"),
+		field(paramEvents, "Events", "", "Orphans for a program, alarms for people", "orphan.*", "Orphans",
+			"subscription.*", "Alarms", "*", "All events"),
+		f.groupField(paramIn, "All groups", func(query.GroupSummary) string { return "" }),
+		{Name: paramRoutingKey, Label: "Routing key", Hint: "Only for PagerDuty", Max: "255"},
+		{Name: paramDescription, Label: "Description", Max: "1024"},
+	}
+	q.do = func(ctx context.Context) (outcome, error) {
+		w, err := f.Webhooks.Create(ctx, f.registration())
+		out := done("The webhook is added")
+		out.to = f.endpointAt(w.ID).String()
+		if w.Format == "" { // only a program checks signatures
+			out.secret = secretOnce(say("The secret of {}", w.URL), w.Secret, nil, slices.Concat(
+				[]views.Link{{Label: "I have it", Href: f.BasePath + out.to}},
+				f.action("Send a test", "test", paramWebhook, w.ID, paramBack, out.to)))
+		}
+		return out, err
+	}
+	return q, nil
+}
+
+func (f *form) registration() webhook.Registration {
+	oneOrNone := func(param string) []string {
+		return pick(f.values.Get(param) == "", nil, []string{f.values.Get(param)})
+	}
+	return webhook.Registration{
+		URL: strings.TrimSpace(f.values.Get(paramURL)), Format: f.values.Get(paramFormat),
+		EventTypes: oneOrNone(paramEvents), Groups: oneOrNone(paramIn),
+		RoutingKey: f.values.Get(paramRoutingKey), Description: f.values.Get(paramDescription),
+	}
+}
+
+// secretOnce is the page that shows a webhook's secret.
+func secretOnce(title node, secret string, note node, next []views.Link) node {
+	return block("confirm", views.Detail("secret", title,
+		block("text", "It is shown here and never again. Give it to the receiver now."),
+		views.Snippet("secret", secret), block("text", note), views.Buttons(next)))
+}

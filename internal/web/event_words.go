@@ -1,0 +1,132 @@
+package web
+
+import (
+	"cmp"
+	"regexp"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/web/views"
+)
+
+// wording is an event's sentence, and its colour. That is never red, because the trouble may be over.
+type wording struct{ key, sentence string }
+
+// wordings has one for each type. sentence fills the places in braces.
+var wordings = map[model.EventType]wording{ //nolint:gochecknoglobals // constant
+	model.EventPeerJoined:            {green, "{worker} joined."},
+	model.EventPeerDraining:          {blue, "{worker} began to drain."},
+	model.EventPeerTerminated:        {grey, "{worker} shut down."},
+	model.EventPeerStale:             {amber, "{worker} stopped sending heartbeats."},
+	model.EventPeerRecovered:         {green, "{worker} resumed its heartbeats."},
+	model.EventPeerRejoined:          {green, "{worker} came back after its shutdown."},
+	model.EventPeerRemoved:           {grey, "{worker} was forgotten."},
+	model.EventPeerIDConflict:        {amber, "Two processes used the id {worker}."},
+	model.EventPeerStuck:             {amber, "{worker} stopped making progress."},
+	model.EventPeerStuckEnded:        {green, "{worker} is no longer stuck."},
+	model.EventPeerFlapping:          {amber, "{worker} keeps timing out and coming back."},
+	model.EventPeerFlappingEnded:     {green, "{worker} is steady again."},
+	model.EventPeerDrainRequested:    {blue, "{worker} was asked to drain."},
+	model.EventPeerDrainRequestEnded: {grey, "{worker} is no longer asked to drain."},
+
+	model.EventOrphanDetected:  {amber, "{worker} left {uncovered} without an owner."},
+	model.EventOrphanEscalated: {grey, "{worker} ended before another worker had {uncovered}."},
+	model.EventOrphanClaimed:   {blue, "{successor} claimed {work} from {worker}."},
+	model.EventOrphanResolved:  {grey, "The wait for a new owner of {work} ended."},
+
+	model.EventSubscriptionConflict:         {amber, "Several workers reported {work}."},
+	model.EventSubscriptionConflictResolved: {green, "The conflict over {work} ended."},
+	model.EventSubscriptionUnserved:         {amber, "Alarm: no worker served {work}."},
+	model.EventSubscriptionServed:           {green, "The alarm for {work} ended."},
+	model.EventSubscriptionStalled:          {amber, "{work} stalled on {worker}."},
+	model.EventSubscriptionStallEnded:       {green, "The stall of {work} ended."},
+	model.EventSubscriptionPaused:           {grey, "An operator paused {work}."},
+	model.EventSubscriptionResumed:          {green, "{work} may run again."},
+	model.EventSubscriptionOrphaned:         {amber, "Alarm: no worker took {work} over from {worker}."},
+	model.EventSubscriptionOrphanedEnded:    {green, "The alarm for {work} ended."},
+	model.EventSubscriptionOverdue:          {amber, "Alarm: {worker} kept {work} past its deadline."},
+	model.EventSubscriptionOverdueEnded:     {green, "{worker} is no longer overdue."},
+	model.EventSubscriptionStuck:            {amber, "Alarm: {worker} was stuck with {work}."},
+	model.EventSubscriptionStuckEnded:       {green, "The alarm for {worker} ended."},
+	model.EventRolloutFailing:               {amber, "Alarm: {work} kept failing in the rollout."},
+	model.EventRolloutFailingEnded:          {green, "The rollout is no longer failing."},
+	model.EventRunFailed:                    {amber, "{work} {end} on {worker}."},
+
+	model.EventAssignmentCreated:      {blue, "{worker} was asked to take {work}."},
+	model.EventAssignmentDelivered:    {blue, "{worker} received the request to take {work}."},
+	model.EventAssignmentAcknowledged: {blue, "{worker} acknowledged the request to take {work}."},
+	model.EventAssignmentExpired:      {grey, "{worker} did not answer the request to take {work}."},
+
+	model.EventGroupMassStaleness:      {amber, "{stale} workers timed out together."},
+	model.EventGroupMassStalenessEnded: {grey, "The delay for {stale} workers ended."},
+	model.EventLeaderChanged:           {grey, "{leader} became the leader."},
+	model.EventStoreRolledBack:         {amber, "The store lost {changes}."},
+	model.EventWebhookDisabled:         {amber, "The webhook {url} was disabled."},
+}
+
+func (p *screen) wordingOf(e *model.Event) wording {
+	switch {
+	case e.Type == model.EventPeerTerminated && p.stillLeaving(e):
+		return wording{amber, "{worker} passed its deadline, and may still be working."}
+	case e.Type == model.EventOrphanDetected && e.Data.Cause == model.StatusDraining:
+		return wording{blue, "{worker} needed a successor for {uncovered}."}
+	case e.Data.Resolution == model.ResolvedTakenOver:
+		return wording{green, "{successor} took {work} over from {worker}."}
+	case e.Data.Resolution == model.ResolvedRecovered:
+		return wording{green, "{worker} took {work} back."}
+	}
+	return cmp.Or(wordings[e.Type], wording{grey, string(e.Type)}) // a newer release may have written the journal
+}
+
+// stillLeaving reports whether the drain that an event is about goes on past its deadline.
+func (p *screen) stillLeaving(e *model.Event) bool {
+	x, err := p.Reader.Peer(model.PeerKey{Group: e.Data.Group, InstanceID: e.Data.InstanceID})
+	return err == nil && (x.EndUncertain || x.Overdue) && x.Shutdown.ReceivedAt.Sub(e.Timestamp) < time.Microsecond
+}
+
+var namedPlace = regexp.MustCompile(`\{\w+\}`)
+
+// sentence fills the places of a wording.
+func (p *screen) sentence(text string, d *model.EventData) node {
+	values := each(namedPlace.FindAllString(text, -1), func(place string) any { return p.phrase(place, d) })
+	return say(namedPlace.ReplaceAllString(text, "{}"), values...)
+}
+
+func (p *screen) phrase(place string, d *model.EventData) node {
+	switch place {
+	case "{worker}":
+		return cmp.Or(p.peerLink(d.Group, d.InstanceID), say("a worker"))
+	case "{work}":
+		return cmp.Or(p.subscriptionLinks(d.Group, d.About(), 2), say("work"))
+	case "{uncovered}":
+		return cmp.Or(p.subscriptionLinks(d.Group, d.Uncovered, 2), say("work"))
+	case "{successor}":
+		ids := successorsIn(d)
+		return cmp.Or(p.peerLinks(d.Group, ids, len(ids)), say("a successor"))
+	case "{end}":
+		return nodeOf(cmp.Or(d.End, model.RunFailed))
+	case "{stale}":
+		return say("{} of {}", d.StaleCount, d.PeerCount)
+	case "{leader}":
+		return name(cmp.Or(d.Identity, "A replica"))
+	case "{changes}":
+		return cmp.Or(say("the changes after {}", p.clock(*cmp.Or(d.LostSince, &time.Time{}))), say("all changes"))
+	case "{url}":
+		return views.Name(d.URL)
+	}
+	return nil
+}
+
+// eventDetails has what an event's sentence leaves out.
+func (p *screen) eventDetails(e *model.Event) node {
+	d := &e.Data
+	resolutionSaid := d.Resolution == model.ResolvedTakenOver || d.Resolution == model.ResolvedRecovered
+	return join(" · ", nodes(
+		p.inGroup(d.Group), when(!resolutionSaid, spaced(d.Resolution)),
+		when(d.Intent != model.IntentGraceful, spaced(d.Intent)), name(d.Reason),
+		say("version {}", name(d.Version)), name(d.Detail),
+		say("served by {}", p.peerLinks(d.Group, d.Peers, len(d.Peers))),
+		say("incarnations {}", some(d.Incarnations, 2)),
+		when(d.InFlightCount != nil && *d.InFlightCount > 0, say("{} in flight", given(d.InFlightCount))),
+		when(d.BehindSeconds > 0, say("{} behind", behindText(d.BehindSeconds))), say("by {}", d.By)))
+}

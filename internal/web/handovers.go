@@ -1,0 +1,90 @@
+package web
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
+)
+
+// happening is one row of the journal: an event, or the events of one orderly shutdown, the oldest first.
+type happening []*model.Event
+
+func oneByOne(entries []query.JournalEntry) []happening {
+	return each(entries, func(e query.JournalEntry) happening { return happening{&e.Event} })
+}
+
+// foldHandovers joins the events of each orderly shutdown, at the place of its first. Any other event about that
+// worker, such as an alarm, ends the row.
+func foldHandovers(newestFirst []query.JournalEntry) (rows []happening) {
+	open := map[model.PeerKey]int{}
+	for i := range slices.Backward(newestFirst) {
+		e := &newestFirst[i].Event
+		worker := model.PeerKey{Group: e.Data.Group, InstanceID: e.Data.InstanceID}
+		if at, found := open[worker]; found && continuesHandover(e) {
+			rows[at] = append(rows[at], e)
+			continue
+		}
+		delete(open, worker)
+		if e.Type == model.EventPeerDraining || e.Type == model.EventPeerTerminated {
+			open[worker] = len(rows)
+		}
+		rows = append(rows, happening{e})
+	}
+	slices.Reverse(rows)
+	return rows
+}
+
+func continuesHandover(e *model.Event) bool {
+	switch e.Type {
+	case model.EventPeerTerminated, model.EventOrphanDetected, model.EventOrphanClaimed, model.EventOrphanEscalated:
+		return true
+	default:
+		return e.Data.Resolution == model.ResolvedTakenOver
+	}
+}
+
+// handover sums a shutdown up. In its event, Subscriptions were handed over, and Uncovered were not.
+func (p *screen) handover(events happening) (wording, model.Event) {
+	last := events[0] // the newest event about the worker itself
+	waiting := map[string]bool{}
+	handed := map[string][]string{}
+	for _, e := range events {
+		if e.Type == model.EventPeerTerminated {
+			last = e
+		}
+		for _, sub := range e.Data.Uncovered {
+			waiting[sub] = true
+		}
+		if e.Type == model.EventOrphanResolved {
+			for _, sub := range e.Data.Subscriptions {
+				delete(waiting, sub)
+				handed[sub] = append([]string{e.Data.Claimant}, e.Data.CoveredBy[sub]...)
+			}
+		}
+	}
+	sum := *last
+	sum.Data.Subscriptions = slices.Collect(maps.Keys(handed))
+	sum.Data.CoveredBy = handed
+	sum.Data.Uncovered = slices.Collect(maps.Keys(waiting))
+	sum.Data.By = events[0].Data.By
+	w := p.wordingOf(last)
+	if len(handed) > 0 {
+		w.sentence += " It handed {work} over to {successor}."
+	}
+	if len(waiting) > 0 {
+		w.sentence += " It needed a successor for {uncovered}."
+	}
+	return w, sum
+}
+
+// successorsIn returns the workers that have claimed or taken over an event's subscriptions.
+func successorsIn(d *model.EventData) []string {
+	ids := []string{d.Claimant}
+	for _, covering := range d.CoveredBy {
+		ids = append(ids, covering...)
+	}
+	slices.Sort(ids)
+	return slices.DeleteFunc(slices.Compact(ids), func(id string) bool { return id == "" })
+}
