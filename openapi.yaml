@@ -49,12 +49,14 @@ security:
 tags:
   - name: workers
     description: Heartbeats and shutdown notifications from workers.
+  - name: orphans
+    description: Subscriptions that need a new owner.
+  - name: webhooks
+    description: Calls to your automation, signed according to Standard Webhooks.
   - name: workloads
     description: The subscriptions that should run in a group, and their owners.
   - name: peers
     description: Worker processes and their status.
-  - name: orphans
-    description: Subscriptions that need a new owner.
   - name: claims
     description: One peer's exclusive right to take over one subscription.
   - name: assignments
@@ -71,8 +73,6 @@ tags:
     description: Ordered events, as pages or as a stream.
   - name: audit
     description: The changes that operators and admins made.
-  - name: webhooks
-    description: Calls to your automation, signed according to Standard Webhooks.
   - name: silences
     description: Periods without webhook deliveries, for planned maintenance.
   - name: operations
@@ -100,6 +100,9 @@ paths:
           application/json:
             schema: {$ref: '#/components/schemas/HeartbeatRequest'}
             examples:
+              usual:
+                summary: A worker with one subscription
+                value: {group: example, instance_id: worker-1, subscriptions: [invoices]}
               smallest:
                 summary: The smallest heartbeat
                 value: {instance_id: worker-1}
@@ -144,6 +147,81 @@ paths:
                         orphan_id: orp_9f2c
                     assignments: []
                     directives: []
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '415': {$ref: '#/components/responses/UnsupportedMediaType'}
+        '422': {$ref: '#/components/responses/Invalid'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/shutdowns:
+    post:
+      tags: [workers]
+      operationId: postShutdown
+      x-coordsvc-scopes: [worker]
+      x-coordsvc-binding: {covers: instance, group: body.group, default: default, instance: body.instance_id}
+      x-coordsvc-repeatable: true
+      x-coordsvc-audit: peer.shut_down
+      summary: Announce that a peer is leaving
+      description: |
+        After a 2xx, the notification is durable. The peer is `draining` until its deadline, and then `terminated`. When
+        the work has stopped, send `finished: true`, so that the next owner can begin at once. The peer is `healthy`
+        again if another `incarnation` sends a heartbeat, or if the process outlives its announcement.
+
+        Send at most one of `expected_completion_at` and `drain_timeout_seconds`. A drain of 0 s terminates the peer at
+        once. A further notification during the drain continues the same episode. The newest `initiated_at` sets the
+        window and the counts, and the most urgent intent stays. If `subscriptions` is present, even empty, it replaces
+        the list from the heartbeats.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/ShutdownRequest'}
+            examples:
+              rollingUpdate:
+                summary: A preStop hook
+                value: {group: example, instance_id: worker-1, intent: graceful, drain_timeout_seconds: 25}
+              finished:
+                summary: The last call of a worker
+                value: {group: example, instance_id: worker-1, intent: graceful, finished: true}
+              spot:
+                summary: A spot termination with every field
+                value:
+                  instance_id: worker-3
+                  group: orders
+                  intent: preemption
+                  initiated_at: '2026-07-27T12:00:00+00:00'
+                  expected_completion_at: '2026-07-27T12:02:00+00:00'
+                  subscriptions: [order-projection]
+                  in_flight_count: 15
+                  metadata: {spot_termination_time: '2026-07-27T12:02:00Z'}
+                  incarnation: 2f6c1d0e
+      responses:
+        '202':
+          description: The notification is durable. `outcome` has its effect.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/ShutdownReply'}
+              examples:
+                draining:
+                  value:
+                    notification:
+                      group: orders
+                      instance_id: worker-3
+                      intent: preemption
+                      initiated_at: '2026-07-27T12:00:00Z'
+                      expected_completion_at: '2026-07-27T12:02:00Z'
+                      deadline: '2026-07-27T12:02:00Z'
+                      received_at: '2026-07-27T12:00:00.2Z'
+                      subscriptions: [order-projection]
+                      in_flight_count: 15
+                      metadata: {spot_termination_time: '2026-07-27T12:02:00Z'}
+                      incarnation: 2f6c1d0e
+                    status: draining
+                    outcome: accepted
+                    time_remaining_seconds: 119.8
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -315,81 +393,6 @@ paths:
                           detail: '/heartbeats/1/labels/zone holds the control character U+0007; send printable characters'
                           errors:
                             - {pointer: /heartbeats/1/labels/zone, detail: 'holds the control character U+0007; send printable characters'}
-        '400': {$ref: '#/components/responses/BadRequest'}
-        '401': {$ref: '#/components/responses/Unauthorized'}
-        '403': {$ref: '#/components/responses/Forbidden'}
-        '413': {$ref: '#/components/responses/TooLarge'}
-        '415': {$ref: '#/components/responses/UnsupportedMediaType'}
-        '422': {$ref: '#/components/responses/Invalid'}
-        '429': {$ref: '#/components/responses/Limited'}
-        '500': {$ref: '#/components/responses/Internal'}
-        '503': {$ref: '#/components/responses/Unavailable'}
-  /v1/shutdowns:
-    post:
-      tags: [workers]
-      operationId: postShutdown
-      x-coordsvc-scopes: [worker]
-      x-coordsvc-binding: {covers: instance, group: body.group, default: default, instance: body.instance_id}
-      x-coordsvc-repeatable: true
-      x-coordsvc-audit: peer.shut_down
-      summary: Announce that a peer is leaving
-      description: |
-        After a 2xx, the notification is durable. The peer is `draining` until its deadline, and then `terminated`. When
-        the work has stopped, send `finished: true`, so that the next owner can begin at once. The peer is `healthy`
-        again if another `incarnation` sends a heartbeat, or if the process outlives its announcement.
-
-        Send at most one of `expected_completion_at` and `drain_timeout_seconds`. A drain of 0 s terminates the peer at
-        once. A further notification during the drain continues the same episode. The newest `initiated_at` sets the
-        window and the counts, and the most urgent intent stays. If `subscriptions` is present, even empty, it replaces
-        the list from the heartbeats.
-      requestBody:
-        required: true
-        content:
-          application/json:
-            schema: {$ref: '#/components/schemas/ShutdownRequest'}
-            examples:
-              rollingUpdate:
-                summary: A preStop hook
-                value: {instance_id: worker-3, intent: graceful, drain_timeout_seconds: 25}
-              finished:
-                summary: The last call of a worker
-                value: {instance_id: worker-3, incarnation: 2f6c1d0e, intent: graceful, finished: true}
-              spot:
-                summary: A spot termination with every field
-                value:
-                  instance_id: worker-3
-                  group: orders
-                  intent: preemption
-                  initiated_at: '2026-07-27T12:00:00+00:00'
-                  expected_completion_at: '2026-07-27T12:02:00+00:00'
-                  subscriptions: [order-projection]
-                  in_flight_count: 15
-                  metadata: {spot_termination_time: '2026-07-27T12:02:00Z'}
-                  incarnation: 2f6c1d0e
-      responses:
-        '202':
-          description: The notification is durable. `outcome` has its effect.
-          content:
-            application/json:
-              schema: {$ref: '#/components/schemas/ShutdownReply'}
-              examples:
-                draining:
-                  value:
-                    notification:
-                      group: orders
-                      instance_id: worker-3
-                      intent: preemption
-                      initiated_at: '2026-07-27T12:00:00Z'
-                      expected_completion_at: '2026-07-27T12:02:00Z'
-                      deadline: '2026-07-27T12:02:00Z'
-                      received_at: '2026-07-27T12:00:00.2Z'
-                      subscriptions: [order-projection]
-                      in_flight_count: 15
-                      metadata: {spot_termination_time: '2026-07-27T12:02:00Z'}
-                      incarnation: 2f6c1d0e
-                    status: draining
-                    outcome: accepted
-                    time_remaining_seconds: 119.8
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -1719,34 +1722,6 @@ paths:
         '429': {$ref: '#/components/responses/Limited'}
         '500': {$ref: '#/components/responses/Internal'}
         '503': {$ref: '#/components/responses/Unavailable'}
-  /v1/orphaned-subscriptions:
-    get:
-      tags: [orphans]
-      operationId: getOrphanedSubscriptions
-      x-coordsvc-scopes: [viewer, worker]
-      x-coordsvc-binding: {covers: peers, group: query.group, default: default}
-      summary: List orphans in the original protocol's format
-      description: |
-        Maps the id of each draining, terminated or stale peer in one group to its subscriptions. It includes
-        subscriptions that another peer covers, and omits peers without any. `GET /v1/orphans` has the details.
-      parameters:
-        - {$ref: '#/components/parameters/GroupOfPath'}
-      responses:
-        '200':
-          description: The map. It is empty if no such peer has subscriptions.
-          content:
-            application/json:
-              schema: {$ref: '#/components/schemas/OrphanedSubscriptions'}
-              examples:
-                one:
-                  value: {worker-3: [order-projection, inventory-sync]}
-        '400': {$ref: '#/components/responses/BadRequest'}
-        '401': {$ref: '#/components/responses/Unauthorized'}
-        '403': {$ref: '#/components/responses/Forbidden'}
-        '422': {$ref: '#/components/responses/Invalid'}
-        '429': {$ref: '#/components/responses/Limited'}
-        '500': {$ref: '#/components/responses/Internal'}
-        '503': {$ref: '#/components/responses/Unavailable'}
   /v1/orphans:
     get:
       tags: [orphans]
@@ -1942,6 +1917,34 @@ paths:
         '409': {$ref: '#/components/responses/Conflict'}
         '413': {$ref: '#/components/responses/TooLarge'}
         '415': {$ref: '#/components/responses/UnsupportedMediaType'}
+        '422': {$ref: '#/components/responses/Invalid'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/orphaned-subscriptions:
+    get:
+      tags: [orphans]
+      operationId: getOrphanedSubscriptions
+      x-coordsvc-scopes: [viewer, worker]
+      x-coordsvc-binding: {covers: peers, group: query.group, default: default}
+      summary: List orphans in the original protocol's format
+      description: |
+        Maps the id of each draining, terminated or stale peer in one group to its subscriptions. It includes
+        subscriptions that another peer covers, and omits peers without any. `GET /v1/orphans` has the details.
+      parameters:
+        - {$ref: '#/components/parameters/GroupOfPath'}
+      responses:
+        '200':
+          description: The map. It is empty if no such peer has subscriptions.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/OrphanedSubscriptions'}
+              examples:
+                one:
+                  value: {worker-3: [order-projection, inventory-sync]}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
         '422': {$ref: '#/components/responses/Invalid'}
         '429': {$ref: '#/components/responses/Limited'}
         '500': {$ref: '#/components/responses/Internal'}
@@ -3244,9 +3247,9 @@ paths:
             examples:
               orphans:
                 value:
-                  url: https://automation.example/hooks/coordsvc
+                  url: http://127.0.0.1:9000/coordsvc
                   event_types: ['orphan.*']
-                  groups: [orders]
+                  groups: [example]
                   description: Restarts orphaned work
       responses:
         '201':
@@ -3738,7 +3741,7 @@ paths:
       x-coordsvc-binding: {covers: nothing}
       x-coordsvc-local: true
       summary: This contract as a page
-      description: Works without a network.
+      description: A browser gets Swagger UI, which calls no other host. Other callers get an index.
       responses:
         '200':
           description: The reference page.
@@ -3820,7 +3823,7 @@ components:
       name: id
       in: path
       required: true
-      description: The record's id, percent-encoded.
+      description: The record's id from its list, percent-encoded.
       schema: {type: string, minLength: 1}
       example: orp_9f2c
     ElectionPath:

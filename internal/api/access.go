@@ -43,6 +43,17 @@ func (a *API) admit(r *http.Request, path string) (*http.Request, error) {
 	return r.WithContext(auth.With(r.Context(), p)), nil
 }
 
+// refuseEntry answers a request that admit has refused. A browser cannot send a token to /docs, so that page asks for it.
+func (a *API) refuseEntry(w http.ResponseWriter, r *http.Request, path string, err error) {
+	secure(w.Header())
+	if errors.Is(err, errUnauthenticated) && a.wantsViewer(r, path) {
+		w.Header().Set("WWW-Authenticate", a.answerTo(err).challenge)
+		docsPage{Viewer: true}.send(w, http.StatusUnauthorized)
+		return
+	}
+	a.refuse(w, r, err)
+}
+
 // needsNoToken: whether the process lives and gets traffic is no secret; what it is made of, and what is
 // wrong with it, is.
 func needsNoToken(r *http.Request, path string) bool {

@@ -9,7 +9,6 @@ import (
 	"net/url"
 	"runtime/debug"
 	"strings"
-	"sync"
 
 	"github.com/getkin/kin-openapi/openapi3"
 	"github.com/labstack/echo/v4"
@@ -45,13 +44,7 @@ type API struct {
 	router     *echo.Echo
 	origins    *http.CrossOriginProtection
 	jsonType   []string
-	spec       spec
-}
-
-// spec is the contract: openapi.yaml, and a page of it to read.
-type spec struct {
-	text []byte
-	page func() ([]byte, error)
+	spec       []byte
 }
 
 // Document is the parsed openapi.yaml. It never changes, so several APIs may share one.
@@ -83,12 +76,11 @@ func New(opts Options) *API {
 		streams:  newStreams(opts.MaxStreams, errTooManyStreams, opts.Term),
 		polls:    newStreams(opts.MaxPolls, errTooManyPolls, opts.Term),
 		origins:  http.NewCrossOriginProtection(),
-		spec:     spec{text: servedSpec(opts.Spec.text, opts.BasePath)},
+		spec:     servedSpec(opts.Spec.text, opts.BasePath),
 	}
 	a.byInstance = routesByInstance(opts.Calls)
 	a.parameters = parametersOf(doc)
 	a.bodies.vocabularies = vocabulariesOf(doc, opts.Calls)
-	a.spec.page = sync.OnceValues(func() ([]byte, error) { return renderDocs(doc) })
 	a.router = a.newRouter()
 	return a
 }
@@ -138,8 +130,7 @@ func (a *API) serve(w *recorder, r *http.Request) {
 	path, ok := strings.CutPrefix(r.URL.Path, a.opts.BasePath)
 	r, err := a.admit(r, path)
 	if err != nil {
-		secure(w.Header())
-		a.refuse(w, r, err)
+		a.refuseEntry(w, r, path, err)
 		return
 	}
 	if !ok || !a.serveHeartbeat(w, r, path) {
@@ -165,6 +156,10 @@ func (a *API) serveOther(w *recorder, r *http.Request) {
 	if _, err := url.ParseQuery(r.URL.RawQuery); err != nil {
 		// A parameter that is dropped because it cannot be read would widen what is asked for.
 		a.send(w, r, newAnswer("bad-parameter", "The query is not correctly percent-encoded."), err)
+		return
+	}
+	if r.URL.Path == "/docs/" {
+		http.Redirect(w, r, a.opts.BasePath+"/docs", http.StatusFound)
 		return
 	}
 	if strings.HasPrefix(r.URL.Path, "//") && isAPI(r.URL.Path[1:]) {

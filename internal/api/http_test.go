@@ -328,7 +328,7 @@ func TestAppendHeartbeatReply_HeartbeatReplyIsEncodedAsTheContractsType(t *testi
 	}
 }
 
-func TestRenderDocs_TheReferencePageNeedsNothingFromElsewhere(t *testing.T) {
+func TestGetDocs_TheIndexHasEveryAnchorAndNeedsNoScript(t *testing.T) {
 	t.Parallel()
 	h := start(t)
 	r := h.want(200, "GET", "/docs", nil)

@@ -57,15 +57,16 @@ func (r *routes) GetBackup(c echo.Context) error {
 }
 
 func (r *routes) GetOpenAPI(c echo.Context) error {
-	return r.blob(c, opOpenAPI, "application/yaml", r.api.spec.text)
+	return r.blob(c, opOpenAPI, "application/yaml", r.api.spec)
 }
 
 func (r *routes) GetDocs(c echo.Context) error {
-	page, err := r.api.spec.page()
-	if err != nil {
+	if err := r.api.may(c.Request(), opDocs, nil); err != nil {
 		return err
 	}
-	return r.blob(c, opDocs, "text/html; charset=utf-8", page)
+	page := docsPage{Index: r.api.opts.Spec.parsed, Viewer: r.api.wantsViewer(c.Request(), c.Path())}
+	page.send(c.Response(), http.StatusOK)
+	return nil
 }
 
 func (r *routes) GetDocsStyle(c echo.Context) error {

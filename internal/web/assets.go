@@ -5,15 +5,16 @@ import (
 	"io/fs"
 	"net/http"
 	"path"
+	"sync"
 )
 
 type assets struct {
-	byName map[string]picture
+	byName map[string]func() picture
 	base   string
 }
 
 func loadAssets(files fs.FS, base string) (*assets, error) {
-	a := &assets{byName: map[string]picture{}, base: base}
+	a := &assets{byName: viewerFiles(), base: base}
 	names, err := fs.Glob(files, "*")
 	if err != nil {
 		return nil, err
@@ -23,7 +24,7 @@ func loadAssets(files fs.FS, base string) (*assets, error) {
 		if err != nil {
 			return nil, err
 		}
-		a.byName[name] = pictureOf(body)
+		a.byName[name] = sync.OnceValue(func() picture { return pictureOf(body) })
 	}
 	return a, nil
 }
@@ -38,14 +39,15 @@ func contentType(name string) string {
 
 // url is a file's address; its content's hash makes it safe to keep for ever.
 func (a *assets) url(name string) string {
-	return a.base + "/static/" + name + "?v=" + a.byName[name].tag
+	return a.base + "/static/" + name + "?v=" + a.byName[name]().tag
 }
 
 func (a *assets) serve(w http.ResponseWriter, r *http.Request, name string) bool {
-	f, ok := a.byName[name]
-	if !ok {
+	load, ok := a.byName[name]
+	if !ok || load().err != nil {
 		return false
 	}
+	f := load()
 	h := w.Header()
 	h.Set("Content-Type", contentType(name))
 	h.Set("Cache-Control", "no-cache")

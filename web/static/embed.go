@@ -1,7 +1,8 @@
 // Package static embeds the dashboard's files, so that the binary needs nothing beside it.
 //
 // htmx (2.0.11) and its morphing extension idiomorph (0.8.0) are vendored unchanged, with their licences
-// (Zero-Clause BSD). Everything else here is this project's own.
+// (Zero-Clause BSD). Everything else here is this project's own. api.js and api.css set up Swagger UI (Apache-2.0),
+// whose files come from the module swaggest/swgui.
 package static
 
 import "embed"

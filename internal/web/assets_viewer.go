@@ -1,0 +1,35 @@
+package web
+
+import (
+	"bytes"
+	"compress/gzip"
+	"io"
+	"sync"
+
+	swaggerui "github.com/swaggest/swgui/v5/static"
+)
+
+// viewerFiles are those of Swagger UI that /docs needs. Each is unpacked at its first use, because they take 2 MB.
+func viewerFiles() map[string]func() picture {
+	files := map[string]func() picture{}
+	for _, name := range []string{"swagger-ui-bundle.js", "swagger-ui.css"} {
+		files[name] = sync.OnceValue(func() picture { return unpackViewerFile(name) })
+	}
+	return files
+}
+
+func unpackViewerFile(name string) picture {
+	packed, err := swaggerui.FS.ReadFile(name + ".gz")
+	if err != nil {
+		return picture{err: err}
+	}
+	unpacker, err := gzip.NewReader(bytes.NewReader(packed))
+	if err != nil {
+		return picture{err: err}
+	}
+	body, err := io.ReadAll(unpacker)
+	if err != nil {
+		return picture{err: err}
+	}
+	return pictureOf(body)
+}
