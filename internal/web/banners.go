@@ -37,17 +37,8 @@ func (p *screen) banners() (list []node) {
 			add(part.Name, say("{} unavailable", title), all(whileDown(part.Name), dim(name(part.Reason))))
 		}
 	}
-	for _, g := range p.groups() {
-		if !g.MassStaleUntil.IsZero() {
-			add(
-				elementID("mass", g.Group),
-				say("Mass staleness in {}", g.Group),
-				say(
-					"At least half of its workers timed out together, so check the network. Orphan events wait until {}.",
-					p.clock(g.MassStaleUntil),
-				),
-			)
-		}
+	if !p.isOverview { // the overview has it beside the orphans
+		list = append(list, p.massStaleness())
 	}
 	silences := p.Webhooks.ActiveSilences()
 	for _, s := range silences[:min(len(silences), namesShown)] {
@@ -62,4 +53,16 @@ func (p *screen) banners() (list []node) {
 			say("Workers that could not reach it do not turn stale before {}.", p.clock(p.sum.GraceUntil))))
 	}
 	return list
+}
+
+func (p *screen) massStaleness() node {
+	const text = "At least half of its workers timed out together, so check the network. Orphan events wait until {}."
+	var list []node
+	for _, g := range p.groups() {
+		if !g.MassStaleUntil.IsZero() {
+			list = append(list, banner(elementID("mass", g.Group), views.ToneWarn, say("Mass staleness in {}", g.Group),
+				say(text, p.clock(g.MassStaleUntil))))
+		}
+	}
+	return join("", list)
 }

@@ -2,6 +2,7 @@ package web
 
 import (
 	"cmp"
+	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/query"
@@ -36,8 +37,9 @@ func (p *screen) nextDeadlines() node {
 	})
 	p.failed(err)
 	return extract(p, "deadlines", "Draining", nil, list, func(x *query.Peer) views.Row {
+		group := when(!strings.Contains(x.InstanceID, x.Group), p.inGroup(x.Group)) // a pod's name needs the room
 		r := row(elementID("d", x.Group, x.InstanceID),
-			all(p.peerLink(x.Group, x.InstanceID), p.inGroup(x.Group), span("when", p.drainTime(x))))
+			all(p.peerLink(x.Group, x.InstanceID), group, span("when", p.drainTime(x))))
 		r.Key = peerStatus(x).Key
 		return r
 	}).links(p.to("all drains", p.beside("/drains"))).or("No worker is draining.")

@@ -121,12 +121,13 @@ func (p *screen) phrase(place string, d *model.EventData) node {
 func (p *screen) eventDetails(e *model.Event) node {
 	d := &e.Data
 	resolutionSaid := d.Resolution == model.ResolvedTakenOver || d.Resolution == model.ResolvedRecovered
+	busy := e.Type != model.EventPeerTerminated && d.InFlightCount != nil && *d.InFlightCount > 0
 	return join(" · ", nodes(
 		p.inGroup(d.Group), when(!resolutionSaid, spaced(d.Resolution)),
 		when(d.Intent != model.IntentGraceful, spaced(d.Intent)), name(d.Reason),
 		say("version {}", name(d.Version)), name(d.Detail),
 		say("served by {}", p.peerLinks(d.Group, d.Peers, len(d.Peers))),
 		say("incarnations {}", some(d.Incarnations, 2)),
-		when(d.InFlightCount != nil && *d.InFlightCount > 0, say("{} in flight", given(d.InFlightCount))),
+		when(busy, say("{} in flight", given(d.InFlightCount))),
 		when(d.BehindSeconds > 0, say("{} behind", behindText(d.BehindSeconds))), say("by {}", d.By)))
 }

@@ -36,7 +36,7 @@ func groupColumns() []views.Column {
 		{Name: "Health", Width: views.WidthStatus},
 		{Name: "Last hour", Width: views.WidthAge, Wide: true},
 		{Name: "Working", Width: views.WidthShare, Steady: true},
-		{Name: "Workers", Width: views.WidthDrain},
+		{Name: "Workers", Width: views.WidthState},
 		{Name: "Version", Width: views.WidthRollout, Wide: true},
 	}
 }

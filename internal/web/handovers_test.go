@@ -27,8 +27,8 @@ func TestFoldHandovers_ACleanHandoverIsOneRowAndAnAlarmIsNotHidden(t *testing.T)
 		f.leave("old", 0)
 		f.start("default", "new", "2", "s")
 		f.live(time.Second)
-		assert.Regexp(t, `00:00:01 new joined. peer.joined 00:00:00 old shut down. It handed s over to new. 5 events `+
-			`00:00:00 old joined.`, f.reads("/events#events"))
+		f.shows("/events?group=default#events",
+			"new joined. peer.joined 00:00:00 old shut down. It handed s over to new. 5 events 00:00:00 old joined.")
 		f.shows(f.link("/events", "5 events"), "new took s over from old. orphan.resolved", "orphan.escalated")
 
 		f.leave("new", 0)

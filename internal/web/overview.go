@@ -17,21 +17,20 @@ const peersPerPage, orphansPerPage, eventsPerPage, groupsShown = 40, 12, 15, 12
 // peersInOverview leaves most of the overview to the groups.
 const peersInOverview = 12
 
-// overview stays in place during a rollout: its rows and side panels have fixed heights, and only an alarm adds a
-// panel. It names a placed subscription only there, so its events are those of the workers.
+// overview stays in place during a rollout: its rows and side panels have fixed heights, and whatever comes and goes
+// follows them. It names a placed subscription only among what needs attention, so its events are those of the workers.
 func (p *screen) overview() []node {
 	if p.sum.TotalGroups == 0 && !p.has(narrowing()...) {
 		return p.firstSteps()
 	}
-	troubled := slices.DeleteFunc(slices.Clone(p.groupsListed()), func(g query.GroupSummary) bool {
-		return !g.Health.Level.NeedsPerson()
-	})
-	lead := []node{
-		p.tiles(), p.groupTable(), p.worstTroubles(troubled, false), p.filter(searchPeers, paramStatus),
-		p.peers(peersInOverview),
+	p.isOverview = true
+	troubles := p.worstTroubles(p.groupsListed(), false)
+	if table, is := troubles.(*panel); is {
+		table.Columns = nil // a list fits the narrow column
 	}
-	return []node{views.Block("overview", columns(lead,
-		p.nextDeadlines(), p.unplacedOrphans(), p.events(eventsOf{types: "peer.* group.* leader.* store.*"}))...)}
+	lead := []node{p.tiles(), p.groupTable(), p.filter(searchPeers, paramStatus), p.peers(peersInOverview)}
+	return []node{views.Block("overview", columns(lead, p.nextDeadlines(), p.unplacedOrphans(), p.massStaleness(),
+		troubles, p.events(eventsOf{types: "peer.* group.* leader.* store.*"}))...)}
 }
 
 // firstSteps stands in place of a page while there is nothing to show.

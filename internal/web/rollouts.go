@@ -71,7 +71,7 @@ func versionCell(versions []query.VersionReport) node {
 		return name(versions[0].Name)
 	}
 	r := progressOf(versions)
-	return all(r.direction(), below(r.bar(), say("{} of {} workers", r.newest.Workers, r.workers)))
+	return all(span("tail", span("", r.direction())), below(r.bar(), say("{} of {} workers", r.newest.Workers, r.workers)))
 }
 
 // runningRollout is nil unless a group has several versions.

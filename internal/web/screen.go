@@ -32,7 +32,8 @@ type screen struct {
 	id, title string
 	crumb     node
 	// fixed pages do not update, because the reader types or copies there.
-	fixed bool
+	fixed      bool
+	isOverview bool
 	// err is the first failed read. The page is an error page then.
 	err error
 }

@@ -13,7 +13,10 @@ const troubledShown, troublesShown = 5, 6
 
 // attention is the table of what does not work, with causes and remedies. It is nil without rows.
 func attention(rows []views.Row, notes ...node) node {
-	return when(len(rows) > 0, &panel{views.Panel{
+	if len(rows) == 0 {
+		return nil
+	}
+	return &panel{views.Panel{
 		ID: "verdict", Title: say("Needs attention"), Rows: rows, Notes: notes,
 		Columns: []views.Column{
 			{Name: "What", Width: views.WidthEvents},
@@ -21,12 +24,12 @@ func attention(rows []views.Row, notes ...node) node {
 			{Name: "Cause", Wide: true},
 			{Name: "Remedies", Width: views.WidthEvents, Wide: true},
 		},
-	}})
+	}}
 }
 
 // worstTroubles is attention for the first of some groups.
 func (p *screen) worstTroubles(groups []query.GroupSummary, withPaused bool) node {
-	several := len(p.groupsListed()) > 1
+	several := len(groups) > 1
 	groups = slices.DeleteFunc(worstFirst(groups), func(g query.GroupSummary) bool {
 		return g.Health.Level == health.Fine && (!withPaused || g.Subscriptions.Paused == 0)
 	})

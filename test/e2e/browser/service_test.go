@@ -27,6 +27,7 @@ type coordsvc struct {
 	t       *testing.T
 	address string
 	dataDir string
+	base    string   // the value of --base-path
 	args    []string // further flags
 	process *exec.Cmd
 	log     *bytes.Buffer
@@ -38,6 +39,9 @@ func startService(t *testing.T, args ...string) *coordsvc {
 	require.NoError(t, err)
 	s := &coordsvc{t: t, address: l.Addr().String(), dataDir: t.TempDir(), args: args}
 	require.NoError(t, l.Close())
+	if i := slices.Index(args, "--base-path"); i >= 0 {
+		s.base = args[i+1]
+	}
 	s.start()
 	t.Cleanup(s.stop)
 	return s
@@ -72,7 +76,7 @@ func (s *coordsvc) stop() {
 	s.process = nil
 }
 
-func (s *coordsvc) url(path string) string { return "http://" + s.address + path }
+func (s *coordsvc) url(path string) string { return "http://" + s.address + s.base + path }
 
 func (s *coordsvc) post(path string, body map[string]any) (answer map[string]any) {
 	s.t.Helper()

@@ -198,7 +198,6 @@ func (b *tab) examine(g *gallery, story string) {
 func TestEveryRealPageIsAccessible(t *testing.T) {
 	t.Parallel()
 	s, b := startService(t), openTab(t)
-	b.failing = true // the reference has no icon
 	s.beat("steady", map[string]any{
 		"subscriptions": []string{"orders"}, "labels": map[string]string{"version": "1"},
 	})
@@ -211,12 +210,10 @@ func TestEveryRealPageIsAccessible(t *testing.T) {
 	for _, path := range []string{
 		"/", "/peers", "/peers/leaving", "/peers?by=version", "/subscriptions", "/subscriptions/mail", "/drains",
 		"/orphans", "/assignments", "/elections", "/events", "/alarms", "/webhooks", "/system", "/docs",
-		"/docs/work-does-not-run.md",
+		"/docs/work-does-not-run.md", "/groups/default",
 	} {
 		b.open(s.url(path))
-		// All calls of the reference are made alike, and so are all schemas: a few stand for them.
-		eval[bool](b,
-			`["operation", "schema"].every(kind => [...document.querySelectorAll("article." + kind)].slice(8).map(e => e.remove()))`)
+		b.until(`!document.getElementById("top") || !!document.querySelector(".opblock")`) // the viewer draws itself
 		b.still("light")
 		assert.Empty(t, b.violations(everyRule), "%s, light", path)
 		b.still("dark")
