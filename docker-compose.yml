@@ -1,6 +1,6 @@
 # Three replicas behind a load balancer, with the Consul and the RabbitMQ that they share.
 #
-#   docker compose up --build                   the dashboard is at http://127.0.0.1:8080/
+#   docker compose up --build --wait            the dashboard is at http://127.0.0.1:8080/
 #   docker compose --profile demo up --build    with a simulated fleet
 #
 # deploy/compose/postgres.yml puts PostgreSQL in the place of Consul.
@@ -18,10 +18,6 @@ x-hardened: &hardened
 x-replica: &replica
   <<: *hardened
   image: coordsvc:local
-  build:
-    context: .
-    args:
-      VERSION: ${VERSION:-unversioned}
   user: "65532:65532"
   # A stop takes up to ten seconds; leadership is handed over in the first.
   stop_grace_period: 15s
@@ -50,6 +46,11 @@ x-settings: &settings
 services:
   coordsvc-1:
     <<: *replica
+    # Only one service builds the image. Several would export the same tag at once, and that can fail.
+    build:
+      context: .
+      args:
+        VERSION: ${VERSION:-unversioned}
     environment:
       <<: *settings
       COORDSVC_IDENTITY: coordsvc-1
@@ -58,6 +59,7 @@ services:
 
   coordsvc-2:
     <<: *replica
+    pull_policy: never
     environment:
       <<: *settings
       COORDSVC_IDENTITY: coordsvc-2
@@ -66,6 +68,7 @@ services:
 
   coordsvc-3:
     <<: *replica
+    pull_policy: never
     environment:
       <<: *settings
       COORDSVC_IDENTITY: coordsvc-3
@@ -125,6 +128,8 @@ services:
     image: rabbitmq:3.13.7-alpine
     hostname: rabbitmq # the node's name, under which its data lies
     user: "100:101"
+    # For workers on this machine. Its own RabbitMQ may have 5672.
+    ports: ["127.0.0.1:${RABBITMQ_PORT:-5673}:5672"]
     environment:
       RABBITMQ_DEFAULT_USER: coordsvc
       RABBITMQ_DEFAULT_PASS: ${RABBITMQ_PASSWORD:-coordsvc}
@@ -142,6 +147,7 @@ services:
   demo:
     <<: *hardened
     image: coordsvc:local
+    pull_policy: never
     profiles: [demo]
     user: "65532:65532"
     command: [demo, --server, "http://coordsvc-1:8080,http://coordsvc-2:8080,http://coordsvc-3:8080", --heartbeat-timeout, "${HEARTBEAT_TIMEOUT:-15s}", --receive-on, "demo:9099"]

@@ -75,6 +75,20 @@ func checkHardened(t *testing.T, p *types.Project) {
 	}
 }
 
+func TestOneServiceBuildsTheImageAndNonePullsIt(t *testing.T) {
+	builders := 0
+	for name, s := range project(t).Services {
+		if s.Build != nil {
+			builders++
+		} else if s.Image == ours && s.PullPolicy != types.PullPolicyNever {
+			t.Errorf("%s would ask a registry for %s", name, ours)
+		}
+	}
+	if builders != 1 {
+		t.Errorf("%d services build the image", builders)
+	}
+}
+
 func TestEveryImageIsPinned(t *testing.T) {
 	for name, s := range project(t).Services {
 		if s.Image != ours && !pinned.MatchString(s.Image) {

@@ -76,7 +76,7 @@ func TestTheImageIsSmallAndNobodysRoot(t *testing.T) {
 	if last.BaseName != "scratch" {
 		t.Errorf("the image is made from %q", last.BaseName)
 	}
-	var user, health, entry, serves bool
+	var user, health, entry, serves, tmp bool
 	for _, c := range last.Commands {
 		switch c := c.(type) {
 		case *instructions.UserCommand:
@@ -87,12 +87,14 @@ func TestTheImageIsSmallAndNobodysRoot(t *testing.T) {
 			entry = !c.PrependShell && slices.Equal(c.CmdLine, []string{"/coordsvc"})
 		case *instructions.CmdCommand:
 			serves = !c.PrependShell && slices.Equal(c.CmdLine, []string{"serve"})
+		case *instructions.CopyCommand:
+			tmp = tmp || c.DestPath == "/tmp" && c.Chown == "65532:65532"
 		case *instructions.RunCommand:
 			t.Errorf("there is no shell to run %v with", c.CmdLine)
 		}
 	}
-	if !user || !health || !entry || !serves {
-		t.Errorf("user %t, health check %t, entry point %t, command %t", user, health, entry, serves)
+	if !user || !health || !entry || !serves || !tmp {
+		t.Errorf("user %t, health check %t, entry point %t, command %t, /tmp %t", user, health, entry, serves, tmp)
 	}
 	for _, s := range all[:len(all)-1] {
 		if !pinned.MatchString(s.BaseName) {
