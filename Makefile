@@ -63,7 +63,7 @@ demo-python: build # The service and five Python workers that are rolled out aga
 	PYTHONPATH=clients/python/src python3 clients/python/examples/rollout.py --coordsvc $(BIN)/coordsvc $(addprefix --listen=,$(COORDSVC_LISTEN))
 
 .PHONY: cluster
-cluster: build ## Three replicas on a real Consul and RabbitMQ, with a simulated fleet
+cluster: build ## Three replicas on a real Consul and RabbitMQ, with a simulated fleet unless FLEET=no
 	scripts/cluster
 
 .PHONY: storybook
@@ -275,7 +275,7 @@ generate: ## Generate code from openapi.yaml and *.templ, and the reference page
 
 .PHONY: manual
 manual: ## Run the manual's commands, write their output into its pages, and take its pictures
-	scripts/install chromium-headless-shell postgresql default-jdk-headless node
+	scripts/install chromium-headless-shell postgresql consul rabbitmq-server amqp-tools default-jdk-headless node
 	$(GO) build -tags browser -o $(BIN)/camera ./test/e2e/tour/camera
 	$(GO) test -tags e2e,engines,clients -count=1 -parallel 8 -run TestPage ./test/e2e/tour -update
 

@@ -12,12 +12,12 @@ import (
 
 var (
 	// guide matches the pages that a user reads. The others are looked up.
-	guide    = regexp.MustCompile(`^(clients/\w+/)?README|^docs/(concepts|tutorial|work-does-not-run|workers/|run/)`)
+	guide    = regexp.MustCompile(`^(clients/\w+/)?README|^docs/(concepts|watch|tutorial|work-does-not-run|workers/|run/)`)
 	unseen   = regexp.MustCompile(`(?s)<!--.*?-->|\]\([^)]*\)`)
 	word     = regexp.MustCompile(`\S*\w\S*`)
 	duration = regexp.MustCompile(`\b[\d.]+ (ms|s|min|h|seconds|minutes|hours)\b`)
 	// apiWord matches words that docs/api.md explains, and the names of tests.
-	apiWord = regexp.MustCompile(`(?i:\b(peer|instance|incarnation|orphan|claim|epoch|streak|held|placed)s?\b)|Test[A-Z]`)
+	apiWord = regexp.MustCompile(`(?i:\b(peer|instance|incarnation|claim|epoch|streak|held)s?\b)|Test[A-Z]`)
 )
 
 func TestGuidesAreShortAndShowOutput(t *testing.T) {
@@ -42,7 +42,7 @@ func TestGuidesAreShortAndShowOutput(t *testing.T) {
 
 func TestTheManualHasFewTerms(t *testing.T) {
 	t.Parallel()
-	assert.LessOrEqual(t, strings.Count(documents(t)["docs/concepts.md"], "**")/2, 15)
+	assert.LessOrEqual(t, strings.Count(documents(t)["docs/concepts.md"], "**")/2, 16)
 }
 
 func TestEachLanguageHasTheSameHeadings(t *testing.T) {

@@ -27,6 +27,7 @@ nav:
   - Start:
       - README.md
       - docs/concepts.md
+      - docs/watch.md
       - docs/tutorial.md
   - Write a worker:
       - Go: docs/workers/go.md

@@ -92,7 +92,7 @@ func tiers() []tier {
 	const (
 		all     = "./..."
 		engines = "postgresql pgbouncer rabbitmq-server redis-server maven default-jdk-headless openssl procps curl " +
-			"haproxy nginx prometheus python3-pika consul kafka zookeeper kubernetes python313"
+			"haproxy nginx prometheus amqp-tools python3-pika consul kafka zookeeper kubernetes python313"
 		clients = "nodejs npm default-jdk-headless maven libpostgresql-jdbc-java python3-pip openssl curl postgresql " +
 			"haproxy procps consul node python python313 generators/python generators/typescript released/e4b7771 released/3a8643e"
 		browser = "chromium-headless-shell curl consul nodejs npm issuer"

@@ -3,9 +3,15 @@
 package tour_test
 
 import (
+	"context"
+	"os"
+	"os/exec"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/coordsvc/coordsvc/test/engine"
+	"github.com/coordsvc/coordsvc/test/program"
 )
 
 func TestPageOfThreeReplicasShowsWhatItsCommandsPrint(t *testing.T) {
@@ -14,4 +20,18 @@ func TestPageOfThreeReplicasShowsWhatItsCommandsPrint(t *testing.T) {
 	access := blocks(t, "docs/run/access.md", "sh")
 	tokens, certificate := access[0], access[1]
 	play(t, "docs/run/replicas.md", tokens+certificate+"echo '"+db.URL(db.Addr(1))+"' >postgres.url")
+}
+
+func TestPageOfHeartbeatsEndsOnConsulAndRabbitMQ(t *testing.T) {
+	t.Parallel()
+	program.Need(t, "amqp-publish")
+	services := "SERVICES_DIR=" + t.TempDir()
+	t.Cleanup(func() { // the terminal's end kills the script that would stop them
+		down := exec.CommandContext(context.WithoutCancel(t.Context()), program.Path(t, "scripts/services"), "down")
+		down.Env = append(os.Environ(), services)
+		out, err := down.CombinedOutput()
+		assert.NoError(t, err, "%s", out)
+	})
+	playScenes(t, "docs/watch.md", "export '"+services+"'\ncat >worker.pl <<'END'\n"+
+		blocks(t, "docs/watch.md", "perl")[0]+"END", needsCluster)
 }

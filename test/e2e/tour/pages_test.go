@@ -16,7 +16,7 @@ import (
 
 func TestPageShowsWhatItsCommandsPrint(t *testing.T) {
 	t.Parallel()
-	for _, name := range []string{"curl", "openssl", "python3"} {
+	for _, name := range []string{"curl", "openssl", "perl", "python3"} {
 		program.Need(t, name)
 	}
 	names := []string{"README.md", "clients/python/README.md"}

@@ -26,25 +26,41 @@ func page(t *testing.T, name string) string {
 	return string(text)
 }
 
-// play runs a page, after a script that provides what its reader has already.
+// play runs a page, after a script that provides what its reader has already. It leaves out a scene that needs a cluster.
 func play(t *testing.T, name, before string) {
 	t.Helper()
-	const anew = "<!-- test: anew -->"
-	scenes := strings.Split(page(t, name), anew)
+	playScenes(t, name, before, func(scene string) bool { return !needsCluster(scene) })
+}
+
+func needsCluster(scene string) bool { return strings.Contains(scene, "<!-- test: cluster ") }
+
+func playScenes(t *testing.T, name, before string, takes func(scene string) bool) {
+	t.Helper()
 	var all sync.WaitGroup // they mostly wait
-	for i := range scenes {
+	for scene := range strings.SplitSeq(page(t, name), "<!-- test: anew -->") {
+		if !takes(scene) {
+			continue
+		}
 		all.Go(func() {
 			t.Run("", func(t *testing.T) {
 				term := openTerminal(t)
 				term.must(before)
-				scenes[i] = blockOrHiddenLine.ReplaceAllStringFunc(scenes[i], term.follow)
+				if played := blockOrHiddenLine.ReplaceAllStringFunc(scene, term.follow); *update && played != scene {
+					rewrite(t, name, scene, played)
+				}
 			})
 		})
 	}
 	all.Wait()
-	if *update && !t.Failed() {
-		require.NoError(t, os.WriteFile(filepath.Join(root, name), []byte(strings.Join(scenes, anew)), 0o600))
-	}
+}
+
+var rewriting sync.Mutex
+
+func rewrite(t *testing.T, name, old, played string) {
+	t.Helper()
+	rewriting.Lock()
+	defer rewriting.Unlock()
+	require.NoError(t, os.WriteFile(filepath.Join(root, name), []byte(strings.Replace(page(t, name), old, played, 1)), 0o600))
 }
 
 var blockOrHiddenLine = regexp.MustCompile("(?ms)^```(\\w*)\n(.*?\n)```$|^<!-- test: (.*?) -->$")
@@ -97,8 +113,8 @@ func (term *terminal) show(command, shown string) string {
 var varying = regexp.MustCompile(strings.Join([]string{
 	`\d{4}-\d\d-\d\dT[\d:.]+Z`,
 	`\b(\d+[hm])*[\d.]+(ms|µs|s)\b`,
-	`\d{12,}|\b(wh|sil)_\w+`,  // tokens and ids
-	`(?m:\S+-\d+ +[1-9]\d*$)`, // a step's count, and the process that saved it
+	`\d{12,}|\b(wh|sil|orp)_\w+`, // tokens and ids
+	`(?m:\S+-\d+ +[1-9]\d*$)`,    // a step's count, and the process that saved it
 	`\b(worker|replica)-\d\b`,
 	`\b\d+ records\b`,
 }, "|"))

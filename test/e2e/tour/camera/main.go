@@ -15,15 +15,15 @@ import (
 func main() {
 	browser := flag.String("browser", "chromium", "the browser's path")
 	height := flag.Int64("height", 700, "the picture's height")
+	width := flag.Int64("width", 1100, "the picture's width")
 	file := flag.String("o", "page.png", "the file to write")
 	flag.Parse()
-	if err := shoot(*browser, flag.Arg(0), *height, *file); err != nil {
+	if err := shoot(*browser, flag.Arg(0), *width, *height, *file); err != nil {
 		log.Fatal(err)
 	}
 }
 
-func shoot(browser, url string, height int64, file string) error {
-	const width = 1100
+func shoot(browser, url string, width, height int64, file string) error {
 	options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath(browser),
 		chromedp.Flag("disable-component-update", true))
 	allocator, stopBrowser := chromedp.NewExecAllocator(context.Background(), options...)

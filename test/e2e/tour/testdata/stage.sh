@@ -4,6 +4,12 @@
 # await PATTERN COMMAND... repeats a command until its output has the pattern.
 await() { until "${@:2}" 2>&1 | tee awaited.log | grep -E "$1" >/dev/null; do sleep 0.5; done; }
 
+# printed has the output of the page's commands so far, also of those in the background.
+printed() { cat [0-9]*.log; }
+
+# await_block waits until each line of the page's last block is printed, whatever its time.
+await_block() { sed -E 's/^[0-9T:-]+Z //' block | while read -r line; do await "$line" printed; done; }
+
 await_service() { await 'leader: .*epoch' coordsvc status; }
 
 await_workers() { await "^$1$" eval "coordsvc peers --status healthy | grep -c ' healthy '"; }
@@ -47,10 +53,34 @@ programs() {
 
 go_build() { go -C "$ROOT" build -ldflags=-s -o "$PWD/$1" "$PWD/$2"; }
 
-# linger SECONDS gives the timeline of a picture something to show.
-linger() { [[ -z $BROWSER ]] || sleep "$1"; }
+# pod SUFFIX VERSION SUBSCRIPTION sends a heartbeat in the group payments.
+pod() { coordsvc heartbeat -q --group payments --instance-id "payments-$1" --label "version=$2" --subscription "$3"; }
 
-# picture NAME PATH HEIGHT
+# pods_in_a_rollout gives a picture two drains and a crash.
+pods_in_a_rollout() {
+	[[ -n $BROWSER ]] || return 0
+	pod 7d9f4c6b58-mq4zw 2.14.3 refunds
+	while sleep 2; do
+		pod 7d9f4c6b58-x2k9p 2.14.3 ledger-eu
+		pod 7d9f4c6b58-7hq4c 2.14.3 ledger-us
+		pod 7d9f4c6b58-b8n5w 2.14.3 payouts
+		pod 85c6dd4b97-kf8ww 2.15.0 receipts
+		pod 85c6dd4b97-9bbrt 2.15.0 disputes
+	done &
+	await 'is orphaned' coordsvc status
+	coordsvc shutdown -q --group payments --instance-id payments-7d9f4c6b58-x2k9p --drain-timeout 50s
+	coordsvc shutdown -q --group payments --instance-id payments-7d9f4c6b58-7hq4c --drain-timeout 2m
+}
+
+# cluster ADDRESS... stands for `make cluster FLEET=no`, with the test's build and ports.
+cluster() {
+	FLEET=no BINARY=$PWD/bin/coordsvc "$ROOT/scripts/cluster" "${@#*:}" &
+	await 'cluster is ready' printed
+	mkdir .services
+	ln -s "$SERVICES_DIR" .services/cluster
+}
+
+# picture NAME PATH HEIGHT [WIDTH]
 picture() {
-	[[ -z $BROWSER ]] || "$ROOT/bin/camera" -browser "$BROWSER" -height "$3" -o "$ROOT/docs/img/$1.png" "$COORDSVC_SERVER$2"
+	[[ -z $BROWSER ]] || "$ROOT/bin/camera" -browser "$BROWSER" -height "$3" -width "${4:-1100}" -o "$ROOT/docs/img/$1.png" "$COORDSVC_SERVER$2"
 }
