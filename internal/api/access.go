@@ -43,7 +43,7 @@ func (a *API) admit(r *http.Request, path string) (*http.Request, error) {
 	return r.WithContext(auth.With(r.Context(), p)), nil
 }
 
-// refuseEntry answers a request that admit has refused. A browser cannot send a token to /docs, so that page asks for it.
+// refuseEntry answers a request that admit has refused. A browser sends no token to /docs, so that page asks for it.
 func (a *API) refuseEntry(w http.ResponseWriter, r *http.Request, path string, err error) {
 	secure(w.Header())
 	if errors.Is(err, errUnauthenticated) && a.wantsViewer(r, path) {
@@ -58,7 +58,7 @@ func (a *API) refuseEntry(w http.ResponseWriter, r *http.Request, path string, e
 // wrong with it, is.
 func needsNoToken(r *http.Request, path string) bool {
 	switch path {
-	case "/livez", "/healthz":
+	case "/livez", "/healthz", "/docs/": // the last only redirects
 		return true
 	case "/readyz":
 		return !r.URL.Query().Has("verbose")

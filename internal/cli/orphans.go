@@ -117,12 +117,15 @@ func chooseOrphans(open []orphan, typed []string) (chosen []orphan, _ error) {
 
 func printOrphans(client *clientFlags, all []orphan) error {
 	slices.SortStableFunc(all, func(a, b orphan) int {
-		return cmp.Or(cmp.Compare(a.value.Group, b.value.Group), ranges.Compare(a.value.Subscription, b.value.Subscription))
+		return cmp.Or(cmp.Compare(a.value.Group, b.value.Group),
+			ranges.Compare(a.value.Subscription, b.value.Subscription))
 	})
 	rows := table{{"GROUP", "SUBSCRIPTION", "WORKER", "CAUSE", "SINCE", "ID", "NOTE"}}
 	for i := range all {
 		o := &all[i].value
-		rows = append(rows, []any{o.Group, o.Subscription, o.InstanceID, o.Cause, timestamp(&o.OpenedAt), o.ID, orphanNote(o)})
+		rows = append(rows, []any{
+			o.Group, o.Subscription, o.InstanceID, o.Cause, timestamp(&o.OpenedAt), o.ID, orphanNote(o),
+		})
 	}
 	client.printf("%s", rows)
 	return client.printJSON(map[string]any{"items": all})

@@ -50,8 +50,10 @@ With -o json, each line is one call's body. If the service runs on another host,
 	}
 	parse.ListVar(cmd.Flags(), &f.types, "type", "the event types or families (default: orphan.*)")
 	cmd.Flags().Var(&f.group, "group", "only events of these groups, as in a,b")
-	cmd.Flags().StringVar(&address, "receive-on", "127.0.0.1:0", "this host's address for the calls; port 0 is any free one")
-	cmd.Flags().StringVar(&public, "url", "", "the URL that the service calls, as through a tunnel (default: of --receive-on)")
+	cmd.Flags().StringVar(&address, "receive-on", "127.0.0.1:0",
+		"this host's address for the calls; port 0 is any free one")
+	cmd.Flags().StringVar(&public, "url", "",
+		"the URL that the service calls, as through a tunnel (default: of --receive-on)")
 	client.registerReading(cmd)
 	return cmd
 }
@@ -122,14 +124,19 @@ func receiveCalls(ctx context.Context, client *clientFlags, listener net.Listene
 // checkReach has the service send a test event, so that a wrong address does not look like a calm fleet.
 func checkReach(ctx context.Context, client *clientFlags, path, to string) error {
 	test, err := callFor[rest.Delivery](ctx, client, request{method: http.MethodPost, path: path + "/test"})
-	for err == nil && test.Status == "pending" {
-		time.Sleep(pollEvery / 5)
-		test, err = get[rest.Delivery](ctx, client, "/v1/deliveries/"+url.PathEscape(test.ID))
-	}
-	if err != nil || test.Status == "delivered" {
+	if err != nil {
 		return err
 	}
-	return fmt.Errorf("the service's test call to %s has failed; set --receive-on to an address that it can reach", to)
+	return await(ctx, client, time.Minute, func(ctx context.Context) error {
+		now, err := get[rest.Delivery](ctx, client, "/v1/deliveries/"+url.PathEscape(test.ID))
+		switch {
+		case err != nil, now.Status == "delivered":
+			return err
+		case now.Status == "pending":
+			return pending("waiting for a test call")
+		}
+		return fmt.Errorf("a test call to %s has failed; set --receive-on to an address that the service reaches", to)
+	})
 }
 
 // receiver prints the calls of one webhook.

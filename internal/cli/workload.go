@@ -178,7 +178,8 @@ func workloadHistoryCommand(s *streams) *cobra.Command {
 If the workers choose their own work, the runs come from its orphans, and FROM is an estimate.`,
 		Args: cobra.ExactArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			p, _, err := getOfGroup[rest.Placement](cmd.Context(), client, args[0], "/subscriptions/"+url.PathEscape(args[1]))
+			below := "/subscriptions/" + url.PathEscape(args[1])
+			p, _, err := getOfGroup[rest.Placement](cmd.Context(), client, args[0], below)
 			if err != nil {
 				return err
 			}

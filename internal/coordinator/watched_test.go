@@ -81,7 +81,7 @@ func TestJudgeRollout_OfWorkersThatChooseTheirWork(t *testing.T) {
 		"a bystander has no version":   {"new", []string{"a", "b"}, func(c *choosers) { c.start("probe", "") }, true},
 		"a subscription is forgotten":  {"new", []string{"a"}, func(*choosers) {}, false},
 		"the id stays, and it forgets": {"old", []string{"a"}, func(*choosers) {}, false},
-		"an old worker stands by":      {"new", []string{"a", "b"}, func(c *choosers) { c.start("spare", "v1") }, false},
+		"an old worker stands by":      {"new", []string{"a", "b"}, func(c *choosers) { c.start("idle", "v1") }, false},
 		"it crashes at its start": {"new", []string{"a", "b"}, func(c *choosers) {
 			c.live(3)
 			delete(c.running, "new")
@@ -140,9 +140,11 @@ func TestAnyPlacement_DerivesRunsAndAnExplanationFromOrphans(t *testing.T) {
 		require.NoError(c.t, err)
 		rows := make([]string, len(runs))
 		for i, run := range runs {
-			rows[i] = fmt.Sprint(run.ID, " ", run.Version, run.ReadyAt.Format(" 4:05 "), run.EndedAt.Format("4:05 "), run.End)
+			rows[i] = fmt.Sprint(run.ID, " ", run.Version,
+				run.ReadyAt.Format(" 4:05 "), run.EndedAt.Format("4:05 "), run.End)
 		}
-		assert.Equal(c.t, []string{"third v2 1:32 0:00 ", "second v2 1:02 1:11 crashed", "old v1 0:00 1:00 drained"}, rows)
+		assert.Equal(c.t,
+			[]string{"third v2 1:32 0:00 ", "second v2 1:02 1:11 crashed", "old v1 0:00 1:00 drained"}, rows)
 		report, err := c.Reader().JudgeRollout("g", "v2")
 		require.NoError(c.t, err)
 		assert.Equal(c.t, 21*time.Second, report.LongestGap)

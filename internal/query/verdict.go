@@ -77,7 +77,8 @@ func badRunsByVersion(v *state.State, group string, since time.Time) map[string]
 // its LongestGap is the one that the current rollout has recorded.
 func (rd *Reader) judge(v *state.State, group, version string, now time.Time) RolloutReport {
 	report := RolloutReport{
-		Verdict: VerdictProgressing, Versions: versionReports(v, group, version, now), Counts: countsOfAny(v, now, group),
+		Verdict: VerdictProgressing, Versions: versionReports(v, group, version, now),
+		Counts: countsOfAny(v, now, group),
 	}
 	watched := isWatched(v, group)
 	if watched {

@@ -148,7 +148,7 @@ func (r *VersionReport) reachBack() {
 	}
 }
 
-// startOf returns when a peer's process started. Without an incarnation, only a return after a shutdown shows a restart.
+// startOf returns when a peer's process started. Without an incarnation, only a shutdown shows a restart.
 func startOf(p *state.Peer) time.Time {
 	if p.Incarnation == "" && p.UndoneDrain != nil {
 		return model.Later(p.UndoneDrain.ReceivedAt, p.UndoneDrain.FinishedAt)

@@ -22,7 +22,8 @@ func (f *form) askAddWebhook() (*question, error) {
 	q.Effects = nodes("The service calls it from now on. You can send it a test next.")
 	q.Fields = []views.Field{
 		{Name: paramURL, Label: "URL", Placeholder: "https://", Required: true, Max: "2048"},
-		field(paramFormat, "Receiver", "", "A program: signed JSON", "slack", "", "teams", "", "pagerduty", "PagerDuty"),
+		field(paramFormat, "Receiver", "", "A program: signed JSON",
+			"slack", "", "teams", "", "pagerduty", "PagerDuty"),
 		field(paramEvents, "Events", "", "Orphans for a program, alarms for people", "orphan.*", "Orphans",
 			"subscription.*", "Alarms", "*", "All events"),
 		f.groupField(paramIn, "All groups", func(query.GroupSummary) string { return "" }),

@@ -60,7 +60,8 @@ func (f *form) askRotate() (*question, error) {
 		old := cmp.Or(say("The old one also signs until {}.", f.clock(rotated.OldSecretExpiresAt)),
 			say("The old one is revoked."))
 		next := []views.Link{{Label: "I have it", Href: f.BasePath + f.back}}
-		return outcome{objects: 1, secret: secretOnce(say("The new secret of {}", w.URL), rotated.Secret, old, next)}, err
+		page := secretOnce(say("The new secret of {}", w.URL), rotated.Secret, old, next)
+		return outcome{objects: 1, secret: page}, err
 	}
 	return q, err
 }

@@ -95,7 +95,8 @@ func (p *screen) journalRow(h *happening) views.Row {
 	first := (*h)[0]
 	kind := nodeOf(first.Type)
 	if len(*h) > 1 {
-		kind = p.linkTo(p.with(paramGroup, first.Data.Group, paramInstance, first.Data.InstanceID), say("{} events", len(*h)))
+		ofWorker := p.with(paramGroup, first.Data.Group, paramInstance, first.Data.InstanceID)
+		kind = p.linkTo(ofWorker, say("{} events", len(*h)))
 	}
 	r := p.eventRow(h)
 	r.Cells[0] = all(r.Cells[0], span("when", kind))

@@ -233,7 +233,8 @@ func TestSubscription_ShowsItsOwnerAndSuccessorAndCanBePaused(t *testing.T) {
 			"Paused x/y",
 			resultOf(t, f.site, do(t, f.site, "/actions/pause"+object, "reason", "new schema")),
 		)
-		f.shows(page, "Resume", "Paused new schema until 01:00:10", "An operator paused x/y.", "paused, but still running")
+		f.shows(page, "Resume", "Paused new schema until 01:00:10", "An operator paused x/y.",
+			"paused, but still running")
 		assert.Equal(t, "Resumed x/y", resultOf(t, f.site, do(t, f.site, "/actions/resume"+object)))
 		f.shows("/actions/resume"+object, "is not paused")
 

@@ -20,7 +20,8 @@ func (p *screen) groupsListed() []query.GroupSummary {
 func (p *screen) groupTable() node {
 	groups := worstFirst(p.groupsListed())
 	list := listOf(groups, pick(p.has(paramShow), len(groups), groupsShown))
-	if i := slices.IndexFunc(list.Items, func(g query.GroupSummary) bool { return !g.Health.Level.NeedsPerson() }); i >= 0 {
+	calm := func(g query.GroupSummary) bool { return !g.Health.Level.NeedsPerson() }
+	if i := slices.IndexFunc(list.Items, calm); i >= 0 {
 		slices.SortFunc(list.Items[i:], func(a, b query.GroupSummary) int { return strings.Compare(a.Group, b.Group) })
 	}
 	t := extract(p, "fleet", "Groups", groupColumns(), list, p.groupRow)
@@ -63,7 +64,8 @@ func (p *screen) groupWorkers(group string) node {
 	draining := g.Peers[model.StatusDraining]
 	return all(g.Peers[model.StatusHealthy]+draining+g.Overdue, below(join(", ", []node{
 		mark(amber, plural(g.Peers[model.StatusStale], "1 stale", "{} stale")),
-		mark(warning, plural(g.Overdue, "1 overdue", "{} overdue")), mark(blue, plural(draining, "1 drains", "{} drain")),
+		mark(warning, plural(g.Overdue, "1 overdue", "{} overdue")),
+		mark(blue, plural(draining, "1 drains", "{} drain")),
 	})))
 }
 

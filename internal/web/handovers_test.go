@@ -19,7 +19,7 @@ func TestWordings_EachTypeOfEventHasASentence(t *testing.T) {
 }
 
 func TestFoldHandovers_ACleanHandoverIsOneRowAndAnAlarmIsNotHidden(t *testing.T) {
-	withPods(t, func(t *testing.T, f *pods) {
+	withPods(t, func(_ *testing.T, f *pods) {
 		f.start("default", "old", "1", "s")
 		f.leave("old", time.Minute)
 		f.shows("/events#events", "old began to drain. It needed a successor for s.")

@@ -70,7 +70,7 @@ func (p *screen) orphans(id string) node {
 			all(
 				span("name", p.subscriptionLink(o.Group, o.Subscription)),
 				p.inGroup(o.Group),
-				span("when", cmp.Or(p.orphanDeadline(o), p.orphanAge(o))),
+				span("when", cmp.Or(say("drains {}", p.orphanDeadline(o)), p.orphanAge(o))),
 			),
 			all(views.Badge(causeOf(o)), p.peerLink(o.Group, o.InstanceID)),
 			all(p.fate(o), p.orphanActions(o)),

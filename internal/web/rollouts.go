@@ -46,7 +46,8 @@ type progress struct {
 
 func progressOf(versions []query.VersionReport) progress {
 	last := len(versions) - 1
-	r := progress{newest: versions[last], older: each(versions[:last], func(v query.VersionReport) string { return v.Name })}
+	r := progress{newest: versions[last]}
+	r.older = each(versions[:last], func(v query.VersionReport) string { return v.Name })
 	for i := range versions {
 		r.workers += versions[i].Workers
 		r.subscriptions += versions[i].Subscriptions
@@ -71,7 +72,8 @@ func versionCell(versions []query.VersionReport) node {
 		return name(versions[0].Name)
 	}
 	r := progressOf(versions)
-	return all(span("tail", span("", r.direction())), below(r.bar(), say("{} of {} workers", r.newest.Workers, r.workers)))
+	return all(span("tail", span("", r.direction())),
+		below(r.bar(), say("{} of {} workers", r.newest.Workers, r.workers)))
 }
 
 // runningRollout is nil unless a group has several versions.

@@ -23,6 +23,7 @@ func (p *screen) webhooks() []node {
 	t := table(p, "endpoints", "Endpoints", endpointColumns(), list,
 		func(w *webhook.Webhook) views.Row {
 			c := w.Counts
+			test := p.action("Send a test", "test", paramWebhook, w.ID, paramBack, p.endpointAt(w.ID).String())
 			return row(
 				elementID("w", w.ID),
 				all(p.linkTo(p.endpointAt(w.ID), name(w.URL)), below(w.Format, name(w.Description))),
@@ -38,8 +39,7 @@ func (p *screen) webhooks() []node {
 						below(p.nextAttempt(c.NextAttemptAt)),
 					),
 					below(mark(warning, plural(c.Dead, "1 dead", "{} dead"))),
-					rowActions(slices.Concat(p.retryAllAction(w),
-						p.action("Send a test", "test", paramWebhook, w.ID, paramBack, p.endpointAt(w.ID).String())), w.URL),
+					rowActions(slices.Concat(p.retryAllAction(w), test), w.URL),
 				),
 			)
 		}).or(block("text", "No webhooks yet. One sends orphans to your program, or alarms to Slack, Teams or PagerDuty:"),

@@ -33,7 +33,9 @@
     return tags.map((entry, tag) => entry.update("operations", (ops) => ops.filter(matches(tag)))).filter((entry) => entry.get("operations").size);
   }
 
-  const plugin = () => ({
+  const plugin = ({ React }) => ({
+    // Its own is a link inside a button, which screen readers cannot use. Opening a call still sets the address.
+    components: { DeepLink: ({ text }) => React.createElement("span", null, text) },
     fn: { opsFilter: search },
     statePlugins: {
       spec: {

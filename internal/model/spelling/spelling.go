@@ -96,7 +96,8 @@ var synonyms = map[string]string{ //nolint:gochecknoglobals // constant
 }
 
 func synonym(typed, known string) bool {
-	return slices.ContainsFunc(strings.Fields(synonyms[known]), func(other string) bool { return sameStem(typed, other) })
+	others := strings.Fields(synonyms[known])
+	return slices.ContainsFunc(others, func(other string) bool { return sameStem(typed, other) })
 }
 
 func mistyped(typed, known string) bool {

@@ -54,7 +54,8 @@ func Unmarshal(data []byte, into any) error {
 
 // isShallowObject is a quick test. It is false for a wide object too.
 func isShallowObject(data []byte) bool {
-	return jsontext.Value(data).Kind() == '{' && bytes.Count(data, []byte("{"))+bytes.Count(data, []byte("[")) <= MaxDepth
+	return jsontext.Value(data).Kind() == '{' &&
+		bytes.Count(data, []byte("{"))+bytes.Count(data, []byte("[")) <= MaxDepth
 }
 
 func checkSyntax(data []byte) error {

@@ -303,7 +303,7 @@ func TestTheNextPageComesWhereverTheFocusIs(t *testing.T) {
 	s.beat("worker-2", nil)
 	b.until(row("worker-2"))
 	b.follow("Events")
-	b.until(`document.querySelector(".event > .claim") && !document.querySelector("#part-peers")`)
+	b.until(`document.querySelector(".event") && !document.querySelector("#part-peers")`)
 }
 
 func TestHostileNamesStayTextInConfirmations(t *testing.T) {

@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"testing"
+	"time"
 
 	"github.com/chromedp/chromedp"
 	standardwebhooks "github.com/standard-webhooks/standard-webhooks/libraries/go"
@@ -43,8 +44,11 @@ func TestTheOverviewStaysInPlaceOnALaptopDuringARollout(t *testing.T) {
 	start(next, 0)
 	b.says("#part-fleet", "1 of 7 workers")
 	assert.Equal(t, atRest, eval[[]string](b, places))
-	for _, shown := range []string{"#tile-draining", "#part-deadlines li:last-child time", "#part-orphans li", "#part-peers .badge"} {
-		assert.Less(t, eval[float64](b, `document.querySelector(`+quoted(shown)+`).getBoundingClientRect().bottom`), 768.0, shown)
+	for _, shown := range []string{
+		"#tile-draining", "#part-deadlines li:last-child time", "#part-orphans li", "#part-peers .badge",
+	} {
+		bottom := eval[float64](b, `document.querySelector(`+quoted(shown)+`).getBoundingClientRect().bottom`)
+		assert.Less(t, bottom, 768.0, shown)
 	}
 
 	b.open(s.url("/groups/default"))
@@ -87,6 +91,7 @@ func TestAnAdminAddsAndTestsAWebhook(t *testing.T) {
 		verifiers <- verifier
 		b.click(`a[href*="/actions/test"]`)
 		b.confirm("Send a test to")
-		b.says("#part-deliveries tbody", "Delivered")
+		b.says("#part-deliveries tbody", "webhook.test")
+		assert.Eventually(t, func() bool { return len(verifiers) == 0 }, patience, 10*time.Millisecond)
 	})
 }

@@ -39,8 +39,10 @@ func startService(t *testing.T, args ...string) *coordsvc {
 	require.NoError(t, err)
 	s := &coordsvc{t: t, address: l.Addr().String(), dataDir: t.TempDir(), args: args}
 	require.NoError(t, l.Close())
-	if i := slices.Index(args, "--base-path"); i >= 0 {
-		s.base = args[i+1]
+	for _, arg := range args {
+		if base, found := strings.CutPrefix(arg, "--base-path="); found {
+			s.base = base
+		}
 	}
 	s.start()
 	t.Cleanup(s.stop)

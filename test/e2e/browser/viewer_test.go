@@ -26,7 +26,7 @@ func TestTheFirstCallsSucceedAsTheyStandWithATokenAndBelowAPath(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "tokens.yaml")
 	admin := newToken(t, file, "admin")
-	s, b := startService(t, "--auth-file", file, "--base-path", "/coord"), openTab(t)
+	s, b := startService(t, "--auth-file", file, "--base-path=/coord"), openTab(t)
 	b.failing = true // the page that asks for the token has the status 401
 	b.open(s.url("/docs/#schema-Orphan"))
 	b.do(chromedp.SetValue(chromedp.CSS("#token"), "wrong"), chromedp.Click(chromedp.CSS("#sign-in button")))

@@ -26,7 +26,7 @@ func page(t *testing.T, name string) string {
 	return string(text)
 }
 
-// play runs a page, after a script that provides what its reader has already. It leaves out a scene that needs a cluster.
+// play runs a page, after a script that provides what its reader has already. It skips a scene that needs a cluster.
 func play(t *testing.T, name, before string) {
 	t.Helper()
 	playScenes(t, name, before, func(scene string) bool { return !needsCluster(scene) })
@@ -60,7 +60,8 @@ func rewrite(t *testing.T, name, old, played string) {
 	t.Helper()
 	rewriting.Lock()
 	defer rewriting.Unlock()
-	require.NoError(t, os.WriteFile(filepath.Join(root, name), []byte(strings.Replace(page(t, name), old, played, 1)), 0o600))
+	text := strings.Replace(page(t, name), old, played, 1)
+	require.NoError(t, os.WriteFile(filepath.Join(root, name), []byte(text), 0o600))
 }
 
 var blockOrHiddenLine = regexp.MustCompile("(?ms)^```(\\w*)\n(.*?\n)```$|^<!-- test: (.*?) -->$")
