@@ -92,7 +92,6 @@
       filter: true,
       deepLinking: true,
       tryItOutEnabled: true,
-      defaultModelsExpandDepth: 0,
       validatorUrl: null,
       requestInterceptor(request) {
         if (token && request.loadSpec) request.headers.Authorization = "Bearer " + token;
@@ -104,6 +103,7 @@
         addEventListener("hashchange", () => follow(ui, location.hash.slice(1)));
       },
     });
+    ui.layoutActions.show(["components", "schemas"], false); // the option for that would keep each one folded too
   }
 
   async function signIn(e) {
