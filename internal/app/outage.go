@@ -7,21 +7,17 @@ import (
 	"github.com/coordsvc/coordsvc/internal/auth"
 )
 
-// causesOfOutage names the parts that are unavailable. Their errors have addresses, so only a reader of the page System
-// gets those.
+// causesOfOutage names the parts that are unavailable, to a caller that may read the page System.
 func (p *parts) causesOfOutage(r *http.Request) (causes []string) {
-	detailed := p.gate == nil
-	if !detailed {
+	if p.gate != nil {
 		reader, err := p.gate.Authenticate(r)
-		detailed = err == nil && reader.Scope.Allows(auth.Viewer) && !reader.Team().Bound()
+		if err != nil || !reader.Scope.Allows(auth.Viewer) || reader.Team().Bound() || len(reader.Instances) > 0 {
+			return []string{"The command `coordsvc status` names the cause. It needs a viewer's token."}
+		}
 	}
 	for _, part := range p.coordinator.Health() {
-		switch {
-		case part.Ready:
-		case detailed:
+		if !part.Ready {
 			causes = append(causes, fmt.Sprintf("The %s (%s) is unavailable: %s", part.Name, part.Kind, part.Reason))
-		default:
-			causes = append(causes, fmt.Sprintf("The %s is unavailable.", part.Name))
 		}
 	}
 	return causes

@@ -1,6 +1,9 @@
 package bus
 
 import (
+	"fmt"
+	"strings"
+
 	"github.com/go-json-experiment/json/jsontext"
 	json "github.com/go-json-experiment/json/v1"
 
@@ -61,7 +64,9 @@ func decodeForm[Form, Message any](
 	}
 	var f wire.Fields
 	m := convert(&form, &f, typos)
-	if err := f.Err(); err != nil {
+	if err := f.Err(); err != nil && typos != nil { // a required key may be among them
+		return none, fmt.Errorf("%w; %s", err, strings.Join(typos, " "))
+	} else if err != nil {
 		return none, err
 	}
 	return m, nil

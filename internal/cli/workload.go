@@ -37,6 +37,7 @@ func workloadCommand(s *streams) *cobra.Command {
 func workloadShowCommand(s *streams) *cobra.Command {
 	client := &clientFlags{streams: s}
 	var conditions []string
+	withUndeclared := false
 	cmd := &cobra.Command{
 		Use: "show GROUP", Short: "List a group's subscriptions and their owners", Args: cobra.ExactArgs(1),
 		Example: "  coordsvc workload show orders --condition missing,unserved",
@@ -54,6 +55,11 @@ func workloadShowCommand(s *streams) *cobra.Command {
 				return err
 			}
 			title := heading(&w.value, all)
+			undeclared := func(p decoded[rest.Placement]) bool { return p.value.Undeclared != nil }
+			if i := slices.IndexFunc(all, undeclared); i > 0 && !withUndeclared { // they follow the declared ones
+				s.warnf("workers have chosen %d more that the workload does not declare; --all lists them", len(all)-i)
+				all = all[:i]
+			}
 			all = slices.DeleteFunc(all, func(p decoded[rest.Placement]) bool { return !wanted(&p.value) })
 			slices.SortFunc(all, func(a, b decoded[rest.Placement]) int {
 				return ranges.Compare(a.value.Subscription, b.value.Subscription)
@@ -63,6 +69,7 @@ func workloadShowCommand(s *streams) *cobra.Command {
 		},
 	}
 	parse.ListVar(cmd.Flags(), &conditions, "condition", "only these: "+conditionWords)
+	cmd.Flags().BoolVar(&withUndeclared, "all", false, "beside the declared ones, list those that workers have chosen")
 	client.registerInGroup(cmd)
 	return cmd
 }

@@ -150,3 +150,28 @@ func TestAnyPlacement_DerivesRunsAndAnExplanationFromOrphans(t *testing.T) {
 		assert.Equal(c.t, 21*time.Second, report.LongestGap)
 	})
 }
+
+func TestJudgeRollout_ASidecarWithoutWorkCompletesNothing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := &choosers{inMemory(t, Options{}), t, map[string]model.Heartbeat{}}
+		c.start("sidecar", "v2")
+		assert.False(t, c.completes())
+	})
+}
+
+func TestVersions_CountsALargeGroupFromASampleAndShowsBothKindsOfWorker(t *testing.T) {
+	withChoosers(t, func(c *choosers) {
+		for i := range 1233 {
+			c.start(fmt.Sprint("old-", i), "v1", fmt.Sprint("s-", i))
+		}
+		c.running["placed"] = model.Heartbeat{
+			Group: "g", InstanceID: "placed", Incarnation: "1", CanServe: []string{"a"},
+			Labels: map[string]string{model.VersionLabel: "v2"},
+		}
+		c.live(1)
+		versions := c.Reader().Versions("g")
+		require.Len(c.t, versions, 2)
+		assert.Equal(c.t, 1234, versions[0].Workers)
+		assert.Equal(c.t, "v2", versions[1].Name)
+	})
+}

@@ -15,12 +15,28 @@ import (
 type typoLog struct {
 	mu     sync.Mutex
 	byPeer map[string]map[string]time.Time
+	// inGroups has that time by group and warning.
+	inGroups map[string]time.Time
 }
 
-// maxTypos bounds the memory and the log lines for one peer.
-const maxTypos = 8
+const (
+	// maxTypos bounds the memory for one peer, and maxGroupTypos that for all groups.
+	maxTypos, maxGroupTypos = 8, 10_000
+	// typoMendedAfter is how long a group must go without a mistake before it is logged again.
+	typoMendedAfter = 24 * time.Hour
+)
 
-// NoteTypos remembers the warnings about an accepted message. It logs each of them once for the peer.
+func (l *typoLog) isNew(inGroup string, now time.Time) bool {
+	last := l.inGroups[inGroup]
+	if l.inGroups == nil || len(l.inGroups) > maxGroupTypos {
+		l.inGroups = map[string]time.Time{}
+	}
+	l.inGroups[inGroup] = now
+	return now.Sub(last) > typoMendedAfter
+}
+
+// NoteTypos remembers the warnings about an accepted message. It logs each once for the group, because
+// all its workers run the same code.
 func (m *Monitor) NoteTypos(k model.PeerKey, typos []string) {
 	if len(typos) == 0 {
 		return
@@ -33,14 +49,14 @@ func (m *Monitor) NoteTypos(k model.PeerKey, typos []string) {
 		seen = map[string]time.Time{}
 	}
 	for _, typo := range typos {
-		if _, logged := seen[typo]; !logged {
-			if len(seen) == maxTypos {
-				continue
-			}
+		if _, known := seen[typo]; !known && len(seen) == maxTypos {
+			continue
+		}
+		seen[typo] = m.opts.Now()
+		if m.typos.isNew(state.Name(k.Group, typo), seen[typo]) {
 			m.opts.Logger.Warn("worker sends a mistyped key", "group", k.Group, "instance_id", k.InstanceID,
 				"detail", typo)
 		}
-		seen[typo] = m.opts.Now()
 	}
 	if m.Peer(name) != nil { // a job's last message removes its record
 		m.typos.byPeer[name] = seen

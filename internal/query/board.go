@@ -75,6 +75,9 @@ func (rd *Reader) Board(group string, period Period) (Board, error) {
 		Workload: rd.DescribeWorkload(v, group), Versions: report.Versions, Verdict: report.Verdict,
 		Troubles: rd.troubles(v, group, now), Rollouts: rolloutRecords(v, group), LongestGap: report.LongestGap,
 	}
+	if v.UsesClaims(group) && !isWatched(v, group) { // as during a move from one kind of worker to the other
+		b.Versions = versionReports(v, group, "", now, shownPeers(v, group))
+	}
 	if b.Verdict == VerdictFailing {
 		b.FailedRuns = failedRuns(v, now, group, &b.Versions[len(b.Versions)-1])
 	}

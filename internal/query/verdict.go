@@ -77,7 +77,7 @@ func badRunsByVersion(v *state.State, group string, since time.Time) map[string]
 // its LongestGap is the one that the current rollout has recorded.
 func (rd *Reader) judge(v *state.State, group, version string, now time.Time) RolloutReport {
 	report := RolloutReport{
-		Verdict: VerdictProgressing, Versions: versionReports(v, group, version, now),
+		Verdict: VerdictProgressing, Versions: versionReports(v, group, version, now, judgedPeers(v, group)),
 		Counts: countsOfAny(v, now, group),
 	}
 	watched := isWatched(v, group)
@@ -92,6 +92,7 @@ func (rd *Reader) judge(v *state.State, group, version string, now time.Time) Ro
 	case len(report.Versions[n-1].Failing) > 0:
 		report.Verdict = VerdictFailing
 	case !report.hasReplacedAll(v, group):
+	case watched && report.Counts.Declared == 0: // a sidecar may have started before the first worker
 	case watched && rd.isWatchedSettled(v, group, now), !watched && isSettled(v, group, &report.Versions[n-1], now):
 		report.Verdict = VerdictComplete
 	}

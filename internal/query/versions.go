@@ -2,6 +2,7 @@ package query
 
 import (
 	"cmp"
+	"iter"
 	"maps"
 	"slices"
 	"time"
@@ -28,28 +29,60 @@ type VersionReport struct {
 	ended []*state.Peer
 }
 
-// Versions returns those of JudgeRollout. If all workers have one version, it reads no list, and sets only the name.
+// census yields peers, each with the number of peers that it stands for.
+type census = iter.Seq2[*state.Peer, int]
+
+// judgedPeers are those that a verdict is about. If the service places a group's work, it judges only those workers.
+func judgedPeers(v *state.State, group string) census {
+	watched := isWatched(v, group)
+	return func(yield func(*state.Peer, int) bool) {
+		for _, p := range v.Peers.All(group) {
+			if (watched || p.Worker != nil) && !yield(p, 1) {
+				return
+			}
+		}
+	}
+}
+
+// shownPeers are a group's peers of both kinds. Of a large group, they are a sample of each version and status.
+func shownPeers(v *state.State, group string) census {
+	lists := []state.List[*state.Peer]{v.Peers.Select(group, "", "", func(*state.Peer) bool { return true })}
+	if lists[0].Len > sampled {
+		lists = nil
+		for _, version := range take(v.Peers.LabelValues(model.VersionLabel), sampled) {
+			for _, class := range v.Peers.Classes(group, model.VersionLabel, version) {
+				lists = append(lists, class)
+			}
+		}
+	}
+	return func(yield func(*state.Peer, int) bool) {
+		for _, list := range lists {
+			sample := list.First(sampled)
+			for i, p := range sample {
+				if !yield(p, (list.Len+i)/len(sample)) { // these add up to list.Len
+					return
+				}
+			}
+		}
+	}
+}
+
+// Versions is the list of JudgeRollout at a bounded cost. If all workers have one version, it sets only the name.
 func (rd *Reader) Versions(group string) []VersionReport {
 	v := rd.view()
 	counts := func(p *state.Peer) bool { return p.Status != model.StatusTerminated || p.Leaving() }
 	all := v.Peers.Select(group, "", "", counts)
 	for _, p := range all.First(1) {
 		alike := v.Peers.Select(group, model.VersionLabel, p.Version(), counts).Len == all.Len
-		if v.Rollouts.Current(group) == nil && (alike || !hasVersions(v, group)) {
+		if alike && v.Rollouts.Current(group) == nil {
 			return []VersionReport{{Name: p.Version()}}
 		}
 	}
-	return versionReports(v, group, "", rd.now())
-}
-
-func hasVersions(v *state.State, group string) bool {
-	return slices.ContainsFunc(take(v.Peers.LabelValues(model.VersionLabel), sampled), func(name string) bool {
-		return v.Peers.Select(group, model.VersionLabel, name, func(*state.Peer) bool { return true }).Len > 0
-	})
+	return versionReports(v, group, "", rd.now(), shownPeers(v, group))
 }
 
 // versionReports returns the versions of a group's workers, and that of its rollout. The one to judge is the last.
-func versionReports(v *state.State, group, judged string, now time.Time) []VersionReport {
+func versionReports(v *state.State, group, judged string, now time.Time, peers census) []VersionReport {
 	named := judged != ""
 	current := v.Rollouts.Current(group)
 	if current != nil && (!named || judged == current.Version) {
@@ -57,7 +90,7 @@ func versionReports(v *state.State, group, judged string, now time.Time) []Versi
 		named = true
 	}
 	watched := isWatched(v, group)
-	byName := tallyVersions(v, group, watched, now)
+	byName := tallyVersions(v, peers, watched, now)
 	if named {
 		byName[judged] = cmp.Or(byName[judged], &VersionReport{Name: judged})
 	}
@@ -87,11 +120,10 @@ func versionReports(v *state.State, group, judged string, now time.Time) []Versi
 	return reports
 }
 
-// tallyVersions counts the workers that get their work from the service, or in a watched group those that choose it.
-func tallyVersions(v *state.State, group string, watched bool, now time.Time) map[string]*VersionReport {
+func tallyVersions(v *state.State, peers census, watched bool, now time.Time) map[string]*VersionReport {
 	byName := map[string]*VersionReport{}
-	for _, p := range v.Peers.All(group) {
-		bystander := p.Worker == nil && (!watched || p.Version() == "" && len(p.Serves) == 0)
+	for p, n := range peers {
+		bystander := p.Worker == nil && len(p.Serves) == 0 && (!watched || p.Version() == "")
 		if bystander {
 			continue
 		}
@@ -100,9 +132,9 @@ func tallyVersions(v *state.State, group string, watched bool, now time.Time) ma
 		}
 		switch r := byName[p.Version()]; {
 		case !p.Gone() || p.Leaving():
-			r.addWorker(v, p, watched)
+			r.addWorkers(v, p, n, watched || p.Worker == nil)
 		case p.Status == model.StatusStale && (p.HasOrphans() || now.Sub(p.Since) < staleShownFor):
-			r.Stale++
+			r.Stale += n
 			if watched {
 				r.addStart(p)
 			}
@@ -116,19 +148,20 @@ func tallyVersions(v *state.State, group string, watched bool, now time.Time) ma
 	return byName
 }
 
-func (r *VersionReport) addWorker(v *state.State, p *state.Peer, watched bool) {
+// addWorkers adds n workers like p.
+func (r *VersionReport) addWorkers(v *state.State, p *state.Peer, n int, choosesItsWork bool) {
 	r.addStart(p)
-	r.Workers++
-	if watched {
-		r.Subscriptions += len(p.Reported)
+	r.Workers += n
+	if choosesItsWork {
+		r.Subscriptions += n * len(p.Reported)
 		r.open = r.open || !p.Gone() && !p.Cordoned()
 	} else {
 		owned, _ := v.Placements.ListSize(p.Group, p.ID)
-		r.Subscriptions += owned
+		r.Subscriptions += n * owned
 		r.open = r.open || p.Open()
 	}
 	for range v.Stalls.All(p.Group, p.ID) {
-		r.Stalled++
+		r.Stalled += n
 	}
 }
 

@@ -16,8 +16,19 @@ import (
 
 // isWatched reports whether the service chooses no owner in a group.
 func isWatched(v *state.State, group string) bool {
-	places := v.Peers.Workers(group) > 0 || v.Rollouts.Current(group) != nil
-	return v.Workloads.Of(group).WatchOnly || v.UsesClaims(group) && !places
+	switch {
+	case v.Workloads.Of(group).WatchOnly:
+		return true
+	case !v.UsesClaims(group), v.Peers.Workers(group) > 0, v.Rollouts.Current(group) != nil:
+		return false
+	}
+	// A sidecar without work does not change the kind of a group whose placed workers are all down.
+	return v.Fleets.Get(group) == nil ||
+		slices.ContainsFunc(healthyIn(v, group).First(sampled), func(p *state.Peer) bool { return len(p.Serves) > 0 })
+}
+
+func healthyIn(v *state.State, group string) state.List[*state.Peer] {
+	return v.Peers.Select(group, "", "", func(p *state.Peer) bool { return p.Status == model.StatusHealthy })
 }
 
 // isUndeclared reports whether a subscription without a record runs, or needs an owner.
@@ -94,7 +105,7 @@ func (rd *Reader) AnyPlacement(k model.SubscriptionKey) (Placement, []Run, error
 	}
 	p := rd.describeAny(v, rd.now(), k)
 	runs := runsOf(v, k)
-	if v.UsesClaims(k.Group) {
+	if v.UsesClaims(k.Group) && !p.Placed {
 		runs = slices.Concat(runs, watchedRuns(v, k, runs))
 		slices.SortStableFunc(runs, func(a, b state.Run) int { return b.GrantedAt.Compare(a.GrantedAt) })
 	}

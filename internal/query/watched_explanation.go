@@ -21,7 +21,7 @@ func choosesNoOwner(v *state.State, k model.SubscriptionKey) bool {
 
 // explainWatched says what the service sees. It has made no decision that it could explain.
 func explainWatched(v *state.State, now time.Time, k model.SubscriptionKey) Explanation {
-	healthy := v.Peers.Select(k.Group, "", "", func(p *state.Peer) bool { return p.Status == model.StatusHealthy })
+	healthy := healthyIn(v, k.Group)
 	e := Explanation{
 		Summary: "The workers of this group choose their own work, so coordsvc moves nothing.", WorkerCount: healthy.Len,
 	}

@@ -75,6 +75,7 @@ func (p *screen) handover(events happening) (wording, model.Event) {
 	}
 	if len(waiting) > 0 {
 		w.sentence += " It needed a successor for {uncovered}."
+		w.key = pick(last.Type == model.EventPeerTerminated, amber, w.key)
 	}
 	return w, sum
 }

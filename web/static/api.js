@@ -5,13 +5,15 @@
   const byId = (id) => document.getElementById(id);
   const operationsOf = (spec) => Object.values(spec.paths).flatMap((item) => Object.values(item).filter((op) => op.operationId));
 
-  // The viewer sends each parameter's example. An optional one is a filter or a cursor, which would find nothing.
+  // The viewer sends each parameter's example or default. An optional one is a filter or a cursor, which finds nothing.
   function describeExamples(spec) {
     const own = operationsOf(spec).flatMap((op) => op.parameters ?? []);
     for (const p of [...own, ...Object.values(spec.components.parameters)]) {
-      if (p.required || p.example === undefined) continue;
-      p.description = `${p.description ?? ""} For example \`${p.example}\`.`;
+      if (p.required || !p.schema) continue;
+      if (p.example !== undefined) p.description += ` For example \`${p.example}\`.`;
+      if (p.schema.default !== undefined) p.description += ` The default is \`${p.schema.default}\`.`;
       delete p.example;
+      delete p.schema.default;
     }
   }
 

@@ -65,9 +65,7 @@ func fold(key string) string {
 func sameStem(typed, known string) bool { return withoutUnit(typed) == withoutUnit(known) }
 
 func withoutUnit(key string) string {
-	for _, unit := range [...]string{
-		"milliseconds", "millis", "seconds", "secs", "sec", "minutes", "mins", "min", "hours", "days", "ms", "s",
-	} {
+	for unit := range strings.FieldsSeq("milliseconds millis seconds secs sec minutes mins min hours days ms s") {
 		if stem, has := strings.CutSuffix(key, unit); has && stem != "" {
 			return stem
 		}
@@ -75,29 +73,27 @@ func withoutUnit(key string) string {
 	return key
 }
 
-var synonyms = map[string]string{ //nolint:gochecknoglobals // constant
-	"durationseconds":     "for until ttl length timeout expires expiresat expiresin deadline endsat resumeat seconds minutes hours days",
-	"dryrun":              "dry check preview",
-	"eventtypes":          "events types event type",
-	"enabled":             "disabled disable active",
-	"instanceid":          "instance peer worker",
-	"targetinstanceid":    "target targetid",
-	"routingkey":          "integrationkey servicekey",
-	"subscriptions":       "names subs",
-	"config":              "configuration conf",
-	"put":                 "add",
-	"remove":              "delete",
-	"status":              "state",
-	"state":               "status",
-	"condition":           "state status",
-	"draintimeoutseconds": "timeout drain deadline graceperiod",
-	"inflightcount":       "inflight",
-	"finished":            "done",
-}
-
 func synonym(typed, known string) bool {
-	others := strings.Fields(synonyms[known])
-	return slices.ContainsFunc(others, func(other string) bool { return sameStem(typed, other) })
+	others := map[string]string{
+		"durationseconds":     "for until ttl length timeout expires expiresat expiresin deadline endsat resumeat seconds minutes hours days",
+		"dryrun":              "dry check preview",
+		"eventtypes":          "events types event type",
+		"enabled":             "disabled disable active",
+		"instanceid":          "instance peer worker",
+		"targetinstanceid":    "target targetid",
+		"routingkey":          "integrationkey servicekey",
+		"subscriptions":       "names subs",
+		"config":              "configuration conf",
+		"put":                 "add",
+		"remove":              "delete",
+		"status":              "state",
+		"state":               "status",
+		"condition":           "state status",
+		"draintimeoutseconds": "timeout drain deadline graceperiod",
+		"inflightcount":       "inflight",
+		"finished":            "done",
+	}[known]
+	return slices.ContainsFunc(strings.Fields(others), func(other string) bool { return sameStem(typed, other) })
 }
 
 func mistyped(typed, known string) bool {
@@ -107,12 +103,7 @@ func mistyped(typed, known string) bool {
 	} else if len(stem) >= 4 {
 		allowed = 1
 	}
-	return within(allowed, typed, known) || within(allowed, withoutUnit(typed), withoutUnit(known))
-}
-
-// within compares the lengths first, because each heartbeat with an unknown key comes here.
-func within(allowed int, a, b string) bool {
-	return max(len(a)-len(b), len(b)-len(a)) <= allowed && distance(a, b) <= allowed
+	return min(distance(typed, known), distance(withoutUnit(typed), withoutUnit(known))) <= allowed
 }
 
 // distance counts the letters to add, drop, change or swap with a neighbour, to get from a to b.

@@ -1,10 +1,13 @@
 package wire
 
 import (
+	"bytes"
+	"cmp"
 	"maps"
 	"reflect"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
@@ -22,64 +25,105 @@ func UnmarshalWithTypos(data []byte, into any) (typos []string, _ error) {
 	if withinDepth && json.Unmarshal(data, into, onlyKnownKeys) == nil {
 		return nil, nil
 	}
-	return typosIn(data, reflect.TypeOf(into)), Unmarshal(data, into)
+	return typosIn(lenientDecoder(data), reflect.TypeOf(into)), Unmarshal(data, into)
 }
 
-// mostCompared bounds the work for an object with very many unknown keys.
-const mostCompared = 20
-
-// typosIn checks only the first element of a list or a map, because one piece of code has written them all.
-func typosIn(data []byte, form reflect.Type) []string {
-	switch kind := form.Kind(); {
+// typosIn reads one value. It checks only the first element of a list or a map, because the same code wrote them all.
+// It leaves syntax errors to Unmarshal.
+func typosIn(dec *jsontext.Decoder, into reflect.Type) (typos []string) {
+	given := dec.PeekKind()
+	switch kind := into.Kind(); {
 	case kind == reflect.Pointer:
-		return typosIn(data, form.Elem())
-	case kind == reflect.Struct:
-		return typosInObject(membersOf(data), fieldsOf(form))
-	case kind == reflect.Map && form.Elem().Kind() == reflect.Struct:
-		if members := membersOf(data); len(members) > 0 {
-			return typosIn(members[slices.Min(slices.Collect(maps.Keys(members)))], form.Elem())
+		return typosIn(dec, into.Elem())
+	case kind == reflect.Struct && given == '{':
+		return typosInObject(dec, formOf(into))
+	case kind == reflect.Map && given == '{', kind == reflect.Slice && given == '[':
+		all, _ := dec.ReadValue()
+		if into.Elem().Kind() != reflect.Struct {
+			return nil
 		}
-	case kind == reflect.Slice && form.Elem().Kind() == reflect.Struct:
-		var list []jsontext.Value
-		if json.Unmarshal(data, &list) == nil && len(list) > 0 {
-			return typosIn(list[0], form.Elem())
+		first := lenientDecoder(all)
+		_, _ = first.ReadToken()
+		if given == '{' {
+			_, _ = first.ReadToken() // the first key
 		}
+		return typosIn(first, into.Elem())
 	}
+	_ = dec.SkipValue()
 	return nil
 }
 
-func typosInObject(members map[string]jsontext.Value, fields map[string]reflect.Type) (typos []string) {
-	given := slices.Sorted(maps.Keys(members))
-	known := slices.Sorted(maps.Keys(fields))
-	compared := 0
-	for _, key := range given {
-		if form, isKnown := fields[key]; isKnown {
-			typos = append(typos, typosIn(members[key], form)...)
-		} else if compared < mostCompared {
-			compared++
-			if meant := spelling.MeantKey(key, given, known); meant != "" {
-				typos = append(typos, spelling.IgnoredKey(key, meant))
-			}
+func lenientDecoder(data []byte) *jsontext.Decoder {
+	return jsontext.NewDecoder(bytes.NewBuffer(data), jsontext.AllowDuplicateNames(true))
+}
+
+// mostCompared bounds the work for an object with very many keys.
+const mostCompared = 40
+
+func typosInObject(dec *jsontext.Decoder, f *form) (typos []string) {
+	var given []string
+	_, _ = dec.ReadToken()
+	for i := 0; i < mostCompared && dec.PeekKind() == '"'; i++ {
+		token, err := dec.ReadToken()
+		if err != nil {
+			return nil
 		}
+		key := token.String()
+		if dec.PeekKind() != 'n' { // null counts as absent
+			given = append(given, key)
+		}
+		typos = append(typos, typosIn(dec, cmp.Or(f.fields[key], reflect.TypeFor[any]()))...)
+	}
+	_, _ = dec.ReadToken()
+	return append(typos, f.typosAmong(given)...)
+}
+
+// form has the keys of a struct.
+type form struct {
+	fields map[string]reflect.Type
+	mu     sync.Mutex
+	// judged has the result for each set of keys. A worker repeats its keys, and comparing them costs ten decodings.
+	judged map[string][]string
+}
+
+var forms sync.Map //nolint:gochecknoglobals // a cache by reflect.Type
+
+func formOf(t reflect.Type) *form {
+	cached, _ := forms.Load(t)
+	if f, found := cached.(*form); found {
+		return f
+	}
+	f := &form{fields: map[string]reflect.Type{}, judged: map[string][]string{}}
+	for field := range t.Fields() {
+		if key, _, _ := strings.Cut(field.Tag.Get("json"), ","); key != "" {
+			f.fields[key] = field.Type
+		}
+	}
+	forms.Store(t, f)
+	return f
+}
+
+func (f *form) typosAmong(given []string) []string {
+	const mostSets, longestSet = 256, 1024
+	slices.Sort(given)
+	set := strings.Join(given, "\x00")
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	typos, found := f.judged[set]
+	if found {
+		return typos
+	}
+	known := slices.Sorted(maps.Keys(f.fields))
+	for _, key := range given {
+		if meant := spelling.MeantKey(key, given, known); meant != "" && f.fields[key] == nil {
+			typos = append(typos, spelling.IgnoredKey(key, meant))
+		}
+	}
+	if len(f.judged) == mostSets {
+		clear(f.judged)
+	}
+	if len(set) <= longestSet {
+		f.judged[set] = typos
 	}
 	return typos
-}
-
-// membersOf leaves out nulls, which count as absent. It returns nil if data is no object.
-func membersOf(data []byte) (members map[string]jsontext.Value) {
-	if json.Unmarshal(data, &members, jsontext.AllowDuplicateNames(true)) != nil {
-		return nil
-	}
-	maps.DeleteFunc(members, func(_ string, value jsontext.Value) bool { return value.Kind() == 'n' })
-	return members
-}
-
-func fieldsOf(form reflect.Type) map[string]reflect.Type {
-	fields := make(map[string]reflect.Type, form.NumField())
-	for field := range form.Fields() {
-		if key, _, _ := strings.Cut(field.Tag.Get("json"), ","); key != "" {
-			fields[key] = field.Type
-		}
-	}
-	return fields
 }

@@ -5,6 +5,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 func TestUnmarshalWithTypos_NamesTheKeyThatWasMeant(t *testing.T) {
@@ -40,5 +42,18 @@ func TestUnmarshalWithTypos_IsSilentAboutOtherKeys(t *testing.T) {
 		require.NoError(t, err, body)
 		assert.Empty(t, typos, body)
 		assert.Equal(t, "a", Value(h.InstanceID), body)
+	}
+}
+
+func BenchmarkDecodeHeartbeat_ByItsKeys(b *testing.B) {
+	const usual = `"instance_id":"w-1","group":"g","subscriptions":["a","b"],"labels":{"version":"1"}}`
+	for name, start := range map[string]string{"correct": "{", "indented": "{\n  ", "unknown": `{"hostname":"h",`} {
+		body := []byte(start + usual)
+		b.Run(name, func(b *testing.B) {
+			var hb model.Heartbeat
+			for b.Loop() {
+				require.NoError(b, DecodeHeartbeat(body, &hb))
+			}
+		})
 	}
 }
