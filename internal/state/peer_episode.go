@@ -28,6 +28,20 @@ type Episode struct {
 	DelayedUntil time.Time `json:"held_until,omitzero"`
 	// Orphans has at most one orphan for each subscription, resolved ones included.
 	Orphans []Orphan `json:"orphans,omitempty"`
+	// Version is the label of a peer that chooses its own work, at the time when it left.
+	Version string `json:"version,omitempty"`
+	// Absence is set once such a peer is healthy again. Its record is then about the next process.
+	Absence *Absence `json:"absence,omitempty"`
+}
+
+// Absence is the time from a peer's departure until its return.
+type Absence struct {
+	// Status is the last one before the return.
+	Status model.Status `json:"status"`
+	LeftAt time.Time    `json:"left_at"`
+	// StoppedAt is when its work ended. After a drain, that is later than LeftAt.
+	StoppedAt  time.Time `json:"stopped_at"`
+	ReturnedAt time.Time `json:"returned_at"`
 }
 
 // Orphan is a subscription whose peer has left or stopped serving it. The table of its states and transitions is at the

@@ -54,9 +54,21 @@ func (o OrphanRef) withOrphan(i int) OrphanRef {
 // Running reports whether the orphan's former owner is still shutting down, and so may still work on the subscription.
 func (o OrphanRef) Running() bool { return o.Peer != nil && o.Peer.Leaving() && !o.Dropped }
 
+// Absence returns the one that has caused the orphan, if its peer has returned since. Otherwise it returns nil.
+func (o OrphanRef) Absence() *Absence {
+	a := o.Episode.Absence
+	if a == nil || o.Peer != nil && !o.Dropped || o.OpenedAt.Before(a.LeftAt) || o.OpenedAt.After(a.ReturnedAt) {
+		return nil
+	}
+	return a
+}
+
 // StoppedAt returns when an orphan's former owner last worked on it. For a drain, that is later than the orphan's
 // opening.
 func (o OrphanRef) StoppedAt() time.Time {
+	if a := o.Absence(); a != nil {
+		return a.StoppedAt
+	}
 	if o.Dropped {
 		return o.OpenedAt
 	}

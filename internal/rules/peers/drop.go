@@ -145,7 +145,7 @@ func tidyOrphans(d *state.Draft, p *state.Peer) bool {
 	past := *p.Episode
 	kept := &state.Episode{
 		Number: past.Number, Cause: model.CauseDropped, OpenedAt: past.OpenedAt, LastSeen: past.LastSeen,
-		DelayedUntil: past.DelayedUntil,
+		DelayedUntil: past.DelayedUntil, Version: past.Version, Absence: past.Absence,
 	}
 	past.Orphans = nil
 	for _, o := range p.Episode.Orphans {

@@ -1,6 +1,7 @@
 package peers
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -37,6 +38,9 @@ func (r Rules) markDeparted(d *state.Draft, p *state.Peer, as model.Status, even
 	escalates := as == model.StatusTerminated && a.Cause != "" && a.Cause != as
 	a.Cause = as
 	a.LastSeen = p.LastSeen
+	if from == model.StatusHealthy && p.Worker == nil {
+		a.Version = p.Version()
+	}
 	if p.Drain != nil {
 		a.Intent = p.Drain.Intent
 		a.Deadline = p.Drain.Deadline
@@ -187,9 +191,27 @@ func ServingIDs(d *state.Draft, group, sub, except string) (ids []string) {
 	return ids
 }
 
+// noteAbsence keeps the time at which a returning peer had stopped. Otherwise the alarm for an orphan that it has not
+// resumed yet would count from the start of its drain. Placed work has its runs for that.
+func noteAbsence(d *state.Draft, p *state.Peer) {
+	if p.Episode == nil || p.Worker != nil {
+		return
+	}
+	a := &state.Absence{Status: p.Status, LeftAt: p.Episode.OpenedAt, StoppedAt: p.Since, ReturnedAt: d.Now.UTC()}
+	if p.Leaving() {
+		a.StoppedAt = a.ReturnedAt
+	}
+	if p.Status == model.StatusTerminated {
+		a.StoppedAt = cmp.Or(p.UndoneDrain.FinishedAt, a.StoppedAt)
+	}
+	p.Episode = clone(p.Episode)
+	p.Episode.Absence = a
+}
+
 // makeHealthy changes a peer's status to healthy, and emits the given event. If the peer serves an orphaned
 // subscription again, the orphan is resolved as recovered.
 func (r Rules) makeHealthy(d *state.Draft, p *state.Peer, event model.EventType) {
+	noteAbsence(d, p)
 	from := p.Status
 	p.Status = model.StatusHealthy
 	p.Since = d.Now.UTC()
