@@ -4667,6 +4667,7 @@ components:
           type: number
           format: double
           description: The longest time for which a subscription did not run since the judged version began. Open gaps count.
+        waiting_for: {type: string, description: 'If the workers choose their own work: one thing that is lacking, in words for people.'}
         counts: {$ref: '#/components/schemas/WorkloadCounts'}
     RolloutVersion:
       type: object

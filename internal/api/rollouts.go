@@ -16,6 +16,7 @@ func (h *handlers) GetRollout(
 	out := apigen.GetRollout200JSONResponse{
 		Group: r.Group, Verdict: string(report.Verdict), LongestGapSeconds: report.LongestGap.Seconds(),
 		Versions: each(report.Versions, rolloutVersion), Counts: workloadCounts(report.Counts),
+		WaitingFor: orNull(report.WaitingFor),
 	}
 	if n := len(out.Versions); n > 0 {
 		out.Version = out.Versions[n-1].Version

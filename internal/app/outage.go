@@ -3,6 +3,7 @@ package app
 import (
 	"fmt"
 	"net/http"
+	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/auth"
 )
@@ -15,9 +16,12 @@ func (p *parts) causesOfOutage(r *http.Request) (causes []string) {
 			return []string{"The command `coordsvc status` names the cause. It needs a viewer's token."}
 		}
 	}
+	told := map[string]bool{} // the store and the elector may be one server
 	for _, part := range p.coordinator.Health() {
-		if !part.Ready {
-			causes = append(causes, fmt.Sprintf("The %s (%s) is unavailable: %s", part.Name, part.Kind, part.Reason))
+		if !part.Ready && !told[part.Reason] {
+			told[part.Reason] = true
+			reason := strings.TrimPrefix(part.Reason, "unavailable: ")
+			causes = append(causes, fmt.Sprintf("The %s (%s) is unavailable: %s", part.Name, part.Kind, reason))
 		}
 	}
 	return causes

@@ -23,7 +23,8 @@ func workloadWaitCommand(s *streams) *cobra.Command {
 		Short: "Wait until a rollout is complete, or fails",
 		Args:  cobra.ExactArgs(1),
 		Long: `Wait until only workers with the label version=V have or can get work, and no work moves or is orphaned.
-The exit code is 0 then, 6 as soon as that version is failing, and 5 when --wait-timeout runs out.
+The exit code is 0 then, 6 as soon as placed work is failing on that version, and 5 when --wait-timeout runs out.
+If the workers choose their own work, a bad version ends with 5.
 Without --wait-timeout, --timeout limits the wait. With -o json, the command prints the last verdict.`,
 		Example: `  coordsvc workload wait orders --version "$TAG" --wait-timeout 15m`,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -96,14 +97,19 @@ func (w *rolloutWait) progress(r *rest.Rollout, judged *rest.RolloutVersion) err
 	for _, v := range r.Versions[:len(r.Versions)-1] {
 		others = append(others, fmt.Sprintf("%d on %s", v.Workers, printable(textOr(v.Version, "no version"))))
 	}
+	reason := ""
+	if r.WaitingFor != nil {
+		reason = "; still waiting for " + printable(*r.WaitingFor)
+	}
 	return pending(
-		"%s has %d workers (others: %s) and %d of %d subscriptions; %d are missing",
+		"%s has %d workers (others: %s) and %d of %d subscriptions; %d are missing%s",
 		w.version,
 		judged.Workers,
 		cmp.Or(strings.Join(others, ", "), "none"),
 		judged.Subscriptions,
 		r.Counts.Declared,
 		r.Counts.Missing,
+		reason,
 	)
 }
 

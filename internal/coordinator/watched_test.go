@@ -175,3 +175,36 @@ func TestVersions_CountsALargeGroupFromASampleAndShowsBothKindsOfWorker(t *testi
 		assert.Equal(c.t, "v2", versions[1].Name)
 	})
 }
+
+func TestNoteAbsence_ALongDrainIsNoGapForTheNextProcessUnderThatID(t *testing.T) {
+	withChoosers(t, func(c *choosers) {
+		process := func(incarnation, version string, seconds int, subs ...string) {
+			c.start("old", version, subs...)
+			hb := c.running["old"]
+			hb.Incarnation = incarnation
+			c.running["old"] = hb
+			c.live(seconds)
+		}
+		process("1", "v1", 20, "a", "b")
+		_, err := c.HandleShutdown(c.t.Context(), model.Shutdown{
+			Group: "g", InstanceID: "old", Intent: model.IntentGraceful,
+			DrainTimeout: time.Minute, HasDrainTimeout: true,
+		})
+		require.NoError(c.t, err)
+		c.live(40)
+		c.finish("old")
+		process("2", "v2", 8)
+		process("2", "v2", 30, "a", "b")
+		process("3", "v2", 1, "a", "b")
+
+		alarms, err := c.Reader().Events(query.EventQuery{Types: []string{"subscription.*"}})
+		require.NoError(c.t, err)
+		assert.Zero(c.t, alarms.Total)
+		_, runs, err := c.Reader().AnyPlacement(model.SubscriptionKey{Group: "g", Subscription: "a"})
+		require.NoError(c.t, err)
+		require.Len(c.t, runs, 2)
+		assert.Equal(c.t, 8*time.Second, runs[0].ReadyAt.Sub(runs[1].EndedAt))
+		assert.Contains(c.t, runs[0].Detail, "restarted without a shutdown")
+		assert.Equal(c.t, "v1 drained", fmt.Sprint(runs[1].Version, " ", runs[1].End))
+	})
+}

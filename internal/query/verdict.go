@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/health"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules/placement"
 	"github.com/coordsvc/coordsvc/internal/state"
@@ -29,6 +28,8 @@ type RolloutReport struct {
 	// LongestGap is the longest time for which a subscription did not run since that version began, open gaps included.
 	LongestGap time.Duration
 	Counts     Counts
+	// WaitingFor names one thing that keeps a watched group from being complete, apart from other versions, or is "".
+	WaitingFor string
 }
 
 // JudgeRollout returns the verdict on a version of a group, or on its newest if the version is "". The cost grows with
@@ -83,6 +84,7 @@ func (rd *Reader) judge(v *state.State, group, version string, now time.Time) Ro
 	watched := isWatched(v, group)
 	if watched {
 		report.LongestGap = longestOrphanGap(v, group, report.began(now), now)
+		report.WaitingFor = rd.unsettled(v, group, now, report.Counts)
 	} else if current := v.Rollouts.Current(group); current != nil {
 		report.LongestGap = current.LongestGap
 	}
@@ -92,8 +94,7 @@ func (rd *Reader) judge(v *state.State, group, version string, now time.Time) Ro
 	case len(report.Versions[n-1].Failing) > 0:
 		report.Verdict = VerdictFailing
 	case !report.hasReplacedAll(v, group):
-	case watched && report.Counts.Declared == 0: // a sidecar may have started before the first worker
-	case watched && rd.isWatchedSettled(v, group, now), !watched && isSettled(v, group, &report.Versions[n-1], now):
+	case watched && report.WaitingFor == "", !watched && isSettled(v, group, &report.Versions[n-1], now):
 		report.Verdict = VerdictComplete
 	}
 	return report
@@ -135,24 +136,6 @@ func isSettled(v *state.State, group string, judged *VersionReport, now time.Tim
 		}
 	}
 	return true
-}
-
-// isWatchedSettled reports whether no subscription needs an owner, and each owner's heartbeats have lasted. A worker
-// that crashes at its start would otherwise pass until its timeout.
-func (rd *Reader) isWatchedSettled(v *state.State, group string, now time.Time) bool {
-	for status := range undeclaredIn(v, now, group) {
-		if status.State == health.Waiting || status.State == health.Stopping {
-			return false
-		}
-	}
-	for _, p := range v.Peers.All(group) {
-		lastSeen := model.Later(p.LastSeen, rd.monitor.Presence.LastSeen(p.Name()))
-		unproved := !p.Gone() && len(p.Serves) > 0 && lastSeen.Sub(model.Later(startOf(p), p.Since)) < state.LeastProof
-		if unproved || p.Leaving() || len(p.Drops) > 0 { // a drop becomes an orphan after a timeout
-			return false
-		}
-	}
-	return countsOf(v, group).Missing == 0
 }
 
 // longestGap returns the longest time for which a subscription did not run, among the gaps that are open or ended after

@@ -25,6 +25,8 @@ type VersionReport struct {
 	Began, LastStart time.Time
 	// open is true if one of its workers can get work.
 	open bool
+	// crashedAt is the last heartbeat of its stale workers.
+	crashedAt time.Time
 	// ended has its workers that have shut down.
 	ended []*state.Peer
 }
@@ -99,11 +101,17 @@ func versionReports(v *state.State, group, judged string, now time.Time, peers c
 		r.Began = cmp.Or(r.Began, current.BeganAt)
 		r.Failing = v.Placements.FailingIn(current)
 	}
+	var lastStart time.Time
+	for _, r := range byName {
+		lastStart = model.Later(lastStart, r.LastStart)
+	}
 	rank := func(r *VersionReport) int {
 		switch {
 		case named && r.Name == judged:
 			return 2
-		case r.open, watched && r.Stale > 0: // only its stale workers tell of a watched version that has crashed
+		case r.open:
+			return 1
+		case watched && r.Stale > 0 && !r.crashedAt.Before(lastStart): // it has crashed, and is not undone yet
 			return 1
 		}
 		return 0
@@ -137,6 +145,7 @@ func tallyVersions(v *state.State, peers census, watched bool, now time.Time) ma
 			r.Stale += n
 			if watched {
 				r.addStart(p)
+				r.crashedAt = model.Later(r.crashedAt, p.LastSeen)
 			}
 		case watched:
 			r.ended = append(r.ended, p)

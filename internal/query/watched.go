@@ -2,7 +2,6 @@ package query
 
 import (
 	"cmp"
-	"iter"
 	"slices"
 	"time"
 
@@ -46,26 +45,18 @@ func leftBy(v *state.State, k model.SubscriptionKey) *state.Peer {
 	return nil
 }
 
-// undeclaredIn yields the status of each subscription of a group for which isUndeclared holds.
-func undeclaredIn(v *state.State, now time.Time, group string) iter.Seq[health.Status] {
-	return func(yield func(health.Status) bool) {
-		for _, k := range v.Peers.Subscriptions(group).From("") {
-			if isUndeclared(v, k) && !yield(health.Of(v, now, k)) {
-				return
-			}
-		}
-	}
-}
-
 // countsOfAny is countsOf. In a group that neither declares nor offers anything, it counts what the peers have chosen.
 func countsOfAny(v *state.State, now time.Time, group string) Counts {
 	c := countsOf(v, group)
 	if c.Declared > 0 {
 		return c
 	}
-	for status := range undeclaredIn(v, now, group) {
+	for _, k := range v.Peers.Subscriptions(group).From("") {
+		if !isUndeclared(v, k) {
+			continue
+		}
 		c.Declared++
-		switch {
+		switch status := health.Of(v, now, k); {
 		case status.State != health.Waiting:
 			c.Served++
 		case status.NeedsPerson:

@@ -16,7 +16,8 @@ func choosesNoOwner(v *state.State, k model.SubscriptionKey) bool {
 	if x := v.Placements.Get(state.Name(k.Group, k.Subscription)); x != nil {
 		return isWatched(v, k.Group) && !isPlaced(v, x) && x.Pause == nil
 	}
-	return k.Subscription == "" && isWatched(v, k.Group) || isUndeclared(v, k)
+	return isUndeclared(v, k) ||
+		isWatched(v, k.Group) && (k.Subscription == "" || v.Peers.OrphanOwner(k.Group, k.Subscription) != nil)
 }
 
 // explainWatched says what the service sees. It has made no decision that it could explain.
@@ -62,7 +63,8 @@ func watchedSummary(v *state.State, k model.SubscriptionKey, status *health.Stat
 }
 
 func watchedSteps(v *state.State, k model.SubscriptionKey, status *health.Status) (next []Step) {
-	if v.Peers.Served(k.Group, k.Subscription, "") {
+	needed := v.Wanted(k.Group, k.Subscription) || isUndeclared(v, k) // a dismissed one is not
+	if !needed || v.Peers.Served(k.Group, k.Subscription, "") {
 		return nil
 	}
 	if former := leftBy(v, k); former != nil && former.Status == model.StatusDraining {

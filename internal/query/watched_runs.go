@@ -19,11 +19,17 @@ func watchedRuns(v *state.State, k model.SubscriptionKey, recorded []state.Run) 
 	orphans := v.OrphansOfSubscription(k.Group, k.Subscription, func(state.OrphanRef) bool { return true })
 	for _, o := range slices.Backward(orphans.First(maxWatchedRuns)) {
 		runs = append(runs, runBefore(v, o, resumed))
-		resumed = model.Later(resumed, o.ResolvedAt)
+		resumed = time.Time{}
+		if hasResumed(o) {
+			resumed = o.ResolvedAt
+		}
 	}
 	for _, p := range v.Peers.Serving(k.Group, k.Subscription).First(maxNamed) {
-		run := watchedRun(k, p.ID, model.Later(resumed, startOf(p)))
+		run := watchedRun(k, p.ID, cmp.Or(resumed, p.FirstSeen))
 		run.Version = p.Version()
+		if len(p.Earlier) > 0 && p.StartedAt.After(run.GrantedAt) {
+			run.Detail = "restarted without a shutdown, last at " + p.StartedAt.Format(time.RFC3339)
+		}
 		if c := v.Claims.Get(state.Name(k.Group, k.Subscription)); c != nil && c.Holder == p.ID {
 			run.Token = c.Token
 		}
@@ -42,23 +48,23 @@ func watchedRun(k model.SubscriptionKey, id string, began time.Time) state.Run {
 	}
 }
 
-// runBefore returns the run that has left an orphan. resumed is when the orphan before it was resolved, or zero.
+// runBefore returns the run that has left an orphan. resumed is when the orphan before it found an owner, or zero.
 func runBefore(v *state.State, o state.OrphanRef, resumed time.Time) state.Run {
 	began := resumed
 	if p := v.Peers.Get(state.Name(o.Group, o.InstanceID)); p != nil {
-		began = model.Later(began, p.FirstSeen)
+		began = cmp.Or(began, p.FirstSeen)
 	}
 	ended := lastWorked(o)
 	k := model.SubscriptionKey{Group: o.Group, Subscription: o.Subscription}
 	run := watchedRun(k, o.InstanceID, model.Earlier(cmp.Or(began, ended), ended))
-	if o.Peer != nil && !startOf(o.Peer).After(ended) { // otherwise the labels are those of a later process
-		run.Version = o.Peer.Version()
+	if firstCause(o) != model.CauseDropped {
+		run.Version = o.Episode.Version
 	}
 	if o.Running() {
 		return run
 	}
 	run.EndedAt = ended
-	switch o.Episode.CauseOf(o.Orphan) {
+	switch firstCause(o) {
 	case model.StatusStale:
 		run.End = model.RunCrashed
 		run.Detail = "its heartbeats timed out"
@@ -70,9 +76,21 @@ func runBefore(v *state.State, o state.OrphanRef, resumed time.Time) state.Run {
 	return run
 }
 
+// firstCause is an orphan's cause. That changes to dropped if its peer returns without it.
+func firstCause(o state.OrphanRef) model.Status {
+	if a := o.Absence(); a != nil {
+		return a.Status
+	}
+	return o.Episode.CauseOf(o.Orphan)
+}
+
+func hasResumed(o state.OrphanRef) bool {
+	return o.Resolution == model.ResolvedTakenOver || o.Resolution == model.ResolvedRecovered
+}
+
 // lastWorked is when an orphan's gap began. After a crash, that is the last heartbeat.
 func lastWorked(o state.OrphanRef) time.Time {
-	if o.Episode.CauseOf(o.Orphan) == model.StatusStale {
+	if firstCause(o) == model.StatusStale {
 		return cmp.Or(o.Episode.LastSeen, o.OpenedAt)
 	}
 	return o.StoppedAt()
@@ -86,8 +104,7 @@ func longestOrphanGap(v *state.State, group string, since, now time.Time) (longe
 	}
 	for _, o := range v.Orphans(group, stopped).First(sampled) {
 		covered := o.ResolvedAt.Equal(o.OpenedAt)
-		resumed := o.Resolution == model.ResolvedTakenOver || o.Resolution == model.ResolvedRecovered
-		if o.State != model.OrphanResolved || resumed && !covered && !o.ResolvedAt.Before(since) {
+		if o.State != model.OrphanResolved || hasResumed(o) && !covered && !o.ResolvedAt.Before(since) {
 			longest = max(longest, cmp.Or(o.ResolvedAt, now).Sub(lastWorked(o)))
 		}
 	}

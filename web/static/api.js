@@ -20,8 +20,9 @@
   // The first calls belong on the first screen.
   function foldConventions(spec) {
     const [first, ...rest] = spec.info.description.split("\n\n");
+    const caution = "Calls from this page are real. The example's worker leaves an orphan, which raises an alarm until you dismiss it.";
     const summary = "<details><summary>Bodies, errors, names, lists and tokens</summary>";
-    spec.info.description = [first, summary, ...rest, "</details>"].join("\n\n");
+    spec.info.description = [first, caution, summary, ...rest, "</details>"].join("\n\n");
   }
 
   // The viewer's own search looks only at the names of tags.

@@ -2089,6 +2089,9 @@ type Rollout struct {
 
 	// Versions The oldest first, and the judged one last.
 	Versions []RolloutVersion `json:"versions"`
+
+	// WaitingFor If the workers choose their own work: one thing that is lacking, in words for people.
+	WaitingFor *string `json:"waiting_for,omitempty"`
 }
 
 // RolloutHistory defines model for RolloutHistory.
