@@ -11,15 +11,15 @@ ARG VERSION=unversioned
 ARG TARGETOS
 ARG TARGETARCH
 RUN CGO_ENABLED=0 GOOS=$TARGETOS GOARCH=$TARGETARCH go build -trimpath -buildvcs=false -ldflags "-s -w -buildid= -X main.version=${VERSION}" -o /out/coordsvc ./cmd/coordsvc
-RUN mkdir -p /out/data /out/tmp
+RUN mkdir -p /out/empty
 
 # One static binary, the certificates that webhooks over https are checked against, a directory for the embedded store,
 # and one for the files of `coordsvc demo`.
 FROM scratch
 COPY --from=build /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/ca-certificates.crt
 COPY --from=build /out/coordsvc /coordsvc
-COPY --from=build --chown=65532:65532 /out/data /data
-COPY --from=build --chown=65532:65532 /out/tmp /tmp
+COPY --from=build --chown=65532:65532 /out/empty /data
+COPY --from=build --chown=65532:65532 /out/empty /tmp
 USER 65532:65532
 ENV COORDSVC_DATA_DIR=/data
 # Reachable only with COORDSVC_LISTEN=0.0.0.0:8080, which needs COORDSVC_AUTH_FILE or COORDSVC_INSECURE_NO_AUTH.

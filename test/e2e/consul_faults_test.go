@@ -190,7 +190,7 @@ func TestConsulAwayNobodyIsBlamedAndItRecoversByItself(t *testing.T) {
 	}
 	assert.Contains(t, s.page(), "This is the state at")
 	assert.Contains(t, s.page(), "w1")
-	assert.Contains(t, c.replicas[1].page(), "Nothing was done: there is no leader")
+	assert.Regexp(t, "(?s)there is no leader.*Consul cannot be reached", c.replicas[1].page())
 	restarted := make(chan *service, 1)
 	go func() { restarted <- c.start(2) }() // a replica that starts in the outage waits for its end
 	for until := time.Now().Add(away); time.Now().Before(until); <-time.After(200 * time.Millisecond) {
