@@ -4420,7 +4420,6 @@ components:
         before that, this version of the service keeps no checkpoints.
       properties:
         json: {type: string, description: 'The value, as JSON text.'}
-        errors: {type: integer, format: int64, description: 'How many steps in a row have failed. Absent for none.'}
         step_age_seconds:
           type: number
           format: double
@@ -4454,13 +4453,6 @@ components:
           nullable: true
           maxLength: 1024
           description: The value, as JSON text of up to 1 KiB. The text `null` clears it. Without this key, the value stays.
-        errors:
-          type: integer
-          format: int64
-          nullable: true
-          description: >-
-            How many steps in a row have failed, counted on from the grant's `errors`. Send 0 after the next success, which
-            ends the state `failing`. A save without this key only resets the count.
         step_age_seconds:
           type: number
           format: double

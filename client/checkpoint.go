@@ -27,9 +27,6 @@ type checkpoint struct {
 	steppedAt time.Time
 	// hasSaved and hasStepped say which of the two this process has changed.
 	hasSaved, hasStepped bool
-	// errors counts the failed steps in a row, also of earlier owners. hasErred is true once that has been above 0.
-	errors   int64
-	hasErred bool
 	// sequence numbers the saves. The service has answered those up to settled. Those up to flushed are urgent.
 	sequence, settled, flushed int64
 	// refusal is why the service has not stored the save with the number settled, or "".

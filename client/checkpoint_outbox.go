@@ -44,8 +44,6 @@ func (o *outbox) adopt(grants []rest.Grant) {
 		if age := g.Checkpoint.StepAgeSeconds; age != nil {
 			c.steppedAt = time.Now().Add(-seconds(*age))
 		}
-		c.errors = *cmp.Or(g.Checkpoint.Errors, new(int64))
-		c.hasErred = c.errors > 0
 		o.byName[g.Subscription] = c
 	}
 }
@@ -108,9 +106,6 @@ func (c *checkpoint) message(name string) rest.CheckpointSave {
 	}
 	if c.hasStepped {
 		save.StepAgeSeconds = new(time.Since(c.steppedAt).Seconds())
-	}
-	if c.hasErred {
-		save.Errors = new(c.errors)
 	}
 	return save
 }

@@ -20,8 +20,8 @@ type StepOptions struct {
 }
 
 // Step returns a handler that calls step again and again. It gets the last checkpoint, or T's zero value, and returns
-// the next. A planned stop waits for the running step, so only a crash repeats one. A step that fails is retried here
-// twice. From the third error in a row on, the run fails, and the service starts it again from the last checkpoint.
+// the next. A planned stop waits for the running step, so only a crash repeats one. After an error, the run has failed,
+// and the service starts it again from the last checkpoint.
 func Step[T any](o StepOptions, step func(ctx context.Context, share *Share, last T) (next T, err error)) Handler {
 	slots := newSlots(o.AtOnce)
 	once := func(ctx context.Context, share *Share) error {
@@ -88,21 +88,12 @@ func (l *stepLoop) run(ctx context.Context) error {
 	for l.awaitTurn(ctx, due) {
 		began := time.Now()
 		if err := l.inSlot(ctx); err != nil {
-			retryAt, retries := l.afterError(ctx, err)
-			if !retries {
-				return err
-			}
-			due = retryAt
-			continue
+			return err
 		}
 		l.locked(func() {
 			l.unproved = false
 			l.countReport()
-			if ctx.Err() != nil { // a step that was cut short is no success, and has not used up its period
-				return
-			}
-			l.noteErrors(0)
-			if l.every > 0 {
+			if l.every > 0 && ctx.Err() == nil { // a step that was cut short has not used up its period
 				l.noteStep(began)
 			}
 		})

@@ -70,21 +70,16 @@ func TestStep_FinishesAndIsStoredWhenItsSubscriptionMoves(t *testing.T) {
 	})
 }
 
-func TestStep_FailsItsRunAtTheThirdErrorInARowAndSavesNoValue(t *testing.T) {
-	for inherited, wanted := range map[int]int32{0: 3, 1: 2, 2: 1, 70: 1} {
-		synctest.Test(t, func(t *testing.T) {
-			var tries atomic.Int32
-			step := client.Step(client.StepOptions{}, func(context.Context, *client.Share, int) (int, error) {
-				tries.Add(1)
-				return 9, errors.New("no table")
-			})
-			s := runSaver(t, step, object{"errors": inherited}, "p-0")
-			pass(time.Minute)
-			assert.Equal(t, wanted, tries.Load())
-			assert.Equal(t, object{"p-0": "no table"}, s.newest()["cannot"])
-			assert.Empty(t, s.newestValue())
+func TestStep_ReportsAnErrorAndSavesNoValueWithIt(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		step := client.Step(client.StepOptions{}, func(context.Context, *client.Share, int) (int, error) {
+			return 9, errors.New("no table")
 		})
-	}
+		s := runSaver(t, step, object{}, "p-0")
+		pass(time.Minute)
+		assert.Equal(t, object{"p-0": "no table"}, s.newest()["cannot"])
+		assert.Empty(t, s.newestValue())
+	})
 }
 
 func TestStep_RunsAtMostAtOnce(t *testing.T) {

@@ -634,9 +634,6 @@ type CheckpointRequest struct {
 
 // CheckpointSave defines model for CheckpointSave.
 type CheckpointSave struct {
-	// Errors How many steps in a row have failed, counted on from the grant's `errors`. Send 0 after the next success, which ends the state `failing`. A save without this key only resets the count.
-	Errors *int64 `json:"errors,omitempty"`
-
 	// FencingToken The token of the grant.
 	FencingToken int64 `json:"fencing_token"`
 
@@ -1162,9 +1159,6 @@ type Grant struct {
 // GrantedCheckpoint What earlier owners have saved; empty if none has. It is left out once the subscription runs. If it is absent
 // before that, this version of the service keeps no checkpoints.
 type GrantedCheckpoint struct {
-	// Errors How many steps in a row have failed. Absent for none.
-	Errors *int64 `json:"errors,omitempty"`
-
 	// JSON The value, as JSON text.
 	JSON *string `json:"json,omitempty"`
 

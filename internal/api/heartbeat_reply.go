@@ -214,9 +214,6 @@ func grantedCheckpoint(c *model.Checkpoint, now time.Time) *apigen.GrantedCheckp
 		return nil
 	}
 	out := &apigen.GrantedCheckpoint{JSON: orNull(c.Value)}
-	if c.Errors > 0 {
-		out.Errors = &c.Errors
-	}
 	if !c.SteppedAt.IsZero() {
 		out.StepAgeSeconds = new(max(now.Sub(c.SteppedAt), 0).Seconds())
 	}

@@ -16,8 +16,6 @@ type Checkpoint struct {
 	Value string `json:"value,omitempty"`
 	// SteppedAt is when the period of a periodic step last began, by the service's clock. It may be zero.
 	SteppedAt time.Time `json:"stepped_at,omitzero"`
-	// Errors counts the steps that have failed in a row, on any worker.
-	Errors int64 `json:"errors,omitempty"`
 }
 
 // SaveID identifies one save of a checkpoint.
@@ -32,8 +30,6 @@ type Save struct {
 
 	JSON           *string
 	StepAgeSeconds *float64
-	// Errors is 0 after a success. nil also resets the count, because a worker that keeps none may have succeeded.
-	Errors *int64
 }
 
 // Receipt is the answer to a Save. Refused is "" if that save, or a newer one, is stored.

@@ -17,8 +17,6 @@ type Checkpoint struct {
 	// handler, whose saves are then refused.
 	Token    uint64 `json:"token"`
 	Sequence int64  `json:"sequence,omitempty"`
-	// RecoveredIn is the token of the newest run in which a step has succeeded during a streak, or 0.
-	RecoveredIn uint64 `json:"recovered_in,omitempty"`
 	// SavedBy is the worker's instance id, or "" for an operator.
 	SavedBy string    `json:"saved_by,omitempty"`
 	SavedAt time.Time `json:"saved_at"`

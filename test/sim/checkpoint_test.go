@@ -205,7 +205,7 @@ func TestScenarioAFailingPeriodicStepStaysFailingUntilAStepSucceeds(t *testing.T
 	withSteps(t, 1, asItIs, client.Step(client.StepOptions{Every: 2 * time.Minute}, job), func(f *fleet) {
 		failing := func() bool { return f.leaderView().Placements.Get(state.Name("g", "s1")).Failing() }
 		for began := time.Now(); f.leaderView().Placements.Get(state.Name("g", "s1")).Streak == 0; f.pass(time.Second) {
-			require.Less(t, time.Since(began), 5*time.Minute, "a period, and three tries")
+			require.Less(t, time.Since(began), 4*time.Minute)
 		}
 		f.pass(time.Minute)
 		for range 100 {

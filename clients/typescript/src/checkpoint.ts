@@ -17,8 +17,6 @@ export function encode(value: unknown): string {
 /** That of one grant. */
 export class Checkpoint {
   steppedAt: number | undefined;
-  /** The failed steps in a row, also of earlier owners. It is undefined until there has been one. */
-  errors: number | undefined;
   sentAt = -Infinity;
   /** Why the service has not stored the newest save that it has answered. */
   refusal: string | undefined;
@@ -41,10 +39,6 @@ export class Checkpoint {
     return this.#sequence > this.#settled;
   }
 
-  get hasWorker(): boolean {
-    return this.hurry !== undefined;
-  }
-
   get urgent(): boolean {
     return this.#flushed > this.#settled;
   }
@@ -58,12 +52,6 @@ export class Checkpoint {
   noteStep(began: number): void {
     this.steppedAt = began;
     this.#hasStepped = true;
-    this.#sequence++;
-    this.#sendSoon();
-  }
-
-  noteErrors(count: number): void {
-    this.errors = count;
     this.#sequence++;
     this.#sendSoon();
   }
@@ -106,7 +94,6 @@ export class Checkpoint {
       sequence: this.#sequence,
       json: this.#hasSaved ? this.text : undefined,
       step_age_seconds: this.#hasStepped ? clock() - (this.steppedAt ?? 0) : undefined,
-      errors: this.errors,
     };
   }
 
@@ -156,7 +143,6 @@ export class Outbox {
         this.#hurried = true;
       });
       if (checkpoint.step_age_seconds !== undefined) taken.steppedAt = clock() - checkpoint.step_age_seconds;
-      taken.errors = checkpoint.errors;
       this.#byName.set(subscription, taken);
     }
   }

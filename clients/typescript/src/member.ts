@@ -15,7 +15,7 @@ export interface Grant {
   subscription: string;
   fencing_token: number;
   config?: unknown;
-  checkpoint?: { json?: string; step_age_seconds?: number; errors?: number };
+  checkpoint?: { json?: string; step_age_seconds?: number };
 }
 
 export interface StopOrder {

@@ -58,8 +58,6 @@ export class Share {
   unproved = false;
   /** @internal Makes the share count as starting again, and logs why. */
   holdBack = (why: string): void => console.warn(why);
-  /** @internal */
-  warn: (message: string) => void = console.warn;
 
   /**
    * @param subscription its name, or the election's
@@ -111,7 +109,6 @@ export class Share {
   /** @internal */
   attach(onChange: () => void, warn: (message: string) => void): void {
     this.#onChange = onChange;
-    this.warn = warn;
     this.holdBack = (why) => {
       warn(why);
       this.starting = true;

@@ -39,13 +39,12 @@ type Save struct {
 	Sequence       int64    `json:"sequence"`
 	JSON           *string  `json:"json,omitzero"`
 	StepAgeSeconds *float64 `json:"step_age_seconds,omitzero"`
-	Errors         *int64   `json:"errors,omitzero"`
 }
 
 func savesOf(all []Save) (saves []model.Save) {
 	for _, s := range all {
 		id := model.SaveID{Subscription: s.Subscription, Token: s.Token, Sequence: s.Sequence}
-		saves = append(saves, model.Save{SaveID: id, JSON: s.JSON, StepAgeSeconds: s.StepAgeSeconds, Errors: s.Errors})
+		saves = append(saves, model.Save{SaveID: id, JSON: s.JSON, StepAgeSeconds: s.StepAgeSeconds})
 	}
 	return saves
 }

@@ -128,8 +128,6 @@ func (p *plain) save() (s Save) {
 			s.Sequence = p.integer()
 		case "json":
 			s.JSON = new(p.escapedText())
-		case "errors":
-			s.Errors = new(p.integer())
 		case "step_age_seconds":
 			s.StepAgeSeconds = new(p.float())
 		default:

@@ -60,7 +60,6 @@ func (r Rules) save(d *state.Draft, who model.PeerKey, s *model.Save) (refused s
 		age := min(max(*s.StepAgeSeconds, 0), longestStepAge.Seconds())
 		c.SteppedAt = d.Now.Add(-time.Duration(age * float64(time.Second))).UTC()
 	}
-	countErrors(d, x, &c, s.Errors)
 	c.Token = token
 	c.Sequence = s.Sequence
 	c.SavedBy = who.InstanceID
@@ -70,17 +69,6 @@ func (r Rules) save(d *state.Draft, who model.PeerKey, s *model.Save) (refused s
 		d.MarkGroup(who.Group)
 	}
 	return ""
-}
-
-// mostErrors keeps a worker's number within what every client can count on from.
-const mostErrors = 1 << 30
-
-func countErrors(d *state.Draft, x *state.Placement, c *state.Checkpoint, errors *int64) {
-	c.Errors = min(max(*cmp.Or(errors, new(int64)), 0), mostErrors)
-	if errors != nil && c.Errors == 0 && x.Streak > 0 {
-		c.RecoveredIn = x.Token
-		d.MarkPlacement(x.Name())
-	}
 }
 
 func valueOf(json string) string {

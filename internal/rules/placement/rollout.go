@@ -220,25 +220,15 @@ func allWorkOnNew(d *state.Draft, r *state.Rollout, passed func(time.Time) bool)
 // WorkedAt returns when a serving subscription counts as having worked. The wait for a periodic step is no work.
 func WorkedAt(s *state.State, x *state.Placement) time.Time {
 	readyAt := x.CurrentRun().ReadyAt
-	switch c := s.Checkpoints.Get(x.Name()); {
-	case !awaitsStep(x, c):
-		return readyAt.Add(state.LeastProof)
-	case c.Errors > 0 && c.Token == x.Token: // its retries may still fail the run
-		return c.SavedAt.Add(stepWithin)
+	if awaitsStep(x, s.Checkpoints.Get(x.Name())) {
+		return readyAt.Add(stepWithin)
 	}
-	return readyAt.Add(stepWithin)
+	return readyAt.Add(state.LeastProof)
 }
 
-// awaitsStep reports whether a run has completed no periodic step. A step without a period is awaited if it has failed
-// early in its run.
+// awaitsStep reports whether a subscription has a period, and its run has completed no step.
 func awaitsStep(x *state.Placement, c *state.Checkpoint) bool {
-	switch {
-	case c == nil:
-		return false
-	case c.SteppedAt.IsZero():
-		return c.Errors > 0 && c.SavedAt.Sub(x.Run.GrantedAt) < stepWithin
-	}
-	return !c.SteppedAt.After(x.Run.GrantedAt)
+	return c != nil && !c.SteppedAt.IsZero() && !c.SteppedAt.After(x.Run.GrantedAt)
 }
 
 // IsExcused reports whether a version need not run a subscription to be complete. r is the newest rollout, or nil.

@@ -16,7 +16,6 @@ import (
 //	the owner crashes                                           grows, unless it had died before the grant
 //	a process that seemed to have crashed is back               loses that crash
 //	a heartbeat reports a run that has lasted long enough       ends: see state.Placement.ProvedBy
-//	a step succeeds after a failed run                          ends: see provedByStep
 //	an operator resumes the subscription                        ends, and all bad runs are forgotten
 //
 // Time alone ends no streak, because the owner may be dead.
@@ -64,7 +63,7 @@ func (o *ownership) checkProof(owner *state.Peer) {
 	if o.ClearedBy(owner.LastSeen) {
 		o.Marks = nil
 	}
-	if !o.ProvedBy(owner.LastSeen) && !o.provedByStep() {
+	if !o.ProvedBy(owner.LastSeen) {
 		return
 	}
 	if o.Blame() == state.WholeBlame { // so its crash had another cause, which has ended
@@ -76,16 +75,6 @@ func (o *ownership) checkProof(owner *state.Peer) {
 	o.Failures = 0
 	o.RetryingSince = time.Time{}
 	o.RestCount = 0
-}
-
-// provedByStep reports whether a step of this run has succeeded after the last run failed. That also ends a streak
-// which began with a lost node. One success does not show that an old version does better than the one with the marks.
-func (o *ownership) provedByStep() bool {
-	if o.Streak == 0 || o.Phase != model.PhaseServing || !o.LastOfStreak().Failed || o.Marks != nil {
-		return false
-	}
-	c := o.d.Checkpoints.Get(o.Name())
-	return c != nil && c.RecoveredIn == o.Token
 }
 
 // provesRun reports whether a heartbeat ends the streak or clears the marks of one of its sender's subscriptions.

@@ -64,9 +64,6 @@ func agentWorker(binary, kind string) []string {
 	switch kind {
 	case "preparing":
 		return []string{binary, "agent", "--each", "s", "--prepare", "--", stories + "preparing.sh"}
-	case "erring":
-		const try = `echo try $COORDSVC_FENCING_TOKEN; test -e "$NEEDS" && echo done $COORDSVC_FENCING_TOKEN`
-		return []string{binary, "agent", "--each", "s", "--every", "200ms", "--", "sh", "-c", try}
 	case "stepping":
 		return []string{binary, "agent", "--each", "s", "--every", "3s", "--", stories + "step.sh"}
 	case "limited steps":

@@ -32,8 +32,6 @@ class Checkpoint:
         self.token = token
         self.text = text
         self.stepped_at: float | None = None
-        # The failed steps in a row, also of earlier owners. It is None until there has been one.
-        self.errors: int | None = None
         self.sent_at = -math.inf
         self._hurry = hurry  # None without a worker
         self._lock = threading.Lock()
@@ -46,10 +44,6 @@ class Checkpoint:
     @property
     def unsettled(self) -> bool:
         return self._sequence > self._settled
-
-    @property
-    def has_worker(self) -> bool:
-        return self._hurry is not None
 
     @property
     def urgent(self) -> bool:
@@ -65,12 +59,6 @@ class Checkpoint:
         with self._lock:
             self.stepped_at = began
             self._has_stepped = True
-            self._sequence += 1
-        self.send_soon()
-
-    def note_errors(self, count: int) -> None:
-        with self._lock:
-            self.errors = count
             self._sequence += 1
         self.send_soon()
 
@@ -98,8 +86,6 @@ class Checkpoint:
                 message["json"] = self.text
             if self._has_stepped and self.stepped_at is not None:
                 message["step_age_seconds"] = clock() - self.stepped_at
-            if self.errors is not None:
-                message["errors"] = self.errors
         return message
 
     def settle(self, receipt: Json) -> None:
@@ -156,7 +142,6 @@ class Outbox:
             name, token, given = grant["subscription"], grant["fencing_token"], grant.get("checkpoint")
             if given is not None and not self.of(name, token):  # under a known token, this process has the newest
                 self._by_name[name] = Checkpoint(token, given.get("json", "null"), lambda: self._post(self._hurry))
-                self._by_name[name].errors = given.get("errors")
                 if "step_age_seconds" in given:
                     self._by_name[name].stepped_at = clock() - given["step_age_seconds"]
 

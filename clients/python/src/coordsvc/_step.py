@@ -15,8 +15,6 @@ from ._share import Share, call
 from ._threads import clock
 
 GRACE = 10.0
-RETRIES_IN_PLACE = 2
-LONGEST_RETRY_WAIT = 30.0
 
 
 def step(
@@ -25,8 +23,8 @@ def step(
     """Return a handler that calls `function(share)` again and again. Its result is the next `share.checkpoint`.
 
     None keeps the last one. A planned stop waits for the running step, for `grace` or 10 s, so only a crash repeats a
-    step. A step that raises is retried here twice. From the third exception in a row on, the run fails, and the
-    service starts it again from the last checkpoint. A plain function gets a thread for each call.
+    step. After an exception, the run has failed, and the service starts it again from the last checkpoint.
+    A plain function gets a thread for each call.
 
     every: seconds from the start of one step to the start of the next, also across owners. First steps are spread over
         that time, and missed ones are not made up. Without it, the next step follows at once.
@@ -68,35 +66,9 @@ class _Loop:
         while await self._await_turn(due):
             try:
                 due = clock() + self._every
-                await self._in_slot()
-            except Exception as error:
-                if (retry_at := await self._after_error(checkpoint)) is None:
-                    raise
-                log.warning("the step of %s failed; retrying: %r", share.subscription, error, exc_info=True)
-                due = retry_at
-
-    async def _in_slot(self) -> None:
-        try:
-            await call(self._once, self._share, on_loop=inspect.iscoroutinefunction(self._function))
-        finally:
-            self._slots.release()
-
-    async def _after_error(self, checkpoint: Checkpoint) -> float | None:
-        """Return when to try a failed step again, or None if its run ends.
-
-        Only the service can start another run, so a run fails only once the service has confirmed the count.
-        """
-        if not checkpoint.has_worker or self._share.stopping:
-            return None
-        count = (checkpoint.errors or 0) + 1
-        checkpoint.note_errors(count)
-        due = clock() + min(1 << min(count - 1, 5), LONGEST_RETRY_WAIT) * random.uniform(0.75, 1)
-        if count <= RETRIES_IN_PLACE:
-            return due
-        pause = 0.02
-        while checkpoint.unsettled and clock() < due and await self._share.sleep(pause):
-            pause = min(2 * pause, 1)
-        return due if checkpoint.unsettled else None
+                await call(self._once, share, on_loop=inspect.iscoroutinefunction(self._function))
+            finally:
+                self._slots.release()
 
     async def _await_checkpoint(self) -> Checkpoint:
         """Never start from nothing on an older service. Meanwhile the subscription does not count as served."""
@@ -161,12 +133,7 @@ class _Loop:
         share = self._share
         if result is not None:
             share.save(result)
+        if self._every and not share.lost.is_set():  # a step that was cut short has not used up its period
+            share._own_checkpoint().note_step(began)
         share._unproved = False
         share._reports += 1
-        if share.lost.is_set():  # a step that was cut short is no success, and has not used up its period
-            return
-        checkpoint = share._own_checkpoint()
-        if checkpoint.errors:
-            checkpoint.note_errors(0)
-        if self._every:
-            checkpoint.note_step(began)

@@ -19,7 +19,6 @@ class Stories {
       case "preparing" -> group.worker().serveStaged("s", Stories::preparing).start();
       case "staged" -> group.worker().serveStaged("s", Stories::staged)
           .onReady(ready -> System.out.println("ready " + ready)).start();
-      case "erring" -> group.worker().serve("s", Step.of(Stories::erring).every(Duration.ofMillis(200))).start();
       case "stepping" -> group.worker().serve("s", Step.of(Stories::count).every(Duration.ofSeconds(3))).start();
       case "limited steps" -> group.worker().serve("s-{0..5}", Step.of(Stories::turn).atOnce(2)).start();
       case "limited loads" -> group.worker().serveStaged("s-{0..5}", Stories::load).atOnce(2).start();
@@ -75,14 +74,6 @@ class Stories {
     }
     System.out.println("coordsvc-check: stop " + share.subscription());
     return last + 1;
-  }
-
-  /** Fails while the file that NEEDS names is missing. */
-  static Object erring(Share share) throws Exception {
-    System.out.println("try " + share.token());
-    Files.size(Path.of(System.getenv("NEEDS")));
-    System.out.println("done " + share.token());
-    return null;
   }
 
   static Object turn(Share share) throws InterruptedException {

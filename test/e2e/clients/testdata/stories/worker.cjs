@@ -48,13 +48,6 @@ async function count(share) {
   return last + 1;
 }
 
-/** Fails while the file that NEEDS names is missing. */
-function erring(share) {
-  console.log(`try ${share.token}`);
-  readFileSync(process.env.NEEDS);
-  console.log(`done ${share.token}`);
-}
-
 async function turn() {
   console.log("enter");
   await sleep(300);
@@ -77,7 +70,6 @@ const kinds = {
   "two groups": () => Promise.all([run(work, "s"), run(work, "s", { group: "other" })]),
   preparing: () => run(preparing, "s", { staged: true }),
   staged: () => run(staged, "s", { staged: true, onReady: (ready) => console.log(`ready ${ready}`) }),
-  erring: () => run(step(erring, { every: 0.2 }), "s"),
   stepping: () => run(step(count, { every: 3 }), "s"),
   "limited steps": () => run(step(turn, { atOnce: 2 }), "s-{0..5}"),
   "limited loads": () => run(load, "s-{0..5}", { staged: true, atOnce: 2 }),

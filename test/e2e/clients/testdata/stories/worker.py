@@ -55,13 +55,6 @@ async def count(share: coordsvc.Share) -> int:
     return last + 1
 
 
-def erring(share: coordsvc.Share) -> None:
-    """Fails while the file that NEEDS names is missing."""
-    print("try", share.token, flush=True)
-    os.stat(os.environ["NEEDS"])
-    print("done", share.token, flush=True)
-
-
 async def turn(_: coordsvc.Share) -> None:
     print("enter", flush=True)
     await asyncio.sleep(0.3)
@@ -104,8 +97,6 @@ match sys.argv[1]:
         coordsvc.run(preparing, "s", staged=True)
     case "stepping":
         coordsvc.run(coordsvc.step(count, every=3), "s")
-    case "erring":
-        coordsvc.run(coordsvc.step(erring, every=0.2), "s")
     case "limited steps":
         coordsvc.run(coordsvc.step(turn, at_once=2), "s-{0..5}")
     case "limited loads":

@@ -89,16 +89,6 @@ func load(ctx context.Context, share *client.Share) error {
 	return nil
 }
 
-// erring fails while the file that NEEDS names is missing.
-func erring(_ context.Context, share *client.Share, last int) (int, error) {
-	fmt.Println("try", share.Token)
-	if _, err := os.Stat(os.Getenv("NEEDS")); err != nil {
-		return last, err
-	}
-	fmt.Println("done", share.Token)
-	return last, nil
-}
-
 func main() {
 	ctx, cancel := client.UntilSignal(context.Background())
 	defer cancel()
@@ -127,8 +117,6 @@ func main() {
 		o.Handlers = map[string]client.Handler{"s": staged}
 		o.Staged = true
 		o.OnReady = func(ready bool) { fmt.Println("ready", ready) }
-	case "erring":
-		o.Handlers = map[string]client.Handler{"s": client.Step(client.StepOptions{Every: time.Second / 5}, erring)}
 	case "stepping":
 		o.Handlers = map[string]client.Handler{"s": client.Step(client.StepOptions{Every: 3 * time.Second}, count)}
 	case "limited steps":

@@ -30,11 +30,6 @@ final class Checkpoint {
   private boolean hasStepped;
   private long sequence;
 
-  /** The failed steps in a row, also of earlier owners. */
-  private long errors;
-
-  private boolean hasErred;
-
   /** The service has answered the saves up to this one. */
   private long settled;
 
@@ -114,28 +109,6 @@ final class Checkpoint {
     sendSoon();
   }
 
-  boolean hasWorker() {
-    return hurry != null;
-  }
-
-  synchronized long errors() {
-    return errors;
-  }
-
-  synchronized void inheritErrors(long count) {
-    errors = count;
-    hasErred = count > 0;
-  }
-
-  synchronized void noteErrors(long count) {
-    if (count != errors) {
-      errors = count;
-      hasErred = true;
-      sequence++;
-      sendSoon();
-    }
-  }
-
   synchronized boolean isUnsettled() {
     return sequence > settled;
   }
@@ -188,9 +161,6 @@ final class Checkpoint {
     }
     if (hasStepped) {
       message.put("step_age_seconds", Time.now() - steppedAt);
-    }
-    if (hasErred) {
-      message.put("errors", errors);
     }
     return message;
   }

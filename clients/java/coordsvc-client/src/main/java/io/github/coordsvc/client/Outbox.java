@@ -56,9 +56,7 @@ final class Outbox {
         String text = given.has("json") ? given.text("json") : "null";
         double steppedAt = Time.now() - given.number("step_age_seconds", Time.NEVER);
         Runnable hurry = () -> member.loop.post(() -> hurried = true);
-        Checkpoint taken = new Checkpoint(token, text, steppedAt, hurry);
-        taken.inheritErrors(given.integer("errors"));
-        byName.put(name, taken);
+        byName.put(name, new Checkpoint(token, text, steppedAt, hurry));
       }
     }
   }

@@ -2,21 +2,17 @@ package io.github.coordsvc.client;
 
 import java.time.Duration;
 import java.util.Objects;
-import java.util.OptionalDouble;
 import java.util.concurrent.Semaphore;
 
 /**
  * A handler that calls its body again and again. The body's result is the next checkpoint.
  *
  * <p>A planned stop waits for the running step, for the worker's grace or 10 s, and interrupts it
- * only then. So only a crash repeats a step. A step that throws is retried here twice. From the
- * third exception in a row on, the run fails, and the service starts it again from the last
- * checkpoint.
+ * only then. So only a crash repeats a step. After an exception, the run has failed, and the
+ * service starts it again from the last checkpoint.
  */
 public final class Step implements Handler {
   private static final double GRACE = 10;
-  private static final int RETRIES_IN_PLACE = 2;
-  private static final double LONGEST_RETRY_WAIT = 30;
 
   /** One step: a batch, a page, a job. */
   @FunctionalInterface
@@ -82,45 +78,15 @@ public final class Step implements Handler {
     Semaphore slots = ownSlots == null ? share.slots : ownSlots;
     while (awaitTurn(share, due, slots)) {
       try {
-        due = inSlot(share, slots) + every;
-      } catch (Exception failure) {
-        due = afterError(share).orElseThrow(() -> failure);
-        Background.warn("the step of " + share.subscription() + " failed; retrying", failure);
+        if (!share.stopper.enterStep()) {
+          return;
+        }
+        due = once(share) + every;
+      } finally {
+        share.stopper.leaveStep();
+        slots.release();
       }
     }
-  }
-
-  /** Returns when the step began. It runs none if the handler has been asked to stop. */
-  private double inSlot(Share share, Semaphore slots) throws Exception {
-    try {
-      return share.stopper.enterStep() ? once(share) : Time.now();
-    } finally {
-      share.stopper.leaveStep();
-      slots.release();
-    }
-  }
-
-  /**
-   * Returns when to try a failed step again, or nothing if its run ends. Only the service can start
-   * another run, so a run fails only once the service has confirmed the count.
-   */
-  private static OptionalDouble afterError(Share share) {
-    Checkpoint checkpoint = share.checkpoint;
-    if (!checkpoint.hasWorker() || !share.isHeld()) {
-      return OptionalDouble.empty();
-    }
-    long count = checkpoint.errors() + 1;
-    checkpoint.noteErrors(count);
-    double wait = Math.min(Math.pow(2, count - 1.0), LONGEST_RETRY_WAIT);
-    double due = Time.now() + Time.between(0.75 * wait, wait);
-    if (count <= RETRIES_IN_PLACE) {
-      return OptionalDouble.of(due);
-    }
-    long pause = 20;
-    while (checkpoint.isUnsettled() && Time.now() < due && share.sleep(Duration.ofMillis(pause))) {
-      pause = Math.min(2 * pause, 1000);
-    }
-    return checkpoint.isUnsettled() ? OptionalDouble.of(due) : OptionalDouble.empty();
   }
 
   /** Never starts from nothing on an older service. Meanwhile it does not count as served. */
@@ -169,15 +135,11 @@ public final class Step implements Handler {
     if (next != null) {
       share.save(next);
     }
-    share.unproved = false;
-    share.countReport();
-    if (share.hasEnded()) { // one that was cut short is no success, and leaves its period unused
-      return began;
-    }
-    share.checkpoint.noteErrors(0);
-    if (every > 0) {
+    if (every > 0 && !share.hasEnded()) { // a step that was cut short has not used up its period
       share.checkpoint.noteStep(began);
     }
+    share.unproved = false;
+    share.countReport();
     return began;
   }
 }
