@@ -91,7 +91,7 @@ func countWork(s *state.State, group string) (working, total int) {
 			working++ // it is between two runs, so it was not counted as served
 		}
 	}
-	return max(working-s.Stalls.CountIn(group), 0), total
+	return max(working-s.Stalls.CountIn(group)-s.PeerAlarms.InCrashLoops(group), 0), total
 }
 
 // changesOf returns the phrases for what goes on in a group without a Trouble.

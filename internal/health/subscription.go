@@ -119,6 +119,13 @@ func ofRun(s *state.State, k model.SubscriptionKey, owner string) (_ Status, fou
 	if stall := stallOf(s, k, owner); stall != nil {
 		return Status{State: Stalled, Since: stall.Since, Cause: causeOfStall(stall), NeedsPerson: true}, true
 	}
+	if s.PeerAlarms.InCrashLoops(k.Group) > 0 {
+		for _, p := range s.Peers.Runners(k.Group, k.Subscription, 1) {
+			if a := s.PeerAlarms.Of(k.Group, p.ID, model.EventSubscriptionOrphaned); a.Names(k.Subscription) {
+				return Status{State: Failing, Since: a.Since, Cause: crashes, NeedsPerson: true}, true
+			}
+		}
+	}
 	if s.Conflicts.Len() > 0 {
 		if c := s.Conflicts.Get(state.Name(k.Group, k.Subscription)); c != nil && c.Announced {
 			return Status{State: Conflict, Since: c.Since, Cause: runsTwice, NeedsPerson: true}, true

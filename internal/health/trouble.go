@@ -54,7 +54,11 @@ func unserved(s *state.State, now time.Time, group string) Trouble {
 }
 
 func orphaned(s *state.State, _ time.Time, group string) Trouble {
-	return ofPeers(s, group, model.EventSubscriptionOrphaned, "subscription", " orphaned", notTakenOver)
+	t := ofPeers(s, group, model.EventSubscriptionOrphaned, "subscription", " orphaned", notTakenOver)
+	if n := s.PeerAlarms.InCrashLoops(group); n > 0 {
+		t.Cause = partly(crashes, n, t.Count)
+	}
+	return t
 }
 
 func stuck(s *state.State, _ time.Time, group string) Trouble {

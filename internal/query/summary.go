@@ -50,6 +50,8 @@ type GroupSummary struct {
 	PlacesUsed, PlacesOffered int
 	// CanLose is as in Capacity.
 	CanLose *int
+	// InCrashLoops counts the subscriptions whose workers have chosen them, and keep crashing.
+	InCrashLoops int
 	// BadRuns are those that this replica has recorded.
 	BadRuns monitor.BadRuns
 }
@@ -164,6 +166,7 @@ func (rd *Reader) groupSummary(v *state.State, group string) GroupSummary {
 		Subscriptions: countsOf(v, group), Stalled: v.Stalls.CountIn(group), CanLose: canLose(v, group),
 		PlacesUsed: v.Placements.Owned(group), PlacesOffered: v.Peers.Places(group), BadRuns: rd.monitor.BadRuns(group),
 	}
+	g.InCrashLoops = v.PeerAlarms.InCrashLoops(group)
 	g.UsesClaims = v.UsesClaims(group)
 	if group != "" {
 		g.Health = health.OfGroup(v, rd.now(), group)

@@ -135,3 +135,37 @@ func TestStallLingers(t *testing.T) {
 		assert.Equal(t, c.want, peers.StallLingers(c.stall, c.work, c.young), name)
 	}
 }
+
+func TestUpdateAlarms_ACrashLoopCountsAsOrphanedUntilAProcessLasts(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		lives, until time.Duration
+		drains       bool
+		want         []string
+	}{
+		"a loop": {5 * time.Second, 2 * time.Minute, false, []string{
+			"35s subscription.orphaned a [s]", "3m0s subscription.orphaned_ended a [s]",
+		}},
+		"a brief loop":     {time.Second, 20 * time.Second, false, nil},
+		"two crashes":      {40 * time.Second, 80 * time.Second, false, nil},
+		"rare crashes":     {time.Minute, time.Hour, false, nil},
+		"orderly restarts": {5 * time.Second, time.Hour, true, nil},
+	} {
+		w := newWorld(t, start, timeout)
+		var got []string
+		for at := time.Duration(0); at < 5*time.Minute; at += time.Second {
+			if c.drains && at%c.lives == 0 {
+				w.leaves(at, "a", 0)
+			}
+			w.at(start.Add(at))
+			w.beat(&model.Heartbeat{
+				Group: model.DefaultGroup, InstanceID: "a", Subscriptions: []string{"s"}, HasSubscriptions: true,
+				Incarnation: min(at, c.until).Truncate(c.lives).String(),
+			})
+			for _, line := range w.alarms() {
+				got = append(got, fmt.Sprint(at, " ", line))
+			}
+		}
+		assert.Equal(t, c.want, got, name)
+	}
+}

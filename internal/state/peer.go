@@ -40,6 +40,8 @@ type Peer struct {
 	RestartStamp time.Time `json:"began,omitzero"`
 	// StartedAt is when the first heartbeat of the incarnation arrived.
 	StartedAt time.Time `json:"started_at,omitzero"`
+	// Crashes is nil unless the peer chooses its own work, and its last restart came without a drain.
+	Crashes *Crashes `json:"crashes,omitempty"`
 	// IDConflict is set if an old process keeps sending heartbeats after a new process has taken its instance id. The
 	// next restart clears it.
 	IDConflict *IDConflict `json:"id_conflict,omitempty"`

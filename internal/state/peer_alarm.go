@@ -19,8 +19,16 @@ type PeerAlarm struct {
 	Since time.Time `json:"since,omitzero"`
 	// Subscriptions are sorted. A stuck or overdue peer may have none.
 	Subscriptions []string `json:"subscriptions,omitempty"`
-	// Due is when time alone raises the alarm or adds to it, or zero.
+	// Restarts is true if the peer looks healthy, but is in a crash loop.
+	Restarts bool `json:"restarts,omitempty"`
+	// Due is when time alone changes the alarm, or zero.
 	Due time.Time `json:"due,omitzero"`
+}
+
+// Crashes counts a peer's restarts without a drain, since one of its processes has lasted.
+type Crashes struct {
+	Count int       `json:"count"`
+	Since time.Time `json:"since"`
 }
 
 // Name returns the key of the record in its table.
@@ -59,6 +67,9 @@ func newPeerAlarms() PeerAlarms {
 		}
 	})
 	t.counts = addTally(&t.Table, func(a *PeerAlarm, keys *table.Keys) {
+		if a.Restarts {
+			keys.Count(len(a.Subscriptions), a.Group, restarting)
+		}
 		switch {
 		case !a.Raised():
 		case a.Kind == model.EventSubscriptionOrphaned:
@@ -79,6 +90,11 @@ func (t *PeerAlarms) Of(group, id string, kind model.EventType) *PeerAlarm {
 func (t *PeerAlarms) CountIn(group string, kind model.EventType) int {
 	return t.Counted(t.counts, group, string(kind))
 }
+
+const restarting = "restarting"
+
+// InCrashLoops counts a group's subscriptions in the alarms with Restarts.
+func (t *PeerAlarms) InCrashLoops(group string) int { return t.Counted(t.counts, group, restarting) }
 
 // RaisedIn lists a group's raised alarms of one kind, the oldest first.
 func (t *PeerAlarms) RaisedIn(group string, kind model.EventType) List[*PeerAlarm] {

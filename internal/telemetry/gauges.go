@@ -75,6 +75,7 @@ func (f *groupFolder) fold(groups []query.GroupSummary) []query.GroupSummary {
 		rest.Health.Troubles = append(rest.Health.Troubles, g.Health.Troubles...)
 		rest.AddPeers(&g)
 		rest.Stalled += g.Stalled
+		rest.InCrashLoops += g.InCrashLoops
 		rest.PlacesUsed += g.PlacesUsed
 		rest.PlacesOffered += g.PlacesOffered
 		rest.BadRuns.Failed += g.BadRuns.Failed
@@ -157,6 +158,10 @@ func readings() []reading {
 		{
 			"coordsvc_orphans_open", "Open orphans, including orderly handovers, by group.",
 			byGroup(func(g *query.GroupSummary) int { return g.OpenOrphans }),
+		},
+		{
+			"coordsvc_subscriptions_crash_looping", "Subscriptions whose worker has chosen them, and keeps crashing, by group.",
+			byGroup(func(g *query.GroupSummary) int { return g.InCrashLoops }),
 		},
 		{
 			"coordsvc_subscriptions_declared", "Subscriptions that a workload declares or a worker offers, by group.",

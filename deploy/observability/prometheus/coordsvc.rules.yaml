@@ -180,7 +180,7 @@ groups:
       # Orphans, for longer than survivors should need.
       - alert: CoordsvcOrphansOpen
         expr: >-
-          max by (job, namespace, group) (coordsvc_orphans_open) > 0
+          max by (job, namespace, group) (coordsvc_orphans_open > 0 or coordsvc_subscriptions_crash_looping) > 0
           unless max by (job, namespace, group) (coordsvc_group_health{health=~"fine|changing"}) == 1
         for: 5m
         labels: { severity: critical }

@@ -477,6 +477,18 @@ tests:
           - { labels: '{alertname="CoordsvcOrphansOpen"}', value: 1 }
       - { expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 80m, exp_samples: [] }
 
+  - name: A worker restarts too fast to leave orphans.
+    interval: 15s
+    input_series:
+      - { series: 'up{job="coordsvc", instance="coordsvc-1:8080"}', values: '1x320' }
+      - { series: 'coordsvc_orphans_open{job="coordsvc", instance="coordsvc-1:8080", group="orders"}', values: '0x320' }
+      - { series: 'coordsvc_subscriptions_crash_looping{job="coordsvc", instance="coordsvc-1:8080", group="orders"}', values: '0x80 2x120 0x120' }
+    promql_expr_test:
+      - expr: 'count by (alertname) (ALERTS{alertstate="firing"})'
+        eval_time: 26m
+        exp_samples:
+          - { labels: '{alertname="CoordsvcOrphansOpen"}', value: 1 }
+
   - name: Half a group falls silent.
     interval: 15s
     input_series:

@@ -13,13 +13,13 @@ import (
 //
 //	alarm                   raised
 //	----------------------  -------------------------------------------------------------------------------
-//	subscription.orphaned   alert_after after the peer stopped work that no workload declares
+//	subscription.orphaned   alert_after after the peer stopped work that no workload declares; see crash_loop.go
 //	subscription.overdue    alert_after after its drain's deadline, if it still reports work
 //	subscription.stuck      with peer.stuck
 
 // UpdateAlarms raises and ends a peer's alarms. p is nil if the peer was removed.
 func UpdateAlarms(d *state.Draft, name string, p *state.Peer) {
-	if d.PeerAlarms.Len() == 0 && (p == nil || p.Stuck == nil && !p.Overdue && p.Episode == nil) {
+	if d.PeerAlarms.Len() == 0 && (p == nil || p.Stuck == nil && !p.Overdue && p.Episode == nil && p.Crashes == nil) {
 		return
 	}
 	group, id := state.SplitName(name)
@@ -68,6 +68,7 @@ func (a *alarm) findOrphans(p *state.Peer) {
 			a.raise(ref.StoppedAt(), o.Subscription)
 		}
 	}
+	a.findCrashLoop(p)
 }
 
 func (a *alarm) findOverdue(p *state.Peer) {
@@ -88,10 +89,14 @@ func (a *alarm) isLate(since time.Time, raised bool) bool {
 	if raised || !a.d.Now.Before(due) {
 		return true
 	}
+	a.checkAgainAt(due)
+	return false
+}
+
+func (a *alarm) checkAgainAt(due time.Time) {
 	if a.Due.IsZero() || due.Before(a.Due) {
 		a.Due = due
 	}
-	return false
 }
 
 func (a *alarm) raise(since time.Time, subs ...string) {

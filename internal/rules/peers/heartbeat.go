@@ -62,6 +62,7 @@ func (r Rules) ApplyHeartbeat(d *state.Draft, hb *model.Heartbeat, alive bool, s
 	if restarted {
 		endStuck(d, &p, nil)
 		supersede(&p, hb.Incarnation, hb.Timestamp)
+		p.Crashes = crashesAfterRestart(old, d.Now)
 		p.StartedAt = d.Now.UTC()
 		p.Transient = hb.Transient && departsInOrder(old) // after trouble, events must show the recovery
 		if seen.Connected {
