@@ -79,7 +79,7 @@ func TestInstallFromAnArchive(t *testing.T) {
 `+block(t, installPage, "bash", 1)+`
 ls -d $(grep -o ']([^)#]*' README.md | cut -c3-)
 "$HELM" template coordsvc deploy/helm/coordsvc --set store=embedded >rendered
-grep 'chart: coordsvc-`+version+`' rendered
+grep 'chart: "coordsvc-`+version+`"' rendered
 grep 'image: .*:`+version+`' rendered`+quickStart(t), "HELM="+inCheckout(t, "bin/kubernetes-tools/bin/helm"))
 }
 
