@@ -67,6 +67,7 @@ nav:
           - docs/details/placement.md
           - docs/details/rollouts.md
           - docs/details/packages.md
+          - Steps: details/steps.md
           - docs/details/agent.md
           - docs/details/stores.md
           - docs/details/upgrades.md

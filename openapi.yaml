@@ -350,6 +350,44 @@ paths:
         '429': {$ref: '#/components/responses/Limited'}
         '500': {$ref: '#/components/responses/Internal'}
         '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/results:
+    post:
+      tags: [workers]
+      operationId: postResults
+      x-coordsvc-scopes: [worker]
+      x-coordsvc-binding: {covers: instance, group: body.group, default: default, instance: body.instance_id}
+      x-coordsvc-repeatable: true
+      x-coordsvc-audit: none
+      summary: Save checkpoints and the results of steps
+      description: |
+        Saves as a heartbeat's `checkpoints` do, but without the worker's lists. It counts as no heartbeat, and does not end
+        a held one. Use it while the heartbeats' answers have `takes_results`, one call at a time.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/ResultsRequest'}
+            examples:
+              one:
+                value: {instance_id: worker-1, group: orders, checkpoints: [{subscription: stock, fencing_token: 41, sequence: 7, json: '1043'}]}
+      responses:
+        '200':
+          description: The receipts.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/ResultsReply'}
+              examples:
+                one:
+                  value: {saved: [{subscription: stock, fencing_token: 41, sequence: 7}]}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '415': {$ref: '#/components/responses/UnsupportedMediaType'}
+        '422': {$ref: '#/components/responses/Invalid'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
   /v1/heartbeats/batch:
     post:
       tags: [workers]
@@ -757,6 +795,47 @@ paths:
       description: |
         Ends the wait after a failure, a rest after crashes, and the wait for an owner's return. The bad runs still count, so
         an alarm ends only when a run has lasted. Subscriptions that are paused or do not wait are skipped.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/Selection'}
+            examples:
+              some:
+                value: {subscriptions: [stock]}
+      responses:
+        '200':
+          description: The subscriptions that were changed.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Remedied'}
+              examples:
+                one:
+                  value: {changed: [stock], skipped: 0}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '415': {$ref: '#/components/responses/UnsupportedMediaType'}
+        '422': {$ref: '#/components/responses/Invalid'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/workloads/{group}/run:
+    parameters:
+      - {$ref: '#/components/parameters/GroupPath'}
+    post:
+      tags: [workloads]
+      operationId: runSteps
+      x-coordsvc-strict: true
+      x-coordsvc-scopes: [operator]
+      x-coordsvc-binding: {covers: group, group: path.group}
+      x-coordsvc-audit: subscription.run
+      summary: Run steps now
+      description: |
+        Adds one step to each subscription, and leaves its schedule alone. Its `step.run_requested` is true until that step
+        has succeeded. Subscriptions that are paused or have no `step` are skipped.
       requestBody:
         required: true
         content:
@@ -4234,6 +4313,7 @@ components:
           maxProperties: 1000
           additionalProperties: {$ref: '#/components/schemas/Work'}
           description: The worker's progress, by subscription. The service ignores names that are not in `subscriptions`.
+        crash_cause: {type: string, nullable: true, maxLength: 16384, description: 'With `can_serve`, why the previous incarnation has crashed. Its runs keep 200 bytes of it.'}
         unproved:
           type: array
           nullable: true
@@ -4274,7 +4354,9 @@ components:
           type: integer
           format: int64
           nullable: true
-          description: How often the handler has reported. If it stays the same for `report_within`, the subscription is stalled.
+          description: |
+            How often the handler has reported. If it stays the same for `report_within`, the subscription is stalled.
+            A periodic step has such a limit by default. While a step waits for its time, it needs no entry.
         in_flight: {type: integer, format: int64, nullable: true, minimum: 0, description: 'Messages being handled.'}
         load:
           type: number
@@ -4350,6 +4432,7 @@ components:
             The answer to `checkpoints`. Send again those that it lacks. If the key is absent although the heartbeat had
             checkpoints, this version of the service keeps none.
           items: {$ref: '#/components/schemas/CheckpointReceipt'}
+        takes_results: {type: boolean, description: 'Beside `serve`: the leader has `POST /v1/results`, and reads the `step` of a checkpoint.'}
         checkpoint_wait_seconds:
           type: number
           format: double
@@ -4412,6 +4495,7 @@ components:
           x-go-type: json.RawMessage
           description: A member's config. It is left out once the subscription runs, so keep it with the token.
         checkpoint: {$ref: '#/components/schemas/GrantedCheckpoint'}
+        extra_step: {type: integer, format: int64, description: 'An operator asks for one more step. Each request has a higher number.'}
 
     GrantedCheckpoint:
       type: object
@@ -4420,6 +4504,7 @@ components:
         before that, this version of the service keeps no checkpoints.
       properties:
         json: {type: string, description: 'The value, as JSON text.'}
+        step: {$ref: '#/components/schemas/GrantedStep'}
         step_age_seconds:
           type: number
           format: double
@@ -4437,6 +4522,7 @@ components:
         last:
           type: boolean
           description: True in a drain if no other worker offers the subscription. Stop within 7 s of the drain's start then.
+        patience_seconds: {type: number, format: double, description: 'The move is in no hurry, so a running step may go on for this long. A later answer may withdraw it.'}
 
     CheckpointSave:
       type: object
@@ -4453,11 +4539,79 @@ components:
           nullable: true
           maxLength: 1024
           description: The value, as JSON text of up to 1 KiB. The text `null` clears it. Without this key, the value stays.
+        step: {$ref: '#/components/schemas/StepReport'}
         step_age_seconds:
           type: number
           format: double
           nullable: true
           description: How long ago the last successful periodic step began. Without this key, the stored time stays.
+
+    StepReport:
+      type: object
+      description: |
+        The schedule and the results of a step. Send it when the handler starts, and with every later save. A save without
+        it makes the service judge the handler as a loop. Counts begin at 0 with each grant, except `errors`.
+      properties:
+        every_seconds: {type: number, format: double, description: 'The period, if it has one.'}
+        timeout_seconds: {type: number, format: double, description: 'When the worker cancels a step, if it does.'}
+        due_in_seconds: {type: number, format: double, description: 'When the next step is due. It stays negative until that step has succeeded.'}
+        succeeded: {type: integer, format: int64, description: 'How many steps have succeeded. The first ends the state `failing`.'}
+        success_age_seconds: {type: number, format: double, description: 'How long ago the last of them ended.'}
+        duration_seconds: {type: number, format: double, description: 'How long it took.'}
+        failed: {type: integer, format: int64, description: 'How many steps have failed.'}
+        errors: {type: integer, format: int64, description: 'How many have failed in a row, counted on from the grant''s `errors`.'}
+        error: {type: string, maxLength: 16384, description: 'The last error. The service keeps 200 bytes.'}
+        error_age_seconds: {type: number, format: double, description: 'How long ago it occurred.'}
+        extra_step: {type: integer, format: int64, description: 'The grant''s `extra_step`, once a step that began after its arrival has succeeded.'}
+        stop_in_seconds: {type: number, format: double, description: 'While a running step delays a stop: when the worker will cut it. Until then it counts as served.'}
+        cut_by: {type: string, maxLength: 16384, description: 'The setting that has cut the step, in words for its run.'}
+
+    GrantedStep:
+      type: object
+      description: What the last owner has reported. If your period differs, follow `step_age_seconds` instead of `due_in_seconds`.
+      required: [every_seconds, errors]
+      properties:
+        every_seconds: {type: number, format: double, description: 'Its period, or 0.'}
+        due_in_seconds: {type: number, format: double, description: 'When the next step is due. If it is absent, the next step is a first one.'}
+        errors: {type: integer, format: int64, description: 'How many steps in a row have failed.'}
+
+    Step:
+      type: object
+      description: Absent unless the handler is a step whose worker reports its results.
+      required: [every_seconds, late_seconds, not_run_yet, run_requested, errors]
+      properties:
+        every_seconds: {type: number, format: double, description: 'The period, or 0.'}
+        due_at: {type: string, format: date-time, description: 'When the next step is due. It stays in the past until that step has succeeded.'}
+        late_seconds: {type: number, format: double, description: 'The time since `due_at` plus the last duration. It is 0 below 5 s, without a period, and during a pause.'}
+        not_run_yet: {type: boolean, description: 'True if no step of this subscription has ever succeeded.'}
+        run_requested: {type: boolean, description: 'True until the step that an operator has asked for has succeeded.'}
+        succeeded_at: {type: string, format: date-time, description: 'When the last successful step ended.'}
+        duration_seconds: {type: number, format: double, description: 'How long it took.'}
+        errors: {type: integer, format: int64, description: 'How many steps have failed since.'}
+        error: {type: string, description: 'The last error, also if a success has followed.'}
+        error_at: {type: string, format: date-time, description: 'When it occurred.'}
+
+    ResultsRequest:
+      type: object
+      required: [instance_id, checkpoints]
+      properties:
+        instance_id: {type: string, minLength: 1, maxLength: 255, description: As in the peer's heartbeats.}
+        group: {type: string, nullable: true, minLength: 1, maxLength: 255, default: default, description: As in the peer's heartbeats.}
+        checkpoints:
+          type: array
+          maxItems: 10000
+          description: Those with news, up to 256 KiB.
+          items: {$ref: '#/components/schemas/CheckpointSave'}
+
+    ResultsReply:
+      type: object
+      required: [saved]
+      properties:
+        saved:
+          type: array
+          description: Send again what it does not list.
+          items: {$ref: '#/components/schemas/CheckpointReceipt'}
+        checkpoint_wait_seconds: {type: number, format: double, description: 'For this time, send only the checkpoints of stopped handlers.'}
 
     CheckpointReceipt:
       type: object
@@ -4667,6 +4821,8 @@ components:
           type: number
           format: double
           description: The longest time for which a subscription did not run since the judged version began. Open gaps count.
+        steps: {type: integer, description: 'How many subscriptions are steps, apart from the paused ones. Absent for none.'}
+        stepped: {type: integer, description: 'How many of them had their last success on the judged version.'}
         waiting_for: {type: string, description: 'If the workers choose their own work: one thing that is lacking, in words for people.'}
         counts: {$ref: '#/components/schemas/WorkloadCounts'}
     RolloutVersion:
@@ -4833,6 +4989,7 @@ components:
           description: The progress in the newest heartbeat; null if it has none.
           allOf: [{$ref: '#/components/schemas/Work'}]
         stalled: {type: boolean, description: 'It is behind and its position does not move, or its handler has stopped reporting.'}
+        step: {$ref: '#/components/schemas/Step'}
         undeclared: {type: boolean, description: 'True if the service knows it only from workers that have chosen it.'}
         left_by: {type: string, description: 'The worker that had chosen it, while it needs a new owner.'}
         pinned_to: {type: string, description: 'The worker to which an operator has moved it, or is moving it. Balancing leaves it there.'}

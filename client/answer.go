@@ -69,6 +69,8 @@ func complete(answer any) bool {
 	switch a := answer.(type) {
 	case *rest.HeartbeatReply:
 		return a.HeartbeatTimeoutSeconds > 0
+	case *rest.ResultsReply:
+		return a.Saved != nil
 	case *rest.ShutdownReply:
 		return a.Outcome != ""
 	case *rest.ElectionAttempt:

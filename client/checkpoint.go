@@ -27,17 +27,20 @@ type checkpoint struct {
 	steppedAt time.Time
 	// hasSaved and hasStepped say which of the two this process has changed.
 	hasSaved, hasStepped bool
+	step                 stepRecord
 	// sequence numbers the saves. The service has answered those up to settled. Those up to flushed are urgent.
 	sequence, settled, flushed int64
 	// refusal is why the service has not stored the save with the number settled, or "".
 	refusal string
-	// sentIn is the number of the last heartbeat that had it.
+	// sentIn is the number of the last request that had it.
 	sentIn int64
 	// answered is closed and replaced when settled changes.
 	answered chan struct{}
 }
 
 func (c *checkpoint) unsettled() bool { return c.sequence > c.settled }
+
+func (c *checkpoint) urgent() bool { return c.flushed > c.settled }
 
 // withCheckpoint calls do under the lock, unless the share has no checkpoint.
 func (s *Share) withCheckpoint(do func(*checkpoint)) (err error) {
@@ -76,13 +79,23 @@ func (s *Share) Save(value any) error {
 	if err != nil {
 		return err
 	}
-	return s.withCheckpoint(func(c *checkpoint) { c.save(text) })
+	return s.withCheckpoint(func(c *checkpoint) {
+		c.save(text)
+		if s.loop != nil {
+			s.countReport()
+		}
+	})
 }
 
 func (c *checkpoint) save(text string) {
 	c.value = text
 	c.hasSaved = true
 	c.sequence++
+}
+
+func (c *checkpoint) beginPeriod(at time.Time) {
+	c.steppedAt = at
+	c.hasStepped = true
 }
 
 // encodeCheckpoint returns "" for null.
@@ -107,7 +120,8 @@ func encodeCheckpoint(value any) (string, error) {
 // service refuses the value, or the handler's own context ends first.
 func (s *Share) Flush(ctx context.Context) error {
 	var wanted int64
-	if err := s.withCheckpoint(func(c *checkpoint) { wanted = s.hurryCheckpoint(c) }); err != nil || s.w == nil {
+	err := s.withCheckpoint(func(c *checkpoint) { wanted = s.hurryCheckpoint(c, atOnce) })
+	if err != nil || s.w == nil {
 		return err
 	}
 	for {
@@ -132,10 +146,10 @@ func (s *Share) Flush(ctx context.Context) error {
 }
 
 // hurryCheckpoint has the newest save sent soon, and returns its number. The lock is held.
-func (s *Share) hurryCheckpoint(c *checkpoint) int64 {
+func (s *Share) hurryCheckpoint(c *checkpoint, pace time.Duration) int64 {
 	c.flushed = c.sequence
 	if s.w != nil && c.unsettled() {
-		s.w.shares.outbox.hurry(s.w)
+		s.w.shares.outbox.hurry(s.w, pace)
 	}
 	return c.sequence
 }

@@ -11,18 +11,16 @@ import (
 	"github.com/coordsvc/coordsvc/client/rest"
 )
 
-// maxSaveBytes is how much of a heartbeat its checkpoints may take. The rest follows at once.
+// maxSaveBytes is how much of a request its checkpoints may take. The rest follows at once.
 const maxSaveBytes = 256 << 10
 
 // outbox sends the checkpoints of a worker's grants, until the service has answered them. The worker's lock guards it.
 type outbox struct {
 	byName map[string]*checkpoint
-	// notBefore is the end of the wait that the service has asked for.
-	notBefore time.Time
-	timer     *time.Timer
+	sender
 	// ignored is true if the service has been rolled back to a version without checkpoints.
-	ignored    bool
-	heartbeats int64
+	ignored  bool
+	requests int64
 }
 
 // of returns the checkpoint of a grant, or nil.
@@ -36,15 +34,18 @@ func (o *outbox) of(name string, token int64) *checkpoint {
 // adopt takes the checkpoints of new grants. Under a known token, this process has the newest value itself.
 func (o *outbox) adopt(grants []rest.Grant) {
 	for _, g := range grants {
-		if g.Checkpoint == nil || o.of(g.Subscription, g.FencingToken) != nil {
-			continue
+		c := o.of(g.Subscription, g.FencingToken)
+		if c == nil && g.Checkpoint != nil {
+			c = &checkpoint{token: g.FencingToken, answered: make(chan struct{}), step: inheritStep(g.Checkpoint.Step)}
+			c.value = *cmp.Or(g.Checkpoint.JSON, new(""))
+			if age := g.Checkpoint.StepAgeSeconds; age != nil {
+				c.steppedAt = time.Now().Add(-seconds(*age))
+			}
+			o.byName[g.Subscription] = c
 		}
-		c := &checkpoint{token: g.FencingToken, answered: make(chan struct{})}
-		c.value = *cmp.Or(g.Checkpoint.JSON, new(""))
-		if age := g.Checkpoint.StepAgeSeconds; age != nil {
-			c.steppedAt = time.Now().Add(-seconds(*age))
+		if c != nil {
+			c.step.askForExtra(g.ExtraStep)
 		}
-		o.byName[g.Subscription] = c
 	}
 }
 
@@ -66,37 +67,53 @@ func (o *outbox) holding(s *shares) (names []string) {
 	return names
 }
 
-// describe adds the unsettled checkpoints: those of stopped handlers first, then those that have waited longest.
+// describe adds checkpoints to a heartbeat: those of stopped handlers, and those that no call for results will take.
 func (o *outbox) describe(m *rest.HeartbeatRequest, s *shares) {
-	var names []string
+	names := o.holding(s)
+	for _, name := range names {
+		o.byName[name].flushed = o.byName[name].sequence
+	}
 	if !time.Now().Before(o.notBefore) {
-		for name, c := range o.byName {
-			if c.unsettled() && s.running[name] != nil {
-				names = append(names, name)
-			}
+		calls := o.usesCall()
+		names = append(names, o.waiting(s, func(c *checkpoint) bool { return !calls || !c.urgent() })...)
+	}
+	if saves := o.pack(names); saves != nil {
+		m.Checkpoints = &saves
+		m.Flush = unlessZero(slices.ContainsFunc(names, func(name string) bool { return o.byName[name].urgent() }))
+	}
+}
+
+// waiting names unsettled checkpoints of running handlers, first those that have waited longest.
+func (o *outbox) waiting(s *shares, wanted func(*checkpoint) bool) (names []string) {
+	for name, c := range o.byName {
+		if c.unsettled() && s.running[name] != nil && wanted(c) {
+			names = append(names, name)
 		}
 	}
 	slices.SortFunc(names, func(a, b string) int { return cmp.Compare(o.byName[a].sentIn, o.byName[b].sentIn) })
-	o.heartbeats++
-	var saves []rest.CheckpointSave
+	return names
+}
+
+// pack returns the saves that fit into one request, and makes the others urgent.
+func (o *outbox) pack(names []string) (saves []rest.CheckpointSave) {
+	o.requests++
 	room := maxSaveBytes
-	for _, name := range append(o.holding(s), names...) {
+	for _, name := range names {
 		c := o.byName[name]
 		save := c.message(name)
+		if c.step.begun && o.takesResults {
+			save.Step = c.step.report()
+		}
 		text, _ := json.Marshal(save) // it has only texts and finite numbers
 		room -= len(text) + 1
-		if room < 0 || s.running[name] == nil {
+		if room < 0 {
 			c.flushed = c.sequence
+			continue
 		}
-		if c.flushed > c.settled {
-			m.Flush = new(true)
-		}
-		if room >= 0 {
-			c.sentIn = o.heartbeats
-			saves = append(saves, save)
-			m.Checkpoints = &saves
-		}
+		c.sentIn = o.requests
+		saves = append(saves, save)
 	}
+	return saves
 }
 
 func (c *checkpoint) message(name string) rest.CheckpointSave {
@@ -116,21 +133,29 @@ func (o *outbox) settle(w *Worker, reply *rest.HeartbeatReply) {
 		w.opts.Logger.Warn("this version of coordsvc keeps no checkpoints; upgrade the service")
 	}
 	o.ignored = reply.Saved == nil
-	for _, receipt := range *cmp.Or(reply.Saved, new([]rest.CheckpointReceipt)) {
+	if time.Since(o.failedAt) >= callPause {
+		o.failedAt = time.Time{}
+	}
+	if !o.ignored {
+		o.takeReceipts(w, *reply.Saved, reply.CheckpointWaitSeconds)
+	}
+}
+
+func (o *outbox) takeReceipts(w *Worker, receipts []rest.CheckpointReceipt, waitSeconds *float64) {
+	for _, receipt := range receipts {
 		if c := o.of(receipt.Subscription, receipt.FencingToken); c != nil && receipt.Sequence > c.settled {
 			c.settle(receipt, w.opts.Logger)
 		}
 	}
-	if reply.CheckpointWaitSeconds == nil {
-		return
+	if waitSeconds != nil {
+		o.notBefore = time.Now().Add(seconds(*waitSeconds))
 	}
-	o.notBefore = time.Now().Add(seconds(*reply.CheckpointWaitSeconds))
-	for _, c := range o.byName {
-		if c.flushed > c.settled {
-			o.hurry(w)
-			return
-		}
+	// Without a newer request to send, those that are left did not fit, or the store did not take them.
+	if o.pace == 0 && !o.calling && (waitSeconds != nil || o.usesCall()) &&
+		len(o.waiting(w.shares, (*checkpoint).urgent)) > 0 {
+		o.pace = atOnce
 	}
+	o.schedule(w)
 }
 
 func (c *checkpoint) settle(receipt rest.CheckpointReceipt, log *slog.Logger) {
@@ -142,12 +167,4 @@ func (c *checkpoint) settle(receipt rest.CheckpointReceipt, log *slog.Logger) {
 	c.settled = receipt.Sequence
 	close(c.answered)
 	c.answered = make(chan struct{})
-}
-
-// hurry asks for a heartbeat as soon as it may have checkpoints.
-func (o *outbox) hurry(w *Worker) {
-	if o.timer != nil {
-		o.timer.Stop()
-	}
-	o.timer = time.AfterFunc(time.Until(o.notBefore), w.hurry)
 }

@@ -150,8 +150,8 @@ func (w *Worker) notify(ctx context.Context, began time.Time) error {
 		Group: &w.opts.Group, InstanceID: w.InstanceID(), Incarnation: &w.opts.Incarnation,
 		Subscriptions: new(unique(slices.Concat(w.state.leftWith, w.state.subscriptions))),
 		InFlightCount: w.state.inFlight,
-		Finished:      trueOrAbsent(w.state.finished),
-		Transient:     trueOrAbsent(w.opts.Transient),
+		Finished:      unlessZero(w.state.finished),
+		Transient:     unlessZero(w.opts.Transient),
 	}
 	w.mu.Unlock()
 	if failure != nil {

@@ -25,7 +25,7 @@ func (w *Worker) message() *rest.HeartbeatRequest {
 	m.Timestamp = new(time.Now().UTC().Format(time.RFC3339Nano))
 	m.LoadFactor = s.loadFactor
 	m.IsLeader = s.isLeader
-	m.Transient = trueOrAbsent(w.opts.Transient)
+	m.Transient = unlessZero(w.opts.Transient)
 	if len(s.labels) > 0 {
 		m.Labels = &s.labels
 	}
@@ -44,11 +44,12 @@ func (w *Worker) message() *rest.HeartbeatRequest {
 	return m
 }
 
-func trueOrAbsent(flag bool) *bool {
-	if !flag {
+func unlessZero[T comparable](value T) *T {
+	var zero T
+	if value == zero {
 		return nil
 	}
-	return &flag
+	return &value
 }
 
 // The service refuses a whole heartbeat for one number out of range, and the worker would turn stale. So the worker

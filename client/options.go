@@ -51,6 +51,9 @@ type Options struct {
 	Group, InstanceID string
 	// Incarnation is new for every start of the process. Empty: generated.
 	Incarnation string
+	// CrashCause says why the previous process with this id has crashed, if that is known. The runs that it had show
+	// it.
+	CrashCause string
 	// Subscriptions are what the worker serves at first, Labels what it can be found by.
 	Subscriptions []string
 	Labels        map[string]string
@@ -62,7 +65,7 @@ type Options struct {
 	// Share.Ready. In a planned move, it loads while the previous owner still serves.
 	Staged bool
 	// Grace is how long a handler may go on after Share.Stopping, until its context ends. The drain's deadline cuts it
-	// short. 0 means none, and DefaultStepGrace for a Step.
+	// short. 0 means none, except for a Step: see DefaultStepGrace.
 	Grace time.Duration
 	// AtOnce is the most steps that run at a time, and the most staged handlers that load. 0 is no limit.
 	AtOnce int

@@ -37,12 +37,15 @@ type Share struct {
 	deadline time.Time
 	// checkpoint is nil while the share is being prepared, and if the service keeps none.
 	checkpoint *checkpoint
-	// asked is closed when the handler should stop, and cancelled when its context ends. That is at most grace later.
+	// asked is closed when the handler should stop, and cancelled when its context ends. limitedBy names the setting
+	// that has chosen the time between them.
 	asked, cancelled <-chan struct{}
-	grace            time.Duration
+	limitedBy        string
 	why              Stop
-	// idle is true between two steps. unproved is true until a step that was due at the start has succeeded.
-	idle, unproved bool
+	// loop is nil unless the handler is a step. unproved is true until one that was due at the start has succeeded.
+	loop     *stepLoop
+	unproved bool
+	nextIn   *time.Duration
 }
 
 // Own says that a staged handler has loaded what it can, and returns the fencing token once the previous owner has
@@ -124,6 +127,23 @@ func (s *Share) Report(position int64, behind time.Duration) {
 func (s *Share) countReport() {
 	s.reports++
 	s.work.Reports = new(s.reports)
+	if l := s.loop; l != nil && l.stepping && l.slots != nil {
+		l.slots.moves.Add(1)
+	}
+}
+
+// describeWork returns the share's entry in a heartbeat. The service finds a stall by a count of reports that stands
+// still. A step that waits needs no count, once the service knows that it is a step. The lock is held.
+func (s *Share) describeWork() rest.Work {
+	if s.loop == nil || !s.loop.waitsInOrder() {
+		return s.work
+	}
+	s.countReport()
+	known := s.loop.takesResults() && s.checkpoint.settled > 0 && s.checkpoint.refusal == ""
+	if known && s.work.Position == nil {
+		return rest.Work{Load: s.work.Load}
+	}
+	return s.work
 }
 
 // maxLoad is the largest load that the service accepts.

@@ -34,7 +34,8 @@ type shares struct {
 	running map[string]*running
 	outbox  outbox
 	// slots limits the steps that run at a time. It is nil for no limit.
-	slots chan struct{}
+	slots  *slots
+	firsts firstSteps
 	// failed stays until the service takes the subscription off the list.
 	failed map[string]failure
 	// stopWhenCutOff: at cutOff, everything stops.
@@ -100,11 +101,8 @@ func (s *shares) describe(m *rest.HeartbeatRequest, o *Options) {
 		case r.stopping || r.starting:
 			pending = append(pending, name)
 		default:
-			if r.idle { // a step that waits for its turn does not hang
-				r.countReport()
-			}
-			if r.work != (rest.Work{}) {
-				work[name] = r.work
+			if entry := r.describeWork(); entry != (rest.Work{}) {
+				work[name] = entry
 			}
 			if r.unproved {
 				unproved = append(unproved, name)
@@ -130,6 +128,7 @@ func (s *shares) describe(m *rest.HeartbeatRequest, o *Options) {
 	m.Pending = &pending
 	m.Work = &work
 	m.Cannot = &cannot
+	m.CrashCause = unlessZero(clipReason(o.CrashCause))
 }
 
 // applyList takes the list of an answer. The lock is held, and the answer is noted.
@@ -147,6 +146,7 @@ func (w *Worker) applyList(reply *rest.HeartbeatReply) {
 			s.stops[order.Subscription] = order
 		}
 		s.keepConfigs(*reply.Serve)
+		s.outbox.followLeader(w, *cmp.Or(reply.TakesResults, new(false)))
 		s.outbox.adopt(*reply.Serve)
 		s.outbox.forget(s)
 		s.prepare = configsOf(reply.Prepare)
@@ -300,7 +300,6 @@ func (w *Worker) startHandler(name string, token int64) {
 	r := &running{Share: &Share{Subscription: name, Index: index, granted: token, w: w}, ask: ask, cancel: cancel}
 	r.asked = asked.Done()
 	r.cancelled = ctx.Done()
-	r.grace = w.opts.Grace
 	r.checkpoint = s.outbox.of(name, token)
 	r.Config = s.configOf(name)
 	r.ownable = make(chan struct{})
@@ -321,7 +320,7 @@ func (w *Worker) startHandler(name string, token int64) {
 			if !r.stopping && w.staying.Err() == nil {
 				reason := cmp.Or(err, errReturned).Error()
 				w.opts.Logger.Warn("handler failed", "subscription", name, "error", reason)
-				s.failed[name] = failure{r.granted, strings.ToValidUTF8(reason[:min(len(reason), maxReason)], "")}
+				s.failed[name] = failure{r.granted, clipReason(reason)}
 			} else if err != nil && !errors.Is(err, context.Canceled) {
 				w.opts.Logger.Warn("handler stopped with an error", "subscription", name, "error", err)
 			}
@@ -329,5 +328,7 @@ func (w *Worker) startHandler(name string, token int64) {
 		})
 	})
 }
+
+func clipReason(text string) string { return strings.ToValidUTF8(text[:min(len(text), maxReason)], "") }
 
 var errReturned = errors.New("the handler returned before its context ended")

@@ -3,6 +3,8 @@ package client_test
 import (
 	"context"
 	"errors"
+	"net/http"
+	"strconv"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -70,16 +72,21 @@ func TestStep_FinishesAndIsStoredWhenItsSubscriptionMoves(t *testing.T) {
 	})
 }
 
-func TestStep_ReportsAnErrorAndSavesNoValueWithIt(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		step := client.Step(client.StepOptions{}, func(context.Context, *client.Share, int) (int, error) {
-			return 9, errors.New("no table")
+func TestStep_FailsItsRunAtTheThirdErrorInARowAndSavesNoValue(t *testing.T) {
+	for inherited, wanted := range map[int]int32{0: 3, 1: 2, 2: 1, 70: 1} {
+		synctest.Test(t, func(t *testing.T) {
+			var tries atomic.Int32
+			step := client.Step(client.StepOptions{}, func(context.Context, *client.Share, int) (int, error) {
+				tries.Add(1)
+				return 9, errors.New("no table")
+			})
+			s := runSaver(t, step, object{"step": object{"errors": inherited}}, "p-0")
+			pass(time.Minute)
+			assert.Equal(t, wanted, tries.Load())
+			assert.Equal(t, object{"p-0": "no table"}, s.newest()["cannot"])
+			assert.Empty(t, s.newestValue())
 		})
-		s := runSaver(t, step, object{}, "p-0")
-		pass(time.Minute)
-		assert.Equal(t, object{"p-0": "no table"}, s.newest()["cannot"])
-		assert.Empty(t, s.newestValue())
-	})
+	}
 }
 
 func TestStep_RunsAtMostAtOnce(t *testing.T) {
@@ -95,4 +102,46 @@ func TestStep_RunsAtMostAtOnce(t *testing.T) {
 		pass(time.Minute)
 		assert.EqualValues(t, 2, running.Load())
 	})
+}
+
+func TestStep_GathersItsResultsAndFallsBackToHeartbeats(t *testing.T) {
+	for _, status := range []int{http.StatusOK, http.StatusForbidden} {
+		synctest.Test(t, func(t *testing.T) {
+			step, starts := counting(client.StepOptions{Every: 100 * time.Millisecond}, 0)
+			s := runSaver(t, step, object{}, "p-0")
+			var calls, carriers atomic.Int32
+			others := s.answers["a"]
+			s.locked(func() { s.list["takes_results"] = true })
+			s.set("a", func(r request) (int, any) {
+				saves, _ := r.body["checkpoints"].([]any)
+				switch {
+				case r.path != "/v1/results":
+					carriers.Add(int32(len(saves)))
+					return others(r)
+				case status != http.StatusOK:
+					return status, object{}
+				}
+				calls.Add(1)
+				return status, object{"saved": s.store(saves)}
+			})
+			<-starts
+			pass(time.Minute)
+			stored, _ := strconv.Atoi(s.newestValue())
+			assert.InDelta(t, 600, stored, 15, status)
+			if status == http.StatusOK {
+				assert.InDelta(t, 60, calls.Load(), 2)
+				assert.Less(t, carriers.Load(), int32(10))
+			}
+		})
+	}
+}
+
+func TestTryStep_ReturnsWhatAFailedStepHasSavedAndChosen(t *testing.T) {
+	step := func(_ context.Context, s *client.Share, _ int) (int, error) {
+		s.NextIn(time.Minute)
+		return 3, errors.Join(s.Save(2), assert.AnError)
+	}
+	got, err := client.TryStep(t.Context(), &client.Share{}, 1, step)
+	assert.Equal(t, client.StepResult[int]{Checkpoint: 2, NextIn: new(time.Minute)}, got)
+	assert.ErrorIs(t, err, assert.AnError)
 }

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -24,6 +25,8 @@ const (
 	stopDrained = "drained"
 	// lastWorkerStop leaves time for the last messages before the SIGKILL that Docker sends after 10 s.
 	lastWorkerStop = 7 * time.Second
+	// afterLastStep is the part of a long drain that is left for those messages.
+	afterLastStep = 5 * time.Second
 )
 
 // Stopping is closed when the handler is asked to stop. Its context ends Options.Grace later. Meanwhile it still owns
@@ -82,21 +85,55 @@ func (s *shares) stopFor(r *running) rest.Stop {
 	return rest.Stop{Reason: StopLost}
 }
 
+// hasLongDrain reports whether the user has allowed a drain more time, and the leader can excuse a step that uses it.
+func (w *Worker) hasLongDrain() bool {
+	return w.opts.DrainTimeout > DefaultDrainTimeout && w.shares.outbox.takesResults
+}
+
+// graceOf returns how long a handler may go on from now, and which setting says so. The lock is held.
+func (w *Worker) graceOf(r *running, order rest.Stop, now time.Time) (grace time.Duration, setting string) {
+	if w.opts.Grace > 0 || r.loop == nil {
+		return w.opts.Grace, "its grace of " + w.opts.Grace.String()
+	}
+	grace, setting = DefaultStepGrace, "the default grace of "+DefaultStepGrace.String()
+	leaving := w.state.departure != nil
+	if w.hasLongDrain() && (leaving || order.Reason == "moved") {
+		grace, setting = w.opts.DrainTimeout-afterLastStep, "the drain timeout of "+w.opts.DrainTimeout.String()
+		if leaving {
+			grace -= now.Sub(w.state.leftAt)
+		}
+	}
+	if patience := seconds(*cmp.Or(order.PatienceSeconds, new(0.0))); patience > grace && !leaving {
+		return patience, "balancing's limit of " + patience.Round(time.Second).String()
+	}
+	return grace, setting
+}
+
+// deadlineOf limits that grace by the drain.
+func (w *Worker) deadlineOf(r *running, order rest.Stop) (deadline time.Time, setting string) {
+	now := time.Now()
+	if order.Reason == StopLost || r.Token == 0 {
+		return now, ""
+	}
+	grace, setting := w.graceOf(r, order, now)
+	deadline = now.Add(grace)
+	d := w.state.departure
+	if d == nil {
+		return deadline, setting
+	}
+	within, limit := d.Within, "the drain timeout of "
+	if order.Last != nil && *order.Last && within > lastWorkerStop && !w.hasLongDrain() {
+		within, limit = lastWorkerStop, "the last worker's "
+	}
+	if end := w.state.leftAt.Add(within); end.Before(deadline) {
+		return end, limit + within.String()
+	}
+	return deadline, setting
+}
+
 // askToStop tells a handler to stop, or brings its deadline forward. The lock is held.
 func (w *Worker) askToStop(r *running, order rest.Stop) {
-	deadline := time.Now()
-	if order.Reason != StopLost && r.Token != 0 {
-		deadline = deadline.Add(r.grace)
-	}
-	if d := w.state.departure; d != nil {
-		within := d.Within
-		if order.Last != nil && *order.Last {
-			within = min(within, lastWorkerStop)
-		}
-		if end := w.state.leftAt.Add(within); end.Before(deadline) {
-			deadline = end
-		}
-	}
+	deadline, setting := w.deadlineOf(r, order)
 	if r.stopping && !deadline.Before(r.why.Deadline) {
 		return
 	}
@@ -107,7 +144,12 @@ func (w *Worker) askToStop(r *running, order rest.Stop) {
 		r.why.Intent = d.Intent
 	}
 	r.why.Deadline = deadline
+	r.limitedBy = setting
 	r.stopping = true
+	if l := r.loop; l != nil && l.stepping && setting != "" && l.takesResults() {
+		l.record.stopBy = deadline
+		l.tell(atOnce)
+	}
 	r.cancelAt(deadline)
 	r.ask()
 	w.hurry()

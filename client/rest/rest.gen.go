@@ -643,6 +643,10 @@ type CheckpointSave struct {
 	// Sequence At least 1, and larger with each save under a token. So a late heartbeat cannot bring back an older value.
 	Sequence int64 `json:"sequence"`
 
+	// Step The schedule and the results of a step. Send it when the handler starts, and with every later save. A save without
+	// it makes the service judge the handler as a loop. Counts begin at 0 with each grant, except `errors`.
+	Step *StepReport `json:"step,omitempty"`
+
 	// StepAgeSeconds How long ago the last successful periodic step began. Without this key, the stored time stays.
 	StepAgeSeconds *float64 `json:"step_age_seconds,omitempty"`
 	Subscription   string   `json:"subscription"`
@@ -1151,6 +1155,9 @@ type Grant struct {
 	// Config A member's config. It is left out once the subscription runs, so keep it with the token.
 	Config *json.RawMessage `json:"config,omitempty"`
 
+	// ExtraStep An operator asks for one more step. Each request has a higher number.
+	ExtraStep *int64 `json:"extra_step,omitempty"`
+
 	// FencingToken Larger than every earlier one. Store it before you read the subscription's position.
 	FencingToken int64  `json:"fencing_token"`
 	Subscription string `json:"subscription"`
@@ -1162,8 +1169,23 @@ type GrantedCheckpoint struct {
 	// JSON The value, as JSON text.
 	JSON *string `json:"json,omitempty"`
 
+	// Step What the last owner has reported. If your period differs, follow `step_age_seconds` instead of `due_in_seconds`.
+	Step *GrantedStep `json:"step,omitempty"`
+
 	// StepAgeSeconds How long ago the last periodic step began, by the service's clock.
 	StepAgeSeconds *float64 `json:"step_age_seconds,omitempty"`
+}
+
+// GrantedStep What the last owner has reported. If your period differs, follow `step_age_seconds` instead of `due_in_seconds`.
+type GrantedStep struct {
+	// DueInSeconds When the next step is due. If it is absent, the next step is a first one.
+	DueInSeconds *float64 `json:"due_in_seconds,omitempty"`
+
+	// Errors How many steps in a row have failed.
+	Errors int64 `json:"errors"`
+
+	// EverySeconds Its period, or 0.
+	EverySeconds float64 `json:"every_seconds"`
 }
 
 // GroupHealth defines model for GroupHealth.
@@ -1334,6 +1356,9 @@ type HeartbeatReply struct {
 	// their handlers may finish what they have begun. A subscription that is in neither list is lost: stop it at once.
 	Stop *[]Stop `json:"stop,omitempty"`
 
+	// TakesResults Beside `serve`: the leader has `POST /v1/results`, and reads the `step` of a checkpoint.
+	TakesResults *bool `json:"takes_results,omitempty"`
+
 	// VersionFailing True if runs keep failing on the sender's version during its rollout, and otherwise absent. Fail a readiness probe then, so that the rollout pauses.
 	VersionFailing *bool `json:"version_failing,omitempty"`
 
@@ -1368,6 +1393,9 @@ type HeartbeatRequest struct {
 	// Checkpoints With `can_serve`, the checkpoints that no answer has confirmed yet, in at most 256 KiB. The service stores
 	// them before it applies the rest of the heartbeat. One that it cannot store does not fail the heartbeat.
 	Checkpoints *[]CheckpointSave `json:"checkpoints,omitempty"`
+
+	// CrashCause With `can_serve`, why the previous incarnation has crashed. Its runs keep 200 bytes of it.
+	CrashCause *string `json:"crash_cause,omitempty"`
 
 	// Flush In a held heartbeat with `checkpoints`, asks for the answer as soon as they are stored.
 	Flush *bool `json:"flush,omitempty"`
@@ -1895,8 +1923,11 @@ type Placement struct {
 	State *string `json:"state,omitempty"`
 
 	// StateSince When it last worked. If it is served or paused, when that began. Absent if no record tells.
-	StateSince   *time.Time `json:"state_since,omitempty"`
-	Subscription string     `json:"subscription"`
+	StateSince *time.Time `json:"state_since,omitempty"`
+
+	// Step Absent unless the handler is a step whose worker reports its results.
+	Step         *Step  `json:"step,omitempty"`
+	Subscription string `json:"subscription"`
 
 	// Undeclared True if the service knows it only from workers that have chosen it.
 	Undeclared *bool `json:"undeclared,omitempty"`
@@ -2072,6 +2103,27 @@ type Replica struct {
 	Version *string `json:"version"`
 }
 
+// ResultsReply defines model for ResultsReply.
+type ResultsReply struct {
+	// CheckpointWaitSeconds For this time, send only the checkpoints of stopped handlers.
+	CheckpointWaitSeconds *float64 `json:"checkpoint_wait_seconds,omitempty"`
+
+	// Saved Send again what it does not list.
+	Saved []CheckpointReceipt `json:"saved"`
+}
+
+// ResultsRequest defines model for ResultsRequest.
+type ResultsRequest struct {
+	// Checkpoints Those with news, up to 256 KiB.
+	Checkpoints []CheckpointSave `json:"checkpoints"`
+
+	// Group As in the peer's heartbeats.
+	Group *string `json:"group,omitempty"`
+
+	// InstanceID As in the peer's heartbeats.
+	InstanceID string `json:"instance_id"`
+}
+
 // Rollout defines model for Rollout.
 type Rollout struct {
 	Counts WorkloadCounts `json:"counts"`
@@ -2079,6 +2131,12 @@ type Rollout struct {
 
 	// LongestGapSeconds The longest time for which a subscription did not run since the judged version began. Open gaps count.
 	LongestGapSeconds float64 `json:"longest_gap_seconds"`
+
+	// Stepped How many of them had their last success on the judged version.
+	Stepped *int `json:"stepped,omitempty"`
+
+	// Steps How many subscriptions are steps, apart from the paused ones. Absent for none.
+	Steps *int `json:"steps,omitempty"`
 
 	// Verdict It is `failing` while the judged version fails in a rollout. Otherwise it is `progressing` while that version
 	// has no worker, another version has work or can get some, or work moves. Otherwise it is `complete`. More may be added.
@@ -2345,12 +2403,91 @@ type SilenceRequest struct {
 	Until *string `json:"until,omitempty"`
 }
 
+// Step Absent unless the handler is a step whose worker reports its results.
+type Step struct {
+	// DueAt When the next step is due. It stays in the past until that step has succeeded.
+	DueAt *time.Time `json:"due_at,omitempty"`
+
+	// DurationSeconds How long it took.
+	DurationSeconds *float64 `json:"duration_seconds,omitempty"`
+
+	// Error The last error, also if a success has followed.
+	Error *string `json:"error,omitempty"`
+
+	// ErrorAt When it occurred.
+	ErrorAt *time.Time `json:"error_at,omitempty"`
+
+	// Errors How many steps have failed since.
+	Errors int64 `json:"errors"`
+
+	// EverySeconds The period, or 0.
+	EverySeconds float64 `json:"every_seconds"`
+
+	// LateSeconds The time since `due_at` plus the last duration. It is 0 below 5 s, without a period, and during a pause.
+	LateSeconds float64 `json:"late_seconds"`
+
+	// NotRunYet True if no step of this subscription has ever succeeded.
+	NotRunYet bool `json:"not_run_yet"`
+
+	// RunRequested True until the step that an operator has asked for has succeeded.
+	RunRequested bool `json:"run_requested"`
+
+	// SucceededAt When the last successful step ended.
+	SucceededAt *time.Time `json:"succeeded_at,omitempty"`
+}
+
+// StepReport The schedule and the results of a step. Send it when the handler starts, and with every later save. A save without
+// it makes the service judge the handler as a loop. Counts begin at 0 with each grant, except `errors`.
+type StepReport struct {
+	// CutBy The setting that has cut the step, in words for its run.
+	CutBy *string `json:"cut_by,omitempty"`
+
+	// DueInSeconds When the next step is due. It stays negative until that step has succeeded.
+	DueInSeconds *float64 `json:"due_in_seconds,omitempty"`
+
+	// DurationSeconds How long it took.
+	DurationSeconds *float64 `json:"duration_seconds,omitempty"`
+
+	// Error The last error. The service keeps 200 bytes.
+	Error *string `json:"error,omitempty"`
+
+	// ErrorAgeSeconds How long ago it occurred.
+	ErrorAgeSeconds *float64 `json:"error_age_seconds,omitempty"`
+
+	// Errors How many have failed in a row, counted on from the grant's `errors`.
+	Errors *int64 `json:"errors,omitempty"`
+
+	// EverySeconds The period, if it has one.
+	EverySeconds *float64 `json:"every_seconds,omitempty"`
+
+	// ExtraStep The grant's `extra_step`, once a step that began after its arrival has succeeded.
+	ExtraStep *int64 `json:"extra_step,omitempty"`
+
+	// Failed How many steps have failed.
+	Failed *int64 `json:"failed,omitempty"`
+
+	// StopInSeconds While a running step delays a stop: when the worker will cut it. Until then it counts as served.
+	StopInSeconds *float64 `json:"stop_in_seconds,omitempty"`
+
+	// Succeeded How many steps have succeeded. The first ends the state `failing`.
+	Succeeded *int64 `json:"succeeded,omitempty"`
+
+	// SuccessAgeSeconds How long ago the last of them ended.
+	SuccessAgeSeconds *float64 `json:"success_age_seconds,omitempty"`
+
+	// TimeoutSeconds When the worker cancels a step, if it does.
+	TimeoutSeconds *float64 `json:"timeout_seconds,omitempty"`
+}
+
 // Stop defines model for Stop.
 type Stop struct {
 	FencingToken int64 `json:"fencing_token"`
 
 	// Last True in a drain if no other worker offers the subscription. Stop within 7 s of the drain's start then.
 	Last *bool `json:"last,omitempty"`
+
+	// PatienceSeconds The move is in no hurry, so a running step may go on for this long. A later answer may withdraw it.
+	PatienceSeconds *float64 `json:"patience_seconds,omitempty"`
 
 	// Reason `moved`, `drained`, `paused`, `removed`, `restarted` or `failed`. More may be added.
 	Reason       string `json:"reason"`
@@ -2556,6 +2693,7 @@ type Work struct {
 	Position *int64 `json:"position,omitempty"`
 
 	// Reports How often the handler has reported. If it stays the same for `report_within`, the subscription is stalled.
+	// A periodic step has such a limit by default. While a step waits for its time, it needs no entry.
 	Reports *int64 `json:"reports,omitempty"`
 }
 
@@ -3234,6 +3372,9 @@ type CreateDirectiveJSONRequestBody = DirectiveRequest
 // CreatePlanJSONRequestBody defines body for CreatePlan for application/json ContentType.
 type CreatePlanJSONRequestBody = PlanRequest
 
+// PostResultsJSONRequestBody defines body for PostResults for application/json ContentType.
+type PostResultsJSONRequestBody = ResultsRequest
+
 // PostShutdownJSONRequestBody defines body for PostShutdown for application/json ContentType.
 type PostShutdownJSONRequestBody = ShutdownRequest
 
@@ -3266,6 +3407,9 @@ type ResumeSubscriptionsJSONRequestBody = Selection
 
 // RetrySubscriptionsJSONRequestBody defines body for RetrySubscriptions for application/json ContentType.
 type RetrySubscriptionsJSONRequestBody = Selection
+
+// RunStepsJSONRequestBody defines body for RunSteps for application/json ContentType.
+type RunStepsJSONRequestBody = Selection
 
 // EditMembersJSONRequestBody defines body for EditMembers for application/json ContentType.
 type EditMembersJSONRequestBody = MemberEdit
@@ -3984,6 +4128,26 @@ type ClientInterface interface {
 	// Corresponds with POST /v1/plans/{id}/apply (the `ApplyPlan` operationId).
 	ApplyPlan(ctx context.Context, id IDPath, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// PostResultsWithBody Save checkpoints and the results of steps
+	//
+	// Saves as a heartbeat's `checkpoints` do, but without the worker's lists. It counts as no heartbeat, and does not end
+	// a held one. Use it while the heartbeats' answers have `takes_results`, one call at a time.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /v1/results (the `PostResults` operationId).
+	PostResultsWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// PostResults Save checkpoints and the results of steps
+	//
+	// Saves as a heartbeat's `checkpoints` do, but without the worker's lists. It counts as no heartbeat, and does not end
+	// a held one. Use it while the heartbeats' answers have `takes_results`, one call at a time.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /v1/results (the `PostResults` operationId).
+	PostResults(ctx context.Context, body PostResultsJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// PostShutdownWithBody Announce that a peer is leaving
 	//
 	// After a 2xx, the notification is durable. The peer is `draining` until its deadline, and then `terminated`. When
@@ -4359,6 +4523,26 @@ type ClientInterface interface {
 	//
 	// Corresponds with GET /v1/workloads/{group}/rollouts (the `ListRollouts` operationId).
 	ListRollouts(ctx context.Context, group GroupPath, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// RunStepsWithBody Run steps now
+	//
+	// Adds one step to each subscription, and leaves its schedule alone. Its `step.run_requested` is true until that step
+	// has succeeded. Subscriptions that are paused or have no `step` are skipped.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /v1/workloads/{group}/run (the `RunSteps` operationId).
+	RunStepsWithBody(ctx context.Context, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// RunSteps Run steps now
+	//
+	// Adds one step to each subscription, and leaves its schedule alone. Its `step.run_requested` is true until that step
+	// has succeeded. Subscriptions that are paused or have no `step` are skipped.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /v1/workloads/{group}/run (the `RunSteps` operationId).
+	RunSteps(ctx context.Context, group GroupPath, body RunStepsJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ListPlacements List a workload's subscriptions, with their owners
 	//
@@ -5737,6 +5921,46 @@ func (c *Client) ApplyPlan(ctx context.Context, id IDPath, reqEditors ...Request
 	return c.Client.Do(req)
 }
 
+// PostResultsWithBody Save checkpoints and the results of steps
+//
+// Saves as a heartbeat's `checkpoints` do, but without the worker's lists. It counts as no heartbeat, and does not end
+// a held one. Use it while the heartbeats' answers have `takes_results`, one call at a time.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /v1/results (the `PostResults` operationId).
+func (c *Client) PostResultsWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewPostResultsRequestWithBody(c.Server, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// PostResults Save checkpoints and the results of steps
+//
+// Saves as a heartbeat's `checkpoints` do, but without the worker's lists. It counts as no heartbeat, and does not end
+// a held one. Use it while the heartbeats' answers have `takes_results`, one call at a time.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /v1/results (the `PostResults` operationId).
+func (c *Client) PostResults(ctx context.Context, body PostResultsJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewPostResultsRequest(c.Server, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
 // PostShutdownWithBody Announce that a peer is leaving
 //
 // After a 2xx, the notification is durable. The peer is `draining` until its deadline, and then `terminated`. When
@@ -6513,6 +6737,46 @@ func (c *Client) GetRollout(ctx context.Context, group GroupPath, params *GetRol
 // Corresponds with GET /v1/workloads/{group}/rollouts (the `ListRollouts` operationId).
 func (c *Client) ListRollouts(ctx context.Context, group GroupPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewListRolloutsRequest(c.Server, group)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// RunStepsWithBody Run steps now
+//
+// Adds one step to each subscription, and leaves its schedule alone. Its `step.run_requested` is true until that step
+// has succeeded. Subscriptions that are paused or have no `step` are skipped.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /v1/workloads/{group}/run (the `RunSteps` operationId).
+func (c *Client) RunStepsWithBody(ctx context.Context, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewRunStepsRequestWithBody(c.Server, group, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// RunSteps Run steps now
+//
+// Adds one step to each subscription, and leaves its schedule alone. Its `step.run_requested` is true until that step
+// has succeeded. Subscriptions that are paused or have no `step` are skipped.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /v1/workloads/{group}/run (the `RunSteps` operationId).
+func (c *Client) RunSteps(ctx context.Context, group GroupPath, body RunStepsJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewRunStepsRequest(c.Server, group, body)
 	if err != nil {
 		return nil, err
 	}
@@ -9813,6 +10077,46 @@ func NewApplyPlanRequest(server string, id IDPath) (*http.Request, error) {
 	return req, nil
 }
 
+// NewPostResultsRequest calls the generic PostResults builder with application/json body
+func NewPostResultsRequest(server string, body PostResultsJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewPostResultsRequestWithBody(server, "application/json", bodyReader)
+}
+
+// NewPostResultsRequestWithBody constructs an http.Request for the PostResults method, with any body, and a specified content type
+func NewPostResultsRequestWithBody(server string, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/results")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	return req, nil
+}
+
 // NewPostShutdownRequest calls the generic PostShutdown builder with application/json body
 func NewPostShutdownRequest(server string, body PostShutdownJSONRequestBody) (*http.Request, error) {
 	var bodyReader io.Reader
@@ -11255,6 +11559,53 @@ func NewListRolloutsRequest(server string, group GroupPath) (*http.Request, erro
 	return req, nil
 }
 
+// NewRunStepsRequest calls the generic RunSteps builder with application/json body
+func NewRunStepsRequest(server string, group GroupPath, body RunStepsJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewRunStepsRequestWithBody(server, group, "application/json", bodyReader)
+}
+
+// NewRunStepsRequestWithBody constructs an http.Request for the RunSteps method, with any body, and a specified content type
+func NewRunStepsRequestWithBody(server string, group GroupPath, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "group", group, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/workloads/%s/run", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	return req, nil
+}
+
 // NewListPlacementsRequest constructs an http.Request for the ListPlacements method
 func NewListPlacementsRequest(server string, group GroupPath, params *ListPlacementsParams) (*http.Request, error) {
 	var err error
@@ -12455,6 +12806,26 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /v1/plans/{id}/apply (the `ApplyPlan` operationId).
 	ApplyPlanWithResponse(ctx context.Context, id IDPath, reqEditors ...RequestEditorFn) (*ApplyPlanResponse, error)
 
+	// PostResultsWithBodyWithResponse Save checkpoints and the results of steps
+	//
+	// Saves as a heartbeat's `checkpoints` do, but without the worker's lists. It counts as no heartbeat, and does not end
+	// a held one. Use it while the heartbeats' answers have `takes_results`, one call at a time.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/results (the `PostResults` operationId).
+	PostResultsWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostResultsResponse, error)
+
+	// PostResultsWithResponse Save checkpoints and the results of steps
+	//
+	// Saves as a heartbeat's `checkpoints` do, but without the worker's lists. It counts as no heartbeat, and does not end
+	// a held one. Use it while the heartbeats' answers have `takes_results`, one call at a time.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/results (the `PostResults` operationId).
+	PostResultsWithResponse(ctx context.Context, body PostResultsJSONRequestBody, reqEditors ...RequestEditorFn) (*PostResultsResponse, error)
+
 	// PostShutdownWithBodyWithResponse Announce that a peer is leaving
 	//
 	// After a 2xx, the notification is durable. The peer is `draining` until its deadline, and then `terminated`. When
@@ -12868,6 +13239,26 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with GET /v1/workloads/{group}/rollouts (the `ListRollouts` operationId).
 	ListRolloutsWithResponse(ctx context.Context, group GroupPath, reqEditors ...RequestEditorFn) (*ListRolloutsResponse, error)
+
+	// RunStepsWithBodyWithResponse Run steps now
+	//
+	// Adds one step to each subscription, and leaves its schedule alone. Its `step.run_requested` is true until that step
+	// has succeeded. Subscriptions that are paused or have no `step` are skipped.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/workloads/{group}/run (the `RunSteps` operationId).
+	RunStepsWithBodyWithResponse(ctx context.Context, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*RunStepsResponse, error)
+
+	// RunStepsWithResponse Run steps now
+	//
+	// Adds one step to each subscription, and leaves its schedule alone. Its `step.run_requested` is true until that step
+	// has succeeded. Subscriptions that are paused or have no `step` are skipped.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/workloads/{group}/run (the `RunSteps` operationId).
+	RunStepsWithResponse(ctx context.Context, group GroupPath, body RunStepsJSONRequestBody, reqEditors ...RequestEditorFn) (*RunStepsResponse, error)
 
 	// ListPlacementsWithResponse List a workload's subscriptions, with their owners
 	//
@@ -18780,6 +19171,131 @@ func (r ApplyPlanResponse) ContentType() string {
 	return ""
 }
 
+// PostResultsResponse401Headers the declared response headers of an HTTP 401 response for PostResults
+type PostResultsResponse401Headers struct {
+	WWWAuthenticate *string
+}
+
+// PostResultsResponse429Headers the declared response headers of an HTTP 429 response for PostResults
+type PostResultsResponse429Headers struct {
+	RetryAfter *int
+}
+
+// PostResultsResponse503Headers the declared response headers of an HTTP 503 response for PostResults
+type PostResultsResponse503Headers struct {
+	RetryAfter *int
+}
+
+type PostResultsResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *ResultsReply
+	// ApplicationProblemJSON400 the response for an HTTP 400 `application/problem+json` response
+	ApplicationProblemJSON400 *BadRequest
+	// ApplicationProblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationProblemJSON401 *Unauthorized
+	// ApplicationProblemJSON403 the response for an HTTP 403 `application/problem+json` response
+	ApplicationProblemJSON403 *Forbidden
+	// ApplicationProblemJSON413 the response for an HTTP 413 `application/problem+json` response
+	ApplicationProblemJSON413 *TooLarge
+	// ApplicationProblemJSON415 the response for an HTTP 415 `application/problem+json` response
+	ApplicationProblemJSON415 *UnsupportedMediaType
+	// ApplicationProblemJSON422 the response for an HTTP 422 `application/problem+json` response
+	ApplicationProblemJSON422 *Invalid
+	// ApplicationProblemJSON429 the response for an HTTP 429 `application/problem+json` response
+	ApplicationProblemJSON429 *Limited
+	// ApplicationProblemJSON500 the response for an HTTP 500 `application/problem+json` response
+	ApplicationProblemJSON500 *Internal
+	// ApplicationProblemJSON503 the response for an HTTP 503 `application/problem+json` response
+	ApplicationProblemJSON503 *Unavailable
+	// Headers401 the parsed response headers for an HTTP 401 response
+	Headers401 *PostResultsResponse401Headers
+	// Headers429 the parsed response headers for an HTTP 429 response
+	Headers429 *PostResultsResponse429Headers
+	// Headers503 the parsed response headers for an HTTP 503 response
+	Headers503 *PostResultsResponse503Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r PostResultsResponse) GetJSON200() *ResultsReply {
+	return r.JSON200
+}
+
+// GetApplicationProblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
+func (r PostResultsResponse) GetApplicationProblemJSON400() *BadRequest {
+	return r.ApplicationProblemJSON400
+}
+
+// GetApplicationProblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r PostResultsResponse) GetApplicationProblemJSON401() *Unauthorized {
+	return r.ApplicationProblemJSON401
+}
+
+// GetApplicationProblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
+func (r PostResultsResponse) GetApplicationProblemJSON403() *Forbidden {
+	return r.ApplicationProblemJSON403
+}
+
+// GetApplicationProblemJSON413 returns the response for an HTTP 413 `application/problem+json` response
+func (r PostResultsResponse) GetApplicationProblemJSON413() *TooLarge {
+	return r.ApplicationProblemJSON413
+}
+
+// GetApplicationProblemJSON415 returns the response for an HTTP 415 `application/problem+json` response
+func (r PostResultsResponse) GetApplicationProblemJSON415() *UnsupportedMediaType {
+	return r.ApplicationProblemJSON415
+}
+
+// GetApplicationProblemJSON422 returns the response for an HTTP 422 `application/problem+json` response
+func (r PostResultsResponse) GetApplicationProblemJSON422() *Invalid {
+	return r.ApplicationProblemJSON422
+}
+
+// GetApplicationProblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
+func (r PostResultsResponse) GetApplicationProblemJSON429() *Limited {
+	return r.ApplicationProblemJSON429
+}
+
+// GetApplicationProblemJSON500 returns the response for an HTTP 500 `application/problem+json` response
+func (r PostResultsResponse) GetApplicationProblemJSON500() *Internal {
+	return r.ApplicationProblemJSON500
+}
+
+// GetApplicationProblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
+func (r PostResultsResponse) GetApplicationProblemJSON503() *Unavailable {
+	return r.ApplicationProblemJSON503
+}
+
+// GetBody returns the raw response body bytes
+func (r PostResultsResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r PostResultsResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r PostResultsResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r PostResultsResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 // PostShutdownResponse401Headers the declared response headers of an HTTP 401 response for PostShutdown
 type PostShutdownResponse401Headers struct {
 	WWWAuthenticate *string
@@ -22334,6 +22850,138 @@ func (r ListRolloutsResponse) ContentType() string {
 	return ""
 }
 
+// RunStepsResponse401Headers the declared response headers of an HTTP 401 response for RunSteps
+type RunStepsResponse401Headers struct {
+	WWWAuthenticate *string
+}
+
+// RunStepsResponse429Headers the declared response headers of an HTTP 429 response for RunSteps
+type RunStepsResponse429Headers struct {
+	RetryAfter *int
+}
+
+// RunStepsResponse503Headers the declared response headers of an HTTP 503 response for RunSteps
+type RunStepsResponse503Headers struct {
+	RetryAfter *int
+}
+
+type RunStepsResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Remedied
+	// ApplicationProblemJSON400 the response for an HTTP 400 `application/problem+json` response
+	ApplicationProblemJSON400 *BadRequest
+	// ApplicationProblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationProblemJSON401 *Unauthorized
+	// ApplicationProblemJSON403 the response for an HTTP 403 `application/problem+json` response
+	ApplicationProblemJSON403 *Forbidden
+	// ApplicationProblemJSON404 the response for an HTTP 404 `application/problem+json` response
+	ApplicationProblemJSON404 *NotFound
+	// ApplicationProblemJSON413 the response for an HTTP 413 `application/problem+json` response
+	ApplicationProblemJSON413 *TooLarge
+	// ApplicationProblemJSON415 the response for an HTTP 415 `application/problem+json` response
+	ApplicationProblemJSON415 *UnsupportedMediaType
+	// ApplicationProblemJSON422 the response for an HTTP 422 `application/problem+json` response
+	ApplicationProblemJSON422 *Invalid
+	// ApplicationProblemJSON429 the response for an HTTP 429 `application/problem+json` response
+	ApplicationProblemJSON429 *Limited
+	// ApplicationProblemJSON500 the response for an HTTP 500 `application/problem+json` response
+	ApplicationProblemJSON500 *Internal
+	// ApplicationProblemJSON503 the response for an HTTP 503 `application/problem+json` response
+	ApplicationProblemJSON503 *Unavailable
+	// Headers401 the parsed response headers for an HTTP 401 response
+	Headers401 *RunStepsResponse401Headers
+	// Headers429 the parsed response headers for an HTTP 429 response
+	Headers429 *RunStepsResponse429Headers
+	// Headers503 the parsed response headers for an HTTP 503 response
+	Headers503 *RunStepsResponse503Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r RunStepsResponse) GetJSON200() *Remedied {
+	return r.JSON200
+}
+
+// GetApplicationProblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
+func (r RunStepsResponse) GetApplicationProblemJSON400() *BadRequest {
+	return r.ApplicationProblemJSON400
+}
+
+// GetApplicationProblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r RunStepsResponse) GetApplicationProblemJSON401() *Unauthorized {
+	return r.ApplicationProblemJSON401
+}
+
+// GetApplicationProblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
+func (r RunStepsResponse) GetApplicationProblemJSON403() *Forbidden {
+	return r.ApplicationProblemJSON403
+}
+
+// GetApplicationProblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
+func (r RunStepsResponse) GetApplicationProblemJSON404() *NotFound {
+	return r.ApplicationProblemJSON404
+}
+
+// GetApplicationProblemJSON413 returns the response for an HTTP 413 `application/problem+json` response
+func (r RunStepsResponse) GetApplicationProblemJSON413() *TooLarge {
+	return r.ApplicationProblemJSON413
+}
+
+// GetApplicationProblemJSON415 returns the response for an HTTP 415 `application/problem+json` response
+func (r RunStepsResponse) GetApplicationProblemJSON415() *UnsupportedMediaType {
+	return r.ApplicationProblemJSON415
+}
+
+// GetApplicationProblemJSON422 returns the response for an HTTP 422 `application/problem+json` response
+func (r RunStepsResponse) GetApplicationProblemJSON422() *Invalid {
+	return r.ApplicationProblemJSON422
+}
+
+// GetApplicationProblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
+func (r RunStepsResponse) GetApplicationProblemJSON429() *Limited {
+	return r.ApplicationProblemJSON429
+}
+
+// GetApplicationProblemJSON500 returns the response for an HTTP 500 `application/problem+json` response
+func (r RunStepsResponse) GetApplicationProblemJSON500() *Internal {
+	return r.ApplicationProblemJSON500
+}
+
+// GetApplicationProblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
+func (r RunStepsResponse) GetApplicationProblemJSON503() *Unavailable {
+	return r.ApplicationProblemJSON503
+}
+
+// GetBody returns the raw response body bytes
+func (r RunStepsResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r RunStepsResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r RunStepsResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r RunStepsResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 // ListPlacementsResponse401Headers the declared response headers of an HTTP 401 response for ListPlacements
 type ListPlacementsResponse401Headers struct {
 	WWWAuthenticate *string
@@ -24521,6 +25169,38 @@ func (c *ClientWithResponses) ApplyPlanWithResponse(ctx context.Context, id IDPa
 	return ParseApplyPlanResponse(rsp)
 }
 
+// PostResultsWithBodyWithResponse Save checkpoints and the results of steps
+//
+// Saves as a heartbeat's `checkpoints` do, but without the worker's lists. It counts as no heartbeat, and does not end
+// a held one. Use it while the heartbeats' answers have `takes_results`, one call at a time.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/results (the `PostResults` operationId).
+func (c *ClientWithResponses) PostResultsWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostResultsResponse, error) {
+	rsp, err := c.PostResultsWithBody(ctx, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParsePostResultsResponse(rsp)
+}
+
+// PostResultsWithResponse Save checkpoints and the results of steps
+//
+// Saves as a heartbeat's `checkpoints` do, but without the worker's lists. It counts as no heartbeat, and does not end
+// a held one. Use it while the heartbeats' answers have `takes_results`, one call at a time.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/results (the `PostResults` operationId).
+func (c *ClientWithResponses) PostResultsWithResponse(ctx context.Context, body PostResultsJSONRequestBody, reqEditors ...RequestEditorFn) (*PostResultsResponse, error) {
+	rsp, err := c.PostResults(ctx, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParsePostResultsResponse(rsp)
+}
+
 // PostShutdownWithBodyWithResponse Announce that a peer is leaving
 //
 // After a 2xx, the notification is durable. The peer is `draining` until its deadline, and then `terminated`. When
@@ -25179,6 +25859,38 @@ func (c *ClientWithResponses) ListRolloutsWithResponse(ctx context.Context, grou
 		return nil, err
 	}
 	return ParseListRolloutsResponse(rsp)
+}
+
+// RunStepsWithBodyWithResponse Run steps now
+//
+// Adds one step to each subscription, and leaves its schedule alone. Its `step.run_requested` is true until that step
+// has succeeded. Subscriptions that are paused or have no `step` are skipped.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/workloads/{group}/run (the `RunSteps` operationId).
+func (c *ClientWithResponses) RunStepsWithBodyWithResponse(ctx context.Context, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*RunStepsResponse, error) {
+	rsp, err := c.RunStepsWithBody(ctx, group, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseRunStepsResponse(rsp)
+}
+
+// RunStepsWithResponse Run steps now
+//
+// Adds one step to each subscription, and leaves its schedule alone. Its `step.run_requested` is true until that step
+// has succeeded. Subscriptions that are paused or have no `step` are skipped.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/workloads/{group}/run (the `RunSteps` operationId).
+func (c *ClientWithResponses) RunStepsWithResponse(ctx context.Context, group GroupPath, body RunStepsJSONRequestBody, reqEditors ...RequestEditorFn) (*RunStepsResponse, error) {
+	rsp, err := c.RunSteps(ctx, group, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseRunStepsResponse(rsp)
 }
 
 // ListPlacementsWithResponse List a workload's subscriptions, with their owners
@@ -31079,6 +31791,128 @@ func ParseApplyPlanResponse(rsp *http.Response) (*ApplyPlanResponse, error) {
 	return response, nil
 }
 
+// ParsePostResultsResponse parses an HTTP response from a PostResultsWithResponse call
+func ParsePostResultsResponse(rsp *http.Response) (*PostResultsResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &PostResultsResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest ResultsReply
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
+		var dest BadRequest
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Unauthorized
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON401 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
+		var dest Forbidden
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON403 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 413:
+		var dest TooLarge
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON413 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 415:
+		var dest UnsupportedMediaType
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON415 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 422:
+		var dest Invalid
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON422 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
+		var dest Limited
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON429 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 500:
+		var dest Internal
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON500 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
+		var dest Unavailable
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON503 = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 401:
+		var headers PostResultsResponse401Headers
+		if values := rsp.Header.Values("WWW-Authenticate"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "WWW-Authenticate", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.WWWAuthenticate = &value
+		}
+		response.Headers401 = &headers
+	case rsp.StatusCode == 429:
+		var headers PostResultsResponse429Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers429 = &headers
+	case rsp.StatusCode == 503:
+		var headers PostResultsResponse503Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers503 = &headers
+	}
+
+	return response, nil
+}
+
 // ParsePostShutdownResponse parses an HTTP response from a PostShutdownWithResponse call
 func ParsePostShutdownResponse(rsp *http.Response) (*PostShutdownResponse, error) {
 	bodyBytes, err := io.ReadAll(rsp.Body)
@@ -34557,6 +35391,135 @@ func ParseListRolloutsResponse(rsp *http.Response) (*ListRolloutsResponse, error
 		response.Headers429 = &headers
 	case rsp.StatusCode == 503:
 		var headers ListRolloutsResponse503Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers503 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseRunStepsResponse parses an HTTP response from a RunStepsWithResponse call
+func ParseRunStepsResponse(rsp *http.Response) (*RunStepsResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &RunStepsResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Remedied
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
+		var dest BadRequest
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Unauthorized
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON401 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
+		var dest Forbidden
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON403 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
+		var dest NotFound
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON404 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 413:
+		var dest TooLarge
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON413 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 415:
+		var dest UnsupportedMediaType
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON415 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 422:
+		var dest Invalid
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON422 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
+		var dest Limited
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON429 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 500:
+		var dest Internal
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON500 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
+		var dest Unavailable
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON503 = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 401:
+		var headers RunStepsResponse401Headers
+		if values := rsp.Header.Values("WWW-Authenticate"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "WWW-Authenticate", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.WWWAuthenticate = &value
+		}
+		response.Headers401 = &headers
+	case rsp.StatusCode == 429:
+		var headers RunStepsResponse429Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers429 = &headers
+	case rsp.StatusCode == 503:
+		var headers RunStepsResponse503Headers
 		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
 			var value int
 			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {

@@ -15,10 +15,12 @@ import (
 	"github.com/coordsvc/coordsvc/client"
 )
 
-// A program of Options.Each finds its checkpoint in EnvCheckpoint. A step may write the next one to EnvCheckpointFile.
+// A program of Options.Each finds its checkpoint in EnvCheckpoint. A step may write the next one to EnvCheckpointFile,
+// and the seconds until the next step to EnvNextInFile.
 const (
 	EnvCheckpoint     = "COORDSVC_CHECKPOINT"
 	EnvCheckpointFile = "COORDSVC_CHECKPOINT_FILE"
+	EnvNextInFile     = "COORDSVC_NEXT_IN_FILE"
 )
 
 // step runs the program once. It saves by itself, because the program may also save through the endpoint.
@@ -29,21 +31,23 @@ func (m *managed) step(ctx context.Context, share *client.Share, _ json.RawMessa
 	}
 	defer os.RemoveAll(dir) //nolint:errcheck // the step's result does not depend on it
 	file := filepath.Join(dir, "checkpoint")
-	end, err := m.runFor(ctx, share, EnvCheckpointFile+"="+file)
+	nextIn := filepath.Join(dir, "next-in")
+	end, err := m.runFor(ctx, share, EnvCheckpointFile+"="+file, EnvNextInFile+"="+nextIn)
 	switch {
 	case err != nil:
 		return nil, err
 	case end.passed() == 0:
-		err = saveFile(share, file)
+		err = applyFile(share, file, saveText)
 	case ctx.Err() == nil:
 		err = end.asFailure()
 	}
 	var newest json.RawMessage
 	_, unread := share.Checkpoint(&newest)
-	return newest, errors.Join(err, unread)
+	return newest, errors.Join(err, unread, applyFile(share, nextIn, chooseNext))
 }
 
-func saveFile(share *client.Share, path string) error {
+// applyFile does nothing if the file is missing or blank.
+func applyFile(share *client.Share, path string, apply func(*client.Share, []byte) error) error {
 	file, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -55,7 +59,18 @@ func saveFile(share *client.Share, path string) error {
 	if err != nil || len(trimmed(text)) == 0 {
 		return err
 	}
-	return saveText(share, text)
+	return apply(share, text)
+}
+
+func chooseNext(share *client.Share, text []byte) error {
+	given := string(trimmed(text))
+	for _, form := range []string{given, given + "s"} {
+		if wait, err := time.ParseDuration(form); err == nil {
+			share.NextIn(wait)
+			return nil
+		}
+	}
+	return fmt.Errorf("%.40q in %s is neither seconds such as 90, nor a duration such as 1h30m", given, EnvNextInFile)
 }
 
 func saveText(share *client.Share, text []byte) error {

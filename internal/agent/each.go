@@ -15,7 +15,7 @@ func (m *managed) handler() client.Handler {
 	case m.list != nil:
 		return m.list.serve
 	case m.opts.Every > 0:
-		return client.Step(client.StepOptions{Every: m.opts.Every}, m.step)
+		return client.Step(client.StepOptions{Every: m.opts.Every, Timeout: m.opts.StepTimeout}, m.step)
 	}
 	return m.serve
 }

@@ -22,7 +22,10 @@ const (
 )
 
 // list runs one program for all of the agent's subscriptions. It cannot see what that program does with the file. So a
-// name counts as started, or as stopped, ReadyAfter after the program was told. If the program ends, all names fail.
+// name counts as started, or as stopped, ReadyAfter after the program was told.
+//
+// If the program ends within ReadyAfter of its start, all names fail. If it ends later, one of them may have killed it.
+// That counts as a crash of the worker, so that the service singles that name out.
 type list struct {
 	m       *managed
 	changed chan struct{}
@@ -131,6 +134,10 @@ func (l *list) start() (*child, error) {
 // run keeps the program that start has returned, until ctx ends. After a failure, the next name starts it again.
 func (l *list) run(ctx context.Context, c *child) {
 	for err := l.follow(ctx, c); ctx.Err() == nil; {
+		if l.reportCrash(err) {
+			<-ctx.Done()
+			break
+		}
 		l.fail(err)
 		select {
 		case <-ctx.Done():
@@ -144,6 +151,22 @@ func (l *list) run(ctx context.Context, c *child) {
 	l.fail(ctx.Err())
 }
 
+// crashError is the end of a program that had started well, and was serving names.
+type crashError struct{ error }
+
+// reportCrash returns false for any other end, and while the agent leaves.
+func (l *list) reportCrash(end error) bool {
+	if _, crashed := errors.AsType[crashError](end); !crashed {
+		return false
+	}
+	select {
+	case l.m.crashed <- end:
+		return true
+	default:
+		return false
+	}
+}
+
 // follow tells the program of each change. It returns when the program has ended.
 func (l *list) follow(ctx context.Context, c *child) (failure error) {
 	ended := make(chan exit, 1)
@@ -154,7 +177,7 @@ func (l *list) follow(ctx context.Context, c *child) (failure error) {
 	for {
 		select {
 		case end := <-ended:
-			return cmp.Or(failure, l.failureOf(end))
+			return cmp.Or(failure, l.failureOf(end, changed != nil))
 		case <-due:
 			changed = l.changed
 		case <-changed:
@@ -173,9 +196,14 @@ func (l *list) follow(ctx context.Context, c *child) (failure error) {
 	}
 }
 
-func (l *list) failureOf(end exit) error {
+func (l *list) failureOf(end exit, hadStarted bool) error {
 	if end.signal != 0 && end.signal == l.m.opts.List.Reload {
 		return fmt.Errorf("%w, which --reload sends; if it was still starting, raise --ready-after", end.asFailure())
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if hadStarted && len(l.entries) > 0 {
+		return crashError{end.asFailure()}
 	}
 	return end.asFailure()
 }

@@ -3,6 +3,7 @@ package agent
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -23,8 +24,9 @@ type managed struct {
 	worker *client.Worker
 	// endpoint is nil unless Options.Each and Options.Endpoint are set.
 	endpoint *shareEndpoint
-	// list is nil unless Options.List is set.
-	list *list
+	// list is nil unless Options.List is set. It sends a crashError to crashed.
+	list    *list
+	crashed chan error
 
 	// signalled is true once SIGTERM or SIGINT has arrived.
 	signalled atomic.Bool
@@ -36,11 +38,31 @@ type managed struct {
 	children map[*child]bool
 }
 
+// runManaged begins a new incarnation after a crash of the program that serves a list.
 func runManaged(ctx context.Context, o Options) (int, error) {
+	for {
+		m := &managed{opts: o, children: map[*child]bool{}, campaigned: make(chan struct{}), crashed: make(chan error)}
+		code, err := m.run(ctx)
+		if _, crashed := errors.AsType[crashError](err); !crashed {
+			return code, err
+		}
+		if m.signalled.Load() || ctx.Err() != nil {
+			return code, nil //nolint:nilerr // the agent was asked to end
+		}
+		o.Logger.Warn("the program has crashed; starting it again with an empty list", "error", err)
+		o.Worker.CrashCause = err.Error()
+		o.Worker.Incarnation = ""
+		if o.Worker.OnReady != nil {
+			o.Worker.OnReady(false)
+		}
+	}
+}
+
+func (m *managed) run(ctx context.Context) (int, error) {
+	o := m.opts
 	if _, err := exec.LookPath(o.Command[0]); err != nil && !strings.Contains(o.Command[0], "{") {
 		return 0, fmt.Errorf("%w: %w", ErrNotStarted, err)
 	}
-	m := &managed{opts: o, children: map[*child]bool{}, campaigned: make(chan struct{})}
 	if len(o.Each) > 0 {
 		m.offer(&o.Worker)
 	}
@@ -86,6 +108,9 @@ func runManaged(ctx context.Context, o Options) (int, error) {
 		case <-m.worker.Draining():
 		case err = <-m.worker.Refused():
 			m.worker.Abandon()
+		case err = <-m.crashed:
+			m.worker.Abandon()
+			stop()
 		}
 	}
 	<-m.worker.Done()

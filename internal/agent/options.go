@@ -51,6 +51,8 @@ type Options struct {
 	Each []string
 	// Every, if set, makes the command a step: it runs to its end, once in each such period.
 	Every time.Duration
+	// StepTimeout, if set, ends a step that takes longer, as a failure.
+	StepTimeout time.Duration
 	// List, if it has a Path, runs the command once for all of Each.
 	List ListOptions
 	// ReadyAfter, if set, makes each program of Each ready when it has run for that time. It implies Worker.Staged.
@@ -123,6 +125,8 @@ func (o *Options) validateEach() error {
 		return errors.New("--every, --grace and --at-once need --each")
 	case o.Every < 0 || o.Worker.Grace < 0 || o.Worker.AtOnce < 0:
 		return errors.New("--every, --grace and --at-once must not be negative")
+	case o.StepTimeout < 0 || o.StepTimeout > 0 && o.Every == 0:
+		return errors.New("--step-timeout needs --every, and must not be negative")
 	case o.Every > 0 && (o.Recycle || o.Worker.Staged || o.Prepare || o.ReadyAfter != 0):
 		return errors.New("with --every, the program runs to its end; leave out --recycle, --staged, --prepare and --ready-after")
 	case o.Worker.AtOnce > 0 && o.Every == 0 && !o.Worker.Staged && !o.Prepare && o.ReadyAfter == 0:

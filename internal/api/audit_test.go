@@ -45,8 +45,13 @@ func tourInterventions(h *harness) {
 		beat["follows"] = *reply.Revision
 	}
 	beat["cannot"] = fields{"fails": "broken"}
+	runs := slices.IndexFunc(*reply.Serve, func(g apigen.Grant) bool { return g.Subscription == "runs" })
+	beat["checkpoints"] = []fields{
+		{"subscription": "runs", "fencing_token": (*reply.Serve)[runs].FencingToken, "sequence": 1, "step": fields{}},
+	}
 	h.want(http.StatusOK, http.MethodPost, "/v1/heartbeats", beat)
 	h.want(http.StatusOK, http.MethodPost, "/v1/workloads/audited/retry", fields{"all": true})
+	h.want(http.StatusOK, http.MethodPost, "/v1/workloads/audited/run", fields{"all": true})
 	h.want(http.StatusOK, http.MethodPost, "/v1/workloads/audited/restart", fields{"all": true})
 	h.want(http.StatusAccepted, http.MethodPost, "/v1/integrations/aws-nth",
 		fields{"kind": "SPOT_ITN", "node_name": "n"})

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -22,6 +23,8 @@ func tourCheckpoints(h *harness) {
 	assert.Equal(h.t, []apigen.Checkpoint{c}, list.Items)
 	h.want(204, "DELETE", one, nil)
 	h.want(404, "DELETE", one, nil)
+	h.want(422, "POST", "/v1/results", `{"instance_id":"w"}`)
+	h.want(200, "POST", "/v1/results", `{"instance_id":"w","checkpoints":[]}`)
 }
 
 func TestHeartbeat_ACheckpointThatCannotBeStoredDoesNotFailIt(t *testing.T) {
@@ -43,4 +46,35 @@ func TestHeartbeat_ACheckpointThatCannotBeStoredDoesNotFailIt(t *testing.T) {
 	}
 	require.Equal(t, []bool{false, true, false}, stored)
 	h.want(200, "GET", "/v1/workloads/default/checkpoints/s", nil)
+}
+
+func TestPostResults_KeepsAStepsRecordUntilASaveLacksIt(t *testing.T) {
+	t.Parallel()
+	h := start(t)
+	beat := fields{"instance_id": "w", "incarnation": "1", "can_serve": []string{"s"}, "subscriptions": []string{"s"}}
+	var reply apigen.HeartbeatReply
+	h.want(200, "POST", "/v1/heartbeats", beat).decode(t, &reply)
+	after := func(sequence int, step any) *apigen.Step {
+		save := fields{"subscription": "s", "fencing_token": (*reply.Serve)[0].FencingToken, "sequence": sequence}
+		if step != nil {
+			save["step"] = step
+		}
+		h.want(200, "POST", "/v1/results", fields{"instance_id": "w", "checkpoints": []fields{save}})
+		var p apigen.Placement
+		h.want(200, "GET", "/v1/workloads/default/subscriptions/s", nil).decode(t, &p)
+		return p.Step
+	}
+	assert.Equal(t, &apigen.Step{EverySeconds: 30, NotRunYet: true}, after(1, fields{"every_seconds": 30}))
+
+	late := after(3, fields{"every_seconds": 30, "due_in_seconds": -1000, "succeeded": 1, "duration_seconds": 400})
+	assert.InDelta(t, 600, late.LateSeconds, 60)
+	assert.False(t, late.NotRunYet)
+	assert.Zero(t, after(2, fields{"failed": 1, "errors": 1}).Errors, "it was overtaken")
+
+	wild := after(4, fields{"due_in_seconds": 1e300, "failed": 1, "errors": -1, "error": strings.Repeat("€", 99)})
+	assert.Equal(t, strings.Repeat("€", 66), *wild.Error)
+	assert.Equal(t, late.SucceededAt, wild.SucceededAt)
+
+	assert.Nil(t, after(5, nil))
+	assert.Equal(t, &apigen.Step{}, after(6, fields{}), "it may have run meanwhile")
 }

@@ -113,3 +113,10 @@ func (a *API) sendJSON(w http.ResponseWriter, status int, body any) error {
 	}
 	return nil
 }
+
+func unlessZero[T int64 | float64](n T) *T {
+	if n == 0 {
+		return nil
+	}
+	return &n
+}

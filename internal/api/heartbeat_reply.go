@@ -45,6 +45,7 @@ func appendHeartbeatReply(dst []byte, reply *coordinator.HeartbeatReply) ([]byte
 	dst = appendText(dst, `,"status":`, string(reply.Status))
 	if reply.List != nil {
 		dst = appendStops(dst, reply.List.Stops)
+		dst = append(dst, `,"takes_results":true`...)
 		dst = appendText(dst, `,"when_cut_off":`, model.WhenCutOff(reply.List.StopWhenCutOff))
 	}
 	return append(dst, '}'), nil
@@ -57,9 +58,10 @@ func isUsual(reply *coordinator.HeartbeatReply) bool {
 		return false
 	}
 	unusualGrant := func(g model.Grant) bool {
-		return g.Config != "" || g.Checkpoint != nil && *g.Checkpoint != model.Checkpoint{} || !plain(g.Subscription)
+		inherits := g.Schedule != nil || g.Checkpoint != nil && *g.Checkpoint != model.Checkpoint{}
+		return g.Config != "" || inherits || g.ExtraStep != 0 || !plain(g.Subscription)
 	}
-	unusualStop := func(s model.Stop) bool { return s.Last || !plain(s.Subscription) }
+	unusualStop := func(s model.Stop) bool { return s.Last || s.Patience > 0 || !plain(s.Subscription) }
 	list := reply.List
 	return list == nil || list.Prepare == nil && !slices.ContainsFunc(list.Grants, unusualGrant) &&
 		!slices.ContainsFunc(list.Stops, unusualStop)
@@ -180,7 +182,8 @@ func heartbeatReply(reply *coordinator.HeartbeatReply) apigen.HeartbeatReply {
 				Subscription: g.Subscription,
 				FencingToken: signed(g.Token),
 				Config:       configBody(g.Config),
-				Checkpoint:   grantedCheckpoint(g.Checkpoint, reply.ListedAt),
+				Checkpoint:   grantedCheckpoint(g.Checkpoint, g.Schedule, reply.ListedAt),
+				ExtraStep:    unlessZero(signed(g.ExtraStep)),
 			}
 		}))
 		if len(list.Stops) > 0 {
@@ -191,6 +194,7 @@ func heartbeatReply(reply *coordinator.HeartbeatReply) apigen.HeartbeatReply {
 				return apigen.Member{Subscription: g.Subscription, Config: configBody(g.Config)}
 			}))
 		}
+		out.TakesResults = new(true)
 		out.Revision = new(signed(list.Revision))
 		out.WhenCutOff = new(apigen.WhenCutOff(model.WhenCutOff(list.StopWhenCutOff)))
 	}
@@ -203,17 +207,18 @@ func loss(l model.Loss) apigen.Loss {
 
 func stop(s model.Stop) apigen.Stop {
 	out := apigen.Stop{Subscription: s.Subscription, FencingToken: signed(s.Token), Reason: string(s.Reason)}
+	out.PatienceSeconds = unlessZero(s.Patience.Seconds())
 	if s.Last {
 		out.Last = new(true)
 	}
 	return out
 }
 
-func grantedCheckpoint(c *model.Checkpoint, now time.Time) *apigen.GrantedCheckpoint {
+func grantedCheckpoint(c *model.Checkpoint, step *model.Schedule, now time.Time) *apigen.GrantedCheckpoint {
 	if c == nil {
 		return nil
 	}
-	out := &apigen.GrantedCheckpoint{JSON: orNull(c.Value)}
+	out := &apigen.GrantedCheckpoint{JSON: orNull(c.Value), Step: grantedStep(step, now)}
 	if !c.SteppedAt.IsZero() {
 		out.StepAgeSeconds = new(max(now.Sub(c.SteppedAt), 0).Seconds())
 	}

@@ -18,6 +18,10 @@ func (h *handlers) GetRollout(
 		Versions: each(report.Versions, rolloutVersion), Counts: workloadCounts(report.Counts),
 		WaitingFor: orNull(report.WaitingFor),
 	}
+	if report.Steps > 0 {
+		out.Steps = &report.Steps
+		out.Stepped = &report.Stepped
+	}
 	if n := len(out.Versions); n > 0 {
 		out.Version = out.Versions[n-1].Version
 	}

@@ -109,7 +109,7 @@ func placement(p query.Placement) apigen.Placement {
 		NextOwner: orNull(p.Next), ServedBy: orEmpty(p.ServedBy), MissingSince: timeOrNull(p.DownSince),
 		State: new(string(p.Status.State)), StateSince: timeOrNull(p.Status.Since), Cause: orNull(p.Status.Cause),
 		Reason: orNull(p.Status.Obstacle), Stalled: p.Status.State == health.Stalled,
-		RetryAt: timeOrNull(cmp.Or(p.StoppedBy, p.NotBefore)),
+		RetryAt: timeOrNull(cmp.Or(p.StoppedBy, p.NotBefore)), Step: stepBody(&p),
 	}
 	if p.Member != nil {
 		out.Member = new(true)

@@ -166,6 +166,7 @@ func tourRemedies(h *harness, path string) {
 	var p apigen.Placement
 	h.want(200, "GET", path+"/subscriptions/p-1", nil).decode(t, &p)
 	assert.Equal(t, "paused", *p.State)
+	assert.Equal(t, apigen.Remedied{Changed: []string{}, Skipped: 1}, changes("run", `{"subscriptions":["p-0"]}`))
 	assert.Equal(t, apigen.Remedied{Changed: []string{}, Skipped: 2}, changes("retry", `{"subscriptions":["p-0","p-1"]}`))
 	assert.Equal(t, apigen.Remedied{Changed: []string{}, Skipped: 1}, changes("restart", `{"subscriptions":["p-0"]}`))
 	h.want(404, "POST", path+"/resume", `{"subscriptions":["p-{0..2}"]}`)

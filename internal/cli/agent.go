@@ -79,6 +79,7 @@ and COORDSVC_INDEX too. A program of --each can report that it has started, and 
 
 With --every, the program is a step: it runs to its end once in each period, also across moves. It finds the last
 checkpoint in ` + agent.EnvCheckpoint + `, and may write the next, as JSON, to the file in ` + agent.EnvCheckpointFile + `.
+To choose its next time, it writes the seconds until then to the file in ` + agent.EnvNextInFile + `.
 With --all, one program serves all names of this agent, which keeps them in the file --list.
 
 Without --each or --elect, a slow or unavailable service never delays the program.

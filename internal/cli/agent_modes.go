@@ -14,8 +14,10 @@ import (
 func (f *agentFlags) registerStepsAndList(flags *pflag.FlagSet) {
 	o := &f.options
 	parse.DurationVar(flags, &o.Every, "every", 0, "with --each, run the program to its end once in each such period")
+	parse.DurationVar(flags, &o.StepTimeout, "step-timeout", 0,
+		"with --every, end a step after this time, as a failure")
 	parse.DurationVar(flags, &o.Worker.Grace, "grace", 0,
-		"with --each, how long a planned stop waits before it signals the program (default 10s with --every)")
+		"with --each, how long a planned stop waits before it signals the program (with --every: 10s or more)")
 	flags.IntVar(&o.Worker.AtOnce, "at-once", 0, "with --each, the most steps that run, or programs that start, at a time")
 	parse.ListVar(flags, &f.all, "all", "like --each, but run the program once for all names that this agent gets")
 	flags.StringVar(&o.List.Path, "list", "", "with --all, the file in which the agent keeps its names")

@@ -123,6 +123,10 @@ func shortage(w *rest.Workload) string {
 
 func placementTable(all ...decoded[rest.Placement]) table {
 	rows := table{{"SUBSCRIPTION", "STATE", "WORKER", "BEHIND", "SINCE", "NOTE"}}
+	anyStep := slices.ContainsFunc(all, func(p decoded[rest.Placement]) bool { return p.value.Step != nil })
+	if anyStep {
+		rows[0] = append(rows[0], stepHeadings()...)
+	}
 	for i := range all {
 		p := &all[i].value
 		behind := ""
@@ -134,6 +138,9 @@ func placementTable(all ...decoded[rest.Placement]) table {
 			p.Subscription, textOr(p.State, string(p.Condition)), worker, behind, timestamp(p.StateSince),
 			placementNote(p),
 		})
+		if anyStep {
+			rows[i+1] = append(rows[i+1], stepCells(p)...)
+		}
 	}
 	return rows
 }
@@ -147,6 +154,11 @@ func placementNote(p *rest.Placement) string {
 		}
 	}
 	note(p.Condition == rest.ConditionUnserved, "unserved")
+	if s := p.Step; s != nil {
+		note(s.NotRunYet, "not run yet")
+		note(s.LateSeconds > 0, "late by "+lengthText(s.LateSeconds))
+		note(s.RunRequested, "a run is requested")
+	}
 	note(p.LeftBy != nil, "left by "+textOr(p.LeftBy, ""))
 	note(p.RetryAt != nil, "waits until "+timestamp(p.RetryAt))
 	if p.Pause != nil {
@@ -158,7 +170,8 @@ func placementNote(p *rest.Placement) string {
 	if p.Weight != nil {
 		notes = append(notes, fmt.Sprintf("weight %g", *p.Weight))
 	}
-	note(p.Failure != nil && *p.Failure != cause, fmt.Sprintf("last failure: %q", textOr(p.Failure, "")))
+	note(p.Failure != nil && *p.Failure != cause && p.Step == nil,
+		fmt.Sprintf("last failure: %q", textOr(p.Failure, "")))
 	return strings.TrimPrefix(strings.Join(notes, "; "), "; ")
 }
 

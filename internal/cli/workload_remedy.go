@@ -22,7 +22,7 @@ func remedyCommands(s *streams) []*cobra.Command {
 			"Try subscriptions now that wait after a failure or a crash"),
 		(&remedy{name: "restart", done: "restarting", needs: "has a running owner"}).command(s,
 			"Stop subscriptions, and start them on other workers"),
-		moveCommand(s), forceCommand(s),
+		runCommand(s), moveCommand(s), forceCommand(s),
 	}
 }
 
@@ -34,6 +34,8 @@ type remedy struct {
 	all               bool
 	// complete, if set, adds to the request.
 	complete func(body map[string]any) error
+	// follow, if set, runs between the request and the output.
+	follow func(ctx context.Context, group string, named []string, got *rest.Remedied) error
 }
 
 func (r *remedy) command(s *streams, short string) *cobra.Command {
@@ -55,7 +57,8 @@ func (r *remedy) run(ctx context.Context, group string, names []string) error {
 	if r.all == (len(names) > 0) {
 		return usageError("give subscriptions, or --all for the whole group")
 	}
-	body := map[string]any{"subscriptions": r.client.subscriptionsIn(ctx, group, names)}
+	names = r.client.subscriptionsIn(ctx, group, names)
+	body := map[string]any{"subscriptions": names}
 	if r.all {
 		body = map[string]any{"all": true}
 	}
@@ -65,10 +68,11 @@ func (r *remedy) run(ctx context.Context, group string, names []string) error {
 		}
 	}
 	call := request{method: http.MethodPost, path: workloadPath(group) + "/" + r.name, body: body}
-	if r.name == "restart" {
-		call.checkWith = "workload history"
-	}
+	call.checkWith = map[string]string{"restart": "workload history", "run": "workload show"}[r.name]
 	got, err := callFor[decoded[rest.Remedied]](ctx, r.client, call)
+	if err == nil && r.follow != nil {
+		err = r.follow(ctx, group, names, &got.value)
+	}
 	if err != nil {
 		return err
 	}

@@ -82,6 +82,9 @@ func (w *rolloutWait) look(ctx context.Context) error {
 			r.Counts.Declared,
 			r.LongestGapSeconds,
 		)
+		if r.Steps != nil && r.Stepped != nil {
+			w.client.streams.warnf("a step has run on %s for %d of %d subscriptions", w.version, *r.Stepped, *r.Steps)
+		}
 		if r.Counts.Missing > 0 {
 			w.client.streams.warnf("subscriptions that are not served: %d; see `coordsvc workload show`", r.Counts.Missing)
 		}

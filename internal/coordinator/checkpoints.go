@@ -17,21 +17,37 @@ const savePatience = 700 * time.Millisecond
 // flushRetry is how long a flush is held that the store did not take. A drain may wait only 2 s for it.
 const flushRetry = 500 * time.Millisecond
 
-// saveCheckpoints stores as many of a heartbeat's checkpoints as the store takes in time.
-func (c *Coordinator) saveCheckpoints(ctx context.Context, hb *model.Heartbeat) []model.Receipt {
+// SaveResults stores checkpoints apart from a heartbeat. wait is how long the worker should send no more.
+func (c *Coordinator) SaveResults(
+	ctx context.Context, who model.PeerKey, saves []model.Save,
+) (receipts []model.Receipt, wait time.Duration, _ error) {
+	if err := c.checkIDs(id{"/group", who.Group}, id{"/instance_id", who.InstanceID}); err != nil {
+		return nil, 0, err
+	}
+	receipts = c.saveCheckpoints(ctx, who, saves, false)
+	if len(receipts) == 0 && len(saves) > 0 {
+		return receipts, flushRetry, nil
+	}
+	return receipts, c.paceSaves(saves[:len(receipts)], true), nil
+}
+
+// saveCheckpoints stores as many checkpoints as the store takes in time. awaited is true if a next owner may be waiting
+// for one of them.
+func (c *Coordinator) saveCheckpoints(
+	ctx context.Context, who model.PeerKey, saves []model.Save, awaited bool,
+) []model.Receipt {
 	receipts := []model.Receipt{}
 	if c.ledger.Trouble() != nil {
 		return receipts
 	}
 	ctx, cancel := context.WithTimeout(ctx, savePatience)
 	defer cancel()
-	who := model.PeerKey{Group: groupOf(hb), InstanceID: hb.InstanceID}
 	lane := state.Name(who.Group, "checkpoints")
-	if len(hb.Pending) > 0 { // a next owner may be waiting for one of them
+	if awaited {
 		lane = who.Group
 	}
-	for len(receipts) < len(hb.Saves) {
-		left := hb.Saves[len(receipts):]
+	for len(receipts) < len(saves) {
+		left := saves[len(receipts):]
 		more, err := record(ctx, c, lane, func(d *state.Draft) ([]model.Receipt, error) {
 			return c.rules.Placement().SaveCheckpoints(d, who, left), nil
 		})
@@ -51,7 +67,7 @@ type savePace struct {
 	spentUntil time.Time
 }
 
-// Without a limit of the store, only flushes are paced: each adds a heartbeat and a write.
+// Without a limit of the store, only flushes are paced: each adds a request and a write.
 const (
 	flushCost        = 2 * time.Millisecond
 	flushedSaveCost  = 150 * time.Microsecond
@@ -79,9 +95,12 @@ func (c *Coordinator) paceSaves(saves []model.Save, flush bool) time.Duration {
 }
 
 func storedBytes(saves []model.Save) (bytes int) {
-	const recordBytes = 200
+	const recordBytes, stepBytes = 200, 250
 	for _, s := range saves {
 		bytes += recordBytes + 2*len(s.Subscription)
+		if s.Step != nil {
+			bytes += stepBytes
+		}
 		if s.JSON != nil {
 			bytes += len(*s.JSON)
 		}

@@ -36,6 +36,9 @@ func etag(r *HeartbeatReply) string {
 		for _, g := range list.Grants { // a token's config never changes
 			h.text(g.Subscription)
 			h.number(g.Token)
+			if g.ExtraStep != 0 {
+				h.number(g.ExtraStep)
+			}
 		}
 		for _, g := range list.Prepare {
 			h.text(g.Subscription, g.Config)
@@ -43,6 +46,7 @@ func etag(r *HeartbeatReply) string {
 		for _, s := range list.Stops {
 			h.number(s.Token)
 			h.text(s.Subscription)
+			h.flag(s.Patience > 0)
 		}
 		h.flag(list.StopWhenCutOff)
 		h.number(list.Changed)

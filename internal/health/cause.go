@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/placement"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -22,6 +23,8 @@ func causeOf(s *state.State, x *state.Placement, status *Status) string {
 		return "the owner was told to stop, and has not"
 	case x.Failed() && (obstacle == "failing" || obstacle == "failed" || obstacle == "stopping"):
 		return cmp.Or(x.Failure, noReason)
+	case !placement.StepStopsBy(s, x).IsZero():
+		return "the owner finishes the running step"
 	case status.State == Stopping:
 		return "the owner is stopping"
 	case obstacle == "no_room" && s.Peers.Places(x.Group) > 0 && s.Placements.Owned(x.Group) >= s.Peers.Places(x.Group):
@@ -50,11 +53,14 @@ func causeOfObstacle(obstacle string) string {
 	return crashes
 }
 
-func causeOfStall(stall *state.Stall) string {
-	if stall.Reports != 0 {
-		return "the handler has stopped reporting"
+func causeOfStall(s *state.State, stall *state.Stall) string {
+	switch {
+	case stall.Reports == 0:
+		return "there is a backlog, and the position does not move"
+	case s.Checkpoints.Get(state.Name(stall.Group, stall.Subscription)).Step() != nil:
+		return "the step hangs, or does not get its turn"
 	}
-	return "there is a backlog, and the position does not move"
+	return "the handler has stopped reporting"
 }
 
 // BadRunOn returns a subscription's newest bad run on a version.

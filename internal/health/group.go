@@ -16,7 +16,7 @@ const (
 	Unknown Level = iota
 	// Fine means that all works that should.
 	Fine
-	// Changing means that work moves, or has just gone down. The service still deals with that by itself.
+	// Changing means that work moves, is late, or has just gone down. The service still deals with that by itself.
 	Changing
 	// Degraded means that the group has a Trouble, and some of its subscriptions work.
 	Degraded
@@ -44,18 +44,23 @@ type Group struct {
 	// Working counts the subscriptions that are served and not stalled. Total counts all, even the paused ones.
 	Working, Total int
 	Troubles       []Trouble
+	Late           LateSteps
 }
 
 // OfGroup returns a group's health.
 func OfGroup(s *state.State, now time.Time, group string) Group {
-	g := Group{Troubles: troublesOf(s, now, group)}
+	g := Group{Troubles: troublesOf(s, now, group), Late: lateStepsOf(s, now, group)}
 	g.Working, g.Total = countWork(s, group)
 	if len(g.Troubles) > 0 {
 		g.judgeTroubles()
 		return g
 	}
 	g.Level = Changing
-	g.Reason = strings.Join(changesOf(s, now, group), "; ")
+	changes := changesOf(s, now, group)
+	if g.Late.Count > 0 {
+		changes = append(changes, count(g.Late.Count, "step")+" late")
+	}
+	g.Reason = strings.Join(changes, "; ")
 	if g.Reason == "" {
 		g.Level = Fine
 		g.Reason = calmOf(&g, s.Placements.CountIn(group, state.Paused))

@@ -99,8 +99,9 @@ func OfPlacement(s *state.State, now time.Time, x *state.Placement) Status {
 const usualStop = 5 * time.Second
 
 func stopsLate(s *state.State, now time.Time, x *state.Placement) bool {
+	cancelled := model.Later(x.Since, placement.StepStopsBy(s, x))
 	return x.Phase == model.PhaseStopping &&
-		!now.Before(model.Later(x.Since.Add(usualStop), placement.StopDeadline(s, x)))
+		!now.Before(model.Later(cancelled.Add(usualStop), placement.StopDeadline(s, x)))
 }
 
 func ofServed(s *state.State, x *state.Placement) Status {
@@ -117,7 +118,7 @@ func ofServed(s *state.State, x *state.Placement) Status {
 // ofRun finds the trouble of a subscription that runs. owner may be "".
 func ofRun(s *state.State, k model.SubscriptionKey, owner string) (_ Status, found bool) {
 	if stall := stallOf(s, k, owner); stall != nil {
-		return Status{State: Stalled, Since: stall.Since, Cause: causeOfStall(stall), NeedsPerson: true}, true
+		return Status{State: Stalled, Since: stall.Since, Cause: causeOfStall(s, stall), NeedsPerson: true}, true
 	}
 	if s.PeerAlarms.InCrashLoops(k.Group) > 0 {
 		for _, p := range s.Peers.Runners(k.Group, k.Subscription, 1) {

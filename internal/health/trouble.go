@@ -113,7 +113,7 @@ func stalled(s *state.State, _ time.Time, group string) Trouble {
 	}
 	alike := map[string]int{}
 	for _, stall := range s.Stalls.All(group) {
-		cause := causeOfStall(stall)
+		cause := causeOfStall(s, stall)
 		alike[cause]++
 		if alike[cause] > alike[t.Cause] {
 			t.Cause = cause

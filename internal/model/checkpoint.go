@@ -24,12 +24,14 @@ type SaveID struct {
 	Token, Sequence int64
 }
 
-// Save is a checkpoint in a heartbeat. What is nil stays as it is stored.
+// Save is a checkpoint that a worker sends. What is nil stays as it is stored.
 type Save struct {
 	SaveID
 
 	JSON           *string
 	StepAgeSeconds *float64
+	// Step is nil unless the handler is a step. A save without it deletes the step's record.
+	Step *StepReport
 }
 
 // Receipt is the answer to a Save. Refused is "" if that save, or a newer one, is stored.

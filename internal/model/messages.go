@@ -87,6 +87,8 @@ type Heartbeat struct {
 	Prepared []string
 	// Unproved names the running subscriptions whose first step is under way.
 	Unproved []string
+	// CrashCause says why the previous incarnation has ended, if the worker knows.
+	CrashCause string
 	// Saves are the checkpoints that no reply has confirmed. With Flush, their reply is not held.
 	Saves []Save
 	Flush bool

@@ -15,6 +15,8 @@ const (
 	RemedyRetry RemedyKind = "retry"
 	// RemedyRestart stops a subscription, and starts it on another worker if one has room.
 	RemedyRestart RemedyKind = "restart"
+	// RemedyRun adds one step, and leaves the schedule alone.
+	RemedyRun RemedyKind = "run"
 	// RemedyUnpin ends a pin, and changes nothing else.
 	RemedyUnpin RemedyKind = "unpin"
 	// RemedyForce stops waiting for an owner that does not stop.

@@ -1,5 +1,9 @@
 package model
 
+import (
+	"strings"
+)
+
 // RunEnd says how a run ended. A run is one grant of a subscription: one worker, and one fencing token.
 type RunEnd string
 
@@ -25,3 +29,9 @@ const (
 
 // Bad reports whether a run with this end counts against its subscription, its worker and its version.
 func (e RunEnd) Bad() bool { return e == RunFailed || e == RunCrashed }
+
+// ClipDetail shortens a worker's text to what a run or a step keeps of it.
+func ClipDetail(detail string) string {
+	const mostBytes = 200
+	return strings.ToValidUTF8(detail[:min(len(detail), mostBytes)], "")
+}

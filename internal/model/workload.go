@@ -54,6 +54,10 @@ type Grant struct {
 	Config string
 	// Checkpoint is nil once the subscription runs, and for a preparation.
 	Checkpoint *Checkpoint
+	// Schedule comes with the Checkpoint of a step.
+	Schedule *Schedule
+	// ExtraStep numbers an operator's request for one more step, or is 0.
+	ExtraStep uint64
 }
 
 // Stop asks a worker to stop a subscription that it still owns.
@@ -63,6 +67,8 @@ type Stop struct {
 	Reason       RunEnd
 	// Last is true in a drain if no other worker offers the subscription.
 	Last bool
+	// Patience is how long a running step may go on, if the move is in no hurry.
+	Patience time.Duration
 }
 
 // ServeList is all that one worker is to serve.

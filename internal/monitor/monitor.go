@@ -43,7 +43,7 @@ type Monitor struct {
 	opts    Options
 	rules   *rules.Rules
 	peers   peerCache
-	badRuns badRunCounts
+	results resultCounts
 	limits  limitCounts
 	scales  scales
 	typos   typoLog
@@ -85,7 +85,7 @@ func New(o Options) *Monitor {
 		opts:        o,
 		rules:       o.Rules,
 		peers:       peerCache{byName: map[string]cachedPeer{}},
-		badRuns:     badRunCounts{byGroup: map[string]BadRuns{}},
+		results:     resultCounts{byGroup: map[string]*groupResults{}},
 		limits:      limitCounts{counts: map[Limited]LimitCount{}},
 		typos:       typoLog{byPeer: map[string]map[string]time.Time{}},
 		stalls:      timers.NewSet(o.Now),

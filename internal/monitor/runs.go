@@ -1,6 +1,7 @@
 package monitor
 
 import (
+	"cmp"
 	"maps"
 	"sync"
 
@@ -11,37 +12,45 @@ import (
 // BadRuns counts a group's bad runs by their end.
 type BadRuns struct{ Failed, Crashed int }
 
-// badRunCounts has the BadRuns of each group, for the metrics.
-type badRunCounts struct {
-	mu      sync.Mutex
-	byGroup map[string]BadRuns
+type groupResults struct {
+	badRuns BadRuns
+	steps   model.StepCounts
 }
 
-// add counts the bad runs of a stored ledger entry.
-func (c *badRunCounts) add(d *state.Draft) {
+// resultCounts has the bad runs and the steps of each group, for the metrics.
+type resultCounts struct {
+	mu      sync.Mutex
+	byGroup map[string]*groupResults
+}
+
+// add counts the results of a stored ledger entry.
+func (c *resultCounts) add(d *state.Draft) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for i := range d.EndedRuns() {
-		run := &d.EndedRuns()[i]
-		if !run.End.Bad() {
-			continue
+		if run := &d.EndedRuns()[i]; run.End == model.RunFailed {
+			c.of(d, run.Group).badRuns.Failed++
+		} else if run.End.Bad() {
+			c.of(d, run.Group).badRuns.Crashed++
 		}
-		counts, known := c.byGroup[run.Group]
-		if !known { // the map is about to grow, so drop the groups that are gone
-			maps.DeleteFunc(c.byGroup, func(group string, _ BadRuns) bool { return !d.HasGroup(group) })
-		}
-		if run.End == model.RunFailed {
-			counts.Failed++
-		} else {
-			counts.Crashed++
-		}
-		c.byGroup[run.Group] = counts
+	}
+	for _, news := range d.StepResults {
+		c.of(d, news.Group).steps.Add(news.StepCounts)
 	}
 }
 
-// BadRuns returns how many bad runs of a group this replica has recorded.
-func (m *Monitor) BadRuns(group string) BadRuns {
-	m.badRuns.mu.Lock()
-	defer m.badRuns.mu.Unlock()
-	return m.badRuns.byGroup[group]
+func (c *resultCounts) of(d *state.Draft, group string) *groupResults {
+	if c.byGroup[group] == nil { // the map is about to grow, so drop the groups that are gone
+		maps.DeleteFunc(c.byGroup, func(other string, _ *groupResults) bool { return !d.HasGroup(other) })
+		c.byGroup[group] = &groupResults{}
+	}
+	return c.byGroup[group]
+}
+
+// Results returns the bad runs and the steps of a group that this replica has recorded.
+func (m *Monitor) Results(group string) (BadRuns, model.StepCounts) {
+	m.results.mu.Lock()
+	defer m.results.mu.Unlock()
+	all := cmp.Or(m.results.byGroup[group], &groupResults{})
+	return all.badRuns, all.steps
 }

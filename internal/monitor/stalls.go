@@ -1,6 +1,7 @@
 package monitor
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -13,10 +14,10 @@ import (
 // disprove.
 func (m *Monitor) recordWork(v *state.State, now time.Time, hb *model.Heartbeat) {
 	within := v.Workloads.Of(hb.Group).ReportWithin
-	work := workOf(hb, within > 0)
+	work := workOf(v, hb, within > 0)
 	m.restartStallTimeouts(now, hb.Key(), work)
-	if within > 0 {
-		m.findSilent(v, hb.Key(), within)
+	if len(work) > 0 && (within > 0 || v.Checkpoints.Len() > 0) {
+		m.findSilent(v, hb.Key(), cmp.Or(within, m.rules.StuckAfter(hb.Group)))
 	}
 	if v.Stalls.CountIn(hb.Group) == 0 {
 		return
@@ -31,15 +32,29 @@ func (m *Monitor) recordWork(v *state.State, now time.Time, hb *model.Heartbeat)
 		if s := v.Stalls.Lingering(hb.Group, sub); s != nil {
 			x := v.Placements.Get(state.Name(hb.Group, sub))
 			young := x != nil && now.Sub(x.Since) < m.rules.StuckAfter(hb.Group)
-			if !peers.StallLingers(s, work[sub], young) {
+			if !peers.StallLingers(s, work[sub], young) && !stepLingers(v, now, x, s, work[sub]) {
 				m.endedStalls.add(s.Name())
 			}
 		}
 	}
 }
 
-// workOf returns the reports for the subscriptions that a heartbeat lists. If reports are expected, each has one.
-func workOf(hb *model.Heartbeat, expected bool) map[string]model.Work {
+// stepLingers reports whether a stalled step is under way again in a new run, so far without a result.
+func stepLingers(v *state.State, now time.Time, x *state.Placement, s *state.Stall, w model.Work) bool {
+	if x == nil || s.Reports == 0 || w.HasPosition {
+		return false
+	}
+	step := v.StepOf(x, now)
+	return step.Periodic() && step.DueAt.Before(now) && !step.SucceededAt.After(s.Since)
+}
+
+func stepOf(v *state.State, group, sub string) *state.Step {
+	return v.StepOfRun(v.Placements.LookUp(group, sub))
+}
+
+// workOf returns the reports for the subscriptions that a heartbeat lists. If reports are expected, each has one,
+// except a step that waits for its time.
+func workOf(v *state.State, hb *model.Heartbeat, expected bool) map[string]model.Work {
 	if len(hb.Work) == 0 && !expected {
 		return nil
 	}
@@ -48,16 +63,16 @@ func workOf(hb *model.Heartbeat, expected bool) map[string]model.Work {
 		if w, given := hb.Work[sub]; given {
 			w.BehindSeconds = max(w.BehindSeconds, 0) // the clocks of a producer and a consumer may differ
 			work[sub] = w
-		} else if expected {
+		} else if expected && stepOf(v, hb.Group, sub) == nil {
 			work[sub] = model.Work{Reports: model.NoReport}
 		}
 	}
 	return work
 }
 
-// findSilent queues a stall for each of a peer's handlers that has stopped reporting.
-func (m *Monitor) findSilent(v *state.State, peer model.PeerKey, within time.Duration) {
-	for _, sub := range m.Lags.Silent(peer, within) {
+// findSilent queues a stall for each of a peer's handlers that may have been silent for too long.
+func (m *Monitor) findSilent(v *state.State, peer model.PeerKey, shortestLimit time.Duration) {
+	for _, sub := range m.Lags.Silent(peer, shortestLimit) {
 		if name := state.Name(peer.Group, peer.InstanceID, sub); v.Stalls.Get(name) == nil {
 			m.silent.add(name)
 		}
@@ -68,7 +83,8 @@ func (m *Monitor) findSilent(v *state.State, peer model.PeerKey, within time.Dur
 func (m *Monitor) markSilent(d *state.Draft) {
 	for _, name := range m.silent.take() {
 		lag, known := m.Lags.Of(state.PeerKeyOf(name), state.LastPart(name))
-		if known && !d.Full() && lag.Silent(d.Workloads.Of(lag.Group).ReportWithin) {
+		limit := m.rules.Placement().StallLimit(&d.State, lag.Group, stepOf(&d.State, lag.Group, lag.Subscription))
+		if known && !d.Full() && lag.Silent(limit) {
 			peers.MarkStalled(d, &state.Stall{
 				Group: lag.Group, InstanceID: lag.InstanceID, Subscription: lag.Subscription, Position: lag.Position,
 				Since: lag.SilentSince.UTC(), Reports: lag.Reports,

@@ -15,7 +15,7 @@ func (m *Monitor) Stored(d *state.Draft) {
 	for _, name := range d.WrittenPeers() {
 		m.updatePeer(d, name)
 	}
-	m.badRuns.add(d)
+	m.results.add(d)
 	for _, name := range d.WrittenElections() {
 		m.Leases.Remove(name) // a new term must not inherit the rest of the previous lease
 		if e := d.Elections.Get(name); e.Active() {

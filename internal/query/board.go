@@ -28,6 +28,8 @@ type Board struct {
 	Seats    []Seat
 	Unowned  []Square
 	Timeline Timeline
+	// Steps has the first of the steps: the late ones, then those with errors, and then the rest by name.
+	Steps model.List[Placement]
 }
 
 // Square is a subscription in its state.
@@ -90,6 +92,7 @@ func (rd *Reader) Board(group string, period Period) (Board, error) {
 		downtimes = append(downtimes, downtimeOf(v, x, ranked, now))
 	}
 	b.Seats = rd.seats(v, group, now, &work)
+	b.Steps = rd.steps(v, group, now)
 	b.Unowned = work.unowned
 	b.Timeline = drawTimeline(v, longestDown(v, group, downtimes, ranked), period, now)
 	return b, nil

@@ -52,8 +52,9 @@ type GroupSummary struct {
 	CanLose *int
 	// InCrashLoops counts the subscriptions whose workers have chosen them, and keep crashing.
 	InCrashLoops int
-	// BadRuns are those that this replica has recorded.
+	// BadRuns and Steps are those that this replica has recorded.
 	BadRuns monitor.BadRuns
+	Steps   model.StepCounts
 }
 
 // Summary has the counts of all groups, and the health of the service. Its cost does not grow with the number of peers.
@@ -164,8 +165,9 @@ func (rd *Reader) groupSummary(v *state.State, group string) GroupSummary {
 		EndUncertain:     v.Peers.EndUncertain(group),
 		HeartbeatTimeout: rd.rules.Timeout(group), Shared: rd.rules.Shared(group),
 		Subscriptions: countsOf(v, group), Stalled: v.Stalls.CountIn(group), CanLose: canLose(v, group),
-		PlacesUsed: v.Placements.Owned(group), PlacesOffered: v.Peers.Places(group), BadRuns: rd.monitor.BadRuns(group),
+		PlacesUsed: v.Placements.Owned(group), PlacesOffered: v.Peers.Places(group),
 	}
+	g.BadRuns, g.Steps = rd.monitor.Results(group)
 	g.InCrashLoops = v.PeerAlarms.InCrashLoops(group)
 	g.UsesClaims = v.UsesClaims(group)
 	if group != "" {

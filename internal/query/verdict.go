@@ -28,6 +28,8 @@ type RolloutReport struct {
 	// LongestGap is the longest time for which a subscription did not run since that version began, open gaps included.
 	LongestGap time.Duration
 	Counts     Counts
+	// Steps counts the unpaused subscriptions that are steps, and Stepped those whose last success was on that version.
+	Steps, Stepped int
 	// WaitingFor names one thing that keeps a watched group from being complete, apart from other versions, or is "".
 	WaitingFor string
 }
@@ -46,12 +48,23 @@ func (rd *Reader) JudgeRollout(group, version string) (RolloutReport, error) {
 	}
 	for _, x := range v.Placements.All(group) {
 		report.LongestGap = max(report.LongestGap, longestGap(v, x, report.began(now), now))
+		report.countStep(x, v.StepOf(x, now))
 	}
 	counts := badRunsByVersion(v, group, now.Add(-time.Hour))
 	for i := range report.Versions {
 		report.Versions[i].BadRuns = counts[report.Versions[i].Name]
 	}
 	return report, nil
+}
+
+func (r *RolloutReport) countStep(x *state.Placement, step *state.Step) {
+	if step == nil || x.Pause != nil || len(r.Versions) == 0 {
+		return
+	}
+	r.Steps++
+	if !step.SucceededAt.IsZero() && step.SucceededOn == r.Versions[len(r.Versions)-1].Name {
+		r.Stepped++
+	}
 }
 
 // badRunsByVersion reads the whole history once, which is much faster than a lookup for each subscription.
@@ -128,7 +141,7 @@ func isSettled(v *state.State, group string, judged *VersionReport, now time.Tim
 	newest := cmp.Or(v.Rollouts.Newest(group), &state.Rollout{})
 	for _, x := range v.Placements.All(group) {
 		marked := x.Marks != nil && x.Marks.Version == judged.Name
-		works := x.Phase == model.PhaseServing && x.Preparation == nil && !x.Failing() && !marked &&
+		works := x.AtWork() && x.Preparation == nil && !x.Failing() && !marked &&
 			!now.Before(placement.WorkedAt(v, x))
 		downBefore := !x.Owned() && x.Unserved && x.Streak == 0 && x.DownSince.Before(judged.Began)
 		if !works && !downBefore && !placement.IsExcused(v, x, newest) {

@@ -56,6 +56,9 @@ type Placement struct {
 	Member *state.Member
 	// Checkpoint may be nil.
 	Checkpoint *state.Checkpoint
+	// Step is nil unless the handler is one. Late is 0 while it is on time.
+	Step *state.Step
+	Late time.Duration
 }
 
 // Workload returns a group's workload, or ErrNotFound if the group neither declares nor offers subscriptions.
@@ -80,7 +83,12 @@ func (rd *Reader) DescribePlacement(v *state.State, x *state.Placement) Placemen
 	p := Placement{Placement: *x, Status: health.OfPlacement(v, rd.now(), x), Member: v.Members.Get(x.Name())}
 	p.Checkpoint = v.Checkpoints.Get(x.Name())
 	p.Placed = isPlaced(v, x)
+	p.Step = v.StepOf(x, rd.now())
+	p.Late = health.Lateness(v, rd.now(), x)
 	rd.addPeers(v, &p)
+	if p.Step != nil && p.Lag != nil && !p.Lag.HasPosition { // its worker only counts its signs of progress
+		p.Lag = nil
+	}
 	return p
 }
 

@@ -40,7 +40,7 @@ func (b bill) with(record any) bill {
 	case *Member:
 		return b.withNames(r.Group, 1).plus(r.Group, memory, len(r.Config))
 	case *Checkpoint:
-		return b.plus(r.Group, model.ResourceCheckpoints, 1).plus(r.Group, memory, nameBytes+len(r.Value))
+		return b.plus(r.Group, model.ResourceCheckpoints, 1).plus(r.Group, memory, r.bytes())
 	case *Election:
 		return b.plus(r.Group, model.ResourceElections, 1).plus(r.Group, memory, plainBytes)
 	case *Silence:
@@ -85,4 +85,12 @@ func (p *Peer) memory() int {
 		size += orphanBytes * len(p.Episode.Orphans)
 	}
 	return size
+}
+
+func (c *Checkpoint) bytes() int {
+	const stepBytes = 400
+	if c.StoredStep == nil {
+		return nameBytes + len(c.Value)
+	}
+	return nameBytes + len(c.Value) + stepBytes + len(c.StoredStep.Error)
 }

@@ -86,6 +86,8 @@ type sideEffects struct {
 	// TimeoutsOfRemoved says when the processes time out whose records an operator has removed in this entry, by the
 	// peer's name. For any other removed process, the rules wait a whole timeout.
 	TimeoutsOfRemoved map[string]time.Time
+	// StepResults are those that this ledger entry stores.
+	StepResults []StepResults
 	// Trimmed has an account for each time that it lost history to make room.
 	Trimmed []model.Account
 	// Audited are the records that the ledger entry adds to the audit.

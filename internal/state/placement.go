@@ -53,6 +53,9 @@ type Ownership struct {
 	// ListRevision is the number of the ledger entry that last told the owner to start or to stop this subscription.
 	// The rules wait for a heartbeat which shows that the owner has seen this revision.
 	ListRevision uint64 `json:"listed,omitempty"`
+	// ExtraStep is the number of the ledger entry in which an operator has asked for one more step. It is 0 again once
+	// that step has succeeded.
+	ExtraStep uint64 `json:"extra_step,omitempty"`
 }
 
 // Handover says which worker is next, and what the move waits for.
@@ -73,6 +76,9 @@ type Handover struct {
 	// StoppedBy is when an owner that may still run counts as stopped, unless it sends a heartbeat first. It is set
 	// only in PhaseStopping.
 	StoppedBy time.Time `json:"stopped_by,omitzero"`
+	// Patient is true if the stop is only for balancing, and waits for a periodic step. It counts only in
+	// PhaseStopping.
+	Patient bool `json:"patient,omitempty"`
 	// Abandoned lists the former owners that did not stop before an operator forced the handover, the newest last.
 	// The rules do not wait for these processes, even if they still report the subscription.
 	Abandoned []Process `json:"abandoned,omitempty"`
@@ -242,6 +248,11 @@ func (x *Placement) Owned() bool { return x != nil && x.Phase != model.PhaseFree
 // Running reports whether the subscription has an owner that has not been told to stop it.
 func (x *Placement) Running() bool {
 	return x.Phase == model.PhaseStarting || x.Phase == model.PhaseServing
+}
+
+// AtWork reports whether the subscription is serving, or finishes a step before balancing moves it.
+func (x *Placement) AtWork() bool {
+	return x.Phase == model.PhaseServing || x.Phase == model.PhaseStopping && x.Patient
 }
 
 // ServingOn returns the instance id of the owner if the phase is PhaseServing, or else "".

@@ -5,6 +5,7 @@ import (
 	"iter"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state/tree"
@@ -27,6 +28,8 @@ type placementQueues struct {
 	nextCheck   map[string]string
 	// unshown has the names of SetUnshown by group.
 	unshown map[string]string
+	// lastSuccess has the times of NoteSuccess by group.
+	lastSuccess map[string]time.Time
 	// recoveries has the group and the start of each streak whose subscription works again.
 	recoveries tree.Set
 	// endedTrials has the groups whose waiting suspects are yet to be acquitted.

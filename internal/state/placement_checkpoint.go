@@ -17,6 +17,8 @@ type Checkpoint struct {
 	// handler, whose saves are then refused.
 	Token    uint64 `json:"token"`
 	Sequence int64  `json:"sequence,omitempty"`
+	// StoredStep may be outdated. Read it with Step.
+	StoredStep *Step `json:"step,omitempty"`
 	// SavedBy is the worker's instance id, or "" for an operator.
 	SavedBy string    `json:"saved_by,omitempty"`
 	SavedAt time.Time `json:"saved_at"`
@@ -26,12 +28,13 @@ type Checkpoint struct {
 type Checkpoints struct {
 	Table[*Checkpoint]
 
-	byName table.Index
+	byName, byLateness table.Index
 }
 
 func newCheckpoints() Checkpoints {
 	t := Checkpoints{Table: newTable[Checkpoint](extension + "checkpoint")}
 	t.byName = addIndex(&t.Table, func(_ *Checkpoint, keys *table.Keys) { keys.Add() })
+	t.byLateness = addIndex(&t.Table, (*Checkpoint).latenessKeys)
 	return t
 }
 

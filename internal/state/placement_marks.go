@@ -21,6 +21,10 @@ type Marks struct {
 	Proof time.Duration `json:"proof_ns"`
 	// Rested is true if those runs have made the subscription rest. Others lasted meanwhile, so it was no outage.
 	Rested bool `json:"rested,omitempty"`
+	// Unconfirmed is how many more marks must follow a successful step of the group, to rule out an outage.
+	Unconfirmed int `json:"unconfirmed,omitempty"`
+	// Reshaped is true if an old version has failed from a value whose form the new one had changed.
+	Reshaped bool `json:"reshaped,omitempty"`
 }
 
 // Doubt says how much the marks of one subscription weigh against a version.
@@ -51,7 +55,7 @@ func (m *Marks) Pausing() bool { return len(m.At) >= pausingMarks }
 
 // Damning reports whether the marks make the version failing.
 func (m *Marks) Damning() bool {
-	return len(m.At) >= damningMarks && (m.Rested || m.Last().Sub(m.At[0]) >= damningSpan)
+	return len(m.At) >= damningMarks && (m.Rested || m.Unconfirmed == 0 && m.Last().Sub(m.At[0]) >= damningSpan)
 }
 
 func (x *Placement) marksCount() bool { return x != nil && x.Marks != nil && x.Pause == nil }

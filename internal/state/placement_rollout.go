@@ -4,6 +4,7 @@ import (
 	"iter"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state/table"
 )
 
@@ -45,6 +46,8 @@ type Rollout struct {
 	ScoutedAt time.Time `json:"scouted_at,omitzero"`
 	// FailingSince is when subscription.rollout_failing was emitted. It is zero while that alarm is not open.
 	FailingSince time.Time `json:"failing_since,omitzero"`
+	// HasStepped is true once a step has succeeded on the new version.
+	HasStepped bool `json:"has_stepped,omitempty"`
 	// Moves counts the grants of subscriptions that had an owner before.
 	Moves int `json:"moves,omitempty"`
 	// LongestGap is the longest time for which a subscription did not run, until a start in this rollout.
@@ -129,6 +132,7 @@ func (d *Draft) PutRollout(r *Rollout) {
 	if r.End != "" {
 		put(d, &d.Rollouts.Table, r.Group, nil)
 		delete(d.unshown, r.Group)
+		delete(d.lastSuccess, r.Group)
 	}
 	put(d, &d.Rollouts.Table, r.name(), r)
 	d.MarkGroup(r.Group)
@@ -183,4 +187,15 @@ func (d *Draft) SetUnshown(group, name string) {
 		d.unshown = map[string]string{}
 	}
 	d.unshown[group] = name
+}
+
+// LastSuccess returns when a step last succeeded in a rollout, on any version. It is zero after a failover.
+func (d *Draft) LastSuccess(r *Rollout) time.Time { return d.lastSuccess[r.Group] }
+
+// NoteSuccess remembers that time.
+func (d *Draft) NoteSuccess(r *Rollout, at time.Time) {
+	if d.lastSuccess == nil {
+		d.lastSuccess = map[string]time.Time{}
+	}
+	d.lastSuccess[r.Group] = model.Later(d.lastSuccess[r.Group], at)
 }

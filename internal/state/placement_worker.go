@@ -26,6 +26,8 @@ type Worker struct {
 	Prepared []string `json:"prepared,omitempty"`
 	// Unproved names the subscriptions whose first step is under way. Their runs prove nothing yet.
 	Unproved []string `json:"unproved,omitempty"`
+	// CrashCause says why the previous incarnation has ended, or is "".
+	CrashCause string `json:"crash_cause,omitempty"`
 }
 
 // SameOffer reports whether two workers can serve the same subscriptions, with the same capacity and the same refusals.

@@ -78,6 +78,9 @@ func (f *groupFolder) fold(groups []query.GroupSummary) []query.GroupSummary {
 		rest.InCrashLoops += g.InCrashLoops
 		rest.PlacesUsed += g.PlacesUsed
 		rest.PlacesOffered += g.PlacesOffered
+		rest.Steps.Add(g.Steps)
+		rest.Health.Late.Count += g.Health.Late.Count
+		rest.Health.Late.Longest = max(rest.Health.Late.Longest, g.Health.Late.Longest)
 		rest.BadRuns.Failed += g.BadRuns.Failed
 		rest.BadRuns.Crashed += g.BadRuns.Crashed
 		rest.Subscriptions.Declared += g.Subscriptions.Declared
@@ -288,7 +291,11 @@ func (g *gauges) instrument(meter metric.Meter) error {
 	limited, err := meter.Int64ObservableCounter("coordsvc_group_limited_total",
 		metric.WithDescription("Times that a group was refused or trimmed at a limit, by resource and action."))
 	faults = append(faults, err)
-	all := []metric.Observable{messages, badRuns, behind, limited}
+	steps, err := newStepInstruments(meter)
+	faults = append(faults, err)
+	all := []metric.Observable{
+		messages, badRuns, behind, limited, steps.results, steps.seconds, steps.late, steps.lateness,
+	}
 	rows := readings()
 	instruments := make([]metric.Int64Observable, len(rows))
 	for i, r := range rows {
@@ -310,6 +317,7 @@ func (g *gauges) instrument(meter metric.Meter) error {
 		}
 		for i := range s.Groups {
 			observeBadRuns(o, badRuns, &s.Groups[i])
+			steps.observe(o, &s.Groups[i])
 		}
 		observeLimited(o, limited, s.Limited)
 		for i := range s.Lags {

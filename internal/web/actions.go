@@ -91,6 +91,7 @@ func actions() map[string]actionKind {
 		"pause":            {"subscription.pause", askRemedy(model.RemedyPause)},
 		"resume":           {"subscription.resume", askRemedy(model.RemedyResume)},
 		"try-now":          {"subscription.retry", askRemedy(model.RemedyRetry)},
+		"run":              {"subscription.run", askRemedy(model.RemedyRun)},
 		"restart":          {"subscription.restart", askRemedy(model.RemedyRestart)},
 		"force-handover":   {"subscription.force_handover", askRemedy(model.RemedyForce)},
 		"move":             {"subscription.move", (*form).askMove},

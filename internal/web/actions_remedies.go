@@ -55,6 +55,11 @@ func wordsOf(kind model.RemedyKind) remedyWords {
 				"If no other worker has room, the same one starts it again.",
 			},
 		},
+		model.RemedyRun: {
+			button: "Run now", title: "Run {} now?", done: "Asked for a step of %s",
+			needless: "It is paused, or its worker's package is too old for this",
+			effects:  []any{"Its owner runs one more step, after any that is under way.", "Its schedule stays."},
+		},
 		model.RemedyForce: {
 			button: "Force handover", title: "Force the handover of {}?", done: "Forced the handover of %s",
 			needless: "Its owner has stopped it meanwhile", danger: true,
@@ -81,7 +86,9 @@ func remediesFor(x *query.Placement) []model.RemedyKind {
 		return []model.RemedyKind{model.RemedyForce, model.RemedyPause}
 	case x.Status.State == health.Failing, x.Resting, !x.NotBefore.IsZero():
 		return []model.RemedyKind{model.RemedyRetry, model.RemedyPause}
-	case x.Owned() && x.Phase != model.PhaseStopping:
+	case x.Status.State == health.Served && (x.Step != nil || x.Checkpoint != nil && !x.Checkpoint.SteppedAt.IsZero()):
+		return []model.RemedyKind{model.RemedyRun, model.RemedyRestart, model.RemedyPause}
+	case x.Running(), x.AtWork():
 		return []model.RemedyKind{model.RemedyRestart, model.RemedyPause}
 	}
 	return []model.RemedyKind{model.RemedyPause}
@@ -117,7 +124,7 @@ func askRemedy(kind model.RemedyKind) func(*form) (*question, error) {
 		q.Group = group
 		q.Danger = words.danger
 		q.Effects = nodes(words.effects...)
-		q.once = kind == model.RemedyRestart // a second restart would look like the first
+		q.once = kind == model.RemedyRestart || kind == model.RemedyRun // a second one would look like the first
 		if len(names) == 1 {
 			q.Facts = []views.Fact{
 				fact("Status", views.Badge(stateStatus(&first.Status))), fact("Cause", f.cause(&first)),
@@ -134,13 +141,17 @@ func askRemedy(kind model.RemedyKind) func(*form) (*question, error) {
 	}
 }
 
-// pointless says why a pause or a resume is not needed, or returns "".
+// pointless says why a remedy would change nothing, or returns "".
 func pointless(kind model.RemedyKind, x *query.Placement) string {
 	switch {
 	case kind == model.RemedyPause && x.Pause != nil:
 		return sayOf("%s is paused already", x.Subscription)
 	case kind == model.RemedyResume && x.Pause == nil && !x.Resting:
 		return sayOf("%s is not paused", x.Subscription)
+	case kind == model.RemedyRun && x.Pause != nil:
+		return sayOf("%s is paused. Resume it first", x.Subscription)
+	case kind == model.RemedyRun && x.Step == nil:
+		return sayOf("The package that runs %s is too old for this. Upgrade its workers", x.Subscription)
 	}
 	return ""
 }

@@ -28,7 +28,7 @@ func (p *screen) checkpointOf(x *query.Placement) node {
 		views.Facts(
 			fact("Saved", p.clock(c.SavedAt)),
 			fact("By", cmp.Or(p.peerLink(c.Group, c.SavedBy), say("an operator"))),
-			fact("Period began", p.clock(c.SteppedAt)),
+			fact("Period began", when(x.Step == nil, p.clock(c.SteppedAt))),
 		),
 		views.Buttons(links),
 	)

@@ -27,6 +27,7 @@ func (p *screen) groupPage() []node {
 		p.runningRollout(&b),
 		p.verdict(&b),
 		p.seats(&b),
+		p.steps(&b),
 		p.unplacedOrphans(),
 		p.behind(p.lagPlot(group)),
 		p.timeline("Who ran what", group, &b.Timeline, b.Declared),

@@ -93,6 +93,7 @@ var stories = []story{
 	},
 	{"group", "/groups/orders", failingCanary, ""},
 	{"group-calm", "/groups/orders", calmGroup(10, 2), "10 of 10 working on 2 workers"},
+	{"group-steps", "/groups/orders", stepping, "not run yet"},
 	{"group-large", "/groups/orders", calmGroup(10_000, 100), "76 more workers 7,600 served"},
 	{"group-hostile", "/groups?group=orders", hostileGroup, `"><img src=x onerror=alert(2)>`},
 	{"group-period", "/groups/orders?from=soon", failingCanary, "The time range is ignored"},

@@ -59,9 +59,11 @@ func (p *screen) subscription() []node {
 			fact("Weight", when(x.StoredWeight != 0, weightText(x.StoredWeight)+"× the average")),
 			fact("Fencing token", when(x.Token > 0 && x.Owned(), x.Token)),
 		),
+		p.stepOf(x),
 		configOf(x),
 		p.checkpointOf(x),
-		section("Behind", p.lagOf(model.PeerKey{Group: s.Group, InstanceID: owner})),
+		when(x.Step == nil || x.Lag != nil,
+			section("Behind", p.lagOf(model.PeerKey{Group: s.Group, InstanceID: owner}))),
 		p.outlook(&s),
 	)
 	owners := extract(p, "orphans", "Earlier owners", formerOwnerColumns(), former,

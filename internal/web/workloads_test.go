@@ -1,6 +1,7 @@
 package web
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -87,6 +88,25 @@ func checkpointed() *stage {
 	for i := range s.placed {
 		s.placed[i].Checkpoint = saved
 	}
+	return s
+}
+
+// stepping has a step in each of its states.
+func stepping() *stage {
+	s := calmGroup(4, 2)()
+	for i := range 4 {
+		x := query.Placement{Placed: true, Status: health.Status{State: health.Served}}
+		x.Group, x.Subscription = "orders", fmt.Sprint("invoices-", i)
+		x.Step = &state.Step{SucceededAt: ago(time.Minute), Took: 1200 * time.Millisecond}
+		x.Step.Schedule = model.Schedule{Every: time.Hour, DueAt: ago(-59 * time.Minute)}
+		s.board.Steps.Items = append(s.board.Steps.Items, x)
+		s.board.Steps.Total++
+	}
+	all := s.board.Steps.Items
+	all[0].Late, all[0].Step.DueAt = 3*time.Minute, ago(182*time.Second)
+	all[1].Step.Errors, all[1].Step.Error = 2, "<b>table</b> is locked"
+	all[2].Step.ErrorAt, all[2].Step.Error = ago(2*time.Hour), strings.Repeat("timeout", 25)
+	all[3].Step.NotRunYet, all[3].Step.SucceededAt = true, time.Time{}
 	return s
 }
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"syscall"
@@ -46,6 +47,29 @@ func TestAnOperatorReplaysFromACheckpointThatOutlastsARestore(t *testing.T) {
 	w.awaitLine("from [1042]")
 }
 
+func TestAnOperatorRunsADailyStepNowOrLearnsWhyNot(t *testing.T) {
+	t.Parallel()
+	s := serve(t, t.TempDir())
+	w := wrap(t, s.url, "a", `n=${COORDSVC_CHECKPOINT:-0}; echo from $n; echo $((n + 1)) >"$COORDSVC_CHECKPOINT_FILE"; `+
+		`[ $n -lt 2 ]`, "--each", "s", "--every", "24h")
+	w.awaitLine("from 0")
+	eventually(t, "it steps", func() bool { return strings.Contains(s.prints("workload", "show", "default"), "24h") })
+	s.prints("workload", "run", "default", "s", "--wait")
+	assert.EqualValues(t, 2, s.get("/v1/workloads/default/checkpoints/s")["value"])
+	assert.Contains(t, s.reads("/subscriptions/s", "part-subscription"), "Run now")
+
+	fails := func(code int, text string) {
+		cmd := exec.CommandContext(t.Context(), program.Current(t), "workload", "run", "default", "s", "--wait",
+			"--server", s.url)
+		out, _ := cmd.CombinedOutput()
+		assert.Equal(t, code, cmd.ProcessState.ExitCode())
+		assert.Contains(t, string(out), text)
+	}
+	fails(1, "s has failed, and is still retried")
+	s.prints("workload", "pause", "default", "s", "--reason", "r")
+	fails(3, "s is paused; resume it first")
+}
+
 func TestAStepThatWritesNoJSONFailsWithTheCause(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
@@ -56,7 +80,7 @@ func TestAStepThatWritesNoJSONFailsWithTheCause(t *testing.T) {
 	})
 }
 
-func TestOneProgramGetsTheListOfAllNamesAndItsEndFailsThem(t *testing.T) {
+func TestOneProgramGetsTheListOfAllNamesAndItsEndIsACrash(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
 	list, broken := filepath.Join(t.TempDir(), "list"), filepath.Join(t.TempDir(), "broken")
@@ -73,7 +97,8 @@ func TestOneProgramGetsTheListOfAllNamesAndItsEndFailsThem(t *testing.T) {
 	}
 	eventually(t, "it is served", shows("t-2 served"))
 	require.NoError(t, os.WriteFile(broken, nil, 0o600))
-	eventually(t, "it fails", shows("exit code 3"))
+	eventually(t, "it cannot start again, and so fails", shows("exit code 3"))
+	assert.Regexp(t, "crashed .*exit code 3", s.prints("workload", "history", "default", "t-2"))
 	require.NoError(t, os.Remove(broken))
 	eventually(t, "it runs again", func() bool {
 		return s.get("/v1/workloads/default/subscriptions/t-2")["phase"] == "serving"

@@ -187,7 +187,7 @@ func TestScenarioAPeriodicStepKeepsItsPeriodThroughHandoversAndFailovers(t *test
 		all := starts.get()
 		require.Greater(t, len(all), 7)
 		for i := range all[1:] {
-			assert.InDelta(t, 31, all[i+1].Sub(all[i]).Seconds(), 2)
+			assert.InDelta(t, 30, all[i+1].Sub(all[i]).Seconds(), 3)
 		}
 	})
 }
@@ -205,7 +205,7 @@ func TestScenarioAFailingPeriodicStepStaysFailingUntilAStepSucceeds(t *testing.T
 	withSteps(t, 1, asItIs, client.Step(client.StepOptions{Every: 2 * time.Minute}, job), func(f *fleet) {
 		failing := func() bool { return f.leaderView().Placements.Get(state.Name("g", "s1")).Failing() }
 		for began := time.Now(); f.leaderView().Placements.Get(state.Name("g", "s1")).Streak == 0; f.pass(time.Second) {
-			require.Less(t, time.Since(began), 4*time.Minute)
+			require.Less(t, time.Since(began), 5*time.Minute, "a period, and three tries")
 		}
 		f.pass(time.Minute)
 		for range 100 {
@@ -340,23 +340,6 @@ func TestScenarioAStepThatWasCutShortLeavesItsPeriodToTheSuccessor(t *testing.T)
 		f.replaceWorker("next")
 		f.passFinely(client.DefaultStepGrace + 2*time.Second)
 		assert.Len(t, starts.get(), 2)
-	})
-}
-
-func TestScenarioAStepThatHangsIsStalledAndThoseInItsQueueAreNot(t *testing.T) {
-	var hung notes[string]
-	job := func(ctx context.Context, share *client.Share, _ int) (int, error) {
-		hung.add(share.Subscription)
-		<-ctx.Done()
-		return 0, nil
-	}
-	withSteps(t, 3, func(o *client.Options) { o.AtOnce = 1 }, client.Step(client.StepOptions{}, job), func(f *fleet) {
-		f.workload.ReportWithin = 10 * time.Second
-		f.declare()
-		f.pass(time.Minute)
-		require.Len(t, hung.get(), 1)
-		assert.Equal(t, 1, f.leaderView().Stalls.Len())
-		assert.NotNil(t, f.leaderView().Stalls.Get(state.Name("g", "first", hung.get()[0])))
 	})
 }
 

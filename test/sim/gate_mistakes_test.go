@@ -33,7 +33,10 @@ var gateMistakes = []mistake{
 
 	// Checkpoints
 	{"a receipt confirms later saves", "../client/checkpoint_outbox.go", "= receipt.Sequence", "= c.sequence"},
-	{"a period counts from a step's end", "../client/step.go", "began.Add(l.every)", "time.Now().Add(l.every)"},
+	{
+		"a period counts from a step's end", "../client/step_results.go",
+		"r.dueAfter(a.began)", "time.Now().Add(r.every)",
+	},
 	{"a refused flush succeeds", "../client/checkpoint.go", `c.refusal != ""`, "false"},
 	{"an operator's value erases the schedule", "rules/placement/checkpoint.go", "old.SteppedAt", "time.Time{}"},
 	{"a token from before a restore saves", "rules/placement/checkpoint.go", " || token <= d.VoidUpTo(who.Group)", ""},
@@ -47,7 +50,7 @@ var gateMistakes = []mistake{
 	{"one large request passes a quota", "rules/share/admit.go", "l.Resource, group)+more >", "l.Resource, group) >="},
 	{"a group above its quota cannot shrink", "rules/share/admit.go", "case more <= 0:", ""},
 	{"a trimmed group learns another's operator", "rules/share/trim.go", `d.Actor = ""`, ""},
-	{"a checkpoint's value costs no memory", "state/account_costs.go", "nameBytes+len(r.Value)", "nameBytes"},
+	{"a checkpoint's value costs no memory", "state/account_costs.go", "r.bytes()", "nameBytes"},
 
 	// Sign-on
 	{

@@ -161,7 +161,7 @@ var runMistakes = []mistake{
 	{"ten seconds always end a streak", "state/placement_streak.go", "max(proof, 2*run.Lasted)", "LeastProof"},
 	{"an unchanged heartbeat ends no streak", "rules/placement/serve.go", " || provesRun(s, now, hb)", ""},
 	{"a process that is back has crashed", ownership, "	o.pardonReturned()\n", ""},
-	{"each start ends the alarm", "rules/placement/alarm.go", "PhaseServing && !o.Failing()", "PhaseServing"},
+	{"each start ends the alarm", "rules/placement/alarm.go", "finishes) && !o.Failing()", "finishes)"},
 	{"one bad run raises the alarm", "state/placement_streak.go", "x.Streak >= 2", "x.Streak >= 1"},
 	{
 		"a bad version gets it again", objections,

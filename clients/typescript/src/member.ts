@@ -15,7 +15,14 @@ export interface Grant {
   subscription: string;
   fencing_token: number;
   config?: unknown;
-  checkpoint?: { json?: string; step_age_seconds?: number };
+  checkpoint?: { json?: string; step_age_seconds?: number; step?: GrantedStep };
+  extra_step?: number;
+}
+
+export interface GrantedStep {
+  every_seconds: number;
+  due_in_seconds?: number;
+  errors: number;
 }
 
 export interface StopOrder {
@@ -23,6 +30,7 @@ export interface StopOrder {
   fencing_token: number;
   reason: string;
   last?: boolean;
+  patience_seconds?: number;
 }
 
 export interface Receipt {
@@ -32,7 +40,12 @@ export interface Receipt {
   refused?: string;
 }
 
-export interface Reply {
+export interface Receipts {
+  saved?: Receipt[];
+  checkpoint_wait_seconds?: number;
+}
+
+export interface Reply extends Receipts {
   heartbeat_timeout_seconds: number;
   next_heartbeat_seconds: number;
   disconnect_timeout_seconds?: number;
@@ -44,8 +57,7 @@ export interface Reply {
   serve?: Grant[];
   prepare?: Omit<Grant, "fencing_token">[];
   stop?: StopOrder[];
-  saved?: Receipt[];
-  checkpoint_wait_seconds?: number;
+  takes_results?: boolean;
   revision?: number;
   when_cut_off?: string;
   version_failing?: boolean;
@@ -174,6 +186,11 @@ export abstract class Member {
     clearTimeout(this.#timer);
     if (!this.#started || this.#ended.signal.aborted) return;
     this.#timer = setTimeout(() => this.#step(), Math.min(Math.max(at - clock(), 0), 1) * 1000);
+  }
+
+  protected sendResults(checkpoints: object[]): Promise<Receipts> {
+    const { group, instance_id } = this.#who;
+    return this.service.call("/v1/results", { group, instance_id, checkpoints }, { signal: this.#ended.signal });
   }
 
   #step(): void {

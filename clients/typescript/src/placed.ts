@@ -1,5 +1,5 @@
-import { Outbox } from "./checkpoint.js";
 import { type Grant, Member, type Reply, type StopOrder } from "./member.js";
+import { Outbox } from "./outbox.js";
 import { reasonOf } from "./reason.js";
 import type { RunOptions } from "./run.js";
 import { clock } from "./service.js";
@@ -17,6 +17,19 @@ const LAST_WORKER_STOP = 7;
 
 /** The least time for which the last checkpoints are tried. */
 const LAST_SAVE = 2;
+
+/** A step has STEP_GRACE. If the drain is longer than USUAL_DRAIN, it has all of that but AFTER_LAST_STEP. */
+const STEP_GRACE = 10;
+const USUAL_DRAIN = 30;
+const AFTER_LAST_STEP = 5;
+
+type Order = Omit<StopOrder, "subscription" | "fencing_token">;
+
+/** When a handler is aborted, and which setting says so. A lost one has none. */
+interface Deadline {
+  at: number;
+  setting?: string;
+}
 
 const serves = (share: Share): boolean => !share.asked.aborted && !share.starting;
 
@@ -38,12 +51,13 @@ export class Placed extends Member {
   /** The orders of the same list. */
   #stops = new Map<string, StopOrder>();
   /** When each handler that was asked to stop is aborted. */
-  readonly #abortAt = new WeakMap<Share, number>();
+  readonly #abortAt = new WeakMap<Share, Deadline>();
   readonly #outbox = new Outbox({
     runs: (name) => this.#running.has(name),
     wake: () => this.wake(),
     hurry: () => this.hurry(),
     warn: (message) => this.service.logger.warn(message),
+    sendResults: (checkpoints) => this.sendResults(checkpoints),
   });
   readonly #slots: Slots;
   #lastEnded = -Infinity;
@@ -76,7 +90,6 @@ export class Placed extends Member {
   protected describe() {
     const all = [...this.#running.values()];
     const serving = all.filter(serves);
-    for (const share of serving) if (share.idle) share.countReport(); // a step that waits does not hang
     const unproved = serving.filter((share) => share.unproved).map((share) => share.subscription);
     const pending = all.filter((share) => share.granted !== 0 && !serves(share)).map((share) => share.subscription);
     let room = MAX_REFUSALS;
@@ -90,7 +103,7 @@ export class Placed extends Member {
       pending: [...pending, ...this.#outbox.holding()],
       prepared: this.options.staged ? all.filter(isPrepared).map((share) => share.subscription) : undefined,
       cannot: Object.fromEntries(cannot.map(([name, { reason }]) => [name, reason])),
-      work: Object.fromEntries(serving.map((share) => [share.subscription, share.work])),
+      work: Object.fromEntries(serving.map((share) => [share.subscription, share.describeWork()])),
       unproved: unproved.length > 0 ? unproved.sort() : undefined,
       ...this.#outbox.describe(),
     };
@@ -110,7 +123,7 @@ export class Placed extends Member {
     this.#listed = new Map(grants.map((grant) => [grant.subscription, grant.fencing_token]));
     this.#grants = new Map(grants.map((grant) => [grant.subscription, this.#withConfig(grant)]));
     this.#stops = new Map(stop.map((order) => [order.subscription, order]));
-    this.#outbox.follow(serve);
+    this.#outbox.follow(serve, reply.takes_results ?? false);
     for (const [name, { token }] of this.#failed) if (this.#listed.get(name) !== token) this.#failed.delete(name);
   }
 
@@ -156,7 +169,7 @@ export class Placed extends Member {
   }
 
   protected override advance(now: number): number {
-    let deadline = this.#outbox.advance(now);
+    let deadline = Infinity;
     const owns = this.#listed.size + this.#stops.size > 0;
     if (owns && this.#cutOff()) {
       this.service.logger.warn(`no heartbeat was answered for ${this.timeout} s; stopping all subscriptions`);
@@ -183,7 +196,7 @@ export class Placed extends Member {
       }
     }
     if (this.leavingSince === undefined) this.#startNew();
-    return deadline;
+    return Math.min(deadline, this.#outbox.advance(now));
   }
 
   #startNew(): void {
@@ -197,29 +210,60 @@ export class Placed extends Member {
     }
   }
 
-  #orderFor({ subscription, granted }: Share): Pick<StopOrder, "reason" | "last"> {
+  #orderFor({ subscription, granted }: Share): Order {
     const order = this.#stops.get(subscription);
     if (order?.fencing_token === granted) return order;
     return { reason: granted !== 0 && this.#listed.get(subscription) === granted ? "drained" : "lost" };
   }
 
+  #hasLongDrain(): boolean {
+    return this.drain > USUAL_DRAIN && this.#outbox.takesResults;
+  }
+
+  #endOfGrace(share: Share, { reason, patience_seconds: patience = 0 }: Order, now: number): Deadline {
+    const { grace } = this.options;
+    if (grace !== undefined || !share.steps) return { at: now + (grace ?? 0), setting: `its grace of ${grace ?? 0} s` };
+    const leaving = this.leavingSince !== undefined;
+    let end = { at: now + STEP_GRACE, setting: `the default grace of ${STEP_GRACE} s` };
+    if (this.#hasLongDrain() && (leaving || reason === "moved")) {
+      end = { at: (this.leavingSince ?? now) + this.drain - AFTER_LAST_STEP, setting: `the drain of ${this.drain} s` };
+    }
+    if (leaving || now + patience <= end.at) return end;
+    return { at: now + patience, setting: `balancing's limit of ${Math.round(patience)} s` };
+  }
+
+  /** Limits that grace by the drain. */
+  #deadline(share: Share, order: Order, now: number): Deadline {
+    if (order.reason === "lost" || !share.owned) return { at: now };
+    if (this.#impatient) return { at: now, setting: "a second signal" };
+    const since = this.leavingSince ?? Infinity;
+    const ends = [
+      this.#endOfGrace(share, order, now),
+      { at: since + this.drain, setting: `the drain of ${this.drain} s` },
+    ];
+    if (order.last && !this.#hasLongDrain()) {
+      ends.push({ at: since + LAST_WORKER_STOP, setting: `the last worker's ${LAST_WORKER_STOP} s` });
+    }
+    return ends.reduce((first, other) => (other.at < first.at ? other : first));
+  }
+
   /** Tells a handler to stop, or brings its deadline forward. Returns that deadline until it has passed. */
   #askToStop(share: Share, now: number): number {
-    if (share.signal.aborted) return Infinity;
+    if (share.ended.aborted) return Infinity;
     const order = this.#orderFor(share);
-    const lost = order.reason === "lost";
-    const grace = lost || this.#impatient || !share.owned ? 0 : (share.grace ?? 0);
-    const within = Math.min(this.drain, order.last ? LAST_WORKER_STOP : Infinity);
-    const known = this.#abortAt.get(share) ?? Infinity;
-    const deadline = Math.min(known, now + grace, (this.leavingSince ?? Infinity) + within);
-    if (deadline < known) {
-      const reason = lost ? "lost" : (share.stopping?.reason ?? order.reason);
+    let deadline = this.#abortAt.get(share) ?? { at: Infinity };
+    const newest = this.#deadline(share, order, now);
+    if (newest.at < deadline.at) {
+      deadline = newest;
+      const reason = order.reason === "lost" ? "lost" : (share.stopping?.reason ?? order.reason);
       const intent = reason === "drained" ? this.intent : undefined;
       this.#abortAt.set(share, deadline);
-      share.ask({ reason, intent, deadline: new Date(Date.now() + (deadline - now) * 1000) });
+      share.ask({ reason, intent, deadline: new Date(Date.now() + (deadline.at - now) * 1000) });
+      if (deadline.setting) share.steps?.noteStop(deadline.at);
       this.hurry();
     }
-    if (now < deadline) return deadline;
+    if (now < deadline.at) return deadline.at;
+    if (deadline.setting) share.steps?.noteCut(deadline.setting);
     share.end();
     return Infinity;
   }
@@ -246,7 +290,7 @@ export class Placed extends Member {
   async #call(share: Share): Promise<void> {
     const name = share.subscription;
     share.valid = () => !this.#cutOff();
-    share.grace = this.options.grace;
+    share.outbox = this.#outbox;
     share.slots = this.#slots;
     share.kept = this.#outbox.of(name, share.granted);
     share.attach(

@@ -17,5 +17,6 @@ function placeOf(error: Error): string {
 }
 
 function cut(text: string, bytes: number): string {
-  return text.slice(0, new TextEncoder().encodeInto(text, new Uint8Array(bytes)).read);
+  const encoded = Buffer.alloc(bytes); // this replaces half a surrogate pair, which the service would refuse
+  return encoded.toString("utf8", 0, encoded.write(text));
 }

@@ -211,7 +211,7 @@ export class Service {
 }
 
 /** A proxy's page may have any status. Every answer that this package needs has one of these keys. */
-const RESULT_KEYS = ["outcome", "epoch", "added", "items", "owners"];
+const RESULT_KEYS = ["outcome", "epoch", "added", "items", "owners", "saved"];
 
 const isResult = (status: number, answer: Answer): boolean =>
   status < 300 && answer !== undefined && RESULT_KEYS.some((key) => key in answer);

@@ -1,6 +1,7 @@
 import { setImmediate, setTimeout } from "node:timers/promises";
 import { Checkpoint, encode, TOO_OLD } from "./checkpoint.js";
 import { CoordsvcError, Lost } from "./errors.js";
+import type { Outbox } from "./outbox.js";
 import { Slots } from "./slots.js";
 
 /** Why a handler must stop, and by when. */
@@ -17,7 +18,16 @@ export interface Stop {
 }
 
 /** A longer timer of Node fires at once. */
-const LONGEST_TIMER = 2_000_000;
+export const LONGEST_TIMER = 2_000_000;
+
+/** What the worker needs of a handler that is a step. */
+export interface Steps {
+  /** Whether the step is not due, or stands in a queue that has moved since the last call, for one period at most. */
+  waitsInOrder(): boolean;
+  noteProgress(): void;
+  noteStop(deadline: number): void;
+  noteCut(setting: string): void;
+}
 
 /** A subscription that this process owns, or a term of leadership. Tests of a handler can create one. */
 export class Share {
@@ -38,26 +48,32 @@ export class Share {
   /** @internal */
   valid = (): boolean => true;
   readonly #ending = new AbortController();
-  /** Aborted when the handler must stop at once. With `grace`, `stopping` comes first. */
+  /** @internal Aborted when the handler must stop at once. */
+  readonly ended: AbortSignal = this.#ending.signal;
+  /** Aborted when the handler must stop at once, or a step times out. With `grace`, `stopping` comes first. */
   readonly signal: AbortSignal = this.#ending.signal;
   readonly #asking = new AbortController();
   /** @internal Aborted when `stopping` is set. */
   readonly asked: AbortSignal = this.#asking.signal;
   #stop: Stop | undefined;
-  /** @internal */
-  grace: number | undefined;
+  /** @internal Undefined without a worker. */
+  outbox: Outbox | undefined;
   /** @internal */
   kept: Checkpoint | undefined;
   /** @internal */
   whyNotKept = TOO_OLD;
   /** @internal The worker's. */
   slots = new Slots();
-  /** @internal A step waits for its time or for a slot. */
-  idle = false;
+  /** @internal */
+  steps: Steps | undefined;
+  /** @internal What the running step has passed to `nextIn`. */
+  chosenWait: number | undefined;
   /** @internal The step that was due at the start has not succeeded yet. */
   unproved = false;
   /** @internal Makes the share count as starting again, and logs why. */
   holdBack = (why: string): void => console.warn(why);
+  /** @internal */
+  warn: (message: string) => void = console.warn;
 
   /**
    * @param subscription its name, or the election's
@@ -109,6 +125,7 @@ export class Share {
   /** @internal */
   attach(onChange: () => void, warn: (message: string) => void): void {
     this.#onChange = onChange;
+    this.warn = warn;
     this.holdBack = (why) => {
       warn(why);
       this.starting = true;
@@ -166,6 +183,16 @@ export class Share {
    */
   save(value: unknown): void {
     this.#checkpoint().save(encode(value));
+    if (this.steps) this.countReport();
+  }
+
+  /**
+   * Chooses when the next step begins, counted from the end of this one. That holds also across owners, and if this
+   * step fails. Use 0 for a backlog.
+   */
+  nextIn(seconds: number): void {
+    if (!Number.isFinite(seconds)) throw new RangeError(`nextIn is ${seconds}; give a number of seconds`);
+    this.chosenWait = Math.max(seconds, 0);
   }
 
   /** Resolves when the service has stored what was saved. It waits through an outage. Rejects with Lost. */
@@ -188,12 +215,23 @@ export class Share {
   ask(stop: Stop): void {
     this.#stop = stop;
     this.#asking.abort();
+    this.kept?.step.wake();
   }
 
   /** @internal */
   countReport(): void {
     const work = (this.work ??= {});
     work.reports = (work.reports ?? 0) + 1;
+    this.steps?.noteProgress();
+  }
+
+  /** @internal The service finds a stall by a count of reports that stands still. A known step that waits needs none. */
+  describeWork(): object | undefined {
+    if (!this.steps?.waitsInOrder()) return this.work;
+    this.countReport();
+    const { position, load } = this.work ?? {};
+    if (!this.outbox?.takesResults || !this.kept?.stored || position !== undefined) return this.work;
+    return load === undefined ? undefined : { load };
   }
 
   /**

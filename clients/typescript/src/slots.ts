@@ -1,5 +1,7 @@
 /** Limits how many steps run at a time. They take turns in the order in which they asked. */
 export class Slots {
+  /** Counts the signs of progress of the steps that run. */
+  moves = 0;
   #free: number;
   readonly #waiting = new Set<() => void>();
 

@@ -643,6 +643,10 @@ type CheckpointSave struct {
 	// Sequence At least 1, and larger with each save under a token. So a late heartbeat cannot bring back an older value.
 	Sequence int64 `json:"sequence"`
 
+	// Step The schedule and the results of a step. Send it when the handler starts, and with every later save. A save without
+	// it makes the service judge the handler as a loop. Counts begin at 0 with each grant, except `errors`.
+	Step *StepReport `json:"step,omitempty"`
+
 	// StepAgeSeconds How long ago the last successful periodic step began. Without this key, the stored time stays.
 	StepAgeSeconds *float64 `json:"step_age_seconds,omitempty"`
 	Subscription   string   `json:"subscription"`
@@ -1151,6 +1155,9 @@ type Grant struct {
 	// Config A member's config. It is left out once the subscription runs, so keep it with the token.
 	Config *json.RawMessage `json:"config,omitempty"`
 
+	// ExtraStep An operator asks for one more step. Each request has a higher number.
+	ExtraStep *int64 `json:"extra_step,omitempty"`
+
 	// FencingToken Larger than every earlier one. Store it before you read the subscription's position.
 	FencingToken int64  `json:"fencing_token"`
 	Subscription string `json:"subscription"`
@@ -1162,8 +1169,23 @@ type GrantedCheckpoint struct {
 	// JSON The value, as JSON text.
 	JSON *string `json:"json,omitempty"`
 
+	// Step What the last owner has reported. If your period differs, follow `step_age_seconds` instead of `due_in_seconds`.
+	Step *GrantedStep `json:"step,omitempty"`
+
 	// StepAgeSeconds How long ago the last periodic step began, by the service's clock.
 	StepAgeSeconds *float64 `json:"step_age_seconds,omitempty"`
+}
+
+// GrantedStep What the last owner has reported. If your period differs, follow `step_age_seconds` instead of `due_in_seconds`.
+type GrantedStep struct {
+	// DueInSeconds When the next step is due. If it is absent, the next step is a first one.
+	DueInSeconds *float64 `json:"due_in_seconds,omitempty"`
+
+	// Errors How many steps in a row have failed.
+	Errors int64 `json:"errors"`
+
+	// EverySeconds Its period, or 0.
+	EverySeconds float64 `json:"every_seconds"`
 }
 
 // GroupHealth defines model for GroupHealth.
@@ -1334,6 +1356,9 @@ type HeartbeatReply struct {
 	// their handlers may finish what they have begun. A subscription that is in neither list is lost: stop it at once.
 	Stop *[]Stop `json:"stop,omitempty"`
 
+	// TakesResults Beside `serve`: the leader has `POST /v1/results`, and reads the `step` of a checkpoint.
+	TakesResults *bool `json:"takes_results,omitempty"`
+
 	// VersionFailing True if runs keep failing on the sender's version during its rollout, and otherwise absent. Fail a readiness probe then, so that the rollout pauses.
 	VersionFailing *bool `json:"version_failing,omitempty"`
 
@@ -1368,6 +1393,9 @@ type HeartbeatRequest struct {
 	// Checkpoints With `can_serve`, the checkpoints that no answer has confirmed yet, in at most 256 KiB. The service stores
 	// them before it applies the rest of the heartbeat. One that it cannot store does not fail the heartbeat.
 	Checkpoints *[]CheckpointSave `json:"checkpoints,omitempty"`
+
+	// CrashCause With `can_serve`, why the previous incarnation has crashed. Its runs keep 200 bytes of it.
+	CrashCause *string `json:"crash_cause,omitempty"`
 
 	// Flush In a held heartbeat with `checkpoints`, asks for the answer as soon as they are stored.
 	Flush *bool `json:"flush,omitempty"`
@@ -1895,8 +1923,11 @@ type Placement struct {
 	State *string `json:"state,omitempty"`
 
 	// StateSince When it last worked. If it is served or paused, when that began. Absent if no record tells.
-	StateSince   *time.Time `json:"state_since,omitempty"`
-	Subscription string     `json:"subscription"`
+	StateSince *time.Time `json:"state_since,omitempty"`
+
+	// Step Absent unless the handler is a step whose worker reports its results.
+	Step         *Step  `json:"step,omitempty"`
+	Subscription string `json:"subscription"`
 
 	// Undeclared True if the service knows it only from workers that have chosen it.
 	Undeclared *bool `json:"undeclared,omitempty"`
@@ -2072,6 +2103,27 @@ type Replica struct {
 	Version *string `json:"version"`
 }
 
+// ResultsReply defines model for ResultsReply.
+type ResultsReply struct {
+	// CheckpointWaitSeconds For this time, send only the checkpoints of stopped handlers.
+	CheckpointWaitSeconds *float64 `json:"checkpoint_wait_seconds,omitempty"`
+
+	// Saved Send again what it does not list.
+	Saved []CheckpointReceipt `json:"saved"`
+}
+
+// ResultsRequest defines model for ResultsRequest.
+type ResultsRequest struct {
+	// Checkpoints Those with news, up to 256 KiB.
+	Checkpoints []CheckpointSave `json:"checkpoints"`
+
+	// Group As in the peer's heartbeats.
+	Group *string `json:"group,omitempty"`
+
+	// InstanceID As in the peer's heartbeats.
+	InstanceID string `json:"instance_id"`
+}
+
 // Rollout defines model for Rollout.
 type Rollout struct {
 	Counts WorkloadCounts `json:"counts"`
@@ -2079,6 +2131,12 @@ type Rollout struct {
 
 	// LongestGapSeconds The longest time for which a subscription did not run since the judged version began. Open gaps count.
 	LongestGapSeconds float64 `json:"longest_gap_seconds"`
+
+	// Stepped How many of them had their last success on the judged version.
+	Stepped *int `json:"stepped,omitempty"`
+
+	// Steps How many subscriptions are steps, apart from the paused ones. Absent for none.
+	Steps *int `json:"steps,omitempty"`
 
 	// Verdict It is `failing` while the judged version fails in a rollout. Otherwise it is `progressing` while that version
 	// has no worker, another version has work or can get some, or work moves. Otherwise it is `complete`. More may be added.
@@ -2345,12 +2403,91 @@ type SilenceRequest struct {
 	Until *string `json:"until,omitempty"`
 }
 
+// Step Absent unless the handler is a step whose worker reports its results.
+type Step struct {
+	// DueAt When the next step is due. It stays in the past until that step has succeeded.
+	DueAt *time.Time `json:"due_at,omitempty"`
+
+	// DurationSeconds How long it took.
+	DurationSeconds *float64 `json:"duration_seconds,omitempty"`
+
+	// Error The last error, also if a success has followed.
+	Error *string `json:"error,omitempty"`
+
+	// ErrorAt When it occurred.
+	ErrorAt *time.Time `json:"error_at,omitempty"`
+
+	// Errors How many steps have failed since.
+	Errors int64 `json:"errors"`
+
+	// EverySeconds The period, or 0.
+	EverySeconds float64 `json:"every_seconds"`
+
+	// LateSeconds The time since `due_at` plus the last duration. It is 0 below 5 s, without a period, and during a pause.
+	LateSeconds float64 `json:"late_seconds"`
+
+	// NotRunYet True if no step of this subscription has ever succeeded.
+	NotRunYet bool `json:"not_run_yet"`
+
+	// RunRequested True until the step that an operator has asked for has succeeded.
+	RunRequested bool `json:"run_requested"`
+
+	// SucceededAt When the last successful step ended.
+	SucceededAt *time.Time `json:"succeeded_at,omitempty"`
+}
+
+// StepReport The schedule and the results of a step. Send it when the handler starts, and with every later save. A save without
+// it makes the service judge the handler as a loop. Counts begin at 0 with each grant, except `errors`.
+type StepReport struct {
+	// CutBy The setting that has cut the step, in words for its run.
+	CutBy *string `json:"cut_by,omitempty"`
+
+	// DueInSeconds When the next step is due. It stays negative until that step has succeeded.
+	DueInSeconds *float64 `json:"due_in_seconds,omitempty"`
+
+	// DurationSeconds How long it took.
+	DurationSeconds *float64 `json:"duration_seconds,omitempty"`
+
+	// Error The last error. The service keeps 200 bytes.
+	Error *string `json:"error,omitempty"`
+
+	// ErrorAgeSeconds How long ago it occurred.
+	ErrorAgeSeconds *float64 `json:"error_age_seconds,omitempty"`
+
+	// Errors How many have failed in a row, counted on from the grant's `errors`.
+	Errors *int64 `json:"errors,omitempty"`
+
+	// EverySeconds The period, if it has one.
+	EverySeconds *float64 `json:"every_seconds,omitempty"`
+
+	// ExtraStep The grant's `extra_step`, once a step that began after its arrival has succeeded.
+	ExtraStep *int64 `json:"extra_step,omitempty"`
+
+	// Failed How many steps have failed.
+	Failed *int64 `json:"failed,omitempty"`
+
+	// StopInSeconds While a running step delays a stop: when the worker will cut it. Until then it counts as served.
+	StopInSeconds *float64 `json:"stop_in_seconds,omitempty"`
+
+	// Succeeded How many steps have succeeded. The first ends the state `failing`.
+	Succeeded *int64 `json:"succeeded,omitempty"`
+
+	// SuccessAgeSeconds How long ago the last of them ended.
+	SuccessAgeSeconds *float64 `json:"success_age_seconds,omitempty"`
+
+	// TimeoutSeconds When the worker cancels a step, if it does.
+	TimeoutSeconds *float64 `json:"timeout_seconds,omitempty"`
+}
+
 // Stop defines model for Stop.
 type Stop struct {
 	FencingToken int64 `json:"fencing_token"`
 
 	// Last True in a drain if no other worker offers the subscription. Stop within 7 s of the drain's start then.
 	Last *bool `json:"last,omitempty"`
+
+	// PatienceSeconds The move is in no hurry, so a running step may go on for this long. A later answer may withdraw it.
+	PatienceSeconds *float64 `json:"patience_seconds,omitempty"`
 
 	// Reason `moved`, `drained`, `paused`, `removed`, `restarted` or `failed`. More may be added.
 	Reason       string `json:"reason"`
@@ -2556,6 +2693,7 @@ type Work struct {
 	Position *int64 `json:"position,omitempty"`
 
 	// Reports How often the handler has reported. If it stays the same for `report_within`, the subscription is stalled.
+	// A periodic step has such a limit by default. While a step waits for its time, it needs no entry.
 	Reports *int64 `json:"reports,omitempty"`
 }
 
@@ -3243,6 +3381,9 @@ type CreateDirectiveJSONRequestBody = DirectiveRequest
 // CreatePlanJSONRequestBody defines body for CreatePlan for application/json ContentType.
 type CreatePlanJSONRequestBody = PlanRequest
 
+// PostResultsJSONRequestBody defines body for PostResults for application/json ContentType.
+type PostResultsJSONRequestBody = ResultsRequest
+
 // PostShutdownJSONRequestBody defines body for PostShutdown for application/json ContentType.
 type PostShutdownJSONRequestBody = ShutdownRequest
 
@@ -3275,6 +3416,9 @@ type ResumeSubscriptionsJSONRequestBody = Selection
 
 // RetrySubscriptionsJSONRequestBody defines body for RetrySubscriptions for application/json ContentType.
 type RetrySubscriptionsJSONRequestBody = Selection
+
+// RunStepsJSONRequestBody defines body for RunSteps for application/json ContentType.
+type RunStepsJSONRequestBody = Selection
 
 // EditMembersJSONRequestBody defines body for EditMembers for application/json ContentType.
 type EditMembersJSONRequestBody = MemberEdit
@@ -3452,6 +3596,9 @@ type ServerInterface interface {
 	// ApplyPlan Turn a plan into assignments
 	// (POST /v1/plans/{id}/apply)
 	ApplyPlan(ctx echo.Context, id IDPath) error
+	// PostResults Save checkpoints and the results of steps
+	// (POST /v1/results)
+	PostResults(ctx echo.Context) error
 	// PostShutdown Announce that a peer is leaving
 	// (POST /v1/shutdowns)
 	PostShutdown(ctx echo.Context) error
@@ -3542,6 +3689,9 @@ type ServerInterface interface {
 	// ListRollouts List a group's rollouts
 	// (GET /v1/workloads/{group}/rollouts)
 	ListRollouts(ctx echo.Context, group GroupPath) error
+	// RunSteps Run steps now
+	// (POST /v1/workloads/{group}/run)
+	RunSteps(ctx echo.Context, group GroupPath) error
 	// ListPlacements List a workload's subscriptions, with their owners
 	// (GET /v1/workloads/{group}/subscriptions)
 	ListPlacements(ctx echo.Context, group GroupPath, params ListPlacementsParams) error
@@ -4882,6 +5032,15 @@ func (w *ServerInterfaceWrapper) ApplyPlan(ctx echo.Context) error {
 	return err
 }
 
+// PostResults converts echo context to params.
+func (w *ServerInterfaceWrapper) PostResults(ctx echo.Context) error {
+	var err error
+
+	// Invoke the callback with all the unmarshaled arguments
+	err = w.Handler.PostResults(ctx)
+	return err
+}
+
 // PostShutdown converts echo context to params.
 func (w *ServerInterfaceWrapper) PostShutdown(ctx echo.Context) error {
 	var err error
@@ -5465,6 +5624,22 @@ func (w *ServerInterfaceWrapper) ListRollouts(ctx echo.Context) error {
 	return err
 }
 
+// RunSteps converts echo context to params.
+func (w *ServerInterfaceWrapper) RunSteps(ctx echo.Context) error {
+	var err error
+	// ------------- Path parameter "group" -------------
+	var group GroupPath
+
+	err = runtime.BindStyledParameterWithOptions("simple", "group", ctx.Param("group"), &group, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: ctx.Request().URL.RawPath == ""})
+	if err != nil {
+		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter group: %s", err))
+	}
+
+	// Invoke the callback with all the unmarshaled arguments
+	err = w.Handler.RunSteps(ctx, group)
+	return err
+}
+
 // ListPlacements converts echo context to params.
 func (w *ServerInterfaceWrapper) ListPlacements(ctx echo.Context) error {
 	var err error
@@ -5788,6 +5963,7 @@ func RegisterHandlersWithOptions(router EchoRouter, si ServerInterface, options 
 	router.POST(options.BaseURL+"/v1/plans", wrapper.CreatePlan, options.OperationMiddlewares["createPlan"]...)
 	router.GET(options.BaseURL+"/v1/plans/:id", wrapper.GetPlan, options.OperationMiddlewares["getPlan"]...)
 	router.POST(options.BaseURL+"/v1/plans/:id/apply", wrapper.ApplyPlan, options.OperationMiddlewares["applyPlan"]...)
+	router.POST(options.BaseURL+"/v1/results", wrapper.PostResults, options.OperationMiddlewares["postResults"]...)
 	router.POST(options.BaseURL+"/v1/shutdowns", wrapper.PostShutdown, options.OperationMiddlewares["postShutdown"]...)
 	router.GET(options.BaseURL+"/v1/silences", wrapper.ListSilences, options.OperationMiddlewares["listSilences"]...)
 	router.POST(options.BaseURL+"/v1/silences", wrapper.CreateSilence, options.OperationMiddlewares["createSilence"]...)
@@ -5818,6 +5994,7 @@ func RegisterHandlersWithOptions(router EchoRouter, si ServerInterface, options 
 	router.POST(options.BaseURL+"/v1/workloads/:group/retry", wrapper.RetrySubscriptions, options.OperationMiddlewares["retrySubscriptions"]...)
 	router.GET(options.BaseURL+"/v1/workloads/:group/rollout", wrapper.GetRollout, options.OperationMiddlewares["getRollout"]...)
 	router.GET(options.BaseURL+"/v1/workloads/:group/rollouts", wrapper.ListRollouts, options.OperationMiddlewares["listRollouts"]...)
+	router.POST(options.BaseURL+"/v1/workloads/:group/run", wrapper.RunSteps, options.OperationMiddlewares["runSteps"]...)
 	router.GET(options.BaseURL+"/v1/workloads/:group/subscriptions", wrapper.ListPlacements, options.OperationMiddlewares["listPlacements"]...)
 	router.PATCH(options.BaseURL+"/v1/workloads/:group/subscriptions", wrapper.EditMembers, options.OperationMiddlewares["editMembers"]...)
 	router.DELETE(options.BaseURL+"/v1/workloads/:group/subscriptions/:name", wrapper.DeleteMember, options.OperationMiddlewares["deleteMember"]...)
@@ -7285,6 +7462,28 @@ func (response ApplyPlan200JSONResponse) VisitApplyPlanResponse(w http.ResponseW
 	return err
 }
 
+type PostResultsRequestObject struct {
+	Body *PostResultsJSONRequestBody
+}
+
+type PostResultsResponseObject interface {
+	VisitPostResultsResponse(w http.ResponseWriter) error
+}
+
+type PostResults200JSONResponse ResultsReply
+
+func (response PostResults200JSONResponse) VisitPostResultsResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/json")
+	w.WriteHeader(200)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
 type PostShutdownRequestObject struct {
 	Body *PostShutdownJSONRequestBody
 }
@@ -7961,6 +8160,29 @@ func (response ListRollouts200JSONResponse) VisitListRolloutsResponse(w http.Res
 	return err
 }
 
+type RunStepsRequestObject struct {
+	Group GroupPath `json:"group"`
+	Body  *RunStepsJSONRequestBody
+}
+
+type RunStepsResponseObject interface {
+	VisitRunStepsResponse(w http.ResponseWriter) error
+}
+
+type RunSteps200JSONResponse Remedied
+
+func (response RunSteps200JSONResponse) VisitRunStepsResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/json")
+	w.WriteHeader(200)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
 type ListPlacementsRequestObject struct {
 	Group  GroupPath `json:"group"`
 	Params ListPlacementsParams
@@ -8326,6 +8548,9 @@ type StrictServerInterface interface {
 	// ApplyPlan Turn a plan into assignments
 	// (POST /v1/plans/{id}/apply)
 	ApplyPlan(ctx context.Context, request ApplyPlanRequestObject) (ApplyPlanResponseObject, error)
+	// PostResults Save checkpoints and the results of steps
+	// (POST /v1/results)
+	PostResults(ctx context.Context, request PostResultsRequestObject) (PostResultsResponseObject, error)
 	// PostShutdown Announce that a peer is leaving
 	// (POST /v1/shutdowns)
 	PostShutdown(ctx context.Context, request PostShutdownRequestObject) (PostShutdownResponseObject, error)
@@ -8416,6 +8641,9 @@ type StrictServerInterface interface {
 	// ListRollouts List a group's rollouts
 	// (GET /v1/workloads/{group}/rollouts)
 	ListRollouts(ctx context.Context, request ListRolloutsRequestObject) (ListRolloutsResponseObject, error)
+	// RunSteps Run steps now
+	// (POST /v1/workloads/{group}/run)
+	RunSteps(ctx context.Context, request RunStepsRequestObject) (RunStepsResponseObject, error)
 	// ListPlacements List a workload's subscriptions, with their owners
 	// (GET /v1/workloads/{group}/subscriptions)
 	ListPlacements(ctx context.Context, request ListPlacementsRequestObject) (ListPlacementsResponseObject, error)
@@ -10094,6 +10322,52 @@ func (sh *strictHandler) ApplyPlan(ctx echo.Context, id IDPath) error {
 	return nil
 }
 
+// PostResults operation middleware
+func (sh *strictHandler) PostResults(ctx echo.Context) error {
+	var request PostResultsRequestObject
+
+	var body PostResultsJSONRequestBody
+	var err error
+	if binder, ok := ctx.Echo().Binder.(*echo.DefaultBinder); ok {
+		// A request validator built on kin-openapi's openapi3filter with
+		// KeepValidatedValue leaves the value it validated on the body. Bind
+		// that value, matching member names exactly, so the handler receives
+		// what was validated instead of a second, case-insensitive decode.
+		// Otherwise bind only the request body, so that path and query
+		// parameters are not also bound into the body struct.
+		if vb, ok := ctx.Request().Body.(interface{ ValidatedValue() any }); !ok || runtime.BindJSONValue(vb.ValidatedValue(), &body) != nil {
+			err = binder.BindBody(ctx, &body)
+		}
+	} else {
+		// A custom binder is installed on the Echo instance; defer to it
+		// entirely, since echo.Binder does not expose body-only binding and
+		// the binder may do more than decode (for example call ctx.Validate).
+		err = ctx.Bind(&body)
+	}
+	if err != nil {
+		return err
+	}
+	request.Body = &body
+
+	handler := func(ctx echo.Context, request interface{}) (interface{}, error) {
+		return sh.ssi.PostResults(ctx.Request().Context(), request.(PostResultsRequestObject))
+	}
+	for _, middleware := range sh.middlewares {
+		handler = middleware(handler, "PostResults")
+	}
+
+	response, err := handler(ctx, request)
+
+	if err != nil {
+		return err
+	} else if validResponse, ok := response.(PostResultsResponseObject); ok {
+		return validResponse.VisitPostResultsResponse(ctx.Response())
+	} else if response != nil {
+		return fmt.Errorf("unexpected response type: %T", response)
+	}
+	return nil
+}
+
 // PostShutdown operation middleware
 func (sh *strictHandler) PostShutdown(ctx echo.Context) error {
 	var request PostShutdownRequestObject
@@ -11094,6 +11368,54 @@ func (sh *strictHandler) ListRollouts(ctx echo.Context, group GroupPath) error {
 		return err
 	} else if validResponse, ok := response.(ListRolloutsResponseObject); ok {
 		return validResponse.VisitListRolloutsResponse(ctx.Response())
+	} else if response != nil {
+		return fmt.Errorf("unexpected response type: %T", response)
+	}
+	return nil
+}
+
+// RunSteps operation middleware
+func (sh *strictHandler) RunSteps(ctx echo.Context, group GroupPath) error {
+	var request RunStepsRequestObject
+
+	request.Group = group
+
+	var body RunStepsJSONRequestBody
+	var err error
+	if binder, ok := ctx.Echo().Binder.(*echo.DefaultBinder); ok {
+		// A request validator built on kin-openapi's openapi3filter with
+		// KeepValidatedValue leaves the value it validated on the body. Bind
+		// that value, matching member names exactly, so the handler receives
+		// what was validated instead of a second, case-insensitive decode.
+		// Otherwise bind only the request body, so that path and query
+		// parameters are not also bound into the body struct.
+		if vb, ok := ctx.Request().Body.(interface{ ValidatedValue() any }); !ok || runtime.BindJSONValue(vb.ValidatedValue(), &body) != nil {
+			err = binder.BindBody(ctx, &body)
+		}
+	} else {
+		// A custom binder is installed on the Echo instance; defer to it
+		// entirely, since echo.Binder does not expose body-only binding and
+		// the binder may do more than decode (for example call ctx.Validate).
+		err = ctx.Bind(&body)
+	}
+	if err != nil {
+		return err
+	}
+	request.Body = &body
+
+	handler := func(ctx echo.Context, request interface{}) (interface{}, error) {
+		return sh.ssi.RunSteps(ctx.Request().Context(), request.(RunStepsRequestObject))
+	}
+	for _, middleware := range sh.middlewares {
+		handler = middleware(handler, "RunSteps")
+	}
+
+	response, err := handler(ctx, request)
+
+	if err != nil {
+		return err
+	} else if validResponse, ok := response.(RunStepsResponseObject); ok {
+		return validResponse.VisitRunStepsResponse(ctx.Response())
 	} else if response != nil {
 		return fmt.Errorf("unexpected response type: %T", response)
 	}

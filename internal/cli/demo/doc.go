@@ -7,7 +7,7 @@
 // subscription. An operator's webhook receiver verifies every signature and tells what it was told.
 //
 // Four more workers use the Go client, and take their subscriptions from the service. They are rolled out again and
-// again, and each rollout prints its moves and its longest gap.
+// again, and each rollout prints its moves and its longest gap. Two others run periodic steps.
 //
 // What happens when is a script, and what is left to chance comes from the seed: two runs do the same things in the
 // same order, but for the time that requests take.

@@ -41,6 +41,10 @@ func Run(ctx context.Context, o Options) error {
 		f.roll(fleetCtx)
 		return nil
 	})
+	g.Go(func() error {
+		f.poll(fleetCtx)
+		return nil
+	})
 	f.play(fleetCtx)
 	stop()
 	_ = g.Wait() // workers end with the context, and have no errors of their own

@@ -14,12 +14,14 @@ import (
 // longestPeriod is that of the slowest step that a story waits for.
 const longestPeriod = 10 * time.Second
 
-// save is a checkpoint in a heartbeat.
+// save is a checkpoint in a heartbeat, or in a call for results.
 type save struct {
-	Subscription string   `json:"subscription"`
-	Sequence     int64    `json:"sequence"`
-	JSON         string   `json:"json"`
-	StepAge      *float64 `json:"step_age_seconds"`
+	Subscription string      `json:"subscription"`
+	Token        int64       `json:"fencing_token"`
+	Sequence     int64       `json:"sequence"`
+	JSON         string      `json:"json"`
+	StepAge      *float64    `json:"step_age_seconds"`
+	Step         *stepReport `json:"step"`
 }
 
 func (m *message) saveOf(sub string) (found save) {
@@ -138,7 +140,7 @@ func lastSave(all []message, sub string) (last save, _ error) {
 	for i := range all {
 		m := &all[i]
 		switch {
-		case m.saveOf(sub).Sequence == last.Sequence && (m.runs(sub) || last.Sequence == 0):
+		case m.saveOf(sub).Sequence == last.Sequence && (m.runs(sub) || !isBeat(m) || last.Sequence == 0):
 			return last, nil
 		case ran && isBeat(m) && !m.runs(sub):
 			return last, errors.New("it reported a stop before its last checkpoint was stored. Keep it in pending until then")

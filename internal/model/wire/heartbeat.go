@@ -28,23 +28,25 @@ type Heartbeat struct {
 	Unanswered    float64           `json:"unanswered_seconds,omitzero"`
 	Work          map[string]Work   `json:"work,omitempty"`
 	Unproved      []string          `json:"unproved,omitzero"`
+	CrashCause    string            `json:"crash_cause,omitzero"`
 	Checkpoints   []Save            `json:"checkpoints,omitempty"`
 	Flush         bool              `json:"flush,omitzero"`
 }
 
 // Save is a checkpoint in a heartbeat. Its value is a text, so that no value can make the heartbeat malformed.
 type Save struct {
-	Subscription   string   `json:"subscription"`
-	Token          int64    `json:"fencing_token"`
-	Sequence       int64    `json:"sequence"`
-	JSON           *string  `json:"json,omitzero"`
-	StepAgeSeconds *float64 `json:"step_age_seconds,omitzero"`
+	Subscription   string            `json:"subscription"`
+	Token          int64             `json:"fencing_token"`
+	Sequence       int64             `json:"sequence"`
+	JSON           *string           `json:"json,omitzero"`
+	StepAgeSeconds *float64          `json:"step_age_seconds,omitzero"`
+	Step           *model.StepReport `json:"step,omitzero"`
 }
 
 func savesOf(all []Save) (saves []model.Save) {
 	for _, s := range all {
 		id := model.SaveID{Subscription: s.Subscription, Token: s.Token, Sequence: s.Sequence}
-		saves = append(saves, model.Save{SaveID: id, JSON: s.JSON, StepAgeSeconds: s.StepAgeSeconds})
+		saves = append(saves, model.Save{SaveID: id, JSON: s.JSON, StepAgeSeconds: s.StepAgeSeconds, Step: s.Step})
 	}
 	return saves
 }
@@ -100,7 +102,7 @@ func (h *Heartbeat) Message(f *Fields) model.Heartbeat {
 		Pending: h.Pending, HasPending: h.Pending != nil,
 		Progress: Value(h.Progress), HasProgress: h.Progress != nil, Transient: h.Transient,
 		UnansweredSeconds: h.Unanswered, Prepared: h.Prepared, Loads: loads,
-		Unproved: h.Unproved, Saves: savesOf(h.Checkpoints), Flush: h.Flush,
+		Unproved: h.Unproved, Saves: savesOf(h.Checkpoints), Flush: h.Flush, CrashCause: h.CrashCause,
 	}
 }
 

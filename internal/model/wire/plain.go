@@ -76,6 +76,8 @@ func (p *plain) placementField(key []byte, hb *model.Heartbeat) {
 		hb.Unproved = p.names()
 	case "checkpoints":
 		hb.Saves = p.saves()
+	case "crash_cause":
+		hb.CrashCause = p.escapedText()
 	case "flush":
 		hb.Flush = p.boolean()
 	case "follows":
@@ -128,6 +130,8 @@ func (p *plain) save() (s Save) {
 			s.Sequence = p.integer()
 		case "json":
 			s.JSON = new(p.escapedText())
+		case "step":
+			s.Step = p.stepReport()
 		case "step_age_seconds":
 			s.StepAgeSeconds = new(p.float())
 		default:
@@ -135,6 +139,43 @@ func (p *plain) save() (s Save) {
 		}
 	})
 	return s
+}
+
+func (p *plain) stepReport() *model.StepReport {
+	var r model.StepReport
+	p.members(func(key []byte) {
+		switch string(key) {
+		case "every_seconds":
+			r.EverySeconds = p.float()
+		case "timeout_seconds":
+			r.TimeoutSeconds = p.float()
+		case "due_in_seconds":
+			r.DueInSeconds = new(p.float())
+		case "succeeded":
+			r.Succeeded = p.integer()
+		case "success_age_seconds":
+			r.SuccessAgeSeconds = p.float()
+		case "duration_seconds":
+			r.DurationSeconds = p.float()
+		case "failed":
+			r.Failed = p.integer()
+		case "errors":
+			r.Errors = p.integer()
+		case "error":
+			r.Error = p.escapedText()
+		case "error_age_seconds":
+			r.ErrorAgeSeconds = p.float()
+		case "extra_step":
+			r.ExtraStep = p.integer()
+		case "stop_in_seconds":
+			r.StopInSeconds = new(p.float())
+		case "cut_by":
+			r.CutBy = p.escapedText()
+		default:
+			p.failed = true
+		}
+	})
+	return &r
 }
 
 // escapedText reads any string.

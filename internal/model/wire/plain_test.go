@@ -20,7 +20,10 @@ const placed = `{"instance_id":"a","can_serve":["p-{0..9}","q]"],"capacity":null
 	`"work":{"p-1":{"position":-1,"behind_seconds":0.5,"in_flight":2,"reports":3,"load":null},"p-2":{"load":1},"p-3":{}}}`
 
 const saving = `{"unproved":["a"],"flush":true,"checkpoints":[{"subscription":"a","fencing_token":4,"sequence":1,` +
-	`"json":"{\"é\":\"\\\u003c\"}","step_age_seconds":0.5},{"json":null}]}`
+	`"json":"{\"é\":\"\\\u003c\"}","step_age_seconds":0.5},{"json":null,"step":{"every_seconds":1,` +
+	`"timeout_seconds":2,"due_in_seconds":-3,"succeeded":4,"success_age_seconds":5,"duration_seconds":6,"failed":7,` +
+	`"errors":8,"error":"a","error_age_seconds":9,"extra_step":10,"stop_in_seconds":0,"cut_by":"b"}}],` +
+	`"crash_cause":"c"}`
 
 func agreesWithTheLibrary(t *testing.T, data []byte) {
 	t.Helper()
@@ -48,7 +51,10 @@ func TestDecodePlainAgreesAfterEveryEditOfOneByte(t *testing.T) {
 // A key that only the library knows would make every heartbeat with it slow.
 func TestDecodePlainKnowsEveryKey(t *testing.T) {
 	t.Parallel()
-	forms := []reflect.Type{reflect.TypeFor[Heartbeat](), reflect.TypeFor[Work](), reflect.TypeFor[Save]()}
+	forms := []reflect.Type{
+		reflect.TypeFor[Heartbeat](), reflect.TypeFor[Work](), reflect.TypeFor[Save](),
+		reflect.TypeFor[model.StepReport](),
+	}
 	for _, form := range forms {
 		for field := range form.Fields() {
 			key, _, _ := strings.Cut(field.Tag.Get("json"), ",")

@@ -101,6 +101,9 @@ func placementFields(x *state.Placement) fields {
 		"phase": x.Phase, "owner": x.Owner.ID, "next": x.Next, "pinned_to": x.PinnedTo, "paused": x.Pause != nil,
 		"retry_at": x.NotBefore, "resting": x.Resting, "bad_runs": len(x.BadRuns),
 	}
+	if x.ExtraStep != 0 {
+		f["extra_step"] = x.ExtraStep
+	}
 	if x.Pause != nil {
 		f["pause_reason"] = x.Pause.Reason
 		f["paused_until"] = x.Pause.Until

@@ -171,6 +171,7 @@ func (r Rules) WorkerOf(hb *model.Heartbeat) *state.Worker {
 		OfferID: state.OfferID(hb.CanServe), Capacity: r.MaxServed(), Refusals: hb.Cannot,
 		SeenRevision: uint64(hb.Follows), Prepares: hb.Prepared != nil, Prepared: hb.Prepared, Unproved: hb.Unproved,
 	}
+	w.CrashCause = model.ClipDetail(hb.CrashCause)
 	if hb.Capacity > 0 {
 		w.Capacity = int(min(hb.Capacity, int64(w.Capacity)))
 	}

@@ -15,7 +15,8 @@ import (
 // failing subscription counts as down until a run proves healthy. So a crash loop raises one alarm, not one for each
 // crash.
 func (o *ownership) updateAlarm(events *batch) {
-	served := o.Phase == model.PhaseServing && !o.Failing()
+	finishes := o.waitsUntil(StepStopsBy(&o.d.State, o.Placement), "Its owner cuts the running step.")
+	served := (o.Phase == model.PhaseServing || finishes) && !o.Failing()
 	starting := o.Phase == model.PhaseStarting
 	if !o.Owned() {
 		for _, p := range runnersOf(&o.d.State, o.Placement) {
@@ -34,7 +35,7 @@ func (o *ownership) updateAlarm(events *batch) {
 		o.DownSince = cmp.Or(o.DownSince, o.d.Now.UTC())
 		due := model.Later(o.alarmAt(starting), o.d.QuietUntil)
 		// A retry that runs may be the end of an outage. If it is not, its failure raises the alarm.
-		runsAgain := o.Phase == model.PhaseServing
+		runsAgain := o.Phase == model.PhaseServing || finishes
 		if !runsAgain && !o.waitsUntil(due, "The alarm subscription.unserved is raised, unless it is served.") {
 			o.Unserved = true
 			events.add(o.Placement, model.EventSubscriptionUnserved, Obstacle(&o.d.State, o.Placement))

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"strings"
-	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules/share"
@@ -13,9 +12,6 @@ import (
 
 // A checkpoint passes from owner to owner. Only the holder of a subscription's newest token may save it, and each grant
 // has a newer token. So a grant has the last value that any earlier owner will ever store.
-
-// longestStepAge keeps a worker's number within what a time can hold.
-const longestStepAge = 100 * 365 * 24 * time.Hour
 
 // SaveCheckpoints stores a worker's checkpoints until the ledger entry has no more room for commands. It returns a
 // receipt for each one that it has dealt with, and deals with at least one.
@@ -57,13 +53,16 @@ func (r Rules) save(d *state.Draft, who model.PeerKey, s *model.Save) (refused s
 		return err.Error()
 	}
 	if s.StepAgeSeconds != nil {
-		age := min(max(*s.StepAgeSeconds, 0), longestStepAge.Seconds())
-		c.SteppedAt = d.Now.Add(-time.Duration(age * float64(time.Second))).UTC()
+		c.SteppedAt = d.Now.Add(-lengthOf(*s.StepAgeSeconds)).UTC()
 	}
 	c.Token = token
 	c.Sequence = s.Sequence
 	c.SavedBy = who.InstanceID
 	c.SavedAt = d.Now.UTC()
+	c.StoredStep = nil
+	if s.Step != nil {
+		recordStep(d, x, old, &c, s.Step)
+	}
 	d.PutCheckpoint(name, &c)
 	if d.Unshown(who.Group) == name && awaitsStep(x, old) { // a rollout may now be complete
 		d.MarkGroup(who.Group)
@@ -112,6 +111,7 @@ func (r Rules) SetCheckpoint(d *state.Draft, k model.SubscriptionKey, value stri
 	if x != nil {
 		c.Token = x.Token + 1
 	}
+	c.StoredStep = stepAfresh(old.Step(), c.Token)
 	d.PutCheckpoint(name, c)
 	if x != nil {
 		o := r.ownershipOf(d, x)
@@ -122,9 +122,9 @@ func (r Rules) SetCheckpoint(d *state.Draft, k model.SubscriptionKey, value stri
 	return nil
 }
 
-func checkpointOf(s *state.State, x *state.Placement) *model.Checkpoint {
-	if c := s.Checkpoints.Get(x.Name()); c != nil {
-		return &c.Checkpoint
+func addCheckpoint(g *model.Grant, c *state.Checkpoint) {
+	g.Checkpoint = &cmp.Or(c, &state.Checkpoint{}).Checkpoint
+	if step := c.Step(); step != nil {
+		g.Schedule = &step.Schedule
 	}
-	return &model.Checkpoint{}
 }

@@ -83,7 +83,7 @@ func TestSaveCheckpoints(t *testing.T) {
 
 func TestSaveCheckpoints_KeepsTheValueIfOnlyTheScheduleChanges(t *testing.T) {
 	t.Parallel()
-	for age, want := range map[float64]time.Duration{1.5: 1500 * time.Millisecond, -1: 0, 1e300: longestStepAge} {
+	for age, want := range map[float64]time.Duration{1.5: 1500 * time.Millisecond, -1: 0, 1e300: longestLength} {
 		g := newStepping(t)
 		require.Empty(t, g.saveAs("a", model.Save{SaveID: saveOf("s", 3), StepAgeSeconds: &age}))
 		assert.Equal(t, model.Checkpoint{Value: first.Value, SteppedAt: now.Add(-want)}, g.stored(), age)

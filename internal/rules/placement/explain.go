@@ -45,6 +45,9 @@ func (r Rules) Explain(d *state.Draft, k model.SubscriptionKey) (Explanation, er
 	o := r.ownershipOf(d, x)
 	o.next = &e.Next
 	o.reconcile(new(batch), new(failureBatch))
+	if step := d.StepOf(x, d.Now); step != nil && x.Pause == nil && step.DueAt.After(d.Now) {
+		e.Next = append(e.Next, Step{What: "Its next step is due.", At: step.DueAt})
+	}
 	if x.Next != "" && x.Owned() {
 		e.Next = append(e.Next, Step{What: "It goes to " + x.Next + "."})
 	}

@@ -53,7 +53,11 @@ func forgetFailures(x *state.Placement) {
 // crash records that the owner crashed. The owner's subscriptions with the most crashes in their streaks become the
 // suspects. The first crash in a streak does not make a subscription a suspect.
 func (o *ownership) crash(p *state.Peer) {
-	o.noteEnd(model.RunCrashed, "")
+	cause := ""
+	if p.Worker != nil && p.Process() != o.Owner {
+		cause = p.Worker.CrashCause
+	}
+	o.noteEnd(model.RunCrashed, cause)
 	run := o.recordRun(model.Later(p.LastSeen, p.DisconnectedAt))
 	if o.Phase == model.PhaseStarting && o.r.diedBy(p).Before(o.Since) {
 		return // workers that die together turn stale one by one, and meanwhile get each other's work

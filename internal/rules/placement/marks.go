@@ -19,6 +19,7 @@ import (
 //	a run on the new version lasts for the marks' proof         loses its marks
 //	a run of 2 min ends badly there, and no old worker is left  loses its marks, unless they make it failing
 //	it fails on an old version, or crashes there twice          loses its marks, and is exempt
+//	it does so from a value whose form the new one has changed  gets a mark instead, until a step succeeds
 //	any retry soon fails on an old version: an outage           loses the marks around that time
 //	its streak ends                                             is no longer exempt
 //	the rollout ends, or an operator resumes it                 loses its marks
@@ -43,13 +44,13 @@ func (o *ownership) judgeVersion(untestedConfig bool) {
 	}
 	o.Exempt = o.ExemptIn(r)
 	switch {
-	case !r.Includes(bad.Version, bad.StartedAt):
+	case !r.Includes(bad.Version, bad.StartedAt) && !o.isReshapedBy(r):
 		o.judgeOldVersion(r)
 	case o.Exempt:
 	case o.lacksContrast(r, bad):
 		o.Marks = nil
 	case onset.Sub(r.OutageAt) > choice.SameCause:
-		o.addMark(r, bad.At)
+		o.addMark(r, bad)
 	}
 }
 
@@ -60,13 +61,16 @@ func (o *ownership) lacksContrast(r *state.Rollout, bad *state.BadRun) bool {
 	return bad.Lasted >= workedAfter && !o.d.Peers.AnyOld(r) && !hasVerdict
 }
 
-func (o *ownership) addMark(r *state.Rollout, at time.Time) {
+func (o *ownership) addMark(r *state.Rollout, bad *state.BadRun) {
 	marks := state.Marks{Rollout: r.Number, NewVersion: r.NewVersion, Proof: o.Proof()}
+	marks.Unconfirmed = o.unconfirmedAfter(r, bad)
+	marks.Reshaped = !r.Includes(bad.Version, bad.StartedAt)
 	if o.Marks != nil {
 		marks.At = slices.Clone(o.Marks.At[:min(len(o.Marks.At), maxMarks-1)])
 		marks.Rested = o.Marks.Rested
+		marks.Reshaped = marks.Reshaped || o.Marks.Reshaped
 	}
-	marks.At = append(marks.At, at)
+	marks.At = append(marks.At, bad.At)
 	o.Marks = &marks
 }
 

@@ -127,6 +127,7 @@ func (o *ownership) followMember() {
 
 // startAfresh restarts the subscription on the same worker, after a change that may be the fix for its failures.
 func (o *ownership) startAfresh(cause string) {
+	o.Patient = false
 	if o.Streak > 0 {
 		o.forgetBadRuns()
 	}

@@ -133,6 +133,7 @@ func (o *ownership) checkOwner() {
 		// The owner counts as stopped only if it has seen the order to stop, and no longer reports the subscription. An
 		// owner that has not seen that order may be about to start.
 		o.expects(time.Time{}, "It is free when its owner reports that it has stopped.")
+		o.Patient = o.Patient && o.Pause == nil && o.wanted
 		if informed && !p.Runs(o.Subscription) {
 			if p.Gone() {
 				o.awaitReturn()
@@ -274,6 +275,7 @@ func (o *ownership) revoke(next string, end model.RunEnd, detail string) {
 	o.enter(model.PhaseStopping)
 	o.ListRevision = o.d.Number
 	o.setNext(next)
+	o.Patient = o.mayBePatient(end)
 }
 
 // makeFree removes the subscription's owner. The owner has stopped, or the rules no longer wait for it.
@@ -282,5 +284,6 @@ func (o *ownership) makeFree() {
 	o.enter(model.PhaseFree)
 	o.closeRun()
 	o.Owner = state.Process{}
+	o.Patient = false
 	o.StoppedBy = time.Time{}
 }

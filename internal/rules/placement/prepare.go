@@ -113,7 +113,7 @@ func (o *ownership) failPreparation(end model.RunEnd, reason string) {
 		Preparation: true,
 		RunState: state.RunState{
 			Version: failed.Version, GrantedAt: failed.Since, End: end,
-			Detail: clipDetail("while preparing: " + reason),
+			Detail: model.ClipDetail("while preparing: " + reason),
 		},
 	}
 	o.d.EndRun(&run)

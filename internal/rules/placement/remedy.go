@@ -18,7 +18,7 @@ const maxAbandoned = 10
 const maxPastPauses = 3
 
 // hasEffect reports whether a remedy has an effect on a subscription in its current state.
-func hasEffect(m model.Remedy, until time.Time, x *state.Placement) bool {
+func hasEffect(d *state.Draft, m model.Remedy, until time.Time, x *state.Placement) bool {
 	switch m.Kind {
 	case model.RemedyPause:
 		return !m.InBulk || x.Pause == nil || x.Pause.EndsBefore(until)
@@ -27,7 +27,9 @@ func hasEffect(m model.Remedy, until time.Time, x *state.Placement) bool {
 	case model.RemedyRetry:
 		return x.Pause == nil && (x.Resting || !x.NotBefore.IsZero())
 	case model.RemedyRestart:
-		return x.Running()
+		return x.Running() || x.AtWork()
+	case model.RemedyRun:
+		return x.Pause == nil && d.StepOf(x, d.Now) != nil
 	case model.RemedyUnpin:
 		return x.PinnedTo != ""
 	case model.RemedyForce:
@@ -51,7 +53,7 @@ func (r Rules) ApplyRemedy(d *state.Draft, group string, names []string, m model
 			break
 		}
 		old := placementOf(d, group, name)
-		if old == nil || !hasEffect(m, until, old) {
+		if old == nil || !hasEffect(d, m, until, old) {
 			continue
 		}
 		o := ownership{Placement: new(*old), r: r, d: d}
@@ -92,6 +94,9 @@ func (o *ownership) remedy(m model.Remedy, until time.Time) {
 		o.AwaitsReturn = false
 	case model.RemedyRestart:
 		o.restart()
+	case model.RemedyRun:
+		o.ExtraStep = o.d.Number
+		o.remedy(model.Remedy{Kind: model.RemedyRetry}, until)
 	case model.RemedyUnpin:
 		o.PinnedTo = ""
 	case model.RemedyForce:
@@ -105,6 +110,7 @@ func (o *ownership) pause(reason string, until time.Time) {
 		since = o.Pause.Since
 	}
 	o.Pause = &state.Pause{Reason: reason, Since: since, Until: until}
+	o.ExtraStep = 0
 }
 
 func (o *ownership) endPause() {

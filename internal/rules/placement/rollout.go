@@ -207,7 +207,7 @@ func followRollout(d *state.Draft, group string) {
 func allWorkOnNew(d *state.Draft, r *state.Rollout, passed func(time.Time) bool) bool {
 	from := d.Unshown(r.Group)
 	for name, x := range d.Placements.From(from, r.Group) {
-		onNew := x.Phase == model.PhaseServing && r.Includes(x.Run.Version, x.Run.StartedAt) && x.Marks == nil
+		onNew := x.AtWork() && r.Includes(x.Run.Version, x.Run.StartedAt) && x.Marks == nil
 		needed := d.AnyOffer(x.Group, x.Subscription) && !IsExcused(&d.State, x, r)
 		if needed && (!onNew || !passed(WorkedAt(&d.State, x))) {
 			d.SetUnshown(r.Group, name)
@@ -220,14 +220,20 @@ func allWorkOnNew(d *state.Draft, r *state.Rollout, passed func(time.Time) bool)
 // WorkedAt returns when a serving subscription counts as having worked. The wait for a periodic step is no work.
 func WorkedAt(s *state.State, x *state.Placement) time.Time {
 	readyAt := x.CurrentRun().ReadyAt
-	if awaitsStep(x, s.Checkpoints.Get(x.Name())) {
-		return readyAt.Add(stepWithin)
+	if !awaitsStep(x, s.Checkpoints.Get(x.Name())) {
+		return readyAt.Add(state.LeastProof)
 	}
-	return readyAt.Add(state.LeastProof)
+	if step := s.StepOfRun(x); step != nil && step.Failed > 0 { // its retries may still fail the run
+		return step.ErrorAt.Add(stepWithin)
+	}
+	return readyAt.Add(stepWithin)
 }
 
-// awaitsStep reports whether a subscription has a period, and its run has completed no step.
+// awaitsStep reports whether a run has completed no periodic step. A step without a period is awaited if it has failed.
 func awaitsStep(x *state.Placement, c *state.Checkpoint) bool {
+	if step := c.Step(); step != nil && step.Token == x.Token {
+		return step.Succeeded == 0 && (step.Periodic() || step.Failed > 0)
+	}
 	return c != nil && !c.SteppedAt.IsZero() && !c.SteppedAt.After(x.Run.GrantedAt)
 }
 

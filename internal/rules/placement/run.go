@@ -13,19 +13,16 @@ import (
 // A run begins with a grant. A bad run enters the history as soon as the rules learn of it, so that its event is not
 // late. Any other run enters the history when its owner has stopped.
 
-// maxDetail limits the bytes of a run's detail.
-const maxDetail = 200
-
 // noteEnd records why the current run ends. The first cause is kept.
 func (o *ownership) noteEnd(end model.RunEnd, detail string) {
 	if o.Run.End == "" {
 		o.Run.End = end
-		o.Run.Detail = clipDetail(detail)
+		o.Run.Detail = model.ClipDetail(detail)
 	}
 }
 
-func clipDetail(detail string) string {
-	return strings.ToValidUTF8(detail[:min(len(detail), maxDetail)], "")
+func (o *ownership) addDetail(more string) {
+	o.Run.Detail = model.ClipDetail(strings.TrimPrefix(o.Run.Detail+"; "+more, "; "))
 }
 
 // recordRun adds the current run to the history.
@@ -44,10 +41,13 @@ func (o *ownership) recordRun(endedAt time.Time) state.Run {
 
 // closeRun ends the current run, after its owner has stopped or the rules have given up waiting for it.
 func (o *ownership) closeRun() {
+	if step := o.d.StepOfRun(o.Placement); step != nil && step.CutBy != "" {
+		o.addDetail("its step was cut by " + step.CutBy)
+	}
 	switch p := o.peer(o.Owner.ID); {
 	case o.Run.End.Bad(): // it is recorded already
 	case p != nil && p.Status == model.StatusStale:
-		o.Run.Detail = clipDetail(strings.TrimPrefix(o.Run.Detail+"; its worker did not confirm the stop", "; "))
+		o.addDetail("its worker did not confirm the stop")
 		o.recordRun(model.Later(p.LastSeen, p.DisconnectedAt))
 	default:
 		o.recordRun(o.d.Now)

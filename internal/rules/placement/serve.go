@@ -94,15 +94,15 @@ func (r Rules) ServeList(s *state.State, now time.Time, who model.PeerKey, incar
 			return nil
 		}
 		list.Changed = max(list.Changed, x.ListRevision)
-		g := model.Grant{Subscription: x.Subscription, Token: x.Token}
+		g := model.Grant{Subscription: x.Subscription, Token: x.Token, ExtraStep: x.ExtraStep}
 		switch {
 		case x.Phase == model.PhaseStopping:
-			list.Stops = append(list.Stops, stopOf(s, x))
+			list.Stops = append(list.Stops, r.stopOf(s, x))
 		case x.Phase == model.PhaseServing && reported: // without its config, so that answers at rest do not grow
 			list.Grants = append(list.Grants, g)
 		case !configOutdated(s, x):
 			g.Config = configOf(s, x)
-			g.Checkpoint = checkpointOf(s, x)
+			addCheckpoint(&g, s.Checkpoints.Get(x.Name()))
 			list.Grants = append(list.Grants, g)
 		}
 	}
@@ -115,9 +115,10 @@ func (r Rules) ServeList(s *state.State, now time.Time, who model.PeerKey, incar
 	return list
 }
 
-func stopOf(s *state.State, x *state.Placement) model.Stop {
+func (r Rules) stopOf(s *state.State, x *state.Placement) model.Stop {
 	stop := model.Stop{Subscription: x.Subscription, Token: x.Token, Reason: cmp.Or(x.Run.End, model.RunMoved)}
 	stop.Last = stop.Reason == model.RunDrained && x.Next == "" && !s.AnyOffer(x.Group, x.Subscription)
+	stop.Patience = r.patienceWith(s, x)
 	return stop
 }
 

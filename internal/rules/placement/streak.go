@@ -16,6 +16,7 @@ import (
 //	the owner crashes                                           grows, unless it had died before the grant
 //	a process that seemed to have crashed is back               loses that crash
 //	a heartbeat reports a run that has lasted long enough       ends: see state.Placement.ProvedBy
+//	a step succeeds after a failed run                          ends: see provedByStep
 //	an operator resumes the subscription                        ends, and all bad runs are forgotten
 //
 // Time alone ends no streak, because the owner may be dead.
@@ -49,7 +50,8 @@ func (o *ownership) keepBadRun(bad state.BadRun) {
 
 // checkProof ends the streak, and clears the marks, if the owner's newest heartbeat proves the run healthy.
 func (o *ownership) checkProof(owner *state.Peer) {
-	if o.Unproved() && slices.Contains(owner.Worker.Unproved, o.Subscription) {
+	succeeded := o.Unproved() && o.hasSucceeded()
+	if o.Unproved() && !succeeded && slices.Contains(owner.Worker.Unproved, o.Subscription) {
 		o.expects(time.Time{}, "Its run can prove healthy only after a step has succeeded.")
 		return
 	}
@@ -60,10 +62,10 @@ func (o *ownership) checkProof(owner *state.Peer) {
 		o.expects(o.ProofDue(), "Its run proves healthy and ends its streak, with the next heartbeat.")
 		o.wakeIfOutageEnded()
 	}
-	if o.ClearedBy(owner.LastSeen) {
+	if o.ClearedBy(owner.LastSeen) || succeeded && o.Marks != nil && o.Marks.Reshaped {
 		o.Marks = nil
 	}
-	if !o.ProvedBy(owner.LastSeen) {
+	if proved := o.ProvedBy(owner.LastSeen) || succeeded && o.provedByStep(); !proved {
 		return
 	}
 	if o.Blame() == state.WholeBlame { // so its crash had another cause, which has ended
@@ -75,6 +77,12 @@ func (o *ownership) checkProof(owner *state.Peer) {
 	o.Failures = 0
 	o.RetryingSince = time.Time{}
 	o.RestCount = 0
+}
+
+// provedByStep reports whether a success ends the streak, also one that began with a lost node. One success does not
+// show that an old version does better than the one with the marks.
+func (o *ownership) provedByStep() bool {
+	return o.Streak > 0 && o.LastOfStreak().Failed && !o.BackOnOld()
 }
 
 // provesRun reports whether a heartbeat ends the streak or clears the marks of one of its sender's subscriptions.

@@ -64,6 +64,11 @@ func agentWorker(binary, kind string) []string {
 	switch kind {
 	case "preparing":
 		return []string{binary, "agent", "--each", "s", "--prepare", "--", stories + "preparing.sh"}
+	case "erring":
+		const try = `echo try $COORDSVC_FENCING_TOKEN; test -e "$NEEDS" && echo done $COORDSVC_FENCING_TOKEN`
+		return []string{binary, "agent", "--each", "s", "--every", "200ms", "--", "sh", "-c", try}
+	case "daily":
+		return []string{binary, "agent", "--each", "s", "--every=24h", "--step-timeout=3s", "--", stories + "daily.sh"}
 	case "stepping":
 		return []string{binary, "agent", "--each", "s", "--every", "3s", "--", stories + "step.sh"}
 	case "limited steps":
@@ -99,7 +104,7 @@ func passEveryStory(t *testing.T, flags []string, command func(*testing.T, strin
 	var reports strings.Builder
 	onlyStory := map[string]string{
 		"placed": "", "elected": "", "reporting": "", "preparing": "prepare",
-		"stepping": "asked to stop,checkpoint,period",
+		"stepping": "asked to stop,checkpoint,period,run now,waiting step,finishing step",
 	}
 	for kind, only := range onlyStory {
 		report, code := workerCheck(t, slices.Concat(flags, []string{"--story=" + only}), command(t, kind))

@@ -20,7 +20,7 @@ from ._members import Changes, add, remove, sync
 from ._owners import Owners, shard_of, watch_owners
 from ._run import run, serve
 from ._share import Share
-from ._step import step
+from ._step import StepResult, step, try_step
 from ._stop import Stop
 from ._worker import Worker
 
@@ -33,6 +33,7 @@ __all__ = [
     "Owners",
     "Refused",
     "Share",
+    "StepResult",
     "Stop",
     "Unreachable",
     "Worker",
@@ -45,6 +46,7 @@ __all__ = [
     "shard_of",
     "step",
     "sync",
+    "try_step",
     "watch_owners",
     "webhooks",
 ]

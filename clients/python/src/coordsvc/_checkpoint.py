@@ -1,20 +1,21 @@
-"""Checkpoints, and their way to the service."""
+"""What one owner of a subscription leaves for the next."""
 
 import json
 import math
 import threading
-from collections.abc import Callable, Container
+from collections.abc import Callable
 from concurrent.futures import Future
 from typing import Any
 
 from ._errors import Lost
 from ._member import log
 from ._service import Json
+from ._step_record import StepRecord
 from ._threads import clock
 
 MAX_BYTES = 1 << 10
-# How much of a heartbeat its checkpoints may take. The rest follows at once.
-MAX_SENT = 256 << 10
+# The least times between two requests for urgent checkpoints. So a lone result leaves at once, and many leave together.
+GATHERED, AT_ONCE = 1.0, 0.02
 TOO_OLD = "this version of coordsvc keeps no checkpoints; upgrade the service"
 
 
@@ -28,10 +29,11 @@ def encode(value: Any) -> str:
 class Checkpoint:
     """That of one grant. Handlers change it on their threads, and the worker's thread sends it."""
 
-    def __init__(self, token: int, text: str, hurry: Callable[[], None] | None = None) -> None:
+    def __init__(self, token: int, text: str, hurry: Callable[[float], None] | None = None) -> None:
         self.token = token
         self.text = text
         self.stepped_at: float | None = None
+        self.step = StepRecord()
         self.sent_at = -math.inf
         self._hurry = hurry  # None without a worker
         self._lock = threading.Lock()
@@ -46,6 +48,11 @@ class Checkpoint:
         return self._sequence > self._settled
 
     @property
+    def is_stored(self) -> bool:
+        """Whether the service has taken a save of this grant."""
+        return self._settled > 0 and not self._refusal
+
+    @property
     def urgent(self) -> bool:
         return self._flushed > self._settled
 
@@ -55,37 +62,43 @@ class Checkpoint:
             self._has_saved = True
             self._sequence += 1
 
-    def note_step(self, began: float) -> None:
+    def begin_period(self, at: float) -> None:
         with self._lock:
-            self.stepped_at = began
+            self.stepped_at = at
             self._has_stepped = True
+
+    def tell(self, pace: float = GATHERED) -> None:
+        """Have the step's record sent."""
+        with self._lock:
             self._sequence += 1
-        self.send_soon()
+        self._send_soon(pace)
 
     def make_urgent(self) -> None:
         self._flushed = self._sequence
 
-    def send_soon(self) -> None:
+    def _send_soon(self, pace: float) -> None:
         self.make_urgent()
         if self._hurry and self.urgent:
-            self._hurry()
+            self._hurry(pace)
 
     def flush(self) -> Future[None]:
         stored: Future[None] = Future()
         stored.set_running_or_notify_cancel()
         with self._lock:
             self._waiting.append((self._sequence if self._hurry else 0, stored))
-        self.send_soon()
+        self._send_soon(AT_ONCE)
         self._wake()
         return stored
 
-    def message(self, name: str) -> Json:
+    def message(self, name: str, with_step: bool) -> Json:
         with self._lock:
             message: Json = {"subscription": name, "fencing_token": self.token, "sequence": self._sequence}
             if self._has_saved:
                 message["json"] = self.text
             if self._has_stepped and self.stepped_at is not None:
                 message["step_age_seconds"] = clock() - self.stepped_at
+            if with_step and self.step.begun:
+                message["step"] = self.step.report()
         return message
 
     def settle(self, receipt: Json) -> None:
@@ -115,78 +128,3 @@ class Checkpoint:
                 stored.set_exception(Lost(f"the checkpoint was not stored: {refusal}"))
             else:
                 stored.set_result(None)
-
-
-class Outbox:
-    """Sends the checkpoints of a worker's grants until the service has answered them, on the worker's thread."""
-
-    def __init__(self, running: Container[str], post: Callable[[Callable[[], object]], None]) -> None:
-        self._running = running
-        self._post = post
-        self._by_name: dict[str, Checkpoint] = {}
-        self._not_before = -math.inf  # the end of the wait that the service has asked for
-        self._ignored = False  # the service was rolled back to a version without checkpoints
-        self._hurried = False
-
-    def of(self, name: str, token: int) -> Checkpoint | None:
-        found = self._by_name.get(name)
-        return found if found and found.token == token else None
-
-    def follow(self, grants: list[Json]) -> None:
-        """Take the checkpoints of new grants, and drop those that neither a handler nor the service needs."""
-        listed = {grant["subscription"] for grant in grants}
-        for name, known in list(self._by_name.items()):
-            if name not in listed and name not in self._running and (self._ignored or not known.unsettled):
-                del self._by_name[name]
-        for grant in grants:
-            name, token, given = grant["subscription"], grant["fencing_token"], grant.get("checkpoint")
-            if given is not None and not self.of(name, token):  # under a known token, this process has the newest
-                self._by_name[name] = Checkpoint(token, given.get("json", "null"), lambda: self._post(self._hurry))
-                if "step_age_seconds" in given:
-                    self._by_name[name].stepped_at = clock() - given["step_age_seconds"]
-
-    def holding(self) -> list[str]:
-        """The stopped subscriptions whose next owners must wait for their last checkpoints."""
-        if self._ignored:
-            return []
-        return [name for name, known in self._by_name.items() if known.unsettled and name not in self._running]
-
-    def describe(self) -> Json:
-        """Those of stopped handlers go first, then those that have waited longest."""
-        now = clock()
-        others = [name for name, known in self._by_name.items() if known.unsettled and name in self._running]
-        others.sort(key=lambda name: self._by_name[name].sent_at)
-        saves, flush, room = [], False, MAX_SENT
-        for name in self.holding() + (others if now >= self._not_before else []):
-            known = self._by_name[name]
-            message = known.message(name)
-            room -= len(json.dumps(message)) + 2
-            if room < 0 or name not in self._running:
-                known.make_urgent()
-            flush = flush or known.urgent
-            if room >= 0:
-                known.sent_at = now
-                saves.append(message)
-        return {"checkpoints": saves, "flush": flush} if saves else {}
-
-    def settle(self, reply: Json) -> None:
-        """Apply the answer to a heartbeat that had checkpoints."""
-        if "saved" not in reply and not self._ignored:
-            log.warning(TOO_OLD)
-        self._ignored = "saved" not in reply
-        for receipt in reply.get("saved", []):
-            if known := self.of(receipt["subscription"], receipt["fencing_token"]):
-                known.settle(receipt)
-        if wait := reply.get("checkpoint_wait_seconds"):
-            self._not_before = clock() + wait
-            self._hurried = any(known.urgent for known in self._by_name.values())
-
-    def _hurry(self) -> None:
-        self._hurried = True
-
-    def advance(self, now: float, send: Callable[[], None]) -> float:
-        """Ask for a heartbeat if a flush waits, and return the next deadline."""
-        if self._hurried and now >= self._not_before:
-            self._hurried = False
-            send()
-        return self._not_before if self._hurried else math.inf

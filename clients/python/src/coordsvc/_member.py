@@ -146,7 +146,7 @@ class Member(ABC):
         if self._refusal:
             raise self._refusal
 
-    def _send(self, call: Callable[[], Json], then: Callable[[Answer], None]) -> None:
+    def send(self, call: Callable[[], Json], then: Callable[[Answer], None]) -> None:
         try:
             answer = in_thread("call", call)
         except RuntimeError:  # an interpreter that is exiting starts no threads
@@ -176,7 +176,7 @@ class Member(ABC):
         until = stale_at if self.failures > 0 and now < stale_at else math.inf
         # An open heartbeat is never cancelled: a broken connection suggests a crash. The service answers the older
         # one when the next arrives.
-        self._send(
+        self.send(
             lambda: self._heartbeat(body, seen, overdue, until),
             lambda answer: self._answered(now, vacated, "checkpoints" in body, answer),
         )
@@ -299,7 +299,7 @@ class Member(ABC):
             body["subscriptions"] = self._left_with
             self._notifying, self._notify_due = True, math.inf
             timeout = self.service.farewell_timeout if finished else TIMEOUT
-            self._send(
+            self.send(
                 lambda: self.service.call("/v1/shutdowns", body, timeout=timeout), lambda a: self._notified(finished, a)
             )
         return min(self._notify_due, self._give_up)

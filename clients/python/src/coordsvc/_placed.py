@@ -9,14 +9,15 @@ from collections.abc import Callable
 from concurrent.futures import Future
 from dataclasses import dataclass
 
-from ._checkpoint import Outbox
 from ._errors import Lost
 from ._member import Member, log
 from ._offers import Offers
+from ._outbox import Outbox
 from ._reason import reason_of
 from ._service import Json, Service
 from ._share import Handler, Share, start_handler
 from ._step import check_at_once
+from ._step_loop import Slots
 from ._stop import Stop
 from ._threads import call_soon, clock, outlast_cancellation
 
@@ -30,6 +31,8 @@ READY_FOR_GOOD = 600
 LAST_WORKER_STOP = 7.0
 # The least time for which the last checkpoints are tried.
 LAST_SAVE = 2.0
+# A step has STEP_GRACE. If the drain is longer than USUAL_DRAIN, it has all of that but AFTER_LAST_STEP.
+STEP_GRACE, USUAL_DRAIN, AFTER_LAST_STEP = 10.0, 30.0, 5.0
 
 
 @dataclass(frozen=True)
@@ -59,6 +62,7 @@ class _Running:
         self.task: asyncio.Task[None] | None = None
         self.cancel: Callable[[], None] = lambda: None
         self.cancel_at = math.inf
+        self.limited_by = ""  # the setting that has chosen cancel_at
         self.cancelled = False
 
     def serves(self) -> bool:
@@ -91,8 +95,8 @@ class Placed(Member):
         self._failed: dict[str, tuple[int, str]] = {}  # until the service takes the name off the list
         self._follows = 0
         self._stops: dict[str, Json] = {}  # the orders of the same list
-        self._outbox = Outbox(self._running, self.post)
-        self._slots: dict[object, asyncio.Semaphore] = {}
+        self._outbox = Outbox(self._running, self)
+        self._slots: dict[object, Slots] = {}
         self._last_ended = -math.inf
         self._impatient = False  # a second signal has come
         self._ready_since: float | None = None
@@ -135,7 +139,7 @@ class Placed(Member):
         self._listed = {grant["subscription"]: grant["fencing_token"] for grant in grants}
         self._grants = {grant["subscription"]: self._with_config(grant) for grant in grants}
         self._stops = {order["subscription"]: order for order in reply.get("stop", [])}
-        self._outbox.follow(reply["serve"])
+        self._outbox.follow(reply["serve"], reply.get("takes_results", False))
         self._failed = {name: why for name, why in self._failed.items() if self._listed.get(name) == why[0]}
 
     def _with_config(self, grant: Json) -> Json:
@@ -177,7 +181,7 @@ class Placed(Member):
             await outlast_cancellation(asyncio.create_task(asyncio.wait(tasks)), lambda: None)
 
     def advance(self, now: float) -> float:
-        deadlines = [self._outbox.advance(now, self.hurry)]
+        deadlines = [self._outbox.advance(now)]
         if self._stop_when_cut_off and (self._listed or self._stops):
             if self._connected():
                 deadlines.append(self.answered_at + self.timeout)
@@ -240,7 +244,7 @@ class Placed(Member):
         run = self._running[share.subscription] = _Running(share)
         share._owned = not self._settings.staged
         share._starting = self._settings.staged
-        share._grace = self._settings.grace
+        share._outbox = self._outbox
         share._at_once = self._settings.at_once
         share._slots = self._slots
         share._checkpoint = self._outbox.of(share.subscription, share._token)
@@ -265,22 +269,52 @@ class Placed(Member):
         still_owned = share._token and self._listed.get(share.subscription) == share._token
         return {"reason": "drained" if still_owned else "lost"}
 
+    def _has_long_drain(self) -> bool:
+        return self.drain_seconds > USUAL_DRAIN and self._outbox.takes_results
+
+    def _end_of_grace(self, share: Share, order: Json, now: float) -> tuple[float, str]:
+        """Return until when a handler may go on, and which setting says so."""
+        if self._settings.grace is not None or not share._loop:
+            grace = self._settings.grace or 0
+            return now + grace, f"its grace of {grace:g} s"
+        end = now + STEP_GRACE, f"the default grace of {STEP_GRACE:g} s"
+        if self._has_long_drain() and (self.leaving_since is not None or order["reason"] == "moved"):
+            last = (self.leaving_since or now) + self.drain_seconds - AFTER_LAST_STEP
+            end = last, f"the drain of {self.drain_seconds:g} s"
+        if self.leaving_since is None and (patience := order.get("patience_seconds")):
+            return max(end, (now + patience, f"balancing's limit of {patience:.0f} s"))
+        return end
+
+    def _deadline(self, share: Share, order: Json, now: float) -> tuple[float, str]:
+        """Limit that grace by the drain."""
+        if order["reason"] == "lost" or not share._owned:
+            return now, ""
+        if self._impatient:
+            return now, "a second signal"
+        ends = [self._end_of_grace(share, order, now)]
+        if self.leaving_since is not None:
+            ends.append((self.leaving_since + self.drain_seconds, f"the drain of {self.drain_seconds:g} s"))
+            if order.get("last") and not self._has_long_drain():
+                ends.append((self.leaving_since + LAST_WORKER_STOP, f"the last worker's {LAST_WORKER_STOP:g} s"))
+        return min(ends)
+
     def _ask_to_stop(self, run: _Running, now: float) -> None:
         """Tell a handler to stop, or bring its deadline forward."""
         if run.cancelled:
             return
         share, order = run.share, self._order_for(run.share)
         lost = order["reason"] == "lost"
-        deadline = now + (0 if lost or self._impatient or not share._owned else share._grace or 0)
-        if self.leaving_since is not None:
-            within = min(self.drain_seconds, LAST_WORKER_STOP if order.get("last") else math.inf)
-            deadline = min(deadline, self.leaving_since + within)
+        deadline, setting = self._deadline(share, order, now)
         if deadline < run.cancel_at:
             reason = share._stop.reason if share._stop and not lost else order["reason"]
-            run.stopping, run.cancel_at = True, deadline
+            run.stopping, run.cancel_at, run.limited_by = True, deadline, setting
             share._ask(Stop(reason, time.time() + deadline - now, self.intent if reason == "drained" else None))
+            if share._loop and setting:
+                share._loop.note_stop(deadline)
             self.hurry()
         if now >= run.cancel_at:
+            if share._loop and run.limited_by:
+                share._loop.note_cut(run.limited_by)
             self._cancel(run)
 
     def _cancel(self, run: _Running) -> None:

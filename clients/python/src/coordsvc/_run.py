@@ -59,7 +59,7 @@ def run(
     on_ready: called on the event loop when the worker's readiness changes. It is ready once a heartbeat was answered,
         unless its version is failing. After ten minutes it stays ready. Serve that as the readiness probe.
     grace: seconds from `share.stopping` until a handler is cancelled. The drain cuts them short. Default: none, and 10
-        for a step.
+        for a step. Balancing gives a step more, and so does a `drain` above 30.
     at_once: the most steps that run at a time, and the most staged handlers that load.
 
     Raises Refused if the service refuses the first heartbeat. While the service is unavailable, it waits and retries.

@@ -199,7 +199,7 @@ class Service:
             raise Unreachable(f"{replica.url}: {str(error) or type(error).__name__}") from None
         answer = _object(text)
         # A proxy's page may have any status. Every answer that this package needs has one of these keys.
-        if status < 300 and answer.keys() & {"outcome", "epoch", "added", "items", "owners"}:
+        if status < 300 and answer.keys() & {"outcome", "epoch", "added", "items", "owners", "saved"}:
             self._prefer(replica)
             return answer
         outage = _outage(status, answer)

@@ -7,12 +7,17 @@ import math
 import threading
 from collections.abc import Awaitable, Callable
 from concurrent.futures import Future
-from typing import Any
+from datetime import timedelta
+from typing import TYPE_CHECKING, Any
 
 from ._checkpoint import TOO_OLD, Checkpoint, encode
 from ._errors import Error, Lost
 from ._stop import Signal, Stop
 from ._threads import in_thread, outlast_cancellation
+
+if TYPE_CHECKING:
+    from ._outbox import Outbox
+    from ._step_loop import Slots, StepLoop
 
 
 class Share:
@@ -36,13 +41,14 @@ class Share:
         self.lost: threading.Event = Signal(self._end)
         self._asked = Signal()
         self._stop: Stop | None = None
-        self._grace: float | None = None
+        self._outbox: Outbox | None = None  # None without a worker
         self._checkpoint: Checkpoint | None = Checkpoint(token, encode(checkpoint))
         self._why_no_checkpoint = TOO_OLD
         # The worker's limit of steps, and the semaphores that its shares have in common.
         self._at_once: int | None = None
-        self._slots: dict[object, asyncio.Semaphore] = {}
-        self._idle = False  # a step waits for its time or for a slot
+        self._slots: dict[object, Slots] = {}
+        self._loop: StepLoop | None = None  # None unless the handler is a step
+        self._next_in: float | None = None
         self._unproved = False  # the step that was due at the start has not succeeded yet
         self._token = token
         self._owned = True
@@ -51,7 +57,7 @@ class Share:
         # A share that is being prepared has the token 0, and an open future. It is done once it has a token or is lost.
         self._decided: Future[None] = Future()
         self._decided.set_result(None)
-        self._position = 0
+        self._position: int | None = None
         self._reports = 0
         self._behind: float | None = None
         self._load: float | None = None
@@ -109,10 +115,12 @@ class Share:
             self._on_change()
 
     def check(self) -> None:
-        """Raise Lost if the handler must stop."""
+        """Raise Lost if the handler must stop, and TimeoutError in a step whose `timeout` has passed."""
         if self.lost.is_set() or not self._valid():
             self.lost.set()
             raise Lost(f"{self.subscription} has ended for this process (token {self._token})")
+        if self._loop:
+            self._loop.check_timeout()
 
     @property
     def stopping(self) -> Stop | None:
@@ -134,6 +142,8 @@ class Share:
     def _ask(self, stop: Stop) -> None:
         self._stop = stop
         self._asked.set()
+        if self._checkpoint:
+            self._checkpoint.step.wake()
 
     def _end(self) -> None:
         self._ask(self._stop or Stop("lost"))
@@ -152,6 +162,18 @@ class Share:
         repeat work.
         """
         self._own_checkpoint().save(encode(value))
+        if self._loop:
+            self._count_report()
+
+    def next_in(self, seconds: float | timedelta) -> None:
+        """Choose when the next step begins, counted from the end of this one. Use 0 for a backlog.
+
+        That holds also across owners, and if this step fails.
+        """
+        wait = seconds.total_seconds() if isinstance(seconds, timedelta) else float(seconds)
+        if not math.isfinite(wait):
+            raise ValueError(f"next_in is {seconds!r}; give the seconds until the next step")
+        self._next_in = max(wait, 0.0)
 
     async def flush(self) -> None:
         """Return when the service has stored what was saved. It waits through an outage. Raises Lost."""
@@ -180,10 +202,10 @@ class Share:
         The next heartbeat carries both, so call it as often as you like. The service raises an alarm for a
         subscription that is behind and makes no progress. After `own`, it implies `ready`.
         """
-        self._position = min(max(0, self._position + int(n)), 2**53 - 1)
+        self._position = min(max(0, (self._position or 0) + int(n)), 2**53 - 1)
         if behind is not None:
             self._behind = min(max(0.0, float(behind)), 1e9)
-        self._reports += 1
+        self._count_report()
         if self._owned:
             self.ready()
 
@@ -196,13 +218,21 @@ class Share:
         if math.isfinite(load):
             self._load = min(max(0.0, float(load)), 1e15)
 
+    def _count_report(self) -> None:
+        self._reports += 1
+        if self._loop:
+            self._loop.note_progress()
+
     def _work(self) -> dict[str, float | None]:
+        """The service finds a stall by a count of reports that stands still. A known step that waits needs none."""
         work: dict[str, float | None] = {} if self._load is None else {"load": self._load}
-        if self._idle:  # a step that waits does not hang
+        if self._position is not None:
+            work |= {"position": self._position, "behind_seconds": self._behind}
+        if self._loop and self._loop.waits_in_order():
             self._reports += 1
-        if self._reports:
-            work |= {"position": self._position, "behind_seconds": self._behind, "reports": self._reports}
-        return work
+            if self._loop.is_known() and self._position is None:
+                return work
+        return work | {"reports": self._reports} if self._reports else work
 
 
 Handler = Callable[[Share], Awaitable[object] | None]

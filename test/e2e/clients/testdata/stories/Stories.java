@@ -5,6 +5,7 @@ import io.github.coordsvc.client.Step;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
@@ -19,6 +20,12 @@ class Stories {
       case "preparing" -> group.worker().serveStaged("s", Stories::preparing).start();
       case "staged" -> group.worker().serveStaged("s", Stories::staged)
           .onReady(ready -> System.out.println("ready " + ready)).start();
+      case "daily" -> group.worker()
+          .serve("s", Step.of(Stories::daily).every(Duration.ofDays(1)).timeout(Duration.ofSeconds(3))).start();
+      case "lasting" -> group.worker().serve("s-{0..1}", Step.of(Stories::lasting).every(Duration.ofDays(1)))
+          .drainWithin(Duration.ofMinutes(2)).start();
+      case "spinning" -> group.worker().serve("s", Step.of(share -> null)).start();
+      case "erring" -> group.worker().serve("s", Step.of(Stories::erring).every(Duration.ofMillis(200))).start();
       case "stepping" -> group.worker().serve("s", Step.of(Stories::count).every(Duration.ofSeconds(3))).start();
       case "limited steps" -> group.worker().serve("s-{0..5}", Step.of(Stories::turn).atOnce(2)).start();
       case "limited loads" -> group.worker().serveStaged("s-{0..5}", Stories::load).atOnce(2).start();
@@ -74,6 +81,36 @@ class Stories {
     }
     System.out.println("coordsvc-check: stop " + share.subscription());
     return last + 1;
+  }
+
+  /** Fails while the file that NEEDS names is missing. */
+  static Object erring(Share share) throws Exception {
+    System.out.println("try " + share.token());
+    Files.size(Path.of(System.getenv("NEEDS")));
+    System.out.println("done " + share.token());
+    return null;
+  }
+
+  /** As daily.sh. */
+  static Object daily(Share share) throws InterruptedException {
+    long last = share.checkpoint(Long.class).orElse(0L);
+    System.out.println("from " + last);
+    if (last == 10 || last == 11) {
+      share.nextIn(Duration.ofHours(last - 10));
+    }
+    Thread.sleep(last == 20 ? 600_000 : 0);
+    return last + 1;
+  }
+
+  /** Lasts until it is asked to stop. In a pause, it lasts until it is cut. */
+  static Object lasting(Share share) throws InterruptedException {
+    System.out.println("began " + share.subscription());
+    share.sleep(Duration.ofMinutes(10));
+    var stop = share.stopping().orElseThrow();
+    System.out.println(stop.reason() + " with " + Duration.between(Instant.now(), stop.deadline()).toSeconds());
+    Thread.sleep(stop.reason().equals("paused") ? 600_000 : 0);
+    share.nextIn(Duration.ZERO);
+    return null;
   }
 
   static Object turn(Share share) throws InterruptedException {

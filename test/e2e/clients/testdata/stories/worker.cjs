@@ -48,6 +48,32 @@ async function count(share) {
   return last + 1;
 }
 
+/** Fails while the file that NEEDS names is missing. */
+function erring(share) {
+  console.log(`try ${share.token}`);
+  readFileSync(process.env.NEEDS);
+  console.log(`done ${share.token}`);
+}
+
+/** As daily.sh. */
+async function daily(share) {
+  const last = share.checkpoint ?? 0;
+  console.log(`from ${last}`);
+  if (last === 10 || last === 11) share.nextIn((last - 10) * 3600);
+  if (last === 20) await sleep(600_000, undefined, { signal: share.signal });
+  return last + 1;
+}
+
+/** Lasts until it is asked to stop. In a pause, it lasts until it is cut. */
+async function lasting(share) {
+  console.log(`began ${share.subscription}`);
+  await share.sleep(600);
+  const { reason, deadline } = share.stopping;
+  console.log(`${reason} with ${Math.trunc((deadline - Date.now()) / 1000)}`);
+  if (reason === "paused") await sleep(600_000, undefined, { signal: share.signal });
+  share.nextIn(0);
+}
+
 async function turn() {
   console.log("enter");
   await sleep(300);
@@ -70,6 +96,10 @@ const kinds = {
   "two groups": () => Promise.all([run(work, "s"), run(work, "s", { group: "other" })]),
   preparing: () => run(preparing, "s", { staged: true }),
   staged: () => run(staged, "s", { staged: true, onReady: (ready) => console.log(`ready ${ready}`) }),
+  daily: () => run(step(daily, { every: 86_400, timeout: 3 }), "s"),
+  lasting: () => run(step(lasting, { every: 86_400 }), "s-{0..1}", { drain: 120 }),
+  spinning: () => run(step(() => {}), "s"),
+  erring: () => run(step(erring, { every: 0.2 }), "s"),
   stepping: () => run(step(count, { every: 3 }), "s"),
   "limited steps": () => run(step(turn, { atOnce: 2 }), "s-{0..5}"),
   "limited loads": () => run(load, "s-{0..5}", { staged: true, atOnce: 2 }),

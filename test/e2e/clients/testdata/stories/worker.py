@@ -5,6 +5,7 @@ import contextlib
 import os
 import signal
 import sys
+import time
 from pathlib import Path
 
 import coordsvc
@@ -55,6 +56,33 @@ async def count(share: coordsvc.Share) -> int:
     return last + 1
 
 
+def erring(share: coordsvc.Share) -> None:
+    """Fails while the file that NEEDS names is missing."""
+    print("try", share.token, flush=True)
+    os.stat(os.environ["NEEDS"])
+    print("done", share.token, flush=True)
+
+
+async def daily(share: coordsvc.Share) -> int:
+    """As daily.sh."""
+    last: int = share.checkpoint or 0
+    print("from", last, flush=True)
+    if last in (10, 11):
+        share.next_in((last - 10) * 3600)
+    await asyncio.sleep(600 if last == 20 else 0)
+    return last + 1
+
+
+async def lasting(share: coordsvc.Share) -> None:
+    """Lasts until it is asked to stop. In a pause, it lasts until it is cut."""
+    print("began", share.subscription, flush=True)
+    await share.sleep(600)
+    if stop := share.stopping:
+        print(stop.reason, "with", int(stop.deadline - time.time()), flush=True)
+        await asyncio.sleep(600 if stop.reason == "paused" else 0)
+    share.next_in(0)
+
+
 async def turn(_: coordsvc.Share) -> None:
     print("enter", flush=True)
     await asyncio.sleep(0.3)
@@ -97,6 +125,14 @@ match sys.argv[1]:
         coordsvc.run(preparing, "s", staged=True)
     case "stepping":
         coordsvc.run(coordsvc.step(count, every=3), "s")
+    case "daily":
+        coordsvc.run(coordsvc.step(daily, every=86400, timeout=3), "s")
+    case "lasting":
+        coordsvc.run(coordsvc.step(lasting, every=86400), "s-{0..1}", drain=120)
+    case "spinning":
+        coordsvc.run(coordsvc.step(lambda _: None), "s")
+    case "erring":
+        coordsvc.run(coordsvc.step(erring, every=0.2), "s")
     case "limited steps":
         coordsvc.run(coordsvc.step(turn, at_once=2), "s-{0..5}")
     case "limited loads":

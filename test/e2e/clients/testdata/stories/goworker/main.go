@@ -89,6 +89,41 @@ func load(ctx context.Context, share *client.Share) error {
 	return nil
 }
 
+// erring fails while the file that NEEDS names is missing.
+func erring(_ context.Context, share *client.Share, last int) (int, error) {
+	fmt.Println("try", share.Token)
+	if _, err := os.Stat(os.Getenv("NEEDS")); err != nil {
+		return last, err
+	}
+	fmt.Println("done", share.Token)
+	return last, nil
+}
+
+// daily is as daily.sh.
+func daily(ctx context.Context, share *client.Share, last int) (int, error) {
+	fmt.Println("from", last)
+	switch last {
+	case 10, 11:
+		share.NextIn(time.Duration(last-10) * time.Hour)
+	case 20:
+		<-ctx.Done()
+	}
+	return last + 1, ctx.Err()
+}
+
+// lasting lasts until it is asked to stop. In a pause, it lasts until it is cut.
+func lasting(ctx context.Context, share *client.Share, _ any) (any, error) {
+	fmt.Println("began", share.Subscription)
+	<-share.Stopping()
+	stop, _ := share.Stop()
+	fmt.Println(stop.Reason, "with", int(time.Until(stop.Deadline).Seconds()))
+	if stop.Reason == "paused" {
+		<-ctx.Done()
+	}
+	share.NextIn(0)
+	return nil, nil
+}
+
 func main() {
 	ctx, cancel := client.UntilSignal(context.Background())
 	defer cancel()
@@ -117,6 +152,17 @@ func main() {
 		o.Handlers = map[string]client.Handler{"s": staged}
 		o.Staged = true
 		o.OnReady = func(ready bool) { fmt.Println("ready", ready) }
+	case "daily":
+		options := client.StepOptions{Every: 24 * time.Hour, Timeout: 3 * time.Second}
+		o.Handlers = map[string]client.Handler{"s": client.Step(options, daily)}
+	case "lasting":
+		o.Handlers = map[string]client.Handler{"s-{0..1}": client.Step(client.StepOptions{Every: 24 * time.Hour}, lasting)}
+		o.DrainTimeout = 2 * time.Minute
+	case "spinning":
+		idle := func(context.Context, *client.Share, any) (any, error) { return nil, nil }
+		o.Handlers = map[string]client.Handler{"s": client.Step(client.StepOptions{}, idle)}
+	case "erring":
+		o.Handlers = map[string]client.Handler{"s": client.Step(client.StepOptions{Every: time.Second / 5}, erring)}
 	case "stepping":
 		o.Handlers = map[string]client.Handler{"s": client.Step(client.StepOptions{Every: 3 * time.Second}, count)}
 	case "limited steps":

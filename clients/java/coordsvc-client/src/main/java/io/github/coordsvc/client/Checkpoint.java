@@ -7,6 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.DoubleConsumer;
 
 /**
  * The checkpoint of one grant. Handlers change it on their threads, and the {@link Loop} sends it.
@@ -19,10 +20,11 @@ final class Checkpoint {
   private static final int MAX_DEPTH = 32;
 
   final long token;
+  final StepRecord step = new StepRecord();
   double sentAt = Time.LONG_AGO;
 
   /** Is null without a worker. */
-  private final Runnable hurry;
+  private final DoubleConsumer hurry;
 
   private String text;
   private double steppedAt;
@@ -40,7 +42,7 @@ final class Checkpoint {
   private CompletableFuture<Void> answered = new CompletableFuture<>();
 
   /** Takes LONG_AGO for a subscription without a schedule. */
-  Checkpoint(long token, String text, double steppedAt, Runnable hurry) {
+  Checkpoint(long token, String text, double steppedAt, DoubleConsumer hurry) {
     this.token = token;
     this.text = text;
     this.steppedAt = steppedAt;
@@ -102,11 +104,24 @@ final class Checkpoint {
     return steppedAt;
   }
 
-  synchronized void noteStep(double began) {
-    steppedAt = began;
+  synchronized String text() {
+    return text;
+  }
+
+  synchronized void beginPeriod(double at) {
+    steppedAt = at;
     hasStepped = true;
+  }
+
+  /** Has the step's record sent. */
+  synchronized void tell(double pace) {
     sequence++;
-    sendSoon();
+    sendSoon(pace);
+  }
+
+  /** Returns whether the service has taken a save of this grant. */
+  synchronized boolean isStored() {
+    return settled > 0 && refusal.isEmpty();
   }
 
   synchronized boolean isUnsettled() {
@@ -122,19 +137,19 @@ final class Checkpoint {
   }
 
   /** Returns the number of the save to wait for. */
-  private synchronized long sendSoon() {
+  private synchronized long sendSoon(double pace) {
     if (hurry == null) {
       return 0;
     }
     makeUrgent();
     if (isUrgent()) {
-      hurry.run();
+      hurry.accept(pace);
     }
     return sequence;
   }
 
   void flush(CompletableFuture<Void> ended) {
-    long wanted = sendSoon();
+    long wanted = sendSoon(Outbox.AT_ONCE);
     while (true) {
       CompletableFuture<Void> next;
       synchronized (this) {
@@ -151,7 +166,7 @@ final class Checkpoint {
     }
   }
 
-  synchronized Map<String, Object> message(String name) {
+  synchronized Map<String, Object> message(String name, boolean withStep) {
     Map<String, Object> message = new LinkedHashMap<>();
     message.put("subscription", name);
     message.put("fencing_token", token);
@@ -161,6 +176,9 @@ final class Checkpoint {
     }
     if (hasStepped) {
       message.put("step_age_seconds", Time.now() - steppedAt);
+    }
+    if (withStep && step.hasBegun()) {
+      message.put("step", step.report());
     }
     return message;
   }

@@ -14,20 +14,39 @@ import java.util.stream.Collectors;
  * Loop} calls it.
  */
 final class Outbox {
-  /** How much of a heartbeat its checkpoints may take. The rest follows at once. */
+  /** The least time between two requests with results. So many leave together. */
+  static final double GATHERED = 1;
+
+  /** The same for a flush or a stop. */
+  static final double AT_ONCE = 0.02;
+
+  /** How long heartbeats carry all checkpoints after a call for results has failed. */
+  private static final double CALL_PAUSE = 10;
+
+  /** How much of a request its checkpoints may take. The rest follows at once. */
   private static final int MAX_SENT = 256 << 10;
 
   private final Member member;
   private final Set<String> running;
   private final Map<String, Checkpoint> byName = new HashMap<>();
 
-  /** The end of the wait that the service has asked for. */
+  final FirstSteps firsts = new FirstSteps();
+
+  /** The leader has the call for results, and knows steps. Any thread may read it. */
+  volatile boolean takesResults;
+
+  /** The service was rolled back to a version without checkpoints. Any thread may read it. */
+  volatile boolean ignored;
+
+  /**
+   * The next request leaves pace after sentAt, but not before notBefore, which the service sets.
+   */
+  private volatile double pace = Time.NEVER;
+
+  private double sentAt = -GATHERED;
   private double notBefore = Time.LONG_AGO;
-
-  /** The service was rolled back to a version without checkpoints. */
-  private boolean ignored;
-
-  private boolean hurried;
+  private boolean calling;
+  private double failedAt = Time.NEVER;
 
   Outbox(Member member, Set<String> running) {
     this.member = member;
@@ -41,23 +60,44 @@ final class Outbox {
   }
 
   /** Takes the checkpoints of new grants, and drops those that are no longer needed. */
-  void follow(List<Fields> grants) {
+  void follow(List<Fields> grants, boolean leaderTakesResults) {
     Set<String> needed =
         grants.stream().map(grant -> grant.text("subscription")).collect(Collectors.toSet());
     needed.addAll(running);
     needed.addAll(holding());
     byName.keySet().retainAll(needed);
-    for (Fields grant : grants) {
-      String name = grant.text("subscription");
-      long token = grant.integer("fencing_token");
-      // Under a known token, this process has the newest value itself.
-      if (grant.has("checkpoint") && of(name, token) == null) {
-        Fields given = Fields.of(grant.all().get("checkpoint"));
-        String text = given.has("json") ? given.text("json") : "null";
-        double steppedAt = Time.now() - given.number("step_age_seconds", Time.NEVER);
-        Runnable hurry = () -> member.loop.post(() -> hurried = true);
-        byName.put(name, new Checkpoint(token, text, steppedAt, hurry));
-      }
+    boolean upgraded = leaderTakesResults && !takesResults;
+    takesResults = leaderTakesResults;
+    if (upgraded) {
+      byName.values().stream()
+          .filter(known -> known.step.hasBegun() || known.isUrgent())
+          .forEach(known -> known.tell(GATHERED));
+    }
+    grants.forEach(this::adopt);
+  }
+
+  private void adopt(Fields grant) {
+    String name = grant.text("subscription");
+    long token = grant.integer("fencing_token");
+    Checkpoint known = of(name, token);
+    // Under a known token, this process has the newest value itself.
+    if (grant.has("checkpoint") && known == null) {
+      Fields given = Fields.of(grant.all().get("checkpoint"));
+      String text = given.has("json") ? given.text("json") : "null";
+      double steppedAt = Time.now() - given.number("step_age_seconds", Time.NEVER);
+      known = new Checkpoint(token, text, steppedAt, this::hurry);
+      known.step.inherit(Fields.of(given.all().get("step")));
+      byName.put(name, known);
+    }
+    if (known != null) {
+      known.step.askForExtra(grant.integer("extra_step"));
+    }
+  }
+
+  /** Any thread may call it, after it has made a checkpoint urgent. */
+  private void hurry(double wanted) {
+    if (wanted < pace) {
+      member.loop.post(() -> pace = Math.min(pace, wanted));
     }
   }
 
@@ -73,34 +113,50 @@ final class Outbox {
     return ignored ? List.of() : unsettled(false);
   }
 
-  /** Those of stopped handlers go first, then those that have waited longest. */
+  private boolean isUrgent(String name) {
+    return byName.get(name).isUrgent();
+  }
+
+  private List<String> urgent() {
+    return unsettled(true).stream().filter(this::isUrgent).toList();
+  }
+
+  private boolean usesCall() {
+    return takesResults && failedAt == Time.NEVER;
+  }
+
+  /** Adds the checkpoints of stopped handlers, and those that no call for results will take. */
   void describe(Map<String, Object> heartbeat) {
-    double now = Time.now();
     List<String> names = new ArrayList<>(holding());
-    if (now >= notBefore) {
-      names.addAll(unsettled(true));
+    names.forEach(name -> byName.get(name).makeUrgent());
+    if (Time.now() >= notBefore) {
+      unsettled(true).stream().filter(name -> !usesCall() || !isUrgent(name)).forEach(names::add);
     }
+    if (!names.isEmpty()) {
+      heartbeat.put("checkpoints", pack(names));
+      heartbeat.put("flush", names.stream().anyMatch(this::isUrgent));
+    }
+  }
+
+  /** Returns the saves that fit into one request, and makes the others urgent. */
+  private List<Object> pack(List<String> names) {
     List<Object> saves = new ArrayList<>();
     int room = MAX_SENT;
     for (String name : names) {
       Checkpoint known = byName.get(name);
-      Map<String, Object> message = known.message(name);
+      Map<String, Object> message = known.message(name, takesResults);
       room -= Json.write(message).getBytes(StandardCharsets.UTF_8).length + 1;
-      if (room < 0 || !running.contains(name)) {
+      if (room < 0) {
         known.makeUrgent();
-      }
-      if (known.isUrgent()) {
-        heartbeat.put("flush", true);
-      }
-      if (room >= 0) {
-        known.sentAt = now;
+      } else {
+        known.sentAt = Time.now();
         saves.add(message);
-        heartbeat.put("checkpoints", saves);
       }
     }
+    return saves;
   }
 
-  /** Applies the answer to a heartbeat that had checkpoints. */
+  /** Applies the answer to a request that had checkpoints. */
   void settle(Fields reply) {
     if (!reply.has("saved") && !ignored) {
       Background.warn(Checkpoint.TOO_OLD);
@@ -112,18 +168,62 @@ final class Outbox {
         known.settle(receipt);
       }
     }
-    if (reply.has("checkpoint_wait_seconds")) {
-      notBefore = Time.now() + reply.number("checkpoint_wait_seconds", 0);
-      hurried = byName.values().stream().anyMatch(Checkpoint::isUrgent);
+    planNext(reply.number("checkpoint_wait_seconds", 0));
+  }
+
+  private void planNext(double wait) {
+    if (Time.now() >= failedAt + CALL_PAUSE) {
+      failedAt = Time.NEVER;
+    }
+    if (wait > 0) {
+      notBefore = Time.now() + wait;
+    }
+    // Without a newer request to send, those that are left did not fit, or were not stored.
+    if (pace == Time.NEVER && !calling && (wait > 0 || usesCall()) && !urgent().isEmpty()) {
+      pace = AT_ONCE;
     }
   }
 
-  /** Asks for a heartbeat if a flush waits, and returns the next deadline. */
+  /** Sends the urgent checkpoints if that is due, and returns the next deadline. */
   double advance(double now) {
-    if (hurried && now >= notBefore) {
-      hurried = false;
+    double due = calling ? Time.NEVER : Math.max(sentAt + pace, notBefore);
+    if (now < due) {
+      return due;
+    }
+    pace = Time.NEVER;
+    List<String> names = urgent();
+    if (!names.isEmpty()) {
+      sentAt = now;
+      send(names);
+    }
+    return Time.NEVER;
+  }
+
+  private void send(List<String> names) {
+    if (!usesCall()) {
+      member.heartbeats.hurry();
+      return;
+    }
+    Map<String, Object> body = member.message();
+    body.remove("incarnation");
+    body.put("checkpoints", pack(names));
+    member.loop.onAnswer(
+        member.service.submit(Call.post("/v1/results", body)), this::answered, failure -> failed());
+    calling = true;
+  }
+
+  private void answered(Fields reply) {
+    calling = false;
+    int before = holding().size();
+    settle(reply);
+    if (holding().size() < before) { // its handler has stopped meanwhile, and the next owner waits
       member.heartbeats.hurry();
     }
-    return hurried ? notBefore : Time.NEVER;
+  }
+
+  private void failed() {
+    calling = false;
+    failedAt = Time.now();
+    pace = AT_ONCE;
   }
 }

@@ -13,7 +13,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadFactory;
 import java.util.function.Predicate;
 
@@ -32,16 +31,14 @@ final class Placed implements Work {
   /** 0 is no limit. grace is negative unless it was set. */
   record Limits(int capacity, int atOnce, double grace) {}
 
-  /** The last worker leaves time for its last messages before Docker's SIGKILL after 10 s. */
-  private static final double LAST_WORKER_STOP = 7;
-
   /** The least time for which the last checkpoints are tried. */
   private static final double LAST_SAVE = 2;
 
   private final Member member;
   private final Offers offers;
   private final Limits limits;
-  private final Semaphore slots;
+  private final Slots slots;
+  private final Graces graces;
   private final Outbox outbox;
   private final ThreadFactory threads;
   private final Readiness readiness;
@@ -76,8 +73,9 @@ final class Placed implements Work {
     this.member = member;
     this.offers = offers;
     this.limits = limits;
-    slots = Step.slots(limits.atOnce == 0 ? Integer.MAX_VALUE : limits.atOnce);
+    slots = new Slots(limits.atOnce == 0 ? Integer.MAX_VALUE : limits.atOnce);
     outbox = new Outbox(member, running.keySet());
+    graces = new Graces(limits.grace, member.departure, outbox);
     this.threads = threads;
     this.readiness = readiness;
     staged = offers.anyStaged();
@@ -164,7 +162,7 @@ final class Placed implements Work {
     listed = grants;
     stops.clear();
     reply.objects("stop").forEach(order -> stops.put(order.text("subscription"), order));
-    outbox.follow(reply.objects("serve"));
+    outbox.follow(reply.objects("serve"), reply.is("takes_results"));
     failed
         .entrySet()
         .removeIf(
@@ -184,7 +182,7 @@ final class Placed implements Work {
   @Override
   public boolean isIdle() {
     double cutShort =
-        member.departure.since() + Math.min(member.departure.length, LAST_WORKER_STOP);
+        member.departure.since() + Math.min(member.departure.length, Graces.LAST_WORKER_STOP);
     return isVacated()
         || running.isEmpty() && Time.now() >= Math.max(lastEnded + LAST_SAVE, cutShort);
   }
@@ -239,14 +237,13 @@ final class Placed implements Work {
     Grant grant = listed.get(share.subscription());
     long token = share.grantedToken();
     if (token != 0 && order.integer("fencing_token") == token) {
-      double within = Math.min(departure.length, order.is("last") ? LAST_WORKER_STOP : Time.NEVER);
       return share.askToStop(
-          order.text("reason"), departure.intent(), now, departure.since() + within);
+          order.text("reason"), departure.intent(), now, graces.deadline(share, order, now));
     } else if (token != 0 && grant != null && grant.token == token) {
       return share.askToStop(
-          "drained", departure.intent(), now, departure.since() + departure.length);
+          "drained", departure.intent(), now, graces.deadline(share, Fields.of(null), now));
     }
-    return share.askToStop(Stop.LOST, null, now, now);
+    return share.askToStop(Stop.LOST, null, now, new Deadline(now, ""));
   }
 
   /**
@@ -302,7 +299,7 @@ final class Placed implements Work {
     }
     share.checkpoint = outbox.of(name, grant.token);
     share.slots = slots;
-    share.stopper.setGrace(limits.grace);
+    share.outbox = outbox;
     share.stage(member::hurry);
     running.put(name, share);
     member.heartbeats.hurry();

@@ -20,7 +20,7 @@ final class Service {
 
   /** A proxy's page may have any status. Every answer that this package needs has one of these. */
   private static final List<String> RESULT_KEYS =
-      List.of("outcome", "epoch", "added", "items", "owners");
+      List.of("outcome", "epoch", "added", "items", "owners", "saved");
 
   final Coordsvc settings;
   final Transport transport;

@@ -10,7 +10,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadFactory;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
@@ -35,10 +34,16 @@ public final class Share {
   String whyNoCheckpoint = Checkpoint.TOO_OLD;
 
   /** The worker's limit of steps. */
-  Semaphore slots = Step.slots(Integer.MAX_VALUE);
+  Slots slots = new Slots(Integer.MAX_VALUE);
 
-  /** A step waits for its time or for a slot. */
-  volatile boolean idle;
+  /** Is null without a worker. */
+  Outbox outbox;
+
+  /** Is null unless the handler is a step. */
+  volatile StepLoop steps;
+
+  /** What the running step has passed to {@link #nextIn}, or null. */
+  volatile Duration chosenWait;
 
   /** The step that was due at the start has not succeeded yet. */
   volatile boolean unproved;
@@ -147,6 +152,17 @@ public final class Share {
    */
   public void save(Object value) {
     ownCheckpoint().save(value);
+    if (steps != null) {
+      countReport();
+    }
+  }
+
+  /**
+   * Chooses when the next step begins, counted from the end of this one. That holds also across
+   * owners, and if this step fails. Use zero for a backlog.
+   */
+  public void nextIn(Duration wait) {
+    chosenWait = wait.isNegative() ? Duration.ZERO : wait;
   }
 
   /**
@@ -260,11 +276,16 @@ public final class Share {
   }
 
   /** Asks the handler to stop, and ends it when its grace is over. Returns when that will be. */
-  synchronized double askToStop(String reason, String intent, double now, double latest) {
-    double deadline = stopper.note(reason, intent, now, owned ? latest : now);
-    if (now < deadline) {
+  synchronized double askToStop(String reason, String intent, double now, Deadline latest) {
+    boolean sooner = stopper.note(reason, intent, now, owned ? latest : new Deadline(now, ""));
+    Deadline deadline = stopper.interruptAt();
+    boolean passed = now >= deadline.at();
+    if (steps != null && (sooner || passed)) {
+      steps.noteStop(deadline, passed);
+    }
+    if (!passed) {
       stopper.asked.complete(null);
-      return deadline;
+      return deadline.at();
     }
     end();
     return Time.NEVER;
@@ -318,15 +339,31 @@ public final class Share {
       reports++;
       work.put("reports", reports);
     }
+    if (steps != null) {
+      steps.noteProgress();
+    }
   }
 
-  Map<String, Object> work() {
+  long position() {
     synchronized (work) {
-      if (idle) { // a step that waits does not hang
-        countReport();
-      }
-      return new LinkedHashMap<>(work);
+      return position;
     }
+  }
+
+  /** The service finds a stall by a count that stands still. A known step that waits needs none. */
+  Map<String, Object> work() {
+    boolean waits = steps != null && steps.waitsInOrder();
+    if (waits) {
+      countReport();
+    }
+    Map<String, Object> entry;
+    synchronized (work) {
+      entry = new LinkedHashMap<>(work);
+    }
+    if (waits && steps.isKnown() && !entry.containsKey("position")) {
+      entry.remove("reports");
+    }
+    return entry;
   }
 
   synchronized void stopInterrupting() {

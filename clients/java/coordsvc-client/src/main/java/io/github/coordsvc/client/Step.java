@@ -2,18 +2,17 @@ package io.github.coordsvc.client;
 
 import java.time.Duration;
 import java.util.Objects;
-import java.util.concurrent.Semaphore;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * A handler that calls its body again and again. The body's result is the next checkpoint.
  *
- * <p>A planned stop waits for the running step, for the worker's grace or 10 s, and interrupts it
- * only then. So only a crash repeats a step. After an exception, the run has failed, and the
- * service starts it again from the last checkpoint.
+ * <p>A planned stop waits for the running step, and interrupts it only when its grace has ended. So
+ * only a crash repeats a step. A step that throws is retried here twice. From the third exception
+ * in a row on, the run fails, and the service starts it again from the last checkpoint.
  */
 public final class Step implements Handler {
-  private static final double GRACE = 10;
-
   /** One step: a batch, a page, a job. */
   @FunctionalInterface
   public interface Body {
@@ -21,41 +20,49 @@ public final class Step implements Handler {
     Object run(Share share) throws Exception;
   }
 
+  final double period;
+  final double limit;
+  final AtomicBoolean warnedOfSpinning = new AtomicBoolean();
   private final Body body;
-  private final double every;
 
   /** Is null if the worker's limit applies. */
-  private final Semaphore ownSlots;
+  private final Slots ownSlots;
 
-  private Step(Body body, double every, Semaphore ownSlots) {
+  private Step(Body body, double period, double limit, Slots ownSlots) {
     this.body = body;
-    this.every = every;
+    this.period = period;
+    this.limit = limit;
     this.ownSlots = ownSlots;
   }
 
   /** Returns a handler whose steps follow one another at once. */
   public static Step of(Body body) {
-    return new Step(Objects.requireNonNull(body, "body"), 0, null);
+    return new Step(Objects.requireNonNull(body, "body"), 0, 0, null);
   }
 
   /**
    * Returns a copy with that time from the start of one step to the start of the next, also across
-   * owners. First steps are spread over it, and missed ones are not made up.
+   * owners. A first step runs at once, but many are spread over it. Missed ones are not made up.
    */
   public Step every(Duration every) {
-    if (every.isNegative()) {
-      throw new IllegalArgumentException("every is " + every + "; give a positive duration");
+    return new Step(body, seconds("every", every), limit, ownSlots);
+  }
+
+  /** Returns a copy whose steps are interrupted after that time, and then count as failed. */
+  public Step timeout(Duration timeout) {
+    return new Step(body, period, seconds("timeout", timeout), ownSlots);
+  }
+
+  private static double seconds(String name, Duration given) {
+    if (given.isNegative()) {
+      throw new IllegalArgumentException(name + " is " + given + "; give a positive duration");
     }
-    return new Step(body, Time.seconds(every), ownSlots);
+    return Time.seconds(given);
   }
 
   /** Returns a copy of which at most so many steps run at a time. */
   public Step atOnce(int most) {
-    return new Step(body, every, slots(most));
-  }
-
-  static Semaphore slots(int most) {
-    return new Semaphore(checkAtOnce(most), true);
+    return new Step(body, period, limit, new Slots(checkAtOnce(most)));
   }
 
   static int checkAtOnce(int most) {
@@ -65,27 +72,27 @@ public final class Step implements Handler {
     return most;
   }
 
+  /**
+   * Runs one step on this thread, as in a test with a share of its own. The share then has the next
+   * checkpoint.
+   *
+   * @return what the step has passed to {@link Share#nextIn}
+   */
+  public Optional<Duration> once(Share share) throws Exception {
+    share.chosenWait = null;
+    Object next = body.run(share);
+    if (next != null) {
+      share.save(next);
+    }
+    return Optional.ofNullable(share.chosenWait);
+  }
+
   @Override
   public void run(Share share) throws Exception {
     share.own();
-    share.stopper.beginSteps(GRACE);
-    if (!awaitCheckpoint(share)) {
-      return;
-    }
-    double due = firstDue(share.checkpoint);
-    share.unproved = due <= Time.now();
-    share.ready();
-    Semaphore slots = ownSlots == null ? share.slots : ownSlots;
-    while (awaitTurn(share, due, slots)) {
-      try {
-        if (!share.stopper.enterStep()) {
-          return;
-        }
-        due = once(share) + every;
-      } finally {
-        share.stopper.leaveStep();
-        slots.release();
-      }
+    share.stopper.leaveStep();
+    if (awaitCheckpoint(share)) {
+      new StepLoop(this, share, ownSlots == null ? share.slots : ownSlots).run();
     }
   }
 
@@ -101,45 +108,5 @@ public final class Step implements Handler {
       }
     }
     return true;
-  }
-
-  /**
-   * A new subscription gets a random schedule. It is stored, so that restarts cannot put it off.
-   */
-  private double firstDue(Checkpoint checkpoint) {
-    if (every == 0) {
-      return Time.LONG_AGO;
-    }
-    if (checkpoint.steppedAt() == Time.LONG_AGO) {
-      checkpoint.noteStep(Time.now() - Time.between(0, every));
-    }
-    return checkpoint.steppedAt() + every;
-  }
-
-  /** Waits until a step is due, and takes a slot for it. */
-  private static boolean awaitTurn(Share share, double due, Semaphore slots)
-      throws InterruptedException {
-    share.idle = true;
-    boolean goesOn = share.sleep(Duration.ofNanos(Time.nanos(due - Time.now())));
-    if (goesOn) {
-      slots.acquire(); // between two steps, a stop interrupts at once
-    }
-    share.idle = false;
-    return goesOn;
-  }
-
-  /** Returns when the step began. */
-  private double once(Share share) throws Exception {
-    double began = Time.now();
-    Object next = body.run(share);
-    if (next != null) {
-      share.save(next);
-    }
-    if (every > 0 && !share.hasEnded()) { // a step that was cut short has not used up its period
-      share.checkpoint.noteStep(began);
-    }
-    share.unproved = false;
-    share.countReport();
-    return began;
   }
 }

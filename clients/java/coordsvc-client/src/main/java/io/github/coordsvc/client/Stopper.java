@@ -10,24 +10,19 @@ final class Stopper {
   final CompletableFuture<Void> asked = new CompletableFuture<>();
 
   private Stop stop;
-  private double interruptAt = Time.NEVER;
-
-  /** Is negative unless the worker or a step has set it. */
-  private double grace = -1;
-
+  private Deadline interruptAt = new Deadline(Time.NEVER, "");
   private boolean betweenSteps;
 
   synchronized Optional<Stop> stop() {
     return Optional.ofNullable(stop);
   }
 
-  synchronized void setGrace(double seconds) {
-    grace = seconds;
+  synchronized Deadline interruptAt() {
+    return interruptAt;
   }
 
-  synchronized void beginSteps(double defaultGrace) {
-    grace = grace < 0 ? defaultGrace : grace;
-    betweenSteps = true;
+  synchronized boolean isInStep() {
+    return !betweenSteps;
   }
 
   /** Returns false if the step must not begin. */
@@ -41,24 +36,25 @@ final class Stopper {
   }
 
   /**
-   * Notes an order to stop, whose grace ends at latest then. A later order can only shorten it.
-   * Returns when to interrupt the handler. The caller completes asked.
+   * Notes an order to stop, and returns whether that has brought the deadline forward. The caller
+   * completes asked.
    */
-  synchronized double note(String reason, String intent, double now, double latest) {
-    double deadline = Math.min(latest, now + (betweenSteps ? 0 : Math.max(grace, 0)));
-    if (deadline < interruptAt) {
-      String kept = stop == null || reason.equals(Stop.LOST) ? reason : stop.reason();
-      Instant end = Instant.now().plusNanos(Time.nanos(deadline - now));
-      stop = new Stop(kept, end, Optional.ofNullable(kept.equals("drained") ? intent : null));
-      interruptAt = deadline;
+  synchronized boolean note(String reason, String intent, double now, Deadline latest) {
+    Deadline deadline = betweenSteps ? new Deadline(now, "") : latest;
+    if (deadline.at() >= interruptAt.at()) {
+      return false;
     }
-    return interruptAt;
+    String kept = stop == null || reason.equals(Stop.LOST) ? reason : stop.reason();
+    Instant end = Instant.now().plusNanos(Time.nanos(deadline.at() - now));
+    stop = new Stop(kept, end, Optional.ofNullable(kept.equals("drained") ? intent : null));
+    interruptAt = deadline;
+    return true;
   }
 
   /** Notes an end that no order has preceded. */
   synchronized void noteLoss() {
     if (stop == null) {
-      note(Stop.LOST, null, Time.now(), Time.now());
+      note(Stop.LOST, null, Time.now(), new Deadline(Time.now(), ""));
     }
   }
 }

@@ -1,5 +1,6 @@
 package io.github.coordsvc.client;
 
+import java.math.BigDecimal;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
@@ -21,6 +22,10 @@ final class Time {
 
   static double seconds(Duration duration) {
     return duration.getSeconds() + duration.getNano() / 1e9;
+  }
+
+  static String text(double seconds) {
+    return BigDecimal.valueOf(seconds).stripTrailingZeros().toPlainString() + " s";
   }
 
   static long nanos(double seconds) {

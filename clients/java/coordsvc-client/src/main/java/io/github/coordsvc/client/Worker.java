@@ -141,7 +141,7 @@ public final class Worker implements AutoCloseable {
 
     /**
      * Sets the time from {@link Share#stopping} until a handler is interrupted. The drain cuts it
-     * short. Default: none, and 10 s for a {@link Step}.
+     * short. Default: none, and 10 s or more for a {@link Step}.
      */
     public Builder grace(Duration grace) {
       if (grace.isNegative()) {

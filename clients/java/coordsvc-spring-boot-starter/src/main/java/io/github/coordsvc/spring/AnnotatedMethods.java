@@ -38,8 +38,9 @@ final class AnnotatedMethods {
           .forEach(
               (method, subscription) -> {
                 String every = beans.resolveEmbeddedValue(subscription.every()).strip();
+                String timeout = beans.resolveEmbeddedValue(subscription.timeout()).strip();
                 Handler handler =
-                    handler(beans.getBean(bean), method, every, subscription.atOnce());
+                    handler(beans.getBean(bean), method, every, timeout, subscription.atOnce());
                 for (String given : subscription.value()) {
                   String names = beans.resolveEmbeddedValue(given);
                   found.add(
@@ -62,15 +63,19 @@ final class AnnotatedMethods {
     }
   }
 
-  private static Handler handler(Object bean, Method declared, String every, int atOnce) {
+  private static Handler handler(
+      Object bean, Method declared, String every, String timeout, int atOnce) {
     Step.Body body = body(bean, declared);
     if (!every.isEmpty()) {
       Step step = Step.of(body).every(DurationStyle.detectAndParse(every, ChronoUnit.SECONDS));
+      if (!timeout.isEmpty()) {
+        step = step.timeout(DurationStyle.detectAndParse(timeout, ChronoUnit.SECONDS));
+      }
       return atOnce == 0 ? step : step.atOnce(atOnce);
     }
-    if (declared.getReturnType() != void.class || atOnce != 0) {
+    if (declared.getReturnType() != void.class || atOnce != 0 || !timeout.isEmpty()) {
       throw new IllegalStateException(
-          "without every, a method with @Subscription returns void, and has no atOnce: "
+          "without every, a method with @Subscription returns void, and has no atOnce or timeout: "
               + declared);
     }
     return body::run;

@@ -31,6 +31,9 @@ public @interface Subscription {
    */
   String every() default "";
 
+  /** The time after which a step is interrupted and counts as failed, such as "5m". */
+  String timeout() default "";
+
   /** Returns the most of these steps that run at a time. With 0, coordsvc.at-once applies. */
   int atOnce() default 0;
 }

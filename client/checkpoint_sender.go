@@ -1,0 +1,112 @@
+package client
+
+import (
+	"context"
+	"net/http"
+	"time"
+
+	"github.com/coordsvc/coordsvc/client/rest"
+)
+
+// The least times between two requests for urgent checkpoints. So a lone result leaves at once, and many leave
+// together.
+const (
+	gathered = time.Second
+	atOnce   = heldSpacing
+)
+
+// callPause is how long heartbeats carry all checkpoints after a call for results has failed. They have the retries.
+const callPause = 10 * time.Second
+
+// sender is the part of the outbox that decides when urgent checkpoints leave, and in which kind of request.
+type sender struct {
+	// takesResults is true if the leader has the call for results, and knows steps.
+	takesResults bool
+	calling      bool
+	// failedAt is zero again once a heartbeat has delivered checkpoints after callPause.
+	failedAt time.Time
+	// The next request leaves pace after sentAt, but not before notBefore, which the service sets. With a pace of 0,
+	// none is wanted.
+	pace              time.Duration
+	sentAt, notBefore time.Time
+	timer             *time.Timer
+}
+
+func (s *sender) usesCall() bool { return s.takesResults && s.failedAt.IsZero() }
+
+// followLeader reports all steps again after an upgrade of the service.
+func (o *outbox) followLeader(w *Worker, takesResults bool) {
+	upgraded := takesResults && !o.takesResults
+	o.takesResults = takesResults
+	if !upgraded {
+		return
+	}
+	o.hurry(w, gathered) // heartbeats no longer take what is urgent
+	for _, r := range w.shares.running {
+		if r.loop != nil {
+			r.loop.tell(gathered)
+		}
+	}
+}
+
+// hurry asks for a request with the urgent checkpoints.
+func (o *outbox) hurry(w *Worker, pace time.Duration) {
+	if o.pace == 0 || pace < o.pace {
+		o.pace = pace
+		o.schedule(w)
+	}
+}
+
+func (o *outbox) schedule(w *Worker) {
+	if o.timer != nil {
+		o.timer.Stop()
+	}
+	if o.pace > 0 && !o.calling && w.beating.Err() == nil {
+		o.timer = time.AfterFunc(max(time.Until(o.sentAt.Add(o.pace)), time.Until(o.notBefore)), w.sendResults)
+	}
+}
+
+func (w *Worker) sendResults() {
+	o := &w.shares.outbox
+	body := rest.ResultsRequest{Group: &w.opts.Group, InstanceID: w.InstanceID()}
+	w.edit(func(*state) { body.Checkpoints = o.beginCall(w) })
+	if body.Checkpoints == nil {
+		return
+	}
+	reply, err := ask[rest.ResultsReply](w.beating, w.replicas,
+		func(ctx context.Context, at *rest.Client) (*http.Response, error) { return at.PostResults(ctx, body) })
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	o.calling = false
+	if err != nil {
+		o.failedAt = time.Now()
+		o.pace = atOnce
+		o.schedule(w)
+		return
+	}
+	holding := len(o.holding(w.shares))
+	o.takeReceipts(w, reply.Saved, reply.CheckpointWaitSeconds)
+	if len(o.holding(w.shares)) < holding { // its handler has stopped meanwhile, and the next owner waits
+		w.hurry()
+		poke(w.shares.changed)
+	}
+}
+
+// beginCall returns nil if no call is needed. The lock is held.
+func (o *outbox) beginCall(w *Worker) []rest.CheckpointSave {
+	if o.calling {
+		return nil
+	}
+	o.pace = 0
+	names := o.waiting(w.shares, (*checkpoint).urgent)
+	if names == nil {
+		return nil
+	}
+	o.sentAt = time.Now()
+	if !o.usesCall() {
+		w.hurry()
+		return nil
+	}
+	o.calling = true
+	return o.pack(names)
+}

@@ -1,0 +1,221 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+// slots limits the steps that run at a time.
+type slots struct {
+	taken chan struct{}
+	// moves counts the signs of progress of those steps.
+	moves atomic.Int64
+}
+
+// newSlots returns nil for no limit.
+func newSlots(n int) *slots {
+	if n <= 0 {
+		return nil
+	}
+	return &slots{taken: make(chan struct{}, n)}
+}
+
+// stepLoop runs the steps of one share. The worker's lock guards what changes.
+type stepLoop struct {
+	*Share
+
+	opts   StepOptions
+	slots  *slots
+	once   Handler
+	record *stepRecord
+
+	// A step waits until wakeAt, is then queued for a slot, and is then stepping.
+	wakeAt           time.Time
+	queued, stepping bool
+	seenMoves        int64
+	// toldAt is when a success was last put into the outbox.
+	toldAt      time.Time
+	spins       int
+	spinWarning *sync.Once
+}
+
+// attempt is the state at the start of one step.
+type attempt struct {
+	began time.Time
+	// extra is the operator's request that it answers.
+	extra    int64
+	value    string
+	position int64
+}
+
+func (l *stepLoop) run(ctx context.Context) error {
+	if _, err := l.Own(ctx); err != nil {
+		return err
+	}
+	if !l.awaitCheckpoints(ctx) {
+		return nil
+	}
+	l.locked(l.takeOver)
+	l.Ready()
+	for l.awaitTime(ctx) && l.awaitSlot(ctx) {
+		a, err := l.inSlot(ctx)
+		switch {
+		case a == nil:
+		case ctx.Err() != nil: // a step that was cut is no success, and has not used up its period
+			l.locked(l.noteCut)
+			return err
+		case err == nil:
+			l.locked(func() { l.noteSuccess(a) })
+		case !l.retries(ctx, err):
+			return err
+		}
+	}
+	return nil
+}
+
+// awaitCheckpoints keeps a step from starting from nothing on an older service. Meanwhile it does not count as served.
+func (l *stepLoop) awaitCheckpoints(ctx context.Context) (goesOn bool) {
+	missing := func() bool { return errors.Is(l.withCheckpoint(func(*checkpoint) {}), ErrNoCheckpoints) }
+	if missing() {
+		l.logger().Warn("this version of coordsvc keeps no checkpoints; upgrade the service, and the step starts")
+		l.locked(func() {
+			l.starting = true
+			l.w.followOne(l.Subscription)
+		})
+	}
+	for missing() {
+		if !l.Sleep(ctx, time.Second) {
+			return false
+		}
+	}
+	return true
+}
+
+func (l *stepLoop) logger() *slog.Logger {
+	if l.w == nil {
+		return slog.New(slog.DiscardHandler)
+	}
+	return l.w.opts.Logger.With("subscription", l.Subscription)
+}
+
+// takeOver stores the time of a first step, so that restarts cannot put it off. It needs the lock.
+func (l *stepLoop) takeOver() {
+	c := l.checkpoint
+	r := &c.step
+	l.loop = l
+	l.record = r
+	r.takeOver(l.opts, c.steppedAt)
+	isFirst := r.every > 0 && r.due.IsZero()
+	if isFirst {
+		r.due = time.Now()
+		if l.w != nil {
+			r.due = r.due.Add(l.w.shares.firsts.delay(r.every))
+		}
+		c.beginPeriod(r.due.Add(-r.every))
+	}
+	r.place = r.due
+	l.wakeAt = r.due
+	l.countReport()
+	l.unproved = r.errors > 0 || !r.due.After(time.Now())
+	if isFirst || l.takesResults() {
+		l.tell(gathered)
+	}
+}
+
+func (l *stepLoop) takesResults() bool { return l.w != nil && l.w.shares.outbox.takesResults }
+
+// tell has the record sent. It needs the lock.
+func (l *stepLoop) tell(pace time.Duration) {
+	l.checkpoint.sequence++
+	l.hurryCheckpoint(l.checkpoint, pace)
+}
+
+// awaitTime waits until a step is due, or an operator asks for one.
+func (l *stepLoop) awaitTime(ctx context.Context) (goesOn bool) {
+	timer := time.NewTimer(time.Until(l.wakeAt))
+	defer timer.Stop()
+	select {
+	case <-timer.C:
+	case <-l.record.wake:
+		l.locked(func() { l.wakeAt = time.Now() })
+	case <-l.asked:
+	case <-ctx.Done():
+	}
+	return ctx.Err() == nil && !isClosed(l.asked)
+}
+
+func (l *stepLoop) awaitSlot(ctx context.Context) (taken bool) {
+	if l.slots == nil {
+		return true
+	}
+	l.locked(func() { l.queued = true })
+	defer l.locked(func() { l.queued = false })
+	select {
+	case l.slots.taken <- struct{}{}:
+		return true
+	case <-l.asked:
+	case <-ctx.Done():
+	}
+	return false
+}
+
+// waitsInOrder reports whether the step is not due, or stands in a queue that has moved since the last call. A queue
+// excuses one period at most. It needs the lock.
+func (l *stepLoop) waitsInOrder() bool {
+	if !l.queued {
+		return time.Now().Before(l.wakeAt)
+	}
+	before := l.seenMoves
+	l.seenMoves = l.slots.moves.Load()
+	return l.seenMoves != before && (l.record.every == 0 || time.Since(l.wakeAt) < l.record.every)
+}
+
+// inSlot runs one step, and frees its slot. The attempt is nil if a stop came first.
+func (l *stepLoop) inSlot(ctx context.Context) (a *attempt, err error) {
+	if l.slots != nil {
+		defer func() { <-l.slots.taken }()
+	}
+	l.locked(func() { a = l.begin() })
+	if a == nil {
+		return nil, nil
+	}
+	defer l.locked(func() { l.stepping = false })
+	limited := ctx
+	if l.opts.Timeout > 0 {
+		var cancel context.CancelFunc
+		limited, cancel = context.WithTimeout(ctx, l.opts.Timeout)
+		defer cancel()
+	}
+	if l.w == nil {
+		err = l.once(limited, l.Share)
+	} else {
+		err = l.w.contained(l.Subscription, func() error { return l.once(limited, l.Share) })
+	}
+	if limited.Err() != nil && ctx.Err() == nil {
+		err = fmt.Errorf("the step has timed out after %s", l.opts.Timeout)
+	}
+	return a, err
+}
+
+// begin needs the lock.
+func (l *stepLoop) begin() *attempt {
+	if isClosed(l.asked) {
+		return nil
+	}
+	select {
+	case <-l.record.wake: // this step answers that request
+	default:
+	}
+	l.stepping = true
+	l.nextIn = nil
+	l.countReport()
+	return &attempt{began: time.Now(), extra: l.record.extraAsked, value: l.checkpoint.value, position: l.position()}
+}
+
+func (l *stepLoop) position() int64 { return *cmp.Or(l.work.Position, new(int64)) }

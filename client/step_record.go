@@ -1,0 +1,117 @@
+package client
+
+import (
+	"math/rand/v2"
+	"time"
+
+	"github.com/coordsvc/coordsvc/client/rest"
+)
+
+// stepRecord has the schedule and the results of one grant's steps. It travels with the checkpoint.
+type stepRecord struct {
+	// inherited is true if the grant had a record, and begun once a step has taken it over.
+	inherited, begun bool
+	every, timeout   time.Duration
+	// due moves on only with a success, or with Share.NextIn. place is any due time by the period alone.
+	due, place time.Time
+	// errors counts the failed steps in a row, also of earlier owners.
+	succeeded, failed, errors int64
+	succeededAt, errorAt      time.Time
+	took                      time.Duration
+	lastError                 string
+	// An operator waits for a step while extraAsked is above extraDone. wake then ends the wait for the due time.
+	extraAsked, extraDone int64
+	wake                  chan struct{}
+	// stopBy is when a stop will cut the running step. cutBy names the setting, once it has.
+	stopBy time.Time
+	cutBy  string
+}
+
+func inheritStep(granted *rest.GrantedStep) stepRecord {
+	r := stepRecord{wake: make(chan struct{}, 1), inherited: granted != nil}
+	if granted == nil {
+		return r
+	}
+	r.every = seconds(granted.EverySeconds)
+	r.errors = granted.Errors
+	if granted.DueInSeconds != nil {
+		r.due = time.Now().Add(seconds(*granted.DueInSeconds))
+	}
+	return r
+}
+
+func (r *stepRecord) askForExtra(number *int64) {
+	if number != nil && *number > r.extraAsked {
+		r.extraAsked = *number
+		poke(r.wake)
+	}
+}
+
+// takeOver continues the schedule of earlier owners. It leaves due zero if a periodic step is a first one.
+func (r *stepRecord) takeOver(o StepOptions, steppedAt time.Time) {
+	known := r.inherited || r.begun
+	samePeriod := (r.every - o.Every).Abs() < time.Millisecond
+	switch {
+	case known && (samePeriod || r.due.IsZero()):
+	case o.Every <= 0 || steppedAt.IsZero():
+		r.due = time.Time{}
+	default:
+		r.due = steppedAt.Add(o.Every)
+	}
+	r.begun = true
+	r.every = max(o.Every, 0)
+	r.timeout = o.Timeout
+	r.stopBy = time.Time{}
+}
+
+// dueAfter returns the subscription's place in the period that is nearest to one period after a step's start.
+func (r *stepRecord) dueAfter(began time.Time) time.Time {
+	if r.every == 0 {
+		return time.Time{}
+	}
+	return r.place.Add(began.Sub(r.place).Round(r.every) + r.every)
+}
+
+func (r *stepRecord) report() *rest.StepReport {
+	m := &rest.StepReport{
+		EverySeconds: unlessZero(r.every.Seconds()), TimeoutSeconds: unlessZero(r.timeout.Seconds()),
+		DueInSeconds: secondsUntil(r.due), Errors: unlessZero(r.errors), ExtraStep: unlessZero(r.extraDone),
+		StopInSeconds: secondsUntil(r.stopBy), CutBy: unlessZero(r.cutBy),
+	}
+	if r.succeeded > 0 {
+		m.Succeeded = new(r.succeeded)
+		m.SuccessAgeSeconds = new(time.Since(r.succeededAt).Seconds())
+		m.DurationSeconds = new(r.took.Seconds())
+	}
+	if r.failed > 0 {
+		m.Failed = new(r.failed)
+		m.Error = new(r.lastError)
+		m.ErrorAgeSeconds = new(time.Since(r.errorAt).Seconds())
+	}
+	return m
+}
+
+func secondsUntil(t time.Time) *float64 {
+	if t.IsZero() {
+		return nil
+	}
+	return new(time.Until(t).Seconds())
+}
+
+// A worker runs firstsAtOnce first steps at once, and then one in each firstsEvery.
+const (
+	firstsAtOnce = 10
+	firstsEvery  = time.Minute
+)
+
+// firstSteps lets a new subscription start at once, and keeps thousands from doing so.
+type firstSteps struct{ spentUntil time.Time }
+
+func (f *firstSteps) delay(every time.Duration) time.Duration {
+	spent := max(time.Until(f.spentUntil), 0) + firstsEvery
+	if spent > firstsAtOnce*firstsEvery {
+		return rand.N(every) //nolint:gosec // no secret
+	}
+	f.spentUntil = time.Now().Add(spent)
+	return 0
+}

@@ -1,0 +1,125 @@
+package client
+
+import (
+	"context"
+	"math/rand/v2"
+	"time"
+)
+
+const (
+	// retriesInPlace is how many errors in a row a step may have before its run fails.
+	retriesInPlace = 2
+	// longestRetryWait applies while the service does not answer.
+	longestRetryWait = 30 * time.Second
+	// quietSuccesses is how often a step without a period sends successes that have changed nothing.
+	quietSuccesses = time.Minute
+	// So many steps in a row, each without progress and shorter than spinTime, get a warning.
+	spinsToWarn = 100
+	spinTime    = 50 * time.Millisecond
+)
+
+// noteSuccess needs the lock.
+func (l *stepLoop) noteSuccess(a *attempt) {
+	r := l.record
+	awaited := r.succeeded == 0 || r.errors > 0 || a.extra > r.extraDone || l.nextIn != nil
+	r.succeeded++
+	r.succeededAt = time.Now()
+	r.took = time.Since(a.began)
+	r.errors = 0
+	r.extraDone = a.extra
+	if !a.began.Before(r.due) { // an operator's extra step leaves the schedule alone
+		r.due = r.dueAfter(a.began)
+		if r.every > 0 {
+			l.checkpoint.beginPeriod(a.began)
+		}
+	}
+	if l.nextIn != nil {
+		r.due = time.Now().Add(*l.nextIn)
+	}
+	l.wakeAt = r.due
+	l.unproved = false
+	if r.every > 0 || l.takesResults() && (awaited || time.Since(l.toldAt) >= quietSuccesses) {
+		l.toldAt = time.Now()
+		l.tell(gathered)
+	}
+	l.warnOfSpinning(a)
+}
+
+func (l *stepLoop) warnOfSpinning(a *attempt) {
+	l.spins++
+	advanced := l.checkpoint.value != a.value || l.position() != a.position
+	if advanced || !l.record.due.IsZero() || l.record.took >= spinTime {
+		l.spins = 0
+	}
+	if l.spins == spinsToWarn {
+		l.spinWarning.Do(func() {
+			l.logger().Warn("step repeats without a pause or progress; set StepOptions.Every, or call Share.NextIn")
+		})
+	}
+}
+
+// noteCut needs the lock.
+func (l *stepLoop) noteCut() {
+	if l.limitedBy == "" {
+		return
+	}
+	l.logger().Warn("step was cut, and will be repeated", "by", l.limitedBy)
+	if l.takesResults() {
+		l.record.cutBy = l.limitedBy
+		l.tell(atOnce)
+	}
+}
+
+// retries reports whether a failed step is tried again in place. Only the service can start another run, so a run fails
+// only once the service has confirmed the count.
+func (l *stepLoop) retries(ctx context.Context, failure error) bool {
+	if l.w == nil || isClosed(l.asked) {
+		return false
+	}
+	l.locked(func() { l.noteError(failure) })
+	if l.record.errors > retriesInPlace && l.isConfirmedBy(ctx, l.wakeAt) {
+		return false
+	}
+	l.logger().Warn("step failed; retrying", "errors", l.record.errors, "error", failure)
+	return true
+}
+
+func (l *stepLoop) noteError(failure error) {
+	r := l.record
+	r.failed++
+	r.errors++
+	r.lastError = clipReason(failure.Error())
+	r.errorAt = time.Now()
+	wait := min(time.Second<<min(r.errors-1, 5), longestRetryWait)
+	wait -= rand.N(wait / 4) //nolint:gosec // no secret
+	l.wakeAt = time.Now().Add(wait)
+	if l.nextIn != nil && *l.nextIn > wait {
+		r.due = time.Now().Add(*l.nextIn)
+		l.wakeAt = r.due
+	}
+	l.tell(gathered)
+}
+
+// isConfirmedBy waits for the service's answer to the newest save, until a deadline or a stop.
+func (l *stepLoop) isConfirmedBy(ctx context.Context, deadline time.Time) bool {
+	ctx, cancel := context.WithDeadline(ctx, deadline)
+	defer cancel()
+	for {
+		var c checkpoint
+		var ignored bool
+		l.locked(func() {
+			c = *l.checkpoint
+			ignored = l.w.shares.outbox.ignored
+		})
+		if !c.unsettled() || ignored {
+			return true
+		}
+		select {
+		case <-c.answered:
+		case <-l.asked:
+			return false
+		case <-ctx.Done():
+			return false
+		}
+	}
+}

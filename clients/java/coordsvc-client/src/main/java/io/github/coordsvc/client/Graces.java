@@ -1,0 +1,45 @@
+package io.github.coordsvc.client;
+
+/**
+ * Decides how long a handler may go on after an order to stop. grace is negative unless it was set.
+ */
+record Graces(double grace, Departure departure, Outbox outbox) {
+  /** The last worker leaves time for its last messages before Docker's SIGKILL after 10 s. */
+  static final double LAST_WORKER_STOP = 7;
+
+  /** A step has this. Of a drain above USUAL_DRAIN, it has all but AFTER_LAST_STEP. */
+  private static final double STEP_GRACE = 10;
+
+  private static final double USUAL_DRAIN = 30;
+  private static final double AFTER_LAST_STEP = 5;
+
+  Deadline deadline(Share share, Fields order, double now) {
+    Deadline end =
+        grace >= 0 || share.steps == null
+            ? Deadline.after(now, Math.max(grace, 0), "its grace of")
+            : ofStep(order, now);
+    if (order.is("last") && !hasLongDrain()) {
+      end = end.orEarlier(Deadline.after(departure.since(), LAST_WORKER_STOP, "the last worker's"));
+    }
+    return end.orEarlier(drainFrom(departure.since()));
+  }
+
+  private Deadline drainFrom(double start) {
+    return Deadline.after(start, departure.length, "the drain of");
+  }
+
+  private boolean hasLongDrain() {
+    return departure.length > USUAL_DRAIN && outbox.takesResults;
+  }
+
+  private Deadline ofStep(Fields order, double now) {
+    Deadline end = Deadline.after(now, STEP_GRACE, "the default grace of");
+    if (hasLongDrain() && (departure.hasBegun() || order.text("reason").equals("moved"))) {
+      end = drainFrom(Math.min(departure.since(), now) - AFTER_LAST_STEP);
+    }
+    double patience = Math.rint(order.number("patience_seconds", 0));
+    return departure.hasBegun() || now + patience <= end.at()
+        ? end
+        : Deadline.after(now, patience, "balancing's limit of");
+  }
+}

@@ -1,0 +1,160 @@
+"""The way of checkpoints to the service."""
+
+import json
+import math
+from collections.abc import Callable, Container
+
+from ._checkpoint import AT_ONCE, GATHERED, TOO_OLD, Checkpoint
+from ._member import Answer, Member, log
+from ._service import Json
+from ._step_record import FirstSteps
+from ._threads import clock
+
+# How much of a request its checkpoints may take. The rest follows at once.
+MAX_SENT = 256 << 10
+# How long heartbeats carry all checkpoints after a call for results has failed. They have the retries.
+CALL_PAUSE = 10.0
+
+
+class Outbox:
+    """Sends the checkpoints of a worker's grants until the service has answered them, on the worker's thread."""
+
+    def __init__(self, running: Container[str], member: Member) -> None:
+        self.takes_results = False  # the leader has the call for results, and knows steps
+        self.ignored = False  # the service was rolled back to a version without checkpoints
+        self.firsts = FirstSteps()
+        self._running, self._member = running, member
+        self._by_name: dict[str, Checkpoint] = {}
+        # The next request leaves _pace after _sent_at, but not before _not_before, which the service sets.
+        self._pace = math.inf
+        self._sent_at = self._not_before = clock() - GATHERED
+        self._calling = False
+        self._failed_at: float | None = None
+
+    def of(self, name: str, token: int) -> Checkpoint | None:
+        found = self._by_name.get(name)
+        return found if found and found.token == token else None
+
+    def follow(self, grants: list[Json], takes_results: bool) -> None:
+        """Take the checkpoints of new grants, and drop those that neither a handler nor the service needs."""
+        upgraded = takes_results and not self.takes_results
+        self.takes_results = takes_results
+        listed = {grant["subscription"] for grant in grants}
+        for name, known in list(self._by_name.items()):
+            if name not in listed and name not in self._running and (self.ignored or not known.unsettled):
+                del self._by_name[name]
+            elif upgraded and (known.step.begun or known.urgent):
+                known.tell()
+        for grant in grants:
+            # Under a known token, this process has the newest value.
+            taken = self.of(grant["subscription"], grant["fencing_token"]) or self._adopt(grant)
+            if taken and "extra_step" in grant:
+                taken.step.ask_for_extra(grant["extra_step"])
+
+    def _adopt(self, grant: Json) -> Checkpoint | None:
+        if (given := grant.get("checkpoint")) is None:
+            return None
+        taken = Checkpoint(grant["fencing_token"], given.get("json", "null"), self._hurry)
+        if "step_age_seconds" in given:
+            taken.stepped_at = clock() - given["step_age_seconds"]
+        if "step" in given:
+            taken.step.inherit(given["step"])
+        self._by_name[grant["subscription"]] = taken
+        return taken
+
+    def holding(self) -> list[str]:
+        """The stopped subscriptions whose next owners must wait for their last checkpoints."""
+        if self.ignored:
+            return []
+        return [name for name, known in self._by_name.items() if known.unsettled and name not in self._running]
+
+    def _waiting(self, wanted: Callable[[Checkpoint], bool]) -> list[str]:
+        """Unsettled checkpoints of running handlers, first those that have waited longest."""
+        names = [name for name, c in self._by_name.items() if c.unsettled and name in self._running and wanted(c)]
+        return sorted(names, key=lambda name: self._by_name[name].sent_at)
+
+    def _urgent(self) -> list[str]:
+        return self._waiting(lambda known: known.urgent)
+
+    def _uses_call(self) -> bool:
+        return self.takes_results and self._failed_at is None
+
+    def describe(self) -> Json:
+        """A heartbeat takes the checkpoints of stopped handlers, and those that no call for results will take."""
+        names = self.holding()
+        for name in names:
+            self._by_name[name].make_urgent()
+        if clock() >= self._not_before:
+            names += self._waiting(lambda known: not (self._uses_call() and known.urgent))
+        saves = self._pack(names)
+        return {"checkpoints": saves, "flush": any(self._by_name[name].urgent for name in names)} if saves else {}
+
+    def _pack(self, names: list[str]) -> list[Json]:
+        """Return the saves that fit into one request, and make the others urgent."""
+        saves, room, now = [], MAX_SENT, clock()
+        for name in names:
+            known = self._by_name[name]
+            message = known.message(name, self.takes_results)
+            room -= len(json.dumps(message)) + 2
+            if room < 0:
+                known.make_urgent()
+            else:
+                known.sent_at = now
+                saves.append(message)
+        return saves
+
+    def settle(self, reply: Json) -> None:
+        """Apply the answer to a request that had checkpoints."""
+        if "saved" not in reply and not self.ignored:
+            log.warning(TOO_OLD)
+        self.ignored = "saved" not in reply
+        if self._failed_at is not None and clock() >= self._failed_at + CALL_PAUSE:
+            self._failed_at = None
+        for receipt in reply.get("saved", []):
+            if known := self.of(receipt["subscription"], receipt["fencing_token"]):
+                known.settle(receipt)
+        if wait := reply.get("checkpoint_wait_seconds"):
+            self._not_before = clock() + wait
+        # Without a newer request to send, those that are left did not fit, or the store did not take them.
+        if self._pace == math.inf and not self._calling and (wait or self._uses_call()) and self._urgent():
+            self._pace = AT_ONCE
+
+    def _hurry(self, pace: float) -> None:
+        """Any thread may call it, after it has made a checkpoint urgent."""
+
+        def quicken() -> None:
+            self._pace = min(self._pace, pace)
+
+        if pace < self._pace:
+            self._member.post(quicken)
+
+    def advance(self, now: float) -> float:
+        """Send the urgent checkpoints if that is due, and return the next deadline."""
+        due = math.inf if self._calling else max(self._sent_at + self._pace, self._not_before)
+        if now < due:
+            return due
+        self._pace = math.inf
+        if names := self._urgent():
+            self._sent_at = now
+            self._send(names)
+        return math.inf
+
+    def _send(self, names: list[str]) -> None:
+        member = self._member
+        if not self._uses_call():
+            member.hurry()
+            return
+        body: Json = {key: member.who[key] for key in ("group", "instance_id")}
+        body["checkpoints"] = self._pack(names)
+        self._calling = True
+        member.send(lambda: member.service.call("/v1/results", body), self._answered)
+
+    def _answered(self, answer: Answer) -> None:
+        self._calling = False
+        if answer.exception():
+            self._failed_at, self._pace = clock(), AT_ONCE
+            return
+        holding = self.holding()
+        self.settle(answer.result())
+        if holding and holding != self.holding():  # its handler has stopped meanwhile, and the next owner waits
+            self._member.hurry()

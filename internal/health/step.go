@@ -1,0 +1,46 @@
+package health
+
+import (
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// leastLateness is more than a result needs to reach the service, and than the usual spread of durations.
+const leastLateness = 5 * time.Second
+
+// Lateness returns for how long a periodic step should have ended, or 0. x may be nil.
+func Lateness(s *state.State, now time.Time, x *state.Placement) time.Duration {
+	if x == nil || x.Pause != nil {
+		return 0
+	}
+	from := s.StepOf(x, now).LateFrom()
+	if from.IsZero() || now.Sub(from) < leastLateness {
+		return 0
+	}
+	return now.Sub(from)
+}
+
+// LateSteps describes a group's late steps. With over lateStepsRead of them, both figures are lower bounds.
+type LateSteps struct {
+	Count   int
+	Longest time.Duration
+}
+
+// lateStepsRead limits the records that are read for LateSteps.
+const lateStepsRead = 1000
+
+func lateStepsOf(s *state.State, now time.Time, group string) (all LateSteps) {
+	read := 0
+	for name := range s.Checkpoints.LateBy(group, now.Add(-leastLateness)) {
+		if late := Lateness(s, now, s.Placements.Get(name)); late > 0 {
+			all.Count++
+			all.Longest = late
+		}
+		read++
+		if read == lateStepsRead {
+			break
+		}
+	}
+	return all
+}

@@ -1,0 +1,156 @@
+package placement
+
+import (
+	"cmp"
+	"math"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// A step is judged by its results and its due time. The worker keeps the schedule, and retries an error in place. The
+// service stores its reports for the next owner, and reads them here:
+//
+//	a success                  ends a streak of failures: see streak.go
+//	a due step without a sign  is stalled after StallLimit
+//	a step that delays a stop  counts as served until the deadline that its worker has announced: see alarm.go
+//	results during a rollout   tell a bad version from an outage: see marks.go
+
+// These keep a worker's numbers within what a time can hold, and what every client can count on from.
+const (
+	longestLength = 100 * 365 * 24 * time.Hour
+	mostErrors    = 1 << 30
+	mostSteps     = 1 << 48
+)
+
+func offsetOf(seconds float64) time.Duration {
+	limit := longestLength.Seconds()
+	return time.Duration(math.Round(min(max(seconds, -limit), limit) * float64(time.Second)))
+}
+
+func lengthOf(seconds float64) time.Duration { return max(offsetOf(seconds), 0) }
+
+func timeIn(now time.Time, seconds *float64) time.Time {
+	if seconds == nil {
+		return time.Time{}
+	}
+	return now.Add(offsetOf(*seconds)).UTC()
+}
+
+// recordStep adds a report to the checkpoint c, which replaces old.
+func recordStep(d *state.Draft, x *state.Placement, old, c *state.Checkpoint, report *model.StepReport) {
+	isNew := old == nil || old.SavedBy == "" && old.SteppedAt.IsZero()
+	step := *cmp.Or(old.Step(), &state.Step{NotRunYet: isNew})
+	if step.Token != c.Token {
+		step.StepRun = state.StepRun{Token: c.Token}
+	}
+	step.Sequence = c.Sequence
+	before := step.StepRun
+	news := applyReport(&step, report, d.Now)
+	if news.Succeeded > 0 {
+		step.SucceededOn = x.Run.Version
+	}
+	c.StoredStep = &step
+	d.StepResults = append(d.StepResults, state.StepResults{StepCounts: news, Group: x.Group})
+	noteStepInRollout(d, x, old, c, news.Succeeded > 0)
+
+	proves := x.Unproved() && before.Succeeded == 0 && step.Succeeded > 0
+	if proves || !step.StopBy.IsZero() {
+		d.MarkPlacement(x.Name())
+	}
+	if x.ExtraStep != 0 && x.ExtraStep == uint64(max(report.ExtraStep, 0)) {
+		done := *x
+		done.ExtraStep = 0
+		d.PutPlacement(x.Name(), &done)
+	}
+}
+
+// applyReport returns the results that the record did not have yet.
+func applyReport(step *state.Step, report *model.StepReport, now time.Time) (news model.StepCounts) {
+	step.Schedule = model.Schedule{
+		Every: lengthOf(report.EverySeconds), DueAt: timeIn(now, report.DueInSeconds),
+		Errors: min(max(report.Errors, 0), mostErrors),
+	}
+	step.Timeout = lengthOf(report.TimeoutSeconds)
+	step.StopBy = timeIn(now, report.StopInSeconds)
+	if succeeded := min(report.Succeeded, mostSteps); succeeded > step.Succeeded {
+		news.Succeeded = succeeded - step.Succeeded
+		step.Succeeded = succeeded
+		step.SucceededAt = now.Add(-lengthOf(report.SuccessAgeSeconds)).UTC()
+		step.Took = lengthOf(report.DurationSeconds)
+		step.NotRunYet = false
+		news.Seconds = float64(news.Succeeded) * step.Took.Seconds()
+	}
+	if failed := min(report.Failed, mostSteps); failed > step.Failed {
+		news.Failed = failed - step.Failed
+		step.Failed = failed
+		step.Error = model.ClipDetail(report.Error)
+		step.ErrorAt = now.Add(-lengthOf(report.ErrorAgeSeconds)).UTC()
+	}
+	if report.CutBy != "" && step.CutBy == "" {
+		news.Cut = 1
+		step.CutBy = model.ClipDetail(report.CutBy)
+	}
+	return news
+}
+
+// stepAfresh returns a step's record after an operator has replaced its checkpoint. The next step is a first one.
+func stepAfresh(old *state.Step, token uint64) *state.Step {
+	if old == nil {
+		return nil
+	}
+	step := *old
+	step.Schedule = model.Schedule{Every: old.Every}
+	step.StepRun = state.StepRun{Token: token}
+	step.ReshapedIn = 0
+	return &step
+}
+
+// StallLimit returns how long a handler may give no sign of progress, or 0 for ever. step is nil for a loop.
+func (r Rules) StallLimit(s *state.State, group string, step *state.Step) time.Duration {
+	stuckAfter := r.StuckAfter(group)
+	switch within := s.Workloads.Of(group).ReportWithin; {
+	case within > 0:
+		return within
+	case step == nil || stuckAfter <= 0:
+		return 0
+	case step.Timeout > 0: // its worker ends it, if it can
+		return step.Timeout + stuckAfter
+	case step.Periodic():
+		return max(stuckAfter, step.Every, 2*step.Took)
+	}
+	return 0
+}
+
+// longestPatience limits how long balancing waits for a step.
+const longestPatience = time.Hour
+
+func (r Rules) patienceWith(s *state.State, x *state.Placement) time.Duration {
+	if !x.Patient {
+		return 0
+	}
+	step := cmp.Or(s.StepOfRun(x), &state.Step{})
+	limit := cmp.Or(r.StallLimit(s, x.Group, step), longestPatience)
+	return min(max(limit, 2*step.Took), longestPatience) // a long job may report more often than report_within
+}
+
+// mayBePatient reports whether the stop that begins now can wait for the running step.
+func (o *ownership) mayBePatient(end model.RunEnd) bool {
+	return end == model.RunMoved && o.NextReason == state.ForBalance && o.d.StepOfRun(o.Placement).Periodic() &&
+		o.d.Stalls.On(o.Group, o.Owner.ID, o.Subscription) == nil
+}
+
+// StepStopsBy returns when a stopping owner will cut its running step, or zero.
+func StepStopsBy(s *state.State, x *state.Placement) time.Time {
+	if x.Phase != model.PhaseStopping || !x.StoppedBy.IsZero() {
+		return time.Time{}
+	}
+	return cmp.Or(s.StepOfRun(x), &state.Step{}).StopBy
+}
+
+// hasSucceeded reports whether a step of the current run has.
+func (o *ownership) hasSucceeded() bool {
+	step := o.d.StepOfRun(o.Placement)
+	return step != nil && step.Succeeded > 0
+}

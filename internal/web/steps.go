@@ -1,0 +1,72 @@
+package web
+
+import (
+	"cmp"
+
+	"github.com/coordsvc/coordsvc/internal/query"
+	"github.com/coordsvc/coordsvc/internal/state"
+	"github.com/coordsvc/coordsvc/internal/web/views"
+)
+
+// stepOf is the section of a subscription's page. It is nil unless the handler is a step.
+func (p *screen) stepOf(x *query.Placement) node {
+	s := x.Step
+	if s == nil {
+		return nil
+	}
+	return section("Step", views.Facts(
+		fact("Every", periodOf(s)),
+		fact("Last success", p.lastSuccess(s)),
+		fact("Took", durationOf(s)),
+		fact("Next", p.nextStep(x)),
+		fact("Timeout", when(s.Timeout > 0, length(s.Timeout))),
+		fact("Last error", p.lastError(s)),
+	))
+}
+
+// steps is the table of a group's page.
+func (p *screen) steps(b *query.Board) node {
+	layout := []views.Column{
+		{Name: "Subscription"},
+		{Name: "Every", Width: views.WidthShare, Wide: true},
+		{Name: "Last success", Width: views.WidthWhen},
+		{Name: "Took", Width: views.WidthShare, Wide: true},
+		{Name: "Next", Width: views.WidthWhen},
+		{Name: "Last error", Wide: true},
+	}
+	return when(b.Steps.Total > 0, extract(p, "steps", "Steps", layout, b.Steps, func(x *query.Placement) views.Row {
+		return row(elementID("step", x.Subscription), p.subscriptionLink(x.Group, x.Subscription), periodOf(x.Step),
+			p.lastSuccess(x.Step), durationOf(x.Step), p.nextStep(x), p.lastError(x.Step))
+	}))
+}
+
+func periodOf(s *state.Step) node { return pick(s.Periodic(), all(length(s.Every)), dim("no period")) }
+
+func durationOf(s *state.Step) node {
+	return when(!s.SucceededAt.IsZero(), behindText(s.Took.Seconds()))
+}
+
+func (m moment) lastSuccess(s *state.Step) node {
+	return cmp.Or(m.ago(s.SucceededAt), dim(pick(s.NotRunYet, "not run yet", "not known")))
+}
+
+func (m moment) nextStep(x *query.Placement) node {
+	switch {
+	case x.Pause != nil:
+		return dim("paused")
+	case x.Late > 0:
+		return span("late", say("late by {}", m.age(x.Step.LateFrom())))
+	case x.ExtraStep != 0:
+		return say("requested")
+	case x.Step.DueAt.After(m.now):
+		return m.clock(x.Step.DueAt)
+	}
+	return say("now")
+}
+
+func (m moment) lastError(s *state.Step) node {
+	if s.Errors == 0 {
+		return dim(name(s.Error), say("({})", m.ago(s.ErrorAt)))
+	}
+	return all(span("late", name(s.Error)), when(s.Errors > 1, dim(say("({} in a row)", s.Errors))))
+}

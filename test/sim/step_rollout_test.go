@@ -1,0 +1,97 @@
+package sim
+
+import (
+	"context"
+	"fmt"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/client"
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
+)
+
+// replaceWhileReady replaces the workers as Kubernetes does, with a minReadySeconds of 30.
+func (f *fleet) replaceWhileReady() (replaced int) {
+	for i, old := range f.living() {
+		pod := f.spawn(fmt.Sprint("new-", i), "new")
+		for range 30 {
+			f.pass(time.Second)
+			if !pod.real.Ready() {
+				return replaced
+			}
+		}
+		f.announce(old, false)
+		replaced++
+	}
+	return replaced
+}
+
+func TestScenarioABadVersionThatChangesItsCheckpointsFormStopsItsRollout(t *testing.T) {
+	var j job
+	reshape := func(_ context.Context, _ *client.Share, last any) (any, error) {
+		if _, isOld := last.(float64); isOld {
+			return map[string]any{"page": last}, nil
+		}
+		return last, errPoll
+	}
+	byVersion := func(o *client.Options) {
+		if o.Labels[model.VersionLabel] == "new" {
+			step := client.Step(client.StepOptions{Every: 5 * time.Second}, reshape)
+			o.Handlers = map[string]client.Handler{"s{1..8}": step}
+		}
+	}
+	withSteps(t, 8, byVersion, j.every(5*time.Second), func(f *fleet) {
+		for _, id := range []string{"b", "c", "d"} {
+			f.spawn(id, "old")
+		}
+		f.pass(30 * time.Second)
+		assert.Equal(t, 1, f.replaceWhileReady())
+		f.pass(time.Minute)
+		assert.Equal(t, query.VerdictFailing, f.rollout("new").Verdict)
+		assert.Equal(t, 6, f.healthNow().Working)
+	})
+}
+
+func TestScenarioAGoodRolloutOfStepsOutlastsAnOutageNearItsEnd(t *testing.T) {
+	for name, c := range map[string]struct{ names, oldWorkersLeft int }{
+		"with an old worker": {6, 1}, "without one": {6, 0}, "with one name": {1, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var down atomic.Bool
+			j := job{takes: time.Second, then: func(*client.Share, int) error {
+				if down.Load() {
+					return errPoll
+				}
+				return nil
+			}}
+			withSteps(t, c.names, asItIs, j.every(2*time.Second), func(f *fleet) {
+				f.spawn("second", "old")
+				f.pass(20 * time.Second)
+				old := f.living()
+				f.spawn("third", "new")
+				f.pass(time.Second)
+				for _, p := range old[c.oldWorkersLeft:] {
+					f.announce(p, false)
+				}
+				for !f.leaderView().Rollouts.Current("g").HasStepped {
+					f.passFinely(100 * time.Millisecond)
+				}
+				for second := 0; second < 100 || f.rollout("new").Verdict != query.VerdictComplete; second++ {
+					down.Store(second < 90)
+					if second == 120 && c.oldWorkersLeft > 0 {
+						f.announce(old[0], false)
+					}
+					require.NotEqual(t, query.VerdictFailing, f.rollout("new").Verdict, second)
+					require.Less(t, second, 600)
+					f.pass(time.Second)
+				}
+				assert.Equal(t, c.names, f.rollout("new").Stepped)
+			})
+		})
+	}
+}
