@@ -17,7 +17,8 @@ func (f *agentFlags) registerStepsAndList(flags *pflag.FlagSet) {
 	parse.DurationVar(flags, &o.StepTimeout, "step-timeout", 0,
 		"with --every, end a step after this time, as a failure")
 	parse.DurationVar(flags, &o.Worker.Grace, "grace", 0,
-		"with --each, how long a planned stop waits before it signals the program (with --every: 10s or more)")
+		"with --each, how long a planned stop waits before it signals the program; without it, balancing and "+
+			"a long --drain-timeout give a step more (default 10s with --every)")
 	flags.IntVar(&o.Worker.AtOnce, "at-once", 0, "with --each, the most steps that run, or programs that start, at a time")
 	parse.ListVar(flags, &f.all, "all", "like --each, but run the program once for all names that this agent gets")
 	flags.StringVar(&o.List.Path, "list", "", "with --all, the file in which the agent keeps its names")

@@ -155,7 +155,7 @@ func placementNote(p *rest.Placement) string {
 	}
 	note(p.Condition == rest.ConditionUnserved, "unserved")
 	if s := p.Step; s != nil {
-		note(s.NotRunYet, "not run yet")
+		note(s.NotRunYet && s.Errors == 0, "not run yet")
 		note(s.LateSeconds > 0, "late by "+lengthText(s.LateSeconds))
 		note(s.RunRequested, "a run is requested")
 	}

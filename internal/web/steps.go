@@ -20,7 +20,7 @@ func (p *screen) stepOf(x *query.Placement) node {
 		fact("Took", durationOf(s)),
 		fact("Next", p.nextStep(x)),
 		fact("Timeout", when(s.Timeout > 0, length(s.Timeout))),
-		fact("Last error", p.lastError(s)),
+		fact("Last error", span("long", p.lastError(s))),
 	))
 }
 
@@ -47,6 +47,9 @@ func durationOf(s *state.Step) node {
 }
 
 func (m moment) lastSuccess(s *state.Step) node {
+	if s.NotRunYet && s.Errors > 0 {
+		return dim("never")
+	}
 	return cmp.Or(m.ago(s.SucceededAt), dim(pick(s.NotRunYet, "not run yet", "not known")))
 }
 

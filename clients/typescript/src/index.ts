@@ -5,7 +5,7 @@ export { add, type Changes, remove, sync, type SyncOptions } from "./members.js"
 export { Owners, shardOf, watchOwners } from "./owners.js";
 export { run, type RunOptions } from "./run.js";
 export type { Options } from "./service.js";
-export { type Handler, Share, type Stop } from "./share.js";
+export { type Handler, Share, type StepShare, type Stop } from "./share.js";
 export { step, type StepInput, type StepOptions, type StepResult, tryStep } from "./step.js";
 export { type Delivery, verify } from "./verify.js";
 export { Worker, type WorkerOptions } from "./worker.js";

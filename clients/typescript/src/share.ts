@@ -186,10 +186,7 @@ export class Share {
     if (this.steps) this.countReport();
   }
 
-  /**
-   * Chooses when the next step begins, counted from the end of this one. That holds also across owners, and if this
-   * step fails. Use 0 for a backlog.
-   */
+  /** @internal See StepShare. */
   nextIn(seconds: number): void {
     if (!Number.isFinite(seconds)) throw new RangeError(`nextIn is ${seconds}; give a number of seconds`);
     this.chosenWait = Math.max(seconds, 0);
@@ -262,6 +259,15 @@ export class Share {
     this.#ending.abort(new Lost(`${this.subscription} has ended for this process (token ${this.granted})`));
     this.#decide();
   }
+}
+
+/** The share that a step gets. */
+export interface StepShare extends Share {
+  /**
+   * Chooses when the next step begins, counted from the end of this one. That holds also across owners, and if this
+   * step fails. Use 0 for a backlog.
+   */
+  nextIn(seconds: number): void;
 }
 
 /** Works until `share.stopping` is set or `share.signal` is aborted, and settles when it has stopped. */

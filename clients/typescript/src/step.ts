@@ -1,5 +1,5 @@
 import type { Checkpoint } from "./checkpoint.js";
-import { type Handler, LONGEST_TIMER, Share } from "./share.js";
+import { type Handler, LONGEST_TIMER, Share, type StepShare } from "./share.js";
 import { Slots } from "./slots.js";
 import { runOnce, StepLoop } from "./step-loop.js";
 
@@ -21,7 +21,10 @@ export interface StepOptions {
  * is retried here twice. From the third error in a row on, the run fails, and the service starts it again from the last
  * checkpoint.
  */
-export function step(once: (share: Share) => unknown, { every = 0, atOnce, timeout = 0 }: StepOptions = {}): Handler {
+export function step(
+  once: (share: StepShare) => unknown,
+  { every = 0, atOnce, timeout = 0 }: StepOptions = {},
+): Handler {
   if (typeof once !== "function") throw new TypeError("the step is not a function; give it without calling it");
   if (!(Number.isFinite(every) && every >= 0)) throw new RangeError(`every is ${every}; give seconds`);
   if (!(Number.isFinite(timeout) && timeout >= 0 && timeout <= LONGEST_TIMER)) {
@@ -59,7 +62,7 @@ export interface StepResult {
 }
 
 /** Runs one step in a test, without a service. Both checkpoints pass through JSON, as they do between owners. */
-export async function tryStep(once: (share: Share) => unknown, input: StepInput = {}): Promise<StepResult> {
+export async function tryStep(once: (share: StepShare) => unknown, input: StepInput = {}): Promise<StepResult> {
   const share = new Share(input.subscription ?? "test", 1, input.index, input.config, input.checkpoint);
   await runOnce(once, share);
   return { checkpoint: share.checkpoint, nextIn: share.chosenWait };

@@ -145,8 +145,8 @@ func TestCompatReleasedTestsOfThePythonPackagePass(t *testing.T) {
 	})
 }
 
+// These tests have short heartbeat timeouts, so they do not run beside the compilers of the others.
 func TestCompatReleasedTestsOfTheTypeScriptPackagePass(t *testing.T) {
-	t.Parallel()
 	eachReplay(t, "typescript", func(r replay) {
 		r.useCurrent("clients/typescript/src")
 		for _, file := range r.glob("clients/typescript/test/*.test.ts") {
