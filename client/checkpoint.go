@@ -32,8 +32,8 @@ type checkpoint struct {
 	sequence, settled, flushed int64
 	// refusal is why the service has not stored the save with the number settled, or "".
 	refusal string
-	// sentIn is the number of the last request that had it.
-	sentIn int64
+	// sentAt is when a request last had it.
+	sentAt time.Time
 	// answered is closed and replaced when settled changes.
 	answered chan struct{}
 }

@@ -19,8 +19,7 @@ type outbox struct {
 	byName map[string]*checkpoint
 	sender
 	// ignored is true if the service has been rolled back to a version without checkpoints.
-	ignored  bool
-	requests int64
+	ignored bool
 }
 
 // of returns the checkpoint of a grant, or nil.
@@ -90,13 +89,12 @@ func (o *outbox) waiting(s *shares, wanted func(*checkpoint) bool) (names []stri
 			names = append(names, name)
 		}
 	}
-	slices.SortFunc(names, func(a, b string) int { return cmp.Compare(o.byName[a].sentIn, o.byName[b].sentIn) })
+	slices.SortFunc(names, func(a, b string) int { return o.byName[a].sentAt.Compare(o.byName[b].sentAt) })
 	return names
 }
 
 // pack returns the saves that fit into one request, and makes the others urgent.
 func (o *outbox) pack(names []string) (saves []rest.CheckpointSave) {
-	o.requests++
 	room := maxSaveBytes
 	for _, name := range names {
 		c := o.byName[name]
@@ -110,7 +108,7 @@ func (o *outbox) pack(names []string) (saves []rest.CheckpointSave) {
 			c.flushed = c.sequence
 			continue
 		}
-		c.sentIn = o.requests
+		c.sentAt = time.Now()
 		saves = append(saves, save)
 	}
 	return saves

@@ -18,6 +18,9 @@ const (
 // callPause is how long heartbeats carry all checkpoints after a call for results has failed. They have the retries.
 const callPause = 10 * time.Second
 
+// overlookedAfter is when a call also takes a plain save. On a slow store, the calls leave no turn for heartbeats.
+const overlookedAfter = 5 * time.Second
+
 // sender is the part of the outbox that decides when urgent checkpoints leave, and in which kind of request.
 type sender struct {
 	// takesResults is true if the leader has the call for results, and knows steps.
@@ -108,5 +111,6 @@ func (o *outbox) beginCall(w *Worker) []rest.CheckpointSave {
 		return nil
 	}
 	o.calling = true
-	return o.pack(names)
+	overlooked := func(c *checkpoint) bool { return !c.urgent() && time.Since(c.sentAt) > overlookedAfter }
+	return o.pack(append(names, o.waiting(w.shares, overlooked)...))
 }

@@ -21,6 +21,8 @@ type saver struct {
 	// values are the stored values, the oldest first.
 	values  []string
 	refusal string
+	// step is the report in the newest save.
+	step object
 	// inFlight runs once, after a save has arrived and before its receipt leaves.
 	inFlight func()
 }
@@ -62,6 +64,7 @@ func (s *saver) store(saves []any) (receipts []object) {
 	defer s.mu.Unlock()
 	for _, save := range saves {
 		receipt := maps.Clone(save.(object))
+		s.step, _ = receipt["step"].(object)
 		if s.refusal != "" {
 			receipt["refused"] = s.refusal
 		} else if value, has := receipt["json"].(string); has {

@@ -115,7 +115,7 @@ func (l *stepLoop) takeOver() {
 	if isFirst {
 		r.due = time.Now()
 		if l.w != nil {
-			r.due = r.due.Add(l.w.shares.firsts.delay(r.every))
+			r.due = r.due.Add(l.w.shares.firsts.delay(r.every, c.steppedAt))
 		}
 		c.beginPeriod(r.due.Add(-r.every))
 	}

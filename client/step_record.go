@@ -12,7 +12,7 @@ type stepRecord struct {
 	// inherited is true if the grant had a record, and begun once a step has taken it over.
 	inherited, begun bool
 	every, timeout   time.Duration
-	// due moves on only with a success, or with Share.NextIn. place is any due time by the period alone.
+	// due moves on only with a success, or with Share.NextIn. place is the next due time by the period alone.
 	due, place time.Time
 	// errors counts the failed steps in a row, also of earlier owners.
 	succeeded, failed, errors int64
@@ -62,14 +62,20 @@ func (r *stepRecord) takeOver(o StepOptions, steppedAt time.Time) {
 	r.every = max(o.Every, 0)
 	r.timeout = o.Timeout
 	r.stopBy = time.Time{}
+	if r.extraAsked > r.extraDone {
+		poke(r.wake)
+	}
 }
 
-// dueAfter returns the subscription's place in the period that is nearest to one period after a step's start.
-func (r *stepRecord) dueAfter(began time.Time) time.Time {
+// nextPlace moves a place that a step has used to the one nearest to a period after its start, and returns it.
+func (r *stepRecord) nextPlace(began time.Time) time.Time {
 	if r.every == 0 {
 		return time.Time{}
 	}
-	return r.place.Add(began.Sub(r.place).Round(r.every) + r.every)
+	if !began.Before(r.place) {
+		r.place = r.place.Add(began.Sub(r.place).Round(r.every) + r.every)
+	}
+	return r.place
 }
 
 func (r *stepRecord) report() *rest.StepReport {
@@ -107,7 +113,11 @@ const (
 // firstSteps lets a new subscription start at once, and keeps thousands from doing so.
 type firstSteps struct{ spentUntil time.Time }
 
-func (f *firstSteps) delay(every time.Duration) time.Duration {
+// delay never passes the time that a subscription had before its checkpoint was replaced.
+func (f *firstSteps) delay(every time.Duration, steppedAt time.Time) time.Duration {
+	if !steppedAt.IsZero() {
+		every = max(time.Until(steppedAt.Add(every)), 1)
+	}
 	spent := max(time.Until(f.spentUntil), 0) + firstsEvery
 	if spent > firstsAtOnce*firstsEvery {
 		return rand.N(every) //nolint:gosec // no secret

@@ -28,7 +28,7 @@ func (l *stepLoop) noteSuccess(a *attempt) {
 	r.errors = 0
 	r.extraDone = a.extra
 	if !a.began.Before(r.due) { // an operator's extra step leaves the schedule alone
-		r.due = r.dueAfter(a.began)
+		r.due = r.nextPlace(a.began)
 		if r.every > 0 {
 			l.checkpoint.beginPeriod(a.began)
 		}
@@ -73,10 +73,10 @@ func (l *stepLoop) noteCut() {
 // retries reports whether a failed step is tried again in place. Only the service can start another run, so a run fails
 // only once the service has confirmed the count.
 func (l *stepLoop) retries(ctx context.Context, failure error) bool {
+	l.locked(func() { l.noteError(failure) })
 	if l.w == nil || isClosed(l.asked) {
 		return false
 	}
-	l.locked(func() { l.noteError(failure) })
 	if l.record.errors > retriesInPlace && l.isConfirmedBy(ctx, l.wakeAt) {
 		return false
 	}

@@ -145,3 +145,68 @@ func TestTryStep_ReturnsWhatAFailedStepHasSavedAndChosen(t *testing.T) {
 	assert.Equal(t, client.StepResult[int]{Checkpoint: 2, NextIn: new(time.Minute)}, got)
 	assert.ErrorIs(t, err, assert.AnError)
 }
+
+func TestStep_KeepsItsPlaceAfterABacklogOnRequest(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		starts := make(chan time.Time, 10)
+		page := func(_ context.Context, share *client.Share, last int) (int, error) {
+			starts <- time.Now()
+			if last == 0 {
+				share.NextIn(0)
+			}
+			return last + 1, nil
+		}
+		granted := object{"step": object{"every_seconds": 3600, "due_in_seconds": 600}}
+		s := runSaver(t, client.Step(client.StepOptions{Every: time.Hour}, page), granted, "p-0")
+		s.locked(func() { s.list["serve"].([]object)[0]["extra_step"] = 7 })
+		asked := <-starts
+		assert.Equal(t, asked, <-starts)
+		assert.Equal(t, 10*time.Minute, (<-starts).Sub(asked))
+	})
+}
+
+func TestStep_SendsAnErrorAndItsChosenTimeAlsoDuringAStop(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		limited := func(_ context.Context, share *client.Share, _ int) (int, error) {
+			<-share.Stopping()
+			share.NextIn(time.Hour)
+			return 0, errors.New("429")
+		}
+		s := runSaver(t, client.Step(client.StepOptions{}, limited), object{}, "p-0")
+		pass(time.Minute)
+		stops := []object{{"subscription": "p-0", "fencing_token": 5, "reason": "moved"}}
+		s.locked(func() {
+			s.list = object{"serve": []object{}, "stop": stops, "revision": 6, "etag": "e", "takes_results": true}
+		})
+		pass(time.Minute)
+		s.locked(func() {
+			assert.Equal(t, "429", s.step["error"])
+			assert.InDelta(t, 3600, s.step["due_in_seconds"], 5)
+		})
+	})
+}
+
+func TestStep_LeavesPlainSavesTheirTurnOnASlowStore(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		idle := client.Step(client.StepOptions{Every: time.Second / 10},
+			func(context.Context, *client.Share, any) (any, error) { return nil, nil })
+		s := runSaver(t, func(ctx context.Context, share *client.Share) error {
+			if share.Index == "1" && share.Sleep(ctx, 20*time.Second) {
+				assert.NoError(t, share.Save(7))
+				<-ctx.Done()
+			}
+			return idle(ctx, share)
+		}, object{}, "p-0", "p-1")
+		others := s.answers["a"]
+		s.locked(func() { s.list["takes_results"] = true })
+		s.set("a", func(r request) (int, any) {
+			if r.path != "/v1/results" {
+				return others(r)
+			}
+			saved := s.store(r.body["checkpoints"].([]any))
+			return http.StatusOK, object{"saved": saved, "checkpoint_wait_seconds": 2.003}
+		})
+		pass(30 * time.Second)
+		assert.Equal(t, "7", s.newestValue())
+	})
+}

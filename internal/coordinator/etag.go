@@ -45,8 +45,7 @@ func etag(r *HeartbeatReply) string {
 		}
 		for _, s := range list.Stops {
 			h.number(s.Token)
-			h.text(s.Subscription)
-			h.flag(s.Patience > 0)
+			h.text(s.Subscription, string(s.Reason))
 		}
 		h.flag(list.StopWhenCutOff)
 		h.number(list.Changed)

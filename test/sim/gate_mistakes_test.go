@@ -35,7 +35,7 @@ var gateMistakes = []mistake{
 	{"a receipt confirms later saves", "../client/checkpoint_outbox.go", "= receipt.Sequence", "= c.sequence"},
 	{
 		"a period counts from a step's end", "../client/step_results.go",
-		"r.dueAfter(a.began)", "time.Now().Add(r.every)",
+		"r.nextPlace(a.began)", "time.Now().Add(r.every)",
 	},
 	{"a refused flush succeeds", "../client/checkpoint.go", `c.refusal != ""`, "false"},
 	{"an operator's value erases the schedule", "rules/placement/checkpoint.go", "old.SteppedAt", "time.Time{}"},

@@ -169,7 +169,7 @@ func TestScenarioALongStepEndsInPeaceOrItsRunSaysWhatHasCutIt(t *testing.T) {
 	}{
 		"a join":              {join, 0, 0, ""},
 		"a join with a grace": {join, 0, 5 * time.Second, "its grace of 5s"},
-		"a join and a pause":  {joinAndPause, 0, 0, "the default grace of 10s"},
+		"a join and a pause":  {joinAndPause, time.Hour, 0, "the default grace of 10s"},
 		"a long drain":        {deploy, 2 * time.Minute, 0, ""},
 		"too short a drain":   {deploy, time.Minute, 0, "the drain timeout of 1m0s"},
 		"the default drain":   {deploy, 0, 0, "the default grace of 10s"},

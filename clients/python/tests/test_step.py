@@ -33,7 +33,9 @@ async def test_a_step_can_be_tested_without_a_service():
     assert seen == [41, 42, 42]
 
 
-@pytest.mark.parametrize("options", [{"every": -1}, {"every": math.inf}, {"every": "30s"}, {"at_once": 0.5}])
+@pytest.mark.parametrize(
+    "options", [{"every": -1}, {"every": math.inf}, {"every": "30s"}, {"at_once": 0.5}, {"timeout": -1}]
+)
 def test_a_wrong_option_of_a_step_is_named(options):
     with pytest.raises(ValueError, match=next(iter(options))):
         coordsvc.step(print, **options)
@@ -71,6 +73,31 @@ async def test_a_plain_step_that_outlasts_its_grace_still_saves_its_result(servi
     async with serving(service, coordsvc.step(slow), "s", grace=0):
         await soon(began.is_set)
     assert service.call(CHECKPOINT)["value"] == "late"
+
+
+async def test_a_plain_step_wakes_at_its_timeout_and_has_failed():
+    def hangs(share):
+        while share.sleep_blocking(600):
+            pass
+
+    with pytest.raises(TimeoutError, match="the step has timed out"):
+        await coordsvc.step(hangs, timeout=0.05)(coordsvc.Share("s", 1))
+
+
+async def test_a_waiting_step_stalls_if_its_event_loop_is_blocked(service):
+    service.call("/v1/workloads/default", {"subscriptions": ["s"], "report_within_seconds": 1}, "PUT")
+    stepped = asyncio.Event()
+
+    async def poll(_):
+        stepped.set()
+
+    def stalled():
+        threading.Event().wait(0.1)
+        return service.call("/v1/workloads/default/subscriptions/s")["stalled"]
+
+    async with serving(service, coordsvc.step(poll, every=0.5), "s"):
+        await stepped.wait()
+        assert any(stalled() for _ in range(600))
 
 
 async def test_each_pattern_has_its_own_handler(service):

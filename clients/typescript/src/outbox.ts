@@ -7,6 +7,8 @@ import { FirstSteps } from "./step-record.js";
 const MAX_SENT = 256 << 10;
 /** How long heartbeats carry all checkpoints after a call for results has failed. They have the retries. */
 const CALL_PAUSE = 10;
+/** When a call also takes a plain save. On a slow store, the calls leave no turn for heartbeats. */
+const OVERLOOKED_AFTER = 5;
 
 /** What an Outbox needs of its worker. */
 interface Sender {
@@ -156,7 +158,8 @@ export class Outbox {
 
   async #call(urgent: Named[]): Promise<void> {
     this.#calling = true;
-    const reply = await this.sender.sendResults(this.#pack(urgent)).catch(() => undefined);
+    const overlooked = this.#unsettled(true).filter(([, c]) => !c.urgent && clock() > c.sentAt + OVERLOOKED_AFTER);
+    const reply = await this.sender.sendResults(this.#pack([...urgent, ...overlooked])).catch(() => undefined);
     this.#calling = false;
     const holding = this.holding().length;
     if (reply) {

@@ -55,6 +55,8 @@ export class Share {
   readonly #asking = new AbortController();
   /** @internal Aborted when `stopping` is set. */
   readonly asked: AbortSignal = this.#asking.signal;
+  /** @internal Ends `sleep`. */
+  wakes: AbortSignal = this.asked;
   #stop: Stop | undefined;
   /** @internal Undefined without a worker. */
   outbox: Outbox | undefined;
@@ -162,14 +164,15 @@ export class Share {
     return this.#stop;
   }
 
-  /** Waits, and resolves to whether the handler may go on. It resolves to false as soon as `stopping` is set. */
+  /** Waits, and resolves to whether the handler may go on. It resolves to false at `stopping`, or at a timeout. */
   async sleep(seconds: number): Promise<boolean> {
     if (!(seconds > 0)) await setImmediate();
-    for (let left = seconds; left > 0 && !this.asked.aborted; left -= LONGEST_TIMER) {
-      const timer = setTimeout(Math.min(left, LONGEST_TIMER) * 1000, undefined, { signal: this.asked });
+    const signal = this.wakes;
+    for (let left = seconds; left > 0 && !signal.aborted; left -= LONGEST_TIMER) {
+      const timer = setTimeout(Math.min(left, LONGEST_TIMER) * 1000, undefined, { signal });
       await timer.catch(() => {}); // oxlint-disable-line no-await-in-loop
     }
-    return !this.stopping;
+    return !this.stopping && !signal.aborted;
   }
 
   /** The JSON value that this or an earlier owner saved last, or undefined. A staged share has it after `own`. */

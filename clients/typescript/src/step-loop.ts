@@ -89,7 +89,7 @@ export class StepLoop implements Steps {
     record.takeOver(every, timeout, checkpoint.steppedAt);
     const isFirst = every > 0 && record.due === undefined;
     if (isFirst) {
-      record.due = clock() + (share.outbox?.firsts.delay(every) ?? 0);
+      record.due = clock() + (share.outbox?.firsts.delay(every, checkpoint.steppedAt) ?? 0);
       checkpoint.beginPeriod(record.due - every);
     }
     this.#wakeAt = record.due ?? clock();
@@ -162,21 +162,26 @@ export class StepLoop implements Steps {
     }
   }
 
-  /** Gives the share a signal of its own for one step. */
+  /** Gives the share signals of its own for one step. */
   async #withTimeout(): Promise<void> {
     const { share, step } = this;
     const limit = new AbortController();
     const end = (): void => limit.abort(share.ended.reason);
+    const waking = new AbortController();
+    const wake = (): void => waking.abort();
     const expire = (): void => limit.abort(new Error(`the step has timed out after ${step.timeout} s`));
     const timer = setTimeout(expire, step.timeout * 1000);
     share.ended.addEventListener("abort", end);
-    Object.assign(share, { signal: limit.signal });
+    share.asked.addEventListener("abort", wake);
+    limit.signal.addEventListener("abort", wake);
+    Object.assign(share, { signal: limit.signal, wakes: waking.signal });
     try {
       await runOnce(step.once, share);
     } finally {
       clearTimeout(timer);
       share.ended.removeEventListener("abort", end);
-      Object.assign(share, { signal: share.ended });
+      share.asked.removeEventListener("abort", wake);
+      Object.assign(share, { signal: share.ended, wakes: share.asked });
       if (!share.ended.aborted) limit.signal.throwIfAborted();
     }
   }
@@ -191,7 +196,7 @@ export class StepLoop implements Steps {
     record.extraDone = this.#extra;
     // An operator's extra step leaves the schedule alone.
     if (began >= (record.due ?? began)) {
-      record.due = record.dueAfter(began);
+      record.due = record.nextPlace(began);
       if (record.every) this.checkpoint.beginPeriod(began);
     }
     if (chosen !== undefined) record.due = now + chosen;
@@ -217,8 +222,9 @@ export class StepLoop implements Steps {
    */
   async #retries(error: unknown): Promise<boolean> {
     const { share, checkpoint } = this;
-    if (!share.outbox || share.stopping) return false;
+    if (!share.outbox || share.ended.aborted) return false;
     this.#noteError(reasonOf(error));
+    if (share.stopping) return false;
     if (this.#record.errors <= RETRIES_IN_PLACE) return true;
     let pause = 0.02;
     while (checkpoint.unsettled && clock() < this.#wakeAt && (await share.sleep(pause))) {

@@ -9,10 +9,11 @@ const FIRSTS_EVERY = 60;
 export class FirstSteps {
   #spentUntil = -Infinity;
 
-  delay(every: number): number {
+  /** It never passes the time that a subscription had before its checkpoint was replaced. */
+  delay(every: number, steppedAt: number | undefined): number {
     const now = clock();
     const spent = Math.max(this.#spentUntil - now, 0) + FIRSTS_EVERY;
-    if (spent > FIRSTS_AT_ONCE * FIRSTS_EVERY) return Math.random() * every;
+    if (spent > FIRSTS_AT_ONCE * FIRSTS_EVERY) return Math.random() * Math.max((steppedAt ?? now) + every - now, 0);
     this.#spentUntil = now + spent;
     return 0;
   }
@@ -26,7 +27,7 @@ export class StepRecord {
   timeout = 0;
   /** It moves on only with a success, or with `nextIn`. */
   due: number | undefined;
-  /** Any due time by the period alone. */
+  /** The next due time by the period alone. */
   place = 0;
   /** The failed steps in a row, also of earlier owners. */
   errors = 0;
@@ -65,9 +66,11 @@ export class StepRecord {
     this.stopBy = undefined;
   }
 
-  /** The subscription's place in the period that is nearest to one period after a step's start. */
-  dueAfter(began: number): number | undefined {
-    return this.every ? this.place + (Math.round((began - this.place) / this.every) + 1) * this.every : undefined;
+  /** Moves a place that a step has used to the one nearest to a period after its start, and returns it. */
+  nextPlace(began: number): number | undefined {
+    if (!this.every) return undefined;
+    if (began >= this.place) this.place += (Math.round((began - this.place) / this.every) + 1) * this.every;
+    return this.place;
   }
 
   report(): object {

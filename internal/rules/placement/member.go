@@ -108,6 +108,7 @@ func (o *ownership) followMember() {
 	o.OfMember = m != nil || removed
 	if removed {
 		o.RemovedToken = o.Token
+		o.overtakeMove(model.RunRemoved, memberRemoved)
 	}
 	if removed && !o.Owned() {
 		o.Pause = nil
@@ -127,7 +128,7 @@ func (o *ownership) followMember() {
 
 // startAfresh restarts the subscription on the same worker, after a change that may be the fix for its failures.
 func (o *ownership) startAfresh(cause string) {
-	o.Patient = false
+	o.overtakeMove(model.RunRestarted, cause)
 	if o.Streak > 0 {
 		o.forgetBadRuns()
 	}

@@ -128,12 +128,12 @@ func (o *ownership) checkOwner() {
 	reported := slices.Contains(p.Reported, o.Subscription)
 	reason, refuses := p.Worker.Refusals[o.Subscription]
 	unfit, why := o.ownerUnfit(p)
+	o.dropExtraStep()
 	switch {
 	case o.Phase == model.PhaseStopping:
 		// The owner counts as stopped only if it has seen the order to stop, and no longer reports the subscription. An
 		// owner that has not seen that order may be about to start.
 		o.expects(time.Time{}, "It is free when its owner reports that it has stopped.")
-		o.Patient = o.Patient && o.Pause == nil && o.wanted
 		if informed && !p.Runs(o.Subscription) {
 			if p.Gone() {
 				o.awaitReturn()

@@ -111,6 +111,7 @@ func (o *ownership) pause(reason string, until time.Time) {
 	}
 	o.Pause = &state.Pause{Reason: reason, Since: since, Until: until}
 	o.ExtraStep = 0
+	o.overtakeMove(model.RunPaused, reason)
 }
 
 func (o *ownership) endPause() {
@@ -138,7 +139,9 @@ func (o *ownership) restart() {
 	if to := o.best(choice.ToMove); to != nil {
 		next = to.ID
 	}
-	o.revoke(next, model.RunRestarted, "by "+cmp.Or(o.d.Actor, "an operator"))
+	by := "by " + cmp.Or(o.d.Actor, "an operator")
+	o.overtakeMove(model.RunRestarted, by)
+	o.revoke(next, model.RunRestarted, by)
 }
 
 // forceHandover frees a subscription whose owner does not stop. Only the fencing token then protects the data from that

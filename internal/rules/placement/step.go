@@ -141,6 +141,23 @@ func (o *ownership) mayBePatient(end model.RunEnd) bool {
 		o.d.Stalls.On(o.Group, o.Owner.ID, o.Subscription) == nil
 }
 
+// overtakeMove gives a stop a more urgent reason than a move, for which a worker lets a step go on for long.
+func (o *ownership) overtakeMove(end model.RunEnd, detail string) {
+	if o.Run.End == model.RunMoved {
+		o.Run.End = ""
+		o.Patient = false
+		o.noteEnd(end, detail)
+	}
+}
+
+// dropExtraStep forgets a request that the owner cannot read. It would otherwise run after the next upgrade.
+func (o *ownership) dropExtraStep() {
+	unreported := o.ExtraStep != 0 && o.Phase == model.PhaseServing && o.d.StepOfRun(o.Placement) == nil
+	if unreported && !o.waitsUntil(o.Since.Add(state.LeastProof), housekeeping) {
+		o.ExtraStep = 0
+	}
+}
+
 // StepStopsBy returns when a stopping owner will cut its running step, or zero.
 func StepStopsBy(s *state.State, x *state.Placement) time.Time {
 	if x.Phase != model.PhaseStopping || !x.StoppedBy.IsZero() {

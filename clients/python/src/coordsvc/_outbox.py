@@ -14,6 +14,8 @@ from ._threads import clock
 MAX_SENT = 256 << 10
 # How long heartbeats carry all checkpoints after a call for results has failed. They have the retries.
 CALL_PAUSE = 10.0
+# When a call also takes a plain save. On a slow store, the calls leave no turn for heartbeats.
+OVERLOOKED_AFTER = 5.0
 
 
 class Outbox:
@@ -145,7 +147,8 @@ class Outbox:
             member.hurry()
             return
         body: Json = {key: member.who[key] for key in ("group", "instance_id")}
-        body["checkpoints"] = self._pack(names)
+        overlooked = self._waiting(lambda known: not known.urgent and clock() > known.sent_at + OVERLOOKED_AFTER)
+        body["checkpoints"] = self._pack(names + overlooked)
         self._calling = True
         member.send(lambda: member.service.call("/v1/results", body), self._answered)
 

@@ -135,9 +135,10 @@ class Share:
         return not self.stopping
 
     def sleep_blocking(self, seconds: float) -> bool:
-        """`sleep` for a handler that is a plain function."""
-        self._asked.wait(min(max(seconds, 0), threading.TIMEOUT_MAX))
-        return not self.stopping
+        """`sleep` for a handler that is a plain function. It also returns False at a step's timeout."""
+        left = self._loop.time_left() if self._loop else math.inf
+        self._asked.wait(max(min(seconds, left, threading.TIMEOUT_MAX), 0))
+        return not self.stopping and seconds <= left
 
     def _ask(self, stop: Stop) -> None:
         self._stop = stop

@@ -78,7 +78,7 @@ class StepLoop:
         record.wake = lambda: call_soon(loop, self._woken.set)
         record.take_over(every, self._step.timeout, self._checkpoint.stepped_at)
         if is_first := every and record.due is None:
-            delay = share._outbox.firsts.delay(every) if share._outbox else 0.0
+            delay = share._outbox.firsts.delay(every, self._checkpoint.stepped_at) if share._outbox else 0.0
             record.due = clock() + delay
             self._checkpoint.begin_period(record.due - every)
             log.info("the first step of %s is due in %.0f s", share.subscription, delay)
@@ -151,8 +151,11 @@ class StepLoop:
             self._record.cut_by = setting
             self.note_stop(clock())
 
+    def time_left(self) -> float:
+        return self._began + self._step.timeout - clock() if self._stepping and self._step.timeout else math.inf
+
     def check_timeout(self) -> None:
-        if self._stepping and 0 < self._step.timeout <= clock() - self._began:
+        if self.time_left() <= 0:
             raise self._timed_out()
 
     def _timed_out(self) -> TimeoutError:
@@ -207,10 +210,10 @@ class StepLoop:
             record.succeeded += 1
             record.succeeded_at, record.took = now, now - self._began
             record.errors, record.extra_done = 0, self._extra
+            if was_due:
+                record.due = record.next_place(self._began)
             if chosen is not None:
                 record.due = now + chosen
-            elif was_due:
-                record.due = record.due_after(self._began)
         if was_due and record.every:
             self._checkpoint.begin_period(self._began)
         self._wake_at = now if record.due is None else record.due
@@ -233,9 +236,11 @@ class StepLoop:
         Only the service can start another run, so a run fails only once the service has confirmed the count.
         """
         outbox = self._share._outbox
-        if outbox is None or self._share.stopping:
+        if outbox is None or self._share.lost.is_set():
             return False
         self._note_error(reason_of(error))
+        if self._share.stopping:
+            return False
         if self._record.errors <= RETRIES_IN_PLACE:
             return True
         pause = 0.02

@@ -18,11 +18,12 @@ class FirstSteps:
     def __init__(self) -> None:
         self._spent_until = -math.inf
 
-    def delay(self, every: float) -> float:
+    def delay(self, every: float, stepped_at: float | None) -> float:
+        """It never passes the time that a subscription had before its checkpoint was replaced."""
         now = clock()
         spent = max(self._spent_until - now, 0) + FIRSTS_EVERY
         if spent > FIRSTS_AT_ONCE * FIRSTS_EVERY:
-            return random.uniform(0, every)
+            return random.uniform(0, every if stepped_at is None else max(stepped_at + every - now, 0))
         self._spent_until = now + spent
         return 0.0
 
@@ -34,7 +35,7 @@ class StepRecord:
         self.lock = threading.Lock()
         self._inherited = self.begun = False
         self.every = self.timeout = 0.0
-        # `due` moves on only with a success, or with `next_in`. `place` is any due time by the period alone.
+        # `due` moves on only with a success, or with `next_in`. `place` is the next due time by the period alone.
         self.due: float | None = None
         self.place = 0.0
         self.succeeded = self.failed = 0
@@ -67,9 +68,11 @@ class StepRecord:
         self.every, self.timeout, self.stop_by = every, timeout, None
         self.begun = True
 
-    def due_after(self, began: float) -> float | None:
-        """The subscription's place in the period that is nearest to one period after a step's start."""
-        return self.place + (round((began - self.place) / self.every) + 1) * self.every if self.every else None
+    def next_place(self, began: float) -> float | None:
+        """Move a place that a step has used to the one nearest to a period after its start, and return it."""
+        if self.every and began >= self.place:
+            self.place += (round((began - self.place) / self.every) + 1) * self.every
+        return self.place if self.every else None
 
     def report(self) -> Json:
         now = clock()

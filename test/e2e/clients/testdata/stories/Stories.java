@@ -98,7 +98,9 @@ class Stories {
     if (last == 10 || last == 11) {
       share.nextIn(Duration.ofHours(last - 10));
     }
-    Thread.sleep(last == 20 ? 600_000 : 0);
+    if (last == 20 && !share.sleep(Duration.ofMinutes(10))) {
+      Thread.sleep(600_000);
+    }
     return last + 1;
   }
 

@@ -60,7 +60,7 @@ async function daily(share) {
   const last = share.checkpoint ?? 0;
   console.log(`from ${last}`);
   if (last === 10 || last === 11) share.nextIn((last - 10) * 3600);
-  if (last === 20) await sleep(600_000, undefined, { signal: share.signal });
+  if (last === 20 && !(await share.sleep(600))) await sleep(600_000, undefined, { signal: share.signal });
   return last + 1;
 }
 

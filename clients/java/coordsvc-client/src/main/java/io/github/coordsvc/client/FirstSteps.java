@@ -9,11 +9,13 @@ final class FirstSteps {
 
   private double spentUntil;
 
-  synchronized double delay(double period) {
+  /** Never passes the time that a subscription had before its checkpoint was replaced. */
+  synchronized double delay(double period, double steppedAt) {
     double now = Time.now();
     double spent = Math.max(spentUntil - now, 0) + EVERY;
     if (spent > AT_ONCE * EVERY) {
-      return Time.between(0, period);
+      double latest = steppedAt == Time.LONG_AGO ? period : steppedAt + period - now;
+      return Time.between(0, 1) * Math.max(latest, 0);
     }
     spentUntil = now + spent;
     return 0;

@@ -23,6 +23,9 @@ final class Outbox {
   /** How long heartbeats carry all checkpoints after a call for results has failed. */
   private static final double CALL_PAUSE = 10;
 
+  /** When a call also takes a plain save. On a slow store, calls leave no turn for heartbeats. */
+  private static final double OVERLOOKED_AFTER = 5;
+
   /** How much of a request its checkpoints may take. The rest follows at once. */
   private static final int MAX_SENT = 256 << 10;
 
@@ -206,7 +209,11 @@ final class Outbox {
     }
     Map<String, Object> body = member.message();
     body.remove("incarnation");
-    body.put("checkpoints", pack(names));
+    List<String> all = new ArrayList<>(names);
+    unsettled(true).stream()
+        .filter(name -> !isUrgent(name) && Time.now() > byName.get(name).sentAt + OVERLOOKED_AFTER)
+        .forEach(all::add);
+    body.put("checkpoints", pack(all));
     member.loop.onAnswer(
         member.service.submit(Call.post("/v1/results", body)), this::answered, failure -> failed());
     calling = true;

@@ -42,6 +42,9 @@ public final class Share {
   /** Is null unless the handler is a step. */
   volatile StepLoop steps;
 
+  /** Is done while a step runs whose timeout has passed. */
+  volatile CompletableFuture<Void> timedOut = new CompletableFuture<>();
+
   /** What the running step has passed to {@link #nextIn}, or null. */
   volatile Duration chosenWait;
 
@@ -127,12 +130,15 @@ public final class Share {
     return isHeld() ? Optional.empty() : stopper.stop();
   }
 
-  /** Waits, and returns {@link #isHeld}. It returns as soon as the handler is asked to stop. */
+  /**
+   * Waits, and returns {@link #isHeld}. It returns false as soon as the handler is asked to stop,
+   * or its step times out.
+   */
   public boolean sleep(Duration duration) {
     if (duration.compareTo(Duration.ZERO) > 0) {
-      Time.awaitAny(Time.seconds(duration), stopper.asked);
+      Time.awaitAny(Time.seconds(duration), stopper.asked, timedOut);
     }
-    return isHeld();
+    return isHeld() && !timedOut.isDone();
   }
 
   /**
@@ -182,8 +188,11 @@ public final class Share {
     return checkpoint;
   }
 
-  /** Throws {@link LostException} if the handler must stop at once. */
+  /** Throws {@link LostException} if the handler or its step must stop at once. */
   public void check() {
+    if (timedOut.isDone()) {
+      throw new LostException("the step of " + subscription + " has timed out");
+    }
     if (!isHeld() && hasEnded()) {
       throw new LostException(subscription + " has ended for this process (token " + token + ")");
     }

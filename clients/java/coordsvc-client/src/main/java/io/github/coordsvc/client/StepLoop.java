@@ -1,6 +1,7 @@
 package io.github.coordsvc.client;
 
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 
 /** The steps of one share: when each runs, and what its result changes. */
 final class StepLoop {
@@ -141,6 +142,11 @@ final class StepLoop {
       if (share.stopper.enterStep()) {
         attempt(Time.now(), progress());
       }
+    } catch (Exception failure) {
+      if (!share.hasEnded()) {
+        noteError(Reason.of(failure));
+      }
+      throw failure;
     } finally {
       share.stopper.leaveStep();
       slots.free().release();
@@ -155,9 +161,11 @@ final class StepLoop {
     results.noteStart();
     share.countReport();
     StepTimeout timeout = new StepTimeout(step.limit);
+    share.timedOut = timeout.expired;
     try {
       step.once(share);
     } finally {
+      share.timedOut = new CompletableFuture<>();
       timeout.end();
     }
     if (!share.hasEnded()) { // one that was cut is no success, and has not used up its period
@@ -197,7 +205,6 @@ final class StepLoop {
     if (share.outbox == null || !share.isHeld()) {
       return false;
     }
-    noteError(Reason.of(failure));
     if (results.errors() <= RETRIES_IN_PLACE) {
       return true;
     }

@@ -14,7 +14,7 @@ final class StepRecord {
   /** Moves on only with a success, or with {@link Share#nextIn}. It is LONG_AGO for none. */
   private double due = Time.LONG_AGO;
 
-  /** Any due time by the period alone. */
+  /** The next due time by the period alone. */
   private double place;
 
   private long succeeded;
@@ -58,7 +58,7 @@ final class StepRecord {
     stopBy = Time.NEVER;
     boolean first = every > 0 && due == Time.LONG_AGO;
     if (first) {
-      due = Time.now() + firsts.delay(every);
+      due = Time.now() + firsts.delay(every, steppedAt);
     }
     place = due;
     if (extraAsked > extraDone) {
@@ -118,7 +118,10 @@ final class StepRecord {
     if (began < due) {
       return false;
     }
-    due = every > 0 ? place + (Math.rint((began - place) / every) + 1) * every : Time.LONG_AGO;
+    if (every > 0 && began >= place) {
+      place += (Math.rint((began - place) / every) + 1) * every;
+    }
+    due = every > 0 ? place : Time.LONG_AGO;
     return every > 0;
   }
 

@@ -6,11 +6,11 @@ import java.util.concurrent.TimeoutException;
 
 /** Interrupts the thread that has created it, unless that ends it in time. */
 final class StepTimeout {
+  final CompletableFuture<Void> expired = new CompletableFuture<>();
   private final Thread thread = Thread.currentThread();
   private final CompletableFuture<Void> timer = new CompletableFuture<>();
   private final double seconds;
   private boolean ended;
-  private boolean expired;
 
   /** Takes 0 for no limit. */
   StepTimeout(double seconds) {
@@ -24,15 +24,15 @@ final class StepTimeout {
 
   private synchronized void expire() {
     if (!ended) {
-      expired = true;
       thread.interrupt();
+      expired.complete(null);
     }
   }
 
   synchronized void end() throws TimeoutException {
     ended = true;
     timer.complete(null);
-    if (expired) {
+    if (expired.isDone()) {
       Thread.interrupted();
       throw new TimeoutException("the step has timed out after " + Time.text(seconds));
     }
