@@ -84,6 +84,7 @@ async def test_a_plain_step_wakes_at_its_timeout_and_has_failed():
         await coordsvc.step(hangs, timeout=0.05)(coordsvc.Share("s", 1))
 
 
+@pytest.mark.parametrize("service", ["15s"], indirect=True)
 async def test_a_waiting_step_stalls_if_its_event_loop_is_blocked(service):
     service.call("/v1/workloads/default", {"subscriptions": ["s"], "report_within_seconds": 1}, "PUT")
     stepped = asyncio.Event()
