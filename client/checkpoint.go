@@ -1,9 +1,7 @@
 package client
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"time"
@@ -61,12 +59,13 @@ func (s *Share) withCheckpoint(do func(*checkpoint)) (err error) {
 }
 
 // Checkpoint decodes the value that this or an earlier owner saved last. If there is none, it leaves into alone.
+// It is an error if into would round a whole number, as a float64 or an any does from 2^53 on.
 func (s *Share) Checkpoint(into any) (found bool, err error) {
 	var value string
 	if err := s.withCheckpoint(func(c *checkpoint) { value = c.value }); err != nil || value == "" {
 		return false, err
 	}
-	if err := json.Unmarshal([]byte(value), into); err != nil {
+	if err := decodeCheckpoint(value, into); err != nil {
 		return true, fmt.Errorf("client: read the checkpoint %.80s: %w", value, err)
 	}
 	return true, nil
@@ -96,24 +95,6 @@ func (c *checkpoint) save(text string) {
 func (c *checkpoint) beginPeriod(at time.Time) {
 	c.steppedAt = at
 	c.hasStepped = true
-}
-
-// encodeCheckpoint returns "" for null.
-func encodeCheckpoint(value any) (string, error) {
-	var buffer bytes.Buffer
-	encoder := json.NewEncoder(&buffer)
-	encoder.SetEscapeHTML(false)
-	if err := encoder.Encode(value); err != nil {
-		return "", fmt.Errorf("client: encode the checkpoint: %w", err)
-	}
-	switch text := string(bytes.TrimSpace(buffer.Bytes())); {
-	case len(text) > MaxCheckpoint:
-		return "", fmt.Errorf("client: the checkpoint has %d bytes of JSON; it may have %d", len(text), MaxCheckpoint)
-	case text == "null":
-		return "", nil
-	default:
-		return text, nil
-	}
 }
 
 // Flush returns when the service has stored what was saved. It waits through an outage. It returns ErrLost if the

@@ -81,6 +81,25 @@ func saveText(share *client.Share, text []byte) error {
 	return share.Save(json.RawMessage(text))
 }
 
+// checkpointVariable returns nothing while the program prepares: the previous owner may still save.
+func (r *shareRun) checkpointVariable() []string {
+	var value json.RawMessage
+	if _, err := r.share.Checkpoint(&value); err != nil {
+		return nil
+	}
+	r.informed.Store(true)
+	return []string{EnvCheckpoint + "=" + string(value)}
+}
+
+func (r *shareRun) save(text []byte) error {
+	var old json.RawMessage
+	if found, err := r.share.Checkpoint(&old); err == nil && !r.informed.Swap(true) && found {
+		r.log.Warn("the program replaces a checkpoint that it has not read; with --prepare, GET /checkpoint after /own",
+			"subscription", r.share.Subscription, "replaced", string(old))
+	}
+	return saveText(r.share, text)
+}
+
 // checkpoint answers with the newest value, or with nothing.
 func (e *shareEndpoint) checkpoint(w http.ResponseWriter, r *http.Request) {
 	run := e.find(w, r)
@@ -92,6 +111,7 @@ func (e *shareEndpoint) checkpoint(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, err.Error(), http.StatusConflict)
 		return
 	}
+	run.informed.Store(true)
 	_, _ = w.Write(value) // a child that went away does not read it
 }
 

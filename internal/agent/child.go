@@ -80,9 +80,10 @@ func startChild(o *Options, environ []string) (*child, error) {
 		return nil, err
 	}
 	spec := keeper.Spec{
-		Path: path, Args: o.Command, Environ: (&exec.Cmd{Env: environ}).Environ(), Recycle: o.Recycle,
+		Path: path, Args: o.Command, Environ: (&exec.Cmd{Env: environ}).Environ(),
 		StopSignal: cmp.Or(o.StopSignal, syscall.SIGTERM), DrainTimeout: o.Worker.DrainTimeout, AfterAgent: afterAgent,
 	}
+	spec.Recycle = o.Recycle && (len(o.Each) == 0 || o.List.Path != "") // see awaitLast
 	spec.MayDetach = o.Once
 	spec.KeepStderr = o.ReportStderr
 	spec.AfterKeeper = syscall.SIGKILL

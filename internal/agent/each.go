@@ -2,11 +2,11 @@ package agent
 
 import (
 	"context"
-	"encoding/json"
 	"strconv"
 	"time"
 
 	"github.com/coordsvc/coordsvc/client"
+	"github.com/coordsvc/coordsvc/internal/agent/keeper"
 )
 
 // handler returns the handler of every subscription.
@@ -45,18 +45,15 @@ func (m *managed) runFor(ctx context.Context, share *client.Share, environ ...st
 		values["fencing_token"] = strconv.FormatInt(token, 10)
 	}
 	environ = append(environ, "COORDSVC_SUBSCRIPTION_CONFIG="+share.Config)
-	var checkpoint json.RawMessage
-	if _, err := share.Checkpoint(&checkpoint); err == nil {
-		environ = append(environ, EnvCheckpoint+"="+string(checkpoint))
-	}
+	r := &shareRun{share: share, log: m.opts.Logger, own: func() (int64, error) { return share.Own(ctx) }}
+	r.owned.Store(!m.opts.Prepare)
 	if m.endpoint != nil {
-		r := &shareRun{share: share, own: func() (int64, error) { return share.Own(ctx) }}
-		r.owned.Store(!m.opts.Prepare)
 		url, remove := m.endpoint.add(r)
 		defer remove()
 		environ = append(environ, EnvEndpoint+"="+url)
 	}
-	c, err := m.start(values, environ...)
+	start := func() (*child, error) { return m.start(values, append(r.checkpointVariable(), environ...)...) }
+	c, err := start()
 	if err != nil {
 		return exit{}, err
 	}
@@ -64,10 +61,29 @@ func (m *managed) runFor(ctx context.Context, share *client.Share, environ ...st
 		defer time.AfterFunc(m.opts.ReadyAfter, share.Ready).Stop()
 	}
 	m.opts.Logger.Info("child started", "subscription", share.Subscription, "pid", c.program.Pid())
+	return m.awaitLast(ctx, share, c, start)
+}
+
+// awaitLast recycles the program. Its keeper cannot do that, because each start needs the newest checkpoint.
+func (m *managed) awaitLast(
+	ctx context.Context, share *client.Share, c *child, start func() (*child, error),
+) (end exit, err error) {
 	const every = 100 * time.Millisecond
 	mayRun := func() bool {
 		deadline, cutOff := share.Deadline()
 		return !cutOff || time.Until(deadline) > 5*every
 	}
-	return m.await(ctx, c, mayRun, every), nil
+	for ; err == nil; c, err = start() {
+		pause, cancel := context.WithTimeout(ctx, keeper.RecycleEvery)
+		end = m.await(ctx, c, mayRun, every)
+		again := m.opts.Recycle && end.passed() == 0
+		if again {
+			<-pause.Done()
+		}
+		cancel()
+		if !again || ctx.Err() != nil {
+			break
+		}
+	}
+	return end, err
 }

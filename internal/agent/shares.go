@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"log/slog"
 	"math"
 	"net/http"
 	"strconv"
@@ -36,6 +37,9 @@ type shareRun struct {
 	own func() (token int64, err error)
 	// owned is true once the program may know its token.
 	owned atomic.Bool
+	// informed is true once the program may know its checkpoint.
+	informed atomic.Bool
+	log      *slog.Logger
 }
 
 func openShareEndpoint(ctx context.Context, address string, worker client.Options) (*shareEndpoint, error) {
@@ -58,9 +62,7 @@ func openShareEndpoint(ctx context.Context, address string, worker client.Option
 		return reportLoad(r.share, text)
 	}))
 	mux.HandleFunc("GET /{run}/checkpoint", e.checkpoint)
-	mux.HandleFunc("POST /{run}/checkpoint", e.handle(func(r *shareRun, text []byte) error {
-		return saveText(r.share, text)
-	}))
+	mux.HandleFunc("POST /{run}/checkpoint", e.handle((*shareRun).save))
 	mux.HandleFunc("POST /{run}/flush", e.flush)
 	mux.HandleFunc("GET /{run}/stopping", e.stopping)
 	var err error

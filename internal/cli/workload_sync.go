@@ -12,13 +12,14 @@ import (
 
 	"github.com/coordsvc/coordsvc/client"
 	"github.com/coordsvc/coordsvc/client/rest"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/ranges"
 )
 
 func workloadSyncCommand(s *streams) *cobra.Command {
 	flags := &clientFlags{streams: s}
 	var file string
-	force := false
+	var o client.SyncOptions
 	cmd := &cobra.Command{
 		Use: "sync GROUP [RANGE] -f FILE", Short: "Make a group's members equal to a file", Args: cobra.RangeArgs(1, 2),
 		Long: `Add, change and remove members, until they equal a file. With an open range such as 'tenant-{..}', other members stay.
@@ -27,6 +28,7 @@ func workloadSyncCommand(s *streams) *cobra.Command {
   CSV     a heading with a column name or subscription; the other columns become the config, as strings
   JSON    {"NAME": CONFIG}, ["NAME"], or [{"subscription": "NAME", "config": CONFIG}]
 
+It lists the removed members on standard error.
 An invalid row stays as it was. The other rows take effect, and the exit code is 3.`,
 		Example: "  coordsvc workload sync pollers -f tenants.csv",
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -45,16 +47,19 @@ An invalid row stays as it was. The other rows take effect, and the exit code is
 			if err != nil {
 				return usageError("%s: %w", file, err)
 			}
-			return syncMembers(cmd.Context(), flags, args[0], pattern, members, force)
+			return syncMembers(cmd.Context(), flags, args[0], pattern, members, o)
 		},
 	}
 	cmd.Flags().StringVarP(&file, "file", "f", "", "a file, or - for standard input (required)")
-	cmd.Flags().BoolVar(&force, "force", false, "allow the removal of more than half of the members")
+	cmd.Flags().BoolVar(&o.Force, "force", false, "allow the removal of more than half of the members")
+	cmd.Flags().BoolVar(&o.DryRun, "dry-run", false, "change nothing, and say what would change")
 	flags.registerInGroup(cmd)
 	return cmd
 }
 
-func syncMembers(ctx context.Context, f *clientFlags, group, pattern string, wanted memberTable, force bool) error {
+func syncMembers(
+	ctx context.Context, f *clientFlags, group, pattern string, wanted memberTable, o client.SyncOptions,
+) error {
 	c, err := f.connect()
 	if err != nil {
 		return err
@@ -76,7 +81,14 @@ func syncMembers(ctx context.Context, f *clientFlags, group, pattern string, wan
 	f.streams.warnOfOddLines(names)
 	f.streams.warnOfRanges("file", names[:min(len(names), 5)])
 	f.warnOfUnknownGroups(ctx, group)
-	changes, err := members.Sync(ctx, pattern, wanted, force)
+	verb := "removed"
+	if o.DryRun {
+		verb = "would remove"
+		o.Check = checkMember
+		f.streams.warnf("this is a dry run: it changes nothing, and checks no quota")
+	}
+	o.OnRemove = func(name string) { f.streams.warnf("%s %s", verb, printable(name)) }
+	changes, err := members.SyncWith(ctx, pattern, wanted, o)
 	invalid, someInvalid := errors.AsType[*client.InvalidRowsError](err)
 	if err != nil && !someInvalid {
 		return syncError(c.servers, err)
@@ -89,6 +101,10 @@ func syncMembers(ctx context.Context, f *clientFlags, group, pattern string, wan
 	}
 	f.warnOfUnoffered(ctx, group, names)
 	return nil
+}
+
+func checkMember(name, config string) error {
+	return model.DefaultLimits().CheckMember(model.Member{Subscription: name, Config: config})
 }
 
 // syncError gives an error of the Go package its exit code.

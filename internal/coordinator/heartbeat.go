@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -96,7 +97,7 @@ func (c *Coordinator) receive(
 	hb.Group = groupOf(hb)
 	hb.OverBus = from == model.EntranceBus
 	hb.Subscriptions = model.FoldDuplicates(hb.Subscriptions)
-	if err := c.opts.Limits.CheckHeartbeat(hb); err != nil {
+	if err := c.checkHeartbeat(hb); err != nil {
 		c.opts.Metrics.Heartbeat(model.OutcomeRejected, from)
 		return err
 	}
@@ -152,6 +153,29 @@ func (c *Coordinator) receive(
 	c.monitor.CountHeartbeat()
 	c.opts.Metrics.Heartbeat(reply.Outcome, from)
 	return err
+}
+
+func (c *Coordinator) checkHeartbeat(hb *model.Heartbeat) error {
+	err := c.opts.Limits.CheckHeartbeat(hb)
+	if err != nil && hb.CanServe != nil && !c.opts.Limits.Holds(hb) {
+		c.dropLostNames(hb)
+		return c.opts.Limits.CheckHeartbeat(hb)
+	}
+	return err
+}
+
+// dropLostNames shortens a placed worker's report to the names that it owns. Its list has left no room for those that
+// it lost while it was cut off, and a worker whose heartbeats are refused never learns what to stop.
+func (c *Coordinator) dropLostNames(hb *model.Heartbeat) {
+	s := c.View()
+	lost := func(sub string) bool {
+		x := s.Placements.Get(state.Name(hb.Group, sub))
+		return !x.Owned() || x.Owner.ID != hb.InstanceID
+	}
+	hb.Pending = slices.DeleteFunc(slices.Clone(hb.Pending), lost)
+	if !c.opts.Limits.Holds(hb) {
+		hb.Subscriptions = slices.DeleteFunc(slices.Clone(hb.Subscriptions), lost)
+	}
 }
 
 // warnOfCapacity says that a worker gets less than it asks for: in each reply, and in the log once for each process.

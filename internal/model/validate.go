@@ -221,15 +221,28 @@ func (l Limits) pending(wrong *FieldErrors, h *Heartbeat) {
 	for i, name := range h.Pending {
 		l.id(wrong, "/pending/"+strconv.Itoa(i), name)
 	}
-	all := FoldDuplicates(slices.Concat(h.Subscriptions, h.Pending))
-	total := 0
-	for _, name := range all {
-		total += len(name)
-	}
-	if len(all) > l.Subscriptions || total > l.SubscriptionsBytes {
+	if !l.Holds(h) {
+		names, bytes := reportSize(h)
 		wrong.Add("/pending", fmt.Sprintf("has %d names and %d bytes together with subscriptions; a peer may have %d and %d",
-			len(all), total, l.Subscriptions, l.SubscriptionsBytes))
+			names, bytes, l.Subscriptions, l.SubscriptionsBytes))
 	}
+}
+
+// Holds reports whether a peer's record has room for a heartbeat's running and pending names.
+func (l Limits) Holds(h *Heartbeat) bool {
+	names, bytes := reportSize(h)
+	return names <= l.Subscriptions && bytes <= l.SubscriptionsBytes
+}
+
+func reportSize(h *Heartbeat) (names, bytes int) {
+	all := h.Subscriptions
+	if len(h.Pending) > 0 {
+		all = FoldDuplicates(slices.Concat(h.Subscriptions, h.Pending))
+	}
+	for _, name := range all {
+		bytes += len(name)
+	}
+	return len(all), bytes
 }
 
 func (l Limits) labels(wrong *FieldErrors, labels map[string]string) {

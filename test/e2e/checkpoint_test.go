@@ -119,3 +119,28 @@ func TestAProgramThatDiesOfItsReloadFailsWithTheRemedy(t *testing.T) {
 		return strings.Contains(fmt.Sprint(s.events("run.failed")), "raise --ready-after")
 	})
 }
+
+func TestAFullWorkerIsHeardWhileItStillReportsLostNames(t *testing.T) {
+	t.Parallel()
+	s := serve(t, t.TempDir(), "--max-subscriptions", "2")
+	beat := object{"instance_id": "a", "incarnation": "1", "can_serve": []string{"s", "t"}}
+	send := func() object { return s.call(http.StatusOK, http.MethodPost, "/v1/heartbeats", beat) }
+	eventually(t, "it is full", func() bool { return len(send()["serve"].([]any)) == 2 })
+	beat["follows"] = send()["revision"]
+	beat["subscriptions"], beat["pending"] = []string{"s"}, []string{"lost", "t"}
+	beat["checkpoints"] = []object{{"subscription": "lost", "fencing_token": 1, "sequence": 1, "json": "1"}}
+	assert.Len(t, send()["saved"], 1, "with the receipt, the worker forgets the name")
+	beat["subscriptions"] = []string{"lost", "s", "t"}
+	assert.Len(t, send()["serve"], 2)
+	assert.Equal(t, []any{"s", "t"}, s.get("/v1/peers/a")["subscriptions"])
+}
+
+func TestARecycledProgramStartsFromItsNewestCheckpoint(t *testing.T) {
+	t.Parallel()
+	program.Need(t, "curl")
+	s := serve(t, t.TempDir())
+	s.prints("workload", "checkpoint", "default", "s", "--set", "100")
+	w := wrap(t, s.url, "a", `echo "from $COORDSVC_CHECKPOINT"; `+
+		`curl -fsS "$COORDSVC_AGENT/checkpoint" -d $((COORDSVC_CHECKPOINT + 10))`, "--each", "s", "--recycle")
+	w.awaitLine("from 120")
+}

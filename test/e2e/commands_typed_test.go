@@ -79,6 +79,20 @@ func TestWorkloadSyncMakesTheMembersEqualToAFile(t *testing.T) {
 	assert.Equal(t, "0 added, 0 changed, 2 removed\n", sync("", "--force").out)
 }
 
+func TestWorkloadSyncSparesAMistypedMemberAndNamesTheRemovedOnesOfAFullGroup(t *testing.T) {
+	t.Parallel()
+	s := serve(t, t.TempDir(), "--config", strings.TrimPrefix(savedAs(t, "groups: {g: {max_names: 5}}"), "--file="))
+	s.prints("workload", "add", "g", "t-a", "t-b", "t-c", "t-d", "t-old", "--config", `{"y": "<", "x": 1}`)
+	file := savedAs(t, `{" T-a": 1, "t-b\t": 1, "t-c": {"x": 1, "y": "<"}, "t-d": 2, "t-new": 1}`)
+	for _, run := range []struct{ flag, verb string }{{"--dry-run", "would remove"}, {"--dry-run=false", "removed"}} {
+		got := operate(t, s.url, "workload", "sync", "g", "t-{..}", file, run.flag)
+		assert.Equal(t, "1 added, 1 changed, 1 removed\n", got.out)
+		assert.Contains(t, got.err, run.verb+" t-old\n")
+		assert.Contains(t, got.err, "2 invalid rows")
+		assert.Equal(t, 3, got.code)
+	}
+}
+
 func TestWebhookAndSilenceCommands(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())

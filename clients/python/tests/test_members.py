@@ -34,6 +34,16 @@ def test_sync_applies_the_valid_rows_and_then_names_the_others(service):
     assert {m["subscription"]: m["config"] for m in members} == {"t-1": 8, "t-2": 4, "t-new": 7}
 
 
+def test_sync_spares_a_mistyped_member_and_replaces_one_of_a_full_group(closing, tmp_path):
+    (tmp_path / "config.yaml").write_text("groups: {default: {max_names: 4}}")
+    full = closing(Service(tmp_path / "data", "--config", str(tmp_path / "config.yaml")))
+    coordsvc.sync("t-{..}", dict.fromkeys(["t-a", "t-b", "t-c", "t-old"]), url=full.url)
+    with pytest.raises(ValueError, match="T-a"):
+        coordsvc.sync("t-{..}", dict.fromkeys(["\ufeff T-a", "t-b\r", "t-c", "t-new"]), url=full.url)
+    members = full.call("/v1/workloads/default/members")["items"]
+    assert [m["subscription"] for m in members] == ["t-a", "t-b", "t-c", "t-new"]
+
+
 def test_sync_waits_out_the_rate_limit(closing, tmp_path):
     limited = closing(Service(tmp_path / "data", "--rate-limit", "1"))
     assert coordsvc.sync("t-{..}", dict.fromkeys(f"t-{i}" for i in range(201)), url=limited.url).added == 201

@@ -116,3 +116,34 @@ async def test_each_pattern_has_its_own_handler(service):
     async with serving(service, {pattern: handler(pattern) for pattern in ("t-{..}", "t-eu-{..}", "t-{1..1}", "t-a")}):
         await soon(lambda: len(ran) == 4)
     assert ran == {"t-x": ("t-{..}", None), "t-eu-x": ("t-eu-{..}", None), "t-1": ("t-{1..1}", 1), "t-a": ("t-a", None)}
+
+
+async def test_a_step_may_change_its_checkpoint_in_place_but_a_failed_one_leaves_no_trace(service):
+    seen = []
+
+    async def count(share):
+        seen.append(share.checkpoint["n"])
+        share.checkpoint["n"] += 1
+        if len(seen) == 2:
+            raise OSError("the database is away")
+        return share.checkpoint
+
+    service.call("/v1/workloads/default/checkpoints/s", {"value": {"n": 0}}, "PUT")
+    async with serving(service, coordsvc.step(count, every=0.05), "s"):
+        await soon(lambda: len(seen) >= 4)
+    assert seen[:4] == [0, 1, 1, 2]
+
+
+def test_a_checkpoint_that_changes_its_type_gets_one_warning(python):
+    script = """
+        import logging, sys, coordsvc
+
+        logging.basicConfig(stream=sys.stdout)
+        for value in [{"a": [1.0, None]}, {0: 1}, (1, 2)]:
+            print(value, end=" ")
+            coordsvc.Share("s", 1).save(value)
+        print("end")
+    """
+    saver = python(script)
+    saver.expect(r"None]} {0: 1} .*will come back changed")
+    saver.expect(r"\(1, 2\) end")

@@ -3,18 +3,10 @@ import type { Receipt } from "./member.js";
 import { clock } from "./service.js";
 import { StepRecord } from "./step-record.js";
 
-const MAX_BYTES = 1 << 10;
 /** The least times between two requests for urgent checkpoints. So a lone result leaves at once, and many together. */
 export const GATHERED = 1;
 export const AT_ONCE = 0.02;
 export const TOO_OLD = "this version of coordsvc keeps no checkpoints; upgrade the service";
-
-export function encode(value: unknown): string {
-  const text = JSON.stringify(value) ?? "null";
-  const size = Buffer.byteLength(text);
-  if (size > MAX_BYTES) throw new RangeError(`the checkpoint has ${size} bytes of JSON; it may have ${MAX_BYTES}`);
-  return text;
-}
 
 /** That of one grant. */
 export class Checkpoint {

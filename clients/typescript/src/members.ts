@@ -40,21 +40,22 @@ type Row = [name: string, config: unknown];
  * The token needs the scope operator. Rejects with Refused or Unreachable, and may be repeated.
  */
 export async function add(name: string, config?: unknown, options: Options = {}): Promise<Changes> {
-  return edit(new Service(options), [[name, config]], []);
+  return new Edits(new Service(options)).patch([[name, config]], []);
 }
 
 /** Removes members, which stops their handlers. A name that is no member is ignored. */
 export async function remove(names: string | Iterable<string>, options: Options = {}): Promise<Changes> {
-  return edit(new Service(options), [], [...new Set(typeof names === "string" ? [names] : names)]);
+  return new Edits(new Service(options)).remove([...new Set(typeof names === "string" ? [names] : names)]);
 }
 
 /**
  * Makes the members of an open range such as "tenant-{..}" equal to a table of names and configs. A failed query often
  * gives an empty table. So without `force`, it rejects with a RangeError instead of removing more than half of them.
  *
- * An invalid row, such as one with a config of over 1 KiB, stays as it was. The other rows take effect, and then it
- * rejects with Refused and the names; with a TypeError if a config is not JSON, or a name is outside the range. If all
- * names are outside it, nothing changes.
+ * An invalid row, such as one with a config of over 1 KiB, stays as it was. So does a member whose name differs from
+ * that row's only in case, or in white space at the ends. The other rows take effect, and then it rejects with Refused
+ * and the names; with a TypeError if a config is not JSON, or a name is outside the range. If all names are outside it,
+ * nothing changes.
  */
 export async function sync(
   pattern: string,
@@ -82,12 +83,17 @@ export async function sync(
   }
   const service = new Service(options);
   const had = await namesOf(service, prefix);
-  const gone = had.filter((name) => !wanted.has(name));
+  const gone = had.filter((name) => !wanted.has(name)).filter(unlike(invalid));
   if (2 * gone.length > had.length && !options.force) {
     throw new RangeError(`this would remove ${gone.length} of ${had.length} members; set force if that is meant`);
   }
   const put = [...wanted].filter(([name]) => !invalid.has(name));
-  const changes = await edit(service, put, gone, invalid);
+  const isSpare = unlike(wanted);
+  const progress = { had: new Set(had), spare: gone.filter(isSpare), invalid };
+  const edits = new Edits(service);
+  for (const rows of parts(put)) await edits.putValid(rows, progress);
+  const renamed = gone.filter((name) => !isSpare(name)).filter(unlike(invalid));
+  const changes = await edits.remove([...progress.spare, ...renamed]);
   const [first] = invalid.values();
   if (!first) return changes;
   const summary = `sync has applied all rows but ${[...invalid.keys()].map((name) => `"${name}"`).join(", ")}`;
@@ -121,30 +127,57 @@ async function namesOf(service: Service, prefix: string): Promise<string[]> {
   }
 }
 
-/**
- * Removes last. So if the service has no room for a new name, the one that it replaces keeps running. If `invalid` is
- * given, it collects the rows that the service refuses, and the others are applied.
- */
-async function edit(service: Service, put: Row[], gone: string[], invalid?: Map<string, Error>): Promise<Changes> {
-  const total = { added: 0, changed: 0, removed: 0 };
-  const patch = async (body: object): Promise<void> => {
-    const answer = await patiently<Changes>(service, `${pathOf(service)}/subscriptions`, body);
-    total.added += answer.added;
-    total.changed += answer.changed;
-    total.removed += answer.removed;
-  };
-  const putValid = async (rows: Row[]): Promise<void> => {
+const fold = (name: string): string => String(name).trim().toLowerCase();
+
+/** Tests that no row has a name, apart from case and white space at the ends. */
+function unlike(rows: Map<string, unknown>): (name: string) => boolean {
+  const folded = new Set([...rows.keys()].map(fold));
+  return (name) => !folded.has(fold(name));
+}
+
+function* parts<T>(items: T[]): Generator<T[]> {
+  for (let at = 0; at < items.length; at += EDITED_AT_ONCE) yield items.slice(at, at + EDITED_AT_ONCE);
+}
+
+interface Progress {
+  had: Set<string>;
+  /** The members that are still to be removed, and that no row resembles. */
+  spare: string[];
+  invalid: Map<string, Error>;
+}
+
+/** The requests of one call, and the sum of their changes. */
+class Edits {
+  readonly #total = { added: 0, changed: 0, removed: 0 };
+
+  constructor(private readonly service: Service) {}
+
+  async patch(rows: Row[], gone: string[]): Promise<Changes> {
+    const body = { put: rows.map(([subscription, config]) => ({ subscription, config })), remove: gone };
+    const answer = await patiently<Changes>(this.service, `${pathOf(this.service)}/subscriptions`, body);
+    this.#total.added += answer.added;
+    this.#total.changed += answer.changed;
+    this.#total.removed += answer.removed;
+    return this.#total;
+  }
+
+  async remove(names: string[]): Promise<Changes> {
+    for (const part of parts(names)) await this.patch([], part);
+    return this.#total;
+  }
+
+  /** With each new name it removes a spare one. So a full group has room, and a refused request removes nothing. */
+  async putValid(rows: Row[], progress: Progress): Promise<void> {
+    const added = rows.filter(([name]) => !progress.had.has(name)).length;
     try {
-      await patch({ put: rows.map(([subscription, config]) => ({ subscription, config })) });
+      await this.patch(rows, progress.spare.slice(0, added));
+      progress.spare.splice(0, added);
     } catch (error) {
-      if (!invalid || !(error instanceof Refused && INVALID.includes(error.status))) throw error;
-      if (rows.length === 1) return rows.forEach(([name]) => invalid.set(name, error));
+      if (!(error instanceof Refused && INVALID.includes(error.status))) throw error;
+      if (rows.length === 1) return rows.forEach(([name]) => progress.invalid.set(name, error));
       const half = Math.floor(rows.length / 2);
-      await putValid(rows.slice(0, half));
-      await putValid(rows.slice(half));
+      await this.putValid(rows.slice(0, half), progress);
+      await this.putValid(rows.slice(half), progress);
     }
-  };
-  for (let at = 0; at < put.length; at += EDITED_AT_ONCE) await putValid(put.slice(at, at + EDITED_AT_ONCE));
-  for (let at = 0; at < gone.length; at += EDITED_AT_ONCE) await patch({ remove: gone.slice(at, at + EDITED_AT_ONCE) });
-  return total;
+  }
 }

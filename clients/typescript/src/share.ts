@@ -1,5 +1,6 @@
 import { setImmediate, setTimeout } from "node:timers/promises";
-import { Checkpoint, encode, TOO_OLD } from "./checkpoint.js";
+import { Checkpoint, TOO_OLD } from "./checkpoint.js";
+import { decode, encode } from "./checkpoint-value.js";
 import { CoordsvcError, Lost } from "./errors.js";
 import type { Outbox } from "./outbox.js";
 import { Slots } from "./slots.js";
@@ -68,6 +69,8 @@ export class Share {
   slots = new Slots();
   /** @internal */
   steps: Steps | undefined;
+  /** @internal The checkpoint as the running step has read it. */
+  read: { value?: unknown } | undefined;
   /** @internal What the running step has passed to `nextIn`. */
   chosenWait: number | undefined;
   /** @internal The step that was due at the start has not succeeded yet. */
@@ -91,7 +94,7 @@ export class Share {
     readonly config?: unknown,
     checkpoint?: unknown,
   ) {
-    this.kept = new Checkpoint(token, encode(checkpoint));
+    this.kept = new Checkpoint(token, encode(checkpoint, "null", this.warn));
     this.granted = token;
     this.#showToken();
   }
@@ -175,9 +178,13 @@ export class Share {
     return !this.stopping && !signal.aborted;
   }
 
-  /** The JSON value that this or an earlier owner saved last, or undefined. A staged share has it after `own`. */
+  /**
+   * The JSON value that this or an earlier owner saved last, or undefined. A staged share has it after `own`. A step may
+   * change it in place, and return it. Throws a RangeError instead of rounding a whole number.
+   */
   get checkpoint(): unknown {
-    return JSON.parse(this.#checkpoint().text) ?? undefined;
+    const read = this.read ?? {};
+    return (read.value ??= decode(this.#checkpoint().text));
   }
 
   /**
@@ -185,7 +192,9 @@ export class Share {
    * and a stop waits for it. So only a crash makes the next owner repeat work. Throws a RangeError for a larger value.
    */
   save(value: unknown): void {
-    this.#checkpoint().save(encode(value));
+    const checkpoint = this.#checkpoint();
+    checkpoint.save(encode(value, checkpoint.text, this.warn));
+    this.read &&= {};
     if (this.steps) this.countReport();
   }
 

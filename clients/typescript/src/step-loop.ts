@@ -25,7 +25,9 @@ interface Step {
 }
 
 export async function runOnce(once: Step["once"], share: Share): Promise<void> {
+  share.read = {};
   const next = await once(share);
+  share.read = undefined;
   if (next !== undefined && next !== null) share.save(next);
 }
 

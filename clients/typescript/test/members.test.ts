@@ -1,4 +1,6 @@
 import assert from "node:assert/strict";
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
 import { test } from "node:test";
 import { add, remove, run, sync } from "../src/index.js";
 import { aborted, eventually, serve } from "./rig.js";
@@ -20,6 +22,16 @@ test("sync makes a range equal to a table", async (t) => {
   await assert.rejects(sync("{..}", ["a"] as never, where), /is a list/);
   assert.equal((await sync("t &{..}", {}, { ...where, force: true })).removed, 1099);
   assert.equal((await remove("other", where)).removed, 1);
+});
+
+test("sync spares a mistyped member, and replaces one of a full group", async (t) => {
+  const dir = await mkdtemp(`${tmpdir()}/coordsvc-`);
+  t.after(() => rm(dir, { recursive: true }));
+  await writeFile(`${dir}/config.yaml`, "groups: {default: {max_names: 4}}");
+  const { url } = await serve(t, "--config", `${dir}/config.yaml`);
+  await sync("t-{..}", { "t-a": 1, "t-b": 1, "t-c": 1, "t-old": 1 }, { url });
+  await assert.rejects(sync("t-{..}", { "\ufeff T-a": 1, "t-b\r": 1, "t-c": 1, "t-new": 1 }, { url }), /T-a/);
+  assert.equal((await remove(["t-a", "t-b", "t-c", "t-new"], { url })).removed, 4);
 });
 
 test("sync waits out the rate limit", async (t) => {

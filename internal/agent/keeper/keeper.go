@@ -14,8 +14,8 @@ const (
 	// linger is how long processes may outlive the first one before they are asked to stop. A logger in a pipeline
 	// needs that time to write its last lines.
 	linger = 500 * time.Millisecond
-	// recycleEvery is the least time between two starts of a recycled program.
-	recycleEvery = time.Second
+	// RecycleEvery is the least time between two starts of a recycled program.
+	RecycleEvery = time.Second
 	// afterCrash is how long the other processes may take to stop after the first has crashed. Meanwhile the work seems
 	// to run.
 	afterCrash = time.Second
@@ -109,7 +109,7 @@ func (k *keeper) catchSignals() {
 
 // runOnce runs the program to its end. It returns the last report, or an empty one if the program must start again.
 func (k *keeper) runOnce(t terminal) report {
-	next := time.After(recycleEvery)
+	next := time.After(RecycleEvery)
 	if err := k.start(t); err != nil {
 		errno, _ := errors.AsType[syscall.Errno](err)
 		return report{Failed: max(errno, 1)}

@@ -67,6 +67,9 @@ func agentWorker(binary, kind string) []string {
 	case "erring":
 		const try = `echo try $COORDSVC_FENCING_TOKEN; test -e "$NEEDS" && echo done $COORDSVC_FENCING_TOKEN`
 		return []string{binary, "agent", "--each", "s", "--every", "200ms", "--", "sh", "-c", try}
+	case "copying":
+		const wrap = `printf '[%s]' "$COORDSVC_CHECKPOINT" >"$COORDSVC_CHECKPOINT_FILE"`
+		return []string{binary, "agent", "--each", "v-{..}", "--every=24h", "--", "sh", "-c", wrap}
 	case "daily":
 		return []string{binary, "agent", "--each", "s", "--every=24h", "--step-timeout=3s", "--", stories + "daily.sh"}
 	case "stepping":

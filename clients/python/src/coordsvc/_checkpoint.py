@@ -1,5 +1,6 @@
 """What one owner of a subscription leaves for the next."""
 
+import functools
 import json
 import math
 import threading
@@ -23,7 +24,14 @@ def encode(value: Any) -> str:
     text = json.dumps(value, ensure_ascii=False, separators=(",", ":"), allow_nan=False)
     if (size := len(text.encode())) > MAX_BYTES:
         raise ValueError(f"the checkpoint has {size} bytes of JSON; it may have {MAX_BYTES}")
+    if isinstance(value, dict | list | tuple) and json.loads(text) != value:
+        _warn_of_types()
     return text
+
+
+@functools.cache
+def _warn_of_types() -> None:
+    log.warning("a checkpoint will come back changed: JSON turns keys into strings, and tuples into lists")
 
 
 class Checkpoint:

@@ -3,8 +3,7 @@
 import contextlib
 import json
 import time
-from collections import Counter
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import NamedTuple, TypedDict, Unpack
 from urllib.parse import quote, urlencode
 
@@ -47,13 +46,13 @@ def add(name: str, config: object = None, **where: Unpack[Where]) -> Changes:
     It blocks until the change is stored. It raises Refused or Unreachable, and may be repeated.
     """
     with _connect(where) as (service, path):
-        return _edit(service, path, [_member(name, config)], [])
+        return _Edits(service, path).patch([_member(name, config)], [])
 
 
 def remove(*names: str, **where: Unpack[Where]) -> Changes:
     """Remove members, which stops their handlers. A name that is no member is ignored."""
     with _connect(where) as (service, path):
-        return _edit(service, path, [], sorted(set(names)))
+        return _Edits(service, path).remove(sorted(set(names)))
 
 
 def sync(pattern: str, table: Mapping[str, object], *, force: bool = False, **where: Unpack[Where]) -> Changes:
@@ -62,8 +61,9 @@ def sync(pattern: str, table: Mapping[str, object], *, force: bool = False, **wh
     A failed query often gives an empty table. So without `force`, it raises ValueError instead of removing more than
     half of the members.
 
-    An invalid row, such as one with a config of over 1 KiB, stays as it was. The other rows take effect, and then
-    `sync` raises Refused with the names; TypeError if a config is not JSON; ValueError if a name is outside the range.
+    An invalid row, such as one with a config of over 1 KiB, stays as it was. So does a member whose name differs from
+    that row's only in case, or in white space at the ends. The other rows take effect, and then `sync` raises Refused
+    with the names; TypeError if a config is not JSON; ValueError if a name is outside the range.
     If all names are outside it, nothing changes.
     """
     if not pattern.endswith(OPEN):
@@ -85,11 +85,15 @@ def sync(pattern: str, table: Mapping[str, object], *, force: bool = False, **wh
         except TypeError as error:
             invalid[name] = error
     with _connect(where) as (service, path):
-        had = list(_names(service, path, prefix))
-        gone = [name for name in had if name not in table]
+        had = set(_names(service, path, prefix))
+        gone = _unlike(sorted(had.difference(table)), invalid)
         if 2 * len(gone) > len(had) and not force:
             raise ValueError(f"this would remove {len(gone)} of {len(had)} members; pass force=True if that is meant")
-        changes = _edit(service, path, put, gone, invalid)
+        edits, spare = _Edits(service, path), _unlike(gone, table)
+        doubtful = sorted(set(gone).difference(spare))
+        for at in range(0, len(put), EDITED_AT_ONCE):
+            invalid |= edits.put_valid(put[at : at + EDITED_AT_ONCE], had, spare)
+        changes = edits.remove(spare + _unlike(doubtful, invalid))
     if not invalid:
         return changes
     first = next(iter(invalid.values()))
@@ -143,33 +147,47 @@ def _names(service: Service, path: str, prefix: str) -> Iterator[str]:
         query["cursor"] = page["next_cursor"]
 
 
-def _edit(
-    service: Service, path: str, put: Sequence[Json], gone: Sequence[str], invalid: dict[str, Exception] | None = None
-) -> Changes:
-    """Remove last. So if the service has no room for a new name, the one that it replaces keeps running.
+def _unlike(names: Iterable[str], rows: Iterable[str]) -> list[str]:
+    """Return the names that no row has, apart from case and white space at the ends."""
 
-    If `invalid` is given, it collects the rows that the service refuses, and the others are applied.
-    """
-    total: Counter[str] = Counter()
+    def fold(name: str) -> str:
+        return str(name).replace("\ufeff", " ").strip().lower()
 
-    def patch(body: Json) -> None:
-        answer = _patiently(service, f"{path}/subscriptions", body)
-        total.update({count: answer[count] for count in Changes._fields})
+    folded = set(map(fold, rows))
+    return [name for name in names if fold(name) not in folded]
 
-    def put_valid(rows: Sequence[Json]) -> None:
+
+class _Edits:
+    """The requests of one call, and the sum of their changes."""
+
+    def __init__(self, service: Service, path: str) -> None:
+        self._service, self._path = service, f"{path}/subscriptions"
+        self._total = Changes(0, 0, 0)
+
+    def patch(self, put: Sequence[Json], gone: Sequence[str]) -> Changes:
+        answer = _patiently(self._service, self._path, {"put": put, "remove": gone})
+        self._total = Changes(*(count + answer[kind] for kind, count in self._total._asdict().items()))
+        return self._total
+
+    def remove(self, names: Sequence[str]) -> Changes:
+        for at in range(0, len(names), EDITED_AT_ONCE):
+            self.patch([], names[at : at + EDITED_AT_ONCE])
+        return self._total
+
+    def put_valid(self, rows: Sequence[Json], had: set[str], spare: list[str]) -> dict[str, Exception]:
+        """Apply the valid rows, and return the others.
+
+        With each new name it removes one of `spare`. So a full group has room, and a refused request removes nothing.
+        """
+        new = sum(row["subscription"] not in had for row in rows)
         try:
-            patch({"put": rows})
+            self.patch(rows, spare[:new])
         except Refused as refused:
-            if invalid is None or refused.status not in INVALID:
+            if refused.status not in INVALID:
                 raise
             if len(rows) == 1:
-                invalid[rows[0]["subscription"]] = refused
-            else:
-                put_valid(rows[: len(rows) // 2])
-                put_valid(rows[len(rows) // 2 :])
-
-    for at in range(0, len(put), EDITED_AT_ONCE):
-        put_valid(put[at : at + EDITED_AT_ONCE])
-    for at in range(0, len(gone), EDITED_AT_ONCE):
-        patch({"remove": gone[at : at + EDITED_AT_ONCE]})
-    return Changes(total["added"], total["changed"], total["removed"])
+                return {rows[0]["subscription"]: refused}
+            half = len(rows) // 2
+            return self.put_valid(rows[:half], had, spare) | self.put_valid(rows[half:], had, spare)
+        del spare[:new]
+        return {}

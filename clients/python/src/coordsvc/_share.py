@@ -49,6 +49,7 @@ class Share:
         self._slots: dict[object, Slots] = {}
         self._loop: StepLoop | None = None  # None unless the handler is a step
         self._next_in: float | None = None
+        self._read: list[Any] | None = None  # in a step, it has the checkpoint once that has been read
         self._unproved = False  # the step that was due at the start has not succeeded yet
         self._token = token
         self._owned = True
@@ -153,8 +154,21 @@ class Share:
 
     @property
     def checkpoint(self) -> Any:
-        """The JSON value that this or an earlier owner saved last, or None. A staged share has it after `own`."""
-        return json.loads(self._own_checkpoint().text)
+        """The JSON value that this or an earlier owner saved last, or None. A staged share has it after `own`.
+
+        A step may change it in place, and return it. Outside a step, each read gives a new copy.
+        """
+        text, read = self._own_checkpoint().text, self._read
+        if read is None:
+            return json.loads(text)
+        if not read:
+            read.append(json.loads(text))
+        return read[0]
+
+    def _begin_step(self) -> None:
+        """Forget what the last step has chosen, and what it has changed in place without saving it."""
+        self._next_in = None
+        self._read = []
 
     def save(self, value: Any) -> None:
         """Replace the checkpoint with up to 1 KiB of JSON, and return at once. Raises ValueError if it has more.
@@ -163,6 +177,8 @@ class Share:
         repeat work.
         """
         self._own_checkpoint().save(encode(value))
+        if self._read:
+            self._read = []
         if self._loop:
             self._count_report()
 

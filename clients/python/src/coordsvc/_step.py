@@ -91,9 +91,10 @@ async def try_step(
 ) -> StepResult:
     """Run one step in a test, without a service. All values pass through JSON, as they do between owners."""
     share = Share(subscription, 1, index, json.loads(json.dumps(config)), checkpoint=checkpoint)
+    share._begin_step()
     result = function(share)
     if inspect.isawaitable(result):
         result = await result
     if result is not None:
         share.save(result)
-    return StepResult(share.checkpoint, share._next_in)
+    return StepResult(json.loads(share._own_checkpoint().text), share._next_in)

@@ -166,7 +166,7 @@ class StepLoop:
         self._began, self._extra = clock(), self._record.extra_asked
         self._progress = self._checkpoint.text, share._position
         self._stepping = True
-        share._next_in = None
+        share._begin_step()
         share._count_report()
         try:
             if not share.stopping:  # a stop that came before _stepping was set has announced no deadline

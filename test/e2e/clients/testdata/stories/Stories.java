@@ -24,6 +24,8 @@ class Stories {
           .serve("s", Step.of(Stories::daily).every(Duration.ofDays(1)).timeout(Duration.ofSeconds(3))).start();
       case "lasting" -> group.worker().serve("s-{0..1}", Step.of(Stories::lasting).every(Duration.ofDays(1)))
           .drainWithin(Duration.ofMinutes(2)).start();
+      case "copying" -> group.worker()
+          .serve("v-{..}", Step.of(share -> share.checkpoint(Object.class).stream().toList()).every(Duration.ofDays(1))).start();
       case "spinning" -> group.worker().serve("s", Step.of(share -> null)).start();
       case "erring" -> group.worker().serve("s", Step.of(Stories::erring).every(Duration.ofMillis(200))).start();
       case "stepping" -> group.worker().serve("s", Step.of(Stories::count).every(Duration.ofSeconds(3))).start();

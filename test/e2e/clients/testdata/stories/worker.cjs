@@ -98,6 +98,7 @@ const kinds = {
   staged: () => run(staged, "s", { staged: true, onReady: (ready) => console.log(`ready ${ready}`) }),
   daily: () => run(step(daily, { every: 86_400, timeout: 3 }), "s"),
   lasting: () => run(step(lasting, { every: 86_400 }), "s-{0..1}", { drain: 120 }),
+  copying: () => run(step((share) => [share.checkpoint], { every: 86_400 }), "v-{..}"),
   spinning: () => run(step(() => {}), "s"),
   erring: () => run(step(erring, { every: 0.2 }), "s"),
   stepping: () => run(step(count, { every: 3 }), "s"),

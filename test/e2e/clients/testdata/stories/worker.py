@@ -129,6 +129,8 @@ match sys.argv[1]:
         coordsvc.run(coordsvc.step(daily, every=86400, timeout=3), "s")
     case "lasting":
         coordsvc.run(coordsvc.step(lasting, every=86400), "s-{0..1}", drain=120)
+    case "copying":
+        coordsvc.run(coordsvc.step(lambda share: [share.checkpoint], every=86400), "v-{..}")
     case "spinning":
         coordsvc.run(coordsvc.step(lambda _: None), "s")
     case "erring":

@@ -158,6 +158,9 @@ func main() {
 	case "lasting":
 		o.Handlers = map[string]client.Handler{"s-{0..1}": client.Step(client.StepOptions{Every: 24 * time.Hour}, lasting)}
 		o.DrainTimeout = 2 * time.Minute
+	case "copying":
+		wrap := func(_ context.Context, _ *client.Share, last any) (any, error) { return []any{last}, nil }
+		o.Handlers = map[string]client.Handler{"v-{..}": client.Step(client.StepOptions{Every: 24 * time.Hour}, wrap)}
 	case "spinning":
 		idle := func(context.Context, *client.Share, any) (any, error) { return nil, nil }
 		o.Handlers = map[string]client.Handler{"s": client.Step(client.StepOptions{}, idle)}

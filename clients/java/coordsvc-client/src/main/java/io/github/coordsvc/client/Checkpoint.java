@@ -1,11 +1,7 @@
 package io.github.coordsvc.client;
 
-import java.math.BigDecimal;
-import java.nio.charset.StandardCharsets;
-import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.DoubleConsumer;
 
@@ -15,9 +11,6 @@ import java.util.function.DoubleConsumer;
 final class Checkpoint {
   static final String TOO_OLD =
       "this version of coordsvc keeps no checkpoints; upgrade the service";
-
-  private static final int MAX_BYTES = 1 << 10;
-  private static final int MAX_DEPTH = 32;
 
   final long token;
   final StepRecord step = new StepRecord();
@@ -49,54 +42,12 @@ final class Checkpoint {
     this.hurry = hurry;
   }
 
-  synchronized <T> Optional<T> read(Class<T> type) {
-    Object value = Json.read(text);
-    try {
-      if (value instanceof BigDecimal number && type == Long.class) {
-        value = number.longValueExact();
-      } else if (value instanceof BigDecimal number && type == Integer.class) {
-        value = number.intValueExact();
-      } else if (value instanceof BigDecimal number && type == Double.class) {
-        value = number.doubleValue();
-      }
-      return Optional.ofNullable(type.cast(value));
-    } catch (ClassCastException | ArithmeticException other) {
-      throw new IllegalStateException(
-          "the checkpoint " + text + " is no " + type.getSimpleName(), other);
-    }
-  }
-
   void save(Object value) {
-    requireJson(value, 0);
-    String json = Json.write(value);
-    int size = json.getBytes(StandardCharsets.UTF_8).length;
-    if (size > MAX_BYTES) {
-      throw new IllegalArgumentException(
-          "the checkpoint has " + size + " bytes of JSON; it may have " + MAX_BYTES);
-    }
+    String json = CheckpointValue.encode(value);
     synchronized (this) {
       text = json;
       hasSaved = true;
       sequence++;
-    }
-  }
-
-  private static void requireJson(Object value, int depth) {
-    boolean plain =
-        value == null
-            || value instanceof String
-            || value instanceof Boolean
-            || value instanceof Number number && Double.isFinite(number.doubleValue());
-    if (depth > MAX_DEPTH) {
-      throw new IllegalArgumentException("the checkpoint nests deeper than " + MAX_DEPTH);
-    } else if (value instanceof Map<?, ?> members) {
-      requireJson(members.values(), depth);
-    } else if (value instanceof Collection<?> items) {
-      items.forEach(item -> requireJson(item, depth + 1));
-    } else if (!plain) {
-      throw new IllegalArgumentException(
-          "a checkpoint is made of strings, finite numbers, booleans, maps and lists; not of this "
-              + value.getClass().getName());
     }
   }
 

@@ -3,9 +3,15 @@ package io.github.coordsvc.client;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -28,8 +34,17 @@ public final class Members {
   /** The statuses with which the service refuses a request for one of its rows. */
   private static final List<Integer> INVALID = List.of(400, 413, 422);
 
+  private static final Pattern ODD_SPACE = Pattern.compile("[\\h\\x{feff}]");
+
   /** How many members a call has added, given another config, and removed. */
   public record Changes(long added, long changed, long removed) {}
+
+  /** Spare members are still to be removed, and no row resembles them. */
+  private record Progress(
+      Set<String> had,
+      List<String> spare,
+      List<Fields> answers,
+      Map<String, RuntimeException> invalid) {}
 
   private final Service service;
 
@@ -39,7 +54,7 @@ public final class Members {
 
   /** Adds a member, or replaces its config: JSON of up to 1 KiB, or null for none. */
   public Changes add(String name, String config) throws InterruptedException {
-    return total(List.of(patch("put", List.of(member(name, config)))));
+    return total(List.of(patch(List.of(member(name, config)), List.of())));
   }
 
   /** Removes members, which stops their handlers. A name that is no member is ignored. */
@@ -50,7 +65,8 @@ public final class Members {
   /**
    * Makes the members of an open range equal to a table of names and configs.
    *
-   * <p>An invalid row, such as one with a config of over 1 KiB, stays as it was. The other rows
+   * <p>An invalid row, such as one with a config of over 1 KiB, stays as it was. So does a member
+   * whose name differs from that row's only in case, or in white space at the ends. The other rows
    * take effect, and then it throws {@link RefusedException} with the names; {@link
    * IllegalArgumentException} if a config is not JSON, or a name is outside the range. If all names
    * are outside it, nothing changes.
@@ -92,8 +108,9 @@ public final class Members {
         invalid.put(row.getKey(), e);
       }
     }
-    List<String> had = names(prefix);
-    List<String> gone = had.stream().filter(name -> !table.containsKey(name)).toList();
+    Set<String> had = names(prefix);
+    List<String> gone =
+        had.stream().filter(name -> !table.containsKey(name)).filter(unlike(invalid)).toList();
     if (2 * gone.size() > had.size() && !force) {
       throw new IllegalStateException(
           "this would remove "
@@ -103,15 +120,27 @@ public final class Members {
               + " members; pass force if that is meant");
     }
     List<Fields> answers = new ArrayList<>();
+    Predicate<String> isSpare = unlike(table);
+    List<String> spare = new ArrayList<>(gone.stream().filter(isSpare).toList());
     for (List<Map<String, Object>> rows : parts(wanted)) {
-      putValid(rows, answers, invalid);
+      putValid(rows, new Progress(had, spare, answers, invalid));
     }
-    // Remove last. So if the service has no room for a new name, the old one keeps running.
-    answers.addAll(removeAll(gone));
+    gone.stream().filter(isSpare.negate().and(unlike(invalid))).forEach(spare::add);
+    answers.addAll(removeAll(spare));
     if (!invalid.isEmpty()) {
       throw summary(invalid);
     }
     return total(answers);
+  }
+
+  /** Tests that no row has a name, apart from case and white space at the ends. */
+  private static Predicate<String> unlike(Map<String, ?> rows) {
+    Set<String> folded = rows.keySet().stream().map(Members::fold).collect(Collectors.toSet());
+    return name -> !folded.contains(fold(name));
+  }
+
+  private static String fold(String name) {
+    return ODD_SPACE.matcher(String.valueOf(name)).replaceAll(" ").strip().toLowerCase(Locale.ROOT);
   }
 
   private static RuntimeException summary(Map<String, RuntimeException> invalid) {
@@ -133,8 +162,8 @@ public final class Members {
     return member;
   }
 
-  private List<String> names(String prefix) throws InterruptedException {
-    List<String> names = new ArrayList<>();
+  private Set<String> names(String prefix) throws InterruptedException {
+    Set<String> names = new LinkedHashSet<>();
     String path = service.workloadPath() + "/members?limit=1000&prefix=" + Call.escape(prefix);
     for (String next = path; next != null; ) {
       Fields page = patiently(Call.get(next).within(TIMEOUT));
@@ -147,20 +176,26 @@ public final class Members {
     return names;
   }
 
-  /** Halves a refused request until it has found the invalid rows. */
-  private void putValid(
-      List<Map<String, Object>> rows, List<Fields> answers, Map<String, RuntimeException> invalid)
+  /**
+   * Halves a refused request until it has found the invalid rows. With each new name it removes a
+   * spare one, so a full group has room, and a refused request removes nothing.
+   */
+  private void putValid(List<Map<String, Object>> rows, Progress progress)
       throws InterruptedException {
+    long added =
+        rows.stream().filter(row -> !progress.had.contains(row.get("subscription"))).count();
+    List<String> replaced = progress.spare.subList(0, (int) Math.min(added, progress.spare.size()));
     try {
-      answers.add(patch("put", rows));
+      progress.answers.add(patch(rows, List.copyOf(replaced)));
+      replaced.clear();
     } catch (RefusedException refused) {
       if (!INVALID.contains(refused.status())) {
         throw refused;
       } else if (rows.size() == 1) {
-        invalid.put((String) rows.get(0).get("subscription"), refused);
+        progress.invalid.put((String) rows.get(0).get("subscription"), refused);
       } else {
-        putValid(rows.subList(0, rows.size() / 2), answers, invalid);
-        putValid(rows.subList(rows.size() / 2, rows.size()), answers, invalid);
+        putValid(rows.subList(0, rows.size() / 2), progress);
+        putValid(rows.subList(rows.size() / 2, rows.size()), progress);
       }
     }
   }
@@ -168,7 +203,7 @@ public final class Members {
   private List<Fields> removeAll(List<String> names) throws InterruptedException {
     List<Fields> answers = new ArrayList<>();
     for (List<String> part : parts(names)) {
-      answers.add(patch("remove", part));
+      answers.add(patch(List.of(), part));
     }
     return answers;
   }
@@ -189,9 +224,10 @@ public final class Members {
     return parts;
   }
 
-  private Fields patch(String key, List<?> items) throws InterruptedException {
+  private Fields patch(List<Map<String, Object>> put, List<String> remove)
+      throws InterruptedException {
     String path = service.workloadPath() + "/subscriptions";
-    return patiently(Call.of("PATCH", path, Map.of(key, items)).within(TIMEOUT));
+    return patiently(Call.of("PATCH", path, Map.of("put", put, "remove", remove)).within(TIMEOUT));
   }
 
   /**

@@ -7,10 +7,12 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
@@ -47,6 +49,9 @@ public final class Share {
 
   /** What the running step has passed to {@link #nextIn}, or null. */
   volatile Duration chosenWait;
+
+  /** The checkpoint as the running step has read it. Is null outside a step. */
+  volatile AtomicReference<Object> read;
 
   /** The step that was due at the start has not succeeded yet. */
   volatile boolean unproved;
@@ -143,10 +148,14 @@ public final class Share {
 
   /**
    * Returns the value that this or an earlier owner saved last. The type is Long, Integer, Double,
-   * BigDecimal, String, Boolean, Map or List. Numbers in the last two are BigDecimal.
+   * BigDecimal, String, Boolean, Map or List. Numbers in the last two are BigDecimal. A step may
+   * change the value in place, and return it.
    */
   public <T> Optional<T> checkpoint(Class<T> type) {
-    return ownCheckpoint().read(type);
+    Checkpoint own = ownCheckpoint();
+    AtomicReference<Object> kept = Objects.requireNonNullElseGet(read, AtomicReference::new);
+    return CheckpointValue.as(
+        kept.updateAndGet(old -> old == null ? Json.read(own.text()) : old), type);
   }
 
   /**
@@ -158,6 +167,9 @@ public final class Share {
    */
   public void save(Object value) {
     ownCheckpoint().save(value);
+    if (read != null) {
+      read = new AtomicReference<>();
+    }
     if (steps != null) {
       countReport();
     }

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 
 /**
  * A handler that calls its body again and again. The body's result is the next checkpoint.
@@ -80,7 +81,13 @@ public final class Step implements Handler {
    */
   public Optional<Duration> once(Share share) throws Exception {
     share.chosenWait = null;
-    Object next = body.run(share);
+    share.read = new AtomicReference<>();
+    Object next;
+    try {
+      next = body.run(share);
+    } finally {
+      share.read = null;
+    }
     if (next != null) {
       share.save(next);
     }

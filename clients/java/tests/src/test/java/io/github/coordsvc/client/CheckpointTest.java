@@ -24,9 +24,23 @@ class CheckpointTest {
     share.save(Long.MAX_VALUE);
     assertEquals(Optional.of(Long.MAX_VALUE), share.checkpoint(Long.class));
     assertThrows(IllegalStateException.class, () -> share.checkpoint(String.class));
+    assertThrows(IllegalStateException.class, () -> share.checkpoint(Double.class));
     Map<String, Object> page = Map.of("after", List.of("\"é\"", true));
     share.save(page);
     assertEquals(Optional.of(page), share.checkpoint(Map.class));
+  }
+
+  @Test
+  void stepMayChangeItsCheckpointInPlace() throws Exception {
+    Share share = new Share("s", 1);
+    share.save(List.of("done", "next"));
+    Step.of(
+            own -> {
+              own.checkpoint(List.class).orElseThrow().remove("done");
+              return own.checkpoint(List.class).orElseThrow();
+            })
+        .once(share);
+    assertEquals(Optional.of(List.of("next")), share.checkpoint(List.class));
   }
 
   @Test

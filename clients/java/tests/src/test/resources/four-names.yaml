@@ -1,0 +1,3 @@
+groups:
+  full:
+    max_names: 4

@@ -1,0 +1,30 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { type Share, tryStep } from "../src/index.js";
+
+test("what JSON lacks keeps the last value or changes its type, with one warning", async (t) => {
+  const warn = t.mock.method(console, "warn", () => {});
+  for (const [checkpoint, result, wanted, warnings] of [
+    [6, Math.max(), 6, 1],
+    [undefined, Math.max(), undefined, 0],
+    [{ ids: [1, 2], mean: 3 }, { ids: [4, NaN], mean: NaN, new: NaN }, { ids: [4, 2], mean: 3, new: null }, 1],
+    ["then", new Date(NaN), "then", 1],
+    [1, [new Date(0), new Date(0)], Array(2).fill("1970-01-01T00:00:00.000Z"), 1],
+    [1, new Map([[1, 2]]), {}, 1],
+    [1, [2 ** 62, 1e21, 0.1 + 0.2, { constructor: null }], [2 ** 62, 1e21, 0.1 + 0.2, { constructor: null }], 0],
+  ]) {
+    warn.mock.resetCalls();
+    assert.deepEqual((await tryStep(() => result, { checkpoint })).checkpoint, wanted);
+    assert.equal(warn.mock.callCount(), warnings);
+  }
+});
+
+function count(share: Share): unknown {
+  (share.checkpoint as { n: number }).n++;
+  return share.checkpoint;
+}
+
+test("a checkpoint that a step changes in place counts if the step returns it", async () => {
+  assert.deepEqual((await tryStep(count, { checkpoint: { n: 1 } })).checkpoint, { n: 2 });
+  assert.deepEqual((await tryStep((share) => void count(share), { checkpoint: { n: 1 } })).checkpoint, { n: 1 });
+});
