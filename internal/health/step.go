@@ -14,8 +14,15 @@ func Lateness(s *state.State, now time.Time, x *state.Placement) time.Duration {
 	if x == nil || x.Pause != nil {
 		return 0
 	}
-	from := s.StepOf(x, now).LateFrom()
-	if from.IsZero() || now.Sub(from) < leastLateness {
+	step := s.StepOf(x, now)
+	from := step.LateFrom()
+	if from.IsZero() {
+		return 0
+	}
+	if n := len(x.PastPauses); n > 0 { // it was not due before its pause ended
+		from = from.Add(max(x.PastPauses[n-1].To.Sub(step.DueAt), 0))
+	}
+	if now.Sub(from) < leastLateness {
 		return 0
 	}
 	return now.Sub(from)
@@ -35,7 +42,7 @@ func lateStepsOf(s *state.State, now time.Time, group string) (all LateSteps) {
 	for name := range s.Checkpoints.LateBy(group, now.Add(-leastLateness)) {
 		if late := Lateness(s, now, s.Placements.Get(name)); late > 0 {
 			all.Count++
-			all.Longest = late
+			all.Longest = max(all.Longest, late)
 		}
 		read++
 		if read == lateStepsRead {

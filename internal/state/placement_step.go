@@ -75,6 +75,9 @@ func (s *Step) LateFrom() time.Time {
 	if !s.Periodic() || s.DueAt.IsZero() {
 		return time.Time{}
 	}
+	if s.SucceededAt.IsZero() { // its duration is unknown
+		return s.DueAt.Add(s.Every)
+	}
 	return s.DueAt.Add(s.Took)
 }
 

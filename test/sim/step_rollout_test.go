@@ -3,6 +3,7 @@ package sim
 import (
 	"context"
 	"fmt"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -15,11 +16,11 @@ import (
 	"github.com/coordsvc/coordsvc/internal/query"
 )
 
-// replaceWhileReady replaces the workers as Kubernetes does, with a minReadySeconds of 30.
-func (f *fleet) replaceWhileReady() (replaced int) {
+// replaceWhileReady replaces the workers as Kubernetes does, with a minReadySeconds.
+func (f *fleet) replaceWhileReady(seconds int) (replaced int) {
 	for i, old := range f.living() {
 		pod := f.spawn(fmt.Sprint("new-", i), "new")
-		for range 30 {
+		for range seconds {
 			f.pass(time.Second)
 			if !pod.real.Ready() {
 				return replaced
@@ -32,6 +33,13 @@ func (f *fleet) replaceWhileReady() (replaced int) {
 }
 
 func TestScenarioABadVersionThatChangesItsCheckpointsFormStopsItsRollout(t *testing.T) {
+	for every, minReady := range map[time.Duration]int{5 * time.Second: 30, time.Minute: 30 + 4*63} {
+		t.Run(every.String(), func(t *testing.T) { rollOutAnotherForm(t, every, minReady) })
+	}
+}
+
+func rollOutAnotherForm(t *testing.T, every time.Duration, minReady int) {
+	t.Helper()
 	var j job
 	reshape := func(_ context.Context, _ *client.Share, last any) (any, error) {
 		if _, isOld := last.(float64); isOld {
@@ -41,19 +49,45 @@ func TestScenarioABadVersionThatChangesItsCheckpointsFormStopsItsRollout(t *test
 	}
 	byVersion := func(o *client.Options) {
 		if o.Labels[model.VersionLabel] == "new" {
-			step := client.Step(client.StepOptions{Every: 5 * time.Second}, reshape)
+			step := client.Step(client.StepOptions{Every: every}, reshape)
 			o.Handlers = map[string]client.Handler{"s{1..8}": step}
 		}
 	}
-	withSteps(t, 8, byVersion, j.every(5*time.Second), func(f *fleet) {
+	withSteps(t, 8, byVersion, j.every(every), func(f *fleet) {
 		for _, id := range []string{"b", "c", "d"} {
 			f.spawn(id, "old")
 		}
 		f.pass(30 * time.Second)
-		assert.Equal(t, 1, f.replaceWhileReady())
+		assert.Equal(t, 1, f.replaceWhileReady(minReady))
 		f.pass(time.Minute)
 		assert.Equal(t, query.VerdictFailing, f.rollout("new").Verdict)
 		assert.Equal(t, 6, f.healthNow().Working)
+	})
+}
+
+func TestScenarioARareErrorOnTheOldVersionDoesNotExcuseABadOne(t *testing.T) {
+	var hasErred sync.Map
+	j := job{then: func(share *client.Share, _ int) error {
+		if _, again := hasErred.LoadOrStore(fmt.Sprint(share.Subscription, share.Token), true); !again {
+			return errPoll
+		}
+		return nil
+	}}
+	broken := job{then: func(*client.Share, int) error { return errPoll }}
+	byVersion := func(o *client.Options) {
+		if o.Labels[model.VersionLabel] == "new" {
+			o.Handlers = map[string]client.Handler{"s{1..8}": broken.every(5 * time.Second)}
+		}
+	}
+	withSteps(t, 8, byVersion, j.every(5*time.Second), func(f *fleet) {
+		f.spawn("b", "old")
+		f.spawn("c", "old")
+		f.pass(30 * time.Second)
+		assert.Equal(t, 1, f.replaceWhileReady(62))
+		for range 300 {
+			require.Equal(t, query.VerdictFailing, f.rollout("new").Verdict)
+			f.pass(time.Second)
+		}
 	})
 }
 

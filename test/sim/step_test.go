@@ -80,6 +80,15 @@ func TestScenarioADailyStepRunsAtOnceWhenItIsNewAskedForOrSet(t *testing.T) {
 	})
 }
 
+func TestScenarioAReplayBeginsAtOnceAlsoAfterManyFirstSteps(t *testing.T) {
+	withSteps(t, 12, asItIs, new(job).every(24*time.Hour), func(f *fleet) {
+		f.pass(10 * time.Second)
+		f.setCheckpoint("s1", "70")
+		f.passFinely(5 * time.Second)
+		assert.Equal(t, "71", f.leaderView().Checkpoints.Get(state.Name("g", "s1")).Value)
+	})
+}
+
 func TestScenarioManyStepsAreSpreadAndStaySoAfterAllWorkersWereAway(t *testing.T) {
 	var j job
 	busiestSecond := func(from time.Time) (most int) {
@@ -130,7 +139,7 @@ func TestScenarioStepsInAQueueStallOnlyIfItStandsStill(t *testing.T) {
 			f.declare()
 			f.pass(35 * time.Second)
 			assert.Equal(t, stalled, f.leaderView().Stalls.Len())
-			assert.Positive(t, f.healthNow().Late.Count)
+			assert.Zero(t, f.healthNow().Late.Count, "a first step has its whole period")
 		})
 	}
 }

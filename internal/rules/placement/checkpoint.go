@@ -117,14 +117,17 @@ func (r Rules) SetCheckpoint(d *state.Draft, k model.SubscriptionKey, value stri
 		o := r.ownershipOf(d, x)
 		o.cancelPreparation()
 		o.startAfresh("its checkpoint was replaced")
+		if x.Pause == nil && c.Step().Periodic() { // its worker may have no first step left to run at once
+			o.ExtraStep = d.Number
+		}
 		d.PutPlacement(name, o.Placement)
 	}
 	return nil
 }
 
-func addCheckpoint(g *model.Grant, c *state.Checkpoint) {
+func addCheckpoint(g *model.Grant, x *state.Placement, c *state.Checkpoint) {
 	g.Checkpoint = &cmp.Or(c, &state.Checkpoint{}).Checkpoint
 	if step := c.Step(); step != nil {
-		g.Schedule = &step.Schedule
+		g.Schedule = scheduleFor(x, step)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"reflect"
 	"slices"
 
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -35,6 +36,18 @@ func noteStepInRollout(d *state.Draft, x *state.Placement, old, c *state.Checkpo
 		stepped.HasStepped = true
 		d.PutRollout(&stepped)
 	}
+}
+
+// scheduleFor keeps the new version's errors from an old one. Without its retries in place, one rare error there would
+// excuse the new version.
+func scheduleFor(x *state.Placement, step *state.Step) *model.Schedule {
+	schedule := step.Schedule
+	if x.Marks != nil && x.Streak > 0 && !x.Marks.Includes(x.Run.Version, x.Run.StartedAt) {
+		if last := x.LastOfStreak(); x.Marks.Includes(last.Version, last.StartedAt) {
+			schedule.Errors = 0
+		}
+	}
+	return &schedule
 }
 
 // isReshapedBy reports whether an old version may be unable to read the subscription's checkpoint. A new value of the

@@ -141,6 +141,9 @@ class Member(ABC):
             except queue.Empty:
                 continue
             action()
+            # Each round looks at all subscriptions. With a round for each action, answers would wait behind thousands.
+            for _ in range(self._inbox.qsize()):
+                self._inbox.get()()
         self._lifeline.close()
         self.service.close()
         if self._refusal:
