@@ -1086,6 +1086,84 @@ paths:
         '429': {$ref: '#/components/responses/Limited'}
         '500': {$ref: '#/components/responses/Internal'}
         '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/workloads/{group}/former-checkpoints:
+    parameters:
+      - {$ref: '#/components/parameters/GroupPath'}
+    get:
+      tags: [workloads]
+      operationId: listFormerCheckpoints
+      x-coordsvc-strict: true
+      x-coordsvc-scopes: [viewer, worker]
+      x-coordsvc-binding: {covers: peers, group: path.group}
+      summary: List the former values of a group's checkpoints
+      description: Sorted by name. A subscription keeps one for each cause, for 30 days.
+      parameters:
+        - {name: pattern, in: query, description: 'A name, a range or an open range.', schema: {type: string}}
+        - {name: cause, in: query, description: 'Only the values with this cause.', schema: {type: string}}
+        - name: within_seconds
+          in: query
+          description: Only the values that were lost so recently. With 0, all.
+          schema: {type: number, format: double, minimum: 0}
+        - {$ref: '#/components/parameters/Limit'}
+        - {$ref: '#/components/parameters/Cursor'}
+      responses:
+        '200':
+          description: One page.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/FormerCheckpointList'}
+              examples:
+                one:
+                  value:
+                    items: [{subscription: tenant-acme, cause: removal, lost_at: '2026-12-01T12:00:00Z', value: 1042}]
+                    next_cursor: null
+                    total: 1
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '422': {$ref: '#/components/responses/Invalid'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/workloads/{group}/former-checkpoints/undo:
+    parameters:
+      - {$ref: '#/components/parameters/GroupPath'}
+    post:
+      tags: [workloads]
+      operationId: undoCheckpoints
+      x-coordsvc-strict: true
+      x-coordsvc-scopes: [operator]
+      x-coordsvc-binding: {covers: group, group: path.group}
+      x-coordsvc-audit: checkpoint.undo
+      summary: Bring former values back, and restart their handlers
+      description: |
+        Each value that it replaces becomes a former one, with the cause `operator`.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/UndoRequest'}
+            examples:
+              sync:
+                value: {pattern: 'tenant-{..}', cause: removal, within_seconds: 3600}
+      responses:
+        '200':
+          description: The values are stored.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Undone'}
+              examples:
+                one:
+                  value: {changed: [tenant-acme]}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '415': {$ref: '#/components/responses/UnsupportedMediaType'}
+        '422': {$ref: '#/components/responses/Invalid'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
   /v1/workloads/{group}/checkpoints/{name}:
     parameters:
       - {$ref: '#/components/parameters/GroupPath'}
@@ -1243,7 +1321,7 @@ paths:
       x-coordsvc-binding: {covers: group, group: path.group}
       x-coordsvc-audit: member.delete
       summary: Remove a member
-      description: Its owner stops it, and its checkpoint is deleted, unless the workload or a worker lists it by name too.
+      description: Its owner stops it, and its checkpoint becomes a former value, unless the workload or a worker lists it by name too.
       responses:
         '204':
           description: The member is removed. Its handler has stopped when the subscription answers 404.
@@ -4642,6 +4720,40 @@ components:
           x-go-type: json.RawMessage
           description: Any JSON but null, of up to 1 KiB. Workers and viewers can read it.
 
+    FormerCheckpoint:
+      type: object
+      required: [subscription, cause, lost_at]
+      properties:
+        subscription: {type: string}
+        cause: {type: string, description: '`removal`, `operator`, `restore` or `rollout`. More may be added.'}
+        lost_at: {type: string, format: date-time}
+        value:
+          x-go-type: json.RawMessage
+          description: Any JSON. Absent if there was none.
+    FormerCheckpointList:
+      type: object
+      required: [items, next_cursor, total]
+      properties:
+        items:
+          type: array
+          items: {$ref: '#/components/schemas/FormerCheckpoint'}
+        next_cursor: {type: string, nullable: true}
+        total: {type: integer, minimum: 0}
+    UndoRequest:
+      type: object
+      required: [pattern]
+      properties:
+        pattern: {type: string, minLength: 1, maxLength: 255, description: 'A name, a range, or an open range such as `tenant-{..}`.'}
+        cause: {type: string, description: 'Only the values with this cause. It is required if they have several.'}
+        within_seconds: {type: number, format: double, minimum: 0, description: 'Only the values that were lost so recently. With 0, all.'}
+    Undone:
+      type: object
+      required: [changed]
+      properties:
+        changed:
+          type: array
+          description: The subscriptions that have their former values again.
+          items: {type: string}
     CheckpointList:
       type: object
       required: [items, next_cursor, total]
@@ -4750,6 +4862,12 @@ components:
           minimum: 0
           maximum: 86400
           description: How long work waits for the same `instance_id` to return. The default is 0.
+        keep_removed_seconds:
+          type: number
+          format: double
+          minimum: 0
+          maximum: 2592000
+          description: A member that is added again within this time gets its checkpoint and its pause back. The default is 0.
         report_within_seconds:
           type: number
           format: double
@@ -4781,6 +4899,7 @@ components:
         start_within_seconds: {type: number, format: double}
         return_within_seconds: {type: number, format: double}
         report_within_seconds: {type: number, format: double}
+        keep_removed_seconds: {type: number, format: double, description: 'Absent if it is 0.'}
         place: {type: boolean}
         when_cut_off: {$ref: '#/components/schemas/WhenCutOff'}
         logs_url: {type: string}

@@ -1146,6 +1146,24 @@ type FieldError struct {
 	Pointer string `json:"pointer"`
 }
 
+// FormerCheckpoint defines model for FormerCheckpoint.
+type FormerCheckpoint struct {
+	// Cause `removal`, `operator`, `restore` or `rollout`. More may be added.
+	Cause        string    `json:"cause"`
+	LostAt       time.Time `json:"lost_at"`
+	Subscription string    `json:"subscription"`
+
+	// Value Any JSON. Absent if there was none.
+	Value *json.RawMessage `json:"value,omitempty"`
+}
+
+// FormerCheckpointList defines model for FormerCheckpointList.
+type FormerCheckpointList struct {
+	Items      []FormerCheckpoint `json:"items"`
+	NextCursor *string            `json:"next_cursor"`
+	Total      int                `json:"total"`
+}
+
 // Grant defines model for Grant.
 type Grant struct {
 	// Checkpoint What earlier owners have saved; empty if none has. It is left out once the subscription runs. If it is absent
@@ -2536,6 +2554,24 @@ type TermRequest struct {
 	Identity string `json:"identity"`
 }
 
+// UndoRequest defines model for UndoRequest.
+type UndoRequest struct {
+	// Cause Only the values with this cause. It is required if they have several.
+	Cause *string `json:"cause,omitempty"`
+
+	// Pattern A name, a range, or an open range such as `tenant-{..}`.
+	Pattern string `json:"pattern"`
+
+	// WithinSeconds Only the values that were lost so recently. With 0, all.
+	WithinSeconds *float64 `json:"within_seconds,omitempty"`
+}
+
+// Undone defines model for Undone.
+type Undone struct {
+	// Changed The subscriptions that have their former values again.
+	Changed []string `json:"changed"`
+}
+
 // Webhook defines model for Webhook.
 type Webhook struct {
 	// Counts Sums up the delivery log. Finished deliveries leave the log by age.
@@ -2699,18 +2735,21 @@ type Work struct {
 
 // Workload defines model for Workload.
 type Workload struct {
-	AlertAfterSeconds   float64          `json:"alert_after_seconds"`
-	Capacity            *Capacity        `json:"capacity,omitempty"`
-	Changes             *WorkloadChanges `json:"changes,omitempty"`
-	Counts              WorkloadCounts   `json:"counts"`
-	Group               string           `json:"group"`
-	Health              *GroupHealth     `json:"health,omitempty"`
-	LogsURL             *string          `json:"logs_url,omitempty"`
-	Place               bool             `json:"place"`
-	ReportWithinSeconds *float64         `json:"report_within_seconds,omitempty"`
-	ReturnWithinSeconds float64          `json:"return_within_seconds"`
-	StartWithinSeconds  float64          `json:"start_within_seconds"`
-	Subscriptions       []string         `json:"subscriptions"`
+	AlertAfterSeconds float64          `json:"alert_after_seconds"`
+	Capacity          *Capacity        `json:"capacity,omitempty"`
+	Changes           *WorkloadChanges `json:"changes,omitempty"`
+	Counts            WorkloadCounts   `json:"counts"`
+	Group             string           `json:"group"`
+	Health            *GroupHealth     `json:"health,omitempty"`
+
+	// KeepRemovedSeconds Absent if it is 0.
+	KeepRemovedSeconds  *float64 `json:"keep_removed_seconds,omitempty"`
+	LogsURL             *string  `json:"logs_url,omitempty"`
+	Place               bool     `json:"place"`
+	ReportWithinSeconds *float64 `json:"report_within_seconds,omitempty"`
+	ReturnWithinSeconds float64  `json:"return_within_seconds"`
+	StartWithinSeconds  float64  `json:"start_within_seconds"`
+	Subscriptions       []string `json:"subscriptions"`
 
 	// UpdatedAt Null if the group declares nothing.
 	UpdatedAt *time.Time `json:"updated_at"`
@@ -2755,6 +2794,9 @@ type WorkloadCounts struct {
 type WorkloadRequest struct {
 	// AlertAfterSeconds How long a subscription may be free or stopping before `subscription.unserved`. The default is 30.
 	AlertAfterSeconds *float64 `json:"alert_after_seconds,omitempty"`
+
+	// KeepRemovedSeconds A member that is added again within this time gets its checkpoint and its pause back. The default is 0.
+	KeepRemovedSeconds *float64 `json:"keep_removed_seconds,omitempty"`
 
 	// LogsURL A template for the link from each run to its logs. It may have `{group}`, `{subscription}`, `{instance_id}` and `{version}`. `{from}` and `{to}` are times in RFC 3339, and `{from_ms}` and `{to_ms}` Unix milliseconds.
 	LogsURL *string `json:"logs_url,omitempty"`
@@ -3278,6 +3320,24 @@ type GetExplanationParams struct {
 	Subscription *string `form:"subscription,omitempty" json:"subscription,omitempty"`
 }
 
+// ListFormerCheckpointsParams defines parameters for ListFormerCheckpoints.
+type ListFormerCheckpointsParams struct {
+	// Pattern A name, a range or an open range.
+	Pattern *string `form:"pattern,omitempty" json:"pattern,omitempty"`
+
+	// Cause Only the values with this cause.
+	Cause *string `form:"cause,omitempty" json:"cause,omitempty"`
+
+	// WithinSeconds Only the values that were lost so recently. With 0, all.
+	WithinSeconds *float64 `form:"within_seconds,omitempty" json:"within_seconds,omitempty"`
+
+	// Limit The most records in a page.
+	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
+
+	// Cursor `next_cursor` of the previous page.
+	Cursor *Cursor `form:"cursor,omitempty" json:"cursor,omitempty"`
+}
+
 // ListMembersParams defines parameters for ListMembers.
 type ListMembersParams struct {
 	// Prefix Only the names that begin with this.
@@ -3395,6 +3455,9 @@ type PutWorkloadJSONRequestBody = WorkloadRequest
 
 // SetCheckpointJSONRequestBody defines body for SetCheckpoint for application/json ContentType.
 type SetCheckpointJSONRequestBody = CheckpointRequest
+
+// UndoCheckpointsJSONRequestBody defines body for UndoCheckpoints for application/json ContentType.
+type UndoCheckpointsJSONRequestBody = UndoRequest
 
 // PauseSubscriptionsJSONRequestBody defines body for PauseSubscriptions for application/json ContentType.
 type PauseSubscriptionsJSONRequestBody = PauseManyRequest
@@ -4416,6 +4479,31 @@ type ClientInterface interface {
 	// Corresponds with GET /v1/workloads/{group}/explanation (the `GetExplanation` operationId).
 	GetExplanation(ctx context.Context, group GroupPath, params *GetExplanationParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// ListFormerCheckpoints List the former values of a group's checkpoints
+	//
+	// Sorted by name. A subscription keeps one for each cause, for 30 days.
+	//
+	// Corresponds with GET /v1/workloads/{group}/former-checkpoints (the `ListFormerCheckpoints` operationId).
+	ListFormerCheckpoints(ctx context.Context, group GroupPath, params *ListFormerCheckpointsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// UndoCheckpointsWithBody Bring former values back, and restart their handlers
+	//
+	// Each value that it replaces becomes a former one, with the cause `operator`.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /v1/workloads/{group}/former-checkpoints/undo (the `UndoCheckpoints` operationId).
+	UndoCheckpointsWithBody(ctx context.Context, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// UndoCheckpoints Bring former values back, and restart their handlers
+	//
+	// Each value that it replaces becomes a former one, with the cause `operator`.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /v1/workloads/{group}/former-checkpoints/undo (the `UndoCheckpoints` operationId).
+	UndoCheckpoints(ctx context.Context, group GroupPath, body UndoCheckpointsJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// ListMembers List a group's members, with their configs
 	//
 	// Sorted by name.
@@ -4573,7 +4661,7 @@ type ClientInterface interface {
 
 	// DeleteMember Remove a member
 	//
-	// Its owner stops it, and its checkpoint is deleted, unless the workload or a worker lists it by name too.
+	// Its owner stops it, and its checkpoint becomes a former value, unless the workload or a worker lists it by name too.
 	//
 	// Corresponds with DELETE /v1/workloads/{group}/subscriptions/{name} (the `DeleteMember` operationId).
 	DeleteMember(ctx context.Context, group GroupPath, name SubscriptionPath, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -6519,6 +6607,61 @@ func (c *Client) GetExplanation(ctx context.Context, group GroupPath, params *Ge
 	return c.Client.Do(req)
 }
 
+// ListFormerCheckpoints List the former values of a group's checkpoints
+//
+// Sorted by name. A subscription keeps one for each cause, for 30 days.
+//
+// Corresponds with GET /v1/workloads/{group}/former-checkpoints (the `ListFormerCheckpoints` operationId).
+func (c *Client) ListFormerCheckpoints(ctx context.Context, group GroupPath, params *ListFormerCheckpointsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewListFormerCheckpointsRequest(c.Server, group, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// UndoCheckpointsWithBody Bring former values back, and restart their handlers
+//
+// Each value that it replaces becomes a former one, with the cause `operator`.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /v1/workloads/{group}/former-checkpoints/undo (the `UndoCheckpoints` operationId).
+func (c *Client) UndoCheckpointsWithBody(ctx context.Context, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewUndoCheckpointsRequestWithBody(c.Server, group, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// UndoCheckpoints Bring former values back, and restart their handlers
+//
+// Each value that it replaces becomes a former one, with the cause `operator`.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /v1/workloads/{group}/former-checkpoints/undo (the `UndoCheckpoints` operationId).
+func (c *Client) UndoCheckpoints(ctx context.Context, group GroupPath, body UndoCheckpointsJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewUndoCheckpointsRequest(c.Server, group, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
 // ListMembers List a group's members, with their configs
 //
 // Sorted by name.
@@ -6846,7 +6989,7 @@ func (c *Client) EditMembers(ctx context.Context, group GroupPath, body EditMemb
 
 // DeleteMember Remove a member
 //
-// Its owner stops it, and its checkpoint is deleted, unless the workload or a worker lists it by name too.
+// Its owner stops it, and its checkpoint becomes a former value, unless the workload or a worker lists it by name too.
 //
 // Corresponds with DELETE /v1/workloads/{group}/subscriptions/{name} (the `DeleteMember` operationId).
 func (c *Client) DeleteMember(ctx context.Context, group GroupPath, name SubscriptionPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -11118,6 +11261,162 @@ func NewGetExplanationRequest(server string, group GroupPath, params *GetExplana
 	return req, nil
 }
 
+// NewListFormerCheckpointsRequest constructs an http.Request for the ListFormerCheckpoints method
+func NewListFormerCheckpointsRequest(server string, group GroupPath, params *ListFormerCheckpointsParams) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "group", group, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/workloads/%s/former-checkpoints", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Pattern != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "pattern", *params.Pattern, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Cause != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "cause", *params.Cause, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.WithinSeconds != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "within_seconds", *params.WithinSeconds, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "number", Format: "double"}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Limit != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "limit", *params.Limit, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Cursor != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "cursor", *params.Cursor, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewUndoCheckpointsRequest calls the generic UndoCheckpoints builder with application/json body
+func NewUndoCheckpointsRequest(server string, group GroupPath, body UndoCheckpointsJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewUndoCheckpointsRequestWithBody(server, group, "application/json", bodyReader)
+}
+
+// NewUndoCheckpointsRequestWithBody constructs an http.Request for the UndoCheckpoints method, with any body, and a specified content type
+func NewUndoCheckpointsRequestWithBody(server string, group GroupPath, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "group", group, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/workloads/%s/former-checkpoints/undo", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	return req, nil
+}
+
 // NewListMembersRequest constructs an http.Request for the ListMembers method
 func NewListMembersRequest(server string, group GroupPath, params *ListMembersParams) (*http.Request, error) {
 	var err error
@@ -13124,6 +13423,33 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /v1/workloads/{group}/explanation (the `GetExplanation` operationId).
 	GetExplanationWithResponse(ctx context.Context, group GroupPath, params *GetExplanationParams, reqEditors ...RequestEditorFn) (*GetExplanationResponse, error)
 
+	// ListFormerCheckpointsWithResponse List the former values of a group's checkpoints
+	//
+	// Sorted by name. A subscription keeps one for each cause, for 30 days.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /v1/workloads/{group}/former-checkpoints (the `ListFormerCheckpoints` operationId).
+	ListFormerCheckpointsWithResponse(ctx context.Context, group GroupPath, params *ListFormerCheckpointsParams, reqEditors ...RequestEditorFn) (*ListFormerCheckpointsResponse, error)
+
+	// UndoCheckpointsWithBodyWithResponse Bring former values back, and restart their handlers
+	//
+	// Each value that it replaces becomes a former one, with the cause `operator`.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/workloads/{group}/former-checkpoints/undo (the `UndoCheckpoints` operationId).
+	UndoCheckpointsWithBodyWithResponse(ctx context.Context, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*UndoCheckpointsResponse, error)
+
+	// UndoCheckpointsWithResponse Bring former values back, and restart their handlers
+	//
+	// Each value that it replaces becomes a former one, with the cause `operator`.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/workloads/{group}/former-checkpoints/undo (the `UndoCheckpoints` operationId).
+	UndoCheckpointsWithResponse(ctx context.Context, group GroupPath, body UndoCheckpointsJSONRequestBody, reqEditors ...RequestEditorFn) (*UndoCheckpointsResponse, error)
+
 	// ListMembersWithResponse List a group's members, with their configs
 	//
 	// Sorted by name.
@@ -13291,7 +13617,7 @@ type ClientWithResponsesInterface interface {
 
 	// DeleteMemberWithResponse Remove a member
 	//
-	// Its owner stops it, and its checkpoint is deleted, unless the workload or a worker lists it by name too.
+	// Its owner stops it, and its checkpoint becomes a former value, unless the workload or a worker lists it by name too.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -21878,6 +22204,242 @@ func (r GetExplanationResponse) ContentType() string {
 	return ""
 }
 
+// ListFormerCheckpointsResponse401Headers the declared response headers of an HTTP 401 response for ListFormerCheckpoints
+type ListFormerCheckpointsResponse401Headers struct {
+	WWWAuthenticate *string
+}
+
+// ListFormerCheckpointsResponse429Headers the declared response headers of an HTTP 429 response for ListFormerCheckpoints
+type ListFormerCheckpointsResponse429Headers struct {
+	RetryAfter *int
+}
+
+// ListFormerCheckpointsResponse503Headers the declared response headers of an HTTP 503 response for ListFormerCheckpoints
+type ListFormerCheckpointsResponse503Headers struct {
+	RetryAfter *int
+}
+
+type ListFormerCheckpointsResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *FormerCheckpointList
+	// ApplicationProblemJSON400 the response for an HTTP 400 `application/problem+json` response
+	ApplicationProblemJSON400 *BadRequest
+	// ApplicationProblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationProblemJSON401 *Unauthorized
+	// ApplicationProblemJSON403 the response for an HTTP 403 `application/problem+json` response
+	ApplicationProblemJSON403 *Forbidden
+	// ApplicationProblemJSON422 the response for an HTTP 422 `application/problem+json` response
+	ApplicationProblemJSON422 *Invalid
+	// ApplicationProblemJSON429 the response for an HTTP 429 `application/problem+json` response
+	ApplicationProblemJSON429 *Limited
+	// ApplicationProblemJSON500 the response for an HTTP 500 `application/problem+json` response
+	ApplicationProblemJSON500 *Internal
+	// ApplicationProblemJSON503 the response for an HTTP 503 `application/problem+json` response
+	ApplicationProblemJSON503 *Unavailable
+	// Headers401 the parsed response headers for an HTTP 401 response
+	Headers401 *ListFormerCheckpointsResponse401Headers
+	// Headers429 the parsed response headers for an HTTP 429 response
+	Headers429 *ListFormerCheckpointsResponse429Headers
+	// Headers503 the parsed response headers for an HTTP 503 response
+	Headers503 *ListFormerCheckpointsResponse503Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r ListFormerCheckpointsResponse) GetJSON200() *FormerCheckpointList {
+	return r.JSON200
+}
+
+// GetApplicationProblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
+func (r ListFormerCheckpointsResponse) GetApplicationProblemJSON400() *BadRequest {
+	return r.ApplicationProblemJSON400
+}
+
+// GetApplicationProblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r ListFormerCheckpointsResponse) GetApplicationProblemJSON401() *Unauthorized {
+	return r.ApplicationProblemJSON401
+}
+
+// GetApplicationProblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
+func (r ListFormerCheckpointsResponse) GetApplicationProblemJSON403() *Forbidden {
+	return r.ApplicationProblemJSON403
+}
+
+// GetApplicationProblemJSON422 returns the response for an HTTP 422 `application/problem+json` response
+func (r ListFormerCheckpointsResponse) GetApplicationProblemJSON422() *Invalid {
+	return r.ApplicationProblemJSON422
+}
+
+// GetApplicationProblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
+func (r ListFormerCheckpointsResponse) GetApplicationProblemJSON429() *Limited {
+	return r.ApplicationProblemJSON429
+}
+
+// GetApplicationProblemJSON500 returns the response for an HTTP 500 `application/problem+json` response
+func (r ListFormerCheckpointsResponse) GetApplicationProblemJSON500() *Internal {
+	return r.ApplicationProblemJSON500
+}
+
+// GetApplicationProblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
+func (r ListFormerCheckpointsResponse) GetApplicationProblemJSON503() *Unavailable {
+	return r.ApplicationProblemJSON503
+}
+
+// GetBody returns the raw response body bytes
+func (r ListFormerCheckpointsResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r ListFormerCheckpointsResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r ListFormerCheckpointsResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r ListFormerCheckpointsResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+// UndoCheckpointsResponse401Headers the declared response headers of an HTTP 401 response for UndoCheckpoints
+type UndoCheckpointsResponse401Headers struct {
+	WWWAuthenticate *string
+}
+
+// UndoCheckpointsResponse429Headers the declared response headers of an HTTP 429 response for UndoCheckpoints
+type UndoCheckpointsResponse429Headers struct {
+	RetryAfter *int
+}
+
+// UndoCheckpointsResponse503Headers the declared response headers of an HTTP 503 response for UndoCheckpoints
+type UndoCheckpointsResponse503Headers struct {
+	RetryAfter *int
+}
+
+type UndoCheckpointsResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Undone
+	// ApplicationProblemJSON400 the response for an HTTP 400 `application/problem+json` response
+	ApplicationProblemJSON400 *BadRequest
+	// ApplicationProblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationProblemJSON401 *Unauthorized
+	// ApplicationProblemJSON403 the response for an HTTP 403 `application/problem+json` response
+	ApplicationProblemJSON403 *Forbidden
+	// ApplicationProblemJSON413 the response for an HTTP 413 `application/problem+json` response
+	ApplicationProblemJSON413 *TooLarge
+	// ApplicationProblemJSON415 the response for an HTTP 415 `application/problem+json` response
+	ApplicationProblemJSON415 *UnsupportedMediaType
+	// ApplicationProblemJSON422 the response for an HTTP 422 `application/problem+json` response
+	ApplicationProblemJSON422 *Invalid
+	// ApplicationProblemJSON429 the response for an HTTP 429 `application/problem+json` response
+	ApplicationProblemJSON429 *Limited
+	// ApplicationProblemJSON500 the response for an HTTP 500 `application/problem+json` response
+	ApplicationProblemJSON500 *Internal
+	// ApplicationProblemJSON503 the response for an HTTP 503 `application/problem+json` response
+	ApplicationProblemJSON503 *Unavailable
+	// Headers401 the parsed response headers for an HTTP 401 response
+	Headers401 *UndoCheckpointsResponse401Headers
+	// Headers429 the parsed response headers for an HTTP 429 response
+	Headers429 *UndoCheckpointsResponse429Headers
+	// Headers503 the parsed response headers for an HTTP 503 response
+	Headers503 *UndoCheckpointsResponse503Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r UndoCheckpointsResponse) GetJSON200() *Undone {
+	return r.JSON200
+}
+
+// GetApplicationProblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
+func (r UndoCheckpointsResponse) GetApplicationProblemJSON400() *BadRequest {
+	return r.ApplicationProblemJSON400
+}
+
+// GetApplicationProblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r UndoCheckpointsResponse) GetApplicationProblemJSON401() *Unauthorized {
+	return r.ApplicationProblemJSON401
+}
+
+// GetApplicationProblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
+func (r UndoCheckpointsResponse) GetApplicationProblemJSON403() *Forbidden {
+	return r.ApplicationProblemJSON403
+}
+
+// GetApplicationProblemJSON413 returns the response for an HTTP 413 `application/problem+json` response
+func (r UndoCheckpointsResponse) GetApplicationProblemJSON413() *TooLarge {
+	return r.ApplicationProblemJSON413
+}
+
+// GetApplicationProblemJSON415 returns the response for an HTTP 415 `application/problem+json` response
+func (r UndoCheckpointsResponse) GetApplicationProblemJSON415() *UnsupportedMediaType {
+	return r.ApplicationProblemJSON415
+}
+
+// GetApplicationProblemJSON422 returns the response for an HTTP 422 `application/problem+json` response
+func (r UndoCheckpointsResponse) GetApplicationProblemJSON422() *Invalid {
+	return r.ApplicationProblemJSON422
+}
+
+// GetApplicationProblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
+func (r UndoCheckpointsResponse) GetApplicationProblemJSON429() *Limited {
+	return r.ApplicationProblemJSON429
+}
+
+// GetApplicationProblemJSON500 returns the response for an HTTP 500 `application/problem+json` response
+func (r UndoCheckpointsResponse) GetApplicationProblemJSON500() *Internal {
+	return r.ApplicationProblemJSON500
+}
+
+// GetApplicationProblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
+func (r UndoCheckpointsResponse) GetApplicationProblemJSON503() *Unavailable {
+	return r.ApplicationProblemJSON503
+}
+
+// GetBody returns the raw response body bytes
+func (r UndoCheckpointsResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r UndoCheckpointsResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r UndoCheckpointsResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r UndoCheckpointsResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 // ListMembersResponse401Headers the declared response headers of an HTTP 401 response for ListMembers
 type ListMembersResponse401Headers struct {
 	WWWAuthenticate *string
@@ -25673,6 +26235,51 @@ func (c *ClientWithResponses) GetExplanationWithResponse(ctx context.Context, gr
 	return ParseGetExplanationResponse(rsp)
 }
 
+// ListFormerCheckpointsWithResponse List the former values of a group's checkpoints
+//
+// Sorted by name. A subscription keeps one for each cause, for 30 days.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /v1/workloads/{group}/former-checkpoints (the `ListFormerCheckpoints` operationId).
+func (c *ClientWithResponses) ListFormerCheckpointsWithResponse(ctx context.Context, group GroupPath, params *ListFormerCheckpointsParams, reqEditors ...RequestEditorFn) (*ListFormerCheckpointsResponse, error) {
+	rsp, err := c.ListFormerCheckpoints(ctx, group, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseListFormerCheckpointsResponse(rsp)
+}
+
+// UndoCheckpointsWithBodyWithResponse Bring former values back, and restart their handlers
+//
+// Each value that it replaces becomes a former one, with the cause `operator`.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/workloads/{group}/former-checkpoints/undo (the `UndoCheckpoints` operationId).
+func (c *ClientWithResponses) UndoCheckpointsWithBodyWithResponse(ctx context.Context, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*UndoCheckpointsResponse, error) {
+	rsp, err := c.UndoCheckpointsWithBody(ctx, group, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseUndoCheckpointsResponse(rsp)
+}
+
+// UndoCheckpointsWithResponse Bring former values back, and restart their handlers
+//
+// Each value that it replaces becomes a former one, with the cause `operator`.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/workloads/{group}/former-checkpoints/undo (the `UndoCheckpoints` operationId).
+func (c *ClientWithResponses) UndoCheckpointsWithResponse(ctx context.Context, group GroupPath, body UndoCheckpointsJSONRequestBody, reqEditors ...RequestEditorFn) (*UndoCheckpointsResponse, error) {
+	rsp, err := c.UndoCheckpoints(ctx, group, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseUndoCheckpointsResponse(rsp)
+}
+
 // ListMembersWithResponse List a group's members, with their configs
 //
 // Sorted by name.
@@ -25942,7 +26549,7 @@ func (c *ClientWithResponses) EditMembersWithResponse(ctx context.Context, group
 
 // DeleteMemberWithResponse Remove a member
 //
-// Its owner stops it, and its checkpoint is deleted, unless the workload or a worker lists it by name too.
+// Its owner stops it, and its checkpoint becomes a former value, unless the workload or a worker lists it by name too.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -34443,6 +35050,236 @@ func ParseGetExplanationResponse(rsp *http.Response) (*GetExplanationResponse, e
 		response.Headers429 = &headers
 	case rsp.StatusCode == 503:
 		var headers GetExplanationResponse503Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers503 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseListFormerCheckpointsResponse parses an HTTP response from a ListFormerCheckpointsWithResponse call
+func ParseListFormerCheckpointsResponse(rsp *http.Response) (*ListFormerCheckpointsResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &ListFormerCheckpointsResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest FormerCheckpointList
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
+		var dest BadRequest
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Unauthorized
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON401 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
+		var dest Forbidden
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON403 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 422:
+		var dest Invalid
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON422 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
+		var dest Limited
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON429 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 500:
+		var dest Internal
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON500 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
+		var dest Unavailable
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON503 = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 401:
+		var headers ListFormerCheckpointsResponse401Headers
+		if values := rsp.Header.Values("WWW-Authenticate"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "WWW-Authenticate", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.WWWAuthenticate = &value
+		}
+		response.Headers401 = &headers
+	case rsp.StatusCode == 429:
+		var headers ListFormerCheckpointsResponse429Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers429 = &headers
+	case rsp.StatusCode == 503:
+		var headers ListFormerCheckpointsResponse503Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers503 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseUndoCheckpointsResponse parses an HTTP response from a UndoCheckpointsWithResponse call
+func ParseUndoCheckpointsResponse(rsp *http.Response) (*UndoCheckpointsResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &UndoCheckpointsResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Undone
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
+		var dest BadRequest
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Unauthorized
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON401 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
+		var dest Forbidden
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON403 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 413:
+		var dest TooLarge
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON413 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 415:
+		var dest UnsupportedMediaType
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON415 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 422:
+		var dest Invalid
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON422 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
+		var dest Limited
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON429 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 500:
+		var dest Internal
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON500 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
+		var dest Unavailable
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON503 = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 401:
+		var headers UndoCheckpointsResponse401Headers
+		if values := rsp.Header.Values("WWW-Authenticate"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "WWW-Authenticate", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.WWWAuthenticate = &value
+		}
+		response.Headers401 = &headers
+	case rsp.StatusCode == 429:
+		var headers UndoCheckpointsResponse429Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers429 = &headers
+	case rsp.StatusCode == 503:
+		var headers UndoCheckpointsResponse503Headers
 		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
 			var value int
 			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {

@@ -62,3 +62,36 @@ func checkpoint(c *state.Checkpoint) apigen.Checkpoint {
 		SteppedAt: timeOrNull(c.SteppedAt),
 	}
 }
+
+func (h *handlers) ListFormerCheckpoints(
+	_ context.Context, r apigen.ListFormerCheckpointsRequestObject,
+) (apigen.ListFormerCheckpointsResponseObject, error) {
+	if r.Group == "" { // it would list all groups
+		return nil, model.Invalid("/group", "is empty")
+	}
+	filter := formerFilter(wire.Value(r.Params.Pattern), r.Params.Cause, r.Params.WithinSeconds)
+	list, err := h.reader.Formers(r.Group, filter, page(r.Params.Limit, r.Params.Cursor))
+	return apigen.ListFormerCheckpoints200JSONResponse{
+		Items: each(list.Items, formerCheckpoint), NextCursor: orNull(list.NextCursor), Total: list.Total,
+	}, err
+}
+
+func (h *handlers) UndoCheckpoints(
+	ctx context.Context, r apigen.UndoCheckpointsRequestObject,
+) (apigen.UndoCheckpointsResponseObject, error) {
+	filter := formerFilter(r.Body.Pattern, r.Body.Cause, r.Body.WithinSeconds)
+	changed, err := h.service.UndoCheckpoints(ctx, r.Group, filter)
+	return apigen.UndoCheckpoints200JSONResponse{Changed: changed}, err
+}
+
+func formerFilter(pattern string, cause *string, within *float64) model.FormerFilter {
+	return model.FormerFilter{
+		Pattern: pattern, Cause: model.FormerCause(wire.Value(cause)), Within: duration(wire.Value(within)),
+	}
+}
+
+func formerCheckpoint(f *state.Former) apigen.FormerCheckpoint {
+	return apigen.FormerCheckpoint{
+		Subscription: f.Subscription, Cause: string(f.Cause), LostAt: shown(f.LostAt), Value: configBody(f.Value),
+	}
+}

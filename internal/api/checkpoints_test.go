@@ -23,6 +23,14 @@ func tourCheckpoints(h *harness) {
 	assert.Equal(h.t, []apigen.Checkpoint{c}, list.Items)
 	h.want(204, "DELETE", one, nil)
 	h.want(404, "DELETE", one, nil)
+	const formers = pollers + "/former-checkpoints"
+	var history apigen.FormerCheckpointList
+	h.want(200, "GET", formers+"?cause=operator&within_seconds=3600", nil).decode(h.t, &history)
+	assert.Equal(h.t, c.Value, history.Items[0].Value)
+	h.want(422, "GET", formers+"?cause=bad-luck", nil)
+	h.want(422, "POST", formers+"/undo", `{}`)
+	h.want(200, "POST", formers+"/undo", `{"pattern":"t/acme"}`)
+	h.want(204, "DELETE", one, nil)
 	h.want(422, "POST", "/v1/results", `{"instance_id":"w"}`)
 	h.want(200, "POST", "/v1/results", `{"instance_id":"w","checkpoints":[]}`)
 }

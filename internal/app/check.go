@@ -92,3 +92,6 @@ func storeFeatures(store string) []Lack {
 		Remedy: "Move to another store with `coordsvc store copy`.",
 	}}}
 }
+
+// CheckpointsFeature is the name of the Lack that stops steps.
+const CheckpointsFeature = state.CheckpointsFeature

@@ -91,7 +91,11 @@ func printLacks(client *clientFlags, release app.Release, lacks []app.Lack) erro
 	if len(mustGo) > 0 {
 		return fmt.Errorf("remove %d of these before you roll back to %s", len(mustGo), release)
 	}
-	client.printf("%s can run this store.\n", release)
+	but := ""
+	if slices.ContainsFunc(lacks, func(l app.Lack) bool { return l.Name == app.CheckpointsFeature }) {
+		but = ", but your steps will stop: each at its next move or restart, until you upgrade again"
+	}
+	client.printf("%s can run this store%s.\n", release, but)
 	return nil
 }
 

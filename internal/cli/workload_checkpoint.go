@@ -19,14 +19,21 @@ func checkpointCommand(s *streams) *cobra.Command {
 	client := &clientFlags{streams: s}
 	var value string
 	var clears bool
+	var former formerFlags
 	cmd := &cobra.Command{
-		Use: "checkpoint GROUP [SUBSCRIPTION]", Short: "Show checkpoints, or replace one", Args: cobra.RangeArgs(1, 2),
+		Use: "checkpoint GROUP [SUBSCRIPTION]", Short: "Show, replace or undo checkpoints", Args: cobra.RangeArgs(1, 2),
 		Long: `Show the checkpoints of a group, or of one subscription. --set and --clear stop its handler, store the value, and
-start the handler again. The audit keeps the former value.`,
-		Example: "  coordsvc workload checkpoint pollers tenant-acme --set 1042",
+start the handler again.
+
+A subscription keeps a former value for 30 days after a removal, an operator's change, a restore and a rollout.
+--history lists them, and --undo brings back those that it lists. Both also take a range such as 'tenant-{..}'.`,
+		Example: `  coordsvc workload checkpoint pollers tenant-acme --set 1042
+  coordsvc workload checkpoint pollers 'tenant-{..}' --undo --cause removal --within 2h`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			sets := cmd.Flags().Changed("set")
 			switch {
+			case former != formerFlags{}:
+				return former.run(cmd.Context(), client, args, sets || clears)
 			case sets && clears:
 				return usageError("--set and --clear are both given; give one of them")
 			case len(args) == 1 && (sets || clears):
@@ -62,6 +69,7 @@ start the handler again. The audit keeps the former value.`,
 	}
 	cmd.Flags().StringVar(&value, "set", "", "the new value, as JSON of up to 1 KiB")
 	cmd.Flags().BoolVar(&clears, "clear", false, "let the next run start without a value")
+	former.register(cmd)
 	client.registerInGroup(cmd)
 	return cmd
 }
@@ -89,10 +97,15 @@ func listCheckpoints(ctx context.Context, client *clientFlags, group string) err
 func checkpointTable(all ...decoded[rest.Checkpoint]) table {
 	rows := table{{"SUBSCRIPTION", "SAVED", "BY", "VALUE"}}
 	for _, c := range all {
-		value := jsontext.Value(*cmp.Or(c.value.Value, new(json.RawMessage))).Clone()
-		_ = value.Format() // it undoes the API's escapes for HTML, and fails only without a value
+		value := checkpointText(c.value.Value)
 		saved := c.value.SavedAt.Format(time.RFC3339)
-		rows = append(rows, []any{c.value.Subscription, saved, textOr(c.value.SavedBy, "an operator"), string(value)})
+		rows = append(rows, []any{c.value.Subscription, saved, textOr(c.value.SavedBy, "an operator"), value})
 	}
 	return rows
+}
+
+func checkpointText(raw *json.RawMessage) string {
+	value := jsontext.Value(*cmp.Or(raw, new(json.RawMessage))).Clone()
+	_ = value.Format() // it undoes the API's escapes for HTML, and fails only without a value
+	return string(value)
 }

@@ -31,6 +31,7 @@ type workloadDocument struct {
 	StartWithin   *fileDuration    `yaml:"start_within"`
 	ReturnWithin  *fileDuration    `yaml:"return_within"`
 	ReportWithin  *fileDuration    `yaml:"report_within"`
+	KeepRemoved   *fileDuration    `yaml:"keep_removed"`
 	Place         *bool            `yaml:"place"`
 	WhenCutOff    *rest.WhenCutOff `yaml:"when_cut_off"`
 	LogsURL       *string          `yaml:"logs_url"`
@@ -144,6 +145,7 @@ func (doc *workloadDocument) declaration() declaration {
 		Subscriptions: []string{}, Place: doc.Place, WhenCutOff: doc.WhenCutOff, LogsURL: doc.LogsURL,
 		AlertAfterSeconds: (*float64)(doc.AlertAfter), StartWithinSeconds: (*float64)(doc.StartWithin),
 		ReturnWithinSeconds: (*float64)(doc.ReturnWithin), ReportWithinSeconds: (*float64)(doc.ReportWithin),
+		KeepRemovedSeconds: (*float64)(doc.KeepRemoved),
 	}}
 	for _, item := range doc.Subscriptions {
 		name := strings.TrimSpace(item.text)

@@ -42,7 +42,9 @@ func workloadFile(w *rest.Workload) (string, error) {
 	encoder.SetIndent(2)
 	err := encoder.Encode(map[string]any{"group": w.Group, "subscriptions": names})
 	for _, setting := range settingsOf(w) {
-		text.WriteString(setting.key + ": " + setting.value + "\n")
+		if setting != (workloadSetting{"keep_removed", "0s"}) { // a released command could not apply the file
+			text.WriteString(setting.key + ": " + setting.value + "\n")
+		}
 	}
 	return text.String(), err
 }

@@ -124,3 +124,28 @@ func (c *Coordinator) SetCheckpoint(
 		return d.Checkpoints.Get(state.Name(k.Group, k.Subscription)), err
 	})
 }
+
+// UndoCheckpoints brings former values back, and returns their subscriptions. Many take several ledger entries. So
+// after an error, some of them may be back.
+func (c *Coordinator) UndoCheckpoints(ctx context.Context, group string, f model.FormerFilter) ([]string, error) {
+	if err := c.checkIDs(id{"/group", group}, id{"/pattern", f.Pattern}); err != nil {
+		return nil, err
+	}
+	type progress struct {
+		changed []string
+		rest    []*state.Former
+	}
+	changed := []string{}
+	chosen, err := c.reader.FormersToUndo(group, f)
+	for err == nil && len(chosen) > 0 {
+		left := chosen
+		var done progress
+		done, err = commit(ctx, c, group, func(d *state.Draft) (p progress, err error) {
+			p.changed, p.rest, err = c.rules.Placement().Undo(d, left)
+			return p, err
+		})
+		changed = append(changed, done.changed...)
+		chosen = done.rest
+	}
+	return changed, err
+}

@@ -22,6 +22,8 @@ type Workload struct {
 	ReturnWithin time.Duration `json:"return_within_ns,omitempty"`
 	// ReportWithin is how long a handler may go without a report before it is stalled. 0 turns the check off.
 	ReportWithin time.Duration `json:"report_within_ns,omitempty"`
+	// KeepRemoved is how long a removed member gets its checkpoint and its pause back, if it is added again.
+	KeepRemoved time.Duration `json:"keep_removed_ns,omitempty"`
 	// WatchOnly turns placement off.
 	WatchOnly bool `json:"watch_only,omitempty"`
 	// StopWhenCutOff: a worker stops by itself when its heartbeats get no answer, and its successor waits for that.
@@ -134,6 +136,9 @@ func (l Limits) CheckWorkload(w *Workload) error {
 	between("/start_within_seconds", w.StartWithin, time.Second)
 	between("/return_within_seconds", w.ReturnWithin, 0)
 	between("/report_within_seconds", w.ReportWithin, 0)
+	if w.KeepRemoved < 0 || w.KeepRemoved > FormerKeptFor {
+		wrong.Add("/keep_removed_seconds", "must be from 0 seconds to 30 days")
+	}
 	if fault := logsURLFault(w.LogsURL); fault != "" {
 		wrong.Add("/logs_url", fault)
 	}

@@ -1,6 +1,11 @@
 package query
 
 import (
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -20,4 +25,60 @@ func (rd *Reader) Checkpoint(k model.SubscriptionKey) (*state.Checkpoint, error)
 		return c, nil
 	}
 	return nil, model.NotFound("checkpoint", k.Group+"/"+k.Subscription)
+}
+
+// Formers returns one page of a group's former values.
+func (rd *Reader) Formers(group string, f model.FormerFilter, p model.Page) (model.List[*state.Former], error) {
+	v := rd.view()
+	matches, err := formerTest(v, rd.now(), group, f)
+	if err != nil {
+		return model.List[*state.Former]{}, err
+	}
+	list := listing[*state.Former, *state.Former]{
+		kind: "fv", of: v.Formers.In(group), matches: matches, show: func(f *state.Former) *state.Former { return f },
+	}
+	return list.page(p)
+}
+
+// FormersToUndo returns all values of a filter. It fails if they have several causes.
+func (rd *Reader) FormersToUndo(group string, f model.FormerFilter) (chosen []*state.Former, _ error) {
+	v := rd.view()
+	matches, err := formerTest(v, rd.now(), group, f)
+	if err != nil {
+		return nil, err
+	}
+	causes := map[model.FormerCause]bool{}
+	for _, former := range v.Formers.All(group) {
+		if matches(former) {
+			chosen = append(chosen, former)
+			causes[former.Cause] = true
+		}
+	}
+	if len(causes) > 1 {
+		return nil, model.Invalid("/cause", fmt.Sprint("is needed; choose one of ", slices.Sorted(maps.Keys(causes))))
+	}
+	return chosen, nil
+}
+
+func formerTest(v *state.State, now time.Time, group string, f model.FormerFilter) (func(*state.Former) bool, error) {
+	hasName, err := f.Matcher()
+	last := v.Rollouts.LastForward(group)
+	return func(r *state.Former) bool {
+		return !isOfEarlier(r, last) && hasName(r.Subscription) && (f.Cause == "" || r.Cause == f.Cause) &&
+			(f.Within == 0 || now.Sub(r.LostAt) <= f.Within)
+	}, err
+}
+
+// isOfEarlier is true for the value of a subscription that the last rollout has not reached. An undo must spare it.
+func isOfEarlier(f *state.Former, last *state.Rollout) bool {
+	return f.Cause == model.LostByRollout && last != nil && f.Rollout != last.Number
+}
+
+func formersOf(v *state.State, x *state.Placement) (all []*state.Former) {
+	for _, f := range v.Formers.All(x.Group, x.Subscription) {
+		if !isOfEarlier(f, v.Rollouts.LastForward(x.Group)) {
+			all = append(all, f)
+		}
+	}
+	return all
 }

@@ -56,6 +56,7 @@ type Placement struct {
 	Member *state.Member
 	// Checkpoint may be nil.
 	Checkpoint *state.Checkpoint
+	Formers    []*state.Former
 	// Step is nil unless the handler is one. Late is 0 while it is on time.
 	Step *state.Step
 	Late time.Duration
@@ -82,6 +83,7 @@ func (rd *Reader) DescribeWorkload(v *state.State, group string) Workload {
 func (rd *Reader) DescribePlacement(v *state.State, x *state.Placement) Placement {
 	p := Placement{Placement: *x, Status: health.OfPlacement(v, rd.now(), x), Member: v.Members.Get(x.Name())}
 	p.Checkpoint = v.Checkpoints.Get(x.Name())
+	p.Formers = formersOf(v, x)
 	p.Placed = isPlaced(v, x)
 	p.Step = v.StepOf(x, rd.now())
 	p.Late = health.Lateness(v, rd.now(), x)

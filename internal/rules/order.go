@@ -60,6 +60,7 @@ func (r *Rules) Reconcile(d *state.Draft) {
 		peers.ForgetTransient,
 		takeover.ForgetPlans,
 		placement.ForgetRollouts,
+		r.Placement().ForgetFormers,
 		notify.EndSilences,
 		notify.ForgetWebhooks,
 	} {

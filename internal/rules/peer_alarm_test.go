@@ -169,3 +169,16 @@ func TestUpdateAlarms_ACrashLoopCountsAsOrphanedUntilAProcessLasts(t *testing.T)
 		assert.Equal(t, c.want, got, name)
 	}
 }
+
+func TestUpdateAlarms_AMemberThatTheStoreHasLostIsOrphanedUntilItIsAddedAgain(t *testing.T) {
+	t.Parallel()
+	c := newCrew(t)
+	c.join("a", "s{..}")
+	c.send("a", func(hb *model.Heartbeat) { hb.Subscriptions = []string{"s"} })
+	c.obey("a")
+	c.wait(timeout + alertAfter)
+	assert.Equal(t, []string{"subscription.orphaned a [s]"}, c.alarms())
+	c.put("s", "")
+	c.obey("a")
+	assert.Zero(t, c.draft.PeerAlarms.Len())
+}

@@ -41,6 +41,8 @@ func (b bill) with(record any) bill {
 		return b.withNames(r.Group, 1).plus(r.Group, memory, len(r.Config))
 	case *Checkpoint:
 		return b.plus(r.Group, model.ResourceCheckpoints, 1).plus(r.Group, memory, r.bytes())
+	case *Former:
+		return b.plus(r.Group, memory, r.bytes())
 	case *Election:
 		return b.plus(r.Group, model.ResourceElections, 1).plus(r.Group, memory, plainBytes)
 	case *Silence:
@@ -94,3 +96,5 @@ func (c *Checkpoint) bytes() int {
 	}
 	return nameBytes + len(c.Value) + stepBytes + len(c.StoredStep.Error)
 }
+
+func (f *Former) bytes() int { return 2*nameBytes + len(f.Value) }

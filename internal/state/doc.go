@@ -39,6 +39,7 @@
 //	secret/credential/  an entry of the token file, as the audit has last seen it
 //	secret/rollout/     a rollout of a group
 //	secret/checkpoint/  what a subscription's owner leaves for the next
+//	secret/former/      a value that a checkpoint had, for an undo
 //	secret/peer-alarm/  an alarm about a peer's orphans, or about a stuck or overdue peer
 //	secret/journal/     the newest entry that has lost events
 //	secret/features/    the features in use: see feature_list.go

@@ -31,6 +31,9 @@ func (r Release) Has(f Feature) bool {
 // Encryption names the feature that hides others from a reader without the key.
 const Encryption = "encryption"
 
+// CheckpointsFeature names the feature without which steps stop.
+const CheckpointsFeature = "checkpoints"
+
 // listFeatures is the list of all features that show in records. A name is stored, and must never change.
 func (s *State) listFeatures() {
 	s.listPlacementFeatures()
@@ -105,10 +108,13 @@ func (s *State) listPlacementFeatures() {
 		"weights", Format3, "It balances by the number of subscriptions.", "",
 	}, func(x *Placement) bool { return x.StoredWeight != 0 })
 	addFeature(&s.Checkpoints.Table, Feature{
-		"checkpoints", Format4,
+		CheckpointsFeature, Format4,
 		"It keeps their records, but neither stores new ones nor passes any on. A step that moves stops until the " +
 			"next upgrade, and then repeats its work since the rollback.", "",
 	}, always)
+	addFeature(&s.Workloads.Table, Feature{
+		"keep_removed", Later, "A member that it removes loses its checkpoint and its pause for good.", "",
+	}, func(w *Workload) bool { return w.KeepRemoved > 0 })
 	addFeature(&s.Peers.Table, Feature{
 		"staged starts", Format3, "Handlers load only after the old owner has stopped.", "",
 	}, func(p *Peer) bool { return p.Placed() && p.Worker.Prepares })

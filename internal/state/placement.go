@@ -48,6 +48,9 @@ type Ownership struct {
 	Last string `json:"last,omitempty"`
 	// Token is the fencing token of the current owner, or of the last owner if there is none now. It never decreases.
 	Token uint64 `json:"token,omitempty"`
+	// CutOff is the run of a lost owner, until a later owner has seen its own grant. That worker may be alive, and have
+	// the newest checkpoint.
+	CutOff Holder `json:"cut_off,omitzero"`
 	// Run describes the owner's run. It is zero in PhaseFree.
 	Run RunState `json:"run,omitzero"`
 	// ListRevision is the number of the ledger entry that last told the owner to start or to stop this subscription.
@@ -56,6 +59,12 @@ type Ownership struct {
 	// ExtraStep is the number of the ledger entry in which an operator has asked for one more step. It is 0 again once
 	// that step has succeeded.
 	ExtraStep uint64 `json:"extra_step,omitempty"`
+}
+
+// Holder is a worker's instance id with the token of one of its runs.
+type Holder struct {
+	ID    string `json:"id"`
+	Token uint64 `json:"token"`
 }
 
 // Handover says which worker is next, and what the move waits for.

@@ -19,6 +19,8 @@ type Checkpoint struct {
 	Sequence int64  `json:"sequence,omitempty"`
 	// StoredStep may be outdated. Read it with Step.
 	StoredStep *Step `json:"step,omitempty"`
+	// Rollout is the number of the last rollout that has kept a Former of this record.
+	Rollout uint64 `json:"rollout,omitempty"`
 	// SavedBy is the worker's instance id, or "" for an operator.
 	SavedBy string    `json:"saved_by,omitempty"`
 	SavedAt time.Time `json:"saved_at"`

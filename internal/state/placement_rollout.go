@@ -2,6 +2,7 @@ package state
 
 import (
 	"iter"
+	"slices"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -122,6 +123,25 @@ func (t *Rollouts) Newest(group string) *Rollout {
 		return r
 	}
 	return nil
+}
+
+// LastForward returns a group's newest rollout that did not undo the one before it, or nil.
+func (t *Rollouts) LastForward(group string) (forward *Rollout) {
+	undone := true
+	for _, r := range slices.Backward(slices.Collect(t.Of(group))) {
+		undone = !undone && r.undoes(forward)
+		if !undone {
+			forward = r
+		}
+	}
+	return forward
+}
+
+func (r *Rollout) undoes(before *Rollout) bool {
+	if r.Unlabelled() {
+		return before.End != RolloutComplete
+	}
+	return slices.Contains(before.From, r.Version)
 }
 
 // EndedBy yields the rollouts that had ended by a time.

@@ -62,6 +62,7 @@ type PlacementTables struct {
 	Stalls      Stalls
 	Runs        Runs
 	Checkpoints Checkpoints
+	Formers     Formers
 }
 
 // ClaimTables has the records of peers that choose their own subscriptions, and of elections and drain requests.
@@ -95,7 +96,7 @@ func New() State {
 		PlacementTables: PlacementTables{
 			Workloads: newWorkloads(), Offers: newOffers(), Placements: newPlacements(), Fleets: newFleets(),
 			Stalls: newStalls(), Runs: newRuns(), Members: newMembers(), Rollouts: newRollouts(),
-			Checkpoints: newCheckpoints(),
+			Checkpoints: newCheckpoints(), Formers: newFormers(),
 		},
 		ClaimTables: ClaimTables{
 			Claims: newClaims(), Assignments: newAssignments(), Plans: newPlans(), Conflicts: newConflicts(),
@@ -121,6 +122,7 @@ func (s *State) tables() []*anyTable {
 		&s.Stalls.anyTable, &s.Runs.anyTable, &s.Terms.anyTable, &s.Members.anyTable,
 		&s.Audit.anyTable, &s.Logouts.anyTable, &s.Credentials.anyTable, &s.Rollouts.anyTable,
 		&s.Features.anyTable, &s.PeerAlarms.anyTable, &s.Checkpoints.anyTable, &s.JournalCuts.anyTable,
+		&s.Formers.anyTable,
 	}
 }
 

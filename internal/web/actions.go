@@ -96,6 +96,7 @@ func actions() map[string]actionKind {
 		"force-handover":   {"subscription.force_handover", askRemedy(model.RemedyForce)},
 		"move":             {"subscription.move", (*form).askMove},
 		"set-checkpoint":   {"checkpoint.set", (*form).askSetCheckpoint},
+		"undo-checkpoint":  {"checkpoint.undo", (*form).askUndoCheckpoint},
 		"clear-checkpoint": {"checkpoint.clear", (*form).askClearCheckpoint},
 		"unpin":            {"subscription.unpin", (*form).askUnpin},
 		"hand-over":        {"leader.hand_over", (*form).askHandOver},

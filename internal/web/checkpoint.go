@@ -34,8 +34,30 @@ func (p *screen) checkpointOf(x *query.Placement) node {
 	)
 }
 
+var formerWords = map[model.FormerCause]string{
+	model.LostByRemoval:  "Before its removal",
+	model.LostByOperator: "Before an operator's change",
+	model.LostByRestore:  "Its worker's, at a restore",
+	model.LostByRollout:  "Before the last rollout",
+}
+
+func (p *screen) formersOf(x *query.Placement) node {
+	var rows []any
+	for _, f := range x.Formers {
+		undo := p.action("Bring back", "undo-checkpoint", paramSubscription, pairValue(x.Group, x.Subscription),
+			paramCause, string(f.Cause))
+		rows = append(rows, views.Facts(
+			fact(formerWords[f.Cause], span("long", name(cmp.Or(f.Value, "none")))), fact("Lost", p.clock(f.LostAt)),
+		), views.Buttons(undo))
+	}
+	return when(rows != nil, section("Former values", rows...))
+}
+
+// replacement gives a subscription another checkpoint.
+type replacement func(context.Context, model.SubscriptionKey) error
+
 // askCheckpoint does not ask again if the value has changed meanwhile: a running handler keeps changing it.
-func (f *form) askCheckpoint(button, title string, value func() (string, error)) (*question, error) {
+func (f *form) askCheckpoint(button, title string, do replacement) (*question, error) {
 	x, err := f.chosenPlacement()
 	if err != nil {
 		return nil, err
@@ -49,26 +71,23 @@ func (f *form) askCheckpoint(button, title string, value func() (string, error))
 	}
 	q.Effects = nodes(
 		"Its handler stops, and starts again from there. It may repeat work, or skip some.",
-		"The audit keeps the present value.",
+		"You can bring the present value back for 30 days.",
 	)
 	q.do = func(ctx context.Context) (outcome, error) {
-		text, err := value()
-		if err == nil {
-			key := model.SubscriptionKey{Group: x.Group, Subscription: x.Subscription}
-			_, err = f.Service.SetCheckpoint(ctx, key, text)
-		}
+		err := do(ctx, model.SubscriptionKey{Group: x.Group, Subscription: x.Subscription})
 		return done(sayOf("Replaced the checkpoint of %s", x.Subscription)), err
 	}
 	return q, nil
 }
 
 func (f *form) askSetCheckpoint() (*question, error) {
-	q, err := f.askCheckpoint("Set", "Set the checkpoint of {}?", func() (string, error) {
+	q, err := f.askCheckpoint("Set", "Set the checkpoint of {}?", func(ctx context.Context, k model.SubscriptionKey) error {
 		text := strings.TrimSpace(f.values.Get(paramValue))
 		if text == "" || text == "null" {
-			return "", model.Invalid("/"+paramValue, "is required")
+			return model.Invalid("/"+paramValue, "is required")
 		}
-		return text, nil
+		_, err := f.Service.SetCheckpoint(ctx, k, text)
+		return err
 	})
 	if err == nil {
 		q.Fields = []views.Field{{
@@ -80,5 +99,30 @@ func (f *form) askSetCheckpoint() (*question, error) {
 }
 
 func (f *form) askClearCheckpoint() (*question, error) {
-	return f.askCheckpoint("Clear", "Clear the checkpoint of {}?", func() (string, error) { return "", nil })
+	return f.askCheckpoint("Clear", "Clear the checkpoint of {}?", func(ctx context.Context, k model.SubscriptionKey) error {
+		_, err := f.Service.SetCheckpoint(ctx, k, "")
+		return err
+	})
+}
+
+func (f *form) askUndoCheckpoint() (*question, error) {
+	cause := model.FormerCause(f.values.Get(paramCause))
+	undo := func(ctx context.Context, k model.SubscriptionKey) error {
+		changed, err := f.Service.UndoCheckpoints(ctx, k.Group, model.FormerFilter{Pattern: k.Subscription, Cause: cause})
+		if err == nil && len(changed) == 0 {
+			return model.NotFound("former value", k.Subscription)
+		}
+		return err
+	}
+	q, err := f.askCheckpoint("Bring back", "Bring back a former checkpoint of {}?", undo)
+	if err != nil {
+		return nil, err
+	}
+	x, err := f.chosenPlacement()
+	for _, former := range x.Formers {
+		if former.Cause == cause {
+			q.Facts = append(q.Facts, fact(formerWords[cause], span("long", name(former.Value))))
+		}
+	}
+	return q, err
 }

@@ -221,3 +221,7 @@ func readOnly() *stage {
 	s.readOnly = true
 	return s
 }
+
+func (s *stage) UndoCheckpoints(_ context.Context, _ string, f model.FormerFilter) ([]string, error) {
+	return []string{f.Pattern}, s.deeds.do("undo", f.Pattern)
+}

@@ -248,6 +248,8 @@ func TestSubscription_ShowsItsOwnerAndSuccessorAndCanBePaused(t *testing.T) {
 		assert.Equal(t, "Replaced the checkpoint of x/y", resultOf(t, f.site, set(` "<b>7" `)))
 		f.shows(page, `Checkpoint "<b>7" Saved`, "By an operator", "Set Clear")
 		do(t, f.site, "/actions/clear-checkpoint"+object)
-		f.shows(page, "Checkpoint It has no value.")
+		f.shows(page, "Checkpoint It has no value.", `Former values Before an operator's change "<b>7"`)
+		do(t, f.site, "/actions/undo-checkpoint"+object+"&cause=operator")
+		f.shows(page, `Checkpoint "<b>7" Saved`)
 	})
 }

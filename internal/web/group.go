@@ -145,6 +145,7 @@ func (p *screen) groupSettings(w *query.Workload) node {
 			fact("start_within", length(w.StartWithin)),
 			fact("return_within", off(w.ReturnWithin)),
 			fact("report_within", off(w.ReportWithin)),
+			fact("keep_removed", off(w.KeepRemoved)),
 			fact("place", !w.WatchOnly),
 			fact("when_cut_off", model.WhenCutOff(w.StopWhenCutOff)),
 			fact("Heartbeat timeout", when(g.HeartbeatTimeout > 0, length(g.HeartbeatTimeout))),

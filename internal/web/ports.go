@@ -18,6 +18,7 @@ type Commands interface {
 	WithdrawDrain(ctx context.Context, key model.PeerKey) error
 	Remedy(ctx context.Context, group string, names []string, m model.Remedy) (changed []string, err error)
 	Move(ctx context.Context, k model.SubscriptionKey, to string) (query.Placement, error)
+	UndoCheckpoints(ctx context.Context, group string, f model.FormerFilter) ([]string, error)
 	SetCheckpoint(ctx context.Context, k model.SubscriptionKey, value string) (*state.Checkpoint, error)
 	Cordon(ctx context.Context, key model.PeerKey, reason string) (query.Cordon, error)
 	Uncordon(ctx context.Context, key model.PeerKey) error

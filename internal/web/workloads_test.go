@@ -87,6 +87,9 @@ func checkpointed() *stage {
 	saved.SteppedAt = saved.SavedAt
 	for i := range s.placed {
 		s.placed[i].Checkpoint = saved
+		s.placed[i].Formers = []*state.Former{
+			{Checkpoint: model.Checkpoint{Value: "1042"}, Cause: model.LostByRollout, LostAt: ago(2 * time.Hour)},
+		}
 	}
 	return s
 }

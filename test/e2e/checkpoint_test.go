@@ -36,6 +36,8 @@ func TestAnOperatorReplaysFromACheckpointThatOutlastsARestore(t *testing.T) {
 	s.call(http.StatusUnprocessableEntity, http.MethodPut, "/v1/workloads/default/checkpoints/s",
 		object{"value": strings.Repeat("x", 1023)})
 
+	assert.Contains(t, s.prints("store", "check", "--for", "3a8643e"), "but your steps will stop")
+
 	backup, dir := filepath.Join(t.TempDir(), "backup"), t.TempDir()
 	s.prints("store", "backup", backup)
 	s.prints("workload", "checkpoint", "default", "s", "--clear")
@@ -143,4 +145,23 @@ func TestARecycledProgramStartsFromItsNewestCheckpoint(t *testing.T) {
 	w := wrap(t, s.url, "a", `echo "from $COORDSVC_CHECKPOINT"; `+
 		`curl -fsS "$COORDSVC_AGENT/checkpoint" -d $((COORDSVC_CHECKPOINT + 10))`, "--each", "s", "--recycle")
 	w.awaitLine("from 120")
+}
+
+func TestOneCommandUndoesAWrongSync(t *testing.T) {
+	t.Parallel()
+	s := serve(t, t.TempDir())
+	s.prints("workload", "add", "g", "t-{1..100}")
+	for i := 1; i <= 100; i++ {
+		s.call(http.StatusOK, http.MethodPut, fmt.Sprint("/v1/workloads/g/checkpoints/t-", i), object{"value": i})
+	}
+	s.prints("workload", "pause", "g", "t-99", "--reason", "unpaid")
+	s.prints("workload", "checkpoint", "g", "t-1", "--set", "0")
+	s.prints("workload", "sync", "g", savedAs(t, "t-1"), "--force")
+	s.prints("workload", "add", "g", "t-{1..100}")
+	assert.Regexp(t, `VALUE t-99 removal \S+ 99$`, s.prints("workload", "checkpoint", "g", "t-99", "--history"))
+	assert.Contains(t, operate(t, s.url, "workload", "checkpoint", "g", "t-{..}", "--undo").err, "operator removal")
+	assert.Equal(t, "99 brought back", s.prints("workload", "checkpoint", "g", "t-{..}", "--undo", "--cause", "removal"))
+	assert.EqualValues(t, 99, s.get("/v1/workloads/g/checkpoints/t-99")["value"])
+	assert.NotNil(t, s.get("/v1/workloads/g/subscriptions/t-99")["pause"])
+	assert.Contains(t, fmt.Sprint(s.get("/v1/audit")), "checkpoint.undo")
 }

@@ -83,15 +83,17 @@ func wrap(t *testing.T, server, id, script string, args ...string) *wrapped {
 func (w *wrapped) awaitLine(want string) {
 	w.t.Helper()
 	deadline := time.After(patience)
+	var others []string
 	for {
 		select {
 		case line, open := <-w.lines:
 			if line == want {
 				return
 			}
+			others = append(others, line)
 			require.True(w.t, open, "it ended before it printed %s", want)
 		case <-deadline:
-			require.Fail(w.t, "it did not print "+want)
+			require.Fail(w.t, "it did not print "+want, "It printed %q, and logged:\n%s", others, w.stderr())
 		}
 	}
 }

@@ -1146,6 +1146,24 @@ type FieldError struct {
 	Pointer string `json:"pointer"`
 }
 
+// FormerCheckpoint defines model for FormerCheckpoint.
+type FormerCheckpoint struct {
+	// Cause `removal`, `operator`, `restore` or `rollout`. More may be added.
+	Cause        string    `json:"cause"`
+	LostAt       time.Time `json:"lost_at"`
+	Subscription string    `json:"subscription"`
+
+	// Value Any JSON. Absent if there was none.
+	Value *json.RawMessage `json:"value,omitempty"`
+}
+
+// FormerCheckpointList defines model for FormerCheckpointList.
+type FormerCheckpointList struct {
+	Items      []FormerCheckpoint `json:"items"`
+	NextCursor *string            `json:"next_cursor"`
+	Total      int                `json:"total"`
+}
+
 // Grant defines model for Grant.
 type Grant struct {
 	// Checkpoint What earlier owners have saved; empty if none has. It is left out once the subscription runs. If it is absent
@@ -2536,6 +2554,24 @@ type TermRequest struct {
 	Identity string `json:"identity"`
 }
 
+// UndoRequest defines model for UndoRequest.
+type UndoRequest struct {
+	// Cause Only the values with this cause. It is required if they have several.
+	Cause *string `json:"cause,omitempty"`
+
+	// Pattern A name, a range, or an open range such as `tenant-{..}`.
+	Pattern string `json:"pattern"`
+
+	// WithinSeconds Only the values that were lost so recently. With 0, all.
+	WithinSeconds *float64 `json:"within_seconds,omitempty"`
+}
+
+// Undone defines model for Undone.
+type Undone struct {
+	// Changed The subscriptions that have their former values again.
+	Changed []string `json:"changed"`
+}
+
 // Webhook defines model for Webhook.
 type Webhook struct {
 	// Counts Sums up the delivery log. Finished deliveries leave the log by age.
@@ -2699,18 +2735,21 @@ type Work struct {
 
 // Workload defines model for Workload.
 type Workload struct {
-	AlertAfterSeconds   float64          `json:"alert_after_seconds"`
-	Capacity            *Capacity        `json:"capacity,omitempty"`
-	Changes             *WorkloadChanges `json:"changes,omitempty"`
-	Counts              WorkloadCounts   `json:"counts"`
-	Group               string           `json:"group"`
-	Health              *GroupHealth     `json:"health,omitempty"`
-	LogsURL             *string          `json:"logs_url,omitempty"`
-	Place               bool             `json:"place"`
-	ReportWithinSeconds *float64         `json:"report_within_seconds,omitempty"`
-	ReturnWithinSeconds float64          `json:"return_within_seconds"`
-	StartWithinSeconds  float64          `json:"start_within_seconds"`
-	Subscriptions       []string         `json:"subscriptions"`
+	AlertAfterSeconds float64          `json:"alert_after_seconds"`
+	Capacity          *Capacity        `json:"capacity,omitempty"`
+	Changes           *WorkloadChanges `json:"changes,omitempty"`
+	Counts            WorkloadCounts   `json:"counts"`
+	Group             string           `json:"group"`
+	Health            *GroupHealth     `json:"health,omitempty"`
+
+	// KeepRemovedSeconds Absent if it is 0.
+	KeepRemovedSeconds  *float64 `json:"keep_removed_seconds,omitempty"`
+	LogsURL             *string  `json:"logs_url,omitempty"`
+	Place               bool     `json:"place"`
+	ReportWithinSeconds *float64 `json:"report_within_seconds,omitempty"`
+	ReturnWithinSeconds float64  `json:"return_within_seconds"`
+	StartWithinSeconds  float64  `json:"start_within_seconds"`
+	Subscriptions       []string `json:"subscriptions"`
 
 	// UpdatedAt Null if the group declares nothing.
 	UpdatedAt *time.Time `json:"updated_at"`
@@ -2755,6 +2794,9 @@ type WorkloadCounts struct {
 type WorkloadRequest struct {
 	// AlertAfterSeconds How long a subscription may be free or stopping before `subscription.unserved`. The default is 30.
 	AlertAfterSeconds *float64 `json:"alert_after_seconds,omitempty"`
+
+	// KeepRemovedSeconds A member that is added again within this time gets its checkpoint and its pause back. The default is 0.
+	KeepRemovedSeconds *float64 `json:"keep_removed_seconds,omitempty"`
 
 	// LogsURL A template for the link from each run to its logs. It may have `{group}`, `{subscription}`, `{instance_id}` and `{version}`. `{from}` and `{to}` are times in RFC 3339, and `{from_ms}` and `{to_ms}` Unix milliseconds.
 	LogsURL *string `json:"logs_url,omitempty"`
@@ -3287,6 +3329,24 @@ type GetExplanationParams struct {
 	Subscription *string `form:"subscription,omitempty" json:"subscription,omitempty"`
 }
 
+// ListFormerCheckpointsParams defines parameters for ListFormerCheckpoints.
+type ListFormerCheckpointsParams struct {
+	// Pattern A name, a range or an open range.
+	Pattern *string `form:"pattern,omitempty" json:"pattern,omitempty"`
+
+	// Cause Only the values with this cause.
+	Cause *string `form:"cause,omitempty" json:"cause,omitempty"`
+
+	// WithinSeconds Only the values that were lost so recently. With 0, all.
+	WithinSeconds *float64 `form:"within_seconds,omitempty" json:"within_seconds,omitempty"`
+
+	// Limit The most records in a page.
+	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
+
+	// Cursor `next_cursor` of the previous page.
+	Cursor *Cursor `form:"cursor,omitempty" json:"cursor,omitempty"`
+}
+
 // ListMembersParams defines parameters for ListMembers.
 type ListMembersParams struct {
 	// Prefix Only the names that begin with this.
@@ -3404,6 +3464,9 @@ type PutWorkloadJSONRequestBody = WorkloadRequest
 
 // SetCheckpointJSONRequestBody defines body for SetCheckpoint for application/json ContentType.
 type SetCheckpointJSONRequestBody = CheckpointRequest
+
+// UndoCheckpointsJSONRequestBody defines body for UndoCheckpoints for application/json ContentType.
+type UndoCheckpointsJSONRequestBody = UndoRequest
 
 // PauseSubscriptionsJSONRequestBody defines body for PauseSubscriptions for application/json ContentType.
 type PauseSubscriptionsJSONRequestBody = PauseManyRequest
@@ -3665,6 +3728,12 @@ type ServerInterface interface {
 	// GetExplanation Explain a placement, or balancing
 	// (GET /v1/workloads/{group}/explanation)
 	GetExplanation(ctx echo.Context, group GroupPath, params GetExplanationParams) error
+	// ListFormerCheckpoints List the former values of a group's checkpoints
+	// (GET /v1/workloads/{group}/former-checkpoints)
+	ListFormerCheckpoints(ctx echo.Context, group GroupPath, params ListFormerCheckpointsParams) error
+	// UndoCheckpoints Bring former values back, and restart their handlers
+	// (POST /v1/workloads/{group}/former-checkpoints/undo)
+	UndoCheckpoints(ctx echo.Context, group GroupPath) error
 	// ListMembers List a group's members, with their configs
 	// (GET /v1/workloads/{group}/members)
 	ListMembers(ctx echo.Context, group GroupPath, params ListMembersParams) error
@@ -5448,6 +5517,75 @@ func (w *ServerInterfaceWrapper) GetExplanation(ctx echo.Context) error {
 	return err
 }
 
+// ListFormerCheckpoints converts echo context to params.
+func (w *ServerInterfaceWrapper) ListFormerCheckpoints(ctx echo.Context) error {
+	var err error
+	// ------------- Path parameter "group" -------------
+	var group GroupPath
+
+	err = runtime.BindStyledParameterWithOptions("simple", "group", ctx.Param("group"), &group, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: ctx.Request().URL.RawPath == ""})
+	if err != nil {
+		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter group: %s", err))
+	}
+
+	// Parameter object where we will unmarshal all parameters from the context
+	var params ListFormerCheckpointsParams
+	// ------------- Optional query parameter "pattern" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "pattern", ctx.QueryParams(), &params.Pattern, runtime.BindQueryParameterOptions{Type: "string", Format: ""})
+	if err != nil {
+		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter pattern: %s", err))
+	}
+
+	// ------------- Optional query parameter "cause" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "cause", ctx.QueryParams(), &params.Cause, runtime.BindQueryParameterOptions{Type: "string", Format: ""})
+	if err != nil {
+		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter cause: %s", err))
+	}
+
+	// ------------- Optional query parameter "within_seconds" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "within_seconds", ctx.QueryParams(), &params.WithinSeconds, runtime.BindQueryParameterOptions{Type: "number", Format: "double"})
+	if err != nil {
+		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter within_seconds: %s", err))
+	}
+
+	// ------------- Optional query parameter "limit" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "limit", ctx.QueryParams(), &params.Limit, runtime.BindQueryParameterOptions{Type: "integer", Format: ""})
+	if err != nil {
+		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter limit: %s", err))
+	}
+
+	// ------------- Optional query parameter "cursor" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "cursor", ctx.QueryParams(), &params.Cursor, runtime.BindQueryParameterOptions{Type: "string", Format: ""})
+	if err != nil {
+		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter cursor: %s", err))
+	}
+
+	// Invoke the callback with all the unmarshaled arguments
+	err = w.Handler.ListFormerCheckpoints(ctx, group, params)
+	return err
+}
+
+// UndoCheckpoints converts echo context to params.
+func (w *ServerInterfaceWrapper) UndoCheckpoints(ctx echo.Context) error {
+	var err error
+	// ------------- Path parameter "group" -------------
+	var group GroupPath
+
+	err = runtime.BindStyledParameterWithOptions("simple", "group", ctx.Param("group"), &group, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: ctx.Request().URL.RawPath == ""})
+	if err != nil {
+		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter group: %s", err))
+	}
+
+	// Invoke the callback with all the unmarshaled arguments
+	err = w.Handler.UndoCheckpoints(ctx, group)
+	return err
+}
+
 // ListMembers converts echo context to params.
 func (w *ServerInterfaceWrapper) ListMembers(ctx echo.Context) error {
 	var err error
@@ -5986,6 +6124,8 @@ func RegisterHandlersWithOptions(router EchoRouter, si ServerInterface, options 
 	router.GET(options.BaseURL+"/v1/workloads/:group/checkpoints/:name", wrapper.GetCheckpoint, options.OperationMiddlewares["getCheckpoint"]...)
 	router.PUT(options.BaseURL+"/v1/workloads/:group/checkpoints/:name", wrapper.SetCheckpoint, options.OperationMiddlewares["setCheckpoint"]...)
 	router.GET(options.BaseURL+"/v1/workloads/:group/explanation", wrapper.GetExplanation, options.OperationMiddlewares["getExplanation"]...)
+	router.GET(options.BaseURL+"/v1/workloads/:group/former-checkpoints", wrapper.ListFormerCheckpoints, options.OperationMiddlewares["listFormerCheckpoints"]...)
+	router.POST(options.BaseURL+"/v1/workloads/:group/former-checkpoints/undo", wrapper.UndoCheckpoints, options.OperationMiddlewares["undoCheckpoints"]...)
 	router.GET(options.BaseURL+"/v1/workloads/:group/members", wrapper.ListMembers, options.OperationMiddlewares["listMembers"]...)
 	router.GET(options.BaseURL+"/v1/workloads/:group/owners", wrapper.GetOwners, options.OperationMiddlewares["getOwners"]...)
 	router.POST(options.BaseURL+"/v1/workloads/:group/pause", wrapper.PauseSubscriptions, options.OperationMiddlewares["pauseSubscriptions"]...)
@@ -7977,6 +8117,52 @@ func (response GetExplanation200JSONResponse) VisitGetExplanationResponse(w http
 	return err
 }
 
+type ListFormerCheckpointsRequestObject struct {
+	Group  GroupPath `json:"group"`
+	Params ListFormerCheckpointsParams
+}
+
+type ListFormerCheckpointsResponseObject interface {
+	VisitListFormerCheckpointsResponse(w http.ResponseWriter) error
+}
+
+type ListFormerCheckpoints200JSONResponse FormerCheckpointList
+
+func (response ListFormerCheckpoints200JSONResponse) VisitListFormerCheckpointsResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/json")
+	w.WriteHeader(200)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type UndoCheckpointsRequestObject struct {
+	Group GroupPath `json:"group"`
+	Body  *UndoCheckpointsJSONRequestBody
+}
+
+type UndoCheckpointsResponseObject interface {
+	VisitUndoCheckpointsResponse(w http.ResponseWriter) error
+}
+
+type UndoCheckpoints200JSONResponse Undone
+
+func (response UndoCheckpoints200JSONResponse) VisitUndoCheckpointsResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/json")
+	w.WriteHeader(200)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
 type ListMembersRequestObject struct {
 	Group  GroupPath `json:"group"`
 	Params ListMembersParams
@@ -8617,6 +8803,12 @@ type StrictServerInterface interface {
 	// GetExplanation Explain a placement, or balancing
 	// (GET /v1/workloads/{group}/explanation)
 	GetExplanation(ctx context.Context, request GetExplanationRequestObject) (GetExplanationResponseObject, error)
+	// ListFormerCheckpoints List the former values of a group's checkpoints
+	// (GET /v1/workloads/{group}/former-checkpoints)
+	ListFormerCheckpoints(ctx context.Context, request ListFormerCheckpointsRequestObject) (ListFormerCheckpointsResponseObject, error)
+	// UndoCheckpoints Bring former values back, and restart their handlers
+	// (POST /v1/workloads/{group}/former-checkpoints/undo)
+	UndoCheckpoints(ctx context.Context, request UndoCheckpointsRequestObject) (UndoCheckpointsResponseObject, error)
 	// ListMembers List a group's members, with their configs
 	// (GET /v1/workloads/{group}/members)
 	ListMembers(ctx context.Context, request ListMembersRequestObject) (ListMembersResponseObject, error)
@@ -11073,6 +11265,80 @@ func (sh *strictHandler) GetExplanation(ctx echo.Context, group GroupPath, param
 		return err
 	} else if validResponse, ok := response.(GetExplanationResponseObject); ok {
 		return validResponse.VisitGetExplanationResponse(ctx.Response())
+	} else if response != nil {
+		return fmt.Errorf("unexpected response type: %T", response)
+	}
+	return nil
+}
+
+// ListFormerCheckpoints operation middleware
+func (sh *strictHandler) ListFormerCheckpoints(ctx echo.Context, group GroupPath, params ListFormerCheckpointsParams) error {
+	var request ListFormerCheckpointsRequestObject
+
+	request.Group = group
+	request.Params = params
+
+	handler := func(ctx echo.Context, request interface{}) (interface{}, error) {
+		return sh.ssi.ListFormerCheckpoints(ctx.Request().Context(), request.(ListFormerCheckpointsRequestObject))
+	}
+	for _, middleware := range sh.middlewares {
+		handler = middleware(handler, "ListFormerCheckpoints")
+	}
+
+	response, err := handler(ctx, request)
+
+	if err != nil {
+		return err
+	} else if validResponse, ok := response.(ListFormerCheckpointsResponseObject); ok {
+		return validResponse.VisitListFormerCheckpointsResponse(ctx.Response())
+	} else if response != nil {
+		return fmt.Errorf("unexpected response type: %T", response)
+	}
+	return nil
+}
+
+// UndoCheckpoints operation middleware
+func (sh *strictHandler) UndoCheckpoints(ctx echo.Context, group GroupPath) error {
+	var request UndoCheckpointsRequestObject
+
+	request.Group = group
+
+	var body UndoCheckpointsJSONRequestBody
+	var err error
+	if binder, ok := ctx.Echo().Binder.(*echo.DefaultBinder); ok {
+		// A request validator built on kin-openapi's openapi3filter with
+		// KeepValidatedValue leaves the value it validated on the body. Bind
+		// that value, matching member names exactly, so the handler receives
+		// what was validated instead of a second, case-insensitive decode.
+		// Otherwise bind only the request body, so that path and query
+		// parameters are not also bound into the body struct.
+		if vb, ok := ctx.Request().Body.(interface{ ValidatedValue() any }); !ok || runtime.BindJSONValue(vb.ValidatedValue(), &body) != nil {
+			err = binder.BindBody(ctx, &body)
+		}
+	} else {
+		// A custom binder is installed on the Echo instance; defer to it
+		// entirely, since echo.Binder does not expose body-only binding and
+		// the binder may do more than decode (for example call ctx.Validate).
+		err = ctx.Bind(&body)
+	}
+	if err != nil {
+		return err
+	}
+	request.Body = &body
+
+	handler := func(ctx echo.Context, request interface{}) (interface{}, error) {
+		return sh.ssi.UndoCheckpoints(ctx.Request().Context(), request.(UndoCheckpointsRequestObject))
+	}
+	for _, middleware := range sh.middlewares {
+		handler = middleware(handler, "UndoCheckpoints")
+	}
+
+	response, err := handler(ctx, request)
+
+	if err != nil {
+		return err
+	} else if validResponse, ok := response.(UndoCheckpointsResponseObject); ok {
+		return validResponse.VisitUndoCheckpointsResponse(ctx.Response())
 	} else if response != nil {
 		return fmt.Errorf("unexpected response type: %T", response)
 	}

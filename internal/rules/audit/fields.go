@@ -92,7 +92,7 @@ func workloadFields(w *state.Workload) fields {
 		"subscriptions": w.Subscriptions, "place": !w.WatchOnly, "when_cut_off": model.WhenCutOff(w.StopWhenCutOff),
 		"alert_after_seconds": w.AlertAfter.Seconds(), "start_within_seconds": w.StartWithin.Seconds(),
 		"return_within_seconds": w.ReturnWithin.Seconds(), "report_within_seconds": w.ReportWithin.Seconds(),
-		"logs_url": w.LogsURL,
+		"logs_url": w.LogsURL, "keep_removed_seconds": w.KeepRemoved.Seconds(),
 	}
 }
 

@@ -57,18 +57,21 @@ type alarm struct {
 }
 
 func (a *alarm) findOrphans(p *state.Peer) {
-	if !a.d.UsesClaims(p.Group) {
-		return
-	}
+	usesClaims := a.d.UsesClaims(p.Group)
 	for o := range p.Episode.Open() {
 		if a.d.Wanted(p.Group, o.Subscription) || a.d.Placements.Get(state.Name(p.Group, o.Subscription)) != nil {
 			continue // subscription.unserved covers it
+		}
+		if !usesClaims && !a.d.InOpenRange(p.Group, o.Subscription) && !a.old.Names(o.Subscription) {
+			continue // no worker offers it any more; one that is offered is a member that a restore has dropped
 		}
 		if ref := p.RefTo(o); !ref.Running() && a.isLate(ref.StoppedAt(), a.old.Names(o.Subscription)) {
 			a.raise(ref.StoppedAt(), o.Subscription)
 		}
 	}
-	a.findCrashLoop(p)
+	if usesClaims {
+		a.findCrashLoop(p)
+	}
 }
 
 func (a *alarm) findOverdue(p *state.Peer) {

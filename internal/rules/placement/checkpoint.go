@@ -10,8 +10,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// A checkpoint passes from owner to owner. Only the holder of a subscription's newest token may save it, and each grant
-// has a newer token. So a grant has the last value that any earlier owner will ever store.
+// A checkpoint passes from owner to owner. While a subscription has an owner, only that may save it, and each grant has
+// a newer token. So a grant has the last value that any earlier owner will ever store.
 
 // SaveCheckpoints stores a worker's checkpoints until the ledger entry has no more room for commands. It returns a
 // receipt for each one that it has dealt with, and deals with at least one.
@@ -32,7 +32,8 @@ func (r Rules) save(d *state.Draft, who model.PeerKey, s *model.Save) (refused s
 	c := *cmp.Or(old, &state.Checkpoint{Group: who.Group, Subscription: s.Subscription})
 	token := uint64(max(s.Token, 0))
 	switch {
-	case x == nil || x.Token != token || x.Last != who.InstanceID || token <= d.VoidUpTo(who.Group):
+	case !maySave(x, state.Holder{ID: who.InstanceID, Token: token}, &c) || token <= d.VoidUpTo(who.Group):
+		keepIfRestored(d, who, s)
 		return "the subscription has a newer owner or token"
 	case x.OfMember && !d.Wanted(who.Group, s.Subscription), token == x.RemovedToken:
 		return memberRemoved
@@ -55,6 +56,9 @@ func (r Rules) save(d *state.Draft, who model.PeerKey, s *model.Save) (refused s
 	if s.StepAgeSeconds != nil {
 		c.SteppedAt = d.Now.Add(-lengthOf(*s.StepAgeSeconds)).UTC()
 	}
+	if token != c.Token || c.SavedBy == "" {
+		keepBeforeRollout(d, x, old, &c)
+	}
 	c.Token = token
 	c.Sequence = s.Sequence
 	c.SavedBy = who.InstanceID
@@ -68,6 +72,15 @@ func (r Rules) save(d *state.Draft, who model.PeerKey, s *model.Save) (refused s
 		d.MarkGroup(who.Group)
 	}
 	return ""
+}
+
+// maySave also hears a worker that was cut off. In an outage, its subscription may have gone to workers that never
+// learned of it.
+func maySave(x *state.Placement, h state.Holder, c *state.Checkpoint) bool {
+	if x == nil {
+		return false
+	}
+	return h == state.Holder{ID: x.Last, Token: x.Token} || !x.Owned() && h == x.CutOff && h.Token >= c.Token
 }
 
 func valueOf(json string) string {
@@ -91,12 +104,28 @@ func (r Rules) roomForCheckpoint(d *state.Draft, group string, old *state.Checkp
 // SetCheckpoint stores an operator's value, or none for "", and restarts the subscription if it runs.
 func (r Rules) SetCheckpoint(d *state.Draft, k model.SubscriptionKey, value string) error {
 	name := state.Name(k.Group, k.Subscription)
+	if value == "" && d.Placements.Get(name) == nil && d.Checkpoints.Get(name) == nil {
+		return model.NotFound("checkpoint", k.Group+"/"+k.Subscription)
+	}
+	if err := r.replaceCheckpoint(d, k, value); err != nil {
+		return err
+	}
+	if x := d.Placements.Get(name); x != nil && x.Pause == nil && d.Checkpoints.Get(name).Step().Periodic() {
+		asked := *x
+		asked.ExtraStep = d.Number // its worker may have no first step left to run at once
+		d.PutPlacement(name, &asked)
+	}
+	return nil
+}
+
+func (r Rules) replaceCheckpoint(d *state.Draft, k model.SubscriptionKey, value string) error {
+	name := state.Name(k.Group, k.Subscription)
 	x := d.Placements.Get(name)
 	old := d.Checkpoints.Get(name)
+	if old != nil && old.Value != "" && old.Value != value {
+		keepFormer(d, formerOf(old, model.LostByOperator))
+	}
 	if x == nil && value == "" {
-		if old == nil {
-			return model.NotFound("checkpoint", k.Group+"/"+k.Subscription)
-		}
 		d.PutCheckpoint(name, nil)
 		return nil
 	}
@@ -107,6 +136,7 @@ func (r Rules) SetCheckpoint(d *state.Draft, k model.SubscriptionKey, value stri
 	c.Value = value
 	if old != nil {
 		c.SteppedAt = old.SteppedAt
+		c.Rollout = old.Rollout
 	}
 	if x != nil {
 		c.Token = x.Token + 1
@@ -117,9 +147,6 @@ func (r Rules) SetCheckpoint(d *state.Draft, k model.SubscriptionKey, value stri
 		o := r.ownershipOf(d, x)
 		o.cancelPreparation()
 		o.startAfresh("its checkpoint was replaced")
-		if x.Pause == nil && c.Step().Periodic() { // its worker may have no first step left to run at once
-			o.ExtraStep = d.Number
-		}
 		d.PutPlacement(name, o.Placement)
 	}
 	return nil

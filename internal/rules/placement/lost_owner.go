@@ -34,6 +34,9 @@ func (o *ownership) loseOwner(p *state.Peer) {
 	optedOut := same && !p.Gone()
 	if o.StoppedBy.IsZero() { // this is the first evaluation since the loss
 		o.Crashed = !drained && !optedOut
+		if o.Crashed && o.RemovedToken != o.Token {
+			o.CutOff = cmp.Or(o.CutOff, state.Holder{ID: o.Owner.ID, Token: o.Token})
+		}
 		switch {
 		case o.Phase == model.PhaseStopping: // the run was ending anyway
 		case drained:

@@ -46,7 +46,7 @@ func removeMember(d *state.Draft, name string, counts *model.MemberCounts) {
 	if d.Members.Get(name) != nil {
 		d.PutMember(name, nil)
 		if !d.Wanted(state.SplitName(name)) {
-			d.PutCheckpoint(name, nil)
+			keepRemoved(d, name)
 		}
 		counts.Removed++
 		relaxBalance(d, state.GroupOf(name))
@@ -65,7 +65,8 @@ func relaxBalance(d *state.Draft, group string) {
 func putMember(d *state.Draft, group string, m model.Member, counts *model.MemberCounts) {
 	name := state.Name(group, m.Subscription)
 	record := &state.Member{Member: m, Group: group, ConfigRevision: d.Number}
-	switch old := d.Members.Get(name); {
+	old := d.Members.Get(name)
+	switch {
 	case old != nil && old.Config == m.Config:
 		return
 	case old != nil:
@@ -77,6 +78,9 @@ func putMember(d *state.Draft, group string, m model.Member, counts *model.Membe
 		}
 	}
 	d.PutMember(name, record)
+	if old == nil {
+		returnRemoved(d, name)
+	}
 }
 
 // configRevision is 0 for a subscription that is no member.
@@ -108,6 +112,7 @@ func (o *ownership) followMember() {
 	o.OfMember = m != nil || removed
 	if removed {
 		o.RemovedToken = o.Token
+		o.CutOff = state.Holder{}
 		o.overtakeMove(model.RunRemoved, memberRemoved)
 	}
 	if removed && !o.Owned() {

@@ -125,6 +125,9 @@ func (o *ownership) checkOwner() {
 	}
 	o.StoppedBy = time.Time{} // the owner is reachable, so it will report its stop
 	informed := p.Worker.SeenRevision >= o.ListRevision
+	if informed {
+		o.CutOff = state.Holder{}
+	}
 	reported := slices.Contains(p.Reported, o.Subscription)
 	reason, refuses := p.Worker.Refusals[o.Subscription]
 	unfit, why := o.ownerUnfit(p)

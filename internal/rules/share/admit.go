@@ -53,7 +53,8 @@ func AdmitMemory(s *state.State, c *model.Config, group string) error {
 // AdmitBytes is AdmitMemory for a request that can be large.
 func AdmitBytes(s *state.State, c *model.Config, group string, more int) error {
 	account := model.Account{Group: group, Resource: model.ResourceMemory}
-	if quota, hasQuota := c.Quotas[account]; hasQuota && s.Accounts.Of(account.Resource, group)+more > quota {
+	needed := s.Accounts.Of(account.Resource, group) - s.Formers.BytesIn(group) + more // see FormerInExcess
+	if quota, hasQuota := c.Quotas[account]; hasQuota && needed > quota {
 		return Refuse(s, account, "its quota max_memory is %.4g MiB", float64(quota)/(1<<20))
 	}
 	use := c.MemoryUse()
@@ -66,6 +67,22 @@ func AdmitBytes(s *state.State, c *model.Config, group string, more int) error {
 		return nil
 	}
 	return Refuse(s, account, "it has used up its share of the service's memory limit of %d MiB", use.Limit>>20)
+}
+
+// FormerInExcess returns a former value that must make room, or nil. It is the oldest of a group above its quota of
+// memory, or of the largest group while the service is short of memory.
+func FormerInExcess(s *state.State, c *model.Config) *state.Former {
+	for a, quota := range c.Quotas {
+		if a.Resource == model.ResourceMemory && s.Accounts.Of(a.Resource, a.Group) > quota &&
+			s.Formers.BytesIn(a.Group) > 0 {
+			return s.Formers.Oldest(a.Group)
+		}
+	}
+	if !c.MemoryUse().Short() {
+		return nil
+	}
+	largest, _ := s.Accounts.Largest(model.ResourceMemory)
+	return s.Formers.Oldest(largest)
 }
 
 // AtQuota reports whether an account has a quota, and has reached it.

@@ -1,0 +1,76 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/coordsvc/coordsvc/client/rest"
+	"github.com/coordsvc/coordsvc/internal/cli/parse"
+)
+
+// formerFlags are the flags of `workload checkpoint` that list former values, or bring them back.
+type formerFlags struct {
+	history, undo bool
+	cause         string
+	within        time.Duration
+}
+
+func (f *formerFlags) register(cmd *cobra.Command) {
+	cmd.Flags().BoolVar(&f.history, "history", false, "list the former values")
+	cmd.Flags().BoolVar(&f.undo, "undo", false, "bring the former values back")
+	cmd.Flags().StringVar(&f.cause, "cause", "", "only former values of one cause: removal, operator, restore or rollout")
+	parse.LengthVar(cmd.Flags(), &f.within, "within", 0, "only values that were lost within this time, such as 2h")
+}
+
+func (f *formerFlags) run(ctx context.Context, client *clientFlags, args []string, replaces bool) error {
+	path := workloadPath(args[0]) + "/former-checkpoints"
+	body := rest.UndoRequest{
+		Pattern: strings.Join(args[1:], ""), Cause: new(strings.ToLower(strings.TrimSpace(f.cause))),
+		WithinSeconds: new(f.within.Seconds()),
+	}
+	switch {
+	case replaces || f.history == f.undo:
+		return usageError("for former values, give either --history or --undo, and neither --set nor --clear")
+	case f.history:
+		client.warnOfUnknownGroups(ctx, args[0])
+		return listFormers(ctx, client, path, body)
+	case body.Pattern == "":
+		return usageError("--undo needs a name, a range such as 'tenant-{..}', or '{..}' for the whole group")
+	}
+	call := request{method: http.MethodPost, path: path + "/undo", body: body, checkWith: "workload checkpoint --history"}
+	got, err := callFor[decoded[rest.Undone]](ctx, client, call)
+	if err != nil {
+		return err
+	}
+	if len(got.value.Changed) == 0 {
+		return &exitError{exitRefused, errors.New("nothing was done: no former value matches; see --history")}
+	}
+	client.printf("%d brought back\n", len(got.value.Changed))
+	return client.printJSON(got)
+}
+
+func listFormers(ctx context.Context, client *clientFlags, path string, which rest.UndoRequest) error {
+	query := url.Values{"pattern": {cmp.Or(which.Pattern, "{..}")}, "within_seconds": {fmt.Sprint(*which.WithinSeconds)}}
+	if *which.Cause != "" {
+		query.Set("cause", *which.Cause)
+	}
+	all, err := getAll[rest.FormerCheckpoint](ctx, client, path, query)
+	if err != nil {
+		return err
+	}
+	rows := table{{"SUBSCRIPTION", "CAUSE", "LOST", "VALUE"}}
+	for _, f := range all {
+		lost := f.value.LostAt.Format(time.RFC3339)
+		rows = append(rows, []any{f.value.Subscription, f.value.Cause, lost, checkpointText(f.value.Value)})
+	}
+	client.printf("%s", rows)
+	return client.printJSON(all)
+}
