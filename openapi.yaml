@@ -1137,7 +1137,7 @@ paths:
       x-coordsvc-audit: checkpoint.undo
       summary: Bring former values back, and restart their handlers
       description: |
-        Each value that it replaces becomes a former one, with the cause `operator`.
+        Each value that it replaces becomes a former one, with the cause `undo`. Those are brought back only if `cause` names them.
       requestBody:
         required: true
         content:
@@ -4725,7 +4725,7 @@ components:
       required: [subscription, cause, lost_at]
       properties:
         subscription: {type: string}
-        cause: {type: string, description: '`removal`, `operator`, `restore` or `rollout`. More may be added.'}
+        cause: {type: string, description: '`removal`, `operator`, `restore`, `rollout` or `undo`. More may be added.'}
         lost_at: {type: string, format: date-time}
         value:
           x-go-type: json.RawMessage

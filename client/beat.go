@@ -262,7 +262,8 @@ func (b *beater) failed(x exchange, isNewest bool) {
 	if !isNewest {
 		return
 	}
-	b.retry.MaxInterval = b.interval
+	// With a long interval, the quick tries of a brief outage would otherwise double the next wait to minutes.
+	b.retry.MaxInterval = min(b.interval, max(assumedInterval, time.Since(b.failingSince)))
 	wait := min(max(b.retry.NextBackOff(), retryAfter(x.err)), b.interval)
 	if b.held {
 		wait = duringBriefOutage(wait, b.failingSince)

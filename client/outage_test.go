@@ -182,3 +182,19 @@ func TestDrain_RepeatsItsLastMessageUntilEightSecondsAfterItBegan(t *testing.T) 
 		})
 	}
 }
+
+func TestRun_ReturnsSoonAfterAnOutageAlsoWithALongInterval(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newPlacer()
+		stop := p.run(t, map[string]client.Handler{"s": p.handler(0)})
+		p.mu.Lock()
+		p.list = object{"etag": "e", "next_heartbeat_seconds": 1200, "heartbeat_timeout_seconds": 3600}
+		p.mu.Unlock()
+		pass(5 * time.Second)
+		answering(p.network, 10*time.Second, nil)
+		pass(20 * time.Second)
+		assert.Len(t, p.give(2, "continue", map[string]int64{"s": 1}), 1)
+		p.give(3, "continue", nil)
+		stop()
+	})
+}

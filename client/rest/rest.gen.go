@@ -1148,7 +1148,7 @@ type FieldError struct {
 
 // FormerCheckpoint defines model for FormerCheckpoint.
 type FormerCheckpoint struct {
-	// Cause `removal`, `operator`, `restore` or `rollout`. More may be added.
+	// Cause `removal`, `operator`, `restore`, `rollout` or `undo`. More may be added.
 	Cause        string    `json:"cause"`
 	LostAt       time.Time `json:"lost_at"`
 	Subscription string    `json:"subscription"`
@@ -4488,7 +4488,7 @@ type ClientInterface interface {
 
 	// UndoCheckpointsWithBody Bring former values back, and restart their handlers
 	//
-	// Each value that it replaces becomes a former one, with the cause `operator`.
+	// Each value that it replaces becomes a former one, with the cause `undo`. Those are brought back only if `cause` names them.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -4497,7 +4497,7 @@ type ClientInterface interface {
 
 	// UndoCheckpoints Bring former values back, and restart their handlers
 	//
-	// Each value that it replaces becomes a former one, with the cause `operator`.
+	// Each value that it replaces becomes a former one, with the cause `undo`. Those are brought back only if `cause` names them.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -6626,7 +6626,7 @@ func (c *Client) ListFormerCheckpoints(ctx context.Context, group GroupPath, par
 
 // UndoCheckpointsWithBody Bring former values back, and restart their handlers
 //
-// Each value that it replaces becomes a former one, with the cause `operator`.
+// Each value that it replaces becomes a former one, with the cause `undo`. Those are brought back only if `cause` names them.
 //
 // Takes any type of body and a specified content type.
 //
@@ -6645,7 +6645,7 @@ func (c *Client) UndoCheckpointsWithBody(ctx context.Context, group GroupPath, c
 
 // UndoCheckpoints Bring former values back, and restart their handlers
 //
-// Each value that it replaces becomes a former one, with the cause `operator`.
+// Each value that it replaces becomes a former one, with the cause `undo`. Those are brought back only if `cause` names them.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -13434,7 +13434,7 @@ type ClientWithResponsesInterface interface {
 
 	// UndoCheckpointsWithBodyWithResponse Bring former values back, and restart their handlers
 	//
-	// Each value that it replaces becomes a former one, with the cause `operator`.
+	// Each value that it replaces becomes a former one, with the cause `undo`. Those are brought back only if `cause` names them.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -13443,7 +13443,7 @@ type ClientWithResponsesInterface interface {
 
 	// UndoCheckpointsWithResponse Bring former values back, and restart their handlers
 	//
-	// Each value that it replaces becomes a former one, with the cause `operator`.
+	// Each value that it replaces becomes a former one, with the cause `undo`. Those are brought back only if `cause` names them.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -26252,7 +26252,7 @@ func (c *ClientWithResponses) ListFormerCheckpointsWithResponse(ctx context.Cont
 
 // UndoCheckpointsWithBodyWithResponse Bring former values back, and restart their handlers
 //
-// Each value that it replaces becomes a former one, with the cause `operator`.
+// Each value that it replaces becomes a former one, with the cause `undo`. Those are brought back only if `cause` names them.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -26267,7 +26267,7 @@ func (c *ClientWithResponses) UndoCheckpointsWithBodyWithResponse(ctx context.Co
 
 // UndoCheckpointsWithResponse Bring former values back, and restart their handlers
 //
-// Each value that it replaces becomes a former one, with the cause `operator`.
+// Each value that it replaces becomes a former one, with the cause `undo`. Those are brought back only if `cause` names them.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //

@@ -26,7 +26,8 @@ func checkpointCommand(s *streams) *cobra.Command {
 start the handler again.
 
 A subscription keeps a former value for 30 days after a removal, an operator's change, a restore and a rollout.
---history lists them, and --undo brings back those that it lists. Both also take a range such as 'tenant-{..}'.`,
+--history lists them, and --undo brings them back. Both also take a range such as 'tenant-{..}'.
+Only --cause undo brings back what an undo has replaced.`,
 		Example: `  coordsvc workload checkpoint pollers tenant-acme --set 1042
   coordsvc workload checkpoint pollers 'tenant-{..}' --undo --cause removal --within 2h`,
 		RunE: func(cmd *cobra.Command, args []string) error {

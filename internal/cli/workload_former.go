@@ -26,7 +26,7 @@ type formerFlags struct {
 func (f *formerFlags) register(cmd *cobra.Command) {
 	cmd.Flags().BoolVar(&f.history, "history", false, "list the former values")
 	cmd.Flags().BoolVar(&f.undo, "undo", false, "bring the former values back")
-	cmd.Flags().StringVar(&f.cause, "cause", "", "only former values of one cause: removal, operator, restore or rollout")
+	cmd.Flags().StringVar(&f.cause, "cause", "", "only one cause: removal, operator, restore, rollout or undo")
 	parse.LengthVar(cmd.Flags(), &f.within, "within", 0, "only values that were lost within this time, such as 2h")
 }
 
@@ -45,7 +45,7 @@ func (f *formerFlags) run(ctx context.Context, client *clientFlags, args []strin
 	case body.Pattern == "":
 		return usageError("--undo needs a name, a range such as 'tenant-{..}', or '{..}' for the whole group")
 	}
-	call := request{method: http.MethodPost, path: path + "/undo", body: body, checkWith: "workload checkpoint --history"}
+	call := request{method: http.MethodPost, path: path + "/undo", body: body, checkWith: "workload checkpoint"}
 	got, err := callFor[decoded[rest.Undone]](ctx, client, call)
 	if err != nil {
 		return err
@@ -58,7 +58,8 @@ func (f *formerFlags) run(ctx context.Context, client *clientFlags, args []strin
 }
 
 func listFormers(ctx context.Context, client *clientFlags, path string, which rest.UndoRequest) error {
-	query := url.Values{"pattern": {cmp.Or(which.Pattern, "{..}")}, "within_seconds": {fmt.Sprint(*which.WithinSeconds)}}
+	query := url.Values{"pattern": {cmp.Or(which.Pattern, "{..}")}}
+	query.Set("within_seconds", fmt.Sprint(*which.WithinSeconds))
 	if *which.Cause != "" {
 		query.Set("cause", *which.Cause)
 	}

@@ -21,6 +21,7 @@ const (
 	LostByOperator FormerCause = "operator"
 	LostByRestore  FormerCause = "restore"
 	LostByRollout  FormerCause = "rollout"
+	LostByUndo     FormerCause = "undo"
 )
 
 // FormerFilter selects former values of a group. A field that is zero selects all.
@@ -33,8 +34,9 @@ type FormerFilter struct {
 
 // Matcher checks the filter, and returns the test for a subscription's name.
 func (f FormerFilter) Matcher() (func(name string) bool, error) {
-	if !slices.Contains([]FormerCause{"", LostByRemoval, LostByOperator, LostByRestore, LostByRollout}, f.Cause) {
-		return nil, Invalid("/cause", "must be one of removal, operator, restore, rollout")
+	causes := []FormerCause{"", LostByRemoval, LostByOperator, LostByRestore, LostByRollout, LostByUndo}
+	if !slices.Contains(causes, f.Cause) {
+		return nil, Invalid("/cause", "must be one of removal, operator, restore, rollout, undo")
 	}
 	if f.Within < 0 {
 		return nil, Invalid("/within_seconds", "is negative")

@@ -49,7 +49,8 @@ func (rd *Reader) FormersToUndo(group string, f model.FormerFilter) (chosen []*s
 	}
 	causes := map[model.FormerCause]bool{}
 	for _, former := range v.Formers.All(group) {
-		if matches(former) {
+		repeats := former.Cause == model.LostByUndo && f.Cause == "" // a repeated command must not reverse itself
+		if matches(former) && !repeats {
 			chosen = append(chosen, former)
 			causes[former.Cause] = true
 		}

@@ -44,6 +44,18 @@ func TestFormer_OutlastsARemovalWithoutAValueButNot30Days(t *testing.T) {
 	assert.Zero(t, c.draft.Formers.Len())
 }
 
+func TestFormer_KeepRemovedDoesNotReturnAValueThatAnOperatorHasOverruled(t *testing.T) {
+	t.Parallel()
+	c := removedAt7(t, time.Hour)
+	c.setCheckpoint("0")
+	c.put("s", "")
+	assert.Equal(t, "0", c.checkpoint())
+	c.setCheckpoint("")
+	c.drop("s")
+	c.put("s", "")
+	assert.Equal(t, "no record", c.checkpoint())
+}
+
 func TestFormer_MakesRoomInAFullAccount(t *testing.T) {
 	t.Parallel()
 	c := removedAt7(t, 0)

@@ -22,7 +22,9 @@ type Former struct {
 	SavedBy  string `json:"saved_by,omitempty"`
 	// Pause is that of a removed member, or nil.
 	Pause *Pause `json:"pause,omitempty"`
-	// Rollout is the number of the rollout that is the cause, or 0.
+	// PassedOver is true once that member was added again without this value. Then only an operator brings it back.
+	PassedOver bool `json:"passed_over,omitempty"`
+	// Rollout is the number of the rollout that is the cause. For other causes it is as in Checkpoint.
 	Rollout uint64 `json:"rollout,omitempty"`
 }
 

@@ -34,11 +34,14 @@ func (p *screen) checkpointOf(x *query.Placement) node {
 	)
 }
 
-var formerWords = map[model.FormerCause]string{
-	model.LostByRemoval:  "Before its removal",
-	model.LostByOperator: "Before an operator's change",
-	model.LostByRestore:  "Its worker's, at a restore",
-	model.LostByRollout:  "Before the last rollout",
+func formerWords(cause model.FormerCause) string {
+	return map[model.FormerCause]string{
+		model.LostByRemoval:  "Before its removal",
+		model.LostByOperator: "Before an operator's change",
+		model.LostByRestore:  "Its worker's, at a restore",
+		model.LostByRollout:  "Before the last rollout",
+		model.LostByUndo:     "Before an undo",
+	}[cause]
 }
 
 func (p *screen) formersOf(x *query.Placement) node {
@@ -47,7 +50,7 @@ func (p *screen) formersOf(x *query.Placement) node {
 		undo := p.action("Bring back", "undo-checkpoint", paramSubscription, pairValue(x.Group, x.Subscription),
 			paramCause, string(f.Cause))
 		rows = append(rows, views.Facts(
-			fact(formerWords[f.Cause], span("long", name(cmp.Or(f.Value, "none")))), fact("Lost", p.clock(f.LostAt)),
+			fact(formerWords(f.Cause), span("long", name(cmp.Or(f.Value, "none")))), fact("Lost", p.clock(f.LostAt)),
 		), views.Buttons(undo))
 	}
 	return when(rows != nil, section("Former values", rows...))
@@ -81,14 +84,15 @@ func (f *form) askCheckpoint(button, title string, do replacement) (*question, e
 }
 
 func (f *form) askSetCheckpoint() (*question, error) {
-	q, err := f.askCheckpoint("Set", "Set the checkpoint of {}?", func(ctx context.Context, k model.SubscriptionKey) error {
+	set := func(ctx context.Context, k model.SubscriptionKey) error {
 		text := strings.TrimSpace(f.values.Get(paramValue))
 		if text == "" || text == "null" {
 			return model.Invalid("/"+paramValue, "is required")
 		}
 		_, err := f.Service.SetCheckpoint(ctx, k, text)
 		return err
-	})
+	}
+	q, err := f.askCheckpoint("Set", "Set the checkpoint of {}?", set)
 	if err == nil {
 		q.Fields = []views.Field{{
 			Name: paramValue, Label: "Value", Required: true, Max: "1024",
@@ -99,16 +103,18 @@ func (f *form) askSetCheckpoint() (*question, error) {
 }
 
 func (f *form) askClearCheckpoint() (*question, error) {
-	return f.askCheckpoint("Clear", "Clear the checkpoint of {}?", func(ctx context.Context, k model.SubscriptionKey) error {
+	erase := func(ctx context.Context, k model.SubscriptionKey) error {
 		_, err := f.Service.SetCheckpoint(ctx, k, "")
 		return err
-	})
+	}
+	return f.askCheckpoint("Clear", "Clear the checkpoint of {}?", erase)
 }
 
 func (f *form) askUndoCheckpoint() (*question, error) {
 	cause := model.FormerCause(f.values.Get(paramCause))
 	undo := func(ctx context.Context, k model.SubscriptionKey) error {
-		changed, err := f.Service.UndoCheckpoints(ctx, k.Group, model.FormerFilter{Pattern: k.Subscription, Cause: cause})
+		which := model.FormerFilter{Pattern: k.Subscription, Cause: cause}
+		changed, err := f.Service.UndoCheckpoints(ctx, k.Group, which)
 		if err == nil && len(changed) == 0 {
 			return model.NotFound("former value", k.Subscription)
 		}
@@ -121,7 +127,7 @@ func (f *form) askUndoCheckpoint() (*question, error) {
 	x, err := f.chosenPlacement()
 	for _, former := range x.Formers {
 		if former.Cause == cause {
-			q.Facts = append(q.Facts, fact(formerWords[cause], span("long", name(former.Value))))
+			q.Facts = append(q.Facts, fact(formerWords(cause), span("long", name(former.Value))))
 		}
 	}
 	return q, err

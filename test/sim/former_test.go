@@ -73,9 +73,10 @@ func TestScenarioAfterARestoreOnlyAnOperatorBringsTheWorkersValuesBack(t *testin
 
 func TestScenarioTheValuesFromBeforeABadVersionOutlastItsUndo(t *testing.T) {
 	skips := func(_ context.Context, _ *client.Share, last int) (int, error) { return last + 1000, nil }
+	often := client.StepOptions{Every: time.Second}
 	byVersion := func(o *client.Options) {
 		if o.Labels[model.VersionLabel] == "new" {
-			o.Handlers = map[string]client.Handler{"s{1..3}": client.Step(client.StepOptions{Every: time.Second}, skips)}
+			o.Handlers = map[string]client.Handler{"s{1..4}": client.Step(often, skips)}
 		}
 	}
 	withSteps(t, 3, byVersion, new(job).every(time.Second), func(f *fleet) {
@@ -91,6 +92,7 @@ func TestScenarioTheValuesFromBeforeABadVersionOutlastItsUndo(t *testing.T) {
 				f.undo(model.LostByRollout)
 				f.pass(3 * time.Second)
 				assert.InDelta(t, 35, f.countOf("s2"), 10)
+				assert.Zero(t, f.countOf("s4"), "it began under the bad version")
 			}
 		}
 	})

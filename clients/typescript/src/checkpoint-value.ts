@@ -8,8 +8,8 @@ type Fields = Record<string, unknown>;
 const warned = new Set<string>();
 
 /**
- * JSON would turn NaN, an infinity or an invalid Date into null, and the next step would start from nothing. So such a
- * part keeps what the last checkpoint has in its place.
+ * JSON would turn NaN, an infinity or an invalid Date into null, and the next step would start from nothing. So if the
+ * last checkpoint has a value in that place, all of it stays: a mix of the two could skip work.
  */
 export function encode(value: unknown, last: string, warn: (message: string) => void): string {
   const warnOnce = (message: string): void => {
@@ -17,12 +17,16 @@ export function encode(value: unknown, last: string, warn: (message: string) => 
     warned.add(message);
   };
   const paths = new Map<unknown, string[]>();
+  let erases = false;
   function replace(this: Fields, key: string, part: unknown): unknown {
     const given = this[key];
     const path = paths.get(this)?.concat(key) ?? [];
     if ((typeof given === "number" || given instanceof Date) && !Number.isFinite(Number(given))) {
-      warnOnce(`a checkpoint has ${given}, which JSON lacks; the last value is kept in its place`);
-      return path.reduce((old, name) => (old as Fields | undefined)?.[name], decode(last)) ?? null;
+      warnOnce(
+        `a checkpoint has ${given}, which JSON lacks; where that would erase a value, the last checkpoint stays`,
+      );
+      erases ||= (path.reduce((old, name) => old?.[name], JSON.parse(last)) ?? null) !== null;
+      return null;
     }
     const type = Object(given) === given ? (Object.getPrototypeOf(given)?.constructor?.name ?? "Object") : "Object";
     if (type !== "Object" && type !== "Array") {
@@ -32,6 +36,7 @@ export function encode(value: unknown, last: string, warn: (message: string) => 
     return part;
   }
   const text = JSON.stringify(value, replace) ?? "null";
+  if (erases) return last;
   const size = Buffer.byteLength(text);
   if (size > MAX_BYTES) throw new RangeError(`the checkpoint has ${size} bytes of JSON; it may have ${MAX_BYTES}`);
   return text;

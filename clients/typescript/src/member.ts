@@ -302,7 +302,8 @@ export abstract class Member {
       this.onFirst();
     }
     if (sent !== beat.sent) return;
-    const longest = now - beat.failingSince < BRIEF_OUTAGE ? 1 : Infinity; // work may be waiting for this worker
+    const outage = now - beat.failingSince;
+    const longest = outage < BRIEF_OUTAGE ? 1 : outage; // work may be waiting for this worker
     const wait = (Math.min(this.#interval, longest, 0.05 * 2 ** this.failures) * (1 + Math.random())) / 2;
     beat.open = false;
     beat.due = now + (this.failures > 1 ? this.#beforeDeadlines(wait, now) : SPACING);

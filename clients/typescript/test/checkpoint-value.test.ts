@@ -7,7 +7,8 @@ test("what JSON lacks keeps the last value or changes its type, with one warning
   for (const [checkpoint, result, wanted, warnings] of [
     [6, Math.max(), 6, 1],
     [undefined, Math.max(), undefined, 0],
-    [{ ids: [1, 2], mean: 3 }, { ids: [4, NaN], mean: NaN, new: NaN }, { ids: [4, 2], mean: 3, new: null }, 1],
+    [{ at: ["a", 9] }, { at: ["b", NaN] }, { at: ["a", 9] }, 1],
+    [{ id: 1, until: null }, { id: 2, until: NaN }, { id: 2, until: null }, 0],
     ["then", new Date(NaN), "then", 1],
     [1, [new Date(0), new Date(0)], Array(2).fill("1970-01-01T00:00:00.000Z"), 1],
     [1, new Map([[1, 2]]), {}, 1],

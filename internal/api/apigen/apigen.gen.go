@@ -1148,7 +1148,7 @@ type FieldError struct {
 
 // FormerCheckpoint defines model for FormerCheckpoint.
 type FormerCheckpoint struct {
-	// Cause `removal`, `operator`, `restore` or `rollout`. More may be added.
+	// Cause `removal`, `operator`, `restore`, `rollout` or `undo`. More may be added.
 	Cause        string    `json:"cause"`
 	LostAt       time.Time `json:"lost_at"`
 	Subscription string    `json:"subscription"`

@@ -139,7 +139,8 @@ func whyNotWanted(d *state.Draft, former *state.Peer, sub string) model.Resoluti
 // wasMember reports whether a name without a placement was removed. A member that a restore has lost has no runs, and
 // its orphan tells the operator of that loss.
 func wasMember(s *state.State, group, sub string) bool {
-	return s.InOpenRange(group, sub) && len(s.Runs.Of(group, sub)) > 0
+	removed := s.Formers.Of(state.Name(group, sub), model.LostByRemoval) != nil
+	return s.InOpenRange(group, sub) && (removed || len(s.Runs.Of(group, sub)) > 0)
 }
 
 // resolveWithdrawn resolves a peer's orphans whose subscriptions are paused or no longer needed.

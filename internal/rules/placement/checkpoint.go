@@ -107,7 +107,7 @@ func (r Rules) SetCheckpoint(d *state.Draft, k model.SubscriptionKey, value stri
 	if value == "" && d.Placements.Get(name) == nil && d.Checkpoints.Get(name) == nil {
 		return model.NotFound("checkpoint", k.Group+"/"+k.Subscription)
 	}
-	if err := r.replaceCheckpoint(d, k, value); err != nil {
+	if err := r.replaceCheckpoint(d, k, value, model.LostByOperator); err != nil {
 		return err
 	}
 	if x := d.Placements.Get(name); x != nil && x.Pause == nil && d.Checkpoints.Get(name).Step().Periodic() {
@@ -118,12 +118,12 @@ func (r Rules) SetCheckpoint(d *state.Draft, k model.SubscriptionKey, value stri
 	return nil
 }
 
-func (r Rules) replaceCheckpoint(d *state.Draft, k model.SubscriptionKey, value string) error {
+func (r Rules) replaceCheckpoint(d *state.Draft, k model.SubscriptionKey, value string, by model.FormerCause) error {
 	name := state.Name(k.Group, k.Subscription)
 	x := d.Placements.Get(name)
 	old := d.Checkpoints.Get(name)
 	if old != nil && old.Value != "" && old.Value != value {
-		keepFormer(d, formerOf(old, model.LostByOperator))
+		keepFormer(d, formerOf(old, by))
 	}
 	if x == nil && value == "" {
 		d.PutCheckpoint(name, nil)

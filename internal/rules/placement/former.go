@@ -15,7 +15,8 @@ import (
 //	cause     the value
 //	--------  -------------------------------------------------------------------
 //	removal   the last one of a removed member, with its pause
-//	operator  the one that --set, --clear or an undo has replaced
+//	operator  the one that --set or --clear has replaced
+//	undo      the one that a former value has replaced
 //	restore   the newest that a worker has sent under a token from before a restore
 //	rollout   the one that the last new version has started from
 
@@ -25,7 +26,7 @@ const maxFormers = 2 * maxNames
 func formerOf(c *state.Checkpoint, cause model.FormerCause) *state.Former {
 	return &state.Former{
 		Checkpoint: c.Checkpoint, Group: c.Group, Subscription: c.Subscription, Cause: cause, Token: c.Token,
-		Sequence: c.Sequence, SavedBy: c.SavedBy,
+		Sequence: c.Sequence, SavedBy: c.SavedBy, Rollout: c.Rollout,
 	}
 }
 
@@ -53,18 +54,24 @@ func keepRemoved(d *state.Draft, name string) {
 // returnRemoved lets a member that is added again within keep_removed go on where it was.
 func returnRemoved(d *state.Draft, name string) {
 	f := d.Formers.Of(name, model.LostByRemoval)
-	if f == nil || d.Now.Sub(f.LostAt) >= d.Workloads.Of(f.Group).KeepRemoved {
+	if f == nil || f.PassedOver {
 		return
 	}
-	returnPause(d, f)
-	if d.Checkpoints.Get(name) != nil { // an operator has set one since
+	inTime := d.Now.Sub(f.LostAt) < d.Workloads.Of(f.Group).KeepRemoved
+	if inTime {
+		returnPause(d, f)
+	}
+	if !inTime || d.Checkpoints.Get(name) != nil { // an operator may have set one since
+		passed := *f
+		passed.PassedOver = true
+		d.PutFormer(f.Name(), &passed)
 		return
 	}
 	d.PutFormer(f.Name(), nil)
 	if f.Checkpoint != (model.Checkpoint{}) {
 		d.PutCheckpoint(name, &state.Checkpoint{
 			Checkpoint: f.Checkpoint, Group: f.Group, Subscription: f.Subscription, Token: f.Token,
-			Sequence: f.Sequence, SavedBy: f.SavedBy, SavedAt: f.LostAt,
+			Sequence: f.Sequence, SavedBy: f.SavedBy, SavedAt: f.LostAt, Rollout: f.Rollout,
 		})
 	}
 }
@@ -85,8 +92,10 @@ func keepBeforeRollout(d *state.Draft, x *state.Placement, old, c *state.Checkpo
 		return
 	}
 	c.Rollout = r.Number
-	// A released leader does not set c.Rollout. A value from after the rollout's end is the new version's own.
-	if old != nil && old.Value != "" && (r.EndedAt.IsZero() || !old.SavedAt.After(r.EndedAt)) {
+	old = cmp.Or(old, &state.Checkpoint{Group: x.Group, Subscription: x.Subscription})
+	// A released leader does not set c.Rollout. A worker's value from after the rollout's end is the new version's own.
+	isOwn := old.SavedBy != "" && !r.EndedAt.IsZero() && old.SavedAt.After(r.EndedAt)
+	if hasOldVersion := len(r.From) > 0 || r.Unlabelled(); !isOwn && (old.Value != "" || hasOldVersion) {
 		f := formerOf(old, model.LostByRollout)
 		f.Rollout = r.Number
 		keepFormer(d, f)
@@ -129,8 +138,10 @@ func (r Rules) Undo(d *state.Draft, chosen []*state.Former) (changed []string, r
 		}
 		d.PutFormer(f.Name(), nil)
 		key := model.SubscriptionKey{Group: f.Group, Subscription: f.Subscription}
-		if err := r.replaceCheckpoint(d, key, f.Value); err != nil {
-			return nil, nil, err
+		if onlyPause := f.Cause == model.LostByRemoval && f.Value == ""; !onlyPause {
+			if err := r.replaceCheckpoint(d, key, f.Value, model.LostByUndo); err != nil {
+				return nil, nil, err
+			}
 		}
 		returnPause(d, f)
 		changed = append(changed, f.Subscription)

@@ -2,6 +2,7 @@ package share
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
@@ -72,11 +73,15 @@ func AdmitBytes(s *state.State, c *model.Config, group string, more int) error {
 // FormerInExcess returns a former value that must make room, or nil. It is the oldest of a group above its quota of
 // memory, or of the largest group while the service is short of memory.
 func FormerInExcess(s *state.State, c *model.Config) *state.Former {
+	var full []string
 	for a, quota := range c.Quotas {
 		if a.Resource == model.ResourceMemory && s.Accounts.Of(a.Resource, a.Group) > quota &&
 			s.Formers.BytesIn(a.Group) > 0 {
-			return s.Formers.Oldest(a.Group)
+			full = append(full, a.Group)
 		}
+	}
+	if full != nil {
+		return s.Formers.Oldest(slices.Min(full))
 	}
 	if !c.MemoryUse().Short() {
 		return nil

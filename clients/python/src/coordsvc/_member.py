@@ -272,7 +272,7 @@ class Member(ABC):
                 self.first_answer.set_result(None)
         if newest:
             brief = now - self._failing_since < BRIEF_OUTAGE  # work may be waiting for this worker
-            longest = min(self._interval, 1.0 if brief else math.inf)
+            longest = min(self._interval, 1.0 if brief else now - self._failing_since)
             wait = min(longest, 0.05 * 2 ** min(self.failures, 10)) * random.uniform(0.5, 1)
             self._beat_due = now + (self._before_deadlines(wait, now) if self.failures > 1 else SPACING)
 

@@ -196,7 +196,7 @@ final class Heartbeats {
     refused = refusal;
     if (sent == sentAt) {
       boolean brief = now - failingSince < Departure.BRIEF_OUTAGE; // work may wait for this worker
-      double longest = brief ? Math.min(interval, 1) : interval;
+      double longest = Math.min(interval, brief ? 1 : now - failingSince);
       double wait = Math.min(longest, 0.05 * Math.pow(2, failures)) * Time.between(0.5, 1);
       open = false;
       due = now + (areFailing() ? beforeDeadlines(wait, now) : SPACING);
