@@ -67,7 +67,8 @@ nav:
           - docs/details/placement.md
           - docs/details/rollouts.md
           - docs/details/packages.md
-          - Steps: details/steps.md
+          - Steps: docs/details/steps.md
+          - docs/details/checkpoints.md
           - docs/details/agent.md
           - docs/details/stores.md
           - docs/details/upgrades.md

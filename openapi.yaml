@@ -4726,7 +4726,7 @@ components:
       properties:
         subscription: {type: string}
         cause: {type: string, description: '`removal`, `operator`, `restore`, `rollout` or `undo`. More may be added.'}
-        lost_at: {type: string, format: date-time}
+        lost_at: {type: string, format: date-time, description: 'When it became a former value.'}
         value:
           x-go-type: json.RawMessage
           description: Any JSON. Absent if there was none.
@@ -4744,7 +4744,7 @@ components:
       required: [pattern]
       properties:
         pattern: {type: string, minLength: 1, maxLength: 255, description: 'A name, a range, or an open range such as `tenant-{..}`.'}
-        cause: {type: string, description: 'Only the values with this cause. It is required if they have several.'}
+        cause: {type: string, maxLength: 255, description: 'Only the values with this cause. It is required if they have several.'}
         within_seconds: {type: number, format: double, minimum: 0, description: 'Only the values that were lost so recently. With 0, all.'}
     Undone:
       type: object

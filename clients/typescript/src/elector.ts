@@ -96,13 +96,13 @@ export class Elector {
   }
 
   async #win(signal: AbortSignal): Promise<number> {
-    for (let away = false; ;) {
+    for (let away = false, refused = false; ;) {
       try {
         signal.throwIfAborted();
         const sent = clock();
         const attempt = await this.#call("acquire", { ttl_seconds: this.#ttl, starting: true });
         if (away) this.#service.logger.warn("coordsvc answers again");
-        away = false;
+        away = refused = false;
         this.#answered = true;
         signal.throwIfAborted();
         if (attempt.is_leader && attempt.epoch === this.#lostEpoch) {
@@ -117,7 +117,9 @@ export class Elector {
       } catch (error) {
         // A refusal after the first answer may pass, as with a new token.
         if (!(error instanceof Unreachable || (error instanceof Refused && this.#answered))) throw error;
-        if (!away) this.#service.logger.warn(`coordsvc does not answer the candidate; retrying: ${error.message}`);
+        const isNews = !away || (error instanceof Refused && !refused); // a timeout must not hide a wrong token
+        refused ||= error instanceof Refused;
+        if (isNews) this.#service.logger.warn(`coordsvc does not answer the candidate; retrying: ${error.message}`);
         away = true;
         await sleep(250 + Math.random() * 500, undefined, { signal });
       }

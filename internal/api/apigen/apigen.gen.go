@@ -1149,7 +1149,9 @@ type FieldError struct {
 // FormerCheckpoint defines model for FormerCheckpoint.
 type FormerCheckpoint struct {
 	// Cause `removal`, `operator`, `restore`, `rollout` or `undo`. More may be added.
-	Cause        string    `json:"cause"`
+	Cause string `json:"cause"`
+
+	// LostAt When it became a former value.
 	LostAt       time.Time `json:"lost_at"`
 	Subscription string    `json:"subscription"`
 

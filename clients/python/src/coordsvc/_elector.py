@@ -165,7 +165,7 @@ class Elector:
             await asyncio.wrap_future(in_thread("release", lambda: self._release(self._given_up, None)))
 
     async def _win(self) -> None:
-        away = False
+        away = refused = False
         while True:
             try:
                 won = await self.try_acquire()
@@ -173,14 +173,14 @@ class Elector:
                     log.warning("coordsvc answers again")
                 if won:
                     return
-                away = False
+                away = refused = False
                 await asyncio.wrap_future(in_thread("watch", self._watch))
             except (Unreachable, Refused) as error:
                 if isinstance(error, Refused) and not self._version:  # a later one may pass, as with a new token
                     raise
-                if not away:
+                if not away or (isinstance(error, Refused) and not refused):  # a timeout must not hide a wrong token
                     log.warning("coordsvc does not answer the candidate for %s; retrying: %s", self._name, error)
-                away = True
+                away, refused = True, refused or isinstance(error, Refused)
                 await asyncio.sleep(random.uniform(0.25, 0.75))
 
     async def _lead(self, lead: Handler, term: _Term) -> bool:

@@ -72,6 +72,7 @@ final class Candidate {
 
   /** Returns the epoch of a new term, or 0 if the elector was closed. */
   long win() {
+    boolean refused = false;
     boolean away = false;
     while (!closed.isDone()) {
       try {
@@ -83,6 +84,7 @@ final class Candidate {
           Background.warn("coordsvc answers again");
         }
         away = false;
+        refused = false;
         answered = true;
         if (wins(attempt, sent)) {
           return attempt.integer("epoch");
@@ -92,10 +94,12 @@ final class Candidate {
         if (e instanceof RefusedException && !answered) {
           throw e;
         }
-        if (!away) {
+        // A timeout must not hide a wrong token.
+        if (!away || e instanceof RefusedException && !refused) {
           Background.warn("coordsvc does not answer the candidate; retrying: " + e.getMessage());
         }
         away = true;
+        refused |= e instanceof RefusedException;
         Time.awaitAny(Time.between(0.25, 0.75), closed);
       }
     }
