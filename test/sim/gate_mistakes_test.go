@@ -50,7 +50,10 @@ var gateMistakes = []mistake{
 	{"one large request passes a quota", "rules/share/admit.go", "l.Resource, group)+more >", "l.Resource, group) >="},
 	{"a group above its quota cannot shrink", "rules/share/admit.go", "case more <= 0:", ""},
 	{"a trimmed group learns another's operator", "rules/share/trim.go", `d.Actor = ""`, ""},
-	{"a checkpoint's value costs no memory", "state/account_costs.go", "r.bytes()", "nameBytes"},
+	{
+		"a checkpoint's value costs no memory", "state/account_costs.go",
+		"1).plus(r.Group, memory, r.bytes()", "1).plus(r.Group, memory, nameBytes",
+	},
 
 	// Sign-on
 	{

@@ -14,7 +14,7 @@ const members, prepare, weights = "rules/placement/member.go", "rules/placement/
 var placementMistakes = []mistake{
 	{
 		"a replaced owner saves a checkpoint", "rules/placement/checkpoint.go",
-		"x.Token != token || x.Last != who.InstanceID || ", "",
+		"h == state.Holder{ID: x.Last, Token: x.Token}", "true",
 	},
 	{"a late heartbeat brings back an older checkpoint", "rules/placement/checkpoint.go", "<= c.Sequence", "< 0"},
 	{"a late report of a removed member leaves an orphan", "rules/peers/resolve.go", "sub)) > 0", "sub)) < 0"},
