@@ -1086,6 +1086,81 @@ paths:
         '429': {$ref: '#/components/responses/Limited'}
         '500': {$ref: '#/components/responses/Internal'}
         '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/workloads/{group}/export:
+    parameters:
+      - {$ref: '#/components/parameters/GroupPath'}
+    get:
+      tags: [workloads]
+      operationId: exportGroup
+      x-coordsvc-strict: true
+      x-coordsvc-scopes: [viewer]
+      x-coordsvc-binding: {covers: group, group: path.group}
+      summary: Read all that is needed to restore or move a group
+      description: It has the workload, members, pauses, checkpoints and schedules as of one instant.
+      responses:
+        '200':
+          description: The group.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/GroupExport'}
+              examples:
+                one:
+                  value:
+                    format: coordsvc-group-1
+                    group: pollers
+                    taken_at: '2026-12-31T10:35:46Z'
+                    highest_token: 41
+                    running: 0
+                    subscriptions: [{subscription: tenant-acme, member: true, checkpoint_json: '1042'}]
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '422': {$ref: '#/components/responses/Invalid'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/workloads/{group}/import:
+    parameters:
+      - {$ref: '#/components/parameters/GroupPath'}
+    post:
+      tags: [workloads]
+      operationId: importGroup
+      x-coordsvc-strict: true
+      x-coordsvc-scopes: [operator]
+      x-coordsvc-binding: {covers: group, group: path.group}
+      x-coordsvc-audit: workload.import
+      summary: Store subscriptions of an export, and restart their handlers
+      description: |
+        It adds members and pauses, and replaces configs, checkpoints and schedules. It removes no member, and ends no pause.
+        A replaced checkpoint becomes a former value, with the cause `operator`. After an error, a part may be stored: repeat the call.
+        Declare the export's workload last, or its names may start without their checkpoints.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/ImportRequest'}
+            examples:
+              one:
+                value: {highest_token: 0, subscriptions: [{subscription: tenant-acme, member: true, checkpoint_json: '1042'}]}
+      responses:
+        '200':
+          description: What has changed, or would.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/ImportReply'}
+              examples:
+                one:
+                  value: {members: 1, checkpoints: 1, pauses: 0, running: 0, needs_handoff: false}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '415': {$ref: '#/components/responses/UnsupportedMediaType'}
+        '422': {$ref: '#/components/responses/Invalid'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
   /v1/workloads/{group}/former-checkpoints:
     parameters:
       - {$ref: '#/components/parameters/GroupPath'}
@@ -1155,6 +1230,44 @@ paths:
               examples:
                 one:
                   value: {changed: [tenant-acme]}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '415': {$ref: '#/components/responses/UnsupportedMediaType'}
+        '422': {$ref: '#/components/responses/Invalid'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/workloads/{group}/former-checkpoints/accept:
+    parameters:
+      - {$ref: '#/components/parameters/GroupPath'}
+    post:
+      tags: [workloads]
+      operationId: acceptCheckpoints
+      x-coordsvc-strict: true
+      x-coordsvc-scopes: [operator]
+      x-coordsvc-binding: {covers: group, group: path.group}
+      x-coordsvc-audit: checkpoint.accept
+      summary: Accept that checkpoints have gone back
+      description: It ends the alarm `subscription.rewound`. No handler restarts, and the former values stay.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/AcceptRequest'}
+            examples:
+              all:
+                value: {pattern: '{..}'}
+      responses:
+        '200':
+          description: Their alarm has ended.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/AcceptReply'}
+              examples:
+                one:
+                  value: {accepted: [tenant-acme]}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -4582,6 +4695,10 @@ components:
         before that, this version of the service keeps no checkpoints.
       properties:
         json: {type: string, description: 'The value, as JSON text.'}
+        continues:
+          type: integer
+          format: int64
+          description: The token of this worker's run that was cut off. If the process still has that run's value, it is the newest, so use it instead of `json`.
         step: {$ref: '#/components/schemas/GrantedStep'}
         step_age_seconds:
           type: number
@@ -4611,7 +4728,9 @@ components:
         sequence:
           type: integer
           format: int64
-          description: At least 1, and larger with each save under a token. So a late heartbeat cannot bring back an older value.
+          description: |
+            At least 1, and larger with each save under a token. So a late heartbeat cannot bring back an older value.
+            Send 0 with the last value of a grant that has ended without a stop order. It is refused, but after a restore it becomes a former value.
         json:
           type: string
           nullable: true
@@ -4675,6 +4794,7 @@ components:
       properties:
         instance_id: {type: string, minLength: 1, maxLength: 255, description: As in the peer's heartbeats.}
         group: {type: string, nullable: true, minLength: 1, maxLength: 255, default: default, description: As in the peer's heartbeats.}
+        follows: {type: integer, format: int64, description: "As in the peer's heartbeats. It reveals a restore of the store."}
         checkpoints:
           type: array
           maxItems: 10000
@@ -4746,6 +4866,74 @@ components:
         pattern: {type: string, minLength: 1, maxLength: 255, description: 'A name, a range, or an open range such as `tenant-{..}`.'}
         cause: {type: string, maxLength: 255, description: 'Only the values with this cause. It is required if they have several.'}
         within_seconds: {type: number, format: double, minimum: 0, description: 'Only the values that were lost so recently. With 0, all.'}
+    GroupExport:
+      type: object
+      required: [format, group, taken_at, highest_token, running, subscriptions]
+      properties:
+        format: {type: string, description: 'Always `coordsvc-group-1`.'}
+        group: {type: string}
+        taken_at: {type: string, format: date-time}
+        highest_token: {type: integer, format: int64, description: 'No fencing token of the group is higher.'}
+        running: {type: integer, description: 'The subscriptions that had an owner. An import repeats their later work.'}
+        workload: {$ref: '#/components/schemas/WorkloadRequest'}
+        subscriptions:
+          type: array
+          items: {$ref: '#/components/schemas/ExportedSubscription'}
+    ExportedSubscription:
+      type: object
+      required: [subscription]
+      properties:
+        subscription: {type: string, minLength: 1, maxLength: 255}
+        member: {type: boolean}
+        config:
+          x-go-type: json.RawMessage
+          description: That of a member.
+        pause_reason: {type: string, maxLength: 255, description: 'It is set if the subscription is paused.'}
+        paused_until: {type: string, format: date-time}
+        checkpoint_json: {type: string, maxLength: 1024, description: 'The value, as JSON text. Without it, an import clears the checkpoint.'}
+        stepped_at: {type: string, format: date-time, description: 'When the last period began.'}
+        step: {$ref: '#/components/schemas/ExportedStep'}
+    ExportedStep:
+      type: object
+      required: [every_seconds]
+      properties:
+        every_seconds: {type: number, format: double, minimum: 0}
+        due_at: {type: string, format: date-time}
+        succeeded_at: {type: string, format: date-time}
+        duration_seconds: {type: number, format: double, minimum: 0}
+    ImportRequest:
+      type: object
+      required: [highest_token, subscriptions]
+      properties:
+        highest_token: {type: integer, format: int64, description: "That of the export. If this cluster's tokens are lower, only a dry run is accepted."}
+        dry_run: {type: boolean, description: 'Change nothing. It checks no quota.'}
+        subscriptions:
+          type: array
+          maxItems: 1000
+          description: Some or all of the export's.
+          items: {$ref: '#/components/schemas/ExportedSubscription'}
+    ImportReply:
+      type: object
+      required: [members, checkpoints, pauses, running, needs_handoff]
+      properties:
+        members: {type: integer, description: 'Those that are new, or get another config.'}
+        checkpoints: {type: integer, description: 'Those that get another value.'}
+        pauses: {type: integer, description: 'Those that are new.'}
+        running: {type: integer, description: 'The subscriptions that have an owner here.'}
+        needs_handoff: {type: boolean, description: "This cluster's tokens are too low. `POST /v1/leader/handoff` raises them, because a new leader takes them from its clock."}
+    AcceptRequest:
+      type: object
+      required: [pattern]
+      properties:
+        pattern: {type: string, minLength: 1, maxLength: 255, description: 'A name, a range, or an open range such as `tenant-{..}`.'}
+    AcceptReply:
+      type: object
+      required: [accepted]
+      properties:
+        accepted:
+          type: array
+          description: The subscriptions that had the alarm.
+          items: {type: string}
     Undone:
       type: object
       required: [changed]
@@ -6076,7 +6264,8 @@ components:
         `subscription.paused`, `subscription.resumed`, `subscription.orphaned`,
         `subscription.orphaned_ended`, `subscription.overdue`, `subscription.overdue_ended`,
         `subscription.stuck`, `subscription.stuck_ended`, `subscription.rollout_failing`,
-        `subscription.rollout_failing_ended`, `run.failed`,
+        `subscription.rollout_failing_ended`, `subscription.rewound`, `subscription.rewound_ended`,
+        `subscription.unsaved`, `subscription.unsaved_ended`, `run.failed`,
         `assignment.created`, `assignment.delivered`, `assignment.acknowledged`, `assignment.expired`,
         `group.mass_staleness`, `group.mass_staleness_ended`, `leader.changed`, `store.rolled_back`, `webhook.disabled`, and in a test send
         `webhook.test`. More may be added.

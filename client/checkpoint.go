@@ -30,6 +30,8 @@ type checkpoint struct {
 	sequence, settled, flushed int64
 	// refusal is why the service has not stored the save with the number settled, or "".
 	refusal string
+	// unlisted is true once a list has come without this grant.
+	unlisted bool
 	// sentAt is when a request last had it.
 	sentAt time.Time
 	// answered is closed and replaced when settled changes.
@@ -90,6 +92,15 @@ func (c *checkpoint) save(text string) {
 	c.value = text
 	c.hasSaved = true
 	c.sequence++
+}
+
+// goOnFrom takes the value of this process's run that was cut off.
+func (c *checkpoint) goOnFrom(own *checkpoint) {
+	c.value = own.value
+	c.hasSaved = true
+	if !own.step.begun { // a step sends it with its first report; an earlier save would delete the step's record
+		c.sequence++
+	}
 }
 
 func (c *checkpoint) beginPeriod(at time.Time) {

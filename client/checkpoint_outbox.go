@@ -17,6 +17,8 @@ const maxSaveBytes = 256 << 10
 // outbox sends the checkpoints of a worker's grants, until the service has answered them. The worker's lock guards it.
 type outbox struct {
 	byName map[string]*checkpoint
+	// lost has the last values of grants that have ended without a stop order. A restored store may lack them.
+	lost map[string]rest.CheckpointSave
 	sender
 	// ignored is true if the service has been rolled back to a version without checkpoints.
 	ignored bool
@@ -30,22 +32,46 @@ func (o *outbox) of(name string, token int64) *checkpoint {
 	return nil
 }
 
+// noteLosses looks at the grants that the newest list no longer has.
+func (o *outbox) noteLosses(s *shares) {
+	for name, c := range o.byName {
+		if c.unlisted || s.listed[name] == c.token {
+			continue
+		}
+		c.unlisted = true
+		if s.stops[name].FencingToken != c.token && c.value != "" {
+			o.lost[name] = rest.CheckpointSave{Subscription: name, FencingToken: c.token, JSON: new(c.value)}
+		}
+	}
+}
+
 // adopt takes the checkpoints of new grants. Under a known token, this process has the newest value itself.
 func (o *outbox) adopt(grants []rest.Grant) {
 	for _, g := range grants {
 		c := o.of(g.Subscription, g.FencingToken)
 		if c == nil && g.Checkpoint != nil {
-			c = &checkpoint{token: g.FencingToken, answered: make(chan struct{}), step: inheritStep(g.Checkpoint.Step)}
-			c.value = *cmp.Or(g.Checkpoint.JSON, new(""))
-			if age := g.Checkpoint.StepAgeSeconds; age != nil {
-				c.steppedAt = time.Now().Add(-seconds(*age))
-			}
+			c = o.inherit(&g)
 			o.byName[g.Subscription] = c
 		}
 		if c != nil {
 			c.step.askForExtra(g.ExtraStep)
 		}
 	}
+}
+
+func (o *outbox) inherit(g *rest.Grant) *checkpoint {
+	c := &checkpoint{token: g.FencingToken, answered: make(chan struct{}), step: inheritStep(g.Checkpoint.Step)}
+	c.value = *cmp.Or(g.Checkpoint.JSON, new(""))
+	if age := g.Checkpoint.StepAgeSeconds; age != nil {
+		c.steppedAt = time.Now().Add(-seconds(*age))
+	}
+	if own := o.of(g.Subscription, *cmp.Or(g.Checkpoint.Continues, new(int64(0)))); own != nil && own.value != c.value {
+		c.goOnFrom(own)
+	}
+	if lost := o.lost[g.Subscription].JSON; lost != nil && *lost == c.value {
+		delete(o.lost, g.Subscription)
+	}
+	return c
 }
 
 // forget drops the checkpoints that neither a handler nor the service needs.
@@ -102,8 +128,7 @@ func (o *outbox) pack(names []string) (saves []rest.CheckpointSave) {
 		if c.step.begun && o.takesResults {
 			save.Step = c.step.report()
 		}
-		text, _ := json.Marshal(save) // it has only texts and finite numbers
-		room -= len(text) + 1
+		room -= bytesOf(&save)
 		if room < 0 {
 			c.flushed = c.sequence
 			continue
@@ -111,7 +136,19 @@ func (o *outbox) pack(names []string) (saves []rest.CheckpointSave) {
 		c.sentAt = time.Now()
 		saves = append(saves, save)
 	}
+	for _, save := range o.lost {
+		room -= bytesOf(&save)
+		if room < 0 {
+			break
+		}
+		saves = append(saves, save)
+	}
 	return saves
+}
+
+func bytesOf(save *rest.CheckpointSave) int {
+	text, _ := json.Marshal(save) // it has only texts and finite numbers
+	return len(text) + 1
 }
 
 func (c *checkpoint) message(name string) rest.CheckpointSave {
@@ -134,13 +171,18 @@ func (o *outbox) settle(w *Worker, reply *rest.HeartbeatReply) {
 	if time.Since(o.failedAt) >= callPause {
 		o.failedAt = time.Time{}
 	}
-	if !o.ignored {
+	if o.ignored {
+		clear(o.lost)
+	} else {
 		o.takeReceipts(w, *reply.Saved, reply.CheckpointWaitSeconds)
 	}
 }
 
 func (o *outbox) takeReceipts(w *Worker, receipts []rest.CheckpointReceipt, waitSeconds *float64) {
 	for _, receipt := range receipts {
+		if receipt.Sequence == 0 {
+			delete(o.lost, receipt.Subscription)
+		}
 		if c := o.of(receipt.Subscription, receipt.FencingToken); c != nil && receipt.Sequence > c.settled {
 			c.settle(receipt, w.opts.Logger)
 		}

@@ -72,7 +72,10 @@ func (o *outbox) schedule(w *Worker) {
 func (w *Worker) sendResults() {
 	o := &w.shares.outbox
 	body := rest.ResultsRequest{Group: &w.opts.Group, InstanceID: w.InstanceID()}
-	w.edit(func(*state) { body.Checkpoints = o.beginCall(w) })
+	w.edit(func(*state) {
+		body.Follows = new(w.shares.follows)
+		body.Checkpoints = o.beginCall(w)
+	})
 	if body.Checkpoints == nil {
 		return
 	}

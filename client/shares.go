@@ -68,7 +68,8 @@ func newShares(o *Options) (*shares, error) {
 	offer, err := newOffer(o.Handlers)
 	return &shares{
 		offer: offer, running: map[string]*running{}, failed: map[string]failure{}, changed: make(chan struct{}, 1),
-		outbox: outbox{byName: map[string]*checkpoint{}}, slots: newSlots(o.AtOnce),
+		outbox: outbox{byName: map[string]*checkpoint{}, lost: map[string]rest.CheckpointSave{}},
+		slots:  newSlots(o.AtOnce),
 	}, err
 }
 
@@ -86,7 +87,7 @@ func (s *shares) keepConfigs(grants []rest.Grant) {
 
 // describe fills in the keys of placement.
 func (s *shares) describe(m *rest.HeartbeatRequest, o *Options) {
-	pending := append([]string{}, s.outbox.holding(s)...)
+	pending := append([]string{}, slices.DeleteFunc(s.outbox.holding(s), s.hasNoPlaceFor)...)
 	var unproved []string
 	prepared := []string{}
 	work := map[string]rest.Work{}
@@ -131,6 +132,11 @@ func (s *shares) describe(m *rest.HeartbeatRequest, o *Options) {
 	m.CrashCause = unlessZero(clipReason(o.CrashCause))
 }
 
+// hasNoPlaceFor is true for a lost name. Beside a full list, it would make the heartbeat too large.
+func (s *shares) hasNoPlaceFor(name string) bool {
+	return len(s.listed) > 0 && s.listed[name] == 0 && s.stops[name].FencingToken == 0
+}
+
 // applyList takes the list of an answer. The lock is held, and the answer is noted.
 func (w *Worker) applyList(reply *rest.HeartbeatReply) {
 	s := w.shares
@@ -147,6 +153,7 @@ func (w *Worker) applyList(reply *rest.HeartbeatReply) {
 		}
 		s.keepConfigs(*reply.Serve)
 		s.outbox.followLeader(w, *cmp.Or(reply.TakesResults, new(false)))
+		s.outbox.noteLosses(s)
 		s.outbox.adopt(*reply.Serve)
 		s.outbox.forget(s)
 		s.prepare = configsOf(reply.Prepare)

@@ -425,6 +425,18 @@ func (e ListEventsParamsOrder) Valid() bool {
 	}
 }
 
+// AcceptReply defines model for AcceptReply.
+type AcceptReply struct {
+	// Accepted The subscriptions that had the alarm.
+	Accepted []string `json:"accepted"`
+}
+
+// AcceptRequest defines model for AcceptRequest.
+type AcceptRequest struct {
+	// Pattern A name, a range, or an open range such as `tenant-{..}`.
+	Pattern string `json:"pattern"`
+}
+
 // AcquireRequest defines model for AcquireRequest.
 type AcquireRequest struct {
 	// Group The election's group, unless the query names one.
@@ -641,6 +653,7 @@ type CheckpointSave struct {
 	JSON *string `json:"json,omitempty"`
 
 	// Sequence At least 1, and larger with each save under a token. So a late heartbeat cannot bring back an older value.
+	// Send 0 with the last value of a grant that has ended without a stop order. It is refused, but after a restore it becomes a former value.
 	Sequence int64 `json:"sequence"`
 
 	// Step The schedule and the results of a step. Send it when the handler starts, and with every later save. A save without
@@ -1086,7 +1099,8 @@ type EventList struct {
 // `subscription.paused`, `subscription.resumed`, `subscription.orphaned`,
 // `subscription.orphaned_ended`, `subscription.overdue`, `subscription.overdue_ended`,
 // `subscription.stuck`, `subscription.stuck_ended`, `subscription.rollout_failing`,
-// `subscription.rollout_failing_ended`, `run.failed`,
+// `subscription.rollout_failing_ended`, `subscription.rewound`, `subscription.rewound_ended`,
+// `subscription.unsaved`, `subscription.unsaved_ended`, `run.failed`,
 // `assignment.created`, `assignment.delivered`, `assignment.acknowledged`, `assignment.expired`,
 // `group.mass_staleness`, `group.mass_staleness_ended`, `leader.changed`, `store.rolled_back`, `webhook.disabled`, and in a test send
 // `webhook.test`. More may be added.
@@ -1135,6 +1149,33 @@ type Explanation struct {
 
 	// Workers Up to 100 workers, in the order in which they would get the work.
 	Workers []ExplainedWorker `json:"workers"`
+}
+
+// ExportedStep defines model for ExportedStep.
+type ExportedStep struct {
+	DueAt           *time.Time `json:"due_at,omitempty"`
+	DurationSeconds *float64   `json:"duration_seconds,omitempty"`
+	EverySeconds    float64    `json:"every_seconds"`
+	SucceededAt     *time.Time `json:"succeeded_at,omitempty"`
+}
+
+// ExportedSubscription defines model for ExportedSubscription.
+type ExportedSubscription struct {
+	// CheckpointJSON The value, as JSON text. Without it, an import clears the checkpoint.
+	CheckpointJSON *string `json:"checkpoint_json,omitempty"`
+
+	// Config That of a member.
+	Config *json.RawMessage `json:"config,omitempty"`
+	Member *bool            `json:"member,omitempty"`
+
+	// PauseReason It is set if the subscription is paused.
+	PauseReason *string       `json:"pause_reason,omitempty"`
+	PausedUntil *time.Time    `json:"paused_until,omitempty"`
+	Step        *ExportedStep `json:"step,omitempty"`
+
+	// SteppedAt When the last period began.
+	SteppedAt    *time.Time `json:"stepped_at,omitempty"`
+	Subscription string     `json:"subscription"`
 }
 
 // FieldError defines model for FieldError.
@@ -1186,6 +1227,9 @@ type Grant struct {
 // GrantedCheckpoint What earlier owners have saved; empty if none has. It is left out once the subscription runs. If it is absent
 // before that, this version of the service keeps no checkpoints.
 type GrantedCheckpoint struct {
+	// Continues The token of this worker's run that was cut off. If the process still has that run's value, it is the newest, so use it instead of `json`.
+	Continues *int64 `json:"continues,omitempty"`
+
 	// JSON The value, as JSON text.
 	JSON *string `json:"json,omitempty"`
 
@@ -1206,6 +1250,22 @@ type GrantedStep struct {
 
 	// EverySeconds Its period, or 0.
 	EverySeconds float64 `json:"every_seconds"`
+}
+
+// GroupExport defines model for GroupExport.
+type GroupExport struct {
+	// Format Always `coordsvc-group-1`.
+	Format string `json:"format"`
+	Group  string `json:"group"`
+
+	// HighestToken No fencing token of the group is higher.
+	HighestToken int64 `json:"highest_token"`
+
+	// Running The subscriptions that had an owner. An import repeats their later work.
+	Running       int                    `json:"running"`
+	Subscriptions []ExportedSubscription `json:"subscriptions"`
+	TakenAt       time.Time              `json:"taken_at"`
+	Workload      *WorkloadRequest       `json:"workload,omitempty"`
 }
 
 // GroupHealth defines model for GroupHealth.
@@ -1477,6 +1537,36 @@ type HeartbeatRequest struct {
 
 	// Work The worker's progress, by subscription. The service ignores names that are not in `subscriptions`.
 	Work *map[string]Work `json:"work,omitempty"`
+}
+
+// ImportReply defines model for ImportReply.
+type ImportReply struct {
+	// Checkpoints Those that get another value.
+	Checkpoints int `json:"checkpoints"`
+
+	// Members Those that are new, or get another config.
+	Members int `json:"members"`
+
+	// NeedsHandoff This cluster's tokens are too low. `POST /v1/leader/handoff` raises them, because a new leader takes them from its clock.
+	NeedsHandoff bool `json:"needs_handoff"`
+
+	// Pauses Those that are new.
+	Pauses int `json:"pauses"`
+
+	// Running The subscriptions that have an owner here.
+	Running int `json:"running"`
+}
+
+// ImportRequest defines model for ImportRequest.
+type ImportRequest struct {
+	// DryRun Change nothing. It checks no quota.
+	DryRun *bool `json:"dry_run,omitempty"`
+
+	// HighestToken That of the export. If this cluster's tokens are lower, only a dry run is accepted.
+	HighestToken int64 `json:"highest_token"`
+
+	// Subscriptions Some or all of the export's.
+	Subscriptions []ExportedSubscription `json:"subscriptions"`
 }
 
 // Intent The reason for a shutdown, from least to most urgent.
@@ -2136,6 +2226,9 @@ type ResultsReply struct {
 type ResultsRequest struct {
 	// Checkpoints Those with news, up to 256 KiB.
 	Checkpoints []CheckpointSave `json:"checkpoints"`
+
+	// Follows As in the peer's heartbeats. It reveals a restore of the store.
+	Follows *int64 `json:"follows,omitempty"`
 
 	// Group As in the peer's heartbeats.
 	Group *string `json:"group,omitempty"`
@@ -3458,8 +3551,14 @@ type PutWorkloadJSONRequestBody = WorkloadRequest
 // SetCheckpointJSONRequestBody defines body for SetCheckpoint for application/json ContentType.
 type SetCheckpointJSONRequestBody = CheckpointRequest
 
+// AcceptCheckpointsJSONRequestBody defines body for AcceptCheckpoints for application/json ContentType.
+type AcceptCheckpointsJSONRequestBody = AcceptRequest
+
 // UndoCheckpointsJSONRequestBody defines body for UndoCheckpoints for application/json ContentType.
 type UndoCheckpointsJSONRequestBody = UndoRequest
+
+// ImportGroupJSONRequestBody defines body for ImportGroup for application/json ContentType.
+type ImportGroupJSONRequestBody = ImportRequest
 
 // PauseSubscriptionsJSONRequestBody defines body for PauseSubscriptions for application/json ContentType.
 type PauseSubscriptionsJSONRequestBody = PauseManyRequest
@@ -4481,12 +4580,37 @@ type ClientInterface interface {
 	// Corresponds with GET /v1/workloads/{group}/explanation (the `GetExplanation` operationId).
 	GetExplanation(ctx context.Context, group GroupPath, params *GetExplanationParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// ExportGroup Read all that is needed to restore or move a group
+	//
+	// It has the workload, members, pauses, checkpoints and schedules as of one instant.
+	//
+	// Corresponds with GET /v1/workloads/{group}/export (the `ExportGroup` operationId).
+	ExportGroup(ctx context.Context, group GroupPath, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// ListFormerCheckpoints List the former values of a group's checkpoints
 	//
 	// Sorted by name. A subscription keeps one for each cause, for 30 days.
 	//
 	// Corresponds with GET /v1/workloads/{group}/former-checkpoints (the `ListFormerCheckpoints` operationId).
 	ListFormerCheckpoints(ctx context.Context, group GroupPath, params *ListFormerCheckpointsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// AcceptCheckpointsWithBody Accept that checkpoints have gone back
+	//
+	// It ends the alarm `subscription.rewound`. No handler restarts, and the former values stay.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /v1/workloads/{group}/former-checkpoints/accept (the `AcceptCheckpoints` operationId).
+	AcceptCheckpointsWithBody(ctx context.Context, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// AcceptCheckpoints Accept that checkpoints have gone back
+	//
+	// It ends the alarm `subscription.rewound`. No handler restarts, and the former values stay.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /v1/workloads/{group}/former-checkpoints/accept (the `AcceptCheckpoints` operationId).
+	AcceptCheckpoints(ctx context.Context, group GroupPath, body AcceptCheckpointsJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// UndoCheckpointsWithBody Bring former values back, and restart their handlers
 	//
@@ -4505,6 +4629,28 @@ type ClientInterface interface {
 	//
 	// Corresponds with POST /v1/workloads/{group}/former-checkpoints/undo (the `UndoCheckpoints` operationId).
 	UndoCheckpoints(ctx context.Context, group GroupPath, body UndoCheckpointsJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// ImportGroupWithBody Store subscriptions of an export, and restart their handlers
+	//
+	// It adds members and pauses, and replaces configs, checkpoints and schedules. It removes no member, and ends no pause.
+	// A replaced checkpoint becomes a former value, with the cause `operator`. After an error, a part may be stored: repeat the call.
+	// Declare the export's workload last, or its names may start without their checkpoints.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /v1/workloads/{group}/import (the `ImportGroup` operationId).
+	ImportGroupWithBody(ctx context.Context, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// ImportGroup Store subscriptions of an export, and restart their handlers
+	//
+	// It adds members and pauses, and replaces configs, checkpoints and schedules. It removes no member, and ends no pause.
+	// A replaced checkpoint becomes a former value, with the cause `operator`. After an error, a part may be stored: repeat the call.
+	// Declare the export's workload last, or its names may start without their checkpoints.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /v1/workloads/{group}/import (the `ImportGroup` operationId).
+	ImportGroup(ctx context.Context, group GroupPath, body ImportGroupJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ListMembers List a group's members, with their configs
 	//
@@ -6609,6 +6755,23 @@ func (c *Client) GetExplanation(ctx context.Context, group GroupPath, params *Ge
 	return c.Client.Do(req)
 }
 
+// ExportGroup Read all that is needed to restore or move a group
+//
+// It has the workload, members, pauses, checkpoints and schedules as of one instant.
+//
+// Corresponds with GET /v1/workloads/{group}/export (the `ExportGroup` operationId).
+func (c *Client) ExportGroup(ctx context.Context, group GroupPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewExportGroupRequest(c.Server, group)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
 // ListFormerCheckpoints List the former values of a group's checkpoints
 //
 // Sorted by name. A subscription keeps one for each cause, for 30 days.
@@ -6616,6 +6779,44 @@ func (c *Client) GetExplanation(ctx context.Context, group GroupPath, params *Ge
 // Corresponds with GET /v1/workloads/{group}/former-checkpoints (the `ListFormerCheckpoints` operationId).
 func (c *Client) ListFormerCheckpoints(ctx context.Context, group GroupPath, params *ListFormerCheckpointsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewListFormerCheckpointsRequest(c.Server, group, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// AcceptCheckpointsWithBody Accept that checkpoints have gone back
+//
+// It ends the alarm `subscription.rewound`. No handler restarts, and the former values stay.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /v1/workloads/{group}/former-checkpoints/accept (the `AcceptCheckpoints` operationId).
+func (c *Client) AcceptCheckpointsWithBody(ctx context.Context, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewAcceptCheckpointsRequestWithBody(c.Server, group, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// AcceptCheckpoints Accept that checkpoints have gone back
+//
+// It ends the alarm `subscription.rewound`. No handler restarts, and the former values stay.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /v1/workloads/{group}/former-checkpoints/accept (the `AcceptCheckpoints` operationId).
+func (c *Client) AcceptCheckpoints(ctx context.Context, group GroupPath, body AcceptCheckpointsJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewAcceptCheckpointsRequest(c.Server, group, body)
 	if err != nil {
 		return nil, err
 	}
@@ -6654,6 +6855,48 @@ func (c *Client) UndoCheckpointsWithBody(ctx context.Context, group GroupPath, c
 // Corresponds with POST /v1/workloads/{group}/former-checkpoints/undo (the `UndoCheckpoints` operationId).
 func (c *Client) UndoCheckpoints(ctx context.Context, group GroupPath, body UndoCheckpointsJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewUndoCheckpointsRequest(c.Server, group, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ImportGroupWithBody Store subscriptions of an export, and restart their handlers
+//
+// It adds members and pauses, and replaces configs, checkpoints and schedules. It removes no member, and ends no pause.
+// A replaced checkpoint becomes a former value, with the cause `operator`. After an error, a part may be stored: repeat the call.
+// Declare the export's workload last, or its names may start without their checkpoints.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /v1/workloads/{group}/import (the `ImportGroup` operationId).
+func (c *Client) ImportGroupWithBody(ctx context.Context, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewImportGroupRequestWithBody(c.Server, group, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ImportGroup Store subscriptions of an export, and restart their handlers
+//
+// It adds members and pauses, and replaces configs, checkpoints and schedules. It removes no member, and ends no pause.
+// A replaced checkpoint becomes a former value, with the cause `operator`. After an error, a part may be stored: repeat the call.
+// Declare the export's workload last, or its names may start without their checkpoints.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /v1/workloads/{group}/import (the `ImportGroup` operationId).
+func (c *Client) ImportGroup(ctx context.Context, group GroupPath, body ImportGroupJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewImportGroupRequest(c.Server, group, body)
 	if err != nil {
 		return nil, err
 	}
@@ -11263,6 +11506,40 @@ func NewGetExplanationRequest(server string, group GroupPath, params *GetExplana
 	return req, nil
 }
 
+// NewExportGroupRequest constructs an http.Request for the ExportGroup method
+func NewExportGroupRequest(server string, group GroupPath) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "group", group, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/workloads/%s/export", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
 // NewListFormerCheckpointsRequest constructs an http.Request for the ListFormerCheckpoints method
 func NewListFormerCheckpointsRequest(server string, group GroupPath, params *ListFormerCheckpointsParams) (*http.Request, error) {
 	var err error
@@ -11372,6 +11649,53 @@ func NewListFormerCheckpointsRequest(server string, group GroupPath, params *Lis
 	return req, nil
 }
 
+// NewAcceptCheckpointsRequest calls the generic AcceptCheckpoints builder with application/json body
+func NewAcceptCheckpointsRequest(server string, group GroupPath, body AcceptCheckpointsJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewAcceptCheckpointsRequestWithBody(server, group, "application/json", bodyReader)
+}
+
+// NewAcceptCheckpointsRequestWithBody constructs an http.Request for the AcceptCheckpoints method, with any body, and a specified content type
+func NewAcceptCheckpointsRequestWithBody(server string, group GroupPath, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "group", group, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/workloads/%s/former-checkpoints/accept", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	return req, nil
+}
+
 // NewUndoCheckpointsRequest calls the generic UndoCheckpoints builder with application/json body
 func NewUndoCheckpointsRequest(server string, group GroupPath, body UndoCheckpointsJSONRequestBody) (*http.Request, error) {
 	var bodyReader io.Reader
@@ -11400,6 +11724,53 @@ func NewUndoCheckpointsRequestWithBody(server string, group GroupPath, contentTy
 	}
 
 	operationPath := fmt.Sprintf("/v1/workloads/%s/former-checkpoints/undo", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	return req, nil
+}
+
+// NewImportGroupRequest calls the generic ImportGroup builder with application/json body
+func NewImportGroupRequest(server string, group GroupPath, body ImportGroupJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewImportGroupRequestWithBody(server, group, "application/json", bodyReader)
+}
+
+// NewImportGroupRequestWithBody constructs an http.Request for the ImportGroup method, with any body, and a specified content type
+func NewImportGroupRequestWithBody(server string, group GroupPath, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "group", group, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/workloads/%s/import", pathParam0)
 	if operationPath[0] == '/' {
 		operationPath = "." + operationPath
 	}
@@ -13425,6 +13796,15 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /v1/workloads/{group}/explanation (the `GetExplanation` operationId).
 	GetExplanationWithResponse(ctx context.Context, group GroupPath, params *GetExplanationParams, reqEditors ...RequestEditorFn) (*GetExplanationResponse, error)
 
+	// ExportGroupWithResponse Read all that is needed to restore or move a group
+	//
+	// It has the workload, members, pauses, checkpoints and schedules as of one instant.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /v1/workloads/{group}/export (the `ExportGroup` operationId).
+	ExportGroupWithResponse(ctx context.Context, group GroupPath, reqEditors ...RequestEditorFn) (*ExportGroupResponse, error)
+
 	// ListFormerCheckpointsWithResponse List the former values of a group's checkpoints
 	//
 	// Sorted by name. A subscription keeps one for each cause, for 30 days.
@@ -13433,6 +13813,24 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with GET /v1/workloads/{group}/former-checkpoints (the `ListFormerCheckpoints` operationId).
 	ListFormerCheckpointsWithResponse(ctx context.Context, group GroupPath, params *ListFormerCheckpointsParams, reqEditors ...RequestEditorFn) (*ListFormerCheckpointsResponse, error)
+
+	// AcceptCheckpointsWithBodyWithResponse Accept that checkpoints have gone back
+	//
+	// It ends the alarm `subscription.rewound`. No handler restarts, and the former values stay.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/workloads/{group}/former-checkpoints/accept (the `AcceptCheckpoints` operationId).
+	AcceptCheckpointsWithBodyWithResponse(ctx context.Context, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*AcceptCheckpointsResponse, error)
+
+	// AcceptCheckpointsWithResponse Accept that checkpoints have gone back
+	//
+	// It ends the alarm `subscription.rewound`. No handler restarts, and the former values stay.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/workloads/{group}/former-checkpoints/accept (the `AcceptCheckpoints` operationId).
+	AcceptCheckpointsWithResponse(ctx context.Context, group GroupPath, body AcceptCheckpointsJSONRequestBody, reqEditors ...RequestEditorFn) (*AcceptCheckpointsResponse, error)
 
 	// UndoCheckpointsWithBodyWithResponse Bring former values back, and restart their handlers
 	//
@@ -13451,6 +13849,28 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with POST /v1/workloads/{group}/former-checkpoints/undo (the `UndoCheckpoints` operationId).
 	UndoCheckpointsWithResponse(ctx context.Context, group GroupPath, body UndoCheckpointsJSONRequestBody, reqEditors ...RequestEditorFn) (*UndoCheckpointsResponse, error)
+
+	// ImportGroupWithBodyWithResponse Store subscriptions of an export, and restart their handlers
+	//
+	// It adds members and pauses, and replaces configs, checkpoints and schedules. It removes no member, and ends no pause.
+	// A replaced checkpoint becomes a former value, with the cause `operator`. After an error, a part may be stored: repeat the call.
+	// Declare the export's workload last, or its names may start without their checkpoints.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/workloads/{group}/import (the `ImportGroup` operationId).
+	ImportGroupWithBodyWithResponse(ctx context.Context, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*ImportGroupResponse, error)
+
+	// ImportGroupWithResponse Store subscriptions of an export, and restart their handlers
+	//
+	// It adds members and pauses, and replaces configs, checkpoints and schedules. It removes no member, and ends no pause.
+	// A replaced checkpoint becomes a former value, with the cause `operator`. After an error, a part may be stored: repeat the call.
+	// Declare the export's workload last, or its names may start without their checkpoints.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/workloads/{group}/import (the `ImportGroup` operationId).
+	ImportGroupWithResponse(ctx context.Context, group GroupPath, body ImportGroupJSONRequestBody, reqEditors ...RequestEditorFn) (*ImportGroupResponse, error)
 
 	// ListMembersWithResponse List a group's members, with their configs
 	//
@@ -22206,6 +22626,124 @@ func (r GetExplanationResponse) ContentType() string {
 	return ""
 }
 
+// ExportGroupResponse401Headers the declared response headers of an HTTP 401 response for ExportGroup
+type ExportGroupResponse401Headers struct {
+	WWWAuthenticate *string
+}
+
+// ExportGroupResponse429Headers the declared response headers of an HTTP 429 response for ExportGroup
+type ExportGroupResponse429Headers struct {
+	RetryAfter *int
+}
+
+// ExportGroupResponse503Headers the declared response headers of an HTTP 503 response for ExportGroup
+type ExportGroupResponse503Headers struct {
+	RetryAfter *int
+}
+
+type ExportGroupResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *GroupExport
+	// ApplicationProblemJSON400 the response for an HTTP 400 `application/problem+json` response
+	ApplicationProblemJSON400 *BadRequest
+	// ApplicationProblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationProblemJSON401 *Unauthorized
+	// ApplicationProblemJSON403 the response for an HTTP 403 `application/problem+json` response
+	ApplicationProblemJSON403 *Forbidden
+	// ApplicationProblemJSON404 the response for an HTTP 404 `application/problem+json` response
+	ApplicationProblemJSON404 *NotFound
+	// ApplicationProblemJSON422 the response for an HTTP 422 `application/problem+json` response
+	ApplicationProblemJSON422 *Invalid
+	// ApplicationProblemJSON429 the response for an HTTP 429 `application/problem+json` response
+	ApplicationProblemJSON429 *Limited
+	// ApplicationProblemJSON500 the response for an HTTP 500 `application/problem+json` response
+	ApplicationProblemJSON500 *Internal
+	// ApplicationProblemJSON503 the response for an HTTP 503 `application/problem+json` response
+	ApplicationProblemJSON503 *Unavailable
+	// Headers401 the parsed response headers for an HTTP 401 response
+	Headers401 *ExportGroupResponse401Headers
+	// Headers429 the parsed response headers for an HTTP 429 response
+	Headers429 *ExportGroupResponse429Headers
+	// Headers503 the parsed response headers for an HTTP 503 response
+	Headers503 *ExportGroupResponse503Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r ExportGroupResponse) GetJSON200() *GroupExport {
+	return r.JSON200
+}
+
+// GetApplicationProblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
+func (r ExportGroupResponse) GetApplicationProblemJSON400() *BadRequest {
+	return r.ApplicationProblemJSON400
+}
+
+// GetApplicationProblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r ExportGroupResponse) GetApplicationProblemJSON401() *Unauthorized {
+	return r.ApplicationProblemJSON401
+}
+
+// GetApplicationProblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
+func (r ExportGroupResponse) GetApplicationProblemJSON403() *Forbidden {
+	return r.ApplicationProblemJSON403
+}
+
+// GetApplicationProblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
+func (r ExportGroupResponse) GetApplicationProblemJSON404() *NotFound {
+	return r.ApplicationProblemJSON404
+}
+
+// GetApplicationProblemJSON422 returns the response for an HTTP 422 `application/problem+json` response
+func (r ExportGroupResponse) GetApplicationProblemJSON422() *Invalid {
+	return r.ApplicationProblemJSON422
+}
+
+// GetApplicationProblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
+func (r ExportGroupResponse) GetApplicationProblemJSON429() *Limited {
+	return r.ApplicationProblemJSON429
+}
+
+// GetApplicationProblemJSON500 returns the response for an HTTP 500 `application/problem+json` response
+func (r ExportGroupResponse) GetApplicationProblemJSON500() *Internal {
+	return r.ApplicationProblemJSON500
+}
+
+// GetApplicationProblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
+func (r ExportGroupResponse) GetApplicationProblemJSON503() *Unavailable {
+	return r.ApplicationProblemJSON503
+}
+
+// GetBody returns the raw response body bytes
+func (r ExportGroupResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r ExportGroupResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r ExportGroupResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r ExportGroupResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 // ListFormerCheckpointsResponse401Headers the declared response headers of an HTTP 401 response for ListFormerCheckpoints
 type ListFormerCheckpointsResponse401Headers struct {
 	WWWAuthenticate *string
@@ -22311,6 +22849,131 @@ func (r ListFormerCheckpointsResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r ListFormerCheckpointsResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+// AcceptCheckpointsResponse401Headers the declared response headers of an HTTP 401 response for AcceptCheckpoints
+type AcceptCheckpointsResponse401Headers struct {
+	WWWAuthenticate *string
+}
+
+// AcceptCheckpointsResponse429Headers the declared response headers of an HTTP 429 response for AcceptCheckpoints
+type AcceptCheckpointsResponse429Headers struct {
+	RetryAfter *int
+}
+
+// AcceptCheckpointsResponse503Headers the declared response headers of an HTTP 503 response for AcceptCheckpoints
+type AcceptCheckpointsResponse503Headers struct {
+	RetryAfter *int
+}
+
+type AcceptCheckpointsResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *AcceptReply
+	// ApplicationProblemJSON400 the response for an HTTP 400 `application/problem+json` response
+	ApplicationProblemJSON400 *BadRequest
+	// ApplicationProblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationProblemJSON401 *Unauthorized
+	// ApplicationProblemJSON403 the response for an HTTP 403 `application/problem+json` response
+	ApplicationProblemJSON403 *Forbidden
+	// ApplicationProblemJSON413 the response for an HTTP 413 `application/problem+json` response
+	ApplicationProblemJSON413 *TooLarge
+	// ApplicationProblemJSON415 the response for an HTTP 415 `application/problem+json` response
+	ApplicationProblemJSON415 *UnsupportedMediaType
+	// ApplicationProblemJSON422 the response for an HTTP 422 `application/problem+json` response
+	ApplicationProblemJSON422 *Invalid
+	// ApplicationProblemJSON429 the response for an HTTP 429 `application/problem+json` response
+	ApplicationProblemJSON429 *Limited
+	// ApplicationProblemJSON500 the response for an HTTP 500 `application/problem+json` response
+	ApplicationProblemJSON500 *Internal
+	// ApplicationProblemJSON503 the response for an HTTP 503 `application/problem+json` response
+	ApplicationProblemJSON503 *Unavailable
+	// Headers401 the parsed response headers for an HTTP 401 response
+	Headers401 *AcceptCheckpointsResponse401Headers
+	// Headers429 the parsed response headers for an HTTP 429 response
+	Headers429 *AcceptCheckpointsResponse429Headers
+	// Headers503 the parsed response headers for an HTTP 503 response
+	Headers503 *AcceptCheckpointsResponse503Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r AcceptCheckpointsResponse) GetJSON200() *AcceptReply {
+	return r.JSON200
+}
+
+// GetApplicationProblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
+func (r AcceptCheckpointsResponse) GetApplicationProblemJSON400() *BadRequest {
+	return r.ApplicationProblemJSON400
+}
+
+// GetApplicationProblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r AcceptCheckpointsResponse) GetApplicationProblemJSON401() *Unauthorized {
+	return r.ApplicationProblemJSON401
+}
+
+// GetApplicationProblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
+func (r AcceptCheckpointsResponse) GetApplicationProblemJSON403() *Forbidden {
+	return r.ApplicationProblemJSON403
+}
+
+// GetApplicationProblemJSON413 returns the response for an HTTP 413 `application/problem+json` response
+func (r AcceptCheckpointsResponse) GetApplicationProblemJSON413() *TooLarge {
+	return r.ApplicationProblemJSON413
+}
+
+// GetApplicationProblemJSON415 returns the response for an HTTP 415 `application/problem+json` response
+func (r AcceptCheckpointsResponse) GetApplicationProblemJSON415() *UnsupportedMediaType {
+	return r.ApplicationProblemJSON415
+}
+
+// GetApplicationProblemJSON422 returns the response for an HTTP 422 `application/problem+json` response
+func (r AcceptCheckpointsResponse) GetApplicationProblemJSON422() *Invalid {
+	return r.ApplicationProblemJSON422
+}
+
+// GetApplicationProblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
+func (r AcceptCheckpointsResponse) GetApplicationProblemJSON429() *Limited {
+	return r.ApplicationProblemJSON429
+}
+
+// GetApplicationProblemJSON500 returns the response for an HTTP 500 `application/problem+json` response
+func (r AcceptCheckpointsResponse) GetApplicationProblemJSON500() *Internal {
+	return r.ApplicationProblemJSON500
+}
+
+// GetApplicationProblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
+func (r AcceptCheckpointsResponse) GetApplicationProblemJSON503() *Unavailable {
+	return r.ApplicationProblemJSON503
+}
+
+// GetBody returns the raw response body bytes
+func (r AcceptCheckpointsResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r AcceptCheckpointsResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r AcceptCheckpointsResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r AcceptCheckpointsResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -22436,6 +23099,131 @@ func (r UndoCheckpointsResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r UndoCheckpointsResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+// ImportGroupResponse401Headers the declared response headers of an HTTP 401 response for ImportGroup
+type ImportGroupResponse401Headers struct {
+	WWWAuthenticate *string
+}
+
+// ImportGroupResponse429Headers the declared response headers of an HTTP 429 response for ImportGroup
+type ImportGroupResponse429Headers struct {
+	RetryAfter *int
+}
+
+// ImportGroupResponse503Headers the declared response headers of an HTTP 503 response for ImportGroup
+type ImportGroupResponse503Headers struct {
+	RetryAfter *int
+}
+
+type ImportGroupResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *ImportReply
+	// ApplicationProblemJSON400 the response for an HTTP 400 `application/problem+json` response
+	ApplicationProblemJSON400 *BadRequest
+	// ApplicationProblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationProblemJSON401 *Unauthorized
+	// ApplicationProblemJSON403 the response for an HTTP 403 `application/problem+json` response
+	ApplicationProblemJSON403 *Forbidden
+	// ApplicationProblemJSON413 the response for an HTTP 413 `application/problem+json` response
+	ApplicationProblemJSON413 *TooLarge
+	// ApplicationProblemJSON415 the response for an HTTP 415 `application/problem+json` response
+	ApplicationProblemJSON415 *UnsupportedMediaType
+	// ApplicationProblemJSON422 the response for an HTTP 422 `application/problem+json` response
+	ApplicationProblemJSON422 *Invalid
+	// ApplicationProblemJSON429 the response for an HTTP 429 `application/problem+json` response
+	ApplicationProblemJSON429 *Limited
+	// ApplicationProblemJSON500 the response for an HTTP 500 `application/problem+json` response
+	ApplicationProblemJSON500 *Internal
+	// ApplicationProblemJSON503 the response for an HTTP 503 `application/problem+json` response
+	ApplicationProblemJSON503 *Unavailable
+	// Headers401 the parsed response headers for an HTTP 401 response
+	Headers401 *ImportGroupResponse401Headers
+	// Headers429 the parsed response headers for an HTTP 429 response
+	Headers429 *ImportGroupResponse429Headers
+	// Headers503 the parsed response headers for an HTTP 503 response
+	Headers503 *ImportGroupResponse503Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r ImportGroupResponse) GetJSON200() *ImportReply {
+	return r.JSON200
+}
+
+// GetApplicationProblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
+func (r ImportGroupResponse) GetApplicationProblemJSON400() *BadRequest {
+	return r.ApplicationProblemJSON400
+}
+
+// GetApplicationProblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r ImportGroupResponse) GetApplicationProblemJSON401() *Unauthorized {
+	return r.ApplicationProblemJSON401
+}
+
+// GetApplicationProblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
+func (r ImportGroupResponse) GetApplicationProblemJSON403() *Forbidden {
+	return r.ApplicationProblemJSON403
+}
+
+// GetApplicationProblemJSON413 returns the response for an HTTP 413 `application/problem+json` response
+func (r ImportGroupResponse) GetApplicationProblemJSON413() *TooLarge {
+	return r.ApplicationProblemJSON413
+}
+
+// GetApplicationProblemJSON415 returns the response for an HTTP 415 `application/problem+json` response
+func (r ImportGroupResponse) GetApplicationProblemJSON415() *UnsupportedMediaType {
+	return r.ApplicationProblemJSON415
+}
+
+// GetApplicationProblemJSON422 returns the response for an HTTP 422 `application/problem+json` response
+func (r ImportGroupResponse) GetApplicationProblemJSON422() *Invalid {
+	return r.ApplicationProblemJSON422
+}
+
+// GetApplicationProblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
+func (r ImportGroupResponse) GetApplicationProblemJSON429() *Limited {
+	return r.ApplicationProblemJSON429
+}
+
+// GetApplicationProblemJSON500 returns the response for an HTTP 500 `application/problem+json` response
+func (r ImportGroupResponse) GetApplicationProblemJSON500() *Internal {
+	return r.ApplicationProblemJSON500
+}
+
+// GetApplicationProblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
+func (r ImportGroupResponse) GetApplicationProblemJSON503() *Unavailable {
+	return r.ApplicationProblemJSON503
+}
+
+// GetBody returns the raw response body bytes
+func (r ImportGroupResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r ImportGroupResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r ImportGroupResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r ImportGroupResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -26237,6 +27025,21 @@ func (c *ClientWithResponses) GetExplanationWithResponse(ctx context.Context, gr
 	return ParseGetExplanationResponse(rsp)
 }
 
+// ExportGroupWithResponse Read all that is needed to restore or move a group
+//
+// It has the workload, members, pauses, checkpoints and schedules as of one instant.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /v1/workloads/{group}/export (the `ExportGroup` operationId).
+func (c *ClientWithResponses) ExportGroupWithResponse(ctx context.Context, group GroupPath, reqEditors ...RequestEditorFn) (*ExportGroupResponse, error) {
+	rsp, err := c.ExportGroup(ctx, group, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseExportGroupResponse(rsp)
+}
+
 // ListFormerCheckpointsWithResponse List the former values of a group's checkpoints
 //
 // Sorted by name. A subscription keeps one for each cause, for 30 days.
@@ -26250,6 +27053,36 @@ func (c *ClientWithResponses) ListFormerCheckpointsWithResponse(ctx context.Cont
 		return nil, err
 	}
 	return ParseListFormerCheckpointsResponse(rsp)
+}
+
+// AcceptCheckpointsWithBodyWithResponse Accept that checkpoints have gone back
+//
+// It ends the alarm `subscription.rewound`. No handler restarts, and the former values stay.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/workloads/{group}/former-checkpoints/accept (the `AcceptCheckpoints` operationId).
+func (c *ClientWithResponses) AcceptCheckpointsWithBodyWithResponse(ctx context.Context, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*AcceptCheckpointsResponse, error) {
+	rsp, err := c.AcceptCheckpointsWithBody(ctx, group, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseAcceptCheckpointsResponse(rsp)
+}
+
+// AcceptCheckpointsWithResponse Accept that checkpoints have gone back
+//
+// It ends the alarm `subscription.rewound`. No handler restarts, and the former values stay.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/workloads/{group}/former-checkpoints/accept (the `AcceptCheckpoints` operationId).
+func (c *ClientWithResponses) AcceptCheckpointsWithResponse(ctx context.Context, group GroupPath, body AcceptCheckpointsJSONRequestBody, reqEditors ...RequestEditorFn) (*AcceptCheckpointsResponse, error) {
+	rsp, err := c.AcceptCheckpoints(ctx, group, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseAcceptCheckpointsResponse(rsp)
 }
 
 // UndoCheckpointsWithBodyWithResponse Bring former values back, and restart their handlers
@@ -26280,6 +27113,40 @@ func (c *ClientWithResponses) UndoCheckpointsWithResponse(ctx context.Context, g
 		return nil, err
 	}
 	return ParseUndoCheckpointsResponse(rsp)
+}
+
+// ImportGroupWithBodyWithResponse Store subscriptions of an export, and restart their handlers
+//
+// It adds members and pauses, and replaces configs, checkpoints and schedules. It removes no member, and ends no pause.
+// A replaced checkpoint becomes a former value, with the cause `operator`. After an error, a part may be stored: repeat the call.
+// Declare the export's workload last, or its names may start without their checkpoints.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/workloads/{group}/import (the `ImportGroup` operationId).
+func (c *ClientWithResponses) ImportGroupWithBodyWithResponse(ctx context.Context, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*ImportGroupResponse, error) {
+	rsp, err := c.ImportGroupWithBody(ctx, group, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseImportGroupResponse(rsp)
+}
+
+// ImportGroupWithResponse Store subscriptions of an export, and restart their handlers
+//
+// It adds members and pauses, and replaces configs, checkpoints and schedules. It removes no member, and ends no pause.
+// A replaced checkpoint becomes a former value, with the cause `operator`. After an error, a part may be stored: repeat the call.
+// Declare the export's workload last, or its names may start without their checkpoints.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/workloads/{group}/import (the `ImportGroup` operationId).
+func (c *ClientWithResponses) ImportGroupWithResponse(ctx context.Context, group GroupPath, body ImportGroupJSONRequestBody, reqEditors ...RequestEditorFn) (*ImportGroupResponse, error) {
+	rsp, err := c.ImportGroup(ctx, group, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseImportGroupResponse(rsp)
 }
 
 // ListMembersWithResponse List a group's members, with their configs
@@ -35065,6 +35932,121 @@ func ParseGetExplanationResponse(rsp *http.Response) (*GetExplanationResponse, e
 	return response, nil
 }
 
+// ParseExportGroupResponse parses an HTTP response from a ExportGroupWithResponse call
+func ParseExportGroupResponse(rsp *http.Response) (*ExportGroupResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &ExportGroupResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest GroupExport
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
+		var dest BadRequest
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Unauthorized
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON401 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
+		var dest Forbidden
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON403 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
+		var dest NotFound
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON404 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 422:
+		var dest Invalid
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON422 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
+		var dest Limited
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON429 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 500:
+		var dest Internal
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON500 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
+		var dest Unavailable
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON503 = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 401:
+		var headers ExportGroupResponse401Headers
+		if values := rsp.Header.Values("WWW-Authenticate"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "WWW-Authenticate", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.WWWAuthenticate = &value
+		}
+		response.Headers401 = &headers
+	case rsp.StatusCode == 429:
+		var headers ExportGroupResponse429Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers429 = &headers
+	case rsp.StatusCode == 503:
+		var headers ExportGroupResponse503Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers503 = &headers
+	}
+
+	return response, nil
+}
+
 // ParseListFormerCheckpointsResponse parses an HTTP response from a ListFormerCheckpointsWithResponse call
 func ParseListFormerCheckpointsResponse(rsp *http.Response) (*ListFormerCheckpointsResponse, error) {
 	bodyBytes, err := io.ReadAll(rsp.Body)
@@ -35160,6 +36142,128 @@ func ParseListFormerCheckpointsResponse(rsp *http.Response) (*ListFormerCheckpoi
 		response.Headers429 = &headers
 	case rsp.StatusCode == 503:
 		var headers ListFormerCheckpointsResponse503Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers503 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseAcceptCheckpointsResponse parses an HTTP response from a AcceptCheckpointsWithResponse call
+func ParseAcceptCheckpointsResponse(rsp *http.Response) (*AcceptCheckpointsResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &AcceptCheckpointsResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest AcceptReply
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
+		var dest BadRequest
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Unauthorized
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON401 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
+		var dest Forbidden
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON403 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 413:
+		var dest TooLarge
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON413 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 415:
+		var dest UnsupportedMediaType
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON415 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 422:
+		var dest Invalid
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON422 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
+		var dest Limited
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON429 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 500:
+		var dest Internal
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON500 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
+		var dest Unavailable
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON503 = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 401:
+		var headers AcceptCheckpointsResponse401Headers
+		if values := rsp.Header.Values("WWW-Authenticate"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "WWW-Authenticate", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.WWWAuthenticate = &value
+		}
+		response.Headers401 = &headers
+	case rsp.StatusCode == 429:
+		var headers AcceptCheckpointsResponse429Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers429 = &headers
+	case rsp.StatusCode == 503:
+		var headers AcceptCheckpointsResponse503Headers
 		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
 			var value int
 			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
@@ -35282,6 +36386,128 @@ func ParseUndoCheckpointsResponse(rsp *http.Response) (*UndoCheckpointsResponse,
 		response.Headers429 = &headers
 	case rsp.StatusCode == 503:
 		var headers UndoCheckpointsResponse503Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers503 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseImportGroupResponse parses an HTTP response from a ImportGroupWithResponse call
+func ParseImportGroupResponse(rsp *http.Response) (*ImportGroupResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &ImportGroupResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest ImportReply
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
+		var dest BadRequest
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Unauthorized
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON401 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
+		var dest Forbidden
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON403 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 413:
+		var dest TooLarge
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON413 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 415:
+		var dest UnsupportedMediaType
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON415 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 422:
+		var dest Invalid
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON422 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
+		var dest Limited
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON429 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 500:
+		var dest Internal
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON500 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
+		var dest Unavailable
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON503 = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 401:
+		var headers ImportGroupResponse401Headers
+		if values := rsp.Header.Values("WWW-Authenticate"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "WWW-Authenticate", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.WWWAuthenticate = &value
+		}
+		response.Headers401 = &headers
+	case rsp.StatusCode == 429:
+		var headers ImportGroupResponse429Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers429 = &headers
+	case rsp.StatusCode == 503:
+		var headers ImportGroupResponse503Headers
 		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
 			var value int
 			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {

@@ -84,6 +84,13 @@ func (h *handlers) UndoCheckpoints(
 	return apigen.UndoCheckpoints200JSONResponse{Changed: changed}, err
 }
 
+func (h *handlers) AcceptCheckpoints(
+	ctx context.Context, r apigen.AcceptCheckpointsRequestObject,
+) (apigen.AcceptCheckpointsResponseObject, error) {
+	accepted, err := h.service.AcceptRewinds(ctx, r.Group, r.Body.Pattern)
+	return apigen.AcceptCheckpoints200JSONResponse{Accepted: accepted}, err
+}
+
 func formerFilter(pattern string, cause *string, within *float64) model.FormerFilter {
 	return model.FormerFilter{
 		Pattern: pattern, Cause: model.FormerCause(wire.Value(cause)), Within: duration(wire.Value(within)),

@@ -31,8 +31,27 @@ func tourCheckpoints(h *harness) {
 	h.want(422, "POST", formers+"/undo", `{}`)
 	h.want(200, "POST", formers+"/undo", `{"pattern":"t/acme"}`)
 	h.want(204, "DELETE", one, nil)
+	tourExport(h)
 	h.want(422, "POST", "/v1/results", `{"instance_id":"w"}`)
 	h.want(200, "POST", "/v1/results", `{"instance_id":"w","checkpoints":[]}`)
+}
+
+func tourExport(h *harness) {
+	const group = "/v1/workloads/moved"
+	h.want(404, "GET", group+"/export", nil)
+	h.want(422, "POST", group+"/import", `{"highest_token":9007199254740991,"subscriptions":[]}`)
+	h.want(422, "POST", group+"/import", `{"subscriptions":[{"subscription":"s","checkpoint_json":"["}]}`)
+	h.want(200, "POST", group+"/import",
+		`{"highest_token":1,"subscriptions":[{"subscription":"s","checkpoint_json":"7"}]}`)
+	var export apigen.GroupExport
+	h.want(200, "GET", group+"/export", nil).decode(h.t, &export)
+	assert.Equal(h.t, "7", *export.Subscriptions[0].CheckpointJSON)
+
+	foreign := fields{"subscription": "s", "fencing_token": 1 << 52, "sequence": 0, "json": "8"}
+	h.want(200, "POST", "/v1/results", fields{"group": "moved", "instance_id": "w", "checkpoints": []fields{foreign}})
+	var reply apigen.AcceptReply
+	h.want(200, "POST", group+"/former-checkpoints/accept", `{"pattern":"{..}"}`).decode(h.t, &reply)
+	assert.Equal(h.t, []string{"s"}, reply.Accepted)
 }
 
 func TestHeartbeat_ACheckpointThatCannotBeStoredDoesNotFailIt(t *testing.T) {

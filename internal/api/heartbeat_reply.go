@@ -58,7 +58,7 @@ func isUsual(reply *coordinator.HeartbeatReply) bool {
 		return false
 	}
 	unusualGrant := func(g model.Grant) bool {
-		inherits := g.Schedule != nil || g.Checkpoint != nil && *g.Checkpoint != model.Checkpoint{}
+		inherits := g.Schedule != nil || g.Continues != 0 || g.Checkpoint != nil && *g.Checkpoint != model.Checkpoint{}
 		return g.Config != "" || inherits || g.ExtraStep != 0 || !plain(g.Subscription)
 	}
 	unusualStop := func(s model.Stop) bool { return s.Last || s.Patience > 0 || !plain(s.Subscription) }
@@ -182,7 +182,7 @@ func heartbeatReply(reply *coordinator.HeartbeatReply) apigen.HeartbeatReply {
 				Subscription: g.Subscription,
 				FencingToken: signed(g.Token),
 				Config:       configBody(g.Config),
-				Checkpoint:   grantedCheckpoint(g.Checkpoint, g.Schedule, reply.ListedAt),
+				Checkpoint:   grantedCheckpoint(&g, reply.ListedAt),
 				ExtraStep:    unlessZero(signed(g.ExtraStep)),
 			}
 		}))
@@ -214,11 +214,14 @@ func stop(s model.Stop) apigen.Stop {
 	return out
 }
 
-func grantedCheckpoint(c *model.Checkpoint, step *model.Schedule, now time.Time) *apigen.GrantedCheckpoint {
+func grantedCheckpoint(g *model.Grant, now time.Time) *apigen.GrantedCheckpoint {
+	c := g.Checkpoint
 	if c == nil {
 		return nil
 	}
-	out := &apigen.GrantedCheckpoint{JSON: orNull(c.Value), Step: grantedStep(step, now)}
+	out := &apigen.GrantedCheckpoint{
+		JSON: orNull(c.Value), Step: grantedStep(g.Schedule, now), Continues: unlessZero(signed(g.Continues)),
+	}
 	if !c.SteppedAt.IsZero() {
 		out.StepAgeSeconds = new(max(now.Sub(c.SteppedAt), 0).Seconds())
 	}

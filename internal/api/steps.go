@@ -14,7 +14,8 @@ func (h *handlers) PostResults(
 	ctx context.Context, r apigen.PostResultsRequestObject,
 ) (apigen.PostResultsResponseObject, error) {
 	var wrong wire.Fields
-	who := model.PeerKey{Group: wrong.Group(r.Body.Group), InstanceID: r.Body.InstanceID}
+	peer := model.PeerKey{Group: wrong.Group(r.Body.Group), InstanceID: r.Body.InstanceID}
+	who := model.Saver{PeerKey: peer, Follows: wire.Value(r.Body.Follows)}
 	wrong.Require("/checkpoints", r.Body.Checkpoints != nil)
 	if err := wrong.Err(); err != nil {
 		return nil, err

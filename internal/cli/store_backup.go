@@ -36,8 +36,12 @@ An existing file is replaced only by a complete one.`,
 	return cmd
 }
 
-// downloadBackup calls read again for each retry.
 func downloadBackup(ctx context.Context, client *clientFlags, read func(io.Reader) error) error {
+	return download(ctx, client, request{method: http.MethodGet, path: "/v1/backup", accept: "application/gzip"}, read)
+}
+
+// download is for an answer of any size. It calls read again for each retry.
+func download(ctx context.Context, client *clientFlags, r request, read func(io.Reader) error) error {
 	c, err := client.connect()
 	if err != nil {
 		return err
@@ -45,7 +49,7 @@ func downloadBackup(ctx context.Context, client *clientFlags, read func(io.Reade
 	defer c.close()
 	ctx, cancel := context.WithTimeout(ctx, backupWithin)
 	defer cancel()
-	return c.retry(ctx, request{method: http.MethodGet, path: "/v1/backup", accept: "application/gzip"}, read)
+	return c.retry(ctx, r, read)
 }
 
 func saveBackup(ctx context.Context, client *clientFlags, path string) (b *ledger.Backup, _ error) {

@@ -30,6 +30,7 @@ func workloadCommand(s *streams) *cobra.Command {
 	cmd.AddCommand(workloadApplyCommand(s), workloadShowCommand(s), workloadDeleteCommand(s),
 		workloadHistoryCommand(s), workloadWaitCommand(s), workloadAddCommand(s), workloadRemoveCommand(s))
 	cmd.AddCommand(workloadExplainCommand(s), workloadGetCommand(s), workloadSyncCommand(s), checkpointCommand(s))
+	cmd.AddCommand(workloadExportCommand(s), workloadImportCommand(s))
 	cmd.AddCommand(remedyCommands(s)...)
 	return cmd
 }

@@ -18,14 +18,15 @@ import (
 
 // formerFlags are the flags of `workload checkpoint` that list former values, or bring them back.
 type formerFlags struct {
-	history, undo bool
-	cause         string
-	within        time.Duration
+	history, undo, accept bool
+	cause                 string
+	within                time.Duration
 }
 
 func (f *formerFlags) register(cmd *cobra.Command) {
 	cmd.Flags().BoolVar(&f.history, "history", false, "list the former values")
 	cmd.Flags().BoolVar(&f.undo, "undo", false, "bring the former values back")
+	cmd.Flags().BoolVar(&f.accept, "accept", false, "keep the values of a restored store, and end their alarm")
 	cmd.Flags().StringVar(&f.cause, "cause", "", "only one cause: removal, operator, restore, rollout or undo")
 	parse.LengthVar(cmd.Flags(), &f.within, "within", 0, "only values that were lost within this time, such as 2h")
 }
@@ -37,8 +38,10 @@ func (f *formerFlags) run(ctx context.Context, client *clientFlags, args []strin
 		WithinSeconds: new(f.within.Seconds()),
 	}
 	switch {
-	case replaces || f.history == f.undo:
-		return usageError("for former values, give either --history or --undo, and neither --set nor --clear")
+	case f.accept && !replaces && !f.history && !f.undo:
+		return acceptRewinds(ctx, client, path, cmp.Or(body.Pattern, "{..}"))
+	case replaces || f.accept || f.history == f.undo:
+		return usageError("for former values, give one of --history, --undo and --accept, and neither --set nor --clear")
 	case f.history:
 		client.warnOfUnknownGroups(ctx, args[0])
 		return listFormers(ctx, client, path, body)
@@ -54,6 +57,16 @@ func (f *formerFlags) run(ctx context.Context, client *clientFlags, args []strin
 		return &exitError{exitRefused, errors.New("nothing was done: no former value matches; see --history")}
 	}
 	client.printf("%d brought back\n", len(got.value.Changed))
+	return client.printJSON(got)
+}
+
+func acceptRewinds(ctx context.Context, client *clientFlags, path, pattern string) error {
+	call := request{method: http.MethodPost, path: path + "/accept", body: rest.AcceptRequest{Pattern: pattern}}
+	got, err := callFor[decoded[rest.AcceptReply]](ctx, client, call)
+	if err != nil {
+		return err
+	}
+	client.printf("%d accepted\n", len(got.value.Accepted))
 	return client.printJSON(got)
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/ledger"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/placement"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -19,7 +20,7 @@ const flushRetry = 500 * time.Millisecond
 
 // SaveResults stores checkpoints apart from a heartbeat. wait is how long the worker should send no more.
 func (c *Coordinator) SaveResults(
-	ctx context.Context, who model.PeerKey, saves []model.Save,
+	ctx context.Context, who model.Saver, saves []model.Save,
 ) (receipts []model.Receipt, wait time.Duration, _ error) {
 	if err := c.checkIDs(id{"/group", who.Group}, id{"/instance_id", who.InstanceID}); err != nil {
 		return nil, 0, err
@@ -34,7 +35,7 @@ func (c *Coordinator) SaveResults(
 // saveCheckpoints stores as many checkpoints as the store takes in time. awaited is true if a next owner may be waiting
 // for one of them.
 func (c *Coordinator) saveCheckpoints(
-	ctx context.Context, who model.PeerKey, saves []model.Save, awaited bool,
+	ctx context.Context, who model.Saver, saves []model.Save, awaited bool,
 ) []model.Receipt {
 	receipts := []model.Receipt{}
 	if c.ledger.Trouble() != nil {
@@ -148,4 +149,28 @@ func (c *Coordinator) UndoCheckpoints(ctx context.Context, group string, f model
 		chosen = done.rest
 	}
 	return changed, err
+}
+
+// AcceptRewinds ends the alarm subscription.rewound for the subscriptions of a pattern, and returns them.
+func (c *Coordinator) AcceptRewinds(ctx context.Context, group, pattern string) ([]string, error) {
+	if err := c.checkIDs(id{"/group", group}, id{"/pattern", pattern}); err != nil {
+		return nil, err
+	}
+	matches, err := model.FormerFilter{Pattern: pattern}.Matcher()
+	if err != nil {
+		return nil, err
+	}
+	chosen := []string{}
+	for _, a := range c.View().CheckpointAlarms.RaisedIn(group, model.EventSubscriptionRewound).From("") {
+		if matches(a.Subscription) {
+			chosen = append(chosen, a.Subscription)
+		}
+	}
+	for rest := chosen; err == nil && len(rest) > 0; {
+		left := rest
+		rest, err = commit(ctx, c, group, func(d *state.Draft) ([]string, error) {
+			return placement.AcceptRewinds(d, group, left), nil
+		})
+	}
+	return chosen, err
 }

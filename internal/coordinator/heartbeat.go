@@ -30,7 +30,7 @@ func (c *Coordinator) Heartbeat(ctx context.Context, hb model.Heartbeat) (reply 
 // addOrders, which adds the claims, assignments, directives and serve list.
 func (c *Coordinator) receiveOverHTTP(ctx context.Context, hb *model.Heartbeat, reply *HeartbeatReply) error {
 	if len(hb.Saves) > 0 { // first, because this heartbeat may report the stop that lets the next owner start
-		who := model.PeerKey{Group: groupOf(hb), InstanceID: hb.InstanceID}
+		who := model.Saver{PeerKey: model.PeerKey{Group: groupOf(hb), InstanceID: hb.InstanceID}, Follows: hb.Follows}
 		receipts := c.saveCheckpoints(ctx, who, hb.Saves, len(hb.Pending) > 0)
 		wait := c.paceSaves(hb.Saves[:len(receipts)], hb.Flush)
 		defer func() {

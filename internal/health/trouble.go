@@ -32,7 +32,7 @@ const sampled = 200
 // troublesOf returns a group's troubles, the most urgent first.
 func troublesOf(s *state.State, now time.Time, group string) (all []Trouble) {
 	for _, find := range []func(*state.State, time.Time, string) Trouble{
-		unserved, orphaned, failingRollout, stalled, conflicting, stuck, overdue,
+		unserved, orphaned, failingRollout, stalled, conflicting, rewound, unsaved, stuck, overdue,
 	} {
 		if t := find(s, now, group); t.Count > 0 {
 			all = append(all, t)

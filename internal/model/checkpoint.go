@@ -3,6 +3,7 @@ package model
 import (
 	"encoding/json"
 	"fmt"
+	"strings"
 	"time"
 	"unicode/utf8"
 )
@@ -18,7 +19,15 @@ type Checkpoint struct {
 	SteppedAt time.Time `json:"stepped_at,omitzero"`
 }
 
-// SaveID identifies one save of a checkpoint.
+// Saver is a worker that sends checkpoints.
+type Saver struct {
+	PeerKey
+
+	// Follows is the revision of its newest list, or 0.
+	Follows int64
+}
+
+// SaveID identifies one save of a checkpoint. The Sequence 0 marks the last value of a run that the worker has lost.
 type SaveID struct {
 	Subscription    string
 	Token, Sequence int64
@@ -50,4 +59,12 @@ func CheckpointFault(text string) string {
 		return "is not JSON"
 	}
 	return ""
+}
+
+// CheckpointValue returns a checkpoint's JSON as it is stored.
+func CheckpointValue(text string) string {
+	if strings.TrimSpace(text) == "null" {
+		return ""
+	}
+	return text
 }

@@ -59,6 +59,12 @@ const (
 	EventRolloutFailing            EventType = "subscription.rollout_failing"
 	EventRolloutFailingEnded       EventType = "subscription.rollout_failing_ended"
 
+	// A checkpoint has gone back to an older value, or a limit keeps it from being stored.
+	EventSubscriptionRewound      EventType = "subscription.rewound"
+	EventSubscriptionRewoundEnded EventType = "subscription.rewound_ended"
+	EventSubscriptionUnsaved      EventType = "subscription.unsaved"
+	EventSubscriptionUnsavedEnded EventType = "subscription.unsaved_ended"
+
 	// EventRunFailed reports the bad runs of one worker.
 	EventRunFailed EventType = "run.failed"
 
@@ -91,7 +97,8 @@ func EventTypes() []EventType {
 		EventSubscriptionServed, EventSubscriptionStalled, EventSubscriptionStallEnded, EventSubscriptionPaused,
 		EventSubscriptionResumed, EventSubscriptionOrphaned, EventSubscriptionOrphanedEnded, EventSubscriptionOverdue,
 		EventSubscriptionOverdueEnded, EventSubscriptionStuck, EventSubscriptionStuckEnded,
-		EventRolloutFailing, EventRolloutFailingEnded, EventRunFailed,
+		EventRolloutFailing, EventRolloutFailingEnded, EventSubscriptionRewound, EventSubscriptionRewoundEnded,
+		EventSubscriptionUnsaved, EventSubscriptionUnsavedEnded, EventRunFailed,
 		EventAssignmentCreated, EventAssignmentDelivered, EventAssignmentAcknowledged, EventAssignmentExpired,
 		EventGroupMassStaleness, EventGroupMassStalenessEnded, EventLeaderChanged, EventStoreRolledBack,
 		EventWebhookDisabled,

@@ -80,3 +80,10 @@ func (l Limits) CheckMemberEdit(group string, e MemberEdit) error {
 	}
 	return wrong.Err()
 }
+
+// CheckListed validates one subscription of a request's list.
+func (l Limits) CheckListed(wrong *FieldErrors, pointer string, m Member) {
+	l.id(wrong, pointer+"/subscription", m.Subscription)
+	checkPlain(wrong, pointer+"/subscription", m)
+	checkConfig(wrong, pointer+"/config", m)
+}

@@ -58,6 +58,8 @@ type Grant struct {
 	Checkpoint *Checkpoint
 	// Schedule comes with the Checkpoint of a step.
 	Schedule *Schedule
+	// Continues is the token of the worker's run that was cut off, if its value is still the newest. Otherwise it is 0.
+	Continues uint64
 	// ExtraStep numbers an operator's request for one more step, or is 0.
 	ExtraStep uint64
 }
@@ -238,3 +240,6 @@ func checkLoads(wrong *FieldErrors, loads map[string]float64) {
 		}
 	}
 }
+
+// ExportFormat marks the export of a group.
+const ExportFormat = "coordsvc-group-1"

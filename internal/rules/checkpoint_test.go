@@ -15,7 +15,7 @@ func (c *crew) save(id string, token uint64, sequence int64, json string) (refus
 	s := model.Save{SaveID: model.SaveID{Subscription: "s", Token: int64(token), Sequence: sequence}, JSON: &json}
 	require.NoError(c.t, c.entry(func(d *state.Draft) error {
 		who := model.PeerKey{Group: model.DefaultGroup, InstanceID: id}
-		refused = c.rules.Placement().SaveCheckpoints(d, who, []model.Save{s})[0].Refused
+		refused = c.rules.Placement().SaveCheckpoints(d, model.Saver{PeerKey: who}, []model.Save{s})[0].Refused
 		return nil
 	}))
 	return refused

@@ -49,6 +49,7 @@ func (r *Rules) Reconcile(d *state.Draft) {
 		peers.ExpireDirectives,
 		peers.AnnounceConflicts,
 		peers.RaiseDueAlarms,
+		placement.AnnounceCheckpointAlarms,
 		peers.EndMassStaleness,
 		peers.OpenDelayed,
 		peers.EndFlapping,

@@ -63,6 +63,8 @@ type PlacementTables struct {
 	Runs        Runs
 	Checkpoints Checkpoints
 	Formers     Formers
+
+	CheckpointAlarms CheckpointAlarms
 }
 
 // ClaimTables has the records of peers that choose their own subscriptions, and of elections and drain requests.
@@ -96,7 +98,7 @@ func New() State {
 		PlacementTables: PlacementTables{
 			Workloads: newWorkloads(), Offers: newOffers(), Placements: newPlacements(), Fleets: newFleets(),
 			Stalls: newStalls(), Runs: newRuns(), Members: newMembers(), Rollouts: newRollouts(),
-			Checkpoints: newCheckpoints(), Formers: newFormers(),
+			Checkpoints: newCheckpoints(), Formers: newFormers(), CheckpointAlarms: newCheckpointAlarms(),
 		},
 		ClaimTables: ClaimTables{
 			Claims: newClaims(), Assignments: newAssignments(), Plans: newPlans(), Conflicts: newConflicts(),
@@ -122,7 +124,7 @@ func (s *State) tables() []*anyTable {
 		&s.Stalls.anyTable, &s.Runs.anyTable, &s.Terms.anyTable, &s.Members.anyTable,
 		&s.Audit.anyTable, &s.Logouts.anyTable, &s.Credentials.anyTable, &s.Rollouts.anyTable,
 		&s.Features.anyTable, &s.PeerAlarms.anyTable, &s.Checkpoints.anyTable, &s.JournalCuts.anyTable,
-		&s.Formers.anyTable,
+		&s.Formers.anyTable, &s.CheckpointAlarms.anyTable,
 	}
 }
 

@@ -138,7 +138,18 @@ func readings() []reading {
 	return []reading{
 		{"coordsvc_group_health", "1 for the health that a group has, and 0 for the others.", showHealth},
 		{"coordsvc_group_usage", "Use of a shared resource by its ten largest groups. Memory is an estimate in bytes.", showShares},
-		{"coordsvc_rollouts_failing", "Rollouts whose version is failing, by group.", byGroup(failingRollouts)},
+		{
+			"coordsvc_rollouts_failing", "Rollouts whose version is failing, by group.",
+			byGroup(withAlarm(model.EventRolloutFailing)),
+		},
+		{
+			"coordsvc_checkpoints_rewound", "Checkpoints that have gone back and wait for a decision, by group.",
+			byGroup(withAlarm(model.EventSubscriptionRewound)),
+		},
+		{
+			"coordsvc_checkpoints_unsaved", "Checkpoints whose saves a limit refuses, by group.",
+			byGroup(withAlarm(model.EventSubscriptionUnsaved)),
+		},
 		{"coordsvc_peers", "Peers, by group and status.", func(s *State, show series) {
 			for _, g := range s.Groups {
 				for status, n := range g.Peers {
@@ -256,11 +267,16 @@ func showHealth(s *State, show series) {
 	}
 }
 
-func failingRollouts(g *query.GroupSummary) (n int) {
-	for _, t := range g.Health.Troubles {
-		n += truth(t.Event == model.EventRolloutFailing)
+// withAlarm counts what has an alarm in a group.
+func withAlarm(raisedBy model.EventType) func(*query.GroupSummary) int {
+	return func(g *query.GroupSummary) int {
+		for _, t := range g.Health.Troubles {
+			if t.Event == raisedBy {
+				return t.Count
+			}
+		}
+		return 0
 	}
-	return n
 }
 
 func truth(b bool) int {

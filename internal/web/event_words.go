@@ -50,6 +50,10 @@ var wordings = map[model.EventType]wording{ //nolint:gochecknoglobals // constan
 	model.EventSubscriptionStuckEnded:       {green, "The alarm for {worker} ended."},
 	model.EventRolloutFailing:               {amber, "Alarm: {work} kept failing in the rollout."},
 	model.EventRolloutFailingEnded:          {green, "The rollout is no longer failing."},
+	model.EventSubscriptionRewound:          {red, "Alarm: {work} went back to an older checkpoint."},
+	model.EventSubscriptionRewoundEnded:     {green, "The alarm for the older checkpoint of {work} has ended."},
+	model.EventSubscriptionUnsaved:          {red, "Alarm: a limit refused the saves of {work}."},
+	model.EventSubscriptionUnsavedEnded:     {green, "The saves of {work} are no longer refused."},
 	model.EventRunFailed:                    {amber, "{work} {end} on {worker}."},
 
 	model.EventAssignmentCreated:      {blue, "{worker} was asked to take {work}."},

@@ -92,7 +92,7 @@ func (p *screen) verdict(b *query.Board) node {
 				all(views.Badge(status(red, capital(flag))), below(say("for {}", p.age(t.Since)))), t.Cause, nil))
 		}
 	}
-	return attention(rows)
+	return attention(append(rows, p.checkpointTroubles(b.Group, &b.Health)...))
 }
 
 func (p *screen) versionRow(b *query.Board) views.Row {

@@ -2,8 +2,10 @@ package web
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/health"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
@@ -39,8 +41,10 @@ func (p *screen) worstTroubles(groups []query.GroupSummary, withPaused bool) nod
 		troubles := slices.DeleteFunc(p.Reader.Troubles(g.Group), func(t query.Trouble) bool {
 			return !withPaused && t.State == health.Paused
 		})
-		for _, t := range listOf(troubles, troublesShown).Items {
-			r := p.troubleRow(&t, nil)
+		shown := each(listOf(troubles, troublesShown).Items, func(t query.Trouble) views.Row {
+			return p.troubleRow(&t, nil)
+		})
+		for _, r := range append(shown, p.checkpointTroubles(g.Group, &g.Health)...) {
 			r.Cells[0] = all(r.Cells[0], when(several, below(name(g.Group))))
 			rows = append(rows, r)
 		}
@@ -89,4 +93,21 @@ func (p *screen) sharedCause(t *query.Trouble) node {
 	return all("Other causes, such as:", join("", each(t.First, func(x query.Placement) node {
 		return below(say("{}: {}", x.Subscription, x.Status.Cause))
 	})))
+}
+
+// checkpointTroubles are the rows for subscriptions that run, but have lost their progress or cannot store it.
+func (p *screen) checkpointTroubles(group string, h *health.Group) (rows []views.Row) {
+	for _, t := range h.Troubles {
+		if t.Event != model.EventSubscriptionRewound && t.Event != model.EventSubscriptionUnsaved {
+			continue
+		}
+		kind := strings.TrimPrefix(string(t.Event), "subscription.")
+		events := p.at("/events", paramGroup, group, paramType, string(t.Event))
+		r := row(elementID("t", group, kind), p.linkTo(events, counted(t.Count, "checkpoint", "checkpoints")),
+			all(views.Badge(status(red, capital(kind))), below(say("for {}", p.age(t.Since)))), name(t.Cause),
+			views.Help(p.BasePath, kind))
+		r.Urgent = true
+		rows = append(rows, r)
+	}
+	return rows
 }

@@ -85,6 +85,10 @@ func (a *alarmState) names(v *state.State) (names []string, total int) {
 		for _, of := range v.PeerAlarms.RaisedIn(a.group, a.Raised).First(namesInMessage) {
 			names = append(names, of.InstanceID)
 		}
+	case model.EventSubscriptionRewound, model.EventSubscriptionUnsaved:
+		for _, of := range v.CheckpointAlarms.RaisedIn(a.group, a.Raised).First(read) {
+			names = append(names, of.Subscription)
+		}
 	default:
 		names = v.Placements.FailingIn(v.Rollouts.Failing(a.group))
 	}

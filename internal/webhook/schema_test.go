@@ -147,6 +147,17 @@ func exampleEvents() []model.Event {
 		},
 		model.EventRolloutFailingEnded: {Group: "orders", Epoch: 3, Version: "v2", Reason: "ended"},
 
+		model.EventSubscriptionRewound: {Group: "orders", Epoch: 3, Subscriptions: []string{"orders.eu"}},
+		model.EventSubscriptionRewoundEnded: {
+			Group: "orders", Epoch: 3, Subscriptions: []string{"orders.eu"}, Reason: "accepted",
+		},
+		model.EventSubscriptionUnsaved: {
+			Group: "orders", Epoch: 3, Subscriptions: []string{"orders.eu"}, Reason: "its quota max_checkpoints is 2",
+		},
+		model.EventSubscriptionUnsavedEnded: {
+			Group: "orders", Epoch: 3, Subscriptions: []string{"orders.eu"}, Reason: "saved",
+		},
+
 		model.EventRunFailed: with(peer, func(d *model.EventData) {
 			d.Subscriptions = []string{"orders.eu"}
 			d.Version = "v2"

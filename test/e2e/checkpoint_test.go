@@ -45,8 +45,14 @@ func TestAnOperatorReplaysFromACheckpointThatOutlastsARestore(t *testing.T) {
 	w.awaitLine("flushed")
 	s.terminate()
 	s.prints("store", "restore", backup, "--data-dir", dir)
-	serve(t, dir, "--listen", strings.TrimPrefix(s.url, "http://"))
+	s = serve(t, dir, "--listen", strings.TrimPrefix(s.url, "http://"))
 	w.awaitLine("from [1042]")
+
+	eventually(t, "the alarm is raised", func() bool { return len(s.events("subscription.rewound")) == 1 })
+	assert.Contains(t, s.prints("workload", "checkpoint", "default", "--history", "--cause=restore"), `{"page":"<7>"}`)
+	assert.Equal(t, "1 accepted", s.prints("workload", "checkpoint", "default", "--accept"))
+	assert.Len(t, s.events("subscription.rewound_ended"), 1)
+	assert.Contains(t, fmt.Sprint(s.get("/v1/audit")), "checkpoint.accept")
 }
 
 func TestAnOperatorRunsADailyStepNowOrLearnsWhyNot(t *testing.T) {

@@ -39,7 +39,7 @@ var gateMistakes = []mistake{
 	},
 	{"a refused flush succeeds", "../client/checkpoint.go", `c.refusal != ""`, "false"},
 	{"an operator's value erases the schedule", "rules/placement/checkpoint.go", "old.SteppedAt", "time.Time{}"},
-	{"a token from before a restore saves", "rules/placement/checkpoint.go", " || token <= d.VoidUpTo(who.Group)", ""},
+	{"a token from before a restore saves", "rules/placement/checkpoint.go", " || token <= voidFor(&d.State, who)", ""},
 	{
 		"a save erases what it omits", "rules/placement/checkpoint.go",
 		"c.Token = token\n", "c.Token = token\nif s.JSON == nil {\nc.Value = ``\n}\n",

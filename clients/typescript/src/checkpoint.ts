@@ -15,6 +15,8 @@ export class Checkpoint {
   sentAt = -Infinity;
   /** Why the service has not stored the newest save that it has answered. */
   refusal: string | undefined;
+  /** A list has come without this grant. */
+  unlisted = false;
   #hasSaved = false;
   #hasStepped = false;
   /** The service has answered the saves up to #settled. Those up to #flushed are urgent. */
@@ -47,6 +49,14 @@ export class Checkpoint {
     this.text = text;
     this.#hasSaved = true;
     this.#sequence++;
+  }
+
+  /** Takes the value of this process's run that was cut off. */
+  goOnFrom(own: Checkpoint): void {
+    this.text = own.text;
+    this.#hasSaved = true;
+    // A step sends it with its first report; an earlier save would delete the step's record.
+    if (!own.step.begun) this.#sequence++;
   }
 
   beginPeriod(at: number): void {

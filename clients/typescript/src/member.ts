@@ -15,7 +15,7 @@ export interface Grant {
   subscription: string;
   fencing_token: number;
   config?: unknown;
-  checkpoint?: { json?: string; step_age_seconds?: number; step?: GrantedStep };
+  checkpoint?: { json?: string; continues?: number; step_age_seconds?: number; step?: GrantedStep };
   extra_step?: number;
 }
 
@@ -188,9 +188,9 @@ export abstract class Member {
     this.#timer = setTimeout(() => this.#step(), Math.min(Math.max(at - clock(), 0), 1) * 1000);
   }
 
-  protected sendResults(checkpoints: object[]): Promise<Receipts> {
+  protected sendResults(results: object): Promise<Receipts> {
     const { group, instance_id } = this.#who;
-    return this.service.call("/v1/results", { group, instance_id, checkpoints }, { signal: this.#ended.signal });
+    return this.service.call("/v1/results", { group, instance_id, ...results }, { signal: this.#ended.signal });
   }
 
   #step(): void {

@@ -1,5 +1,5 @@
 import { AT_ONCE, Checkpoint, GATHERED, TOO_OLD } from "./checkpoint.js";
-import type { Grant, Receipts } from "./member.js";
+import type { Grant, Receipt, Receipts, StopOrder } from "./member.js";
 import { clock } from "./service.js";
 import { FirstSteps } from "./step-record.js";
 
@@ -29,6 +29,8 @@ export class Outbox {
   ignored = false;
   readonly firsts = new FirstSteps();
   readonly #byName = new Map<string, Checkpoint>();
+  /** The last values of grants that have ended without a stop order. A restored store may lack them. */
+  readonly #lost = new Map<string, { fencing_token: number; json: string }>();
   /** The next request leaves #pace after #sentAt, but not before #notBefore, which the service sets. */
   #pace = Infinity;
   #sentAt = clock() - GATHERED;
@@ -44,11 +46,12 @@ export class Outbox {
   }
 
   /** Takes the checkpoints of new grants, and drops those that neither a handler nor the service needs. */
-  follow(grants: Grant[], takesResults: boolean): void {
+  follow(grants: Grant[], stops: Map<string, StopOrder>, takesResults: boolean): void {
     const upgraded = takesResults && !this.takesResults;
     this.takesResults = takesResults;
-    const listed = new Set(grants.map((grant) => grant.subscription));
+    const listed = new Map(grants.map((grant) => [grant.subscription, grant.fencing_token]));
     for (const [name, known] of this.#byName) {
+      if (listed.get(name) !== known.token) this.#noteEnd(name, known, stops.get(name));
       const needed = listed.has(name) || this.sender.runs(name) || (known.unsettled && !this.ignored);
       if (!needed) this.#byName.delete(name);
       else if (upgraded && (known.step.begun || known.urgent)) known.tell();
@@ -60,11 +63,21 @@ export class Outbox {
     }
   }
 
+  #noteEnd(name: string, known: Checkpoint, order: StopOrder | undefined): void {
+    if (!known.unlisted && order?.fencing_token !== known.token && known.text !== "null") {
+      this.#lost.set(name, { fencing_token: known.token, json: known.text });
+    }
+    known.unlisted = true;
+  }
+
   #adopt({ subscription, fencing_token: token, checkpoint }: Grant): Checkpoint | undefined {
     if (!checkpoint) return undefined;
     const taken = new Checkpoint(token, checkpoint.json ?? "null", (pace) => this.#hurry(pace));
     if (checkpoint.step_age_seconds !== undefined) taken.steppedAt = clock() - checkpoint.step_age_seconds;
     if (checkpoint.step) taken.step.inherit(checkpoint.step);
+    const own = this.of(subscription, checkpoint.continues ?? 0);
+    if (own && own.text !== taken.text) taken.goOnFrom(own);
+    if (this.#lost.get(subscription)?.json === taken.text) this.#lost.delete(subscription);
     this.#byName.set(subscription, taken);
     return taken;
   }
@@ -122,6 +135,12 @@ export class Outbox {
         saves.push(message);
       }
     }
+    for (const [subscription, last] of this.#lost) {
+      const message = { subscription, sequence: 0, ...last };
+      room -= Buffer.byteLength(JSON.stringify(message)) + 1;
+      if (room < 0) break;
+      saves.push(message);
+    }
     return saves;
   }
 
@@ -130,17 +149,24 @@ export class Outbox {
     if (!saved && !this.ignored) this.sender.warn(TOO_OLD);
     this.ignored = !saved;
     if (clock() >= (this.#failedAt ?? 0) + CALL_PAUSE) this.#failedAt = undefined;
-    for (const receipt of saved ?? []) {
-      const known = this.of(receipt.subscription, receipt.fencing_token);
-      if (known && receipt.refused && receipt.refused !== known.refusal) {
-        this.sender.warn(`the checkpoint of ${receipt.subscription} was not stored: ${receipt.refused}`);
-      }
-      known?.settle(receipt);
-    }
+    if (this.ignored) this.#lost.clear();
+    for (const receipt of saved ?? []) this.#take(receipt);
     if (wait) this.#notBefore = clock() + wait;
     // Without a newer request to send, those that are left did not fit, or the store did not take them.
     const unplanned = this.#pace === Infinity && !this.#calling;
     if (unplanned && (wait || this.#usesCall()) && this.#urgent().length > 0) this.#pace = AT_ONCE;
+  }
+
+  #take(receipt: Receipt): void {
+    if (receipt.sequence === 0) {
+      this.#lost.delete(receipt.subscription);
+      return;
+    }
+    const known = this.of(receipt.subscription, receipt.fencing_token);
+    if (known && receipt.refused && receipt.refused !== known.refusal) {
+      this.sender.warn(`the checkpoint of ${receipt.subscription} was not stored: ${receipt.refused}`);
+    }
+    known?.settle(receipt);
   }
 
   /** Sends the urgent checkpoints if that is due, and returns the next deadline. */

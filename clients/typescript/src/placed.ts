@@ -57,7 +57,7 @@ export class Placed extends Member {
     wake: () => this.wake(),
     hurry: () => this.hurry(),
     warn: (message) => this.service.logger.warn(message),
-    sendResults: (checkpoints) => this.sendResults(checkpoints),
+    sendResults: (checkpoints) => this.sendResults({ follows: this.#follows, checkpoints }),
   });
   readonly #slots: Slots;
   #lastEnded = -Infinity;
@@ -100,7 +100,7 @@ export class Placed extends Member {
       follows: this.#follows,
       subscriptions: serving.map((share) => share.subscription).sort(),
       // In pending, a subscription without a token would count as a second owner.
-      pending: [...pending, ...this.#outbox.holding()],
+      pending: [...pending, ...this.#outbox.holding().filter((name) => this.#hasPlaceFor(name))],
       prepared: this.options.staged ? all.filter(isPrepared).map((share) => share.subscription) : undefined,
       cannot: Object.fromEntries(cannot.map(([name, { reason }]) => [name, reason])),
       work: Object.fromEntries(serving.map((share) => [share.subscription, share.describeWork()])),
@@ -113,6 +113,11 @@ export class Placed extends Member {
     this.#outbox.settle(reply);
   }
 
+  /** False for a lost name. Beside a full list, it would make the heartbeat too large. */
+  #hasPlaceFor(name: string): boolean {
+    return this.#listed.size === 0 || this.#listed.has(name) || this.#stops.has(name);
+  }
+
   protected apply(reply: Reply): void {
     const { serve, prepare = [], stop = [], revision = 0, when_cut_off, etag, version_failing = false } = reply;
     this.#noteReadiness(version_failing);
@@ -123,7 +128,7 @@ export class Placed extends Member {
     this.#listed = new Map(grants.map((grant) => [grant.subscription, grant.fencing_token]));
     this.#grants = new Map(grants.map((grant) => [grant.subscription, this.#withConfig(grant)]));
     this.#stops = new Map(stop.map((order) => [order.subscription, order]));
-    this.#outbox.follow(serve, reply.takes_results ?? false);
+    this.#outbox.follow(serve, this.#stops, reply.takes_results ?? false);
     for (const [name, { token }] of this.#failed) if (this.#listed.get(name) !== token) this.#failed.delete(name);
   }
 

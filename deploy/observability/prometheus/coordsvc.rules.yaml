@@ -227,6 +227,24 @@ groups:
           runbook_url: "{{ with $externalLabels.coordsvc_url }}{{ . }}/{{ end }}docs/runbooks.md#coordsvcrolloutfailing"
           dashboard_path: /groups?group={{ $labels.group | urlquery }}
 
+      - alert: CoordsvcCheckpointsRewound
+        expr: max by (job, namespace, group) (coordsvc_checkpoints_rewound) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "Checkpoints of {{ $labels.group }} have gone back."
+          description: "The store was restored or emptied, so {{ $value }} subscriptions of the group {{ $labels.group }} repeat their work. Undo that, or accept it."
+          runbook_url: "{{ with $externalLabels.coordsvc_url }}{{ . }}/{{ end }}docs/runbooks.md#coordsvccheckpointsrewound"
+          dashboard_path: /groups?group={{ $labels.group | urlquery }}
+
+      - alert: CoordsvcCheckpointsUnsaved
+        expr: max by (job, namespace, group) (coordsvc_checkpoints_unsaved) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "Checkpoints of {{ $labels.group }} are not stored."
+          description: "A limit refuses the saves of {{ $value }} subscriptions of the group {{ $labels.group }}. Each starts from nothing at its next move."
+          runbook_url: "{{ with $externalLabels.coordsvc_url }}{{ . }}/{{ end }}docs/runbooks.md#coordsvccheckpointsunsaved"
+          dashboard_path: /groups?group={{ $labels.group | urlquery }}
+
       - alert: CoordsvcSubscriptionBehind
         expr: max by (job, namespace, group, subscription) (coordsvc_subscription_behind_seconds) > 900
         for: 15m

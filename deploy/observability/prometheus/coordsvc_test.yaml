@@ -544,6 +544,20 @@ tests:
           - { labels: '{alertname="CoordsvcRolloutFailing"}', value: 1 }
       - { expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 80m, exp_samples: [] }
 
+  - name: Checkpoints have gone back, and others are refused.
+    interval: 15s
+    input_series:
+      - { series: 'up{job="coordsvc", instance="coordsvc-1:8080"}', values: '1x320' }
+      - { series: 'coordsvc_checkpoints_rewound{job="coordsvc", instance="coordsvc-1:8080", group="orders"}', values: '0x80 6x120 0x120' }
+      - { series: 'coordsvc_checkpoints_unsaved{job="coordsvc", instance="coordsvc-1:8080", group="stock"}', values: '0x80 4x120 0x120' }
+    promql_expr_test:
+      - expr: 'count by (alertname) (ALERTS{alertstate="firing"})'
+        eval_time: 21m
+        exp_samples:
+          - { labels: '{alertname="CoordsvcCheckpointsRewound"}', value: 1 }
+          - { labels: '{alertname="CoordsvcCheckpointsUnsaved"}', value: 1 }
+      - { expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 80m, exp_samples: [] }
+
   - name: A long and clean rollout always has orphans.
     interval: 15s
     input_series:

@@ -425,6 +425,18 @@ func (e ListEventsParamsOrder) Valid() bool {
 	}
 }
 
+// AcceptReply defines model for AcceptReply.
+type AcceptReply struct {
+	// Accepted The subscriptions that had the alarm.
+	Accepted []string `json:"accepted"`
+}
+
+// AcceptRequest defines model for AcceptRequest.
+type AcceptRequest struct {
+	// Pattern A name, a range, or an open range such as `tenant-{..}`.
+	Pattern string `json:"pattern"`
+}
+
 // AcquireRequest defines model for AcquireRequest.
 type AcquireRequest struct {
 	// Group The election's group, unless the query names one.
@@ -641,6 +653,7 @@ type CheckpointSave struct {
 	JSON *string `json:"json,omitempty"`
 
 	// Sequence At least 1, and larger with each save under a token. So a late heartbeat cannot bring back an older value.
+	// Send 0 with the last value of a grant that has ended without a stop order. It is refused, but after a restore it becomes a former value.
 	Sequence int64 `json:"sequence"`
 
 	// Step The schedule and the results of a step. Send it when the handler starts, and with every later save. A save without
@@ -1086,7 +1099,8 @@ type EventList struct {
 // `subscription.paused`, `subscription.resumed`, `subscription.orphaned`,
 // `subscription.orphaned_ended`, `subscription.overdue`, `subscription.overdue_ended`,
 // `subscription.stuck`, `subscription.stuck_ended`, `subscription.rollout_failing`,
-// `subscription.rollout_failing_ended`, `run.failed`,
+// `subscription.rollout_failing_ended`, `subscription.rewound`, `subscription.rewound_ended`,
+// `subscription.unsaved`, `subscription.unsaved_ended`, `run.failed`,
 // `assignment.created`, `assignment.delivered`, `assignment.acknowledged`, `assignment.expired`,
 // `group.mass_staleness`, `group.mass_staleness_ended`, `leader.changed`, `store.rolled_back`, `webhook.disabled`, and in a test send
 // `webhook.test`. More may be added.
@@ -1135,6 +1149,33 @@ type Explanation struct {
 
 	// Workers Up to 100 workers, in the order in which they would get the work.
 	Workers []ExplainedWorker `json:"workers"`
+}
+
+// ExportedStep defines model for ExportedStep.
+type ExportedStep struct {
+	DueAt           *time.Time `json:"due_at,omitempty"`
+	DurationSeconds *float64   `json:"duration_seconds,omitempty"`
+	EverySeconds    float64    `json:"every_seconds"`
+	SucceededAt     *time.Time `json:"succeeded_at,omitempty"`
+}
+
+// ExportedSubscription defines model for ExportedSubscription.
+type ExportedSubscription struct {
+	// CheckpointJSON The value, as JSON text. Without it, an import clears the checkpoint.
+	CheckpointJSON *string `json:"checkpoint_json,omitempty"`
+
+	// Config That of a member.
+	Config *json.RawMessage `json:"config,omitempty"`
+	Member *bool            `json:"member,omitempty"`
+
+	// PauseReason It is set if the subscription is paused.
+	PauseReason *string       `json:"pause_reason,omitempty"`
+	PausedUntil *time.Time    `json:"paused_until,omitempty"`
+	Step        *ExportedStep `json:"step,omitempty"`
+
+	// SteppedAt When the last period began.
+	SteppedAt    *time.Time `json:"stepped_at,omitempty"`
+	Subscription string     `json:"subscription"`
 }
 
 // FieldError defines model for FieldError.
@@ -1186,6 +1227,9 @@ type Grant struct {
 // GrantedCheckpoint What earlier owners have saved; empty if none has. It is left out once the subscription runs. If it is absent
 // before that, this version of the service keeps no checkpoints.
 type GrantedCheckpoint struct {
+	// Continues The token of this worker's run that was cut off. If the process still has that run's value, it is the newest, so use it instead of `json`.
+	Continues *int64 `json:"continues,omitempty"`
+
 	// JSON The value, as JSON text.
 	JSON *string `json:"json,omitempty"`
 
@@ -1206,6 +1250,22 @@ type GrantedStep struct {
 
 	// EverySeconds Its period, or 0.
 	EverySeconds float64 `json:"every_seconds"`
+}
+
+// GroupExport defines model for GroupExport.
+type GroupExport struct {
+	// Format Always `coordsvc-group-1`.
+	Format string `json:"format"`
+	Group  string `json:"group"`
+
+	// HighestToken No fencing token of the group is higher.
+	HighestToken int64 `json:"highest_token"`
+
+	// Running The subscriptions that had an owner. An import repeats their later work.
+	Running       int                    `json:"running"`
+	Subscriptions []ExportedSubscription `json:"subscriptions"`
+	TakenAt       time.Time              `json:"taken_at"`
+	Workload      *WorkloadRequest       `json:"workload,omitempty"`
 }
 
 // GroupHealth defines model for GroupHealth.
@@ -1477,6 +1537,36 @@ type HeartbeatRequest struct {
 
 	// Work The worker's progress, by subscription. The service ignores names that are not in `subscriptions`.
 	Work *map[string]Work `json:"work,omitempty"`
+}
+
+// ImportReply defines model for ImportReply.
+type ImportReply struct {
+	// Checkpoints Those that get another value.
+	Checkpoints int `json:"checkpoints"`
+
+	// Members Those that are new, or get another config.
+	Members int `json:"members"`
+
+	// NeedsHandoff This cluster's tokens are too low. `POST /v1/leader/handoff` raises them, because a new leader takes them from its clock.
+	NeedsHandoff bool `json:"needs_handoff"`
+
+	// Pauses Those that are new.
+	Pauses int `json:"pauses"`
+
+	// Running The subscriptions that have an owner here.
+	Running int `json:"running"`
+}
+
+// ImportRequest defines model for ImportRequest.
+type ImportRequest struct {
+	// DryRun Change nothing. It checks no quota.
+	DryRun *bool `json:"dry_run,omitempty"`
+
+	// HighestToken That of the export. If this cluster's tokens are lower, only a dry run is accepted.
+	HighestToken int64 `json:"highest_token"`
+
+	// Subscriptions Some or all of the export's.
+	Subscriptions []ExportedSubscription `json:"subscriptions"`
 }
 
 // Intent The reason for a shutdown, from least to most urgent.
@@ -2136,6 +2226,9 @@ type ResultsReply struct {
 type ResultsRequest struct {
 	// Checkpoints Those with news, up to 256 KiB.
 	Checkpoints []CheckpointSave `json:"checkpoints"`
+
+	// Follows As in the peer's heartbeats. It reveals a restore of the store.
+	Follows *int64 `json:"follows,omitempty"`
 
 	// Group As in the peer's heartbeats.
 	Group *string `json:"group,omitempty"`
@@ -3467,8 +3560,14 @@ type PutWorkloadJSONRequestBody = WorkloadRequest
 // SetCheckpointJSONRequestBody defines body for SetCheckpoint for application/json ContentType.
 type SetCheckpointJSONRequestBody = CheckpointRequest
 
+// AcceptCheckpointsJSONRequestBody defines body for AcceptCheckpoints for application/json ContentType.
+type AcceptCheckpointsJSONRequestBody = AcceptRequest
+
 // UndoCheckpointsJSONRequestBody defines body for UndoCheckpoints for application/json ContentType.
 type UndoCheckpointsJSONRequestBody = UndoRequest
+
+// ImportGroupJSONRequestBody defines body for ImportGroup for application/json ContentType.
+type ImportGroupJSONRequestBody = ImportRequest
 
 // PauseSubscriptionsJSONRequestBody defines body for PauseSubscriptions for application/json ContentType.
 type PauseSubscriptionsJSONRequestBody = PauseManyRequest
@@ -3730,12 +3829,21 @@ type ServerInterface interface {
 	// GetExplanation Explain a placement, or balancing
 	// (GET /v1/workloads/{group}/explanation)
 	GetExplanation(ctx echo.Context, group GroupPath, params GetExplanationParams) error
+	// ExportGroup Read all that is needed to restore or move a group
+	// (GET /v1/workloads/{group}/export)
+	ExportGroup(ctx echo.Context, group GroupPath) error
 	// ListFormerCheckpoints List the former values of a group's checkpoints
 	// (GET /v1/workloads/{group}/former-checkpoints)
 	ListFormerCheckpoints(ctx echo.Context, group GroupPath, params ListFormerCheckpointsParams) error
+	// AcceptCheckpoints Accept that checkpoints have gone back
+	// (POST /v1/workloads/{group}/former-checkpoints/accept)
+	AcceptCheckpoints(ctx echo.Context, group GroupPath) error
 	// UndoCheckpoints Bring former values back, and restart their handlers
 	// (POST /v1/workloads/{group}/former-checkpoints/undo)
 	UndoCheckpoints(ctx echo.Context, group GroupPath) error
+	// ImportGroup Store subscriptions of an export, and restart their handlers
+	// (POST /v1/workloads/{group}/import)
+	ImportGroup(ctx echo.Context, group GroupPath) error
 	// ListMembers List a group's members, with their configs
 	// (GET /v1/workloads/{group}/members)
 	ListMembers(ctx echo.Context, group GroupPath, params ListMembersParams) error
@@ -5519,6 +5627,22 @@ func (w *ServerInterfaceWrapper) GetExplanation(ctx echo.Context) error {
 	return err
 }
 
+// ExportGroup converts echo context to params.
+func (w *ServerInterfaceWrapper) ExportGroup(ctx echo.Context) error {
+	var err error
+	// ------------- Path parameter "group" -------------
+	var group GroupPath
+
+	err = runtime.BindStyledParameterWithOptions("simple", "group", ctx.Param("group"), &group, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: ctx.Request().URL.RawPath == ""})
+	if err != nil {
+		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter group: %s", err))
+	}
+
+	// Invoke the callback with all the unmarshaled arguments
+	err = w.Handler.ExportGroup(ctx, group)
+	return err
+}
+
 // ListFormerCheckpoints converts echo context to params.
 func (w *ServerInterfaceWrapper) ListFormerCheckpoints(ctx echo.Context) error {
 	var err error
@@ -5572,6 +5696,22 @@ func (w *ServerInterfaceWrapper) ListFormerCheckpoints(ctx echo.Context) error {
 	return err
 }
 
+// AcceptCheckpoints converts echo context to params.
+func (w *ServerInterfaceWrapper) AcceptCheckpoints(ctx echo.Context) error {
+	var err error
+	// ------------- Path parameter "group" -------------
+	var group GroupPath
+
+	err = runtime.BindStyledParameterWithOptions("simple", "group", ctx.Param("group"), &group, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: ctx.Request().URL.RawPath == ""})
+	if err != nil {
+		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter group: %s", err))
+	}
+
+	// Invoke the callback with all the unmarshaled arguments
+	err = w.Handler.AcceptCheckpoints(ctx, group)
+	return err
+}
+
 // UndoCheckpoints converts echo context to params.
 func (w *ServerInterfaceWrapper) UndoCheckpoints(ctx echo.Context) error {
 	var err error
@@ -5585,6 +5725,22 @@ func (w *ServerInterfaceWrapper) UndoCheckpoints(ctx echo.Context) error {
 
 	// Invoke the callback with all the unmarshaled arguments
 	err = w.Handler.UndoCheckpoints(ctx, group)
+	return err
+}
+
+// ImportGroup converts echo context to params.
+func (w *ServerInterfaceWrapper) ImportGroup(ctx echo.Context) error {
+	var err error
+	// ------------- Path parameter "group" -------------
+	var group GroupPath
+
+	err = runtime.BindStyledParameterWithOptions("simple", "group", ctx.Param("group"), &group, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: ctx.Request().URL.RawPath == ""})
+	if err != nil {
+		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter group: %s", err))
+	}
+
+	// Invoke the callback with all the unmarshaled arguments
+	err = w.Handler.ImportGroup(ctx, group)
 	return err
 }
 
@@ -6126,8 +6282,11 @@ func RegisterHandlersWithOptions(router EchoRouter, si ServerInterface, options 
 	router.GET(options.BaseURL+"/v1/workloads/:group/checkpoints/:name", wrapper.GetCheckpoint, options.OperationMiddlewares["getCheckpoint"]...)
 	router.PUT(options.BaseURL+"/v1/workloads/:group/checkpoints/:name", wrapper.SetCheckpoint, options.OperationMiddlewares["setCheckpoint"]...)
 	router.GET(options.BaseURL+"/v1/workloads/:group/explanation", wrapper.GetExplanation, options.OperationMiddlewares["getExplanation"]...)
+	router.GET(options.BaseURL+"/v1/workloads/:group/export", wrapper.ExportGroup, options.OperationMiddlewares["exportGroup"]...)
 	router.GET(options.BaseURL+"/v1/workloads/:group/former-checkpoints", wrapper.ListFormerCheckpoints, options.OperationMiddlewares["listFormerCheckpoints"]...)
+	router.POST(options.BaseURL+"/v1/workloads/:group/former-checkpoints/accept", wrapper.AcceptCheckpoints, options.OperationMiddlewares["acceptCheckpoints"]...)
 	router.POST(options.BaseURL+"/v1/workloads/:group/former-checkpoints/undo", wrapper.UndoCheckpoints, options.OperationMiddlewares["undoCheckpoints"]...)
+	router.POST(options.BaseURL+"/v1/workloads/:group/import", wrapper.ImportGroup, options.OperationMiddlewares["importGroup"]...)
 	router.GET(options.BaseURL+"/v1/workloads/:group/members", wrapper.ListMembers, options.OperationMiddlewares["listMembers"]...)
 	router.GET(options.BaseURL+"/v1/workloads/:group/owners", wrapper.GetOwners, options.OperationMiddlewares["getOwners"]...)
 	router.POST(options.BaseURL+"/v1/workloads/:group/pause", wrapper.PauseSubscriptions, options.OperationMiddlewares["pauseSubscriptions"]...)
@@ -8119,6 +8278,28 @@ func (response GetExplanation200JSONResponse) VisitGetExplanationResponse(w http
 	return err
 }
 
+type ExportGroupRequestObject struct {
+	Group GroupPath `json:"group"`
+}
+
+type ExportGroupResponseObject interface {
+	VisitExportGroupResponse(w http.ResponseWriter) error
+}
+
+type ExportGroup200JSONResponse GroupExport
+
+func (response ExportGroup200JSONResponse) VisitExportGroupResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/json")
+	w.WriteHeader(200)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
 type ListFormerCheckpointsRequestObject struct {
 	Group  GroupPath `json:"group"`
 	Params ListFormerCheckpointsParams
@@ -8142,6 +8323,29 @@ func (response ListFormerCheckpoints200JSONResponse) VisitListFormerCheckpointsR
 	return err
 }
 
+type AcceptCheckpointsRequestObject struct {
+	Group GroupPath `json:"group"`
+	Body  *AcceptCheckpointsJSONRequestBody
+}
+
+type AcceptCheckpointsResponseObject interface {
+	VisitAcceptCheckpointsResponse(w http.ResponseWriter) error
+}
+
+type AcceptCheckpoints200JSONResponse AcceptReply
+
+func (response AcceptCheckpoints200JSONResponse) VisitAcceptCheckpointsResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/json")
+	w.WriteHeader(200)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
 type UndoCheckpointsRequestObject struct {
 	Group GroupPath `json:"group"`
 	Body  *UndoCheckpointsJSONRequestBody
@@ -8154,6 +8358,29 @@ type UndoCheckpointsResponseObject interface {
 type UndoCheckpoints200JSONResponse Undone
 
 func (response UndoCheckpoints200JSONResponse) VisitUndoCheckpointsResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/json")
+	w.WriteHeader(200)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type ImportGroupRequestObject struct {
+	Group GroupPath `json:"group"`
+	Body  *ImportGroupJSONRequestBody
+}
+
+type ImportGroupResponseObject interface {
+	VisitImportGroupResponse(w http.ResponseWriter) error
+}
+
+type ImportGroup200JSONResponse ImportReply
+
+func (response ImportGroup200JSONResponse) VisitImportGroupResponse(w http.ResponseWriter) error {
 
 	var buf bytes.Buffer
 	if err := json.NewEncoder(&buf).Encode(response); err != nil {
@@ -8805,12 +9032,21 @@ type StrictServerInterface interface {
 	// GetExplanation Explain a placement, or balancing
 	// (GET /v1/workloads/{group}/explanation)
 	GetExplanation(ctx context.Context, request GetExplanationRequestObject) (GetExplanationResponseObject, error)
+	// ExportGroup Read all that is needed to restore or move a group
+	// (GET /v1/workloads/{group}/export)
+	ExportGroup(ctx context.Context, request ExportGroupRequestObject) (ExportGroupResponseObject, error)
 	// ListFormerCheckpoints List the former values of a group's checkpoints
 	// (GET /v1/workloads/{group}/former-checkpoints)
 	ListFormerCheckpoints(ctx context.Context, request ListFormerCheckpointsRequestObject) (ListFormerCheckpointsResponseObject, error)
+	// AcceptCheckpoints Accept that checkpoints have gone back
+	// (POST /v1/workloads/{group}/former-checkpoints/accept)
+	AcceptCheckpoints(ctx context.Context, request AcceptCheckpointsRequestObject) (AcceptCheckpointsResponseObject, error)
 	// UndoCheckpoints Bring former values back, and restart their handlers
 	// (POST /v1/workloads/{group}/former-checkpoints/undo)
 	UndoCheckpoints(ctx context.Context, request UndoCheckpointsRequestObject) (UndoCheckpointsResponseObject, error)
+	// ImportGroup Store subscriptions of an export, and restart their handlers
+	// (POST /v1/workloads/{group}/import)
+	ImportGroup(ctx context.Context, request ImportGroupRequestObject) (ImportGroupResponseObject, error)
 	// ListMembers List a group's members, with their configs
 	// (GET /v1/workloads/{group}/members)
 	ListMembers(ctx context.Context, request ListMembersRequestObject) (ListMembersResponseObject, error)
@@ -11273,6 +11509,31 @@ func (sh *strictHandler) GetExplanation(ctx echo.Context, group GroupPath, param
 	return nil
 }
 
+// ExportGroup operation middleware
+func (sh *strictHandler) ExportGroup(ctx echo.Context, group GroupPath) error {
+	var request ExportGroupRequestObject
+
+	request.Group = group
+
+	handler := func(ctx echo.Context, request interface{}) (interface{}, error) {
+		return sh.ssi.ExportGroup(ctx.Request().Context(), request.(ExportGroupRequestObject))
+	}
+	for _, middleware := range sh.middlewares {
+		handler = middleware(handler, "ExportGroup")
+	}
+
+	response, err := handler(ctx, request)
+
+	if err != nil {
+		return err
+	} else if validResponse, ok := response.(ExportGroupResponseObject); ok {
+		return validResponse.VisitExportGroupResponse(ctx.Response())
+	} else if response != nil {
+		return fmt.Errorf("unexpected response type: %T", response)
+	}
+	return nil
+}
+
 // ListFormerCheckpoints operation middleware
 func (sh *strictHandler) ListFormerCheckpoints(ctx echo.Context, group GroupPath, params ListFormerCheckpointsParams) error {
 	var request ListFormerCheckpointsRequestObject
@@ -11293,6 +11554,54 @@ func (sh *strictHandler) ListFormerCheckpoints(ctx echo.Context, group GroupPath
 		return err
 	} else if validResponse, ok := response.(ListFormerCheckpointsResponseObject); ok {
 		return validResponse.VisitListFormerCheckpointsResponse(ctx.Response())
+	} else if response != nil {
+		return fmt.Errorf("unexpected response type: %T", response)
+	}
+	return nil
+}
+
+// AcceptCheckpoints operation middleware
+func (sh *strictHandler) AcceptCheckpoints(ctx echo.Context, group GroupPath) error {
+	var request AcceptCheckpointsRequestObject
+
+	request.Group = group
+
+	var body AcceptCheckpointsJSONRequestBody
+	var err error
+	if binder, ok := ctx.Echo().Binder.(*echo.DefaultBinder); ok {
+		// A request validator built on kin-openapi's openapi3filter with
+		// KeepValidatedValue leaves the value it validated on the body. Bind
+		// that value, matching member names exactly, so the handler receives
+		// what was validated instead of a second, case-insensitive decode.
+		// Otherwise bind only the request body, so that path and query
+		// parameters are not also bound into the body struct.
+		if vb, ok := ctx.Request().Body.(interface{ ValidatedValue() any }); !ok || runtime.BindJSONValue(vb.ValidatedValue(), &body) != nil {
+			err = binder.BindBody(ctx, &body)
+		}
+	} else {
+		// A custom binder is installed on the Echo instance; defer to it
+		// entirely, since echo.Binder does not expose body-only binding and
+		// the binder may do more than decode (for example call ctx.Validate).
+		err = ctx.Bind(&body)
+	}
+	if err != nil {
+		return err
+	}
+	request.Body = &body
+
+	handler := func(ctx echo.Context, request interface{}) (interface{}, error) {
+		return sh.ssi.AcceptCheckpoints(ctx.Request().Context(), request.(AcceptCheckpointsRequestObject))
+	}
+	for _, middleware := range sh.middlewares {
+		handler = middleware(handler, "AcceptCheckpoints")
+	}
+
+	response, err := handler(ctx, request)
+
+	if err != nil {
+		return err
+	} else if validResponse, ok := response.(AcceptCheckpointsResponseObject); ok {
+		return validResponse.VisitAcceptCheckpointsResponse(ctx.Response())
 	} else if response != nil {
 		return fmt.Errorf("unexpected response type: %T", response)
 	}
@@ -11341,6 +11650,54 @@ func (sh *strictHandler) UndoCheckpoints(ctx echo.Context, group GroupPath) erro
 		return err
 	} else if validResponse, ok := response.(UndoCheckpointsResponseObject); ok {
 		return validResponse.VisitUndoCheckpointsResponse(ctx.Response())
+	} else if response != nil {
+		return fmt.Errorf("unexpected response type: %T", response)
+	}
+	return nil
+}
+
+// ImportGroup operation middleware
+func (sh *strictHandler) ImportGroup(ctx echo.Context, group GroupPath) error {
+	var request ImportGroupRequestObject
+
+	request.Group = group
+
+	var body ImportGroupJSONRequestBody
+	var err error
+	if binder, ok := ctx.Echo().Binder.(*echo.DefaultBinder); ok {
+		// A request validator built on kin-openapi's openapi3filter with
+		// KeepValidatedValue leaves the value it validated on the body. Bind
+		// that value, matching member names exactly, so the handler receives
+		// what was validated instead of a second, case-insensitive decode.
+		// Otherwise bind only the request body, so that path and query
+		// parameters are not also bound into the body struct.
+		if vb, ok := ctx.Request().Body.(interface{ ValidatedValue() any }); !ok || runtime.BindJSONValue(vb.ValidatedValue(), &body) != nil {
+			err = binder.BindBody(ctx, &body)
+		}
+	} else {
+		// A custom binder is installed on the Echo instance; defer to it
+		// entirely, since echo.Binder does not expose body-only binding and
+		// the binder may do more than decode (for example call ctx.Validate).
+		err = ctx.Bind(&body)
+	}
+	if err != nil {
+		return err
+	}
+	request.Body = &body
+
+	handler := func(ctx echo.Context, request interface{}) (interface{}, error) {
+		return sh.ssi.ImportGroup(ctx.Request().Context(), request.(ImportGroupRequestObject))
+	}
+	for _, middleware := range sh.middlewares {
+		handler = middleware(handler, "ImportGroup")
+	}
+
+	response, err := handler(ctx, request)
+
+	if err != nil {
+		return err
+	} else if validResponse, ok := response.(ImportGroupResponseObject); ok {
+		return validResponse.VisitImportGroupResponse(ctx.Response())
 	} else if response != nil {
 		return fmt.Errorf("unexpected response type: %T", response)
 	}

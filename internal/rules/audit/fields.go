@@ -56,6 +56,10 @@ func allFields(record any) (objectKey, fields) {
 		return objectKey{"member", r.Group, r.Subscription}, fields{"config": r.Config}
 	case *state.Checkpoint:
 		return objectKey{"checkpoint", r.Group, r.Subscription}, fields{"value": r.Value}
+	case *state.CheckpointAlarm:
+		if r.End == "accepted" {
+			return objectKey{"checkpoint", r.Group, r.Subscription}, fields{"accepted": true}
+		}
 	case *state.Placement:
 		return objectKey{"subscription", r.Group, r.Subscription}, placementFields(r)
 	case *state.Peer:

@@ -63,7 +63,21 @@ func Alarms() []Alarm {
 		peerAlarm(model.EventSubscriptionOrphaned, model.EventSubscriptionOrphanedEnded, "no subscription is orphaned"),
 		peerAlarm(model.EventSubscriptionOverdue, model.EventSubscriptionOverdueEnded, "no worker is overdue"),
 		peerAlarm(model.EventSubscriptionStuck, model.EventSubscriptionStuckEnded, "no worker is stuck"),
+		checkpointAlarm(model.EventSubscriptionRewound, model.EventSubscriptionRewoundEnded,
+			"no older checkpoint waits for a decision"),
+		checkpointAlarm(model.EventSubscriptionUnsaved, model.EventSubscriptionUnsavedEnded, "no save is refused"),
 	)
+}
+
+func checkpointAlarm(raised, ended model.EventType, resolved string) Alarm {
+	return Alarm{
+		Raised: raised, Ended: ended, Resolved: resolved,
+		Open: func(s *state.State, group string) int { return s.CheckpointAlarms.RaisedIn(group, raised).Len },
+		lasts: func(s *state.State, e *model.Event, sub string) bool {
+			a := s.CheckpointAlarms.Of(state.Name(e.Data.Group, sub), raised)
+			return a != nil && a.Raised && !a.Since.Truncate(time.Microsecond).After(e.Timestamp)
+		},
+	}
 }
 
 func peerAlarm(raised, ended model.EventType, resolved string) Alarm {

@@ -38,7 +38,7 @@ func (o *ownership) updateAlarm(events *batch) {
 		runsAgain := o.Phase == model.PhaseServing || finishes
 		if !runsAgain && !o.waitsUntil(due, "The alarm subscription.unserved is raised, unless it is served.") {
 			o.Unserved = true
-			events.add(o.Placement, model.EventSubscriptionUnserved, Obstacle(&o.d.State, o.Placement))
+			events.add(o.key(), model.EventSubscriptionUnserved, Obstacle(&o.d.State, o.Placement))
 		}
 	}
 }
@@ -82,7 +82,7 @@ func (o *ownership) excuseStop() {
 
 func (o *ownership) endAlarm(events *batch, reason string) {
 	if o.Unserved {
-		events.add(o.Placement, model.EventSubscriptionServed, reason)
+		events.add(o.key(), model.EventSubscriptionServed, reason)
 	}
 	o.DownSince = time.Time{}
 	o.StartEndedAt = time.Time{}
@@ -125,15 +125,15 @@ type batched struct {
 	data model.EventData
 }
 
-func (b *batch) add(x *state.Placement, kind model.EventType, reason string) {
+func (b *batch) add(k model.SubscriptionKey, kind model.EventType, reason string) {
 	if n := len(*b); n > 0 {
-		if last := &(*b)[n-1]; last.kind == kind && last.data.Group == x.Group && last.data.Reason == reason {
-			last.data.Subscriptions = append(last.data.Subscriptions, x.Subscription)
+		if last := &(*b)[n-1]; last.kind == kind && last.data.Group == k.Group && last.data.Reason == reason {
+			last.data.Subscriptions = append(last.data.Subscriptions, k.Subscription)
 			return
 		}
 	}
 	*b = append(*b, batched{kind, model.EventData{
-		Group: x.Group, Subscriptions: []string{x.Subscription}, Reason: reason,
+		Group: k.Group, Subscriptions: []string{k.Subscription}, Reason: reason,
 	}})
 }
 

@@ -3,7 +3,6 @@ package placement
 import (
 	"cmp"
 	"fmt"
-	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules/share"
@@ -15,7 +14,7 @@ import (
 
 // SaveCheckpoints stores a worker's checkpoints until the ledger entry has no more room for commands. It returns a
 // receipt for each one that it has dealt with, and deals with at least one.
-func (r Rules) SaveCheckpoints(d *state.Draft, who model.PeerKey, saves []model.Save) (receipts []model.Receipt) {
+func (r Rules) SaveCheckpoints(d *state.Draft, who model.Saver, saves []model.Save) (receipts []model.Receipt) {
 	for i := range saves {
 		if i > 0 && d.HalfFull() {
 			break
@@ -25,14 +24,14 @@ func (r Rules) SaveCheckpoints(d *state.Draft, who model.PeerKey, saves []model.
 	return receipts
 }
 
-func (r Rules) save(d *state.Draft, who model.PeerKey, s *model.Save) (refused string) {
+func (r Rules) save(d *state.Draft, who model.Saver, s *model.Save) (refused string) {
 	name := state.Name(who.Group, s.Subscription)
 	x := d.Placements.Get(name)
 	old := d.Checkpoints.Get(name)
 	c := *cmp.Or(old, &state.Checkpoint{Group: who.Group, Subscription: s.Subscription})
 	token := uint64(max(s.Token, 0))
 	switch {
-	case !maySave(x, state.Holder{ID: who.InstanceID, Token: token}, &c) || token <= d.VoidUpTo(who.Group):
+	case !maySave(x, state.Holder{ID: who.InstanceID, Token: token}, &c) || token <= voidFor(&d.State, who):
 		keepIfRestored(d, who, s)
 		return "the subscription has a newer owner or token"
 	case x.OfMember && !d.Wanted(who.Group, s.Subscription), token == x.RemovedToken:
@@ -48,11 +47,13 @@ func (r Rules) save(d *state.Draft, who model.PeerKey, s *model.Save) (refused s
 		if fault := model.CheckpointFault(*s.JSON); fault != "" {
 			return "its value " + fault
 		}
-		c.Value = valueOf(*s.JSON)
+		c.Value = model.CheckpointValue(*s.JSON)
 	}
 	if err := r.roomForCheckpoint(d, who.Group, old); err != nil {
+		noteUnsaved(d, x, err)
 		return err.Error()
 	}
+	endCheckpointAlarm(d, name, model.EventSubscriptionUnsaved, "saved")
 	if s.StepAgeSeconds != nil {
 		c.SteppedAt = d.Now.Add(-lengthOf(*s.StepAgeSeconds)).UTC()
 	}
@@ -83,13 +84,6 @@ func maySave(x *state.Placement, h state.Holder, c *state.Checkpoint) bool {
 	return h == state.Holder{ID: x.Last, Token: x.Token} || !x.Owned() && h == x.CutOff && h.Token >= c.Token
 }
 
-func valueOf(json string) string {
-	if strings.TrimSpace(json) == "null" {
-		return ""
-	}
-	return json
-}
-
 func (r Rules) roomForCheckpoint(d *state.Draft, group string, old *state.Checkpoint) error {
 	if old != nil {
 		return nil
@@ -118,30 +112,49 @@ func (r Rules) SetCheckpoint(d *state.Draft, k model.SubscriptionKey, value stri
 	return nil
 }
 
+// replaceCheckpoint makes the next step a first one.
 func (r Rules) replaceCheckpoint(d *state.Draft, k model.SubscriptionKey, value string, by model.FormerCause) error {
+	name := state.Name(k.Group, k.Subscription)
+	next := model.Checkpoint{Value: value}
+	old := d.Checkpoints.Get(name)
+	if old == nil || value == "" && d.Placements.Get(name) == nil {
+		return r.replaceProgress(d, k, next, nil, by)
+	}
+	next.SteppedAt = old.SteppedAt
+	return r.replaceProgress(d, k, next, stepAfresh(old.Step()), by)
+}
+
+// replaceProgress stores a checkpoint and its step, which may be nil. It restarts the subscription if that runs.
+func (r Rules) replaceProgress(
+	d *state.Draft, k model.SubscriptionKey, next model.Checkpoint, step *state.Step, by model.FormerCause,
+) error {
 	name := state.Name(k.Group, k.Subscription)
 	x := d.Placements.Get(name)
 	old := d.Checkpoints.Get(name)
-	if old != nil && old.Value != "" && old.Value != value {
+	endCheckpointAlarm(d, name, model.EventSubscriptionRewound, "replaced")
+	if old != nil && old.Value != "" && old.Value != next.Value {
 		keepFormer(d, formerOf(old, by))
 	}
-	if x == nil && value == "" {
+	if x == nil && next == (model.Checkpoint{}) && step == nil {
 		d.PutCheckpoint(name, nil)
 		return nil
 	}
 	if err := r.roomForCheckpoint(d, k.Group, old); err != nil {
 		return err
 	}
-	c := &state.Checkpoint{Group: k.Group, Subscription: k.Subscription, Token: d.Number, SavedAt: d.Now.UTC()}
-	c.Value = value
+	c := &state.Checkpoint{
+		Checkpoint: next, Group: k.Group, Subscription: k.Subscription, Token: d.Number, SavedAt: d.Now.UTC(),
+	}
 	if old != nil {
-		c.SteppedAt = old.SteppedAt
 		c.Rollout = old.Rollout
 	}
 	if x != nil {
 		c.Token = x.Token + 1
 	}
-	c.StoredStep = stepAfresh(old.Step(), c.Token)
+	if step != nil {
+		c.StoredStep = new(*step)
+		c.StoredStep.StepRun = state.StepRun{Token: c.Token}
+	}
 	d.PutCheckpoint(name, c)
 	if x != nil {
 		o := r.ownershipOf(d, x)
@@ -152,8 +165,13 @@ func (r Rules) replaceCheckpoint(d *state.Draft, k model.SubscriptionKey, value 
 	return nil
 }
 
-func addCheckpoint(g *model.Grant, x *state.Placement, c *state.Checkpoint) {
-	g.Checkpoint = &cmp.Or(c, &state.Checkpoint{}).Checkpoint
+func addCheckpoint(s *state.State, g *model.Grant, x *state.Placement) {
+	c := cmp.Or(s.Checkpoints.Get(x.Name()), &state.Checkpoint{})
+	g.Checkpoint = &c.Checkpoint
+	// The first heartbeat after an outage may have had no room for this value.
+	if run := x.CutOff; run.ID == x.Owner.ID && run.Token >= c.Token && run.Token > s.VoidUpTo(x.Group) {
+		g.Continues = run.Token
+	}
 	if step := c.Step(); step != nil {
 		g.Schedule = scheduleFor(x, step)
 	}

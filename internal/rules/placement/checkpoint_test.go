@@ -46,7 +46,8 @@ func saveOf(sub string, sequence int64) model.SaveID {
 }
 
 func (g stepping) saveAs(id string, s model.Save) (refused string) {
-	return g.SaveCheckpoints(g.d, model.PeerKey{Group: "g", InstanceID: id}, []model.Save{s})[0].Refused
+	who := model.Saver{PeerKey: model.PeerKey{Group: "g", InstanceID: id}}
+	return g.SaveCheckpoints(g.d, who, []model.Save{s})[0].Refused
 }
 
 func (g stepping) stored() model.Checkpoint { return g.d.Checkpoints.LookUp("g", "s").Checkpoint }

@@ -34,7 +34,15 @@ func keepFormer(d *state.Draft, f *state.Former) {
 	f.LostAt = d.Now.UTC()
 	d.PutFormer(f.Name(), f)
 	if d.Formers.In(f.Group).Len > maxFormers {
-		d.PutFormer(d.Formers.Oldest(f.Group).Name(), nil)
+		dropFormer(d, d.Formers.Oldest(f.Group))
+	}
+}
+
+// dropFormer deletes a value for which there is no room.
+func dropFormer(d *state.Draft, f *state.Former) {
+	d.PutFormer(f.Name(), nil)
+	if f.Cause == model.LostByRestore {
+		endCheckpointAlarm(d, state.Name(f.Group, f.Subscription), model.EventSubscriptionRewound, "expired")
 	}
 }
 
@@ -102,21 +110,31 @@ func keepBeforeRollout(d *state.Draft, x *state.Placement, old, c *state.Checkpo
 	}
 }
 
-// keepIfRestored keeps a refused value, if the store has voided its token or has never issued it.
-func keepIfRestored(d *state.Draft, who model.PeerKey, s *model.Save) {
+// keepIfRestored keeps a refused value that is newer than the stored one, if the store has voided its token or has
+// never issued it.
+func keepIfRestored(d *state.Draft, who model.Saver, s *model.Save) {
 	token := uint64(max(s.Token, 0))
-	_, unknown := d.Terms.GapOf(token)
-	if token == 0 || !unknown && token > d.VoidUpTo(who.Group) || !isValid(who, s) {
+	void := voidFor(&d.State, who)
+	_, skipped := d.Terms.GapOf(token)
+	unknown := skipped || token > d.Number
+	if token == 0 || !unknown && token > void || !isValid(who.PeerKey, s) {
 		return
 	}
 	f := &state.Former{
 		Group: who.Group, Subscription: s.Subscription, Cause: model.LostByRestore, Token: token, Sequence: s.Sequence,
-		SavedBy: who.InstanceID, Checkpoint: model.Checkpoint{Value: valueOf(*s.JSON)},
+		SavedBy: who.InstanceID, Checkpoint: model.Checkpoint{Value: model.CheckpointValue(*s.JSON)},
 	}
+	stored := cmp.Or(d.Checkpoints.LookUp(f.Group, f.Subscription), &state.Checkpoint{})
 	old := cmp.Or(d.Formers.Get(f.Name()), &state.Former{})
-	if cmp.Or(cmp.Compare(f.Token, old.Token), cmp.Compare(f.Sequence, old.Sequence)) > 0 {
-		keepFormer(d, f)
+	backupIsNewer := token < stored.Token && stored.Token <= void
+	cameLate := token < old.Token || token == old.Token && 0 < f.Sequence && f.Sequence <= old.Sequence
+	if f.Value == stored.Value || backupIsNewer || cameLate {
+		return
 	}
+	if token != old.Token {
+		noteRewind(d, f)
+	}
+	keepFormer(d, f)
 }
 
 // isValid checks a save for which no placement vouches.
@@ -162,6 +180,6 @@ func (r Rules) ForgetFormers(d *state.Draft) {
 		if f == nil {
 			return
 		}
-		d.PutFormer(f.Name(), nil)
+		dropFormer(d, f)
 	}
 }

@@ -35,6 +35,10 @@ func placementOf(d *state.Draft, group, sub string) *state.Placement {
 	if x := d.Placements.Get(state.Name(group, sub)); x != nil || !d.Wanted(group, sub) {
 		return x
 	}
+	return newPlacement(d, group, sub)
+}
+
+func newPlacement(d *state.Draft, group, sub string) *state.Placement {
 	return &state.Placement{Group: group, Subscription: sub, Phase: model.PhaseFree, Since: d.Now.UTC()}
 }
 
@@ -58,6 +62,7 @@ func (o *ownership) reconcile(events *batch, failures *failureBatch) {
 	o.restIfOutlived()
 	o.endWaits(events)
 	o.followMember()
+	o.followUnsaved()
 	o.checkPreparer()
 	o.noteCrashBetweenRuns()
 	switch {

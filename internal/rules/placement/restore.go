@@ -59,6 +59,15 @@ func revealedRestore(s *state.State, hb *model.Heartbeat) (gap state.Gap, reveal
 	return gap, s.Fleets.Get(hb.Group) != nil && s.VoidUpTo(hb.Group) < gap.LastSkipped
 }
 
+// voidFor is State.VoidUpTo, including a restore that this worker is the first to reveal. Its saves come before the
+// heartbeat that does so. If the users' own data has gone back too, they would skip work.
+func voidFor(s *state.State, who model.Saver) uint64 {
+	if gap, lost := s.Terms.GapOf(uint64(max(who.Follows, 0))); lost {
+		return max(s.VoidUpTo(who.Group), gap.LastSkipped)
+	}
+	return s.VoidUpTo(who.Group)
+}
+
 // DetectRestore checks whether a heartbeat reveals a restore. If so, it voids the group's tokens from before the gap.
 func (r Rules) DetectRestore(d *state.Draft, hb *model.Heartbeat) {
 	gap, revealed := revealedRestore(&d.State, hb)

@@ -102,7 +102,7 @@ func (r Rules) ServeList(s *state.State, now time.Time, who model.PeerKey, incar
 			list.Grants = append(list.Grants, g)
 		case !configOutdated(s, x):
 			g.Config = configOf(s, x)
-			addCheckpoint(&g, x, s.Checkpoints.Get(x.Name()))
+			addCheckpoint(s, &g, x)
 			list.Grants = append(list.Grants, g)
 		}
 	}

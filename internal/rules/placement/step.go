@@ -96,13 +96,12 @@ func applyReport(step *state.Step, report *model.StepReport, now time.Time) (new
 }
 
 // stepAfresh returns a step's record after an operator has replaced its checkpoint. The next step is a first one.
-func stepAfresh(old *state.Step, token uint64) *state.Step {
+func stepAfresh(old *state.Step) *state.Step {
 	if old == nil {
 		return nil
 	}
 	step := *old
 	step.Schedule = model.Schedule{Every: old.Every}
-	step.StepRun = state.StepRun{Token: token}
 	step.ReshapedIn = 0
 	return &step
 }

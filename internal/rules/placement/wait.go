@@ -42,7 +42,7 @@ func (o *ownership) expects(at time.Time, what string) {
 func (o *ownership) endWaits(events *batch) {
 	if o.Pause != nil && !o.Pause.Until.IsZero() && !o.waitsUntil(o.Pause.Until, "The pause ends.") {
 		o.endPause()
-		events.add(o.Placement, model.EventSubscriptionResumed, "expired")
+		events.add(o.key(), model.EventSubscriptionResumed, "expired")
 	}
 	if o.Resting && o.NotBefore.IsZero() { // a released version lets the sixth rest wait for an operator
 		o.NotBefore = o.Since.Add(choice.Rest(o.RestCount))

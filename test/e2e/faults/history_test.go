@@ -20,6 +20,9 @@ const (
 // The first two groups are named after their when_cut_off.
 const continuing, stopping, election = "continue", "stop", "election"
 
+// The workers of the group stepping print steps instead of runs, so it is in neither list.
+const stepping = "steps"
+
 var (
 	placedGroups = []string{continuing, stopping}
 	allGroups    = []string{continuing, stopping, election}
@@ -121,6 +124,8 @@ type episode struct {
 	promises map[string]promise
 	// storm is true if faults of workers and of the service overlap. No promise holds then, except for recovery.
 	storm bool
+	// repeatsSteps is true if the fault may keep checkpoints from being stored.
+	repeatsSteps bool
 }
 
 // promise is what the manual promises a group during a fault.
@@ -150,11 +155,14 @@ type history struct {
 	began    time.Time
 	lives    []*life
 	runs     []*run
+	steps    []step
 	episodes []*episode
 	// pauses holds the times in which an operator had paused some work.
 	pauses map[work][]span
 	// restored is when the store was restored, or never.
 	restored time.Duration
+	// backedUp is when the backup was complete.
+	backedUp time.Duration
 
 	// journal holds the events up to the last recovery before the restore, oldest first.
 	journal []event
@@ -196,5 +204,5 @@ func (f finding) timed() bool {
 // check returns all broken promises, except those that only the running world can show: see world.unrest.
 func (h *history) check() []finding {
 	return slices.Concat(h.checkTokens(), h.checkOverlaps(), h.checkGaps(), h.checkRestarts(),
-		h.checkDelivery(), h.checkEventOrder(), h.checkStaleness(), h.checkProcesses())
+		h.checkDelivery(), h.checkEventOrder(), h.checkStaleness(), h.checkProcesses(), h.checkSteps())
 }

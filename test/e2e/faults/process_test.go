@@ -74,22 +74,26 @@ func (p *process) follow(lines *bufio.Scanner) {
 	})
 }
 
-// record reads a line "start|stop NAME TOKEN MICROSECONDS PID".
+// record reads a line "start|stop NAME TOKEN MICROSECONDS PID", or "step NAME TOKEN MICROSECONDS CHECKPOINT".
 func (p *process) record(line string) {
 	var what, name string
 	var token, micros int64
-	var pid int
-	if _, err := fmt.Sscan(line, &what, &name, &token, &micros, &pid); err != nil {
+	var number int
+	if _, err := fmt.Sscan(line, &what, &name, &token, &micros, &number); err != nil {
 		p.w.t.Errorf("%s printed %q", p.label, line)
 		return
 	}
 	p.w.edit(func(h *history) {
 		at := time.UnixMicro(micros).Sub(h.began)
+		if what == "step" {
+			h.steps = append(h.steps, step{at, name, p.life, token, number})
+			return
+		}
 		if what == "start" {
 			started := &run{span: span{at, never}, work: work{p.group, name}, owner: p.life, token: token}
 			h.runs = append(h.runs, started)
-			if pid != p.cmd.Process.Pid {
-				go p.watchProgram(pid, started)
+			if number != p.cmd.Process.Pid {
+				go p.watchProgram(number, started)
 			}
 			return
 		}

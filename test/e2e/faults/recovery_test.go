@@ -42,6 +42,28 @@ func (w *world) unrest() (all []finding) {
 		all = append(all, w.comparePeers(group)...)
 		all = append(all, w.compareRoutes(group)...)
 	}
+	return slices.Concat(all, w.comparePeers(stepping), w.compareSteps())
+}
+
+// compareSteps demands that the owner of each name has made its newest step.
+func (w *world) compareSteps() (all []finding) {
+	claimed, err := w.ownersByAPI(stepping)
+	if err != nil {
+		return []finding{found("recovery", "%v", err)}
+	}
+	newest := map[string]string{}
+	w.edit(func(h *history) {
+		for _, s := range h.steps {
+			if w.now()-s.at < savedWithin {
+				newest[s.name] = describe(s.owner.id, s.token)
+			}
+		}
+	})
+	for _, each := range worksOf(stepping) {
+		if api := claimed[each.name]; api != newest[each.name] {
+			all = append(all, found("recovery", "%s has no recent step of %s", each, api))
+		}
+	}
 	return all
 }
 
@@ -140,7 +162,7 @@ func (w *world) comparePeers(group string) []finding {
 // forgetCrashes resumes all subscriptions. Otherwise the service would rightly suspect them of causing the test's
 // kills, and each fault's gap would depend on the faults before it.
 func (w *world) forgetCrashes() {
-	for _, group := range placedGroups {
+	for _, group := range append(placedGroups, stepping) {
 		for _, each := range worksOf(group) {
 			w.must("POST", each.path()+"/resume", nil, nil)
 		}

@@ -18,7 +18,7 @@ type round struct {
 }
 
 func inEachGroup(f workerFault) round {
-	return round{workers: map[string]workerFault{continuing: f, stopping: f, election: f}}
+	return round{workers: map[string]workerFault{continuing: f, stopping: f, election: f, stepping: f}}
 }
 
 // deck returns a function that draws cards. Every card comes once before any comes twice.
@@ -41,8 +41,11 @@ func (w *world) playFor(d time.Duration) {
 	drawPlaced := deck(rng, workerFaults)
 	placedOnly := func(f workerFault) bool { return f.placedOnly }
 	drawElected := deck(rng, slices.DeleteFunc(slices.Clone(workerFaults), placedOnly))
+	drawStepping := deck(rng, slices.DeleteFunc(slices.Clone(workerFaults), placedOnly))
 	ofWorkers := func() map[string]workerFault {
-		return map[string]workerFault{continuing: drawPlaced(), stopping: drawPlaced(), election: drawElected()}
+		return map[string]workerFault{
+			continuing: drawPlaced(), stopping: drawPlaced(), election: drawElected(), stepping: drawStepping(),
+		}
 	}
 	drawRound := deck(rng, []func() round{
 		func() round { return round{workers: ofWorkers()} },
@@ -60,6 +63,7 @@ func (w *world) playFor(d time.Duration) {
 func (w *world) playRestore() {
 	rng := rand.New(rand.NewPCG(w.seed, 2))
 	restore := w.store.node.BackUp(w.t)
+	w.edit(func(h *history) { h.backedUp = w.now() })
 	w.play(inEachGroup(terminate), rng)
 	w.collectEvents()
 	w.play(round{service: new(restoreOf(restore))}, rng)
@@ -73,7 +77,7 @@ func (w *world) play(r round, rng *rand.Rand) {
 	storm := r.service != nil && r.workers != nil
 	first := len(w.history.episodes)
 	var playing sync.WaitGroup
-	for i, group := range allGroups {
+	for i, group := range append(allGroups, stepping) {
 		fault, has := r.workers[group]
 		if !has {
 			continue
@@ -82,7 +86,13 @@ func (w *world) play(r round, rng *rand.Rand) {
 		playing.Go(func() {
 			hold(time.Duration(i) * stagger)
 			victim := w.victim(fault, group, own)
-			w.begin(&episode{row: fault.row, detail: victim.label, storm: storm}, fault.promise, group)
+			e := &episode{row: fault.row, detail: victim.label, storm: storm}
+			if group == stepping {
+				e.repeatsSteps = fault.row != terminate.row
+				w.begin(e, nil)
+			} else {
+				w.begin(e, fault.promise, group)
+			}
 			fault.play(victim, own)
 		})
 	}
@@ -94,7 +104,8 @@ func (w *world) play(r round, rng *rand.Rand) {
 		leader := w.leader()
 		victim := w.replicas[(leader+oneOf(own, 0, 0, 0, 1, 2))%len(w.replicas)]
 		detail := fmt.Sprintf("%s leads, and %s was drawn", w.replicas[leader].label, victim.label)
-		w.begin(&episode{row: r.service.row, detail: detail, storm: storm}, r.service.promise, allGroups...)
+		e := &episode{row: r.service.row, detail: detail, storm: storm, repeatsSteps: true}
+		w.begin(e, r.service.promise, allGroups...)
 		r.service.play(w, victim, own)
 	}
 	playing.Wait()

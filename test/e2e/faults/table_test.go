@@ -24,6 +24,9 @@ func (g *gapTable) add(h *history) {
 	g.faults += len(h.episodes)
 	g.runs += len(h.runs)
 	for _, e := range h.episodes {
+		if len(e.promises) == 0 {
+			continue
+		}
 		row := e.row
 		if e.storm {
 			row = "faults of three workers and of the service at once"

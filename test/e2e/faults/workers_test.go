@@ -108,8 +108,11 @@ func (s *slot) startAgain() {
 		env = append(env, "COORDSVC_TLS_CA_FILE="+s.w.cert.File)
 	}
 	mode := []string{"--each", offered, "--", p.goWorker, "{subscription}"}
-	if s.group == election {
+	switch s.group {
+	case election:
 		mode = []string{"--elect", "chief", "--", p.goWorker, "chief"}
+	case stepping:
+		mode = []string{"--each", offered, "--every", "1s", "--", "sh", "testdata/step.sh", "{subscription}"}
 	}
 	commands := map[string][]string{
 		"go":     {p.goWorker, s.group, id, version},

@@ -86,8 +86,9 @@ func newWorld(t *testing.T, p *programs, s setting) *world {
 		w.must("PUT", "/v1/workloads/"+group, object{"subscriptions": []string{declared}, "when_cut_off": group}, nil)
 		w.must("PUT", work{group, member}.path(), object{"config": 0}, nil)
 	}
+	w.must("PUT", "/v1/workloads/"+stepping, object{"subscriptions": []string{declared, member}}, nil)
 	rng := rand.New(rand.NewPCG(s.seed, 0))
-	for _, group := range allGroups {
+	for _, group := range append(allGroups, stepping) {
 		for i, rank := range rng.Perm(len(s.languages)) {
 			w.slots[group] = append(w.slots[group], w.newSlot(group, i, routes[rank%len(routes)], rng))
 		}
@@ -96,7 +97,7 @@ func newWorld(t *testing.T, p *programs, s setting) *world {
 	first := oneOf(rng, w.slots[election]...)
 	first.startNew()
 	within(patience, func() bool { return len(w.running(worksOf(election)[0])) > 0 })
-	for _, group := range allGroups {
+	for _, group := range append(allGroups, stepping) {
 		for _, each := range w.slots[group] {
 			if each != first {
 				each.startNew()

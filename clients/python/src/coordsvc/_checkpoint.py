@@ -43,6 +43,7 @@ class Checkpoint:
         self.stepped_at: float | None = None
         self.step = StepRecord()
         self.sent_at = -math.inf
+        self.unlisted = False  # a list has come without this grant
         self._hurry = hurry  # None without a worker
         self._lock = threading.Lock()
         self._has_saved = self._has_stepped = False
@@ -68,6 +69,13 @@ class Checkpoint:
         with self._lock:
             self.text = text
             self._has_saved = True
+            self._sequence += 1
+
+    def go_on_from(self, own: "Checkpoint") -> None:
+        """Take the value of this process's run that was cut off."""
+        self.text = own.text
+        self._has_saved = True
+        if not own.step.begun:  # a step sends it with its first report; an earlier save would delete the step's record
             self._sequence += 1
 
     def begin_period(self, at: float) -> None:

@@ -27,6 +27,9 @@ class Outbox:
         self.firsts = FirstSteps()
         self._running, self._member = running, member
         self._by_name: dict[str, Checkpoint] = {}
+        self._follows = 0
+        # The last values of grants that have ended without a stop order. A restored store may lack them.
+        self._lost: dict[str, Json] = {}
         # The next request leaves _pace after _sent_at, but not before _not_before, which the service sets.
         self._pace = math.inf
         self._sent_at = self._not_before = clock() - GATHERED
@@ -37,12 +40,17 @@ class Outbox:
         found = self._by_name.get(name)
         return found if found and found.token == token else None
 
-    def follow(self, grants: list[Json], takes_results: bool) -> None:
+    def follow(self, reply: Json, stops: dict[str, Json]) -> None:
         """Take the checkpoints of new grants, and drop those that neither a handler nor the service needs."""
+        grants = reply["serve"]
+        takes_results = reply.get("takes_results", False)
+        self._follows = reply["revision"]
         upgraded = takes_results and not self.takes_results
         self.takes_results = takes_results
-        listed = {grant["subscription"] for grant in grants}
+        listed = {grant["subscription"]: grant["fencing_token"] for grant in grants}
         for name, known in list(self._by_name.items()):
+            if not known.unlisted and listed.get(name) != known.token:
+                self._note_end(name, known, stops.get(name, {}))
             if name not in listed and name not in self._running and (self.ignored or not known.unsettled):
                 del self._by_name[name]
             elif upgraded and (known.step.begun or known.urgent):
@@ -53,6 +61,11 @@ class Outbox:
             if taken and "extra_step" in grant:
                 taken.step.ask_for_extra(grant["extra_step"])
 
+    def _note_end(self, name: str, known: Checkpoint, order: Json) -> None:
+        known.unlisted = True
+        if order.get("fencing_token") != known.token and known.text != "null":
+            self._lost[name] = {"subscription": name, "fencing_token": known.token, "sequence": 0, "json": known.text}
+
     def _adopt(self, grant: Json) -> Checkpoint | None:
         if (given := grant.get("checkpoint")) is None:
             return None
@@ -61,7 +74,12 @@ class Outbox:
             taken.stepped_at = clock() - given["step_age_seconds"]
         if "step" in given:
             taken.step.inherit(given["step"])
-        self._by_name[grant["subscription"]] = taken
+        name = grant["subscription"]
+        if (own := self.of(name, given.get("continues", 0))) and own.text != taken.text:
+            taken.go_on_from(own)
+        if self._lost.get(name, {}).get("json") == taken.text:
+            del self._lost[name]
+        self._by_name[name] = taken
         return taken
 
     def holding(self) -> list[str]:
@@ -103,6 +121,11 @@ class Outbox:
             else:
                 known.sent_at = now
                 saves.append(message)
+        for message in self._lost.values():
+            room -= len(json.dumps(message)) + 2
+            if room < 0:
+                break
+            saves.append(message)
         return saves
 
     def settle(self, reply: Json) -> None:
@@ -112,8 +135,12 @@ class Outbox:
         self.ignored = "saved" not in reply
         if self._failed_at is not None and clock() >= self._failed_at + CALL_PAUSE:
             self._failed_at = None
+        if self.ignored:
+            self._lost.clear()
         for receipt in reply.get("saved", []):
-            if known := self.of(receipt["subscription"], receipt["fencing_token"]):
+            if receipt["sequence"] == 0:
+                self._lost.pop(receipt["subscription"], None)
+            elif known := self.of(receipt["subscription"], receipt["fencing_token"]):
                 known.settle(receipt)
         if wait := reply.get("checkpoint_wait_seconds"):
             self._not_before = clock() + wait
@@ -147,6 +174,7 @@ class Outbox:
             member.hurry()
             return
         body: Json = {key: member.who[key] for key in ("group", "instance_id")}
+        body["follows"] = self._follows
         overlooked = self._waiting(lambda known: not known.urgent and clock() > known.sent_at + OVERLOOKED_AFTER)
         body["checkpoints"] = self._pack(names + overlooked)
         self._calling = True

@@ -116,13 +116,17 @@ class Placed(Member):
             "capacity": self._settings.capacity,
             "follows": self._follows,
             "subscriptions": sorted(serving),
-            "pending": sorted([*(granted - serving.keys()), *self._outbox.holding()]),
+            "pending": sorted([*(granted - serving.keys()), *filter(self._has_place_for, self._outbox.holding())]),
             "prepared": sorted(prepared) if self._settings.staged else None,
             "cannot": cannot,
             "work": {name: work for name, share in serving.items() if (work := share._work())},
             "unproved": sorted(name for name, share in serving.items() if share._unproved) or None,
             **self._outbox.describe(),
         }
+
+    def _has_place_for(self, name: str) -> bool:
+        """False for a lost name. Beside a full list, it would make the heartbeat too large."""
+        return not self._listed or name in self._listed or name in self._stops
 
     def settle(self, reply: Json) -> None:
         self._outbox.settle(reply)
@@ -139,7 +143,7 @@ class Placed(Member):
         self._listed = {grant["subscription"]: grant["fencing_token"] for grant in grants}
         self._grants = {grant["subscription"]: self._with_config(grant) for grant in grants}
         self._stops = {order["subscription"]: order for order in reply.get("stop", [])}
-        self._outbox.follow(reply["serve"], reply.get("takes_results", False))
+        self._outbox.follow(reply, self._stops)
         self._failed = {name: why for name, why in self._failed.items() if self._listed.get(name) == why[0]}
 
     def _with_config(self, grant: Json) -> Json:

@@ -1,5 +1,7 @@
 import io.github.coordsvc.client.Coordsvc;
 import io.github.coordsvc.client.Share;
+import io.github.coordsvc.client.Step;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 
@@ -9,6 +11,8 @@ class Faults {
     Coordsvc group = Coordsvc.group(args[0]).withInstanceId(args[1]);
     if (args[0].equals("election")) {
       group.election("chief").start(Faults::work);
+    } else if (args[0].equals("steps")) {
+      group.worker().label("version", args[2]).serve("s-{..}", Step.of(Faults::count).every(Duration.ofSeconds(1))).start();
     } else {
       group.worker().label("version", args[2]).serveStaged("s-{..}", Faults::staged).start();
     }
@@ -18,6 +22,13 @@ class Faults {
     long micros = ChronoUnit.MICROS.between(Instant.EPOCH, Instant.now());
     System.out.println(
         what + " " + share.subscription() + " " + share.token() + " " + micros + " " + ProcessHandle.current().pid());
+  }
+
+  static Object count(Share share) {
+    long last = share.checkpoint(Long.class).orElse(0L);
+    long micros = ChronoUnit.MICROS.between(Instant.EPOCH, Instant.now());
+    System.out.println("step " + share.subscription() + " " + share.token() + " " + micros + " " + last);
+    return last + 1;
   }
 
   static void work(Share share) throws InterruptedException {

@@ -2,7 +2,7 @@
 import { once } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
 
-const { Elector, run } = await import(process.env.FAULTS_PACKAGE);
+const { Elector, run, step } = await import(process.env.FAULTS_PACKAGE);
 const [group, instanceId, version] = process.argv.slice(2);
 const logger = { warn: (...words) => console.error(new Date().toISOString(), ...words) };
 
@@ -24,10 +24,18 @@ async function staged(share) {
   await work(share);
 }
 
+function count(share) {
+  const last = share.checkpoint ?? 0;
+  console.log(["step", share.subscription, share.token, Date.now() * 1000, last].join(" "));
+  return last + 1;
+}
+
 if (group === "election") {
   const terminated = new AbortController();
   process.once("SIGTERM", () => terminated.abort());
   await new Elector("chief", { group, instanceId, logger }).run(work, terminated);
+} else if (group === "steps") {
+  await run(step(count, { every: 1 }), "s-{..}", { group, instanceId, logger, labels: { version } });
 } else {
   await run(staged, "s-{..}", { group, instanceId, logger, labels: { version }, staged: true });
 }

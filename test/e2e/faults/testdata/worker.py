@@ -35,6 +35,12 @@ async def staged(share: coordsvc.Share) -> None:
     await work(share)
 
 
+async def count(share: coordsvc.Share) -> int:
+    last: int = share.checkpoint or 0
+    print("step", share.subscription, share.token, time.time_ns() // 1000, last, flush=True)
+    return last + 1
+
+
 async def stand() -> None:
     candidacy = asyncio.create_task(coordsvc.Elector("chief", group=group, instance_id=instance_id).run(work))
     asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, candidacy.cancel)
@@ -44,5 +50,8 @@ async def stand() -> None:
 
 if group == "election":
     asyncio.run(stand())
+elif group == "steps":
+    step = coordsvc.step(count, every=1)
+    coordsvc.run(step, "s-{..}", group=group, instance_id=instance_id, labels={"version": version})
 else:
     coordsvc.run(staged, "s-{..}", group=group, instance_id=instance_id, labels={"version": version}, staged=True)

@@ -27,6 +27,11 @@ func work(ctx context.Context, name string, token int64) {
 	say("stop", name, token)
 }
 
+func count(_ context.Context, s *client.Share, last int) (int, error) {
+	fmt.Println("step", s.Subscription, s.Token, time.Now().UnixMicro(), last)
+	return last + 1, nil
+}
+
 func main() {
 	ctx, cancel := client.UntilSignal(context.Background())
 	defer cancel()
@@ -41,7 +46,9 @@ func main() {
 		Group: os.Args[1], InstanceID: os.Args[2], Labels: map[string]string{"version": os.Args[3]},
 		Logger: slog.Default(),
 	}
-	if o.Group != "election" {
+	if o.Group == "steps" {
+		o.Handlers = map[string]client.Handler{"s-{..}": client.Step(client.StepOptions{Every: time.Second}, count)}
+	} else if o.Group != "election" {
 		o.Staged = true
 		o.Handlers = map[string]client.Handler{"s-{..}": func(ctx context.Context, s *client.Share) error {
 			if _, err := s.Own(ctx); err != nil {

@@ -16,6 +16,9 @@ final class Checkpoint {
   final StepRecord step = new StepRecord();
   double sentAt = Time.LONG_AGO;
 
+  /** A list has come without this grant. */
+  boolean unlisted;
+
   /** Is null without a worker. */
   private final DoubleConsumer hurry;
 
@@ -47,6 +50,16 @@ final class Checkpoint {
     synchronized (this) {
       text = json;
       hasSaved = true;
+      sequence++;
+    }
+  }
+
+  /** Takes the value of this process's run that was cut off. */
+  synchronized void goOnFrom(Checkpoint own) {
+    text = own.text();
+    hasSaved = true;
+    // A step sends it with its first report; an earlier save would delete the step's record.
+    if (!own.step.hasBegun()) {
       sequence++;
     }
   }

@@ -4,10 +4,10 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.Collectors;
 
 /**
  * Sends the checkpoints of a worker's grants, until the service has answered them. Only the {@link
@@ -32,6 +32,11 @@ final class Outbox {
   private final Member member;
   private final Set<String> running;
   private final Map<String, Checkpoint> byName = new HashMap<>();
+
+  /** The last values of grants that ended without a stop order. A restored store may lack them. */
+  private final Map<String, Map<String, Object>> lost = new HashMap<>();
+
+  private long follows;
 
   final FirstSteps firsts = new FirstSteps();
 
@@ -63,20 +68,41 @@ final class Outbox {
   }
 
   /** Takes the checkpoints of new grants, and drops those that are no longer needed. */
-  void follow(List<Fields> grants, boolean leaderTakesResults) {
-    Set<String> needed =
-        grants.stream().map(grant -> grant.text("subscription")).collect(Collectors.toSet());
+  void follow(Fields reply, Map<String, Fields> stops) {
+    follows = reply.integer("revision");
+    List<Fields> grants = reply.objects("serve");
+    Map<String, Fields> listed = new HashMap<>();
+    grants.forEach(grant -> listed.put(grant.text("subscription"), grant));
+    byName.forEach((name, known) -> noteEnd(name, known, listed.get(name), stops.get(name)));
+    Set<String> needed = new HashSet<>(listed.keySet());
     needed.addAll(running);
     needed.addAll(holding());
     byName.keySet().retainAll(needed);
-    boolean upgraded = leaderTakesResults && !takesResults;
-    takesResults = leaderTakesResults;
+    boolean upgraded = reply.is("takes_results") && !takesResults;
+    takesResults = reply.is("takes_results");
     if (upgraded) {
       byName.values().stream()
           .filter(known -> known.step.hasBegun() || known.isUrgent())
           .forEach(known -> known.tell(GATHERED));
     }
     grants.forEach(this::adopt);
+  }
+
+  private void noteEnd(String name, Checkpoint known, Fields grant, Fields order) {
+    if (known.unlisted || isAbout(grant, known)) {
+      return;
+    }
+    known.unlisted = true;
+    String json = known.text();
+    if (!isAbout(order, known) && !json.equals("null")) {
+      lost.put(
+          name,
+          Map.of("subscription", name, "fencing_token", known.token, "sequence", 0, "json", json));
+    }
+  }
+
+  private static boolean isAbout(Fields entry, Checkpoint known) {
+    return entry != null && entry.integer("fencing_token") == known.token;
   }
 
   private void adopt(Fields grant) {
@@ -90,6 +116,13 @@ final class Outbox {
       double steppedAt = Time.now() - given.number("step_age_seconds", Time.NEVER);
       known = new Checkpoint(token, text, steppedAt, this::hurry);
       known.step.inherit(Fields.of(given.all().get("step")));
+      Checkpoint own = of(name, given.integer("continues"));
+      if (own != null && !own.text().equals(text)) {
+        known.goOnFrom(own);
+      }
+      if (known.text().equals(lost.getOrDefault(name, Map.of()).get("json"))) {
+        lost.remove(name);
+      }
       byName.put(name, known);
     }
     if (known != null) {
@@ -135,7 +168,7 @@ final class Outbox {
     if (Time.now() >= notBefore) {
       unsettled(true).stream().filter(name -> !usesCall() || !isUrgent(name)).forEach(names::add);
     }
-    if (!names.isEmpty()) {
+    if (!names.isEmpty() || !lost.isEmpty()) {
       heartbeat.put("checkpoints", pack(names));
       heartbeat.put("flush", names.stream().anyMatch(this::isUrgent));
     }
@@ -148,7 +181,7 @@ final class Outbox {
     for (String name : names) {
       Checkpoint known = byName.get(name);
       Map<String, Object> message = known.message(name, takesResults);
-      room -= Json.write(message).getBytes(StandardCharsets.UTF_8).length + 1;
+      room -= bytesOf(message);
       if (room < 0) {
         known.makeUrgent();
       } else {
@@ -156,7 +189,18 @@ final class Outbox {
         saves.add(message);
       }
     }
+    for (Map<String, Object> message : lost.values()) {
+      room -= bytesOf(message);
+      if (room < 0) {
+        break;
+      }
+      saves.add(message);
+    }
     return saves;
+  }
+
+  private static int bytesOf(Map<String, Object> message) {
+    return Json.write(message).getBytes(StandardCharsets.UTF_8).length + 1;
   }
 
   /** Applies the answer to a request that had checkpoints. */
@@ -165,9 +209,14 @@ final class Outbox {
       Background.warn(Checkpoint.TOO_OLD);
     }
     ignored = !reply.has("saved");
+    if (ignored) {
+      lost.clear();
+    }
     for (Fields receipt : reply.objects("saved")) {
       Checkpoint known = of(receipt.text("subscription"), receipt.integer("fencing_token"));
-      if (known != null) {
+      if (receipt.integer("sequence") == 0) {
+        lost.remove(receipt.text("subscription"));
+      } else if (known != null) {
         known.settle(receipt);
       }
     }
@@ -209,6 +258,7 @@ final class Outbox {
     }
     Map<String, Object> body = member.message();
     body.remove("incarnation");
+    body.put("follows", follows);
     List<String> all = new ArrayList<>(names);
     unsettled(true).stream()
         .filter(name -> !isUrgent(name) && Time.now() > byName.get(name).sentAt + OVERLOOKED_AFTER)

@@ -108,6 +108,9 @@ final class Placed implements Work {
     heartbeat.put("subscriptions", serving);
     // In pending, a subscription without a token would count as a second owner.
     List<String> pending = new ArrayList<>(outbox.holding());
+    if (!listed.isEmpty()) { // beside a full list, a lost name would make the heartbeat too large
+      pending.removeIf(name -> !listed.containsKey(name) && !stops.containsKey(name));
+    }
     pending.addAll(namesOf(s -> s.grantedToken() != 0 && !serving.contains(s.subscription())));
     heartbeat.put("pending", pending);
     heartbeat.put("cannot", refusals());
@@ -162,7 +165,7 @@ final class Placed implements Work {
     listed = grants;
     stops.clear();
     reply.objects("stop").forEach(order -> stops.put(order.text("subscription"), order));
-    outbox.follow(reply.objects("serve"), reply.is("takes_results"));
+    outbox.follow(reply, stops);
     failed
         .entrySet()
         .removeIf(

@@ -1,0 +1,75 @@
+package coordinator
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strconv"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/placement"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+const maxImported = 1000
+
+// Import is a part of a group's export.
+type Import struct {
+	Group         string
+	Subscriptions []state.Exported
+	HighestToken  uint64
+	DryRun        bool
+}
+
+// Imported is its effect. NeedsHandoff is true if this cluster's tokens are below those of the export.
+type Imported struct {
+	placement.ImportCounts
+
+	NeedsHandoff bool
+}
+
+// Import takes several ledger entries. So after an error, a part may be stored, and the caller repeats it.
+func (c *Coordinator) Import(ctx context.Context, in Import) (Imported, error) {
+	err := cmp.Or(c.checkIDs(id{"/group", in.Group}), c.checkExported(in.Subscriptions))
+	if err != nil {
+		return Imported{}, err
+	}
+	v := c.View()
+	effect := Imported{placement.CountImport(v, c.opts.Now(), in.Group, in.Subscriptions), v.Number < in.HighestToken}
+	switch {
+	case in.DryRun:
+		return effect, nil
+	case effect.NeedsHandoff:
+		return effect, model.Invalid("/highest_token", "is above this cluster's fencing tokens. Hand leadership over, "+
+			"which raises them. If that does not help, this cluster's clock is behind the other's")
+	}
+	for rest := in.Subscriptions; err == nil && len(rest) > 0; {
+		left := rest
+		rest, err = commit(ctx, c, state.Name(in.Group, "members"), func(d *state.Draft) ([]state.Exported, error) {
+			return c.rules.Placement().Import(d, in.Group, left)
+		})
+	}
+	return effect, err
+}
+
+func (c *Coordinator) checkExported(all []state.Exported) error {
+	if len(all) > maxImported {
+		return model.Invalid("/subscriptions", fmt.Sprintf("has %d items; it may have %d", len(all), maxImported))
+	}
+	var wrong model.FieldErrors
+	for i := range all {
+		e := &all[i]
+		at := "/subscriptions/" + strconv.Itoa(i)
+		c.opts.Limits.CheckListed(&wrong, at, e.Member)
+		if fault := model.CheckpointFault(e.Checkpoint.Value); e.Checkpoint.Value != "" && fault != "" {
+			wrong.Add(at+"/checkpoint_json", fmt.Sprintf("of %.80q %s", e.Subscription, fault))
+		}
+		if e.Pause != nil && len(e.Pause.Reason) > maxPauseReason {
+			wrong.Add(at+"/pause_reason", fmt.Sprintf("may have %d bytes", maxPauseReason))
+		}
+		if e.Step != nil && min(e.Step.Every, e.Step.Took) < 0 {
+			wrong.Add(at+"/step", "has a negative duration")
+		}
+	}
+	return wrong.Err()
+}

@@ -1,0 +1,111 @@
+package placement
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// A subscription can run well, and still lose its progress. Two alarms say so.
+//
+//	alarm                 raised                                ends
+//	--------------------  ------------------------------------  ---------------------------------------------------
+//	subscription.rewound  when a worker has sent a value that   when an operator replaces or accepts the stored one,
+//	                      the store has lost                    or after rewoundFor
+//	subscription.unsaved  alert_after after a limit has         when a save is stored, or the subscription is
+//	                      refused a save                        paused, is retired, or no longer saves
+
+// rewoundFor is how long a rewind asks for a decision. By then, most subscriptions have repeated their work.
+const rewoundFor = time.Hour
+
+// savesWithin is the time after which a run without a refused save counts as one that saves nothing.
+const savesWithin = time.Minute
+
+func noteRewind(d *state.Draft, f *state.Former) {
+	a := &state.CheckpointAlarm{
+		Group: f.Group, Subscription: f.Subscription, Kind: model.EventSubscriptionRewound, Since: d.Now.UTC(),
+		Due: d.Now.UTC(),
+	}
+	d.PutCheckpointAlarm(a.Name(), a)
+}
+
+func noteUnsaved(d *state.Draft, x *state.Placement, refusal error) {
+	a := *cmp.Or(d.CheckpointAlarms.Of(x.Name(), model.EventSubscriptionUnsaved), &state.CheckpointAlarm{
+		Group: x.Group, Subscription: x.Subscription, Kind: model.EventSubscriptionUnsaved, Since: d.Now.UTC(),
+		Reason: refusal.Error(), Due: d.Now.Add(d.Workloads.Of(x.Group).AlertAfter).UTC(),
+	})
+	if a.Token != x.Token && x.Running() {
+		a.Token = x.Token
+		d.PutCheckpointAlarm(a.Name(), &a)
+	}
+}
+
+// followUnsaved ends that alarm if the subscription has nothing more to lose.
+func (o *ownership) followUnsaved() {
+	a := o.d.CheckpointAlarms.Of(o.Name(), model.EventSubscriptionUnsaved)
+	switch {
+	case a == nil:
+	case o.d.Checkpoints.Get(o.Name()) != nil:
+		endCheckpointAlarm(o.d, o.Name(), a.Kind, "saved")
+	case o.Pause != nil:
+		endCheckpointAlarm(o.d, o.Name(), a.Kind, "paused")
+	case !o.wanted || o.workload.WatchOnly,
+		o.Phase == model.PhaseServing && o.Token != a.Token && !o.waitsUntil(o.Since.Add(savesWithin), housekeeping):
+		endCheckpointAlarm(o.d, o.Name(), a.Kind, "retired")
+	}
+}
+
+// endCheckpointAlarm leaves the event to AnnounceCheckpointAlarms, which merges many into one.
+func endCheckpointAlarm(d *state.Draft, name string, kind model.EventType, reason string) {
+	switch a := d.CheckpointAlarms.Of(name, kind); {
+	case a == nil:
+	case a.Raised:
+		ending := *a
+		ending.End = reason
+		ending.Due = d.Now.UTC()
+		d.PutCheckpointAlarm(a.Name(), &ending)
+	default:
+		d.PutCheckpointAlarm(a.Name(), nil)
+	}
+}
+
+// AcceptRewinds ends the alarms of subscriptions that shall go on from their older values. It returns those that did
+// not fit into the ledger entry.
+func AcceptRewinds(d *state.Draft, group string, subs []string) (rest []string) {
+	for i, sub := range subs {
+		if i > 0 && d.HalfFull() {
+			return subs[i:]
+		}
+		endCheckpointAlarm(d, state.Name(group, sub), model.EventSubscriptionRewound, "accepted")
+	}
+	return nil
+}
+
+// AnnounceCheckpointAlarms raises and ends the alarms that are due.
+func AnnounceCheckpointAlarms(d *state.Draft) {
+	var events batch
+	for a := range state.WhileRoom(d, d.CheckpointAlarms.Due(d.Now)) {
+		k := model.SubscriptionKey{Group: a.Group, Subscription: a.Subscription}
+		if a.Raised {
+			events.add(k, a.Kind+"_ended", a.End)
+			d.PutCheckpointAlarm(a.Name(), nil)
+		} else {
+			events.add(k, a.Kind, a.Reason)
+			d.PutCheckpointAlarm(a.Name(), raised(*a))
+		}
+		events.emit(d, 1)
+	}
+	events.emit(d, 0)
+}
+
+func raised(a state.CheckpointAlarm) *state.CheckpointAlarm {
+	a.Raised = true
+	a.Due = time.Time{}
+	if a.Kind == model.EventSubscriptionRewound {
+		a.Due = a.Since.Add(rewoundFor)
+		a.End = "expired"
+	}
+	return &a
+}

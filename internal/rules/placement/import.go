@@ -1,0 +1,76 @@
+package placement
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// ImportCounts is the effect of an import. openapi.yaml describes the fields.
+type ImportCounts struct{ Members, Checkpoints, Pauses, Running int }
+
+// CountImport compares subscriptions of an export with those of a group.
+func CountImport(s *state.State, now time.Time, group string, all []state.Exported) (n ImportCounts) {
+	for i := range all {
+		e := &all[i]
+		name := state.Name(group, e.Subscription)
+		here := s.ExportOne(name)
+		if e.IsMember && (!here.IsMember || here.Config != e.Config) {
+			n.Members++
+		}
+		if e.Checkpoint.Value != here.Checkpoint.Value {
+			n.Checkpoints++
+		}
+		if addsPause(e, &here, now) {
+			n.Pauses++
+		}
+		if s.Placements.Get(name).Owned() {
+			n.Running++
+		}
+	}
+	return n
+}
+
+func addsPause(e, here *state.Exported, now time.Time) bool {
+	return e.Pause != nil && !e.Pause.EndsBefore(now) && (here.Pause == nil || here.Pause.EndsBefore(e.Pause.Until))
+}
+
+// Import stores subscriptions of an export, and returns those that did not fit into the ledger entry. All records of a
+// subscription share one entry, so that it cannot start without its checkpoint.
+func (r Rules) Import(d *state.Draft, group string, all []state.Exported) (rest []state.Exported, _ error) {
+	for i := range all {
+		if i > 0 && d.HalfFull() {
+			return all[i:], nil
+		}
+		if err := r.importOne(d, group, &all[i]); err != nil {
+			return nil, err
+		}
+	}
+	return nil, nil
+}
+
+func (r Rules) importOne(d *state.Draft, group string, e *state.Exported) error {
+	name := state.Name(group, e.Subscription)
+	isNewMember := e.IsMember && d.Members.Get(name) == nil
+	if isNewMember || e.Pause != nil && placementOf(d, group, e.Subscription) == nil {
+		if err := r.roomToDeclare(d, group, 1); err != nil {
+			return err
+		}
+	}
+	if e.IsMember {
+		putMember(d, group, e.Member, &model.MemberCounts{})
+	}
+	here := d.ExportOne(name)
+	if addsPause(e, &here, d.Now) { // its workers may not have offered the name yet
+		o := r.ownershipOf(d, cmp.Or(d.Placements.Get(name), newPlacement(d, group, e.Subscription)))
+		o.pause(e.Pause.Reason, e.Pause.Until)
+		d.PutPlacement(name, o.Placement)
+	}
+	if !e.HasProgress() && !here.HasProgress() {
+		return nil
+	}
+	k := model.SubscriptionKey{Group: group, Subscription: e.Subscription}
+	return r.replaceProgress(d, k, e.Checkpoint, e.Step, model.LostByOperator)
+}

@@ -1,0 +1,59 @@
+package state
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+)
+
+// Exported is what a subscription takes along to another store.
+type Exported struct {
+	model.Member
+
+	IsMember   bool
+	Checkpoint model.Checkpoint
+	// Pause and Step may be nil.
+	Pause *Pause
+	Step  *Step
+}
+
+// Export returns a group's subscriptions in the order of their names, and counts those with an owner.
+func (s *State) Export(group string) (all []Exported, owned int) {
+	names := map[string]bool{}
+	for name := range s.Members.All(group) {
+		names[name] = true
+	}
+	for name := range s.Checkpoints.All(group) {
+		names[name] = true
+	}
+	for name, x := range s.Placements.All(group) {
+		names[name] = true
+		if x.Owned() {
+			owned++
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(names)) {
+		all = append(all, s.ExportOne(name))
+	}
+	return all, owned
+}
+
+// ExportOne takes the name of a placement. That need not exist.
+func (s *State) ExportOne(name string) Exported {
+	c := cmp.Or(s.Checkpoints.Get(name), &Checkpoint{})
+	e := Exported{Checkpoint: c.Checkpoint, Step: c.Step()}
+	_, e.Subscription = SplitName(name)
+	if m := s.Members.Get(name); m != nil {
+		e.IsMember = true
+		e.Config = m.Config
+	}
+	if x := s.Placements.Get(name); x != nil {
+		e.Pause = x.Pause
+	}
+	return e
+}
+
+// HasProgress reports whether the subscription has a checkpoint or a schedule.
+func (e *Exported) HasProgress() bool { return e.Checkpoint != model.Checkpoint{} || e.Step != nil }

@@ -1,0 +1,55 @@
+//go:build e2e
+
+package e2e
+
+import (
+	"fmt"
+	"net/http"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+)
+
+func TestOneGroupIsRestoredFromABackupWithoutTheOthers(t *testing.T) {
+	t.Parallel()
+	s := serve(t, t.TempDir())
+	const value = `{"id":1790000000000000200,"page":"<7>"}`
+	s.call(http.StatusOK, http.MethodPut, "/v1/workloads/g", object{"subscriptions": []string{"s"}, "place": false})
+	s.prints("workload", "add", "g", "t-1", "t-2", "--config", value)
+	s.prints("workload", "checkpoint", "g", "t-1", "--set", value)
+	s.prints("workload", "pause", "g", "t-2", "--reason", "unpaid", "--for", "2h")
+	before := s.get("/v1/workloads/g/export")
+	backup := filepath.Join(t.TempDir(), "backup")
+	s.prints("store", "backup", backup)
+
+	s.prints("workload", "remove", "g", "t-2")
+	s.prints("workload", "delete", "g")
+	for _, name := range [][]string{{"g", "s"}, {"g", "t-1"}, {"g", "z-newer"}, {"other", "s"}} {
+		s.prints("workload", "checkpoint", name[0], name[1], "--set", "9")
+	}
+	text := operate(t, s.url, "workload", "export", "g", "--from-backup", backup).out
+	for cause, file := range map[string]string{
+		"--from-backup":       "--file=" + backup,
+		"not a complete file": savedAs(t, text[:len(text)/2]),
+		"checkpoint-json":     savedAs(t, strings.Replace(text, "checkpoint_json", "checkpoint-json", 1)),
+		`an export of "h"`:    savedAs(t, strings.Replace(text, `"g"`, `"h"`, 1)),
+		"nothing was changed": savedAs(t, strings.Replace(text, `"continue"`, `"go on"`, 1)),
+	} {
+		assert.Contains(t, operate(t, s.url, "workload", "import", "g", file).err, cause)
+	}
+	file := savedAs(t, "\ufeff"+strings.ReplaceAll(text, "\n", "\r\n"))
+	for _, dryRun := range []string{"--dry-run", "--dry-run=false"} {
+		result := operate(t, s.url, "workload", "import", "g", file, dryRun)
+		assert.Contains(t, result.out, "1 members added or changed, 2 checkpoints changed, 1 paused")
+		assert.Contains(t, result.err, "z-newer")
+	}
+	s.prints("workload", "checkpoint", "g", "z-newer", "--clear")
+	after := s.get("/v1/workloads/g/export")
+	assert.Equal(t, before["workload"], after["workload"])
+	assert.Equal(t, before["subscriptions"], after["subscriptions"])
+	assert.EqualValues(t, 9, s.get("/v1/workloads/other/checkpoints/s")["value"])
+	assert.Regexp(t, `operator \S+ 9$`, s.prints("workload", "checkpoint", "g", "t-1", "--history"))
+	assert.Contains(t, fmt.Sprint(s.get("/v1/audit")), "workload.import")
+}
