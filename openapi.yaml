@@ -4920,7 +4920,7 @@ components:
         checkpoints: {type: integer, description: 'Those that get another value.'}
         pauses: {type: integer, description: 'Those that are new.'}
         running: {type: integer, description: 'The subscriptions that have an owner here.'}
-        needs_handoff: {type: boolean, description: "This cluster's tokens are too low. `POST /v1/leader/handoff` raises them, because a new leader takes them from its clock."}
+        needs_handoff: {type: boolean, description: "The export is from another cluster, whose tokens may be higher. `POST /v1/leader/handoff` raises this one's, because a new leader takes them from its clock."}
     AcceptRequest:
       type: object
       required: [pattern]

@@ -94,6 +94,14 @@ func (c *checkpoint) save(text string) {
 	c.sequence++
 }
 
+// unlist gives a value a last chance that a limit has refused, or that no step has sent yet.
+func (c *checkpoint) unlist() {
+	c.unlisted = true
+	if c.hasSaved && (c.sequence == 0 || c.refusal != "") {
+		c.sequence++
+	}
+}
+
 // goOnFrom takes the value of this process's run that was cut off.
 func (c *checkpoint) goOnFrom(own *checkpoint) {
 	c.value = own.value

@@ -38,7 +38,7 @@ func (o *outbox) noteLosses(s *shares) {
 		if c.unlisted || s.listed[name] == c.token {
 			continue
 		}
-		c.unlisted = true
+		c.unlist()
 		if s.stops[name].FencingToken != c.token && c.value != "" {
 			o.lost[name] = rest.CheckpointSave{Subscription: name, FencingToken: c.token, JSON: new(c.value)}
 		}

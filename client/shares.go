@@ -132,9 +132,9 @@ func (s *shares) describe(m *rest.HeartbeatRequest, o *Options) {
 	m.CrashCause = unlessZero(clipReason(o.CrashCause))
 }
 
-// hasNoPlaceFor is true for a lost name. Beside a full list, it would make the heartbeat too large.
+// hasNoPlaceFor is true for a lost name. Beside a full list, version c0572bf would refuse the heartbeat.
 func (s *shares) hasNoPlaceFor(name string) bool {
-	return len(s.listed) > 0 && s.listed[name] == 0 && s.stops[name].FencingToken == 0
+	return !s.outbox.takesResults && len(s.listed) > 0 && s.listed[name] == 0 && s.stops[name].FencingToken == 0
 }
 
 // applyList takes the list of an answer. The lock is held, and the answer is noted.

@@ -26,7 +26,7 @@ func Export(s *state.State, group string, takenAt time.Time) (apigen.GroupExport
 	}
 	all, running := s.Export(group)
 	out := apigen.GroupExport{
-		Format: model.ExportFormat, Group: group, TakenAt: shown(takenAt), HighestToken: signed(s.Number),
+		Format: model.ExportFormat, Group: group, TakenAt: shown(takenAt), HighestToken: signed(s.NewestEntry()),
 		Running: running, Subscriptions: each(all, exportedBody),
 	}
 	if w := s.Workloads.Get(group); w != nil {

@@ -153,6 +153,9 @@ func (x *extremist) send(op *operation, body any, chosen ...choice) (accepted bo
 	query := url.Values{"group": {"orders"}}
 	var header []string
 	about := fields{"group": "orders", "instance_id": id, "target_instance_id": id, "subscriptions": []string{"x"}}
+	if strings.HasSuffix(op.template, "/import") {
+		about["subscriptions"] = []any{map[string]any{"subscription": "x", "pause_reason": "r"}}
+	}
 	for key, value := range about {
 		if op.fields[key] != nil {
 			body = with(body, []string{key}, value)

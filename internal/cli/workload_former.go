@@ -32,7 +32,7 @@ func (f *formerFlags) register(cmd *cobra.Command) {
 }
 
 func (f *formerFlags) run(ctx context.Context, client *clientFlags, args []string, replaces bool) error {
-	path := workloadPath(args[0]) + "/former-checkpoints"
+	path := formersPath(args[0])
 	body := rest.UndoRequest{
 		Pattern: strings.Join(args[1:], ""), Cause: new(strings.ToLower(strings.TrimSpace(f.cause))),
 		WithinSeconds: new(f.within.Seconds()),
@@ -44,7 +44,7 @@ func (f *formerFlags) run(ctx context.Context, client *clientFlags, args []strin
 		return usageError("for former values, give one of --history, --undo and --accept, and neither --set nor --clear")
 	case f.history:
 		client.warnOfUnknownGroups(ctx, args[0])
-		return listFormers(ctx, client, path, body)
+		return listFormers(ctx, client, args[0], body)
 	case body.Pattern == "":
 		return usageError("--undo needs a name, a range such as 'tenant-{..}', or '{..}' for the whole group")
 	}
@@ -60,6 +60,8 @@ func (f *formerFlags) run(ctx context.Context, client *clientFlags, args []strin
 	return client.printJSON(got)
 }
 
+func formersPath(group string) string { return workloadPath(group) + "/former-checkpoints" }
+
 func acceptRewinds(ctx context.Context, client *clientFlags, path, pattern string) error {
 	call := request{method: http.MethodPost, path: path + "/accept", body: rest.AcceptRequest{Pattern: pattern}}
 	got, err := callFor[decoded[rest.AcceptReply]](ctx, client, call)
@@ -70,20 +72,29 @@ func acceptRewinds(ctx context.Context, client *clientFlags, path, pattern strin
 	return client.printJSON(got)
 }
 
-func listFormers(ctx context.Context, client *clientFlags, path string, which rest.UndoRequest) error {
+func listFormers(ctx context.Context, client *clientFlags, group string, which rest.UndoRequest) error {
 	query := url.Values{"pattern": {cmp.Or(which.Pattern, "{..}")}}
 	query.Set("within_seconds", fmt.Sprint(*which.WithinSeconds))
 	if *which.Cause != "" {
 		query.Set("cause", *which.Cause)
 	}
-	all, err := getAll[rest.FormerCheckpoint](ctx, client, path, query)
+	all, err := getAll[rest.FormerCheckpoint](ctx, client, formersPath(group), query)
 	if err != nil {
 		return err
 	}
-	rows := table{{"SUBSCRIPTION", "CAUSE", "LOST", "VALUE"}}
+	stored, err := getAll[rest.Checkpoint](ctx, client, checkpointsPath(group), url.Values{})
+	if err != nil {
+		return err
+	}
+	now := map[string]string{}
+	for _, c := range stored {
+		now[c.value.Subscription] = checkpointText(c.value.Value)
+	}
+	rows := table{{"SUBSCRIPTION", "CAUSE", "LOST", "VALUE", "NOW"}}
 	for _, f := range all {
 		lost := f.value.LostAt.Format(time.RFC3339)
-		rows = append(rows, []any{f.value.Subscription, f.value.Cause, lost, checkpointText(f.value.Value)})
+		name := f.value.Subscription
+		rows = append(rows, []any{name, f.value.Cause, lost, checkpointText(f.value.Value), now[name]})
 	}
 	client.printf("%s", rows)
 	return client.printJSON(all)

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"io"
 	"net/http"
@@ -24,7 +25,9 @@ const importedAtOnce = 60
 type groupImport struct {
 	client *clientFlags
 	group  string
-	file   rest.GroupExport
+	// here is the group before the import.
+	file, here rest.GroupExport
+	listed     map[string]*rest.ExportedSubscription
 }
 
 func workloadImportCommand(s *streams) *cobra.Command {
@@ -37,7 +40,7 @@ func workloadImportCommand(s *streams) *cobra.Command {
 		Long: `Store the workload, members, pauses, checkpoints and schedules of an export. Running handlers restart with them.
 It removes no member, and ends no pause. A replaced checkpoint stays as a former value, with the cause operator.
 
-If this cluster's fencing tokens are below those of the export, it first hands leadership over, which raises them.`,
+If the export is from another cluster, it first hands leadership over, which raises this cluster's fencing tokens.`,
 		Example: "  coordsvc workload import pollers -f pollers.json --dry-run",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			in.group = args[0]
@@ -75,6 +78,13 @@ func (in *groupImport) read(path string, stdin io.Reader) error {
 		return usageError(`%s is an export of %q, not of %q; to rename the group, change "group" in the file`,
 			path, in.file.Group, in.group)
 	}
+	in.listed = map[string]*rest.ExportedSubscription{}
+	for i, e := range in.file.Subscriptions {
+		if in.listed[e.Subscription] != nil {
+			return usageError("%s has %q twice", path, e.Subscription)
+		}
+		in.listed[e.Subscription] = &in.file.Subscriptions[i]
+	}
 	return nil
 }
 
@@ -84,7 +94,13 @@ func (in *groupImport) run(ctx context.Context, dryRun bool) error {
 	if err != nil {
 		return fmt.Errorf("nothing was changed: %w", err)
 	}
-	in.warn(ctx, effect, dryRun)
+	here, err := downloadExport(ctx, in.client, in.group)
+	if err != nil && !notFound(err) {
+		return err
+	}
+	in.here = here.value
+	in.warnOfEffect(effect, dryRun)
+	in.warnOfDifferences()
 	if !dryRun {
 		if err := in.store(ctx, effect.NeedsHandoff); err != nil {
 			return err
@@ -99,7 +115,14 @@ func (in *groupImport) run(ctx context.Context, dryRun bool) error {
 func (in *groupImport) store(ctx context.Context, needsHandoff bool) error {
 	if needsHandoff {
 		if _, err := in.client.call(ctx, http.MethodPost, "/v1/leader/handoff", nil); err != nil {
-			return fmt.Errorf("nothing was imported. Have an operator of all groups POST /v1/leader/handoff: %w", err)
+			in.client.streams.warnf("an operator of all groups must POST /v1/leader/handoff before workers start: %v", err)
+		}
+	}
+	if in.here.Workload == nil && in.file.Workload != nil { // members must not start under the default settings
+		settings := *in.file.Workload
+		settings.Subscriptions = []string{}
+		if _, err := in.client.call(ctx, http.MethodPut, workloadPath(in.group), settings); err != nil {
+			return err
 		}
 	}
 	if _, err := in.send(ctx, false); err != nil {
@@ -119,7 +142,7 @@ func (in *groupImport) send(ctx context.Context, dryRun bool) (total rest.Import
 			body: rest.ImportRequest{HighestToken: in.file.HighestToken, DryRun: &dryRun, Subscriptions: part},
 		})
 		if err != nil {
-			return total, fmt.Errorf("after the file's first %d subscriptions, %w", i*importedAtOnce, err)
+			return total, fmt.Errorf("in the part of the file from /subscriptions/%d on, %w", i*importedAtOnce, err)
 		}
 		total.Members += got.Members
 		total.Checkpoints += got.Checkpoints
@@ -134,7 +157,7 @@ func (in *groupImport) send(ctx context.Context, dryRun bool) (total rest.Import
 	return total, err
 }
 
-func (in *groupImport) warn(ctx context.Context, effect rest.ImportReply, dryRun bool) {
+func (in *groupImport) warnOfEffect(effect rest.ImportReply, dryRun bool) {
 	warnf := in.client.streams.warnf
 	if dryRun {
 		warnf("this is a dry run: it changes nothing, and checks no quota")
@@ -145,25 +168,26 @@ func (in *groupImport) warn(ctx context.Context, effect rest.ImportReply, dryRun
 	if effect.Running > 0 {
 		warnf("%d of the subscriptions run here; the import restarts them from the file's checkpoints", effect.Running)
 	}
-	got, _ := downloadExport(ctx, in.client, in.group) // a new group has none
-	here := got.value
-	if here.Workload != nil && in.file.Workload != nil && !reflect.DeepEqual(here.Workload, in.file.Workload) {
-		warnf("the import replaces a workload with other names or settings; `coordsvc workload get` prints that")
-	}
-	if others := namesOnlyIn(&here, &in.file); len(others) > 0 {
-		warnf("%d subscriptions are not in the file, and keep their checkpoints: %q", len(others), firstNames(others))
-	}
 }
 
-func namesOnlyIn(here, file *rest.GroupExport) (names []string) {
-	listed := map[string]bool{}
-	for _, e := range file.Subscriptions {
-		listed[e.Subscription] = true
-	}
-	for _, e := range here.Subscriptions {
-		if !listed[e.Subscription] {
-			names = append(names, e.Subscription)
+func (in *groupImport) warnOfDifferences() {
+	warn := func(names []string, what string) {
+		if len(names) > 0 {
+			in.client.streams.warnf("%d subscriptions %s: %q", len(names), what, firstNames(names))
 		}
 	}
-	return names
+	var others, paused []string
+	for _, e := range in.here.Subscriptions {
+		if given := in.listed[e.Subscription]; given == nil {
+			others = append(others, e.Subscription)
+		} else if e.PauseReason != nil && given.PauseReason == nil {
+			paused = append(paused, e.Subscription)
+		}
+	}
+	warn(others, "are not in the file, and keep their checkpoints")
+	warn(paused, "stay paused until you resume them")
+	if old, next := in.here.Workload, in.file.Workload; old != nil && next != nil && !reflect.DeepEqual(old, next) {
+		text, _ := json.Marshal(old) // it was decoded from JSON
+		in.client.streams.warnf("the file's workload has other names or settings, and replaces %s", text)
+	}
 }

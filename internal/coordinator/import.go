@@ -21,7 +21,7 @@ type Import struct {
 	DryRun        bool
 }
 
-// Imported is its effect. NeedsHandoff is true if this cluster's tokens are below those of the export.
+// Imported is its effect. NeedsHandoff is true if this cluster's tokens may be below those of the export's cluster.
 type Imported struct {
 	placement.ImportCounts
 
@@ -35,11 +35,13 @@ func (c *Coordinator) Import(ctx context.Context, in Import) (Imported, error) {
 		return Imported{}, err
 	}
 	v := c.View()
-	effect := Imported{placement.CountImport(v, c.opts.Now(), in.Group, in.Subscriptions), v.Number < in.HighestToken}
+	tooLow := v.Number < in.HighestToken
+	_, foreign := v.Terms.GapOf(in.HighestToken) // that cluster may have issued higher ones since the export
+	effect := Imported{placement.CountImport(v, c.opts.Now(), in.Group, in.Subscriptions), tooLow || foreign}
 	switch {
 	case in.DryRun:
 		return effect, nil
-	case effect.NeedsHandoff:
+	case tooLow:
 		return effect, model.Invalid("/highest_token", "is above this cluster's fencing tokens. Hand leadership over, "+
 			"which raises them. If that does not help, this cluster's clock is behind the other's")
 	}
@@ -60,7 +62,7 @@ func (c *Coordinator) checkExported(all []state.Exported) error {
 	for i := range all {
 		e := &all[i]
 		at := "/subscriptions/" + strconv.Itoa(i)
-		c.opts.Limits.CheckListed(&wrong, at, e.Member)
+		c.opts.Limits.CheckListed(&wrong, at, e.Member, e.IsMember)
 		if fault := model.CheckpointFault(e.Checkpoint.Value); e.Checkpoint.Value != "" && fault != "" {
 			wrong.Add(at+"/checkpoint_json", fmt.Sprintf("of %.80q %s", e.Subscription, fault))
 		}

@@ -9,7 +9,7 @@ import (
 )
 
 // safeInShell matches the names that a person can paste into a command without quotes.
-var safeInShell = regexp.MustCompile(`^\w[\w./:-]{0,60}$`)
+var safeInShell = regexp.MustCompile(`^\w[\w./:-]{0,50}$`)
 
 func rewound(s *state.State, _ time.Time, group string) Trouble {
 	t := ofCheckpoints(s, group, model.EventSubscriptionRewound, " back at an older value")
@@ -19,8 +19,9 @@ func rewound(s *state.State, _ time.Time, group string) Trouble {
 	if !safeInShell.MatchString(group) {
 		group = "GROUP"
 	}
-	t.Cause = "the store was restored or emptied. Only if your own data did not go back too, run `coordsvc workload " +
-		"checkpoint " + group + " '{..}' --undo --cause restore --within 2h`. Otherwise end this alarm with --accept"
+	t.Cause = "the store was restored or replaced. Run `coordsvc workload checkpoint " + group + " '{..}' " +
+		"--cause restore --within 2h` with --history. If those values are further on, and your own data did not go " +
+		"back too, use --undo. Otherwise use --accept"
 	return t
 }
 

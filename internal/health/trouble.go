@@ -55,6 +55,9 @@ func unserved(s *state.State, now time.Time, group string) Trouble {
 
 func orphaned(s *state.State, _ time.Time, group string) Trouble {
 	t := ofPeers(s, group, model.EventSubscriptionOrphaned, "subscription", " orphaned", notTakenOver)
+	if t.Count > 0 && !s.UsesClaims(group) {
+		t.Cause = "the store has lost these members; add them again"
+	}
 	if n := s.PeerAlarms.InCrashLoops(group); n > 0 {
 		t.Cause = partly(crashes, n, t.Count)
 	}

@@ -82,8 +82,10 @@ func (l Limits) CheckMemberEdit(group string, e MemberEdit) error {
 }
 
 // CheckListed validates one subscription of a request's list.
-func (l Limits) CheckListed(wrong *FieldErrors, pointer string, m Member) {
+func (l Limits) CheckListed(wrong *FieldErrors, pointer string, m Member, isMember bool) {
 	l.id(wrong, pointer+"/subscription", m.Subscription)
-	checkPlain(wrong, pointer+"/subscription", m)
-	checkConfig(wrong, pointer+"/config", m)
+	if isMember {
+		checkPlain(wrong, pointer+"/subscription", m)
+		checkConfig(wrong, pointer+"/config", m)
+	}
 }

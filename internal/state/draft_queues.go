@@ -111,6 +111,7 @@ func (d *Draft) MarkAllDirty() {
 		}
 	}
 	d.markAlarmedPeers()
+	d.markAlarmedCheckpoints()
 	restored := d.Terms.FollowsRestore()
 	for name, p := range d.Peers.All() {
 		if restored {

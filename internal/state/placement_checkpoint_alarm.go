@@ -73,3 +73,9 @@ func (t *CheckpointAlarms) Due(now time.Time) iter.Seq[*CheckpointAlarm] {
 func (d *Draft) PutCheckpointAlarm(name string, a *CheckpointAlarm) {
 	put(d, &d.CheckpointAlarms.Table, name, a)
 }
+
+func (d *Draft) markAlarmedCheckpoints() {
+	for _, a := range d.CheckpointAlarms.All() {
+		d.MarkPlacement(Name(a.Group, a.Subscription))
+	}
+}

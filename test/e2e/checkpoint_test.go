@@ -164,7 +164,7 @@ func TestOneCommandUndoesAWrongSync(t *testing.T) {
 	s.prints("workload", "checkpoint", "g", "t-1", "--set", "0")
 	s.prints("workload", "sync", "g", savedAs(t, "t-1"), "--force")
 	s.prints("workload", "add", "g", "t-{1..100}")
-	assert.Regexp(t, `VALUE t-99 removal \S+ 99$`, s.prints("workload", "checkpoint", "g", "t-99", "--history"))
+	assert.Regexp(t, `NOW t-99 removal \S+ 99 -$`, s.prints("workload", "checkpoint", "g", "t-99", "--history"))
 	assert.Contains(t, operate(t, s.url, "workload", "checkpoint", "g", "t-{..}", "--undo").err, "operator removal")
 	assert.Equal(t, "99 brought back", s.prints("workload", "checkpoint", "g", "t-{..}", "--undo", "--cause=removal"))
 	assert.Equal(t, "1 brought back", s.prints("workload", "checkpoint", "g", "t-1", "--undo"))

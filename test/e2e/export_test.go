@@ -50,6 +50,6 @@ func TestOneGroupIsRestoredFromABackupWithoutTheOthers(t *testing.T) {
 	assert.Equal(t, before["workload"], after["workload"])
 	assert.Equal(t, before["subscriptions"], after["subscriptions"])
 	assert.EqualValues(t, 9, s.get("/v1/workloads/other/checkpoints/s")["value"])
-	assert.Regexp(t, `operator \S+ 9$`, s.prints("workload", "checkpoint", "g", "t-1", "--history"))
+	assert.Regexp(t, `operator \S+ 9 {"id"`, s.prints("workload", "checkpoint", "g", "t-1", "--history"))
 	assert.Contains(t, fmt.Sprint(s.get("/v1/audit")), "workload.import")
 }

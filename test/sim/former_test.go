@@ -76,7 +76,7 @@ func TestScenarioAfterARestoreOnlyAnOperatorBringsTheWorkersValuesBack(t *testin
 		f.heal()
 		f.pass(20 * time.Second)
 		assert.Equal(t, 2, f.countOf("s1"))
-		assert.Regexp(t, "^3 checkpoints are back at an older value: .* g '{..}' --undo", f.healthNow().Reason)
+		assert.Regexp(t, "^3 checkpoints are back at an older value: .* g '{..}' .* --undo", f.healthNow().Reason)
 		f.undo(model.LostByRestore)
 		f.pass(5 * time.Second)
 		assert.Equal(t, 7, f.countOf("s1"))

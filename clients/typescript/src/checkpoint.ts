@@ -51,6 +51,12 @@ export class Checkpoint {
     this.#sequence++;
   }
 
+  /** Gives a value a last chance that a limit has refused, or that no step has sent yet. */
+  unlist(): void {
+    this.unlisted = true;
+    if (this.#hasSaved && (this.#sequence === 0 || this.refusal)) this.#sequence++;
+  }
+
   /** Takes the value of this process's run that was cut off. */
   goOnFrom(own: Checkpoint): void {
     this.text = own.text;

@@ -64,10 +64,11 @@ export class Outbox {
   }
 
   #noteEnd(name: string, known: Checkpoint, order: StopOrder | undefined): void {
-    if (!known.unlisted && order?.fencing_token !== known.token && known.text !== "null") {
+    if (known.unlisted) return;
+    known.unlist();
+    if (order?.fencing_token !== known.token && known.text !== "null") {
       this.#lost.set(name, { fencing_token: known.token, json: known.text });
     }
-    known.unlisted = true;
   }
 
   #adopt({ subscription, fencing_token: token, checkpoint }: Grant): Checkpoint | undefined {

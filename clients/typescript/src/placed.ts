@@ -113,9 +113,9 @@ export class Placed extends Member {
     this.#outbox.settle(reply);
   }
 
-  /** False for a lost name. Beside a full list, it would make the heartbeat too large. */
+  /** False for a lost name. Beside a full list, version c0572bf would refuse the heartbeat. */
   #hasPlaceFor(name: string): boolean {
-    return this.#listed.size === 0 || this.#listed.has(name) || this.#stops.has(name);
+    return this.#outbox.takesResults || this.#listed.size === 0 || this.#listed.has(name) || this.#stops.has(name);
   }
 
   protected apply(reply: Reply): void {

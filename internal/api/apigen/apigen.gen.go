@@ -1547,7 +1547,7 @@ type ImportReply struct {
 	// Members Those that are new, or get another config.
 	Members int `json:"members"`
 
-	// NeedsHandoff This cluster's tokens are too low. `POST /v1/leader/handoff` raises them, because a new leader takes them from its clock.
+	// NeedsHandoff The export is from another cluster, whose tokens may be higher. `POST /v1/leader/handoff` raises this one's, because a new leader takes them from its clock.
 	NeedsHandoff bool `json:"needs_handoff"`
 
 	// Pauses Those that are new.

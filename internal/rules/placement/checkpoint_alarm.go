@@ -15,15 +15,18 @@ import (
 //	subscription.rewound  when a worker has sent a value that   when an operator replaces or accepts the stored one,
 //	                      the store has lost                    or after rewoundFor
 //	subscription.unsaved  alert_after after a limit has         when a save is stored, or the subscription is
-//	                      refused a save                        paused, is retired, or no longer saves
+//	                      refused a save                        paused, is retired, or has a new run and room
 
 // rewoundFor is how long a rewind asks for a decision. By then, most subscriptions have repeated their work.
 const rewoundFor = time.Hour
 
-// savesWithin is the time after which a run without a refused save counts as one that saves nothing.
-const savesWithin = time.Minute
+// namesInEvent keeps an event of the longest names within a ledger entry's record.
+const namesInEvent = 200
 
 func noteRewind(d *state.Draft, f *state.Former) {
+	if d.CheckpointAlarms.RaisedIn(f.Group, model.EventSubscriptionRewound).Len >= maxNamesInGroup {
+		return
+	}
 	a := &state.CheckpointAlarm{
 		Group: f.Group, Subscription: f.Subscription, Kind: model.EventSubscriptionRewound, Since: d.Now.UTC(),
 		Due: d.Now.UTC(),
@@ -36,7 +39,7 @@ func noteUnsaved(d *state.Draft, x *state.Placement, refusal error) {
 		Group: x.Group, Subscription: x.Subscription, Kind: model.EventSubscriptionUnsaved, Since: d.Now.UTC(),
 		Reason: refusal.Error(), Due: d.Now.Add(d.Workloads.Of(x.Group).AlertAfter).UTC(),
 	})
-	if a.Token != x.Token && x.Running() {
+	if a.Token != x.Token && x.Owned() {
 		a.Token = x.Token
 		d.PutCheckpointAlarm(a.Name(), &a)
 	}
@@ -52,7 +55,7 @@ func (o *ownership) followUnsaved() {
 	case o.Pause != nil:
 		endCheckpointAlarm(o.d, o.Name(), a.Kind, "paused")
 	case !o.wanted || o.workload.WatchOnly,
-		o.Phase == model.PhaseServing && o.Token != a.Token && !o.waitsUntil(o.Since.Add(savesWithin), housekeeping):
+		o.Token != a.Token && o.r.roomForCheckpoint(o.d, o.Group, nil) == nil: // the refused value is gone with its run
 		endCheckpointAlarm(o.d, o.Name(), a.Kind, "retired")
 	}
 }
@@ -96,6 +99,9 @@ func AnnounceCheckpointAlarms(d *state.Draft) {
 			d.PutCheckpointAlarm(a.Name(), raised(*a))
 		}
 		events.emit(d, 1)
+		if len(events[0].data.Subscriptions) == namesInEvent {
+			events.emit(d, 0)
+		}
 	}
 	events.emit(d, 0)
 }

@@ -1,6 +1,7 @@
 package placement
 
 import (
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules/peers"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -57,6 +58,8 @@ func (e *evaluator) reconcileQueued() (done bool) {
 			if o.Failures > 0 && o.Phase != x.Phase {
 				e.evaluated += retryCost - 1
 			}
+		} else { // a released leader may have removed it
+			endCheckpointAlarm(e.d, name, model.EventSubscriptionUnsaved, "retired")
 		}
 		peers.EndLingeringStall(e.d, group, sub)
 		e.events.emit(e.d, 1)

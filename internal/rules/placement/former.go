@@ -34,15 +34,7 @@ func keepFormer(d *state.Draft, f *state.Former) {
 	f.LostAt = d.Now.UTC()
 	d.PutFormer(f.Name(), f)
 	if d.Formers.In(f.Group).Len > maxFormers {
-		dropFormer(d, d.Formers.Oldest(f.Group))
-	}
-}
-
-// dropFormer deletes a value for which there is no room.
-func dropFormer(d *state.Draft, f *state.Former) {
-	d.PutFormer(f.Name(), nil)
-	if f.Cause == model.LostByRestore {
-		endCheckpointAlarm(d, state.Name(f.Group, f.Subscription), model.EventSubscriptionRewound, "expired")
+		d.PutFormer(d.Formers.Oldest(f.Group).Name(), nil)
 	}
 }
 
@@ -180,6 +172,6 @@ func (r Rules) ForgetFormers(d *state.Draft) {
 		if f == nil {
 			return
 		}
-		dropFormer(d, f)
+		d.PutFormer(f.Name(), nil)
 	}
 }

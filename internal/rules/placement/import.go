@@ -68,7 +68,8 @@ func (r Rules) importOne(d *state.Draft, group string, e *state.Exported) error 
 		o.pause(e.Pause.Reason, e.Pause.Until)
 		d.PutPlacement(name, o.Placement)
 	}
-	if !e.HasProgress() && !here.HasProgress() {
+	hasRun := cmp.Or(d.Placements.Get(name), &state.Placement{}).Token != 0 // its worker may have an unsent value
+	if !e.HasProgress() && !here.HasProgress() && !hasRun {
 		return nil
 	}
 	k := model.SubscriptionKey{Group: group, Subscription: e.Subscription}

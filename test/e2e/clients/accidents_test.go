@@ -10,6 +10,8 @@ import (
 	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
+	"os"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"sync/atomic"
@@ -19,6 +21,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/client/rest"
+	"github.com/coordsvc/coordsvc/test/program"
 )
 
 func TestEveryClientOffersItsConfirmedValueToAnEmptyStore(t *testing.T) {
@@ -64,6 +67,36 @@ func TestEveryClientGoesOnFromAValueThatItCouldNotSaveAfterAnOutage(t *testing.T
 			backAt := steps()
 			soon(t, "that steps", func() bool { return steps() > backAt })
 			assert.Equal(t, 1, strings.Count(w.all(), fmt.Sprintf("from s %d\n", cutAt)), "it repeats the outage")
+		})
+	}
+}
+
+func TestEveryClientSendsARefusedValueAgainWhenItStops(t *testing.T) {
+	t.Parallel()
+	config := filepath.Join(t.TempDir(), "coordsvc.yaml")
+	require.NoError(t, os.WriteFile(config, []byte("groups: {default: {max_checkpoints: 1}}"), 0o600))
+	for name, command := range ourClients {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			const group = "/v1/workloads/default"
+			f := &fleet{t: t, server: serve(t, briefly, "--config", config)}
+			f.call("PUT", group, `{"subscriptions":["s"],"alert_after_seconds":3}`, new(any))
+			f.call("PUT", group+"/checkpoints/other", `{"value":1}`, new(any))
+			var w output
+			w.run(t, command(t, "daily"), "COORDSVC_SERVER="+f.server)
+			soon(t, "the alarm is raised", func() bool {
+				var workload any
+				f.call("GET", group, "", &workload)
+				return strings.Contains(fmt.Sprint(workload), "1 checkpoint is not stored")
+			})
+			in(t, ".", program.Current(t), "workload", "checkpoint", "default", "other", "--clear", "--server", f.server)
+			f.call("POST", group+"/restart", `{"all":true}`, new(any))
+			soon(t, "it is stored", func() bool {
+				var list rest.CheckpointList
+				f.call("GET", group+"/checkpoints", "", &list)
+				return len(list.Items) == 1 && list.Items[0].Value != nil
+			})
+			assert.Equal(t, 1, strings.Count(w.all(), "from 0\n"))
 		})
 	}
 }

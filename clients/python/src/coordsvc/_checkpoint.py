@@ -71,6 +71,13 @@ class Checkpoint:
             self._has_saved = True
             self._sequence += 1
 
+    def unlist(self) -> None:
+        """Give a value a last chance that a limit has refused, or that no step has sent yet."""
+        self.unlisted = True
+        with self._lock:
+            if self._has_saved and (self._sequence == 0 or self._refusal):
+                self._sequence += 1
+
     def go_on_from(self, own: "Checkpoint") -> None:
         """Take the value of this process's run that was cut off."""
         self.text = own.text

@@ -62,7 +62,7 @@ class Outbox:
                 taken.step.ask_for_extra(grant["extra_step"])
 
     def _note_end(self, name: str, known: Checkpoint, order: Json) -> None:
-        known.unlisted = True
+        known.unlist()
         if order.get("fencing_token") != known.token and known.text != "null":
             self._lost[name] = {"subscription": name, "fencing_token": known.token, "sequence": 0, "json": known.text}
 

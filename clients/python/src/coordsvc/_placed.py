@@ -125,8 +125,8 @@ class Placed(Member):
         }
 
     def _has_place_for(self, name: str) -> bool:
-        """False for a lost name. Beside a full list, it would make the heartbeat too large."""
-        return not self._listed or name in self._listed or name in self._stops
+        """False for a lost name. Beside a full list, version c0572bf would refuse the heartbeat."""
+        return self._outbox.takes_results or not self._listed or name in self._listed or name in self._stops
 
     def settle(self, reply: Json) -> None:
         self._outbox.settle(reply)

@@ -54,6 +54,14 @@ final class Checkpoint {
     }
   }
 
+  /** Gives a value a last chance that a limit has refused, or that no step has sent yet. */
+  synchronized void unlist() {
+    unlisted = true;
+    if (hasSaved && (sequence == 0 || !refusal.isEmpty())) {
+      sequence++;
+    }
+  }
+
   /** Takes the value of this process's run that was cut off. */
   synchronized void goOnFrom(Checkpoint own) {
     text = own.text();

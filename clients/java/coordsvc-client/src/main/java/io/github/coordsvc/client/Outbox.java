@@ -92,7 +92,7 @@ final class Outbox {
     if (known.unlisted || isAbout(grant, known)) {
       return;
     }
-    known.unlisted = true;
+    known.unlist();
     String json = known.text();
     if (!isAbout(order, known) && !json.equals("null")) {
       lost.put(

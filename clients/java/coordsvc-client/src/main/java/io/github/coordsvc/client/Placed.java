@@ -108,7 +108,8 @@ final class Placed implements Work {
     heartbeat.put("subscriptions", serving);
     // In pending, a subscription without a token would count as a second owner.
     List<String> pending = new ArrayList<>(outbox.holding());
-    if (!listed.isEmpty()) { // beside a full list, a lost name would make the heartbeat too large
+    // With a lost name beside a full list, version c0572bf would refuse the heartbeat.
+    if (!outbox.takesResults && !listed.isEmpty()) {
       pending.removeIf(name -> !listed.containsKey(name) && !stops.containsKey(name));
     }
     pending.addAll(namesOf(s -> s.grantedToken() != 0 && !serving.contains(s.subscription())));
