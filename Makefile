@@ -124,7 +124,8 @@ mistakes: ## Plant known bugs one at a time; a named test must fail for each
 
 .PHONY: bench
 bench: ## Measure the figures of docs/performance.md
-	scripts/install consul postgresql rabbitmq-server redis-server maven kafka zookeeper kubernetes python released/3a8643e
+	scripts/install consul postgresql rabbitmq-server redis-server maven kafka zookeeper kubernetes python released/3a8643e \
+	  nodejs npm node default-jdk-headless psycopg released/c0572bf
 	$(GO) test -tags load -run '^$$' -bench . -benchtime $(BENCH_TURNS) -timeout 90m ./test/load
 
 .PHONY: stress
@@ -176,8 +177,10 @@ bench-dashboard: # The dashboard with 10,000 peers at 2,000 heartbeats/s; fails 
 	$(GO) test -tags load -run '^$$' -bench 'Page$$|Dashboards' -benchtime $(BENCH_TURNS) -timeout 15m ./test/load
 
 .PHONY: bench-versus
-bench-versus: # coordsvc beside Kafka's consumer groups: SIGTERM, kill -9, a frozen worker, moves in a rollout
+bench-versus: # coordsvc beside Kafka's consumer groups, and its steps beside a polled table
 	scripts/services install kafka
+	scripts/install postgresql psycopg released/c0572bf
+	$(GO) test -tags load -run '^$$' -bench Table -benchtime 1x ./test/load
 	$(GO) test -tags load -run '^$$' -bench . -benchtime 1x -timeout 20m ./test/load/versus
 
 .PHONY: bench-parts

@@ -4810,6 +4810,7 @@ components:
           description: Send again what it does not list.
           items: {$ref: '#/components/schemas/CheckpointReceipt'}
         checkpoint_wait_seconds: {type: number, format: double, description: 'For this time, send only the checkpoints of stopped handlers.'}
+        gather_seconds: {type: number, format: double, description: 'For this time, collect ordinary successes. A flush, an error or a stop need not wait.'}
 
     CheckpointReceipt:
       type: object

@@ -34,8 +34,18 @@ type checkpoint struct {
 	unlisted bool
 	// sentAt is when a request last had it.
 	sentAt time.Time
+	// onChange is nil without a worker.
+	onChange func()
 	// answered is closed and replaced when settled changes.
 	answered chan struct{}
+}
+
+// change numbers a new save.
+func (c *checkpoint) change() {
+	c.sequence++
+	if c.onChange != nil {
+		c.onChange()
+	}
 }
 
 func (c *checkpoint) unsettled() bool { return c.sequence > c.settled }
@@ -91,14 +101,14 @@ func (s *Share) Save(value any) error {
 func (c *checkpoint) save(text string) {
 	c.value = text
 	c.hasSaved = true
-	c.sequence++
+	c.change()
 }
 
 // unlist gives a value a last chance that a limit has refused, or that no step has sent yet.
 func (c *checkpoint) unlist() {
 	c.unlisted = true
 	if c.hasSaved && (c.sequence == 0 || c.refusal != "") {
-		c.sequence++
+		c.change()
 	}
 }
 
@@ -107,7 +117,7 @@ func (c *checkpoint) goOnFrom(own *checkpoint) {
 	c.value = own.value
 	c.hasSaved = true
 	if !own.step.begun { // a step sends it with its first report; an earlier save would delete the step's record
-		c.sequence++
+		c.change()
 	}
 }
 

@@ -17,11 +17,27 @@ const maxSaveBytes = 256 << 10
 // outbox sends the checkpoints of a worker's grants, until the service has answered them. The worker's lock guards it.
 type outbox struct {
 	byName map[string]*checkpoint
+	// changed has the names that may be unsettled, so that a save need not look at all.
+	changed map[string]bool
 	// lost has the last values of grants that have ended without a stop order. A restored store may lack them.
 	lost map[string]rest.CheckpointSave
 	sender
 	// ignored is true if the service has been rolled back to a version without checkpoints.
 	ignored bool
+}
+
+func newOutbox() outbox {
+	return outbox{byName: map[string]*checkpoint{}, changed: map[string]bool{}, lost: map[string]rest.CheckpointSave{}}
+}
+
+func (o *outbox) unsettled(yield func(string, *checkpoint) bool) {
+	for name := range o.changed {
+		if c := o.byName[name]; c == nil || !c.unsettled() {
+			delete(o.changed, name)
+		} else if !yield(name, c) {
+			return
+		}
+	}
 }
 
 // of returns the checkpoint of a grant, or nil.
@@ -61,15 +77,17 @@ func (o *outbox) adopt(grants []rest.Grant) {
 
 func (o *outbox) inherit(g *rest.Grant) *checkpoint {
 	c := &checkpoint{token: g.FencingToken, answered: make(chan struct{}), step: inheritStep(g.Checkpoint.Step)}
+	name := g.Subscription
+	c.onChange = func() { o.changed[name] = true }
 	c.value = *cmp.Or(g.Checkpoint.JSON, new(""))
 	if age := g.Checkpoint.StepAgeSeconds; age != nil {
 		c.steppedAt = time.Now().Add(-seconds(*age))
 	}
-	if own := o.of(g.Subscription, *cmp.Or(g.Checkpoint.Continues, new(int64(0)))); own != nil && own.value != c.value {
+	if own := o.of(name, *cmp.Or(g.Checkpoint.Continues, new(int64(0)))); own != nil && own.value != c.value {
 		c.goOnFrom(own)
 	}
-	if lost := o.lost[g.Subscription].JSON; lost != nil && *lost == c.value {
-		delete(o.lost, g.Subscription)
+	if lost := o.lost[name].JSON; lost != nil && *lost == c.value {
+		delete(o.lost, name)
 	}
 	return c
 }
@@ -83,8 +101,8 @@ func (o *outbox) forget(s *shares) {
 
 // holding names the stopped subscriptions whose next owners must wait for their last checkpoints.
 func (o *outbox) holding(s *shares) (names []string) {
-	for name, c := range o.byName {
-		if c.unsettled() && !o.ignored && s.running[name] == nil {
+	for name := range o.unsettled {
+		if !o.ignored && s.running[name] == nil {
 			names = append(names, name)
 		}
 	}
@@ -110,8 +128,8 @@ func (o *outbox) describe(m *rest.HeartbeatRequest, s *shares) {
 
 // waiting names unsettled checkpoints of running handlers, first those that have waited longest.
 func (o *outbox) waiting(s *shares, wanted func(*checkpoint) bool) (names []string) {
-	for name, c := range o.byName {
-		if c.unsettled() && s.running[name] != nil && wanted(c) {
+	for name, c := range o.unsettled {
+		if s.running[name] != nil && wanted(c) {
 			names = append(names, name)
 		}
 	}

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 	"time"
@@ -11,6 +12,8 @@ import (
 // The least times between two requests for urgent checkpoints. So a lone result leaves at once, and many leave
 // together.
 const (
+	// routine is for an ordinary success. It is gathered, unless the service asks a busy worker for more.
+	routine  = 3 * time.Second
 	gathered = time.Second
 	atOnce   = heldSpacing
 )
@@ -32,7 +35,16 @@ type sender struct {
 	// none is wanted.
 	pace              time.Duration
 	sentAt, notBefore time.Time
+	gatherUntil       time.Time
 	timer             *time.Timer
+}
+
+func (s *sender) untilDue() time.Duration {
+	wait := time.Until(s.sentAt.Add(min(s.pace, gathered)))
+	if s.pace == routine {
+		wait = max(wait, time.Until(s.gatherUntil))
+	}
+	return max(wait, time.Until(s.notBefore))
 }
 
 func (s *sender) usesCall() bool { return s.takesResults && s.failedAt.IsZero() }
@@ -65,7 +77,7 @@ func (o *outbox) schedule(w *Worker) {
 		o.timer.Stop()
 	}
 	if o.pace > 0 && !o.calling && w.beating.Err() == nil {
-		o.timer = time.AfterFunc(max(time.Until(o.sentAt.Add(o.pace)), time.Until(o.notBefore)), w.sendResults)
+		o.timer = time.AfterFunc(o.untilDue(), w.sendResults)
 	}
 }
 
@@ -90,6 +102,7 @@ func (w *Worker) sendResults() {
 		o.schedule(w)
 		return
 	}
+	o.gatherUntil = time.Now().Add(min(seconds(*cmp.Or(reply.GatherSeconds, new(0.0))), routine))
 	holding := len(o.holding(w.shares))
 	o.takeReceipts(w, reply.Saved, reply.CheckpointWaitSeconds)
 	if len(o.holding(w.shares)) < holding { // its handler has stopped meanwhile, and the next owner waits

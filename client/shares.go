@@ -68,8 +68,7 @@ func newShares(o *Options) (*shares, error) {
 	offer, err := newOffer(o.Handlers)
 	return &shares{
 		offer: offer, running: map[string]*running{}, failed: map[string]failure{}, changed: make(chan struct{}, 1),
-		outbox: outbox{byName: map[string]*checkpoint{}, lost: map[string]rest.CheckpointSave{}},
-		slots:  newSlots(o.AtOnce),
+		outbox: newOutbox(), slots: newSlots(o.AtOnce),
 	}, err
 }
 

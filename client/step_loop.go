@@ -132,13 +132,23 @@ func (l *stepLoop) takesResults() bool { return l.w != nil && l.w.shares.outbox.
 
 // tell has the record sent. It needs the lock.
 func (l *stepLoop) tell(pace time.Duration) {
-	l.checkpoint.sequence++
+	l.checkpoint.change()
 	l.hurryCheckpoint(l.checkpoint, pace)
+}
+
+// sharedWait ends a long wait at the next tenth of a second. Waking the process costs more than most steps.
+func sharedWait(until time.Time) time.Duration {
+	const long, grid = 5 * time.Second, time.Second / 10
+	wait := time.Until(until)
+	if wait < long {
+		return wait
+	}
+	return wait + (grid-time.Duration(until.Nanosecond())%grid)%grid
 }
 
 // awaitTime waits until a step is due, or an operator asks for one.
 func (l *stepLoop) awaitTime(ctx context.Context) (goesOn bool) {
-	timer := time.NewTimer(time.Until(l.wakeAt))
+	timer := time.NewTimer(sharedWait(l.wakeAt))
 	defer timer.Stop()
 	select {
 	case <-timer.C:

@@ -22,6 +22,10 @@ const (
 func (l *stepLoop) noteSuccess(a *attempt) {
 	r := l.record
 	awaited := r.succeeded == 0 || r.errors > 0 || a.extra > r.extraDone || l.nextIn != nil
+	pace := routine
+	if r.errors > 0 || a.extra > r.extraDone {
+		pace = gathered
+	}
 	r.succeeded++
 	r.succeededAt = time.Now()
 	r.took = time.Since(a.began)
@@ -40,7 +44,7 @@ func (l *stepLoop) noteSuccess(a *attempt) {
 	l.unproved = false
 	if r.every > 0 || l.takesResults() && (awaited || time.Since(l.toldAt) >= quietSuccesses) {
 		l.toldAt = time.Now()
-		l.tell(gathered)
+		l.tell(pace)
 	}
 	l.warnOfSpinning(a)
 }

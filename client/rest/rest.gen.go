@@ -2218,6 +2218,9 @@ type ResultsReply struct {
 	// CheckpointWaitSeconds For this time, send only the checkpoints of stopped handlers.
 	CheckpointWaitSeconds *float64 `json:"checkpoint_wait_seconds,omitempty"`
 
+	// GatherSeconds For this time, collect ordinary successes. A flush, an error or a stop need not wait.
+	GatherSeconds *float64 `json:"gather_seconds,omitempty"`
+
 	// Saved Send again what it does not list.
 	Saved []CheckpointReceipt `json:"saved"`
 }

@@ -6,6 +6,7 @@ import (
 	"io"
 	"mime"
 	"net/http"
+	"slices"
 	"strings"
 	"sync"
 
@@ -102,8 +103,8 @@ func (b *bodies) read(w http.ResponseWriter, r *http.Request, limit int64, buf *
 		buf.data = make([]byte, 0, n)
 	}
 	for {
-		if len(buf.data) == cap(buf.data) {
-			buf.data = append(buf.data, 0)[:len(buf.data)]
+		if arrived := int64(len(buf.data)); len(buf.data) == cap(buf.data) {
+			buf.data = slices.Grow(buf.data, int(max(min(r.ContentLength-arrived, 4*arrived), 1)))
 		}
 		n, err := body.Read(buf.data[len(buf.data):cap(buf.data)])
 		buf.data = buf.data[:len(buf.data)+n]

@@ -20,9 +20,10 @@ func (h *handlers) PostResults(
 	if err := wrong.Err(); err != nil {
 		return nil, err
 	}
-	receipts, wait, err := h.service.SaveResults(ctx, who, each(r.Body.Checkpoints, saveOf))
+	done, err := h.service.SaveResults(ctx, who, each(r.Body.Checkpoints, saveOf))
 	return apigen.PostResults200JSONResponse{
-		Saved: each(receipts, receipt), CheckpointWaitSeconds: unlessZero(wait.Seconds()),
+		Saved: each(done.Receipts, receipt), CheckpointWaitSeconds: unlessZero(done.Wait.Seconds()),
+		GatherSeconds: unlessZero(done.Gather.Seconds()),
 	}, err
 }
 

@@ -21,7 +21,7 @@ type pauses struct {
 }
 
 func (p *pauses) run(ctx context.Context) {
-	for ticks := time.Tick(20 * time.Millisecond); ; {
+	for ticks := time.Tick(pauseAfter / 10); ; {
 		select {
 		case <-ctx.Done():
 			return

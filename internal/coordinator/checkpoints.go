@@ -18,44 +18,69 @@ const savePatience = 700 * time.Millisecond
 // flushRetry is how long a flush is held that the store did not take. A drain may wait only 2 s for it.
 const flushRetry = 500 * time.Millisecond
 
-// SaveResults stores checkpoints apart from a heartbeat. wait is how long the worker should send no more.
-func (c *Coordinator) SaveResults(
-	ctx context.Context, who model.Saver, saves []model.Save,
-) (receipts []model.Receipt, wait time.Duration, _ error) {
-	if err := c.checkIDs(id{"/group", who.Group}, id{"/instance_id", who.InstanceID}); err != nil {
-		return nil, 0, err
-	}
-	receipts = c.saveCheckpoints(ctx, who, saves, false)
-	if len(receipts) == 0 && len(saves) > 0 {
-		return receipts, flushRetry, nil
-	}
-	return receipts, c.paceSaves(saves[:len(receipts)], true), nil
+// Results is the answer to a call for results.
+type Results struct {
+	Receipts []model.Receipt
+	// Wait is how long the worker should send no more, and Gather how long it should collect ordinary successes.
+	Wait, Gather time.Duration
 }
 
-// saveCheckpoints stores as many checkpoints as the store takes in time. awaited is true if a next owner may be waiting
-// for one of them.
+// SaveResults stores checkpoints apart from a heartbeat.
+func (c *Coordinator) SaveResults(ctx context.Context, who model.Saver, saves []model.Save) (Results, error) {
+	if err := c.checkIDs(id{"/group", who.Group}, id{"/instance_id", who.InstanceID}); err != nil {
+		return Results{}, err
+	}
+	received := c.opts.Now()
+	receipts := c.saveCheckpoints(ctx, repeatKey{lane: saveLane(who.Group), instanceID: who.InstanceID}, who, saves)
+	done := Results{Receipts: receipts, Wait: c.paceSaves(saves[:len(receipts)], true)}
+	if len(receipts) < len(saves) {
+		done.Wait = max(done.Wait, flushRetry)
+	} else {
+		done.Gather = max(gatherUntil(received, saves).Sub(c.opts.Now()), 0)
+	}
+	return done, nil
+}
+
+// A worker with busyFrom results in one call gathers for longestGather. A step counts as late after 5 s. With
+// mayOverflow bytes, more results may be waiting that did not fit.
+const (
+	busyFrom      = 8
+	longestGather = 3 * time.Second
+	mayOverflow   = 160 << 10
+)
+
+// gatherUntil is a whole second for a busy worker, so that the calls of many share their commits.
+func gatherUntil(received time.Time, saves []model.Save) time.Time {
+	if len(saves) < busyFrom || storedBytes(saves) >= mayOverflow {
+		return received
+	}
+	const earlyTimer = 50 * time.Millisecond
+	return received.Add(longestGather + earlyTimer).Truncate(time.Second)
+}
+
+func saveLane(group string) string { return state.Name(group, "checkpoints") }
+
+// saveCheckpoints stores as many checkpoints as the store takes in time.
 func (c *Coordinator) saveCheckpoints(
-	ctx context.Context, who model.Saver, saves []model.Save, awaited bool,
+	ctx context.Context, key repeatKey, who model.Saver, saves []model.Save,
 ) []model.Receipt {
-	receipts := []model.Receipt{}
+	receipts := make([]model.Receipt, 0, len(saves))
 	if c.ledger.Trouble() != nil {
 		return receipts
 	}
 	ctx, cancel := context.WithTimeout(ctx, savePatience)
 	defer cancel()
-	lane := state.Name(who.Group, "checkpoints")
-	if awaited {
-		lane = who.Group
-	}
 	for len(receipts) < len(saves) {
-		left := saves[len(receipts):]
-		more, err := record(ctx, c, lane, func(d *state.Draft) ([]model.Receipt, error) {
+		left := saveList(saves[len(receipts):])
+		more, err := c.saves.record(ctx, c, key, left, func(d *state.Draft) ([]model.Receipt, error) {
 			return c.rules.Placement().SaveCheckpoints(d, who, left), nil
 		})
 		if err != nil {
-			break
+			return append(receipts, placement.StoredAlready(c.View(), who, left)...)
 		}
-		receipts = append(receipts, more...)
+		if left.answeredBy(more) {
+			receipts = append(receipts, more...)
+		}
 	}
 	return receipts
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/coordinator/outbox"
 	"github.com/coordsvc/coordsvc/internal/ledger"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/monitor"
 	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/rules"
@@ -21,6 +22,8 @@ type Coordinator struct {
 	reader  *query.Reader
 	outbox  *outbox.Outbox
 	term    term
+	reports newest[report, storedHeartbeat]
+	saves   newest[saveList, []model.Receipt]
 	// broken receives the error if the store is corrupt, which ends Run.
 	broken    chan error
 	createdAt time.Time

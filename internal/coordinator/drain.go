@@ -73,6 +73,7 @@ func (c *Coordinator) announce(ctx context.Context, n *model.Shutdown) (reply Sh
 		peer    *state.Peer
 	}
 	name := state.Name(n.Group, n.InstanceID)
+	c.reports.seal(repeatKey{n.Group, n.InstanceID, n.Incarnation}) // a later heartbeat must not overtake it
 	done, err := record(ctx, c, n.Group, func(d *state.Draft) (result, error) {
 		notice := *n
 		if !notice.HasInFlight {

@@ -31,7 +31,11 @@ func (c *Coordinator) Heartbeat(ctx context.Context, hb model.Heartbeat) (reply 
 func (c *Coordinator) receiveOverHTTP(ctx context.Context, hb *model.Heartbeat, reply *HeartbeatReply) error {
 	if len(hb.Saves) > 0 { // first, because this heartbeat may report the stop that lets the next owner start
 		who := model.Saver{PeerKey: model.PeerKey{Group: groupOf(hb), InstanceID: hb.InstanceID}, Follows: hb.Follows}
-		receipts := c.saveCheckpoints(ctx, who, hb.Saves, len(hb.Pending) > 0)
+		key := repeatKey{saveLane(who.Group), who.InstanceID, hb.Incarnation}
+		if len(hb.Pending) > 0 { // a next owner may be waiting for one of them
+			key.lane = who.Group
+		}
+		receipts := c.saveCheckpoints(ctx, key, who, hb.Saves)
 		wait := c.paceSaves(hb.Saves[:len(receipts)], hb.Flush)
 		defer func() {
 			reply.Receipts = receipts
@@ -214,28 +218,37 @@ func (c *Coordinator) storeChange(
 	return nil
 }
 
+type storedHeartbeat struct {
+	status  model.Status
+	outcome model.Outcome
+}
+
 // storeHeartbeat applies a heartbeat in the ledger's writer, and sets the reply's status and outcome.
 func (c *Coordinator) storeHeartbeat(
 	ctx context.Context, received *model.Heartbeat, seen model.Seen, reply *HeartbeatReply,
 ) error {
-	type result struct {
-		status  model.Status
-		outcome model.Outcome
-	}
 	// The closure must capture neither argument: that would put them on the heap for every heartbeat.
 	hb := *received
 	name := reply.name
 	timeout := reply.HeartbeatTimeout
-	done, err := record(ctx, c, hb.Group, func(d *state.Draft) (result, error) {
+	apply := func(d *state.Draft) (storedHeartbeat, error) {
 		// Check the peer's timeout here, and not before the command is queued. After a failover, the timeouts may not
 		// have been started at that earlier point.
 		alive, _ := c.monitor.Presence.SenderClock(name, timeout)
 		outcome, refused := c.rules.Heartbeat(d, &hb, alive, seen)
 		if refused != nil {
-			return result{}, refused
+			return storedHeartbeat{}, refused
 		}
-		return result{d.Peers.Get(name).Status, outcome}, nil
-	})
+		return storedHeartbeat{d.Peers.Get(name).Status, outcome}, nil
+	}
+	var done storedHeartbeat
+	var err error
+	if seen.Newest && isSameWorker(c.monitor.Peer(name), &hb) {
+		key := repeatKey{hb.Group, hb.InstanceID, hb.Incarnation}
+		done, err = c.reports.record(ctx, c, key, report{hb.Follows, hb.Timestamp}, apply)
+	} else {
+		done, err = record(ctx, c, hb.Group, apply)
+	}
 	if err == nil {
 		reply.Status = done.status
 		reply.Outcome = done.outcome

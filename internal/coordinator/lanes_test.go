@@ -2,6 +2,8 @@ package coordinator
 
 import (
 	"errors"
+	"strconv"
+	"strings"
 	"testing"
 	"testing/synctest"
 
@@ -73,5 +75,29 @@ func TestApplyPlan_NoticesAPeerThatJoinsConcurrently(t *testing.T) {
 		}
 		close(resume)
 		require.ErrorIs(t, all.Wait(), model.ErrPlanChanged)
+	})
+}
+
+func TestDo_SmallCommandsDoNotEachWaitForOneThatFillsAnEntry(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := inMemory(t, Options{})
+		resume := holdWriter(t, c)
+		var order string
+		for _, lane := range strings.Fields("large large large small small small") {
+			go func() {
+				assert.NoError(t, c.changeIn(t.Context(), lane, func(d *state.Draft) error {
+					order += lane[:1]
+					for i := 0; lane == "large" && !d.HalfFull(); i++ {
+						sub := strconv.Itoa(i)
+						d.PutCheckpoint(state.Name("g", sub), &state.Checkpoint{Group: "g", Subscription: sub})
+					}
+					return nil
+				}))
+			}()
+			synctest.Wait()
+		}
+		resume()
+		assert.Equal(t, "lsssll", order)
 	})
 }

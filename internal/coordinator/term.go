@@ -40,6 +40,8 @@ func (c *Coordinator) Begin(ctx context.Context, session string) (epoch uint64, 
 	defer c.term.loading.Store(nil)
 	c.monitor.Reset()
 	c.outbox.Reset()
+	c.reports.reset()
+	c.saves.reset()
 	if epoch, err = c.ledger.Begin(ctx, session); err != nil {
 		if errors.Is(err, ledger.ErrCorrupt) {
 			select {

@@ -115,6 +115,7 @@ type view struct {
 type command struct {
 	change func(*state.Draft) error
 	answer chan error
+	lane   string
 }
 
 // New returns a ledger that knows nothing before Begin.
@@ -133,6 +134,7 @@ func New(o Options) *Ledger {
 	}
 	l := &Ledger{opts: o, queue: queue{
 		limit: o.Waiting, filled: make(chan struct{}, 1), lanes: map[string][]command{},
+		skips: map[string]int{},
 	}}
 	if store, sized := o.Store.(Sizer); sized {
 		l.size = store.EntrySize()
@@ -173,7 +175,7 @@ func (l *Ledger) Do(ctx context.Context, lane string, change func(*state.Draft) 
 
 // Record is Do for something that has happened, and cannot be withdrawn. ctx ends only the wait for the answer.
 func (l *Ledger) Record(ctx context.Context, lane string, change func(*state.Draft) error) error {
-	c := command{change, make(chan error, 1)}
+	c := command{change: change, answer: make(chan error, 1)}
 	if err := l.queue.push(lane, c); err != nil {
 		return err
 	}
@@ -256,6 +258,9 @@ func (l *Ledger) Turn(ctx context.Context, now time.Time) error {
 		}
 		commands = append(commands, c)
 		refusals = append(refusals, l.try(c.change))
+		if l.draft.HalfFull() {
+			l.queue.chargeEntry(c.lane)
+		}
 	}
 	l.behind = l.draft.Full()
 	err := l.try(func(d *state.Draft) error { l.opts.Reconcile(d); return nil })

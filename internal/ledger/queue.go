@@ -15,10 +15,13 @@ type queue struct {
 	lanes   map[string][]command
 	turns   []string
 	waiting int
+	// skips has the turns that a lane with waiting commands must leave out.
+	skips map[string]int
 }
 
 // push refuses a command if its lane holds more than is left for all others.
 func (q *queue) push(lane string, c command) error {
+	c.lane = lane
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	switch n := len(q.lanes[lane]); {
@@ -44,7 +47,12 @@ func (q *queue) pop() (command, bool) {
 	if q.waiting == 0 {
 		return command{}, false
 	}
+	for q.skips[q.turns[0]] > 0 {
+		q.skips[q.turns[0]]--
+		q.turns = append(q.turns[1:], q.turns[0])
+	}
 	lane := q.turns[0]
+	delete(q.skips, lane)
 	commands := q.lanes[lane]
 	c := commands[0]
 	commands[0] = command{}
@@ -57,6 +65,18 @@ func (q *queue) pop() (command, bool) {
 		q.turns = append(q.turns, lane)
 	}
 	return c, true
+}
+
+// turnsPerEntry is how many turns a command counts as, if it fills an entry.
+const turnsPerEntry = 32
+
+// chargeEntry lets the other lanes catch up. Otherwise each heartbeat would wait for a whole entry of checkpoints.
+func (q *queue) chargeEntry(lane string) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if len(q.lanes[lane]) > 0 {
+		q.skips[lane] = turnsPerEntry
+	}
 }
 
 // idle reports whether no command waits. If so, filled is empty until the next push.

@@ -18,6 +18,8 @@ type placementQueues struct {
 	dirtyHandovers tree.Set
 	// dirtyLeavers names the draining workers whose running subscriptions are yet to be queued: see QueueDrains.
 	dirtyLeavers tree.Set
+	// drainsQueuedAt is when each group, even a crowded one, last had its turn.
+	drainsQueuedAt time.Time
 	// dirtyWorkers names the workers that may have room for more subscriptions now.
 	dirtyWorkers tree.Set
 	// dirtyRuns names the records of ended runs to check for deletion, because newer runs may have replaced those runs.

@@ -30,9 +30,17 @@ func (d *Draft) markSubscriptions(group string, subs []string, p *Peer) {
 }
 
 // QueueDrains queues the running subscriptions of draining workers. A stopped subscription stands still until the
-// writer gets to its next owner. So while the writer is behind, each group gets only one more worker's at a time.
+// writer gets to its next owner. So while the writer is behind, each group gets only one more worker's at a time, and
+// a crowded group one a second.
 func (d *Draft) QueueDrains() {
+	everyGroupsTurn := d.Now.Sub(d.drainsQueuedAt).Abs() >= longestDrainWait
+	if everyGroupsTurn {
+		d.drainsQueuedAt = d.Now
+	}
 	for group := range table.SpanOf(&d.dirtyLeavers).Parts() {
+		if !everyGroupsTurn && d.isCrowded(group) {
+			continue
+		}
 		leavers := table.SpanOf(&d.dirtyLeavers).InGroup(group)
 		for worker, found := leavers.First(""); found; worker, found = leavers.First("") {
 			d.dirtyLeavers.Delete(worker)
@@ -44,6 +52,14 @@ func (d *Draft) QueueDrains() {
 			}
 		}
 	}
+}
+
+// longestDrainWait keeps a writer that is always behind from holding drains back for good.
+const longestDrainWait = time.Second
+
+// isCrowded reports whether the handovers that have begun are enough to keep the writer busy.
+func (d *Draft) isCrowded(group string) bool {
+	return d.Placements.InTransition(group) >= 4*d.Size.limits().backlog && d.behindIn(group)
 }
 
 func (d *Draft) behindIn(group string) bool {

@@ -21,6 +21,7 @@ describe() {
 	released/*) recipe=(release "$1") inputs=("testdata/$1/source.tar.gz") ;;
 	python) from=PyPI recipe=(venv "$requirements-dev.txt") inputs=("$requirements-dev.txt") ;;
 	mkdocs) from=PyPI inputs=(internal/tools/site/requirements.txt) && recipe=(venv "${inputs[0]}") ;;
+	psycopg) from=PyPI inputs=(test/load/testdata/steps/requirements.txt) && recipe=(venv "${inputs[0]}") ;;
 	python313) from="PyPI, and conda-forge without python3.13" recipe=(python313) inputs=("$requirements"-*.txt) ;;
 	generators/python) from=PyPI recipe=(python_generator) inputs=(test/e2e/clients/python/requirements.txt) ;;
 	node) from=npm recipe=(node_modules clients/typescript) inputs=(clients/typescript/package*.json) ;;

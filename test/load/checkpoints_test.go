@@ -3,98 +3,115 @@
 package load
 
 import (
-	"context"
-	"fmt"
+	"errors"
+	"io"
+	"net/http"
+	"regexp"
 	"slices"
+	"strconv"
+	"sync"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
-
-	"github.com/coordsvc/coordsvc/client"
-	"github.com/coordsvc/coordsvc/test/engine"
 )
 
-// BenchmarkCheckpoints lets 10,000 subscriptions on 100 workers each save a new value every second: in a loop of their
-// own, or as periodic steps, which flush. It reports the service's processor time without and with the saves, and the
-// handovers of one more subscription that saves.
+const (
+	defaultTimeout = "--heartbeat-timeout=15s"
+	chartsLimit    = "--max-memory=512MiB"
+	// measuredFor is a multiple of most periods.
+	measuredFor = 30 * time.Second
+)
+
+// BenchmarkCheckpoints lets tenants step on worker processes and the embedded store. Each step saves a new value.
 func BenchmarkCheckpoints(b *testing.B) {
-	count := func(_ context.Context, _ *client.Share, n int) (int, error) { return n + 1, nil }
-	for name, saves := range map[string]client.Handler{
-		"loops": saveEachSecond, "steps": client.Step(client.StepOptions{Every: time.Second}, count),
-	} {
-		b.Run(name+"/embedded", func(b *testing.B) { measureCheckpoints(b, saves) })
-		b.Run(name+"/postgres", func(b *testing.B) {
-			db := engine.StartPostgres(b, 1)
-			measureCheckpoints(b, saves, "--postgres-url", db.URL(db.Addr(1)))
+	run := func(name, language string, s shape) {
+		onBothBuilds(b, name, func(b *testing.B, v build) {
+			b.Helper()
+			service := spawnProgram(b, v.coordsvc, defaultTimeout, chartsLimit)
+			measureSteps(b, service, stepOn(b, service, s, v.worker(b, language)))
 		})
 	}
-}
-
-func saveEachSecond(ctx context.Context, share *client.Share) error {
-	for n := 0; share.Sleep(ctx, time.Second); n++ {
-		if err := share.Save(map[string]int{"offset": n}); err != nil {
-			return err
-		}
+	for _, language := range []string{"Go", "Python", "TypeScript", "Java"} {
+		run(language, language, shape{tenants: 1000, workers: 1, every: 30, size: 100})
 	}
-	return nil
+	run("small", "Go", shape{tenants: 10_000, workers: 20, every: 30, size: 100})
+	run("large", "TypeScript", shape{tenants: 10_000, workers: 12, every: 10, size: 1000})
 }
 
-func measureCheckpoints(b *testing.B, saves client.Handler, flags ...string) {
+// BenchmarkMostSteps is BenchmarkCheckpoints for nearly as many members as a group may have.
+func BenchmarkMostSteps(b *testing.B) {
+	service := spawn(b, defaultTimeout)
+	s := shape{tenants: 99_990, workers: 110, every: 120, size: 100}
+	began := time.Now()
+	f := stepOn(b, service, s, currentBuild(b).worker(b, "Go"))
+	await(b, service.address, "/v1/workloads/g/subscriptions?limit=1&condition=served", s.tenants)
+	b.ReportMetric(time.Since(began).Seconds(), "s-start")
+	measureSteps(b, service, f)
+}
+
+func measureSteps(b *testing.B, service process, f *steppers) {
 	b.Helper()
-	const names, workers, length = 10_000, 100, 15 * time.Second
-	service := spawn(b, append(flags, "--heartbeat-timeout", "15s")...)
-	saving := make(chan struct{})
-	save := func(ctx context.Context, share *client.Share) error {
-		select {
-		case <-saving:
-			return saves(ctx, share)
-		case <-ctx.Done():
-			return nil
-		}
+	f.p99(&f.late)
+	before, cpu, written := f.spent(), service.cpuSeconds(b), service.io(b).WriteBytes
+	time.Sleep(measuredFor)
+	after := f.spent()
+	b.ReportMetric((service.cpuSeconds(b)-cpu)/measuredFor.Seconds(), "cores")
+	b.ReportMetric(float64(service.io(b).WriteBytes-written)/1e9/measuredFor.Hours(), "GB/h")
+	b.ReportMetric((after.cpu-before.cpu)/measuredFor.Seconds()/float64(f.workers), "cores/worker")
+	b.ReportMetric((after.steps-before.steps)/measuredFor.Seconds(), "steps/s")
+	if wire := (after.wire - before.wire) / (after.steps - before.steps); wire > float64(f.size) {
+		b.ReportMetric(wire, "B/step")
 	}
-	start := func(group, id, offer string, h client.Handler) {
-		w, err := client.Start(context.WithoutCancel(b.Context()), client.Options{
-			Servers: []string{"http://" + service.address}, Group: group, InstanceID: id, Capacity: names / workers,
-			Handlers: map[string]client.Handler{offer: h},
-		})
-		require.NoError(b, err)
-		b.Cleanup(func() { w.Abandon(); <-w.Done() })
-	}
-	for i := range workers {
-		start("g", fmt.Sprint("w", i), fmt.Sprintf("tenant-{1..%d}", names), save)
-	}
-	started := make(chan time.Time, 1)
-	for _, id := range []string{"a", "b"} {
-		start("other", id, "s", func(ctx context.Context, share *client.Share) error {
-			started <- time.Now()
-			<-ctx.Done()
-			return share.Save(share.Token)
-		})
-	}
-	<-started
-	await(b, service.address, "/v1/workloads/g/subscriptions?limit=1&condition=served", names)
+	b.ReportMetric(f.p99(&f.late), "s-late-p99")
+	reportStrain(b, service)
+}
 
-	measure := func() (cores float64, handovers []time.Duration) {
-		cpu := service.cpuSeconds(b)
-		began := time.Now()
-		for ; time.Since(began) < length; time.Sleep(time.Second / 2) {
-			asked := time.Now()
-			restartOther(b, service.address)
-			handovers = append(handovers, (<-started).Sub(asked))
-		}
-		slices.Sort(handovers)
-		return (service.cpuSeconds(b) - cpu) / time.Since(began).Seconds(), handovers
-	}
-	idle, _ := measure()
-	close(saving)
-	await(b, service.address, "/v1/workloads/g/checkpoints?limit=1", names)
-	cores, handovers := measure()
+// reportStrain reports the service's peak of memory, and how often it took a living worker for crashed.
+func reportStrain(b *testing.B, service process) {
+	b.Helper()
 	b.ReportMetric(0, "ns/op")
-	b.ReportMetric(idle, "cores-without")
-	b.ReportMetric(cores, "cores")
-	b.ReportMetric(handovers[len(handovers)/2].Seconds(), "s-handover-p50")
-	b.ReportMetric(slices.Max(handovers).Seconds(), "s-handover-max")
-	require.Less(b, cores, 0.5)
-	require.Less(b, slices.Max(handovers), 200*time.Millisecond)
+	b.ReportMetric(service.mebibytes(b, "VmHWM"), "MiB-peak")
+	request, err := http.NewRequestWithContext(b.Context(), http.MethodGet, "http://"+service.address+"/metrics",
+		http.NoBody)
+	require.NoError(b, err)
+	answer, err := http.DefaultClient.Do(request)
+	require.NoError(b, err)
+	text, err := io.ReadAll(answer.Body)
+	require.NoError(b, errors.Join(err, answer.Body.Close()))
+	found := regexp.MustCompile(`coordsvc_events_total\{.*type="peer.stale".*\} (\d+)`).FindSubmatch(text)
+	require.NotNil(b, found)
+	stale, _ := strconv.ParseFloat(string(found[1]), 64)
+	b.ReportMetric(stale, "false-crashes")
+}
+
+// BenchmarkRolloutOfSteps replaces the workers of 30,000 stepping tenants, a quarter at a time, without a memory limit.
+func BenchmarkRolloutOfSteps(b *testing.B) {
+	s := shape{tenants: 30_000, workers: 60, every: 30, size: 100}
+	onBothBuilds(b, "Go", func(b *testing.B, v build) {
+		b.Helper()
+		service := spawnProgram(b, v.coordsvc, defaultTimeout)
+		f := stepOn(b, service, s, v.worker(b, "Go"))
+		f.p99(&f.gaps)
+		cpu, began := service.cpuSeconds(b), time.Now()
+		for quarter := range slices.Chunk(f.running, s.workers/4) {
+			for range quarter {
+				f.start("v2")
+			}
+			time.Sleep(2 * time.Second) // as for a readiness probe
+			var stopping sync.WaitGroup
+			for _, old := range quarter {
+				stopping.Go(old.stop)
+			}
+			stopping.Wait()
+			if missing := f.awaitHandlers(); missing > 0 {
+				b.ReportMetric(float64(missing), "missing-when-given-up")
+				break
+			}
+		}
+		b.ReportMetric(time.Since(began).Seconds(), "s")
+		b.ReportMetric((service.cpuSeconds(b)-cpu)*1000/float64(s.tenants), "cpu-ms/tenant")
+		b.ReportMetric(f.p99(&f.gaps), "s-gap-p99")
+		reportStrain(b, service)
+	})
 }

@@ -6,6 +6,8 @@ import { StepRecord } from "./step-record.js";
 /** The least times between two requests for urgent checkpoints. So a lone result leaves at once, and many together. */
 export const GATHERED = 1;
 export const AT_ONCE = 0.02;
+/** For an ordinary success. It is GATHERED, unless the service asks a busy worker for more. */
+export const ROUTINE = 3;
 export const TOO_OLD = "this version of coordsvc keeps no checkpoints; upgrade the service";
 
 /** That of one grant. */
@@ -45,16 +47,21 @@ export class Checkpoint {
     return this.#flushed > this.#settled;
   }
 
+  #change(): void {
+    this.#sequence++;
+    this.hurry?.(Infinity);
+  }
+
   save(text: string): void {
     this.text = text;
     this.#hasSaved = true;
-    this.#sequence++;
+    this.#change();
   }
 
   /** Gives a value a last chance that a limit has refused, or that no step has sent yet. */
   unlist(): void {
     this.unlisted = true;
-    if (this.#hasSaved && (this.#sequence === 0 || this.refusal)) this.#sequence++;
+    if (this.#hasSaved && (this.#sequence === 0 || this.refusal)) this.#change();
   }
 
   /** Takes the value of this process's run that was cut off. */
@@ -62,7 +69,7 @@ export class Checkpoint {
     this.text = own.text;
     this.#hasSaved = true;
     // A step sends it with its first report; an earlier save would delete the step's record.
-    if (!own.step.begun) this.#sequence++;
+    if (!own.step.begun) this.#change();
   }
 
   beginPeriod(at: number): void {
@@ -72,7 +79,7 @@ export class Checkpoint {
 
   /** Has the step's record sent. */
   tell(pace = GATHERED): void {
-    this.#sequence++;
+    this.#change();
     this.#sendSoon(pace);
   }
 

@@ -43,6 +43,7 @@ export interface Receipt {
 export interface Receipts {
   saved?: Receipt[];
   checkpoint_wait_seconds?: number;
+  gather_seconds?: number;
 }
 
 export interface Reply extends Receipts {

@@ -1,4 +1,4 @@
-import { AT_ONCE, Checkpoint, GATHERED, TOO_OLD } from "./checkpoint.js";
+import { AT_ONCE, Checkpoint, GATHERED, ROUTINE, TOO_OLD } from "./checkpoint.js";
 import type { Grant, Receipt, Receipts, StopOrder } from "./member.js";
 import { clock } from "./service.js";
 import { FirstSteps } from "./step-record.js";
@@ -29,12 +29,15 @@ export class Outbox {
   ignored = false;
   readonly firsts = new FirstSteps();
   readonly #byName = new Map<string, Checkpoint>();
+  /** The names that may be unsettled, so that a save need not look at all. */
+  readonly #changed = new Set<string>();
   /** The last values of grants that have ended without a stop order. A restored store may lack them. */
   readonly #lost = new Map<string, { fencing_token: number; json: string }>();
   /** The next request leaves #pace after #sentAt, but not before #notBefore, which the service sets. */
   #pace = Infinity;
   #sentAt = clock() - GATHERED;
   #notBefore = -Infinity;
+  #gatherUntil = -Infinity;
   #calling = false;
   #failedAt: number | undefined;
 
@@ -73,7 +76,7 @@ export class Outbox {
 
   #adopt({ subscription, fencing_token: token, checkpoint }: Grant): Checkpoint | undefined {
     if (!checkpoint) return undefined;
-    const taken = new Checkpoint(token, checkpoint.json ?? "null", (pace) => this.#hurry(pace));
+    const taken = new Checkpoint(token, checkpoint.json ?? "null", (pace) => this.#hurry(subscription, pace));
     if (checkpoint.step_age_seconds !== undefined) taken.steppedAt = clock() - checkpoint.step_age_seconds;
     if (checkpoint.step) taken.step.inherit(checkpoint.step);
     const own = this.of(subscription, checkpoint.continues ?? 0);
@@ -83,7 +86,9 @@ export class Outbox {
     return taken;
   }
 
-  #hurry(pace: number): void {
+  /** The pace is infinite unless the change is urgent. */
+  #hurry(name: string, pace: number): void {
+    this.#changed.add(name);
     if (pace >= this.#pace) return;
     this.#pace = pace;
     this.sender.wake();
@@ -91,7 +96,12 @@ export class Outbox {
 
   /** First those that have waited longest. */
   #unsettled(running: boolean): Named[] {
-    const all = [...this.#byName].filter(([name, known]) => known.unsettled && this.sender.runs(name) === running);
+    const all: Named[] = [];
+    for (const name of this.#changed) {
+      const known = this.#byName.get(name);
+      if (!known?.unsettled) this.#changed.delete(name);
+      else if (this.sender.runs(name) === running) all.push([name, known]);
+    }
     return all.sort(([, a], [, b]) => Number(a.sentAt > b.sentAt) - Number(a.sentAt < b.sentAt));
   }
 
@@ -172,7 +182,9 @@ export class Outbox {
 
   /** Sends the urgent checkpoints if that is due, and returns the next deadline. */
   advance(now: number): number {
-    const due = this.#calling ? Infinity : Math.max(this.#sentAt + this.#pace, this.#notBefore);
+    if (this.#calling || this.#pace === Infinity) return Infinity;
+    const gathered = this.#pace === ROUTINE ? this.#gatherUntil : -Infinity;
+    const due = Math.max(this.#sentAt + Math.min(this.#pace, GATHERED), gathered, this.#notBefore);
     if (now < due) return due;
     this.#pace = Infinity;
     const urgent = this.#urgent();
@@ -190,6 +202,7 @@ export class Outbox {
     this.#calling = false;
     const holding = this.holding().length;
     if (reply) {
+      this.#gatherUntil = clock() + Math.min(reply.gather_seconds ?? 0, ROUTINE);
       this.settle(reply);
     } else {
       this.#failedAt = clock();

@@ -61,6 +61,8 @@ export class Placed extends Member {
   });
   readonly #slots: Slots;
   #lastEnded = -Infinity;
+  /** When the handlers must next be compared with the list. */
+  #followAt = -Infinity;
   /** A second signal has come. */
   #impatient = false;
   #follows = 0;
@@ -128,6 +130,7 @@ export class Placed extends Member {
     this.#listed = new Map(grants.map((grant) => [grant.subscription, grant.fencing_token]));
     this.#grants = new Map(grants.map((grant) => [grant.subscription, this.#withConfig(grant)]));
     this.#stops = new Map(stop.map((order) => [order.subscription, order]));
+    this.#followAt = -Infinity;
     this.#outbox.follow(serve, this.#stops, reply.takes_results ?? false);
     for (const [name, { token }] of this.#failed) if (this.#listed.get(name) !== token) this.#failed.delete(name);
   }
@@ -180,6 +183,7 @@ export class Placed extends Member {
       this.service.logger.warn(`no heartbeat was answered for ${this.timeout} s; stopping all subscriptions`);
       this.#listed.clear();
       this.#stops.clear();
+      this.#followAt = now;
     } else if (owns && this.#stopWhenCutOff) {
       deadline = Math.min(deadline, this.answeredAt + this.timeout);
     }
@@ -193,6 +197,17 @@ export class Placed extends Member {
         this.#warnOnce(`no other worker has room; serving for at most ${Math.ceil(half - now)} s more`);
       }
     }
+    if (now >= this.#followAt || this.leavingSince !== undefined) this.#follow(now);
+    return Math.min(deadline, this.#followAt, this.#outbox.advance(now));
+  }
+
+  override hurry(): void {
+    this.#followAt = -Infinity;
+    super.hurry();
+  }
+
+  #follow(now: number): void {
+    let deadline = Infinity;
     for (const share of this.#running.values()) {
       if (share.asked.aborted || this.#closed || !this.#goesOn(share)) {
         deadline = Math.min(deadline, this.#askToStop(share, now));
@@ -201,7 +216,7 @@ export class Placed extends Member {
       }
     }
     if (this.leavingSince === undefined) this.#startNew();
-    return Math.min(deadline, this.#outbox.advance(now));
+    this.#followAt = deadline;
   }
 
   #startNew(): void {

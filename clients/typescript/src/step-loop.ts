@@ -1,7 +1,7 @@
 /* oxlint-disable no-await-in-loop */
 import { setImmediate } from "node:timers/promises";
 import { inspect } from "node:util";
-import { AT_ONCE, type Checkpoint } from "./checkpoint.js";
+import { AT_ONCE, type Checkpoint, GATHERED, ROUTINE } from "./checkpoint.js";
 import { reasonOf } from "./reason.js";
 import { clock } from "./service.js";
 import { LONGEST_TIMER, type Share, type Steps } from "./share.js";
@@ -119,7 +119,10 @@ export class StepLoop implements Steps {
 
   #doze(): Promise<void> {
     return new Promise((resolve) => {
-      const timer = setTimeout(resolve, Math.ceil(Math.min(Math.max(this.#wakeAt - clock(), 0), LONGEST_TIMER) * 1000));
+      const timer = setTimeout(
+        resolve,
+        Math.ceil(Math.min(Math.max(sharedWait(this.#wakeAt), 0), LONGEST_TIMER) * 1000),
+      );
       this.#record.wake = () => {
         clearTimeout(timer);
         resolve();
@@ -192,7 +195,8 @@ export class StepLoop implements Steps {
     const record = this.#record;
     const chosen = this.share.chosenWait;
     const now = clock();
-    const awaited = !record.success || record.errors > 0 || this.#extra > record.extraDone || chosen !== undefined;
+    const pressing = record.errors > 0 || this.#extra > record.extraDone;
+    const awaited = pressing || !record.success || chosen !== undefined;
     record.success = { count: (record.success?.count ?? 0) + 1, at: now, took: now - began };
     record.errors = 0;
     record.extraDone = this.#extra;
@@ -206,7 +210,7 @@ export class StepLoop implements Steps {
     this.share.unproved = false;
     if (record.every || (this.#takesResults() && (awaited || now >= this.#toldAt + QUIET_SUCCESSES))) {
       this.#toldAt = now;
-      this.checkpoint.tell();
+      this.checkpoint.tell(pressing ? GATHERED : ROUTINE);
     }
   }
 
@@ -246,4 +250,11 @@ export class StepLoop implements Steps {
     this.#wakeAt = now + Math.max(wait, chosen);
     this.checkpoint.tell();
   }
+}
+
+/** Ends a long wait at the next tenth of a second. Waking the process costs more than most steps. */
+function sharedWait(until: number): number {
+  const longWait = 5;
+  const now = clock();
+  return (until - now < longWait ? until : Math.ceil(until * 10) / 10) - now;
 }

@@ -24,6 +24,18 @@ func (r Rules) SaveCheckpoints(d *state.Draft, who model.Saver, saves []model.Sa
 	return receipts
 }
 
+// StoredAlready returns receipts for the saves that an earlier request has stored. That one may have timed out first.
+func StoredAlready(v *state.State, who model.Saver, saves []model.Save) (receipts []model.Receipt) {
+	for _, s := range saves {
+		c := v.Checkpoints.LookUp(who.Group, s.Subscription)
+		sameRun := c != nil && c.SavedBy == who.InstanceID && c.Token == uint64(max(s.Token, 0))
+		if sameRun && 0 < s.Sequence && s.Sequence <= c.Sequence {
+			receipts = append(receipts, model.Receipt{SaveID: s.SaveID})
+		}
+	}
+	return receipts
+}
+
 func (r Rules) save(d *state.Draft, who model.Saver, s *model.Save) (refused string) {
 	name := state.Name(who.Group, s.Subscription)
 	x := d.Placements.Get(name)

@@ -17,6 +17,8 @@ from ._threads import clock
 MAX_BYTES = 1 << 10
 # The least times between two requests for urgent checkpoints. So a lone result leaves at once, and many leave together.
 GATHERED, AT_ONCE = 1.0, 0.02
+# For an ordinary success. It is GATHERED, unless the service asks a busy worker for more.
+ROUTINE = 3.0
 TOO_OLD = "this version of coordsvc keeps no checkpoints; upgrade the service"
 
 
@@ -65,25 +67,30 @@ class Checkpoint:
     def urgent(self) -> bool:
         return self._flushed > self._settled
 
+    def _change(self) -> None:
+        self._sequence += 1
+        if self._hurry:
+            self._hurry(math.inf)
+
     def save(self, text: str) -> None:
         with self._lock:
             self.text = text
             self._has_saved = True
-            self._sequence += 1
+            self._change()
 
     def unlist(self) -> None:
         """Give a value a last chance that a limit has refused, or that no step has sent yet."""
         self.unlisted = True
         with self._lock:
             if self._has_saved and (self._sequence == 0 or self._refusal):
-                self._sequence += 1
+                self._change()
 
     def go_on_from(self, own: "Checkpoint") -> None:
         """Take the value of this process's run that was cut off."""
         self.text = own.text
         self._has_saved = True
         if not own.step.begun:  # a step sends it with its first report; an earlier save would delete the step's record
-            self._sequence += 1
+            self._change()
 
     def begin_period(self, at: float) -> None:
         with self._lock:
@@ -93,7 +100,7 @@ class Checkpoint:
     def tell(self, pace: float = GATHERED) -> None:
         """Have the step's record sent."""
         with self._lock:
-            self._sequence += 1
+            self._change()
         self._send_soon(pace)
 
     def make_urgent(self) -> None:

@@ -3,8 +3,9 @@
 import json
 import math
 from collections.abc import Callable, Container
+from functools import partial
 
-from ._checkpoint import AT_ONCE, GATHERED, TOO_OLD, Checkpoint
+from ._checkpoint import AT_ONCE, GATHERED, ROUTINE, TOO_OLD, Checkpoint
 from ._member import Answer, Member, log
 from ._service import Json
 from ._step_record import FirstSteps
@@ -27,12 +28,13 @@ class Outbox:
         self.firsts = FirstSteps()
         self._running, self._member = running, member
         self._by_name: dict[str, Checkpoint] = {}
+        self._changed: set[str] = set()  # those that may be unsettled, so that a save need not look at all
         self._follows = 0
         # The last values of grants that have ended without a stop order. A restored store may lack them.
         self._lost: dict[str, Json] = {}
         # The next request leaves _pace after _sent_at, but not before _not_before, which the service sets.
         self._pace = math.inf
-        self._sent_at = self._not_before = clock() - GATHERED
+        self._sent_at = self._not_before = self._gather_until = clock() - GATHERED
         self._calling = False
         self._failed_at: float | None = None
 
@@ -69,12 +71,12 @@ class Outbox:
     def _adopt(self, grant: Json) -> Checkpoint | None:
         if (given := grant.get("checkpoint")) is None:
             return None
-        taken = Checkpoint(grant["fencing_token"], given.get("json", "null"), self._hurry)
+        name = grant["subscription"]
+        taken = Checkpoint(grant["fencing_token"], given.get("json", "null"), partial(self._hurry, name))
         if "step_age_seconds" in given:
             taken.stepped_at = clock() - given["step_age_seconds"]
         if "step" in given:
             taken.step.inherit(given["step"])
-        name = grant["subscription"]
         if (own := self.of(name, given.get("continues", 0))) and own.text != taken.text:
             taken.go_on_from(own)
         if self._lost.get(name, {}).get("json") == taken.text:
@@ -82,15 +84,24 @@ class Outbox:
         self._by_name[name] = taken
         return taken
 
+    def _unsettled(self) -> list[str]:
+        names = []
+        for name in self._changed.copy():
+            self._changed.discard(name)  # before the look, because a handler may save meanwhile
+            if (known := self._by_name.get(name)) and known.unsettled:
+                names.append(name)
+        self._changed.update(names)
+        return sorted(names)
+
     def holding(self) -> list[str]:
         """The stopped subscriptions whose next owners must wait for their last checkpoints."""
         if self.ignored:
             return []
-        return [name for name, known in self._by_name.items() if known.unsettled and name not in self._running]
+        return [name for name in self._unsettled() if name not in self._running]
 
     def _waiting(self, wanted: Callable[[Checkpoint], bool]) -> list[str]:
         """Unsettled checkpoints of running handlers, first those that have waited longest."""
-        names = [name for name, c in self._by_name.items() if c.unsettled and name in self._running and wanted(c)]
+        names = [name for name in self._unsettled() if name in self._running and wanted(self._by_name[name])]
         return sorted(names, key=lambda name: self._by_name[name].sent_at)
 
     def _urgent(self) -> list[str]:
@@ -148,8 +159,9 @@ class Outbox:
         if self._pace == math.inf and not self._calling and (wait or self._uses_call()) and self._urgent():
             self._pace = AT_ONCE
 
-    def _hurry(self, pace: float) -> None:
-        """Any thread may call it, after it has made a checkpoint urgent."""
+    def _hurry(self, name: str, pace: float) -> None:
+        """Any thread may call it, after it has changed a checkpoint. The pace is infinite unless that is urgent."""
+        self._changed.add(name)
 
         def quicken() -> None:
             self._pace = min(self._pace, pace)
@@ -159,7 +171,11 @@ class Outbox:
 
     def advance(self, now: float) -> float:
         """Send the urgent checkpoints if that is due, and return the next deadline."""
-        due = math.inf if self._calling else max(self._sent_at + self._pace, self._not_before)
+        if self._calling or self._pace == math.inf:
+            return math.inf
+        due = max(self._sent_at + min(self._pace, GATHERED), self._not_before)
+        if self._pace == ROUTINE:
+            due = max(due, self._gather_until)
         if now < due:
             return due
         self._pace = math.inf
@@ -185,6 +201,7 @@ class Outbox:
         if answer.exception():
             self._failed_at, self._pace = clock(), AT_ONCE
             return
+        self._gather_until = clock() + min(answer.result().get("gather_seconds", 0), ROUTINE)
         holding = self.holding()
         self.settle(answer.result())
         if holding and holding != self.holding():  # its handler has stopped meanwhile, and the next owner waits

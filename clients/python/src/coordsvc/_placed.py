@@ -98,6 +98,7 @@ class Placed(Member):
         self._outbox = Outbox(self._running, self)
         self._slots: dict[object, Slots] = {}
         self._last_ended = -math.inf
+        self._follow_at = -math.inf  # when the handlers must next be compared with the list
         self._impatient = False  # a second signal has come
         self._ready_since: float | None = None
         self._stop_when_cut_off = self._closed = self._warned = False
@@ -128,6 +129,10 @@ class Placed(Member):
         """False for a lost name. Beside a full list, version c0572bf would refuse the heartbeat."""
         return self._outbox.takes_results or not self._listed or name in self._listed or name in self._stops
 
+    def hurry(self) -> None:
+        self._follow_at = -math.inf
+        super().hurry()
+
     def settle(self, reply: Json) -> None:
         self._outbox.settle(reply)
 
@@ -143,6 +148,7 @@ class Placed(Member):
         self._listed = {grant["subscription"]: grant["fencing_token"] for grant in grants}
         self._grants = {grant["subscription"]: self._with_config(grant) for grant in grants}
         self._stops = {order["subscription"]: order for order in reply.get("stop", [])}
+        self._follow_at = -math.inf
         self._outbox.follow(reply, self._stops)
         self._failed = {name: why for name, why in self._failed.items() if self._listed.get(name) == why[0]}
 
@@ -192,6 +198,7 @@ class Placed(Member):
             else:
                 log.warning("no heartbeat was answered for %g s; stopping all subscriptions", self.timeout)
                 self._listed, self._stops = {}, {}
+                self._follow_at = now
         if self.leaving_since is not None and not self._closed:
             # The service takes each name off the list when another worker has room.
             half = self.leaving_since + self.drain_seconds / 2
@@ -201,8 +208,11 @@ class Placed(Member):
             if now >= self.leaving_since + 1 and unexpected and not self._warned:
                 log.warning("no other worker has room; serving for at most %.0f s more", half - now)
                 self._warned = True
-        self._follow(now)
-        return min(deadlines + [run.cancel_at for run in self._running.values() if not run.cancelled])
+        if now >= self._follow_at or self.leaving_since is not None:
+            self._follow(now)
+            graces = (run.cancel_at for run in self._running.values() if not run.cancelled)
+            self._follow_at = min(graces, default=math.inf)
+        return min(*deadlines, self._follow_at)
 
     def _connected(self) -> bool:
         return clock() < self.answered_at + self.timeout

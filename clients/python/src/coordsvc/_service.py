@@ -192,7 +192,7 @@ class Service:
     ) -> Json:
         if self.forked:
             raise RuntimeError("this process was forked; create its own Worker or Elector")
-        method, data = ("GET", None) if body is None else (method, json.dumps(body).encode())
+        method, data = ("GET", None) if body is None else (method, json.dumps(body, separators=(",", ":")).encode())
         try:
             status, retry_after, text = replica.request(method, path, data, self.headers(), hold, timeout)
         except (OSError, ValueError, http.client.HTTPException) as error:

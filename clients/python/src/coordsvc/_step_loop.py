@@ -1,7 +1,6 @@
 """The steps of one share: when each runs, and what its result changes."""
 
 import asyncio
-import contextlib
 import inspect
 import math
 import random
@@ -9,7 +8,7 @@ from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 from typing import Any
 
-from ._checkpoint import AT_ONCE, Checkpoint
+from ._checkpoint import AT_ONCE, GATHERED, ROUTINE, Checkpoint
 from ._member import log
 from ._reason import reason_of
 from ._share import Share, call
@@ -21,6 +20,13 @@ LONGEST_RETRY_WAIT = 30.0
 QUIET_SUCCESSES = 60.0
 # So many steps in a row, each without progress and shorter than SPIN_TIME, get a warning.
 SPINS_TO_WARN, SPIN_TIME = 100, 0.05
+LONG_WAIT = 5.0
+
+
+def shared_wait(until: float) -> float:
+    """End a long wait at the next tenth of a second. Waking the process costs more than most steps."""
+    wait = until - clock()
+    return wait if wait < LONG_WAIT else wait + -until % 0.1
 
 
 @dataclass
@@ -95,12 +101,15 @@ class StepLoop:
 
     async def _await_time(self) -> bool:
         """Wait until a step is due, or an operator asks for one. Return False if the handler must stop."""
-        await asyncio.sleep(0)
+        if not self._is_early():
+            await asyncio.sleep(0)
         while self._is_early() and not self._share.stopping:
             self._woken.clear()
-            with contextlib.suppress(TimeoutError):
-                async with asyncio.timeout(self._wake_at - clock()):
-                    await self._woken.wait()
+            timer = asyncio.get_running_loop().call_later(shared_wait(self._wake_at), self._woken.set)
+            try:
+                await self._woken.wait()
+            finally:
+                timer.cancel()
         self._wake_at = min(self._wake_at, clock())
         return not self._share.stopping
 
@@ -204,7 +213,8 @@ class StepLoop:
 
     def _note_success(self) -> None:
         record, chosen, now = self._record, self._share._next_in, clock()
-        awaited = not record.succeeded or record.errors or self._extra > record.extra_done or chosen is not None
+        pressing = record.errors or self._extra > record.extra_done
+        awaited = pressing or not record.succeeded or chosen is not None
         was_due = record.due is None or self._began >= record.due  # an operator's extra step leaves the schedule alone
         with record.lock:
             record.succeeded += 1
@@ -220,7 +230,7 @@ class StepLoop:
         self._share._unproved = False
         if record.every or (self._takes_results() and (awaited or now >= self._told_at + QUIET_SUCCESSES)):
             self._told_at = now
-            self._checkpoint.tell()
+            self._checkpoint.tell(GATHERED if pressing else ROUTINE)
 
     def _warn_of_spinning(self) -> None:
         idle = self._progress == (self._checkpoint.text, self._share._position)

@@ -45,12 +45,19 @@ final class Checkpoint {
     this.hurry = hurry;
   }
 
+  private synchronized void change() {
+    sequence++;
+    if (hurry != null) {
+      hurry.accept(Time.NEVER);
+    }
+  }
+
   void save(Object value) {
     String json = CheckpointValue.encode(value);
     synchronized (this) {
       text = json;
       hasSaved = true;
-      sequence++;
+      change();
     }
   }
 
@@ -58,7 +65,7 @@ final class Checkpoint {
   synchronized void unlist() {
     unlisted = true;
     if (hasSaved && (sequence == 0 || !refusal.isEmpty())) {
-      sequence++;
+      change();
     }
   }
 
@@ -68,7 +75,7 @@ final class Checkpoint {
     hasSaved = true;
     // A step sends it with its first report; an earlier save would delete the step's record.
     if (!own.step.hasBegun()) {
-      sequence++;
+      change();
     }
   }
 
@@ -87,7 +94,7 @@ final class Checkpoint {
 
   /** Has the step's record sent. */
   synchronized void tell(double pace) {
-    sequence++;
+    change();
     sendSoon(pace);
   }
 

@@ -8,6 +8,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Sends the checkpoints of a worker's grants, until the service has answered them. Only the {@link
@@ -19,6 +20,9 @@ final class Outbox {
 
   /** The same for a flush or a stop. */
   static final double AT_ONCE = 0.02;
+
+  /** For an ordinary success. It is GATHERED, unless the service asks a busy worker for more. */
+  static final double ROUTINE = 3;
 
   /** How long heartbeats carry all checkpoints after a call for results has failed. */
   private static final double CALL_PAUSE = 10;
@@ -35,6 +39,9 @@ final class Outbox {
 
   /** The last values of grants that ended without a stop order. A restored store may lack them. */
   private final Map<String, Map<String, Object>> lost = new HashMap<>();
+
+  /** The names that may be unsettled, so that a save need not look at all. */
+  private final Set<String> changed = ConcurrentHashMap.newKeySet();
 
   private long follows;
 
@@ -53,6 +60,7 @@ final class Outbox {
 
   private double sentAt = -GATHERED;
   private double notBefore = Time.LONG_AGO;
+  private double gatherUntil = Time.LONG_AGO;
   private boolean calling;
   private double failedAt = Time.NEVER;
 
@@ -114,7 +122,7 @@ final class Outbox {
       Fields given = Fields.of(grant.all().get("checkpoint"));
       String text = given.has("json") ? given.text("json") : "null";
       double steppedAt = Time.now() - given.number("step_age_seconds", Time.NEVER);
-      known = new Checkpoint(token, text, steppedAt, this::hurry);
+      known = new Checkpoint(token, text, steppedAt, wanted -> hurry(name, wanted));
       known.step.inherit(Fields.of(given.all().get("step")));
       Checkpoint own = of(name, given.integer("continues"));
       if (own != null && !own.text().equals(text)) {
@@ -130,16 +138,21 @@ final class Outbox {
     }
   }
 
-  /** Any thread may call it, after it has made a checkpoint urgent. */
-  private void hurry(double wanted) {
+  /** Any thread may call it, after a change. The pace is NEVER unless that is urgent. */
+  private void hurry(String name, double wanted) {
+    changed.add(name);
     if (wanted < pace) {
       member.loop.post(() -> pace = Math.min(pace, wanted));
     }
   }
 
   private List<String> unsettled(boolean runs) {
-    return byName.keySet().stream()
-        .filter(name -> running.contains(name) == runs && byName.get(name).isUnsettled())
+    List<String> names = new ArrayList<>(changed);
+    names.forEach(changed::remove); // before the look, because a handler may save meanwhile
+    names.removeIf(name -> !byName.containsKey(name) || !byName.get(name).isUnsettled());
+    changed.addAll(names);
+    return names.stream()
+        .filter(name -> running.contains(name) == runs)
         .sorted(Comparator.comparingDouble(name -> byName.get(name).sentAt))
         .toList();
   }
@@ -238,7 +251,13 @@ final class Outbox {
 
   /** Sends the urgent checkpoints if that is due, and returns the next deadline. */
   double advance(double now) {
-    double due = calling ? Time.NEVER : Math.max(sentAt + pace, notBefore);
+    if (calling || pace == Time.NEVER) {
+      return Time.NEVER;
+    }
+    double due = Math.max(sentAt + Math.min(pace, GATHERED), notBefore);
+    if (pace == ROUTINE) {
+      due = Math.max(due, gatherUntil);
+    }
     if (now < due) {
       return due;
     }
@@ -271,6 +290,7 @@ final class Outbox {
 
   private void answered(Fields reply) {
     calling = false;
+    gatherUntil = Time.now() + Math.min(reply.number("gather_seconds", 0), ROUTINE);
     int before = holding().size();
     settle(reply);
     if (holding().size() < before) { // its handler has stopped meanwhile, and the next owner waits

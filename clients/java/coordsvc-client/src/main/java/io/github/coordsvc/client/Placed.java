@@ -40,6 +40,10 @@ final class Placed implements Work {
   private final Slots slots;
   private final Graces graces;
   private final Outbox outbox;
+
+  /** When the handlers must next be compared with the list. */
+  private double followAt = Time.LONG_AGO;
+
   private final ThreadFactory threads;
   private final Readiness readiness;
   private final boolean staged;
@@ -166,6 +170,7 @@ final class Placed implements Work {
     listed = grants;
     stops.clear();
     reply.objects("stop").forEach(order -> stops.put(order.text("subscription"), order));
+    followAt = Time.LONG_AGO;
     outbox.follow(reply, stops);
     failed
         .entrySet()
@@ -206,8 +211,18 @@ final class Placed implements Work {
       Background.warn("no heartbeat was answered within the timeout; stopping all subscriptions");
       listed = Map.of();
       stops.clear();
+      followAt = now;
     }
     double next = Math.min(closeIfDue(now), outbox.advance(now));
+    if (now >= followAt || member.departure.hasBegun()) {
+      followAt = follow(now);
+    }
+    return Math.min(Math.min(next, followAt), ownsAny() ? cutOffAt() : Time.NEVER);
+  }
+
+  /** Stops and starts handlers, and returns when the next grace ends. */
+  private double follow(double now) {
+    double next = Time.NEVER;
     for (Share share : running.values()) {
       if (share.isAsked() || closing || !goesOn(share)) {
         next = Math.min(next, askToStop(share, now));
@@ -221,7 +236,12 @@ final class Placed implements Work {
           .sorted(Comparator.comparing(name -> listed.get(name).token == 0)) // these can wait
           .forEach(name -> start(name, listed.get(name)));
     }
-    return Math.min(next, ownsAny() ? cutOffAt() : Time.NEVER);
+    return next;
+  }
+
+  private void noteChange() {
+    followAt = Time.LONG_AGO;
+    member.heartbeats.hurry();
   }
 
   private boolean ownsAny() {
@@ -304,7 +324,7 @@ final class Placed implements Work {
     share.checkpoint = outbox.of(name, grant.token);
     share.slots = slots;
     share.outbox = outbox;
-    share.stage(member::hurry);
+    share.stage(() -> member.loop.post(this::noteChange));
     running.put(name, share);
     member.heartbeats.hurry();
     Handler handler = offer.staged() ? offer.handler() : atOnce(offer.handler());
@@ -330,7 +350,7 @@ final class Placed implements Work {
     running.remove(name);
     slowStarters.remove(share);
     lastEnded = Time.now();
-    member.heartbeats.hurry();
+    noteChange();
     if (!outcome.wasStopped() && !member.departure.hasBegun()) {
       String reason =
           outcome.failure() == null

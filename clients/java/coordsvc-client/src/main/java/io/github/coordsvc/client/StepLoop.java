@@ -83,10 +83,19 @@ final class StepLoop {
     return Time.now() < wakeAt && !results.extraWanted().isDone();
   }
 
+  /**
+   * Ends a long wait at the next tenth of a second. Waking the process costs more than most steps.
+   */
+  private static double sharedWait(double until) {
+    double longWait = 5;
+    double now = Time.now();
+    return (until - now < longWait ? until : Math.ceil(until * 10) / 10) - now;
+  }
+
   /** Waits until a step is due or an operator asks for one, and takes a slot for it. */
   private boolean awaitTurn() throws InterruptedException {
     while (isEarly() && share.isHeld()) {
-      Time.awaitAny(wakeAt - Time.now(), share.stopper.asked, results.extraWanted());
+      Time.awaitAny(sharedWait(wakeAt), share.stopper.asked, results.extraWanted());
     }
     if (!share.isHeld()) {
       return false;
@@ -175,6 +184,7 @@ final class StepLoop {
   }
 
   private void noteSuccess(double began, boolean awaited) {
+    final double pace = results.isPressing() ? Outbox.GATHERED : Outbox.ROUTINE;
     if (results.noteSuccess(began)) {
       checkpoint.beginPeriod(began);
     }
@@ -185,7 +195,7 @@ final class StepLoop {
     share.unproved = false;
     if (step.period > 0 || takesResults() && (awaited || Time.now() >= toldAt + QUIET_SUCCESSES)) {
       toldAt = Time.now();
-      checkpoint.tell(Outbox.GATHERED);
+      checkpoint.tell(pace);
     }
   }
 

@@ -102,7 +102,11 @@ final class StepRecord {
 
   /** Returns whether the service waits for the next success. */
   synchronized boolean isAwaited() {
-    return succeeded == 0 || errors > 0 || extraBegun > extraDone;
+    return succeeded == 0 || isPressing();
+  }
+
+  synchronized boolean isPressing() {
+    return errors > 0 || extraBegun > extraDone;
   }
 
   /**

@@ -1,0 +1,133 @@
+package coordinator
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/ledger"
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// A worker repeats a request that the writer has not reached in time. If each copy stayed in the queue, a short backlog
+// would grow without end. So a newer request takes the place of the one that it repeats.
+
+// repeatKey identifies the requests of one process that repeat one another.
+type repeatKey struct{ lane, instanceID, incarnation string }
+
+// request is the content of a worker's request.
+type request[R any] interface {
+	// covers reports whether an earlier request is needless beside this one.
+	covers(earlier R) bool
+}
+
+// newest has at most one waiting command for each key.
+type newest[R request[R], T any] struct {
+	mu      sync.Mutex
+	waiting map[repeatKey]*sharedCommand[R, T]
+}
+
+// sharedCommand is applied once, at the turn of its first request. All its requests get that result.
+type sharedCommand[R, T any] struct {
+	content R
+	// change is nil once the writer has taken it. Only the writer uses result and err.
+	change func(*state.Draft) (T, error)
+	result T
+	err    error
+}
+
+// record applies a change, or another with the same key: a later one that covers it, or an earlier one that it does not
+// cover.
+func (n *newest[R, T]) record(
+	ctx context.Context, c *Coordinator, key repeatKey, content R, change func(*state.Draft) (T, error),
+) (T, error) {
+	shared := n.join(key, content, change)
+	result, err := record(ctx, c, key.lane, func(d *state.Draft) (T, error) {
+		if apply := n.take(key, shared); apply != nil {
+			shared.result, shared.err = apply(d)
+		}
+		return shared.result, shared.err
+	})
+	if errors.Is(err, ledger.ErrBusy) || errors.Is(err, model.ErrNotLeading) { // the writer will not take it
+		n.seal(key)
+	}
+	return result, err
+}
+
+func (n *newest[R, T]) join(key repeatKey, content R, change func(*state.Draft) (T, error)) *sharedCommand[R, T] {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.waiting == nil {
+		n.waiting = map[repeatKey]*sharedCommand[R, T]{}
+	}
+	shared := n.waiting[key]
+	if shared == nil {
+		shared = &sharedCommand[R, T]{err: ledger.ErrBroken} // that error stays after a panic
+		n.waiting[key] = shared
+	} else if !content.covers(shared.content) {
+		return shared
+	}
+	shared.content = content
+	shared.change = change
+	return shared
+}
+
+func (n *newest[R, T]) take(key repeatKey, shared *sharedCommand[R, T]) func(*state.Draft) (T, error) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.waiting[key] == shared {
+		delete(n.waiting, key)
+	}
+	change := shared.change
+	shared.change = nil
+	return change
+}
+
+// seal makes the next request with a key wait for a turn of its own.
+func (n *newest[R, T]) seal(key repeatKey) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	delete(n.waiting, key)
+}
+
+// reset forgets the commands of a term that has ended.
+func (n *newest[R, T]) reset() {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.waiting = nil
+}
+
+// report is the place of a heartbeat among those of its process. Each repeats that worker's whole state.
+type report struct {
+	follows int64
+	sentAt  time.Time
+}
+
+func (r report) covers(earlier report) bool {
+	return r.follows >= earlier.follows && !r.sentAt.Before(earlier.sentAt)
+}
+
+type saveList []model.Save
+
+func (l saveList) covers(earlier saveList) bool {
+	byName := make(map[string]*model.Save, len(l))
+	for i := range l {
+		byName[l[i].Subscription] = &l[i]
+	}
+	return !slices.ContainsFunc(earlier, func(old model.Save) bool {
+		s := byName[old.Subscription]
+		if s == nil || s.Token != old.Token || s.Sequence < old.Sequence {
+			return true
+		}
+		return s.JSON == nil && old.JSON != nil || s.StepAgeSeconds == nil && old.StepAgeSeconds != nil
+	})
+}
+
+// answeredBy is false if the receipts are those of another request.
+func (l saveList) answeredBy(receipts []model.Receipt) bool {
+	same := func(r model.Receipt, s model.Save) bool { return r.SaveID == s.SaveID }
+	return slices.EqualFunc(receipts, l[:min(len(receipts), len(l))], same)
+}
