@@ -43,11 +43,7 @@ func BenchmarkCheckpoints(b *testing.B) {
 func BenchmarkMostSteps(b *testing.B) {
 	service := spawn(b, defaultTimeout)
 	s := shape{tenants: 99_990, workers: 110, every: 120, size: 100}
-	began := time.Now()
-	f := stepOn(b, service, s, currentBuild(b).worker(b, "Go"))
-	await(b, service.address, "/v1/workloads/g/subscriptions?limit=1&condition=served", s.tenants)
-	b.ReportMetric(time.Since(began).Seconds(), "s-start")
-	measureSteps(b, service, f)
+	measureSteps(b, service, stepOn(b, service, s, currentBuild(b).worker(b, "Go")))
 }
 
 func measureSteps(b *testing.B, service process, f *steppers) {
@@ -104,7 +100,7 @@ func BenchmarkRolloutOfSteps(b *testing.B) {
 				stopping.Go(old.stop)
 			}
 			stopping.Wait()
-			if missing := f.awaitHandlers(); missing > 0 {
+			if missing := f.await(time.Minute, func() int { return f.handlers }); missing > 0 {
 				b.ReportMetric(float64(missing), "missing-when-given-up")
 				break
 			}

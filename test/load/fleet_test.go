@@ -121,7 +121,7 @@ func atRest(b *testing.B, server process, workers int) (seconds, kibibytes float
 	empty := server.mebibytes(b, "VmRSS")
 	f := newFleet(b, server)
 	defer f.end()
-	f.lifelines = true
+	f.lifelines = workers <= mostWithLifelines
 	f.join(workers, "a")
 	f.awaitRunning(b)
 	time.Sleep(5 * time.Second)
@@ -191,7 +191,7 @@ type rollout struct {
 	crowd.Moves
 }
 
-// mostWithLifelines keeps a rollout below 20,000 open files, which is a common limit.
+// mostWithLifelines keeps a fleet below 20,000 open files, which is a common limit.
 const mostWithLifelines = 4000
 
 func measureRollout(b *testing.B, server process, workers int) (r rollout) {

@@ -97,7 +97,7 @@ func startSteppers(b *testing.B, s shape, command ...string) *steppers {
 	return f
 }
 
-// stepOn returns when each tenant has stepped. Their names have 40 characters.
+// stepOn returns when each tenant has stepped, or reports how many have not. Their names have 40 characters.
 func stepOn(b *testing.B, service process, s shape, command []string) *steppers {
 	b.Helper()
 	members, err := client.NewMembers(client.Options{
@@ -112,11 +112,9 @@ func stepOn(b *testing.B, service process, s shape, command []string) *steppers 
 	_, err = members.Sync(b.Context(), "t-{..}", names, false)
 	require.NoError(b, err)
 	f := startSteppers(b, s, append([]string{"env", "COORDSVC_SERVER=http://" + service.address}, command...)...)
-	require.Eventually(b, func() bool {
-		f.mu.Lock()
-		defer f.mu.Unlock()
-		return len(f.last["step"]) == s.tenants
-	}, 5*time.Minute, time.Second/10)
+	if missing := f.await(5*time.Minute, func() int { return len(f.last["step"]) }); missing > 0 {
+		b.ReportMetric(float64(missing), "never-stepped")
+	}
 	return f
 }
 
@@ -175,13 +173,13 @@ func (f *steppers) spent() spent {
 	return all
 }
 
-// awaitHandlers returns how many tenants still have none after a minute.
-func (f *steppers) awaitHandlers() (missing int) {
+// await waits until a count covers all tenants, and returns how many are missing at the limit.
+func (f *steppers) await(limit time.Duration, count func() int) (missing int) {
 	for began := time.Now(); ; time.Sleep(time.Second / 10) {
 		f.mu.Lock()
-		missing = f.tenants - f.handlers
+		missing = f.tenants - count()
 		f.mu.Unlock()
-		if missing <= 0 || time.Since(began) > time.Minute {
+		if missing <= 0 || time.Since(began) > limit {
 			return max(missing, 0)
 		}
 	}

@@ -21,8 +21,8 @@ const createJobs = `CREATE TABLE jobs (
 	CREATE INDEX ON jobs (due);
 	INSERT INTO jobs SELECT 'job-' || gen_random_uuid(), now() + random() * '%d s'::interval FROM generate_series(1, %d)`
 
-// BenchmarkTable runs the same Python steps by coordsvc, and by a table that is polled with FOR UPDATE SKIP LOCKED. Both
-// run at the same time, each on a PostgreSQL of its own. It counts the processor time of all their processes.
+// BenchmarkTable runs the same Python steps by coordsvc, and by a table that is polled with FOR UPDATE SKIP LOCKED.
+// Both run at the same time, each on a PostgreSQL of its own. It counts the processor time of all their processes.
 func BenchmarkTable(b *testing.B) {
 	s := shape{tenants: 1000, workers: 2, every: 10, size: 100}
 	b.Setenv("STEP_WAITS", "0.1")
