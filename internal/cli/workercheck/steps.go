@@ -171,15 +171,20 @@ func (s *scene) period(ctx context.Context) error {
 		return skipError("it does not print two steps within 20 s")
 	}
 	starts := s.process.starts(sub)
-	n := len(starts)
-	s.post(ctx, workloadPath(s.first.Group)+"/restart", object{"subscriptions": []string{sub}})
-	if err := s.await(ctx, 2*longestPeriod, stepped(n+1)); err != nil {
-		return fmt.Errorf("no step followed a restart: %w", err)
+	usual := starts[len(starts)-1].Sub(starts[len(starts)-2])
+	var across time.Duration
+	for range 3 { // a step that starts late shortens the next interval, because that step keeps its place
+		n := len(s.process.starts(sub))
+		s.post(ctx, workloadPath(s.first.Group)+"/restart", object{"subscriptions": []string{sub}})
+		if err := s.await(ctx, 2*longestPeriod, stepped(n+1)); err != nil {
+			return fmt.Errorf("no step followed a restart: %w", err)
+		}
+		starts = s.process.starts(sub)
+		across = starts[n].Sub(starts[n-1])
+		if across >= usual/2 {
+			return nil
+		}
 	}
-	usual := starts[n-1].Sub(starts[n-2])
-	if across := s.process.starts(sub)[n].Sub(starts[n-1]); across < usual/2 {
-		return fmt.Errorf("its steps are %.1f s apart, but %.1f s across a restart. Follow the grant's step_age_seconds",
-			usual.Seconds(), across.Seconds())
-	}
-	return nil
+	return fmt.Errorf("its steps are %.1f s apart, but %.1f s across a restart. Follow the grant's step_age_seconds",
+		usual.Seconds(), across.Seconds())
 }
