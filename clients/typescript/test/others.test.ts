@@ -10,12 +10,14 @@ import { describe, test } from "node:test";
 import { Elector, Share, verify, Worker } from "../src/index.js";
 import { aborted, binary, directory, eventually, recorder, root, serve, within } from "./rig.js";
 
-describe("Worker", { concurrency: true }, () => {
+// One at a time: a test that waits for openssl blocks the event loop, and the others' requests would time out.
+describe("Worker", () => {
   test("passes a replica that hangs, and ends within a second when all do", async (t) => {
     const [service, logger] = [await serve(t), recorder()];
     const [first, second] = [await service.network(), await service.network()];
     first.requests = false;
     const worker = await Worker.start({ url: `${first.url}/ , ${second.url}`, instanceId: "a", logger });
+    t.after(() => worker.close());
     assert.deepEqual([(await service.peer("a")).status, logger.lines], ["healthy", []]);
     second.answers = false;
     const began = Date.now();
