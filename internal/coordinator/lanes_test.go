@@ -3,7 +3,6 @@ package coordinator
 import (
 	"errors"
 	"strconv"
-	"strings"
 	"testing"
 	"testing/synctest"
 
@@ -84,7 +83,7 @@ func TestDo_SmallCommandsDoNotEachWaitForOneThatFillsAnEntry(t *testing.T) {
 		c := inMemory(t, Options{})
 		resume := holdWriter(t, c)
 		var order string
-		for _, lane := range strings.Fields("large large large small small small") {
+		for _, lane := range []string{"large", "large", "large", "small", "small", "small"} {
 			go func() {
 				assert.NoError(t, c.changeIn(t.Context(), lane, func(d *state.Draft) error {
 					order += lane[:1]

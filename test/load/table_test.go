@@ -16,7 +16,8 @@ import (
 )
 
 const createJobs = `CREATE TABLE jobs (
-		name text PRIMARY KEY, due timestamptz, leased_until timestamptz DEFAULT now(), version int DEFAULT 0, state text
+		name text PRIMARY KEY, due timestamptz, leased_until timestamptz DEFAULT now(),
+		version int DEFAULT 0, state text
 	);
 	CREATE INDEX ON jobs (due);
 	INSERT INTO jobs SELECT 'job-' || gen_random_uuid(), now() + random() * '%d s'::interval FROM generate_series(1, %d)`

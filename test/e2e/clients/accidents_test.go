@@ -89,7 +89,8 @@ func TestEveryClientSendsARefusedValueAgainWhenItStops(t *testing.T) {
 				f.call("GET", group, "", &workload)
 				return strings.Contains(fmt.Sprint(workload), "1 checkpoint is not stored")
 			})
-			in(t, ".", program.Current(t), "workload", "checkpoint", "default", "other", "--clear", "--server", f.server)
+			in(t, ".", program.Current(t), "workload", "checkpoint", "default", "other", "--clear",
+				"--server="+f.server)
 			f.call("POST", group+"/restart", `{"all":true}`, new(any))
 			soon(t, "it is stored", func() bool {
 				var list rest.CheckpointList
