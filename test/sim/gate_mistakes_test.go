@@ -37,7 +37,7 @@ var gateMistakes = []mistake{
 		"a period counts from a step's end", "../client/step_results.go",
 		"r.nextPlace(a.began)", "time.Now().Add(r.every)",
 	},
-	{"a refused flush succeeds", "../client/checkpoint.go", `c.refusal != ""`, "false"},
+	{"a refused flush succeeds", "../client/checkpoint.go", `&& c.refusal != ""`, "&& false"},
 	{"an operator's value erases the schedule", "rules/placement/checkpoint.go", "old.SteppedAt", "time.Time{}"},
 	{"a token from before a restore saves", "rules/placement/checkpoint.go", " || token <= voidFor(&d.State, who)", ""},
 	{

@@ -16,7 +16,7 @@ var placementMistakes = []mistake{
 		"a replaced owner saves a checkpoint", "rules/placement/checkpoint.go",
 		"h == state.Holder{ID: x.Last, Token: x.Token}", "true",
 	},
-	{"a late heartbeat brings back an older checkpoint", "rules/placement/checkpoint.go", "<= c.Sequence", "< 0"},
+	{"a late heartbeat brings back an older checkpoint", "rules/placement/checkpoint.go", "<= c.Sequence:", "< 0:"},
 	{"a late report of a removed member leaves an orphan", "rules/peers/resolve.go", "sub)) > 0", "sub)) < 0"},
 	{"who lacks it has stopped, whatever list it follows", ownership, "informed && !p.Runs(", "!p.Runs("},
 	{
