@@ -22,6 +22,8 @@ type outbox struct {
 	// lost has the last values of grants that have ended without a stop order. A restored store may lack them.
 	lost map[string]rest.CheckpointSave
 	sender
+	// receiptAt is when the newest receipt arrived.
+	receiptAt time.Time
 	// ignored is true if the service has been rolled back to a version without checkpoints.
 	ignored bool
 }
@@ -198,6 +200,7 @@ func (o *outbox) settle(w *Worker, reply *rest.HeartbeatReply) {
 
 func (o *outbox) takeReceipts(w *Worker, receipts []rest.CheckpointReceipt, waitSeconds *float64) {
 	for _, receipt := range receipts {
+		o.receiptAt = time.Now()
 		if receipt.Sequence == 0 {
 			delete(o.lost, receipt.Subscription)
 		}

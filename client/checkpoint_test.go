@@ -155,3 +155,53 @@ func TestFlush_FailsOnAServiceWithoutCheckpoints(t *testing.T) {
 		assert.ErrorIs(t, share.Flush(t.Context()), client.ErrNoCheckpoints)
 	})
 }
+
+func TestDrain_WaitsForTheLastCheckpointsWhileTheServiceStoresSome(t *testing.T) {
+	for name, c := range map[string]struct {
+		drain, eachSave time.Duration
+		stored          int
+	}{
+		"slow":                       {30 * time.Second, 5 * time.Second, 4},
+		"silent":                     {30 * time.Second, 20 * time.Second, 0},
+		"silent, with a long drain":  {2 * time.Minute, 20 * time.Second, 4},
+		"away, with a long drain":    {2 * time.Minute, 40 * time.Second, 0},
+		"slow, until the drain ends": {13 * time.Second, 5 * time.Second, 2},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			s := &saver{placer: newPlacer()}
+			place := s.answers["a"]
+			next := time.Now().Add(time.Minute + c.eachSave)
+			s.set("a", func(r request) (int, any) {
+				saves, _ := r.body["checkpoints"].([]any)
+				if len(saves) == 0 {
+					return place(r)
+				}
+				r.path = "/v1/heartbeats"
+				status, reply := place(r)
+				reply.(object)["saved"] = []object{}
+				if time.Now().After(next) {
+					next = next.Add(c.eachSave)
+					reply.(object)["saved"] = s.store(saves[:1])
+				}
+				return status, reply
+			})
+			var serve []object
+			for _, name := range []string{"p-0", "p-1", "p-2", "p-3"} {
+				serve = append(serve, object{"subscription": name, "fencing_token": 5, "checkpoint": object{}})
+			}
+			s.list = object{"serve": serve, "revision": 5, "etag": "e", "takes_results": true}
+			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+			defer cancel()
+			empty := object{"serve": []object{}, "revision": 6, "etag": "f", "takes_results": true}
+			context.AfterFunc(ctx, func() { s.locked(func() { s.list = empty }) })
+			options := s.options()
+			options.DrainTimeout = c.drain
+			saveAtStop := func(ctx context.Context, share *client.Share) error {
+				<-ctx.Done()
+				return share.Save(1)
+			}
+			require.NoError(t, client.Run(ctx, options, map[string]client.Handler{"p-{0..3}": saveAtStop}))
+			s.locked(func() { assert.Len(t, s.values, c.stored, name) })
+		})
+	}
+}

@@ -48,27 +48,34 @@ func (w *Worker) drainShares(within time.Duration) {
 // lastSave is the least time for which the last checkpoints are tried.
 const lastSave = 2 * time.Second
 
-// awaitLastCheckpoints keeps the final notification back, because the next owners start as soon as it arrives.
+// awaitLastCheckpoints keeps the final notification back, because the next owners start as soon as it arrives. It
+// waits while receipts arrive: a busy service needs many requests for thousands of checkpoints.
 func (w *Worker) awaitLastCheckpoints(within time.Duration) {
 	s := w.shares
-	w.mu.Lock()
-	limit := time.NewTimer(max(lastSave, time.Until(w.state.leftAt.Add(min(within, lastWorkerStop)))))
-	w.mu.Unlock()
-	defer limit.Stop()
+	atLeast := time.Now().Add(lastSave)
 	for {
 		w.mu.Lock()
 		unsaved := s.outbox.holding(s)
+		leaving := time.Since(w.state.leftAt)
+		silence := min(leaving, time.Since(s.outbox.receiptAt))
+		patience := lastWorkerStop
+		if w.hasLongDrain() {
+			patience = DefaultDrainTimeout
+		}
 		w.mu.Unlock()
 		if len(unsaved) == 0 {
 			return
 		}
-		select {
-		case <-s.changed:
-		case <-w.life.Done():
-			return
-		case <-limit.C:
+		left := max(time.Until(atLeast), min(within-leaving, patience-silence))
+		if left <= 0 {
 			w.opts.Logger.Warn("the last checkpoints were not stored; the next owners repeat some work",
 				"subscriptions", len(unsaved))
+			return
+		}
+		select {
+		case <-s.changed:
+		case <-time.After(left):
+		case <-w.life.Done():
 			return
 		}
 	}

@@ -4,6 +4,7 @@ package e2e
 
 import (
 	"context"
+	"log/slog"
 	"maps"
 	"strings"
 	"sync"
@@ -49,6 +50,7 @@ func (c *counters) runAt(s *service, tenants int) {
 		w, err := client.Start(ctx, client.Options{
 			Servers: []string{s.url}, Group: "g", InstanceID: identity(i), DrainTimeout: 2 * time.Minute,
 			Handlers: map[string]client.Handler{"t-{..}": step},
+			Logger:   slog.New(slog.NewTextHandler(c.t.Output(), &slog.HandlerOptions{Level: slog.LevelWarn})),
 		})
 		require.NoError(c.t, err)
 		workers = append(workers, w)
@@ -61,6 +63,7 @@ func (c *counters) runAt(s *service, tenants int) {
 		return len(stepped) >= tenants
 	}, 3*time.Minute, time.Second)
 	stop()
+	defer func(since time.Time) { c.t.Log("the workers stopped in", time.Since(since)) }(time.Now())
 	for _, w := range workers {
 		<-w.Done()
 	}

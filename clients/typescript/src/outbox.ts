@@ -27,6 +27,7 @@ export class Outbox {
   takesResults = false;
   /** The service was rolled back to a version without checkpoints. */
   ignored = false;
+  receiptAt = -Infinity;
   readonly firsts = new FirstSteps();
   readonly #byName = new Map<string, Checkpoint>();
   /** The names that may be unsettled, so that a save need not look at all. */
@@ -169,6 +170,7 @@ export class Outbox {
   }
 
   #take(receipt: Receipt): void {
+    this.receiptAt = clock();
     if (receipt.sequence === 0) {
       this.#lost.delete(receipt.subscription);
       return;

@@ -168,7 +168,10 @@ export class Placed extends Member {
 
   /** The next owners start as soon as the last notification arrives, so it waits for the last checkpoints. */
   protected idle(): boolean {
-    const cutShort = (this.leavingSince ?? Infinity) + Math.min(this.drain, LAST_WORKER_STOP);
+    const since = this.leavingSince ?? Infinity;
+    const patience = this.#hasLongDrain() ? USUAL_DRAIN : LAST_WORKER_STOP;
+    const silent = Math.max(since, this.#outbox.receiptAt) + patience; // a busy service needs many requests
+    const cutShort = Math.min(since + this.drain, silent);
     return this.vacated() || (this.#running.size === 0 && clock() >= Math.max(this.#lastEnded + LAST_SAVE, cutShort));
   }
 

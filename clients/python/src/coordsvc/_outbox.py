@@ -24,6 +24,7 @@ class Outbox:
 
     def __init__(self, running: Container[str], member: Member) -> None:
         self.takes_results = False  # the leader has the call for results, and knows steps
+        self.receipt_at = -math.inf
         self.ignored = False  # the service was rolled back to a version without checkpoints
         self.firsts = FirstSteps()
         self._running, self._member = running, member
@@ -149,6 +150,7 @@ class Outbox:
         if self.ignored:
             self._lost.clear()
         for receipt in reply.get("saved", []):
+            self.receipt_at = clock()
             if receipt["sequence"] == 0:
                 self._lost.pop(receipt["subscription"], None)
             elif known := self.of(receipt["subscription"], receipt["fencing_token"]):

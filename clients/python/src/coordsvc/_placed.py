@@ -174,7 +174,9 @@ class Placed(Member):
 
     def _saves_until(self) -> float:
         since = clock() if self.leaving_since is None else self.leaving_since
-        return max(self._last_ended + LAST_SAVE, since + min(self.drain_seconds, LAST_WORKER_STOP))
+        patience = USUAL_DRAIN if self._has_long_drain() else LAST_WORKER_STOP
+        silent = max(since, self._outbox.receipt_at) + patience  # a busy service needs many requests
+        return max(self._last_ended + LAST_SAVE, min(since + self.drain_seconds, silent))
 
     def vacated(self) -> bool:
         return not self._running and not self._outbox.holding()

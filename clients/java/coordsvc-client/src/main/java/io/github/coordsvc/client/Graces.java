@@ -5,7 +5,7 @@ package io.github.coordsvc.client;
  */
 record Graces(double grace, Departure departure, Outbox outbox) {
   /** The last worker leaves time for its last messages before Docker's SIGKILL after 10 s. */
-  static final double LAST_WORKER_STOP = 7;
+  private static final double LAST_WORKER_STOP = 7;
 
   /** A step has this. Of a drain above USUAL_DRAIN, it has all but AFTER_LAST_STEP. */
   private static final double STEP_GRACE = 10;
@@ -26,6 +26,13 @@ record Graces(double grace, Departure departure, Outbox outbox) {
 
   private Deadline drainFrom(double start) {
     return Deadline.after(start, departure.length, "the drain of");
+  }
+
+  /** A leaving worker waits while receipts arrive, because a busy service needs many requests. */
+  double savesUntil() {
+    double patience = hasLongDrain() ? USUAL_DRAIN : LAST_WORKER_STOP;
+    double silent = Math.max(departure.since(), outbox.receiptAt) + patience;
+    return Math.min(departure.since() + departure.length, silent);
   }
 
   private boolean hasLongDrain() {

@@ -53,6 +53,8 @@ final class Outbox {
   /** The service was rolled back to a version without checkpoints. Any thread may read it. */
   volatile boolean ignored;
 
+  double receiptAt = Double.NEGATIVE_INFINITY;
+
   /**
    * The next request leaves pace after sentAt, but not before notBefore, which the service sets.
    */
@@ -226,6 +228,7 @@ final class Outbox {
       lost.clear();
     }
     for (Fields receipt : reply.objects("saved")) {
+      receiptAt = Time.now();
       Checkpoint known = of(receipt.text("subscription"), receipt.integer("fencing_token"));
       if (receipt.integer("sequence") == 0) {
         lost.remove(receipt.text("subscription"));

@@ -190,10 +190,8 @@ final class Placed implements Work {
   /** The next owners start when the last notification arrives, so it waits for the checkpoints. */
   @Override
   public boolean isIdle() {
-    double cutShort =
-        member.departure.since() + Math.min(member.departure.length, Graces.LAST_WORKER_STOP);
     return isVacated()
-        || running.isEmpty() && Time.now() >= Math.max(lastEnded + LAST_SAVE, cutShort);
+        || running.isEmpty() && Time.now() >= Math.max(lastEnded + LAST_SAVE, graces.savesUntil());
   }
 
   @Override
