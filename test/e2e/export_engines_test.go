@@ -73,7 +73,7 @@ func (c *counters) runAt(s *service, tenants int) {
 func TestAGroupOf10000TenantsMovesToASecondCluster(t *testing.T) {
 	database := postgresURL(t)
 	to := startCluster(t, database, 2).replicas[1] // it is older, so its tokens are lower
-	from := startCluster(t, database, 1).replicas[0]
+	from := startCluster(t, database, 1, "--heartbeat-timeout", "30s").replicas[0]
 	from.prints("workload", "add", "g", "t-{1..10000}")
 	db := counters{t: t, counts: map[string]int{}, tokens: map[string]int64{}}
 	db.runAt(from, 10_000)
