@@ -47,6 +47,7 @@ nav:
       - docs/run/production.md
       - docs/run/access.md
       - docs/run/teams.md
+      - docs/run/sign-on.md
       - docs/run/replicas.md
       - docs/run/rollouts.md
       - docs/run/alarms.md

@@ -4357,6 +4357,14 @@ components:
           type: string
           description: A JSON pointer (RFC 6901) into the body. For a parameter, it is a slash and the parameter's name.
         detail: {type: string, description: 'The fault in this field.'}
+    CrashDetection:
+      type: object
+      description: How soon the death of the peer's process would be noticed. A machine that vanishes always takes the heartbeat timeout. A peer that is gone has none.
+      required: [seconds, by, reason]
+      properties:
+        seconds: {type: number, format: double}
+        by: {type: string, description: 'Today `lifeline`, `connection` or `timeout`.'}
+        reason: {type: string}
     PeerStatus:
       type: string
       description: |
@@ -5689,6 +5697,7 @@ components:
         instance_id: {type: string}
         status: {$ref: '#/components/schemas/PeerStatus'}
         overdue: {type: boolean, description: 'The peer is past its drain deadline and still reports work. That is work in flight, `pending` work, or subscriptions without a count.'}
+        crash_detection: {$ref: '#/components/schemas/CrashDetection'}
         end_uncertain: {type: boolean, description: 'The peer is past its drain deadline, and has neither reported its end nor timed out. It may still work.'}
         stuck: {type: boolean, description: 'The peer has work in flight, and its `progress` has not changed for the group''s `stuck_after`.'}
         progress_at:

@@ -750,6 +750,14 @@ type CordonRequest struct {
 	Reason *string `json:"reason,omitempty"`
 }
 
+// CrashDetection How soon the death of the peer's process would be noticed. A machine that vanishes always takes the heartbeat timeout. A peer that is gone has none.
+type CrashDetection struct {
+	// By Today `lifeline`, `connection` or `timeout`.
+	By      string  `json:"by"`
+	Reason  string  `json:"reason"`
+	Seconds float64 `json:"seconds"`
+}
+
 // Delivery defines model for Delivery.
 type Delivery struct {
 	// AttemptCount All attempts made.
@@ -1872,6 +1880,9 @@ type Peer struct {
 	// ClockSkewSeconds The sender's clock minus the service's, as the last heartbeat showed; positive is ahead.
 	ClockSkewSeconds *float64 `json:"clock_skew_seconds"`
 	Cordon           *Cordon  `json:"cordon,omitempty"`
+
+	// CrashDetection How soon the death of the peer's process would be noticed. A machine that vanishes always takes the heartbeat timeout. A peer that is gone has none.
+	CrashDetection *CrashDetection `json:"crash_detection,omitempty"`
 
 	// Directives Operators' requests to this peer.
 	Directives []Directive `json:"directives"`

@@ -1,12 +1,15 @@
 package api
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"log/slog"
 	"net/http"
 	"slices"
 	"strings"
+
+	"github.com/labstack/echo/v4"
 
 	"github.com/coordsvc/coordsvc/internal/api/contract"
 	"github.com/coordsvc/coordsvc/internal/auth"
@@ -91,6 +94,45 @@ func (a *API) mayCall(operation string, s auth.Scope) bool {
 	return slices.ContainsFunc(a.rules[operation].Scopes, s.Allows)
 }
 
+// enter is may for a routed call. It gives the handler the principal's rights for this call.
+func (a *API) enter(c echo.Context, operation string, request any) error {
+	r := c.Request()
+	err := a.may(r, operation, request)
+	p, _ := auth.From(r.Context())
+	if p.Entries == nil {
+		return err
+	}
+	call := a.rules[operation]
+	s, _ := a.subjectOf(&call.Binding, request) // may or the handler reports an unknown record
+	if p.AddsUp {
+		p = p.For(call.Scopes...)
+		p.Scope = cmp.Or(p.ScopeIn(s.group, call.Scopes...), p.Scope)
+		c.SetRequest(r.WithContext(auth.With(r.Context(), p)))
+	}
+	return a.withRemedy(r, operation, s.group, err)
+}
+
+// withRemedy names the token file's line that would lift a refusal, if there is one.
+func (a *API) withRemedy(r *http.Request, operation, group string, err error) error {
+	p, _ := auth.From(r.Context())
+	if err == nil || p.Entries == nil {
+		return err
+	}
+	call := a.rules[operation]
+	gains := p.WouldGain(group, call.Scopes...)
+	if no, is := errors.AsType[*forbiddenError](err); is {
+		anyGroup := group == "" && (call.Binding.Narrows || call.Binding.Covers == contract.Nothing)
+		inScope := func(e auth.Principal) bool { return a.mayCall(operation, e.Scope) }
+		if gains || anyGroup && slices.ContainsFunc(p.Entries, inScope) {
+			return &forbiddenError{no.reason, no.detail + auth.AddUpHint}
+		}
+	}
+	if gains && errors.Is(err, model.ErrOtherGroup) {
+		return fmt.Errorf("%w.%s", err, auth.AddUpHint)
+	}
+	return err
+}
+
 // may returns why the request's principal must not call an operation. Without authentication, it returns nil.
 func (a *API) may(r *http.Request, operation string, request any) error {
 	p, err := a.inScope(r, operation)
@@ -118,7 +160,7 @@ func (a *API) mayBeat(r *http.Request, operation string, hb *model.Heartbeat) er
 		err = a.bound(p, &a.rules[operation].Binding, s)
 	}
 	if err != nil {
-		return err
+		return a.withRemedy(r, operation, s.group, err)
 	}
 	return a.limitInstance(r, operation, s)
 }
@@ -133,6 +175,7 @@ func (a *API) inScope(r *http.Request, operation string) (*auth.Principal, error
 	if !known {
 		return nil, nil // admit let it in all the same: it is a probe
 	}
+	p = p.For(a.rules[operation].Scopes...)
 	if !a.mayCall(operation, p.Scope) {
 		a.countRefusal(auth.RefusedScope)
 		return nil, &forbiddenError{

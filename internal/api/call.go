@@ -18,7 +18,7 @@ import (
 // call runs before each handler. It applies what the contract says about access, the audit and query parameters.
 func (a *API) call(next apigen.StrictHandlerFunc, operation string) apigen.StrictHandlerFunc {
 	return func(c echo.Context, request any) (any, error) {
-		if err := a.may(c.Request(), operation, request); err != nil {
+		if err := a.enter(c, operation, request); err != nil {
 			return nil, err
 		}
 		if err, is := c.Get(nearMissKey).(error); is {
@@ -34,7 +34,8 @@ func (a *API) call(next apigen.StrictHandlerFunc, operation string) apigen.Stric
 				return a.longPoll(c, wait.Elem().String(), func() (any, error) { return next(c, request) })
 			}
 		}
-		return next(c, request)
+		answer, err := next(c, request)
+		return answer, a.withRemedy(r, operation, "", err)
 	}
 }
 

@@ -52,7 +52,6 @@ func (a *API) heldHeartbeat(w http.ResponseWriter, r *http.Request, seen string)
 	if err := a.readHeartbeat(w, r, opHeld, &hb); err != nil {
 		return err
 	}
-	hb.LastHop = cluster.LastHop(r)
 	var reply coordinator.HeartbeatReply
 	if err := a.service.HeldHeartbeat(r.Context(), a.opts.Term().Done(), &hb, seen, &reply); err != nil {
 		if seen == "" && r.Context().Err() != nil {
@@ -116,7 +115,7 @@ func (a *API) heartbeatBatch(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	if err := a.may(r, opBatch, apigen.PostHeartbeatBatchRequestObject{}); err != nil {
-		return err
+		return a.withRemedy(r, opBatch, "", err)
 	}
 	items, err := decodeBatch(buf.data, a.opts.MaxBatch)
 	if err != nil {

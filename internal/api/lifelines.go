@@ -45,5 +45,6 @@ func (h *handlers) OpenLifeline(
 	socket, _ := ctx.Value(socketKey{}).(netip.AddrPort)
 	// As16 leaves out the zone, which each machine names for itself.
 	line.Direct = ip.As16() == socket.Addr().As16() && r.Body.LocalPort == int(socket.Port())
+	h.service.LifelineOpened(ctx, who, line.Incarnation, line.Direct)
 	return line, nil
 }

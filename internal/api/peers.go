@@ -90,6 +90,7 @@ func peer(p query.Peer) apigen.Peer {
 		InstanceID:           p.InstanceID,
 		Status:               apigen.PeerStatus(p.Status),
 		Overdue:              p.Overdue,
+		CrashDetection:       crashDetection(&p),
 		EndUncertain:         &p.EndUncertain,
 		Stuck:                p.Stuck,
 		ProgressAt:           timeOrNull(p.ProgressAt),
@@ -123,4 +124,12 @@ func peer(p query.Peer) apigen.Peer {
 		out.Shutdown = &n
 	}
 	return out
+}
+
+func crashDetection(p *query.Peer) *apigen.CrashDetection {
+	d := p.CrashDetection
+	if d.By == "" {
+		return nil
+	}
+	return &apigen.CrashDetection{Seconds: d.After.Seconds(), By: d.By, Reason: d.Reason}
 }

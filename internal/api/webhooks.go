@@ -29,7 +29,7 @@ func (h *handlers) CreateWebhook(
 		Disabled:    b.Enabled != nil && !*b.Enabled,
 	})
 	return apigen.CreateWebhook201JSONResponse{
-		Body:    endpoint(ctx, made),
+		Body:    h.endpoint(ctx, made),
 		Headers: apigen.CreateWebhook201ResponseHeaders{Location: h.location("/v1/webhooks", made.ID)},
 	}, err
 }
@@ -38,7 +38,7 @@ func (h *handlers) ListWebhooks(
 	ctx context.Context, r apigen.ListWebhooksRequestObject,
 ) (apigen.ListWebhooksResponseObject, error) {
 	list, err := h.webhooks(ctx).List(page(r.Params.Limit, r.Params.Cursor))
-	show := func(w webhook.Webhook) apigen.Webhook { return endpoint(ctx, w) }
+	show := func(w webhook.Webhook) apigen.Webhook { return h.endpoint(ctx, w) }
 	return apigen.ListWebhooks200JSONResponse{
 		Items: each(list.Items, show), NextCursor: orNull(list.NextCursor), Total: list.Total,
 	}, err
@@ -48,7 +48,7 @@ func (h *handlers) GetWebhook(
 	ctx context.Context, r apigen.GetWebhookRequestObject,
 ) (apigen.GetWebhookResponseObject, error) {
 	w, err := h.webhooks(ctx).Get(r.ID)
-	return apigen.GetWebhook200JSONResponse(endpoint(ctx, w)), err
+	return apigen.GetWebhook200JSONResponse(h.endpoint(ctx, w)), err
 }
 
 func (h *handlers) UpdateWebhook(
@@ -59,7 +59,7 @@ func (h *handlers) UpdateWebhook(
 		URL: b.URL, EventTypes: b.EventTypes, Groups: b.Groups, Headers: b.Headers, Description: b.Description,
 		Enabled: b.Enabled, Format: b.Format, RoutingKey: b.RoutingKey,
 	})
-	return apigen.UpdateWebhook200JSONResponse(endpoint(ctx, w)), err
+	return apigen.UpdateWebhook200JSONResponse(h.endpoint(ctx, w)), err
 }
 
 func (h *handlers) DeleteWebhook(
@@ -84,12 +84,23 @@ func (h *handlers) RotateWebhookSecret(
 	b := wire.Value(r.Body)
 	rotation := webhook.RotateSecret{Secret: wire.Value(b.Secret), Overlap: optional(b.OverlapSeconds, duration)}
 	w, err := h.webhooks(ctx).RotateSecret(ctx, r.ID, rotation)
-	return apigen.RotateWebhookSecret200JSONResponse(endpoint(ctx, w)), err
+	return apigen.RotateWebhookSecret200JSONResponse(h.endpoint(ctx, w)), err
+}
+
+func (h *handlers) administers(ctx context.Context, webhookID string) bool {
+	p, known := auth.From(ctx)
+	p = p.For(auth.Admin)
+	if p.AddsUp { // it may read more webhooks than it may change
+		if _, err := h.opts.Webhooks.For(p.Team()).Get(webhookID); err != nil {
+			return false
+		}
+	}
+	return !known || p.Scope.Allows(auth.Admin)
 }
 
 // endpoint shows a URL's user and query only to a caller who may set them, because receivers take keys there.
-func endpoint(ctx context.Context, w webhook.Webhook) apigen.Webhook {
-	if p, known := auth.From(ctx); !known || p.Scope.Allows(auth.Admin) {
+func (h *handlers) endpoint(ctx context.Context, w webhook.Webhook) apigen.Webhook {
+	if h.administers(ctx, w.ID) {
 		w.URL = w.AdminURL
 	}
 	return apigen.Webhook{

@@ -12,6 +12,7 @@ import (
 func (p *parts) causesOfOutage(r *http.Request) (causes []string) {
 	if p.gate != nil {
 		reader, err := p.gate.Authenticate(r)
+		reader = reader.For(auth.Viewer)
 		if err != nil || !reader.Scope.Allows(auth.Viewer) || reader.Team().Bound() || len(reader.Instances) > 0 {
 			return []string{"The command `coordsvc status` names the cause. It needs a viewer's token."}
 		}

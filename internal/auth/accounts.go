@@ -43,9 +43,7 @@ func (d *decoder) account(node *yaml.Node) (a Account, key string) {
 		case "name":
 			name = d.objectName("name", p.value)
 		case "bind_to_pod":
-			if isNull(p.value) || p.value.Decode(&a.BindToPod) != nil {
-				d.fault(p.value, "bind_to_pod must be true or false")
-			}
+			a.BindToPod = d.truth(p)
 		default:
 			d.fault(p.key, "%s is not a key of a service account; the keys are namespace, name, scope, groups, "+
 				"group_patterns, bind_to_pod and rate_limit", quoted(p.key.Value))

@@ -18,7 +18,8 @@ import (
 
 // header begins a new file.
 const header = "# Who may call coordsvc. `coordsvc token new` adds to it; removing an entry revokes its token, within a second\n" +
-	"# and without a restart. The file holds only each token's SHA-256. Keep the file for the service alone (mode 0600).\n"
+	"# and without a restart. The file holds only each token's SHA-256. Keep the file for the service alone (mode 0600).\n" +
+	addUpKey + ": true # a caller has the rights of each identity that it matches\n"
 
 // While another process adds a token, Append retries this often and with this pause, for ten seconds in all.
 const (
@@ -37,7 +38,12 @@ func Append(path string, e Entry) (string, error) {
 	e.CreatedAt = e.CreatedAt.UTC().Truncate(time.Second)
 	e.ExpiresAt = e.ExpiresAt.UTC().Truncate(time.Second)
 	added := entry{Entry: e, id: id, hash: sha256.Sum256([]byte(token))}
-	err := replace(path, func(old []byte) ([]byte, error) { return appended(path, old, added) })
+	err := replace(path, func(old []byte) ([]byte, error) {
+		if len(old) == 0 {
+			old = []byte(header)
+		}
+		return appended(path, old, added)
+	})
 	if err != nil {
 		return "", err
 	}
@@ -62,9 +68,6 @@ func appended(path string, old []byte, added entry) ([]byte, error) {
 		return nil, err
 	}
 	content, rest := cutBefore(old, doc.afterList)
-	if len(content) == 0 {
-		content = []byte(header)
-	}
 	if !bytes.HasSuffix(content, []byte("\n")) {
 		content = append(content, '\n')
 	}

@@ -61,6 +61,8 @@ type document struct {
 	afterList  *yaml.Node
 	accounts   []Account
 	identities []Identity
+
+	rightsAddUp bool
 }
 
 func (doc document) empty() bool { return len(doc.entries)+len(doc.accounts)+len(doc.identities) == 0 }
@@ -106,9 +108,11 @@ func decode(content []byte) (document, []fault) {
 			doc.accounts = readList(d, p, "service account", d.account)
 		case "identities":
 			doc.identities = readList(d, p, "identity", d.identity)
+		case addUpKey:
+			doc.rightsAddUp = d.truth(p)
 		default:
-			d.fault(p.key, "%s is not a key of a token file; the keys are tokens, service_accounts and identities",
-				quoted(p.key.Value))
+			d.fault(p.key, "%s is not a key of a token file; the keys are tokens, service_accounts, identities and %s",
+				quoted(p.key.Value), addUpKey)
 		}
 	}
 	if len(d.faults) == 0 {

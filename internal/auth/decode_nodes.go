@@ -107,3 +107,10 @@ func (d *decoder) require(node *yaml.Node, fields map[string]*yaml.Node, keys ..
 		}
 	}
 }
+
+func (d *decoder) truth(p pair) (is bool) {
+	if isNull(p.value) || p.value.Decode(&is) != nil {
+		d.fault(p.value, "%s must be true or false", p.key.Value)
+	}
+	return is
+}

@@ -50,6 +50,11 @@ var ErrRefused = errors.New("the token is unknown, was revoked, or has expired")
 // ErrNoIssuer says that a login could not ask its issuer. The rest of such an error is only for the log.
 var ErrNoIssuer = errors.New("the issuer is unavailable")
 
+// LoginAgainError sends a browser to the issuer once more, with fewer scopes.
+type LoginAgainError struct{ Page string }
+
+func (*LoginAgainError) Error() string { return "the issuer has refused a guessed scope" }
+
 // NewGate makes a Gate.
 func NewGate(o GateOptions) (*Gate, error) {
 	switch {

@@ -91,7 +91,7 @@ func (d *decoder) identity(node *yaml.Node) (id Identity, key string) {
 	conditions := strings.Join(id.Conditions(), " ")
 	id.Name = strings.ToValidUTF8(conditions[:min(len(conditions), maxText)], "")
 	id.Key = Fingerprint(fmt.Appendf(nil, "%q %q %q", id.Issuer, id.Audience, id.Claims))[:12]
-	return id, conditions
+	return id, conditions + " as " + string(id.Scope)
 }
 
 func (d *decoder) claims(node *yaml.Node) map[string][]string {

@@ -54,6 +54,9 @@ type Principal struct {
 	Instances []string
 	// RateLimit is its requests a second; 0 for the service's limit, or Unlimited.
 	RateLimit int
+	// Entries are the identities of a caller that has several scopes, the highest first. See For.
+	Entries []Principal
+	AddsUp  bool
 }
 
 // Unlimited is the RateLimit of a principal that no limit applies to.
@@ -87,6 +90,9 @@ func (p Principal) RateLimitText() string {
 
 // SameRights reports whether two principals may do the same, for the same groups and instances.
 func (p Principal) SameRights(other Principal) bool {
+	if p.AddsUp || other.AddsUp {
+		return p.AddsUp == other.AddsUp && slices.EqualFunc(p.Entries, other.Entries, Principal.SameRights)
+	}
 	return p.Scope == other.Scope && sameSet(p.Groups, other.Groups) && sameSet(p.Instances, other.Instances) &&
 		sameSet(p.GroupPatterns, other.GroupPatterns)
 }

@@ -92,7 +92,7 @@ func TestLoad_WhatIsWrongInAFileIsNamedWithItsPlaceAndWhatWouldBeRight(t *testin
 		},
 		"a text": {"hello\n", []string{"the file must be a mapping"}},
 		"another key": {
-			"token:\n", []string{`tokens.yaml:1: "token" is not a key of a token file; the keys are tokens, service_accounts and identities`},
+			"token:\n", []string{`tokens.yaml:1: "token" is not a key of a token file; the keys are tokens, service_accounts, identities`},
 		},
 		"the key twice":       {list([2]string{}) + "tokens: []\n", []string{`tokens.yaml:9: "tokens" appears twice`}},
 		"no list":             {"tokens: abc\n", []string{"tokens must be a list; `coordsvc token new` adds"}},

@@ -44,6 +44,8 @@ type clientFlags struct {
 	// current counts up to the server that answered last.
 	current int
 	warned  []string
+	// jobToken is the newest ID token that a pipeline has issued to this command.
+	jobToken string
 }
 
 func (f *clientFlags) register(cmd *cobra.Command) {

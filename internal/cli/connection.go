@@ -200,8 +200,12 @@ func (c *connection) send(ctx context.Context, server string, r request) (*http.
 	}
 	req.Header.Set("User-Agent", "coordsvc-command") // the audit shows it
 	req.Header.Set("Accept", cmp.Or(r.accept, "application/json"))
-	if c.token != "" {
-		req.Header.Set("Authorization", "Bearer "+c.token)
+	token, err := c.bearer(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if token != "" {
+		req.Header.Set("Authorization", "Bearer "+token)
 	}
 	if r.body != nil {
 		req.Header.Set("Content-Type", "application/json")

@@ -65,8 +65,12 @@ func syncMembers(
 		return err
 	}
 	defer c.close()
+	token, err := c.bearer(ctx)
+	if err != nil {
+		return classify(c.servers, err)
+	}
 	members, err := client.NewMembers(client.Options{
-		Servers: c.servers, Group: group, Token: c.token, HTTPClient: c.http, RequestTimeout: f.timeout,
+		Servers: c.servers, Group: group, Token: token, HTTPClient: c.http, RequestTimeout: f.timeout,
 	})
 	if err != nil {
 		return usageError("%w", err)

@@ -23,9 +23,6 @@ type Inbounds struct {
 
 // inbound is a caller's connection to this replica.
 type inbound struct {
-	// host is the address of its other end, without the port.
-	host string
-
 	mu sync.Mutex
 	// closed can be true during a request: with HTTP/2, a handler can outlast its connection.
 	closed  bool
@@ -39,7 +36,6 @@ type inboundKey struct{}
 // Accepted is the server's ConnContext.
 func (s *Inbounds) Accepted(ctx context.Context, conn net.Conn) context.Context {
 	in := new(inbound)
-	in.host, _, _ = net.SplitHostPort(conn.RemoteAddr().String())
 	s.byConn.Store(conn, in)
 	return context.WithValue(ctx, inboundKey{}, in)
 }
@@ -79,14 +75,6 @@ func KeepsAlive(r *http.Request) bool {
 		}
 	}
 	return !r.Close && strings.EqualFold(r.Header.Get(headerKeepAlive), "true")
-}
-
-// LastHop returns the host that has sent a request to this replica: its caller, a proxy, or a standby.
-func LastHop(r *http.Request) string {
-	if in := inboundOf(r); in != nil {
-		return in.host
-	}
-	return ""
 }
 
 // inboundOf returns nil for a request that has no connection, like a status report.

@@ -119,12 +119,24 @@ func (c *Coordinator) breakUntil(deadline time.Time, hb *model.Heartbeat, reply 
 }
 
 func linkOf(hb *model.Heartbeat, reply *HeartbeatReply) monitor.Link {
-	return monitor.Link{Name: reply.name, Incarnation: hb.Incarnation, LastHop: hb.LastHop, Received: reply.ReceivedAt}
+	return monitor.Link{Name: reply.name, Incarnation: hb.Incarnation, Received: reply.ReceivedAt}
 }
 
 // CheckLifeline validates the names that a replica keeps with a lifeline.
 func (c *Coordinator) CheckLifeline(who model.PeerKey, incarnation string) error {
 	return c.checkIDs(id{"/group", who.Group}, id{"/instance_id", who.InstanceID}, id{"/incarnation", incarnation})
+}
+
+// LifelineOpened records whether a worker's lifeline is direct. Only pages and the API read that.
+func (c *Coordinator) LifelineOpened(ctx context.Context, who model.PeerKey, incarnation string, direct bool) {
+	name := state.PeerName(who)
+	if p := c.View().Peers.Get(name); p == nil || p.IsDirect() == direct {
+		return
+	}
+	_, _ = record(withoutWaiting(ctx), c, who.Group, func(d *state.Draft) (struct{}, error) {
+		peers.NoteLifeline(d, name, incarnation, direct)
+		return struct{}{}, nil
+	})
 }
 
 // LifelineClosed records that the kernel of a worker has closed its lifeline.
@@ -135,7 +147,7 @@ func (c *Coordinator) LifelineClosed(who model.PeerKey, incarnation string) {
 func keepForReply(hb *model.Heartbeat) {
 	*hb = model.Heartbeat{
 		Group: hb.Group, InstanceID: hb.InstanceID, Incarnation: hb.Incarnation, Subscriptions: hb.Subscriptions,
-		CanServe: slices.Clone(hb.CanServe[:0]), LastHop: hb.LastHop,
+		CanServe: slices.Clone(hb.CanServe[:0]),
 	}
 }
 

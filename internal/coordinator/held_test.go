@@ -2,6 +2,7 @@ package coordinator
 
 import (
 	"context"
+	"fmt"
 	"strconv"
 	"strings"
 	"sync"
@@ -361,5 +362,31 @@ func TestHoldFor_EndsLongHoldsAtCommonInstants(t *testing.T) {
 		} {
 			assert.Equal(t, want, holdFor(&HeartbeatReply{NextHeartbeat: advised}), advised)
 		}
+	})
+}
+
+func TestLifelineOpened_ThePeerShowsHowSoonItsCrashWouldBeNoticed(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := inMemory(t, Options{})
+		who := model.PeerKey{Group: model.DefaultGroup, InstanceID: holders(t, c, 1, "s")[0].id}
+		shown := func(who model.PeerKey) string {
+			time.Sleep(time.Second)
+			p, err := c.reader.Peer(who)
+			require.NoError(t, err)
+			return fmt.Sprint(p.CrashDetection.By, " ", p.CrashDetection.After)
+		}
+		assert.Equal(t, "connection 3s", shown(who))
+		c.LifelineOpened(t.Context(), who, "an earlier process", true)
+		assert.Equal(t, "connection 3s", shown(who))
+		c.LifelineOpened(t.Context(), who, who.InstanceID, true)
+		assert.Equal(t, "lifeline 1s", shown(who))
+		c.LifelineOpened(t.Context(), who, who.InstanceID, false)
+		assert.Equal(t, "connection 3s", shown(who))
+
+		plain := model.Heartbeat{Group: "g", InstanceID: "curl"}
+		_, err := c.Heartbeat(t.Context(), plain)
+		require.NoError(t, err)
+		assert.Equal(t, "timeout 15s", shown(plain.Key()))
 	})
 }

@@ -101,8 +101,6 @@ type Heartbeat struct {
 	Loads map[string]float64
 	// OverBus is set by the service, if the heartbeat arrived on the message bus.
 	OverBus bool
-	// LastHop is the host from which a held heartbeat has reached the leader. It is no part of the message.
-	LastHop string
 	// Typos has a warning for each ignored key that very likely means a known one.
 	Typos []string
 }

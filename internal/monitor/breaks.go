@@ -16,8 +16,8 @@ const (
 	together = time.Second
 	// If more than one in massShare of the held connections break together, the usual heartbeat timeout applies.
 	massShare = 10
-	// Otherwise a break is a crash if half of the other peers behind its last hop have reconnected. The last of them
-	// must have done so at least backFor ago.
+	// Otherwise a break is a crash if half of the other disconnected peers have reconnected. The last of them must have
+	// done so at least backFor ago. Their addresses prove nothing: a node's proxy can keep that of each pod.
 	backFor = 2 * time.Second
 	// askAgain is how often an undecided break is judged again.
 	askAgain = 500 * time.Millisecond
@@ -25,8 +25,8 @@ const (
 
 // Link describes the connection of a held heartbeat.
 type Link struct {
-	// Name and Incarnation are the sender's. LastHop is the host at the connection's other end.
-	Name, Incarnation, LastHop string
+	// Name and Incarnation are the sender's.
+	Name, Incarnation string
 	// Received is when the heartbeat arrived.
 	Received time.Time
 }
@@ -127,7 +127,6 @@ func (bs *breaks) judge(name string, now time.Time) (verdict, time.Time) {
 		return usualTimeout, time.Time{}
 	}
 	others := 0
-	neighbours := 0
 	back := 0
 	lastBack := time.Time{}
 	first := sort.Search(len(bs.recent), func(i int) bool { return own.at.Sub(bs.recent[i].at) <= together })
@@ -142,10 +141,6 @@ func (bs *breaks) judge(name string, now time.Time) (verdict, time.Time) {
 		if others*massShare > own.held {
 			return usualTimeout, time.Time{}
 		}
-		if b.LastHop != own.LastHop {
-			continue
-		}
-		neighbours++
 		if !b.back.IsZero() {
 			back++
 		}
@@ -153,7 +148,7 @@ func (bs *breaks) judge(name string, now time.Time) (verdict, time.Time) {
 			lastBack = b.back
 		}
 	}
-	if 2*back < neighbours || now.Sub(lastBack) < backFor {
+	if 2*back < others || now.Sub(lastBack) < backFor {
 		return undecided, time.Time{}
 	}
 	return crashed, own.Received

@@ -46,24 +46,16 @@ func untilStale(m *Monitor, d *state.Draft) time.Duration {
 	return time.Since(began)
 }
 
-func TestJudge_WaitsOnlyForTheBreaksFromTheSameHost(t *testing.T) {
+func TestJudge_TakesNoneOfSeveralBreaksForACrashWhileAllAreAway(t *testing.T) {
 	t.Parallel()
-	for name, c := range map[string]struct {
-		otherHop string
-		held     int
-		want     verdict
-	}{
-		"the same host":           {"10.0.0.1", 10, undecided},
-		"another host":            {"10.0.0.2", 10, crashed},
-		"above a tenth, any host": {"10.0.0.2", 9, usualTimeout},
-	} {
+	for held, want := range map[int]verdict{10: undecided, 9: usualTimeout} {
 		var all breaks
 		at := time.Now()
-		for _, l := range []Link{{Name: "a", LastHop: "10.0.0.1"}, {Name: "b", LastHop: c.otherHop}} {
-			all.add(&linkBreak{Link: l, at: at, until: at.Add(time.Minute), held: c.held})
+		for _, l := range []Link{{Name: "a"}, {Name: "b"}} {
+			all.add(&linkBreak{Link: l, at: at, until: at.Add(time.Minute), held: held})
 		}
-		got, _ := all.judge("a", at.Add(3*time.Second))
-		assert.Equal(t, c.want, got, name)
+		got, _ := all.judge("a", at.Add(6*time.Second))
+		assert.Equal(t, want, got, "of %d", held)
 	}
 }
 

@@ -21,8 +21,7 @@
 // disconnect timeout:
 //
 //	none, or only with the same incarnation    it is stale
-//	up to a tenth of all held connections      it is stale once half of those from its last hop are back, and none
-//	                                           came back for 2 s
+//	up to a tenth of all held connections      it is stale once half of them are back, and none came back for 2 s
 //	more                                       it has the usual heartbeat timeout
 //
 // Our packages give one process's workers in different groups the same incarnation. Two workers of one group count as

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/monitor"
 	"github.com/coordsvc/coordsvc/internal/rules/peers"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -71,6 +72,8 @@ type Peer struct {
 	Intervals []time.Duration
 	// HeartbeatTimeout is the timeout of the peer's group.
 	HeartbeatTimeout time.Duration
+	// CrashDetection is zero for a peer that is gone.
+	CrashDetection monitor.Detection
 	// IDConflict is true if two processes send heartbeats under this instance id.
 	IDConflict bool
 	// Stuck is true if the peer has had work in flight without progress for the group's StuckAfter.
@@ -156,6 +159,7 @@ func (rd *Reader) describePeer(v *state.State, r *state.Peer) Peer {
 			p.OverdueSince = r.Drain.Deadline
 		}
 	}
+	p.CrashDetection = rd.monitor.DetectionOf(v, r, seen.Connected)
 	p.Typos = rd.monitor.Typos(r.Name(), recent)
 	return p
 }

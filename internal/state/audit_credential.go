@@ -12,6 +12,8 @@ type Credential struct {
 	Claims        []string `json:"claims,omitempty"`
 	BindToPod     bool     `json:"bind_to_pod,omitempty"`
 	RateLimit     string   `json:"rate_limit,omitempty"`
+	// RightsAddUp is the file's setting. It matters only for identities.
+	RightsAddUp bool `json:"rights_add_up,omitempty"`
 	// CreatedAt and ExpiresAt are texts, because JSON has no time beyond the year 9999 in UTC, and the file has.
 	CreatedAt string `json:"created_at,omitempty"`
 	ExpiresAt string `json:"expires_at,omitempty"`

@@ -66,6 +66,10 @@ func (s *State) listFeatures() {
 		"single sign-on", Format4, "It does not start.",
 		"Give those callers tokens. Remove identities from the token file, and the --oidc settings.",
 	}, func(c *Credential) bool { return c.Kind == "identity" })
+	addFeature(&s.Credentials.Table, Feature{
+		"rights that add up", Later, "It does not start.",
+		"Remove rights_add_up from the token file, and keep one of any identities with equal claims.",
+	}, func(c *Credential) bool { return c.RightsAddUp })
 	addFeature(&s.Webhooks.Table, Feature{
 		"teams' webhooks", Format4,
 		"It also sends them the service's own events, and webhook.disabled has other teams' URLs.",

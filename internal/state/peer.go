@@ -28,6 +28,8 @@ type Peer struct {
 	OverBus bool `json:"over_bus,omitempty"`
 	// DisconnectedAt is when the connection of its held heartbeat closed, before it last timed out. It may be zero.
 	DisconnectedAt time.Time `json:"disconnected_at,omitzero"`
+	// DirectIncarnation is the process whose newest lifeline was direct. A lifeline outlasts a leader.
+	DirectIncarnation string `json:"direct_incarnation,omitempty"`
 
 	// Incarnation identifies the current process under this instance id. It is "" if the peer sends none.
 	Incarnation string `json:"incarnation,omitempty"`
@@ -267,3 +269,6 @@ func (p *Peer) loaded() {
 		p.Serves = slices.Clip(p.Reported)
 	}
 }
+
+// IsDirect reports whether the peer's present process has opened a direct lifeline.
+func (p *Peer) IsDirect() bool { return p.Incarnation != "" && p.DirectIncarnation == p.Incarnation }

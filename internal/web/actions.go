@@ -115,7 +115,7 @@ func actions() map[string]actionKind {
 // act answers everything under /actions/.
 func (s *site) act(w http.ResponseWriter, r *http.Request, name string) {
 	kind, known := actions()[name]
-	r = author.Mark(r, model.ViaDashboard, kind.audit)
+	r = author.Mark(actingAs(r, name), model.ViaDashboard, kind.audit)
 	p := s.screen(r, view{route: actionsPrefix + name})
 	switch {
 	case !known:
@@ -127,7 +127,7 @@ func (s *site) act(w http.ResponseWriter, r *http.Request, name string) {
 			"It was started with --read-only. Use the API, or the dashboard of another replica.")
 		return
 	case p.reader.refusesAction(name):
-		s.refuseUnbound(w, r)
+		s.refuseUnbound(w, r, "", needed(name))
 		return
 	case !p.mayDo(name):
 		s.refuse(auth.RefusedScope)
@@ -263,7 +263,7 @@ func (f *form) sendBack(out outcome) {
 
 // action links the question of an action, if the reader may do it. The pairs name its object.
 func (p *screen) action(label, name string, pairs ...string) []views.Link {
-	if !p.mayDo(name) {
+	if !p.mayDoTo(name, pairs...) {
 		return nil
 	}
 	return []views.Link{p.to(label, p.at(actionsPrefix+name, paramBack, p.String()).set(pairs...))}
@@ -275,7 +275,7 @@ func rowActions(links []views.Link, of string) node {
 
 // bulk is the form above a list, with pairs of actions and labels. It carries the list's filter for "all that match".
 func (p *screen) bulk(param string, total int, buttons ...string) *views.Bulk {
-	if !p.mayDo("") || total == 0 {
+	if !p.mayDoTo("", paramGroup, p.group()) || total == 0 {
 		return nil
 	}
 	b := &views.Bulk{Field: param, Total: grouped(total), Hidden: carried(p.params).set(paramBack, p.String()).hidden()}

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"errors"
 	"log/slog"
 	"net/http"
@@ -52,6 +53,7 @@ func (s *site) admit(w http.ResponseWriter, r *http.Request, p string) (*http.Re
 	}
 	reader, err := s.Login.Authenticate(r)
 	known := err == nil
+	reader = reader.For(auth.Viewer)
 	switch {
 	case !known && r.Header.Get("Authorization") != "" && tooMany(w, s.Limiter.Stranger(r)):
 		return r, false
@@ -191,5 +193,14 @@ func (s *site) loginPageFor(w http.ResponseWriter, r *http.Request, status int, 
 // account is nil in an update, which readers share. The script keeps the one that it has.
 func account(r *http.Request) *views.Account {
 	p, known := auth.From(r.Context())
-	return pick(known && !isUpdate(r), &views.Account{Name: p.Name, Scope: string(p.Scope)}, nil)
+	return pick(known && !isUpdate(r), &views.Account{Name: p.Name, Scope: rightsOf(p)}, nil)
+}
+
+func rightsOf(p auth.Principal) string {
+	if !p.AddsUp {
+		return string(p.Scope)
+	}
+	return strings.Join(each(p.Entries, func(e auth.Principal) string {
+		return string(e.Scope) + " of " + cmp.Or(e.Team().String(), "all groups")
+	}), "; ")
 }

@@ -61,6 +61,9 @@ func (m moment) peerFacts(x *query.Peer) []views.Fact {
 			fact("Progress", given(hb.Progress)),
 		)
 	}
+	if d := x.CrashDetection; d.By != "" {
+		list = append(list, fact("A crash shows after", all(length(d.After), below(d.Reason))))
+	}
 	if x.ClockSkew != nil {
 		list = append(list, fact("Clock skew", signed(*x.ClockSkew)))
 	}

@@ -9,8 +9,8 @@ import (
 
 // reader is what a caller may see and do here.
 type reader struct {
-	// scope is the token's; "" without a token file.
-	scope auth.Scope
+	// rights are zero without a token file. They have no name, so that readers with equal rights share renderings.
+	rights auth.Principal
 	// groups are those that the token is bound to.
 	groups model.Team
 	// readOnly hides all actions, whatever the token allows.
@@ -19,7 +19,8 @@ type reader struct {
 
 func (s *site) readerOf(r *http.Request) reader {
 	p, _ := auth.From(r.Context())
-	return reader{p.Scope, p.Team(), s.ReadOnly(r.Context())}
+	p.Name = ""
+	return reader{p, p.Team(), s.ReadOnly(r.Context())}
 }
 
 func (r reader) bound() bool { return r.groups.Bound() }
@@ -42,7 +43,9 @@ func needed(action string) auth.Scope {
 }
 
 // refusesAction reports whether the reader's binding excludes an action, because it concerns all groups.
-func (r reader) refusesAction(action string) bool { return r.bound() && action == "hand-over" }
+func (r reader) refusesAction(action string) bool {
+	return action == "hand-over" && r.rights.For(needed(action)).Team().Bound()
+}
 
 // refusesPage reports whether the reader's binding excludes a page. group is the one that the address names, or "".
 func (r reader) refusesPage(page route, group string) bool {
@@ -51,15 +54,57 @@ func (r reader) refusesPage(page route, group string) bool {
 
 // mayDo reports whether the reader may do an action; for "", what operators do.
 func (p *screen) mayDo(action string) bool {
-	return !p.reader.readOnly && (p.Login == nil || p.reader.scope.Allows(needed(action))) &&
+	need := needed(action)
+	return !p.reader.readOnly && (p.Login == nil || p.reader.rights.For(need).Scope.Allows(need)) &&
 		!p.reader.refusesAction(action)
 }
 
+// mayDoTo is mayDo for the object that a parameter names. A reader whose rights add up sees more than it may change.
+func (p *screen) mayDoTo(action string, pairs ...string) bool {
+	if may := p.mayDo(action); !may || !p.reader.rights.AddsUp || len(pairs) == 0 {
+		return may
+	}
+	groups := p.reader.rights.For(needed(action)).Team()
+	records, webhooks := p.sourcesFor(reader{groups: groups})
+	var err error
+	switch id := pairs[1]; pairs[0] {
+	case paramGroup:
+		return groups.Has(id)
+	case paramPeer, paramSubscription:
+		group, _, _ := pairOf(id)
+		return groups.Has(group)
+	case paramOrphan:
+		_, err = records.Orphan(id)
+	case paramClaim:
+		_, err = records.ClaimByID(id)
+	case paramPlan:
+		_, err = records.PlanByID(id)
+	case paramWebhook:
+		_, err = webhooks.Get(id)
+	case paramMessage:
+		_, err = webhooks.Delivery(id)
+	case paramSilence:
+		s, _ := webhooks.Silence(id)
+		return groups.Has(s.Group)
+	}
+	return err == nil
+}
+
+// actingAs narrows a request to the groups in which its caller may do an action.
+func actingAs(r *http.Request, action string) *http.Request {
+	if p, _ := auth.From(r.Context()); p.AddsUp {
+		return r.WithContext(auth.With(r.Context(), p.For(needed(action))))
+	}
+	return r
+}
+
 // refuseUnbound answers a request for more than the token's groups. The page repeats nothing of the address.
-func (s *site) refuseUnbound(w http.ResponseWriter, r *http.Request) {
+func (s *site) refuseUnbound(w http.ResponseWriter, r *http.Request, group string, need auth.Scope) {
+	reader := s.readerOf(r)
+	hint := pick(reader.rights.WouldGain(group, need), auth.AddUpHint, "")
 	s.refuse(auth.RefusedBinding)
 	s.fail(w, r, http.StatusForbidden, "Your token does not allow this",
-		"It is bound to the groups "+s.readerOf(r).groups.String()+".")
+		"It is bound to the groups "+reader.groups.String()+"."+hint)
 }
 
 // firstGroup is the one that a bound reader sees if the address names none.

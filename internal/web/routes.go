@@ -7,6 +7,7 @@ import (
 	"net/url"
 	"strings"
 
+	"github.com/coordsvc/coordsvc/internal/auth"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
@@ -71,7 +72,7 @@ func (s *site) show(w http.ResponseWriter, r *http.Request, page route, id strin
 	reader := s.readerOf(r)
 	if reader.refusesPage(page, r.URL.Query().Get(paramGroup)) ||
 		page.path == "/groups/" && reader.refusesPage(page, id) {
-		s.refuseUnbound(w, r)
+		s.refuseUnbound(w, r, pick(page.path == "/groups/", id, r.URL.Query().Get(paramGroup)), auth.Viewer)
 		return
 	}
 	v, err := parseView(page.path+url.PathEscape(id), r.URL.Query())

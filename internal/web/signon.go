@@ -43,6 +43,11 @@ func (s *site) beginSignOn(w http.ResponseWriter, r *http.Request) {
 
 func (s *site) finishSignOn(w http.ResponseWriter, r *http.Request) {
 	id, next, err := s.SignOn.FinishLogin(w, r, s.callbackURL(r))
+	if again, is := errors.AsType[*auth.LoginAgainError](err); is {
+		w.Header().Set("Location", again.Page)
+		w.WriteHeader(http.StatusSeeOther)
+		return
+	}
 	if err != nil {
 		s.failSignOn(w, r, next, err)
 		return

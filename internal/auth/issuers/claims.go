@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -57,4 +58,19 @@ func (c claims) satisfy(wanted map[string][]string) bool {
 		}
 	}
 	return true
+}
+
+// describe names the claims that an entry could match, and says why a usual one does not count.
+func (c claims) describe() string {
+	ofProtocol := strings.Fields("iss aud exp iat nbf jti nonce at_hash c_hash auth_time")
+	names := slices.Sorted(maps.Keys(c))
+	names = slices.DeleteFunc(names, func(name string) bool { return slices.Contains(ofProtocol, name) })
+	text := "it has the claims " + strings.Join(names, ", ")
+	if c.text("email_verified") == "false" {
+		text = "its email is not verified, and counts as absent; " + text
+	}
+	if c.text("_claim_names.groups") != "" { // Entra ID, above 200 groups
+		text = "its groups are too many for a token, so match app roles; " + text
+	}
+	return text
 }

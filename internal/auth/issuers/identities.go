@@ -19,7 +19,7 @@ func (s *Source) match(file *auth.Tokens, t *token) (matched []auth.Identity, _ 
 		audience := cmp.Or(id.Audience, s.opts.Provider.ClientID)
 		switch {
 		case cmp.Or(id.Issuer, s.opts.Provider.Issuer) != auth.IssuerName(t.Issuer):
-		case !slices.Contains(t.Audience, audience):
+		case !t.isFor(audience, &id):
 			otherAudiences = append(otherAudiences, audience)
 		case t.claims.satisfy(id.Claims):
 			matched = append(matched, id)
@@ -29,6 +29,7 @@ func (s *Source) match(file *auth.Tokens, t *token) (matched []auth.Identity, _ 
 	}
 	switch {
 	case len(matched) > 0:
+		s.warnOfUnverified(t, matched)
 		return matched, nil
 	case len(compared) == 0 && len(otherAudiences) > 0:
 		return nil, wrongAudience(t, otherAudiences[0])
@@ -38,7 +39,26 @@ func (s *Source) match(file *auth.Tokens, t *token) (matched []auth.Identity, _ 
 	for _, path := range slices.Compact(compared) {
 		fmt.Fprintf(&found, "; its claim %s is %q", path, t.claims.values(path))
 	}
-	return nil, fmt.Errorf("%s is not among the token file's identities%.1000s", s.nameOf(t), &found)
+	return nil, fmt.Errorf("%s is not among the token file's identities%.1000s; %.600s", s.nameOf(t), &found,
+		t.claims.describe())
+}
+
+// isFor accepts a token without an audience, like Cognito's for machines, only if the entry names its client.
+func (t *token) isFor(audience string, id *auth.Identity) bool {
+	if len(t.Audience) == 0 {
+		return id.Claims["client_id"] != nil && t.claims.text("client_id") == audience
+	}
+	return slices.Contains(t.Audience, audience)
+}
+
+func (s *Source) warnOfUnverified(t *token, matched []auth.Identity) {
+	i := slices.IndexFunc(matched, func(id auth.Identity) bool { return id.Claims["email"] != nil })
+	if i >= 0 && t.claims.text("email_verified") != "true" {
+		s.logUnverified.Do(func() {
+			s.opts.Logger.Warn("identity matched an unverified address; add email_verified: true to its claims",
+				"principal", s.nameOf(t), "identity", matched[i].Name)
+		})
+	}
 }
 
 func wrongAudience(t *token, want string) error {
@@ -57,37 +77,20 @@ func (s *Source) nameOf(t *token) string {
 	return strings.ToValidUTF8(name[:min(len(name), most)], "")
 }
 
-// principalOf has the highest scope of some identities, for the groups of all that have this scope.
-func principalOf(name string, matched []auth.Identity) auth.Principal {
-	for _, scope := range []auth.Scope{auth.Admin, auth.Operator, auth.Viewer, auth.Members, auth.Worker} {
-		p := auth.Principal{Name: name, Scope: scope}
-		for _, id := range matched {
-			if id.Scope != scope {
-				continue
-			}
-			if !id.Team().Bound() {
-				return auth.Principal{Name: name, Scope: scope, RateLimit: id.RateLimit}
-			}
-			p.Groups = append(p.Groups, id.Groups...)
-			p.GroupPatterns = append(p.GroupPatterns, id.GroupPatterns...)
-			p.RateLimit = cmp.Or(p.RateLimit, id.RateLimit)
-		}
-		if p.Team().Bound() {
-			p.Groups = slices.Compact(slices.Sorted(slices.Values(p.Groups)))
-			return p
-		}
-	}
-	return auth.Principal{}
-}
-
-// A person's session has an id of the form NAME~KEY~KEY, with the keys of the identities that matched at the login. So
-// it needs no issuer, and follows the file. The claims themselves could be too many for a cookie.
+// A person's session has an id of the form NAME~KEY~KEY~@PROVIDER, with the keys of the identities that matched at the
+// login. So it needs no issuer, and follows the file. The claims themselves could be too many for a cookie. A session
+// that version c0572bf began names no provider.
 const (
-	idSeparator = "~"
-	maxMatched  = 200
+	idSeparator       = "~"
+	providerSeparator = "~@"
+	maxMatched        = 200
 )
 
-func sessionID(name string, matched []auth.Identity) (string, error) {
+func (p *Provider) fingerprint() string {
+	return auth.Fingerprint(fmt.Appendln(nil, p.Issuer, p.ClientID))
+}
+
+func (s *Source) sessionID(name string, matched []auth.Identity) (string, error) {
 	if len(matched) > maxMatched {
 		return "", fmt.Errorf("%s has %d of the token file's identities, and a session holds %d", name, len(matched),
 			maxMatched)
@@ -96,7 +99,7 @@ func sessionID(name string, matched []auth.Identity) (string, error) {
 	for _, id := range matched {
 		parts = append(parts, id.Key)
 	}
-	return strings.Join(parts, idSeparator), nil
+	return strings.Join(parts, idSeparator) + providerSeparator + s.opts.Provider.fingerprint(), nil
 }
 
 // Lookup implements auth.TokenSource.
@@ -106,12 +109,17 @@ func (s *Source) Lookup(id string) (auth.Principal, bool) {
 	if !ofPerson || err != nil || s.opts.Provider.Issuer == "" {
 		return s.File.Lookup(id)
 	}
+	rest, provider, named := strings.Cut(rest, providerSeparator)
+	if named && provider != s.opts.Provider.fingerprint() {
+		return auth.Principal{}, false
+	}
+	file := s.Tokens()
 	keys := strings.Split(rest, idSeparator)
 	var matched []auth.Identity
-	for _, identity := range s.Tokens().Identities() {
+	for _, identity := range file.Identities() {
 		if slices.Contains(keys, identity.Key) {
 			matched = append(matched, identity)
 		}
 	}
-	return principalOf(string(name), matched), len(matched) > 0
+	return file.PrincipalOf(string(name), matched), len(matched) > 0
 }

@@ -2,9 +2,6 @@ package issuers
 
 import (
 	"maps"
-	"net/http"
-	"net/http/httptest"
-	"net/url"
 	"strings"
 	"testing"
 	"time"
@@ -67,21 +64,7 @@ func TestIdentifyTakesNoServiceAccountFromAnotherIssuer(t *testing.T) {
 
 // login changes the ID token, and returns the session's id.
 func (r *rig) login(changes, userInfo object) (string, error) {
-	const callback = "https://coordsvc/login/callback"
-	w := httptest.NewRecorder()
-	request := httptest.NewRequestWithContext(r.t.Context(), http.MethodGet, callback, http.NoBody)
-	page, err := r.BeginLogin(w, request, callback, "/")
-	require.NoError(r.t, err)
-	asked, err := url.Parse(page)
-	require.NoError(r.t, err)
-	c := object{"nonce": asked.Query().Get("nonce")}
-	maps.Copy(c, changes)
-	tokens := object{"access_token": "a", "id_token": r.person(c)}
-	r.with(func() { r.answers = map[string]object{"/token": tokens, "/me": userInfo} })
-	request.URL.RawQuery = "code=c&state=" + asked.Query().Get("state")
-	request.AddCookie(w.Result().Cookies()[0])
-	id, _, err := r.FinishLogin(w, request, callback)
-	return id, err
+	return r.loginAt(shape{token: changes, userInfo: userInfo})
 }
 
 func TestFinishLoginRefusesAWrongIDTokenWithTheCause(t *testing.T) {
@@ -109,14 +92,18 @@ func TestFinishLoginPrefersTheSignedClaimsToTheUserInfo(t *testing.T) {
 	})
 }
 
-func TestLookupEndsSessionsWhenSignOnIsTurnedOff(t *testing.T) {
+func TestLookupEndsSessionsWhenTheirProviderIsReplacedOrTurnedOff(t *testing.T) {
 	bubble(t, identities, func(t *testing.T, r *rig) {
 		id, err := r.login(object{"groups": "shop"}, nil)
 		require.NoError(t, err)
 		options := r.opts
-		options.Provider = Provider{}
-		_, known := New(options).Lookup(id)
-		assert.False(t, known)
+		for _, provider := range []Provider{
+			r.opts.Provider, {}, {Issuer: "https://other", ClientID: "dashboard"}, {Issuer: "https://login"},
+		} {
+			options.Provider = provider
+			_, known := New(options).Lookup(id)
+			assert.Equal(t, provider == r.opts.Provider, known, provider)
+		}
 	})
 }
 

@@ -45,6 +45,7 @@ type rig struct {
 	// public is the key in each issuer's own document. answers are the provider's to other paths.
 	public  jose.JSONWebKey
 	answers map[string]object
+	scopes  []string
 }
 
 func newKey(t *testing.T, id string) jose.JSONWebKey {
@@ -114,7 +115,7 @@ func (r *rig) RoundTrip(request *http.Request) (*http.Response, error) {
 		answer = object{
 			"issuer": strings.Replace(base, "login", "login/", 1), "jwks_uri": base + "/keys",
 			"authorization_endpoint": base + "/auth", "token_endpoint": base + "/token",
-			"userinfo_endpoint": base + "/me",
+			"userinfo_endpoint": base + "/me", "scopes_supported": r.scopes,
 		}
 	case "/keys":
 		answer = object{"keys": []any{object{"kty": "of the future"}, r.public.Public()}}

@@ -10,6 +10,7 @@ import (
 	"net/url"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -27,6 +28,8 @@ const (
 	maxLogins, maxNext = 3, 500
 )
 
+const invalidScope = "invalid_scope"
+
 func loginCookieName(r *http.Request, state string) string {
 	if auth.OverTLS(r) {
 		return "__Host-coordsvc_login_" + state
@@ -36,10 +39,20 @@ func loginCookieName(r *http.Request, state string) string {
 
 // BeginLogin returns the provider's page, which then sends the browser to the URL callback.
 func (s *Source) BeginLogin(w http.ResponseWriter, r *http.Request, callback, next string) (string, error) {
-	config, _, err := s.oauthConfig(callback)
+	return s.beginLogin(w, r, callback, next, 0)
+}
+
+// beginLogin returns "" if the issuer has refused all lists of scopes.
+func (s *Source) beginLogin(w http.ResponseWriter, r *http.Request, callback, next string, try int) (string, error) {
+	config, document, err := s.oauthConfig(callback)
 	if err != nil {
 		return "", err
 	}
+	lists := s.opts.Provider.scopesToTry(document.Scopes)
+	if try < 0 || try >= len(lists) {
+		return "", nil
+	}
+	config.Scopes = lists[try]
 	earlier := slices.DeleteFunc(r.Cookies(), func(c *http.Cookie) bool {
 		return !strings.HasPrefix(c.Name, loginCookieName(r, ""))
 	})
@@ -49,7 +62,7 @@ func (s *Source) BeginLogin(w http.ResponseWriter, r *http.Request, callback, ne
 	state := rand.Text()
 	nonce := rand.Text()
 	verifier := oauth2.GenerateVerifier()
-	login := url.Values{"nonce": {nonce}, "verifier": {verifier}}
+	login := url.Values{"nonce": {nonce}, "verifier": {verifier}, "try": {strconv.Itoa(try)}}
 	if len(next) <= maxNext {
 		login.Set("next", next)
 	}
@@ -68,6 +81,12 @@ func (s *Source) FinishLogin(w http.ResponseWriter, r *http.Request, callback st
 	http.SetCookie(w, auth.Cookie(r, cookie.Name, "", -1))
 	login, _ := url.ParseQuery(cookie.Value) // a damaged one fails below
 	next = login.Get("next")
+	if answer.Get("error") == invalidScope || answer.Get("error_description") == invalidScope { // the latter: Cognito
+		try, _ := strconv.Atoi(login.Get("try"))
+		if page, _ := s.beginLogin(w, r, callback, next, try+1); page != "" {
+			return "", next, &auth.LoginAgainError{Page: page}
+		}
+	}
 	if answer.Has("error") {
 		return "", next, refusedByIssuer(answer.Get("error"), answer.Get("error_description"))
 	}
@@ -79,7 +98,7 @@ func (s *Source) FinishLogin(w http.ResponseWriter, r *http.Request, callback st
 	if err != nil {
 		return "", next, err
 	}
-	id, err = sessionID(s.nameOf(t), matched)
+	id, err = s.sessionID(s.nameOf(t), matched)
 	return id, next, err
 }
 
@@ -142,6 +161,10 @@ func addUserInfo(ctx context.Context, t *token, document *keySet, tokens *oauth2
 	if err := info.Claims(&all); err != nil {
 		return err
 	}
+	if signed, has := t.claims["email"].(string); has && info.EmailVerified && info.Email != "" &&
+		!strings.EqualFold(signed, info.Email) {
+		delete(all, "email_verified") // it is about another address
+	}
 	maps.Copy(all, t.claims)
 	t.claims = all
 	return nil
@@ -162,7 +185,6 @@ func (s *Source) oauthConfig(callback string) (*oauth2.Config, *keySet, error) {
 	}
 	config := &oauth2.Config{
 		ClientID: provider.ClientID, ClientSecret: secret, RedirectURL: callback,
-		Scopes:   provider.scopesAmong(document.Scopes),
 		Endpoint: oauth2.Endpoint{AuthURL: document.AuthURL, TokenURL: document.TokenURL},
 	}
 	if secret == "" {
@@ -180,18 +202,24 @@ func (p *Provider) ClientSecret() (string, error) {
 	return strings.TrimSpace(strings.TrimPrefix(string(text), "\ufeff")), err
 }
 
-// scopesAmong asks for groups only where the issuer lists that scope. Some refuse a login with an unknown one.
-func (p *Provider) scopesAmong(supported []string) []string {
-	scopes := strings.Fields(strings.ReplaceAll(p.Scopes, ",", " "))
-	if len(scopes) == 0 {
-		scopes = []string{"email", "profile"}
-		if len(supported) > 0 {
-			unknown := func(scope string) bool { return !slices.Contains(supported, scope) }
-			scopes = slices.DeleteFunc(append(scopes, "groups"), unknown)
+// scopesToTry returns the configured scopes, or ever fewer guessed ones. An issuer lists the scopes of all its clients,
+// and its refusal need not say which of them this client lacks.
+func (p *Provider) scopesToTry(supported []string) (lists [][]string) {
+	if scopes := strings.Fields(strings.ReplaceAll(p.Scopes, ",", " ")); slices.Contains(scopes, oidc.ScopeOpenID) {
+		return [][]string{scopes}
+	} else if len(scopes) > 0 {
+		return [][]string{slices.Insert(scopes, 0, oidc.ScopeOpenID)}
+	}
+	if len(supported) == 0 {
+		supported = []string{"email", "profile"}
+	}
+	unknown := func(scope string) bool { return !slices.Contains(supported, scope) }
+	for _, guess := range []string{
+		"email profile groups", "email profile", "email groups", "profile groups", "email", "groups", "profile", "",
+	} {
+		if scopes := strings.Fields(guess); !slices.ContainsFunc(scopes, unknown) {
+			lists = append(lists, slices.Insert(scopes, 0, oidc.ScopeOpenID))
 		}
 	}
-	if !slices.Contains(scopes, oidc.ScopeOpenID) {
-		scopes = slices.Insert(scopes, 0, oidc.ScopeOpenID)
-	}
-	return scopes
+	return lists
 }

@@ -51,8 +51,8 @@ type Source struct {
 	opts   Options
 	client *http.Client
 	// apiServer has the cluster's keys. clusterIssuer is asked only for one that the API server lacks, as on EKS.
-	apiServer, clusterIssuer *issuer
-	logRefusal               rate.Sometimes
+	apiServer, clusterIssuer  *issuer
+	logRefusal, logUnverified rate.Sometimes
 
 	mu sync.RWMutex
 	// listed has the provider and the issuers of the file, by their auth.IssuerName.
@@ -77,7 +77,7 @@ func New(o Options) *Source {
 	s := &Source{
 		File: o.File, opts: o, client: &http.Client{Transport: guardedTransport{o.Transport}, Timeout: requestTimeout},
 		listed: map[string]*issuer{}, verified: map[[sha256.Size]byte]admission{},
-		logRefusal: rate.Sometimes{Interval: time.Second},
+		logRefusal: rate.Sometimes{Interval: time.Second}, logUnverified: rate.Sometimes{Interval: time.Second},
 	}
 	s.apiServer = s.newIssuer("API server", s.discoverAtAPIServer)
 	s.clusterIssuer = s.newIssuer("cluster", func(ctx context.Context) (*keySet, error) {
@@ -227,7 +227,7 @@ func (s *Source) admit(text string) (admission, error) {
 		}
 	}
 	matched, err := s.match(a.file, t)
-	a.principal = principalOf(s.nameOf(t), matched)
+	a.principal = a.file.PrincipalOf(s.nameOf(t), matched)
 	return a, err
 }
 

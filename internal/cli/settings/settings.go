@@ -116,7 +116,7 @@ func settings() []*setting {
 			func(o *app.Options) *string { return &o.OIDC.ClientID }),
 		text("oidc-client-secret-file", "<file>", "File with that client's secret. Unset: a public client.",
 			func(o *app.Options) *string { return &o.OIDC.ClientSecretFile }),
-		text("oidc-scopes", "<names>", "Scopes of a login. Default: those of email, profile and groups that the issuer lists.",
+		text("oidc-scopes", "<names>", "Scopes of a login. Default: those of email, profile and groups that the issuer allows.",
 			func(o *app.Options) *string { return &o.OIDC.Scopes }),
 		toggle("insecure-no-auth",
 			"Allows --listen beyond loopback without authentication.",

@@ -238,6 +238,8 @@ type Sighting struct {
 
 	// Intervals are the times between the peer's latest heartbeats, oldest first.
 	Intervals []time.Duration
+	// Connected is true while the peer has a connection for held heartbeats.
+	Connected bool
 }
 
 // Sighting returns what is known from a peer's heartbeats. It returns the zero value if none has arrived since this
@@ -249,5 +251,5 @@ func (p *Presence) Sighting(name string) Sighting {
 	if s == nil {
 		return Sighting{}
 	}
-	return Sighting{Beat: s.beat, Clock: s.senderClock(), Intervals: s.intervals.list()}
+	return Sighting{Beat: s.beat, Clock: s.senderClock(), Intervals: s.intervals.list(), Connected: s.connected}
 }

@@ -154,6 +154,20 @@ func (r Rules) RecordAsStale(d *state.Draft, k model.PeerKey, firstSeen time.Tim
 	}
 }
 
+// NoteLifeline records whether the lifeline of a peer's present process is direct.
+func NoteLifeline(d *state.Draft, name, incarnation string, direct bool) {
+	old := d.Peers.Get(name)
+	if old == nil || old.Incarnation != incarnation {
+		return
+	}
+	p := *old
+	p.DirectIncarnation = ""
+	if direct {
+		p.DirectIncarnation = incarnation
+	}
+	d.PutPeer(&p)
+}
+
 // NoteDisconnect records when a peer's connection closed, before its timeout is applied. Its runs end then.
 func NoteDisconnect(d *state.Draft, old *state.Peer, at time.Time) {
 	p := *old
