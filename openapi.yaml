@@ -6204,6 +6204,8 @@ components:
         kind: {type: string, description: 'The engine behind it, such as `bbolt`.'}
         ready: {type: boolean}
         reason: {type: string, nullable: true, description: 'The cause and a remedy; null while ready.'}
+        caution: {type: string, description: 'A setting of the engine that endangers it, and the remedy.'}
+        filling: {type: string, description: 'Present while the store uses 70% of its limit or more. It has the size and the remedy.'}
         since: {type: string, format: date-time, nullable: true, description: 'When its state last changed.'}
     Replica:
       type: object
@@ -6277,7 +6279,7 @@ components:
         `subscription.rollout_failing_ended`, `subscription.rewound`, `subscription.rewound_ended`,
         `subscription.unsaved`, `subscription.unsaved_ended`, `run.failed`,
         `assignment.created`, `assignment.delivered`, `assignment.acknowledged`, `assignment.expired`,
-        `group.mass_staleness`, `group.mass_staleness_ended`, `leader.changed`, `store.rolled_back`, `webhook.disabled`, and in a test send
+        `group.mass_staleness`, `group.mass_staleness_ended`, `leader.changed`, `store.rolled_back`, `store.filling`, `store.filling_ended`, `webhook.disabled`, and in a test send
         `webhook.test`. More may be added.
     EventData:
       type: object

@@ -106,7 +106,7 @@ func scrape() (*httptest.ResponseRecorder, error) {
 		Lags: make([]query.Lag, 1), Shares: make([]query.Share, 1), Limited: query.LimitCounts{{}: {}},
 	}
 	s.Groups = []query.GroupSummary{{Group: some, Peers: map[model.Status]int{some: 1}}}
-	s.Parts = []model.PartHealth{{Name: "bus"}}
+	s.Parts = []model.PartHealth{{Name: "bus"}, {Name: "store"}}
 	m.ReadState(func() telemetry.State { return s })
 	answer := httptest.NewRecorder()
 	m.Handler().ServeHTTP(answer, &http.Request{Method: http.MethodGet, URL: new(url.URL)})

@@ -24,14 +24,14 @@ type entry struct {
 // holding returns the header of a caller that matches all of some entries.
 func (g *guarded) holding(addUp bool, entries ...entry) []string {
 	g.t.Helper()
-	file := fmt.Sprintf("rights_add_up: %t\nidentities:\n", addUp)
+	file := fmt.Appendf(nil, "rights_add_up: %t\nidentities:\n", addUp)
 	for _, e := range entries {
-		file += fmt.Sprintf("- claims: {groups: team}\n  scope: %s\n", e.scope)
+		file = fmt.Appendf(file, "- claims: {groups: team}\n  scope: %s\n", e.scope)
 		if e.group != "" {
-			file += fmt.Sprintf("  groups: [%s]\n", e.group)
+			file = fmt.Appendf(file, "  groups: [%s]\n", e.group)
 		}
 	}
-	require.NoError(g.t, os.WriteFile(g.path, []byte(file), 0o600))
+	require.NoError(g.t, os.WriteFile(g.path, file, 0o600))
 	g.token(auth.Viewer, nil, nil) // it waits until the file is in force
 	return bearer("identities-" + "abc"[:len(entries)])
 }

@@ -84,5 +84,8 @@ func peerCounts(g *query.GroupSummary) apigen.PeerCounts {
 }
 
 func part(p model.PartHealth) apigen.Part {
-	return apigen.Part{Name: p.Name, Kind: p.Kind, Ready: p.Ready, Reason: orNull(p.Reason), Since: timeOrNull(p.Since)}
+	return apigen.Part{
+		Name: p.Name, Kind: p.Kind, Ready: p.Ready, Reason: orNull(p.Reason), Since: timeOrNull(p.Since),
+		Caution: orNull(p.Caution), Filling: orNull(p.Fill.Warning()),
+	}
 }

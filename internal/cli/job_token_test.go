@@ -27,7 +27,7 @@ func TestBearer_RenewsOnlyTheJobsOwnExpiringToken(t *testing.T) {
 		} else if token != "job" || r.URL.RawQuery != "audience=coordsvc&v=2" {
 			return
 		}
-		fmt.Fprintf(w, `{"value":%q}`, renewed)
+		_, _ = fmt.Fprintf(w, `{"value":%q}`, renewed)
 	}))
 	defer server.Close()
 	for given, renews := range map[string]bool{

@@ -44,7 +44,8 @@ It is degraded while a person is needed, and down if in addition nothing works.`
 		},
 	}
 	cmd.Flags().Var(&group, "group", "only these groups, as in a,b")
-	cmd.Flags().BoolVar(&check, "check", false, "exit with 7 unless each group is fine or changing, and each part ready")
+	cmd.Flags().BoolVar(&check, "check", false,
+		"exit with 7 unless each group is fine or changing, each part is ready, and the store has room")
 	client.registerReading(cmd)
 	return cmd
 }
@@ -77,6 +78,9 @@ func checkStatus(sum *rest.Summary, wanted []string) error {
 	for _, part := range sum.Parts {
 		if !part.Ready {
 			findings = append(findings, "the "+part.Name+" is unavailable")
+		}
+		if part.Filling != nil {
+			findings = append(findings, "the "+part.Name+" is filling up")
 		}
 	}
 	for i := range sum.Groups {
@@ -113,6 +117,13 @@ func printStatus(ctx context.Context, client *clientFlags) (*rest.Summary, error
 		client.printf("%s (%s): %s\n", part.Name, part.Kind, readiness)
 	}
 	client.printf("\n%s", groupTable(sum.Groups))
+	for _, part := range sum.Parts { // on standard error, because scripts read the lines above
+		for _, text := range []*string{part.Filling, part.Caution} {
+			if text != nil {
+				client.streams.warnf("%s (%s): %s", part.Name, part.Kind, printableReason(*text))
+			}
+		}
+	}
 	return sum, client.printJSON(answer)
 }
 

@@ -33,12 +33,16 @@ Without --wait-timeout, --timeout limits the wait. With -o json, the command pri
 			if w.version == "" {
 				return usageError("--version is missing or empty; give the label version of the new workers")
 			}
-			if cmd.Flags().Changed("timeout") && !cmd.Flags().Changed("wait-timeout") { // as in kubectl
+			byTimeout := cmd.Flags().Changed("timeout") && !cmd.Flags().Changed("wait-timeout") // as in kubectl
+			if byTimeout {
 				limit = w.client.timeout
 				w.client.timeout = min(limit, callTimeout)
 			}
 			w.client.warnOfUnknownGroups(cmd.Context(), w.group)
 			err := await(cmd.Context(), w.client, limit, w.look)
+			if err != nil && exitCode(err) == exitWaitEnded {
+				w.hintAtOldUses(byTimeout)
+			}
 			if w.last.text != nil {
 				err = cmp.Or(err, w.client.printJSON(w.last))
 			}
@@ -56,6 +60,16 @@ type rolloutWait struct {
 	client         *clientFlags
 	group, version string
 	last           decoded[rest.Rollout]
+}
+
+// hintAtOldUses helps a script for version 3a8643e, whose wait would not have run out.
+func (w *rolloutWait) hintAtOldUses(byTimeout bool) {
+	if byTimeout {
+		w.client.streams.warnf("--timeout has limited the whole wait; to wait longer, add --wait-timeout 10m")
+	}
+	if r := &w.last.value; len(r.Versions) == 1 && r.Versions[0].Workers > 0 && r.Counts.Missing > 0 {
+		w.client.streams.warnf("a group's first version never exits with 6; treat the exit code 5 as a failure too")
+	}
 }
 
 func (w *rolloutWait) look(ctx context.Context) error {

@@ -3,9 +3,12 @@ package cli
 import (
 	"fmt"
 	"net/http"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+
+	"github.com/coordsvc/coordsvc/client/rest"
 )
 
 func TestWorkloadWait_ExitsWithTheVerdict(t *testing.T) {
@@ -26,4 +29,15 @@ func TestWorkloadWait_ExitsWithTheVerdict(t *testing.T) {
 		assert.Equal(t, want.code, code, verdict)
 		assert.Contains(t, out+errOut, want.prints)
 	}
+}
+
+func TestHintAtOldUses_SaysWhatToWrite(t *testing.T) {
+	var said strings.Builder
+	w := rolloutWait{client: &clientFlags{streams: &streams{err: &said}}}
+	w.last.value.Versions = []rest.RolloutVersion{{Workers: 1}}
+	w.hintAtOldUses(false)
+	assert.Empty(t, said.String())
+	w.last.value.Counts.Missing = 4
+	w.hintAtOldUses(true)
+	assert.Regexp(t, "(?s)add --wait-timeout.*treat the exit code 5", said.String())
 }

@@ -13,6 +13,7 @@ func (c *Coordinator) Health() []model.PartHealth {
 	store := model.PartHealth{Name: "store", Kind: c.opts.StoreKind, Ready: true, Since: c.createdAt}
 	if engine, can := c.opts.Store.(ledger.Cautious); can {
 		store.Caution = engine.Caution()
+		store.Fill = engine.Fill()
 	}
 	// Ignore an old write error while another replica leads. A standby does not write, so that error would never clear.
 	l := c.Leader()

@@ -2,6 +2,8 @@ package health
 
 import (
 	"cmp"
+	"fmt"
+	"slices"
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules/placement"
@@ -30,7 +32,34 @@ func causeOf(s *state.State, x *state.Placement, status *Status) string {
 	case obstacle == "no_room" && s.Peers.Places(x.Group) > 0 && s.Placements.Owned(x.Group) >= s.Peers.Places(x.Group):
 		return "all workers are full, at their capacity or at the service's --max-subscriptions"
 	}
-	return causeOfObstacle(status.Obstacle)
+	cause := causeOfObstacle(status.Obstacle)
+	if held := heldBeforeOverload(s, x); held > 0 && cause == crashes {
+		return fmt.Sprintf("%s; if they are overloaded, set their capacity: %d subscriptions each held before",
+			crashes, held)
+	}
+	return cause
+}
+
+// heldBeforeOverload returns 0 unless different workers have crashed with a subscription, one of them under more load
+// than before, and neither a subscription nor a version stands out.
+func heldBeforeOverload(s *state.State, x *state.Placement) int {
+	last := x.LastOfStreak()
+	if last == nil || last.Failed || x.Marks != nil {
+		return 0
+	}
+	// Under overload, a trial also ends with one suspect. But then the others stay down too.
+	singledOut := last.Suspects == 1 || last.Suspects == state.Bystander
+	if singledOut && s.Placements.CountIn(x.Group, state.Unserved) <= 1 {
+		return 0
+	}
+	elsewhere := func(run state.BadRun) bool { return !run.Failed && run.ID != last.ID }
+	overloaded := func(run state.BadRun) bool {
+		return s.Placements.CrashedWith(x.Group, run.Process) > last.HeldBefore
+	}
+	if slices.ContainsFunc(x.BadRuns, elsewhere) && slices.ContainsFunc(x.StreakRuns(), overloaded) {
+		return last.HeldBefore
+	}
+	return 0
 }
 
 func causeOfObstacle(obstacle string) string {

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -75,6 +76,8 @@ type Verifier interface {
 type Cautious interface {
 	// Caution names the danger and its remedy, or is "". Any goroutine may call it.
 	Caution() string
+	// Fill returns the newest measurement. Any goroutine may call it.
+	Fill() model.Fill
 }
 
 // Scrubber is a Store that can erase the remains of overwritten values.

@@ -79,6 +79,9 @@ const (
 	EventLeaderChanged EventType = "leader.changed"
 	// EventStoreRolledBack: the database lost changes that it had acknowledged.
 	EventStoreRolledBack EventType = "store.rolled_back"
+	// EventStoreFilling: the store's engine is near its limit.
+	EventStoreFilling      EventType = "store.filling"
+	EventStoreFillingEnded EventType = "store.filling_ended"
 
 	// EventWebhookDisabled: an endpoint was disabled by the service (410, or five days of failures).
 	EventWebhookDisabled EventType = "webhook.disabled"
@@ -101,6 +104,7 @@ func EventTypes() []EventType {
 		EventSubscriptionUnsaved, EventSubscriptionUnsavedEnded, EventRunFailed,
 		EventAssignmentCreated, EventAssignmentDelivered, EventAssignmentAcknowledged, EventAssignmentExpired,
 		EventGroupMassStaleness, EventGroupMassStalenessEnded, EventLeaderChanged, EventStoreRolledBack,
+		EventStoreFilling, EventStoreFillingEnded,
 		EventWebhookDisabled,
 	}
 }

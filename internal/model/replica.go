@@ -1,6 +1,7 @@
 package model
 
 import (
+	"fmt"
 	"slices"
 	"time"
 )
@@ -25,12 +26,46 @@ type PartHealth struct {
 	Since  time.Time
 	// Caution names a setting of the engine that endangers a part, even while it is ready.
 	Caution string
+	// Fill is zero except for a store.
+	Fill Fill
+}
+
+// Fill compares the size of a store's engine with its limit.
+type Fill struct {
+	// Limit is 0 if there is none. Both are in bytes.
+	Used, Limit int64
+	Remedy      string
+	// Unknown is true if the engine has a limit, but has not shown its size.
+	Unknown bool
+}
+
+// From FillingPercent on, a store raises an alarm. That ends below RoomyPercent, so that it does not flap.
+const (
+	FillingPercent = 70
+	RoomyPercent   = 65
+)
+
+// Percent is 0 without a limit.
+func (f Fill) Percent() int {
+	if f.Limit <= 0 {
+		return 0
+	}
+	return int(100 * f.Used / f.Limit)
+}
+
+// Warning has the size and the remedy, or is "" while there is room.
+func (f Fill) Warning() string {
+	if f.Percent() < FillingPercent {
+		return ""
+	}
+	return fmt.Sprintf("It uses %d%% of its %d MiB. %s", f.Percent(), f.Limit>>20, f.Remedy)
 }
 
 // WithoutReasons is for a caller that is bound to groups. A reason may quote the token file, or the bus's bindings.
 func WithoutReasons(parts []PartHealth) []PartHealth {
 	parts = slices.Clone(parts)
 	for i := range parts {
+		parts[i].Caution = ""
 		if !parts[i].Ready {
 			parts[i].Reason = "only a token for all groups sees the cause"
 		}

@@ -17,7 +17,7 @@ import (
 type Options struct {
 	Rules   *rules.Rules
 	Elector ports.Elector
-	// Store is asked only whether it has lost entries: see ledger.Witness.
+	// Store is asked only whether it has lost entries, and how full it is.
 	Store ledger.Store
 	// JournalSize is how many events are kept, and AuditSize how many records of the audit.
 	JournalSize, AuditSize int

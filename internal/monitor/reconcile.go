@@ -35,6 +35,7 @@ func (m *Monitor) UntilDue(v *state.State) time.Duration {
 func (m *Monitor) Reconcile(d *state.Draft) {
 	m.announceTerm(d)
 	m.reportRollback(d)
+	notify.NoteFill(d, m.storeFill())
 	d.QuietUntil = m.GraceUntil(d.Now)
 	m.scales.weigh(d)
 	unrecorded := takeover.MarkDelivered(d, m.delivered.take())
@@ -104,6 +105,13 @@ func (m *Monitor) reportRollback(d *state.Draft) {
 			"last_kept", r.Kept, "last_lost", r.Lost)
 		d.Emit(model.EventStoreRolledBack, model.EventData{LostSince: r.Since, LastKept: r.Kept, LastLost: r.Lost})
 	}
+}
+
+func (m *Monitor) storeFill() model.Fill {
+	if engine, can := m.opts.Store.(ledger.Cautious); can {
+		return engine.Fill()
+	}
+	return model.Fill{}
 }
 
 // timeoutBatch lists peers of one group that timed out together.

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"encoding/json"
 	"iter"
 	"slices"
 
@@ -15,11 +16,43 @@ type Topic struct {
 	Group string          `json:"group"`
 }
 
+// storedTopic hides the newer alarms from version c0572bf, whose sender would panic. It sends their events instead.
+type storedTopic struct {
+	plainTopic
+
+	Later *plainTopic `json:"later,omitempty"`
+}
+
+type plainTopic Topic
+
+// MarshalJSON implements json.Marshaler.
+func (t Topic) MarshalJSON() ([]byte, error) {
+	later := []model.EventType{model.EventSubscriptionRewound, model.EventSubscriptionUnsaved, model.EventStoreFilling}
+	if slices.Contains(later, t.Alarm) {
+		return json.Marshal(storedTopic{Later: new(plainTopic(t))})
+	}
+	return json.Marshal(plainTopic(t))
+}
+
+// UnmarshalJSON leaves a topic zero if this version does not know its alarm.
+func (t *Topic) UnmarshalJSON(text []byte) error {
+	var stored storedTopic
+	err := json.Unmarshal(text, &stored)
+	*t = Topic(stored.plainTopic)
+	if stored.Later != nil && slices.Contains(model.EventTypes(), stored.Later.Alarm) {
+		*t = Topic(*stored.Later)
+	}
+	return err
+}
+
 // IsZero is true for an event that is sent by itself.
 func (t Topic) IsZero() bool { return t == Topic{} }
 
 func (r *Unsent) topicKeys(keys *table.Keys) {
 	for i, topic := range r.Topics {
+		if topic.IsZero() {
+			continue
+		}
 		for _, webhook := range r.To[i] {
 			keys.Add(webhook, topic.Group, string(topic.Alarm), EventKey(r.Number, i))
 		}

@@ -28,6 +28,8 @@ type BadRun struct {
 	// Suspects is how many of the crashed worker's subscriptions are suspected of causing the crash. It is 0 if this
 	// subscription is not a suspect.
 	Suspects int `json:"accused,omitempty"`
+	// HeldBefore is the most subscriptions that a worker ran before the group's series of crashes began, or 0.
+	HeldBefore int `json:"held_before,omitempty"`
 	// Convicts and Redeemed are only for a released leader: see placement_released.go.
 	Convicts bool `json:"convicts,omitempty"`
 	Redeemed bool `json:"redeemed,omitempty"`
@@ -351,4 +353,24 @@ func (x *Placement) longestFailedRetry() (longest time.Duration) {
 func (t *Placements) FirstCrashAfter(group string, after time.Time) (at time.Time, found bool) {
 	key, found := t.Span(t.byCrashTime, group).First(table.After(timeKey(after)))
 	return timeOfKey(key), found
+}
+
+// HeldBefore returns that field of a group's earliest crash after the given time.
+func (t *Placements) HeldBefore(group string, after time.Time) (held int, found bool) {
+	key, found := t.Span(t.byCrashTime, group).First(table.After(timeKey(after)))
+	if !found {
+		return 0, false
+	}
+	_, x := t.ReadSortKey(key)
+	for _, run := range x.BadRuns {
+		if !run.Failed && run.At.After(after) {
+			return run.HeldBefore, true
+		}
+	}
+	return 0, false
+}
+
+// CrashedWith counts the subscriptions that remember a crash of a process.
+func (t *Placements) CrashedWith(group string, p Process) int {
+	return t.Span(t.byCrashedProcess, group, p.ID, p.Incarnation).Count()
 }

@@ -30,6 +30,7 @@ type State struct {
 	Audit       Audit
 	Logouts     LogoutLog
 	Credentials Credentials
+	StoreAlarms StoreAlarms
 	Features    FeatureLog
 	PlacementTables
 	Accounts Accounts
@@ -93,6 +94,7 @@ func New() State {
 		Peers: newPeers(), Past: newPastEpisodes(), StaleGroups: newStaleGroups(), Events: newEvents(),
 		Secrets: newSecrets(), codec: table.NewCodec(),
 		Terms: newTermLog(), Audit: newAudit(), Logouts: newLogoutLog(), PeerAlarms: newPeerAlarms(),
+		StoreAlarms: newStoreAlarms(),
 		Credentials: newCredentials(), keysInUse: map[string]bool{}, Features: newFeatureLog(), featuresChanged: true,
 		JournalCuts: newJournalCuts(),
 		PlacementTables: PlacementTables{
@@ -122,6 +124,7 @@ func (s *State) tables() []*anyTable {
 		&s.Deliveries.anyTable, &s.Silences.anyTable, &s.Withheld.anyTable, &s.Secrets.anyTable,
 		&s.Workloads.anyTable, &s.Offers.anyTable, &s.Placements.anyTable, &s.Fleets.anyTable,
 		&s.Stalls.anyTable, &s.Runs.anyTable, &s.Terms.anyTable, &s.Members.anyTable,
+		&s.StoreAlarms.anyTable,
 		&s.Audit.anyTable, &s.Logouts.anyTable, &s.Credentials.anyTable, &s.Rollouts.anyTable,
 		&s.Features.anyTable, &s.PeerAlarms.anyTable, &s.Checkpoints.anyTable, &s.JournalCuts.anyTable,
 		&s.Formers.anyTable, &s.CheckpointAlarms.anyTable,

@@ -223,6 +223,16 @@ func readings() []reading {
 			},
 		},
 		{
+			"coordsvc_store_used_percent", "How full etcd or Redis is. It is 0 for another store, or without a known limit.",
+			func(s *State, show series) {
+				for _, p := range s.Parts {
+					if p.Name == "store" {
+						show(int64(p.Fill.Percent()))
+					}
+				}
+			},
+		},
+		{
 			"coordsvc_bus_info", "Always 1. Its label kind is rabbitmq, redis, kafka or in-process.",
 			func(s *State, show series) {
 				for _, p := range s.Parts {

@@ -36,6 +36,9 @@ func (p *screen) banners() (list []node) {
 			title := capital(part.Name) + pick(part.Name == "bus", " ("+part.Kind+")", "")
 			add(part.Name, say("{} unavailable", title), all(whileDown(part.Name), dim(name(part.Reason))))
 		}
+		if warning := part.Fill.Warning(); warning != "" {
+			add("filling", say("The store is filling up"), name(warning))
+		}
 	}
 	if !p.isOverview { // the overview has it beside the orphans
 		list = append(list, p.massStaleness())

@@ -64,6 +64,8 @@ var wordings = map[model.EventType]wording{ //nolint:gochecknoglobals // constan
 	model.EventGroupMassStaleness:      {amber, "{stale} workers timed out together."},
 	model.EventGroupMassStalenessEnded: {grey, "The delay for {stale} workers ended."},
 	model.EventLeaderChanged:           {grey, "{leader} became the leader."},
+	model.EventStoreFilling:            {red, "Alarm: the store is filling up."},
+	model.EventStoreFillingEnded:       {green, "The store has room again."},
 	model.EventStoreRolledBack:         {amber, "The store lost {changes}."},
 	model.EventWebhookDisabled:         {amber, "The webhook {url} was disabled."},
 }

@@ -40,7 +40,8 @@ func (p *screen) system() []node {
 				views.Badge(
 					pick(h.Ready, status(green, "Ready"), status(warning, "Unavailable")),
 				),
-				name(cmp.Or(h.Reason, h.Caution)),
+				all(name(cmp.Or(h.Reason, h.Caution)),
+					when(h.Fill.Limit > 0, below(say("{}% full", h.Fill.Percent())))),
 				p.age(h.Since),
 			)
 		},

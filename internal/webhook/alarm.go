@@ -43,6 +43,9 @@ func alarmStateOf(v *state.State, webhook string, topic state.Topic, now time.Ti
 	if i := slices.IndexFunc(a.health.Troubles, func(t health.Trouble) bool { return t.Event == a.Raised }); i >= 0 {
 		a.trouble = a.health.Troubles[i]
 	}
+	if r := v.StoreAlarms.Filling(); r != nil && a.Raised == model.EventStoreFilling {
+		a.trouble = health.Trouble{Count: 1, Since: r.Since, Cause: r.Reason}
+	}
 	// The end of an earlier alarm may not have been sent.
 	if last := v.Deliveries.About(webhook, topic, state.DeliveryDelivered); last != nil &&
 		a.trouble.Since.Before(last.FinishedAt) {

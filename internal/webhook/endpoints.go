@@ -18,7 +18,7 @@ import (
 const (
 	defaultEventTypes = "orphan.*"
 	// peoplesEventTypes is the default of a webhook with a format.
-	peoplesEventTypes = "subscription.*"
+	peoplesEventTypes = notify.AllAlarms
 	// redacted stands for a header value in views; sent back, it leaves the value as it is.
 	redacted = "[redacted]"
 

@@ -38,7 +38,12 @@ func linkTo(dashboard, group string) string {
 func (a *alarmState) lines(v *state.State) []string {
 	group := clip(a.group, maxMessageName)
 	t := &a.trouble
-	if t.Count == 0 {
+	switch ofStore := a.Raised == model.EventStoreFilling; {
+	case ofStore && t.Count == 0:
+		return []string{"Resolved: " + a.Resolved + "."}
+	case ofStore:
+		return []string{"The store of coordsvc is filling up. When it is full, no work moves.", t.Cause}
+	case t.Count == 0:
 		return []string{
 			fmt.Sprintf("Resolved in %s: %s.", group, a.Resolved),
 			fmt.Sprintf("The group is %s: %s.", a.health.Level, clip(a.health.Reason, maxMessageDetail)),

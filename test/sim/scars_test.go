@@ -2,11 +2,13 @@ package sim
 
 import (
 	"context"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/assert"
 
+	"github.com/coordsvc/coordsvc/internal/health"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -144,4 +146,36 @@ func TestTroubleInANewGroupTheFirstRetryLeavesABadMachine(t *testing.T) {
 		assert.Less(t, w.worstDown(), 5.0)
 		assert.Empty(t, w.alarms)
 	})
+}
+
+// overloadAbove kills one worker once, and each worker that has had too much work for some seconds.
+func overloadAbove(most int) func(*process, float64) bool {
+	first := lostAt(0, func(machine int) bool { return machine == 0 })
+	fitted := map[*process]float64{}
+	return func(p *process, now float64) bool {
+		if len(p.running) <= most {
+			fitted[p] = now
+		}
+		return first(p, now) || now-fitted[p] > float64(4+p.machine)
+	}
+}
+
+func TestTroubleOnlyTheAlarmOfOverloadedSurvivorsNamesCapacity(t *testing.T) {
+	for name, tr := range map[string]trouble{
+		"overload": {dies: overloadAbove(7)}, "poison": {fate: poison(1)},
+	} {
+		scenario(t, 4, 24, defaults, func(t *testing.T, f *fleet) {
+			w := f.watch(tr)
+			var causes []string
+			for range 20 {
+				w.play(10 * time.Second)
+				for _, alarm := range health.OfGroup(f.leaderView(), time.Now(), "g").Troubles {
+					causes = append(causes, alarm.Cause)
+				}
+			}
+			named := strings.Count(strings.Join(causes, " "), "set their capacity: 6 subscriptions each")
+			assert.NotEmpty(t, causes, name)
+			assert.InDelta(t, map[string]int{"overload": len(causes)}[name], named, 0.2*float64(len(causes)), name)
+		})
+	}
 }

@@ -125,7 +125,13 @@ spec:
             - name: token
               mountPath: /etc/coordsvc
               readOnly: true
+            - name: tmp
+              mountPath: /tmp
       volumes:
+        # With --every, a step's checkpoint is a file there.
+        - name: tmp
+          emptyDir:
+            sizeLimit: 64Mi
         - name: agent
           emptyDir:
             sizeLimit: 128Mi

@@ -96,6 +96,15 @@ groups:
           description: Changes and new workers get 503 from {{ $labels.instance }}. Reads and unchanged heartbeats succeed while it leads.
           runbook_url: "{{ with $externalLabels.coordsvc_url }}{{ . }}/{{ end }}docs/runbooks.md#coordsvcstorenotready"
 
+      - alert: CoordsvcStoreFilling
+        expr: max by (job, namespace) (coordsvc_store_used_percent) >= 70
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: The store of coordsvc is filling up.
+          description: The store of {{ $labels.job }} uses {{ $value }}% of its limit.
+          runbook_url: "{{ with $externalLabels.coordsvc_url }}{{ . }}/{{ end }}docs/runbooks.md#coordsvcstorefilling"
+
       - alert: CoordsvcStoreRolledBack
         expr: sum by (job, namespace) (increase(coordsvc_events_total{type="store.rolled_back"}[1h])) > 0
         labels: { severity: warning }

@@ -322,6 +322,19 @@ tests:
           - { labels: '{alertname="CoordsvcStoreNotReady"}', value: 1 }
       - { expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 80m, exp_samples: [] }
 
+  - name: The store fills up.
+    interval: 15s
+    input_series:
+      - { series: 'up{job="coordsvc", instance="coordsvc-1:8080"}', values: '1x360' }
+      - { series: 'coordsvc_store_used_percent{job="coordsvc", instance="coordsvc-1:8080"}', values: '69x80 70x80 5x200' }
+    promql_expr_test:
+      - { expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 19m, exp_samples: [] }
+      - expr: 'count by (alertname) (ALERTS{alertstate="firing"})'
+        eval_time: 25m
+        exp_samples:
+          - { labels: '{alertname="CoordsvcStoreFilling"}', value: 1 }
+      - { expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 85m, exp_samples: [] }
+
   - name: The database lost acknowledged changes.
     interval: 15s
     input_series:

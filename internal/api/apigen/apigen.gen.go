@@ -1110,7 +1110,7 @@ type EventList struct {
 // `subscription.rollout_failing_ended`, `subscription.rewound`, `subscription.rewound_ended`,
 // `subscription.unsaved`, `subscription.unsaved_ended`, `run.failed`,
 // `assignment.created`, `assignment.delivered`, `assignment.acknowledged`, `assignment.expired`,
-// `group.mass_staleness`, `group.mass_staleness_ended`, `leader.changed`, `store.rolled_back`, `webhook.disabled`, and in a test send
+// `group.mass_staleness`, `group.mass_staleness_ended`, `leader.changed`, `store.rolled_back`, `store.filling`, `store.filling_ended`, `webhook.disabled`, and in a test send
 // `webhook.test`. More may be added.
 type EventType = string
 
@@ -1828,6 +1828,12 @@ type Owners struct {
 
 // Part defines model for Part.
 type Part struct {
+	// Caution A setting of the engine that endangers it, and the remedy.
+	Caution *string `json:"caution,omitempty"`
+
+	// Filling Present while the store uses 70% of its limit or more. It has the size and the remedy.
+	Filling *string `json:"filling,omitempty"`
+
 	// Kind The engine behind it, such as `bbolt`.
 	Kind string `json:"kind"`
 

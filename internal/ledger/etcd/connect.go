@@ -4,12 +4,12 @@ package etcd
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"net"
 	"net/url"
 	"path"
 	"sync"
-	"sync/atomic"
 
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
@@ -18,6 +18,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/coordsvc/coordsvc/internal/ledger/kv"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/transport/endpoint"
 )
 
@@ -29,14 +30,16 @@ type engine struct {
 	nodes []string
 	// These are keys. records is a prefix.
 	lock, head, missed, records string
-	// compacts is true once etcd was seen to have dropped old revisions.
-	compacts atomic.Bool
+	gauge                       gauge
 }
 
 // client has one stream for all renewals. The library logs in for each new stream, and so for each KeepAliveOnce.
 // etcd needs about 0.1 s of a core to check a password.
 type client struct {
 	*clientv3.Client
+
+	// tls is nil for a plain connection.
+	tls *tls.Config
 
 	mu sync.Mutex
 	// renewals is nil until the first one, and after a failure.
@@ -54,6 +57,7 @@ func New(o kv.Options) (kv.Engine, error) {
 	e := &engine{
 		opts: o, url: u, nodes: u.Addresses("2379"),
 		lock: root + "/lock", head: root + "/head", missed: root + "/missed", records: root + "/record/",
+		gauge: gauge{fill: model.Fill{Unknown: true}},
 	}
 	e.Link = kv.NewLink("etcd", &o, e.connect)
 	e.IsBusy = func(err error) bool {
@@ -68,7 +72,7 @@ func New(o kv.Options) (kv.Engine, error) {
 // connect takes one node. With all, the client would keep sending a share of its requests to one that is cut off.
 func (e *engine) connect(ctx context.Context, attempt int) (_ *client, err error) {
 	dial := func(ctx context.Context, address string) (net.Conn, error) {
-		return e.opts.Noting(new(net.Dialer).DialContext)(ctx, "tcp", address)
+		return e.opts.Noting(endpoint.DialAnyAddress)(ctx, "tcp", address)
 	}
 	// The client's context bounds its login, and then lasts as long as the client.
 	life, end := context.WithCancel(context.WithoutCancel(ctx))
@@ -85,7 +89,7 @@ func (e *engine) connect(ctx context.Context, attempt int) (_ *client, err error
 		}
 	}
 	connected, err := clientv3.New(config)
-	return &client{Client: connected}, explain(err)
+	return &client{Client: connected, tls: config.TLS}, explain(err)
 }
 
 // failFast gives the cause instead of a timeout, if the node is down or has no leader.

@@ -15,12 +15,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/ledger/kv"
 )
 
-const (
-	// pageSize is large, because etcd counts all remaining keys for each page.
-	pageSize = 5000
-	// longHistory is the number of revisions from which an etcd without any compaction gets a caution.
-	longHistory = 20_000
-)
+// pageSize is large, because etcd counts all remaining keys for each page.
+const pageSize = 5000
 
 // found returns what a transaction's operation has read, or nil.
 func found(answer *clientv3.TxnResponse, operation int) *mvccpb.KeyValue {
@@ -43,21 +39,10 @@ func (e *engine) Look(ctx context.Context) (s kv.Sight, err error) {
 		if lock != nil {
 			s.Session = fmt.Sprintf(sessionForm, lock.GetLease(), lock.GetCreateRevision())
 		}
-		if answer.Header.GetRevision() > longHistory && e.keepsAllHistory(ctx, c) {
-			s.Caution = "etcd has never compacted its history, which fills its quota: set --auto-compaction-retention."
-		}
+		s.Fill, s.Caution = e.gauge.read(c)
 		return nil
 	})
 	return s, err
-}
-
-func (e *engine) keepsAllHistory(ctx context.Context, c *client) bool {
-	if e.compacts.Load() {
-		return false
-	}
-	_, err := c.Get(ctx, e.head, clientv3.WithRev(1), clientv3.WithSerializable())
-	e.compacts.Store(errors.Is(err, rpctypes.ErrCompacted))
-	return err == nil
 }
 
 // Commit implements kv.Engine. A usual entry and the head fit etcd's 128 operations and 1.5 MiB.

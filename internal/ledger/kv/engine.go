@@ -14,6 +14,7 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/transport/endpoint"
 )
 
@@ -59,6 +60,8 @@ type Sight struct {
 	Holder, Head, Missed string
 	// Caution says which setting of the engine endangers the store.
 	Caution string
+	// Fill may be some seconds old.
+	Fill model.Fill
 }
 
 // Commit is one atomic write, if Session holds the lock and the head is After.

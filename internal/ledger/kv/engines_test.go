@@ -3,6 +3,7 @@
 package kv_test
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"log"
@@ -17,10 +18,10 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	clientv3 "go.etcd.io/etcd/client/v3"
-	"golang.org/x/sync/errgroup"
 
 	"github.com/coordsvc/coordsvc/internal/ledger"
 	"github.com/coordsvc/coordsvc/internal/ledger/kv"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/test/engine"
 	"github.com/coordsvc/coordsvc/test/loopback"
 )
@@ -76,6 +77,7 @@ func TestEtcd_NeedsOnlyTheDocumentedRole(t *testing.T) {
 	require.NoError(t, admin.Close())
 	p := newPlace(t, "etcd://app:right@"+address)
 	p.works()
+	assert.EqualValues(t, 2<<30, p.fill().Limit)
 	p.rotates("etcd://app:wrong@"+address, "invalid user ID or password")
 	p.refusesTwoMebibytes()
 }
@@ -92,6 +94,9 @@ func TestZooKeeper_KeepsOthersOutOfALoginsNodes(t *testing.T) {
 	p := newPlace(t, "zk://app:right@"+address+"/team/shop")
 	p.Cluster = "c"
 	p.works()
+	assert.Contains(t, p.lead().Caution(), "autopurge.purgeInterval")
+	p.URL += "?purged=true"
+	assert.Empty(t, p.lead().Caution())
 	p.rotates("zk://app:wrong@"+address+"/team/shop", "ACL")
 	p.refusesTwoMebibytes()
 	stranger, _, err := zk.Connect([]string{address}, time.Minute, zk.WithLogger(log.New(io.Discard, "", 0)))
@@ -119,10 +124,13 @@ func commandsTo(t *testing.T, url string) func(string) string {
 	}
 }
 
+const redisDefaults = "CONFIG SET appendonly no appendfsync everysec"
+
 func TestRedis_SaysWhatItsSettingsRisk(t *testing.T) {
 	t.Parallel()
 	server := engine.StartRedis(t, 1)
 	send := commandsTo(t, server.URL())
+	send(redisDefaults)
 	send(inManual(t, "(ACL SETUSER .*)"))
 	p := newPlace(t, "redis://coordsvc:PASSWORD@"+server.Addr(1))
 	p.works()
@@ -132,16 +140,17 @@ func TestRedis_SaysWhatItsSettingsRisk(t *testing.T) {
 	send("CONFIG SET maxmemory 1")
 	deletion := ledger.Entry{Number: w.number + 1, Writes: map[string][]byte{"a": nil}}
 	require.ErrorContains(t, w.Append(t.Context(), w.session, deletion), "OOM")
-	send("CONFIG SET maxmemory 1gb maxmemory-policy volatile-lru")
+	assert.Contains(t, p.fill().Warning(), "Raise the maxmemory")
+	send("CONFIG SET maxmemory 1gb maxmemory-policy allkeys-lru")
 	require.ErrorIs(t, p.open().Check(t.Context()), kv.ErrUnfit)
 	require.NoError(t, w.Verify(t.Context()), "a replica that runs goes on")
-	assert.Contains(t, w.Caution(), "maxmemory-policy volatile-lru")
+	assert.Contains(t, w.Caution(), "maxmemory-policy allkeys-lru")
 
 	for _, step := range [][2]string{
-		{"CONFIG SET maxmemory 0", "^No replica"},
-		{"CONFIG SET appendfsync everysec", "set appendfsync always"},
+		{"CONFIG SET maxmemory 0", "set appendonly yes"},
+		{"CONFIG SET appendonly yes appendfsync always", "^No replica"},
+		{"CONFIG SET appendfsync everysec", "(?i)set appendfsync always"},
 		{"ACL SETUSER coordsvc -config", "does not show appendfsync"},
-		{"CONFIG SET appendonly no", "set appendonly yes"},
 	} {
 		send(step[0])
 		w := p.lead()
@@ -180,30 +189,56 @@ func TestRedis_ConformsInACluster(t *testing.T) {
 	conforms(t, engine.StartRedis(t, 3).URL())
 }
 
-func TestEtcd_WarnsOfALongHistoryUntilItIsCompacted(t *testing.T) {
+func (p place) fill() (fill model.Fill) {
+	e := p.engine()
+	eventually(p.t, func() error {
+		sight, err := e.Look(p.t.Context())
+		fill = sight.Fill
+		if fill.Unknown {
+			return assert.AnError
+		}
+		return err
+	})
+	return fill
+}
+
+func TestRedis_UnderVolatileLRUNoKeyCanBeEvictedAndALeaseStillEnds(t *testing.T) {
 	t.Parallel()
-	server, ctx := engine.StartStore(t, "etcd", 1), t.Context()
-	admin, err := clientv3.NewFromURL(server.Addr(1))
+	server, ctx := engine.StartRedis(t, 1), t.Context()
+	send := commandsTo(t, server.URL())
+	send(redisDefaults)
+	send(inManual(t, "(ACL SETUSER .*)"))
+	p := newPlace(t, "redis://coordsvc:PASSWORD@"+server.Addr(1))
+	w := p.lead()
+	require.NoError(t, w.write(ctx, "a"))
+	assert.Contains(t, send("INFO keyspace"), "expires=1,", "a replica of c0572bf needs the expiry")
+
+	send("CONFIG SET maxmemory 1 maxmemory-policy noeviction")
+	held, err := p.engine().Hold(ctx, w.session, "")
 	require.NoError(t, err)
-	defer func() { assert.NoError(t, admin.Close()) }()
-	e := newPlace(t, server.URL()).engine()
-	caution := func() string {
-		sight, err := e.Look(ctx)
-		require.NoError(t, err)
-		return sight.Caution
-	}
-	assert.Empty(t, caution())
-	var writes errgroup.Group
-	writes.SetLimit(200)
-	for range 20_000 {
-		writes.Go(func() error {
-			_, err := admin.Put(ctx, "another user's key", "")
-			return err
+	require.True(t, held, "a full Redis keeps its leader")
+
+	send("CONFIG SET maxmemory 1gb maxmemory-policy volatile-lru")
+	p.Lease = 2 * time.Second
+	renewed := time.Now()
+	held, err = p.engine().Hold(ctx, w.session, "")
+	require.NoError(t, err)
+	require.True(t, held)
+	assert.Contains(t, send("INFO keyspace"), "expires=0,")
+
+	awaitLock := func(since time.Time) {
+		standby := p.engine()
+		eventually(t, func() error {
+			if _, taken, err := standby.Take(ctx, "{}"); !taken {
+				return cmp.Or(err, assert.AnError)
+			}
+			return nil
 		})
+		assert.GreaterOrEqual(t, time.Since(since), p.Lease)
+		assert.Contains(t, send("INFO keyspace"), "expires=0,")
 	}
-	require.NoError(t, writes.Wait())
-	assert.Contains(t, caution(), "--auto-compaction-retention")
-	_, err = admin.Compact(ctx, 2)
-	require.NoError(t, err)
-	assert.Empty(t, caution())
+	awaitLock(renewed)
+	require.ErrorIs(t, w.write(ctx, "late"), ledger.ErrDeposed)
+	send("FLUSHALL") // as after a failover to an empty server
+	awaitLock(time.Now())
 }

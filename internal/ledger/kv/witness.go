@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/coordsvc/coordsvc/internal/ledger"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // witness is what a replica remembers of the engine.
@@ -19,6 +20,7 @@ type witness struct {
 	unreported uint64
 	rollback   *ledger.Rollback
 	caution    string
+	fill       model.Fill
 }
 
 // see notes a head, and returns the highest values so far.
@@ -51,6 +53,13 @@ func (w *witness) Caution() string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.caution
+}
+
+// Fill implements ledger.Cautious.
+func (w *witness) Fill() model.Fill {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.fill
 }
 
 func (h head) skips(entry uint64) bool { return h.Resumed < entry && entry < h.Began }
@@ -96,5 +105,6 @@ func (s *Store) look(ctx context.Context) (v view, err error) {
 		s.opts.Logger.Warn("check the store's settings", "reason", v.Caution)
 	}
 	s.caution = v.Caution
+	s.fill = v.Fill
 	return v, nil
 }

@@ -1,10 +1,9 @@
-// Package redis is the kv.Engine on Redis and Valkey. The lock is a key with an expiry, the records are one hash, and
-// a commit is one call of store.lua.
+// Package redis is the kv.Engine on Redis and Valkey. The lock is a key, the records are one hash, and a commit is one
+// call of store.lua.
 package redis
 
 import (
 	"context"
-	"crypto/rand"
 	_ "embed"
 	"errors"
 	"fmt"
@@ -29,9 +28,12 @@ type engine struct {
 	script *redis.Script
 	// These are the keys.
 	records, lock, notes, waiting string
-	// accepted is true once connect has found a server that evicts nothing.
+	// accepted is true once connect has found a server that cannot evict the records.
 	accepted  bool
 	headcount headcount
+	// waitForDisk is false if the URL says so.
+	waitForDisk          bool
+	lockTimer, waitTimer kv.Timer
 }
 
 // New does not connect yet. redisdial.Parse has the forms of the URL.
@@ -48,58 +50,19 @@ func New(o kv.Options) (kv.Engine, error) {
 	}
 	e.Link = kv.NewLink("Redis", &o, e.connect)
 	e.IsBusy = func(err error) bool { return redisdial.IsBusy(err) || redis.IsTryAgainError(err) }
-	return e, nil
+	e.waitForDisk, err = server.URL.Switch(redisdial.WaitForDisk, true)
+	return e, err
 }
 
-func (e *engine) run(ctx context.Context, on redis.Scripter, action string, args ...any) *redis.Cmd {
-	return e.script.Run(ctx, on, []string{e.records, e.lock, e.notes, e.waiting},
-		slices.Concat([]any{action, e.opts.Lease.Milliseconds()}, args)...)
+// call is what store.lua needs for every action. history is the server's replication id.
+type call struct {
+	action, history string
+	expiring        bool
 }
 
-// Look implements kv.Engine.
-func (e *engine) Look(ctx context.Context) (s kv.Sight, err error) {
-	err = e.Do(ctx, func(ctx context.Context, p *primary) error {
-		settings, err := p.survey(ctx)
-		if err != nil {
-			return err
-		}
-		found, err := e.run(ctx, p.client, "look").StringSlice()
-		if err != nil {
-			return redisdial.ExplainMoved(err)
-		}
-		s = kv.Sight{
-			Session: found[0], Renewal: found[1], Holder: found[2], Head: found[3], Missed: found[4],
-			Caution: settings.caution(),
-		}
-		return nil
-	})
-	return s, err
-}
-
-func (e *engine) changeLock(ctx context.Context, action, session, holder string) (done bool, err error) {
-	err = e.Do(ctx, func(ctx context.Context, p *primary) (err error) {
-		done, err = e.run(ctx, p.client, action, session, holder).Bool()
-		return err
-	})
-	return done, err
-}
-
-// Take implements kv.Engine.
-func (e *engine) Take(ctx context.Context, holder string) (session string, taken bool, err error) {
-	session = rand.Text()
-	taken, err = e.changeLock(ctx, "take", session, holder)
-	return session, taken, err
-}
-
-// Hold implements kv.Engine.
-func (e *engine) Hold(ctx context.Context, session, holder string) (bool, error) {
-	return e.changeLock(ctx, "hold", session, holder)
-}
-
-// Free implements kv.Engine.
-func (e *engine) Free(ctx context.Context, session string) error {
-	_, err := e.changeLock(ctx, "free", session, "")
-	return err
+func (e *engine) run(ctx context.Context, conn *redis.Conn, c call, args ...any) *redis.Cmd {
+	return e.script.Run(ctx, conn, []string{e.records, e.lock, e.notes, e.waiting},
+		slices.Concat([]any{c.action, e.opts.Lease.Milliseconds(), c.expiring, c.history}, args)...)
 }
 
 // EntrySize implements ledger.Sizer.
@@ -124,7 +87,7 @@ func (e *engine) Commit(ctx context.Context, c kv.Commit) (done bool, err error)
 		}
 		conn := p.client.Conn()
 		defer conn.Close() //nolint:errcheck // it only returns to the pool
-		done, err = e.run(ctx, conn, "commit", args...).Bool()
+		done, err = e.run(ctx, conn, call{action: "commit"}, args...).Bool()
 		if done {
 			err = settings.await(ctx, conn)
 		}

@@ -24,8 +24,9 @@ type primary struct {
 	cluster   *redis.ClusterClient
 	sentinels *redisdial.Sentinels
 
-	headcount *headcount
-	settings  atomic.Pointer[settings]
+	waitForDisk bool
+	headcount   *headcount
+	settings    atomic.Pointer[settings]
 }
 
 // Close implements io.Closer.
@@ -41,7 +42,7 @@ func (p *primary) Close() error {
 
 // find returns a primary that must be closed, even with an error.
 func (e *engine) find(ctx context.Context) (p *primary, err error) {
-	p = &primary{sentinels: e.server.Sentinels(), headcount: &e.headcount}
+	p = &primary{sentinels: e.server.Sentinels(), headcount: &e.headcount, waitForDisk: e.waitForDisk}
 	if p.sentinels != nil {
 		address, err := p.sentinels.Master(ctx)
 		p.client = e.server.Node(address, connections)
@@ -69,7 +70,7 @@ func (p *primary) isReplaced(ctx context.Context) bool {
 	return err == nil && address != p.client.Options().Addr
 }
 
-// connect refuses a server that may evict, until one has passed. A later refusal would stop all coordination.
+// connect refuses a server that may evict any key, until one has passed. A later refusal would stop all coordination.
 func (e *engine) connect(ctx context.Context, _ int) (p *primary, err error) {
 	p, err = e.find(ctx)
 	var s *settings
@@ -100,6 +101,7 @@ func (p *primary) survey(ctx context.Context) (*settings, error) {
 		return nil, err
 	}
 	s := readSettings(info)
+	s.usesWaitAOF = s.usesWaitAOF && p.waitForDisk
 	s.replicas = p.headcount.expected(s)
 	if refusedBefore := known != nil && known.fsync == ""; s.fsync == "" && !refusedBefore {
 		config, err := p.client.ConfigGet(ctx, "appendfsync").Result()

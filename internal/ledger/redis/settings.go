@@ -5,21 +5,26 @@ import (
 	"context"
 	"errors"
 	"regexp"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
 
 	"github.com/redis/go-redis/v9"
+
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // settings say how safe a server keeps its data.
 type settings struct {
 	readAt time.Time
-	// eviction is a caution, or "".
+	// evicts is true if a key with an expiry may go early. If any key may, eviction is a caution.
+	evicts   bool
 	eviction string
+	fill     model.Fill
 	// fsync is appendfsync, or "off" without appendonly, or "" if the server does not tell.
-	fsync                      string
-	hasWaitAOF, hasMinReplicas bool
+	fsync                       string
+	usesWaitAOF, hasMinReplicas bool
 	// process names the server, and replicas counts those that must confirm a change.
 	process  string
 	replicas int
@@ -31,36 +36,50 @@ var (
 	withoutWaitAOF = regexp.MustCompile(`^([0-6]|7\.[01])\.`)
 )
 
+func fieldOf(info, name string) string {
+	_, rest, _ := strings.Cut(info, "\n"+name+":")
+	value, _, _ := strings.Cut(rest, "\r")
+	return value
+}
+
 func readSettings(info string) *settings {
-	field := func(name string) string {
-		_, rest, _ := strings.Cut(info, "\n"+name+":")
-		value, _, _ := strings.Cut(rest, "\r")
-		return value
+	field := func(name string) string { return fieldOf(info, name) }
+	number := func(name string) int64 {
+		n, _ := strconv.ParseInt(field(name), 10, 64)
+		return n
 	}
 	s := &settings{
 		readAt: time.Now(), process: field("run_id"), replicas: len(livingReplica.FindAllString(info, -1)),
 		hasMinReplicas: field("min_slaves_good_slaves") != "",
-		hasWaitAOF:     !withoutWaitAOF.MatchString(field("redis_version")),
+		usesWaitAOF:    !withoutWaitAOF.MatchString(field("redis_version")),
 	}
 	if field("aof_enabled") != "1" {
 		s.fsync = "off"
 	}
-	// The volatile policies count too, because the lock has an expiry.
-	if policy := cmp.Or(field("maxmemory_policy"), "noeviction"); policy != "noeviction" && field("maxmemory") != "0" {
-		s.eviction = "With maxmemory-policy " + policy + ", Redis may evict coordsvc's keys: set it to noeviction."
+	policy := cmp.Or(field("maxmemory_policy"), "noeviction")
+	s.evicts = policy != "noeviction" && field("maxmemory") != "0"
+	if s.evicts && !strings.HasPrefix(policy, "volatile-") {
+		s.eviction = "With maxmemory-policy " + policy + ", Redis may evict coordsvc's keys: set noeviction or volatile-lru."
+	}
+	if !s.evicts { // a cache is always full
+		s.fill = model.Fill{
+			Used: number("used_memory") - number("mem_not_counted_for_evict"), Limit: number("maxmemory"),
+			Remedy: "Raise the maxmemory of Redis, or delete other keys.",
+		}
 	}
 	return s
 }
 
 // waitsForDisk is false for "always", where Redis syncs before it answers, and for "no", where it never syncs.
-func (s *settings) waitsForDisk() bool { return s.fsync == "everysec" && s.hasWaitAOF }
+func (s *settings) waitsForDisk() bool { return s.fsync == "everysec" && s.usesWaitAOF }
 
 func (s *settings) caution() string {
 	all := []string{s.eviction}
 	switch {
 	case s.fsync == "always":
 	case s.waitsForDisk():
-		all = append(all, "Each change waits up to a second for the disk of Redis: set appendfsync always.")
+		all = append(all, "With appendfsync everysec, each change waits for the disk of Redis, and a move takes about 6 s. "+
+			"Set appendfsync always. Or add wait_for_disk=false to the store's URL: a crash of Redis can then lose changes.")
 	case s.fsync == "off":
 		all = append(all, "A restart of Redis can lose changes: set appendonly yes and appendfsync always.")
 	case s.fsync == "":

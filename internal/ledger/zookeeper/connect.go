@@ -37,7 +37,8 @@ type engine struct {
 	// These are paths.
 	root, lock, head, missed string
 
-	timer timer
+	timer   kv.Timer
+	caution string
 	// stored has the nodes of the records, because ZooKeeper has no write that either creates or replaces.
 	stored map[digest]bool
 }
@@ -60,7 +61,12 @@ func New(o kv.Options) (kv.Engine, error) {
 	e.Link = kv.NewLink("ZooKeeper", &o, e.connect)
 	e.IsBusy = func(err error) bool { return strings.HasSuffix(err.Error(), ": -127") } // THROTTLEDOP
 	e.dial, err = o.TLS.Dialer(u.Scheme == "zks")
-	return e, errors.Join(err, u.CheckParameters())
+	purges, wrong := u.Switch("purged", false)
+	if !purges { // no client can read that setting
+		e.caution = "By default, ZooKeeper's log grows until the disk is full. Set autopurge.purgeInterval, and then " +
+			"add purged=true to the store's URL."
+	}
+	return e, errors.Join(err, wrong, u.CheckParameters("purged"))
 }
 
 // client is one session on one connection. The library would reconnect by itself, but it resolves names only once,

@@ -6,7 +6,6 @@ import (
 	"crypto/rand"
 	"encoding/json"
 	"strconv"
-	"sync"
 	"time"
 
 	"github.com/go-zookeeper/zk"
@@ -26,26 +25,6 @@ type holding struct {
 	expired bool
 }
 
-// timer knows since when the lock is unchanged. With a new client it starts anew: after an outage, the holder gets a
-// whole lease to renew.
-type timer struct {
-	mu      sync.Mutex
-	through *client
-	change  int64
-	since   time.Duration
-}
-
-func (t *timer) unchangedSince(through *client, change int64) time.Duration {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if through != t.through || change != t.change {
-		t.through = through
-		t.change = change
-		t.since = elector.Elapsed()
-	}
-	return t.since
-}
-
 func (e *engine) readLock(c *client) (h holding, err error) {
 	asked := elector.Elapsed()
 	text, stat, err := c.current(e.lock)
@@ -54,7 +33,7 @@ func (e *engine) readLock(c *client) (h holding, err error) {
 	}
 	_ = json.Unmarshal(text, &h) // a new lock is empty
 	h.stat = stat
-	h.expired = h.Session == "" || asked-e.timer.unchangedSince(c, stat.Mzxid) >= h.Lease
+	h.expired = h.Session == "" || asked-e.timer.UnchangedSince(c, stat.Mzxid) >= h.Lease
 	return h, nil
 }
 
@@ -69,7 +48,7 @@ func (e *engine) Look(ctx context.Context) (s kv.Sight, err error) {
 		missed, _, missedErr := c.Get(e.missed)
 		s = kv.Sight{
 			Holder: lock.Holder, Renewal: strconv.FormatInt(lock.stat.Mzxid, 10),
-			Head: string(head), Missed: string(missed),
+			Head: string(head), Missed: string(missed), Caution: e.caution,
 		}
 		if !lock.expired {
 			s.Session = lock.Session

@@ -8,7 +8,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// Alarm is a trouble of subscriptions. One type of event raises it, and another ends it.
+// Alarm is a trouble of subscriptions, or of the store. One type of event raises it, and another ends it.
 type Alarm struct {
 	Raised, Ended model.EventType
 	// Resolved tells people what holds once the alarm has ended.
@@ -66,6 +66,7 @@ func Alarms() []Alarm {
 		checkpointAlarm(model.EventSubscriptionRewound, model.EventSubscriptionRewoundEnded,
 			"no older checkpoint waits for a decision"),
 		checkpointAlarm(model.EventSubscriptionUnsaved, model.EventSubscriptionUnsavedEnded, "no save is refused"),
+		storeAlarm(),
 	)
 }
 

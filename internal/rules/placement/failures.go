@@ -63,6 +63,7 @@ func (o *ownership) crash(p *state.Peer) {
 		return // workers that die together turn stale one by one, and meanwhile get each other's work
 	}
 	bad := o.addBadRun(&run)
+	bad.HeldBefore = o.heldBefore(bad)
 	switch most, suspects := o.d.Placements.Suspects(o.Group, o.Owner); {
 	case o.Crashes() == most:
 		bad.Suspects = suspects
@@ -74,6 +75,19 @@ func (o *ownership) crash(p *state.Peer) {
 	if choice.IsKiller(&o.d.State, o.Placement, run.EndedAt) {
 		o.rest()
 	}
+}
+
+// heldBefore looks at the workers at the first crash of a series. Later crashes inherit its number.
+func (o *ownership) heldBefore(crash *state.BadRun) int {
+	held, found := o.d.Placements.HeldBefore(o.Group, o.d.Now.Add(-state.LoopWindow))
+	if found || crash.Lasted < state.LeastProof {
+		return held
+	}
+	held = o.d.Placements.Count(o.Group, o.Owner.ID)
+	for busiest := range o.d.WorkersByLoad(o.Group) {
+		return max(held, o.d.Placements.Count(o.Group, busiest.ID))
+	}
+	return held
 }
 
 // rest counts from the last crash.

@@ -50,7 +50,7 @@ func (f TLSFiles) Dialer(encrypt bool, hosts ...string) (Dialer, error) {
 		return nil, errors.New("has a scheme without TLS, although a CA or a certificate is set")
 	}
 	if !encrypt {
-		return new(net.Dialer).DialContext, nil
+		return DialAnyAddress, nil
 	}
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
 		config, err := f.Config()
@@ -60,14 +60,31 @@ func (f TLSFiles) Dialer(encrypt bool, hosts ...string) (Dialer, error) {
 		if host, _, _ := net.SplitHostPort(address); net.ParseIP(host) != nil && len(hosts) > 0 && !f.Unverified {
 			acceptAnyOf(config, slices.Concat(hosts, []string{host}))
 		}
-		// A port without TLS may never answer. This limit ends before the caller's, so the error names TLS.
-		dialer := tls.Dialer{Config: config, NetDialer: &net.Dialer{Timeout: handshakeLimit}}
-		conn, err := dialer.DialContext(ctx, network, address)
+		conn, err := dialTLS(ctx, network, address, config)
 		if err != nil {
 			return nil, fmt.Errorf("connect with TLS: %w", err)
 		}
 		return conn, nil
 	}, nil
+}
+
+func dialTLS(ctx context.Context, network, address string, config *tls.Config) (net.Conn, error) {
+	// A port without TLS may never answer. This limit ends before the caller's, so the error names TLS.
+	ctx, cancel := context.WithTimeout(ctx, handshakeLimit)
+	defer cancel()
+	plain, err := DialAnyAddress(ctx, network, address)
+	if err != nil {
+		return nil, err
+	}
+	if config.ServerName == "" {
+		config.ServerName, _, _ = net.SplitHostPort(address)
+	}
+	conn := tls.Client(plain, config)
+	if err := conn.HandshakeContext(ctx); err != nil {
+		_ = plain.Close()
+		return nil, err
+	}
+	return conn, nil
 }
 
 // acceptAnyOf replaces the usual verification, which takes one name, by the same with several.

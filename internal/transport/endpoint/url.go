@@ -99,6 +99,15 @@ func (u *URL) Redacted() string {
 	return strings.TrimSuffix(text+"?"+query.Encode(), "?")
 }
 
+// Switch reads a parameter that is true or false.
+func (u *URL) Switch(name string, usual bool) (bool, error) {
+	is, err := strconv.ParseBool(cmp.Or(u.Query.Get(name), strconv.FormatBool(usual)))
+	if err != nil {
+		return false, fmt.Errorf("has a %s that is neither true nor false", name)
+	}
+	return is, nil
+}
+
 // CheckParameters refuses a parameter that is not known.
 func (u *URL) CheckParameters(known ...string) error {
 	for name := range u.Query {

@@ -31,6 +31,9 @@ const (
 // certRequirement is redis-py's parameter. Providers with self-signed certificates tell their users to set it to none.
 const certRequirement = "ssl_cert_reqs"
 
+// WaitForDisk is the store's parameter. The bus ignores it, so that both can share a URL.
+const WaitForDisk = "wait_for_disk"
+
 // Server says how to reach Redis.
 type Server struct {
 	URL *endpoint.URL
@@ -89,7 +92,7 @@ func (s *Server) parseURL() (err error) {
 	case mode == modeSentinel && s.URL.Query.Get("master") == "":
 		return errors.New("needs the master's name, as in redis+sentinel://host1,host2?master=mymaster")
 	case mode == modeSentinel:
-		return s.URL.CheckParameters("master", "sentinel_username", "sentinel_password", certRequirement)
+		return s.URL.CheckParameters("master", "sentinel_username", "sentinel_password", certRequirement, WaitForDisk)
 	case mode == modeCluster && s.db != 0:
 		return errors.New("has a database number, but a Cluster has only database 0")
 	case mode == "" && len(s.URL.Hosts) > 1:
@@ -97,7 +100,7 @@ func (s *Server) parseURL() (err error) {
 	case mode != "" && mode != modeCluster:
 		return fmt.Errorf("has +%s in its scheme, where +sentinel or +cluster may stand", mode)
 	}
-	return s.URL.CheckParameters(certRequirement)
+	return s.URL.CheckParameters(certRequirement, WaitForDisk)
 }
 
 // maxIdle is below any usual timeout of Redis or a load balancer. Under TLS the pool cannot see that they have closed

@@ -1,0 +1,112 @@
+package redis
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"strings"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"github.com/coordsvc/coordsvc/internal/elector"
+	"github.com/coordsvc/coordsvc/internal/ledger/kv"
+	"github.com/coordsvc/coordsvc/internal/transport/redisdial"
+)
+
+// Under a volatile policy, Redis may evict any key that has an expiry. So the replicas time the lease themselves, and
+// delete a lock that has not changed for that long. Where nothing is evicted, the lock also has an expiry: a replica of
+// version c0572bf runs only there, and would otherwise wait for ever after a newer leader's crash.
+
+// onLock reads INFO on the script's own connection, so both reach one process. Redis Cloud forbids it in a script.
+func (e *engine) onLock(ctx context.Context, p *primary, action string, args ...any) (*redis.Cmd, error) {
+	settings, err := p.survey(ctx)
+	if err != nil {
+		return nil, err
+	}
+	conn := p.client.Conn()
+	defer conn.Close() //nolint:errcheck // it only returns to the pool
+	info, err := conn.Info(ctx, "replication").Result()
+	if err != nil {
+		return nil, err
+	}
+	if fieldOf(info, "role") != "master" {
+		return nil, errors.New("this server is a replica, and no primary")
+	}
+	c := call{action: action, history: cmp.Or(fieldOf(info, "master_replid"), "unnamed"), expiring: !settings.evicts}
+	answer := e.run(ctx, conn, c, args...)
+	return answer, redisdial.ExplainMoved(answer.Err())
+}
+
+// stamps are those of the keys lock and waiting: see store.lua.
+type stamps struct{ lock, wait string }
+
+// look deletes the keys that still have the stale stamps. It returns the stamps that are stale now.
+func (e *engine) look(ctx context.Context, p *primary, stale stamps) (kv.Sight, stamps, error) {
+	asked := elector.Elapsed()
+	answer, err := e.onLock(ctx, p, "look", stale.lock, stale.wait)
+	if err != nil {
+		return kv.Sight{}, stamps{}, err
+	}
+	found, err := answer.StringSlice()
+	if err != nil {
+		return kv.Sight{}, stamps{}, err
+	}
+	ifStale := func(timer *kv.Timer, stamp string) string {
+		ms, _, _ := strings.Cut(stamp, " ")
+		lease, _ := time.ParseDuration(ms + "ms")
+		if asked-timer.UnchangedSince(p, stamp) < lease {
+			return ""
+		}
+		return stamp
+	}
+	settings := p.settings.Load()
+	return kv.Sight{
+		Session: found[0], Renewal: found[1], Holder: found[2], Head: found[3], Missed: found[4],
+		Caution: settings.caution(), Fill: settings.fill,
+	}, stamps{lock: ifStale(&e.lockTimer, found[5]), wait: ifStale(&e.waitTimer, found[6])}, nil
+}
+
+// Look implements kv.Engine.
+func (e *engine) Look(ctx context.Context) (s kv.Sight, err error) {
+	err = e.Do(ctx, func(ctx context.Context, p *primary) (err error) {
+		var stale stamps
+		if s, stale, err = e.look(ctx, p, stamps{}); stale != (stamps{}) {
+			s, _, err = e.look(ctx, p, stale)
+		}
+		return err
+	})
+	return s, err
+}
+
+func (e *engine) changeLock(ctx context.Context, action, session, holder string) (done bool, err error) {
+	err = e.Do(ctx, func(ctx context.Context, p *primary) error {
+		answer, err := e.onLock(ctx, p, action, session, holder)
+		if err == nil {
+			done, err = answer.Bool()
+		}
+		return err
+	})
+	return done, err
+}
+
+// Take implements kv.Engine. It looks first, because only that ends a lease.
+func (e *engine) Take(ctx context.Context, holder string) (session string, taken bool, err error) {
+	session = rand.Text()
+	if _, err = e.Look(ctx); err == nil {
+		taken, err = e.changeLock(ctx, "take", session, holder)
+	}
+	return session, taken, err
+}
+
+// Hold implements kv.Engine.
+func (e *engine) Hold(ctx context.Context, session, holder string) (bool, error) {
+	return e.changeLock(ctx, "hold", session, holder)
+}
+
+// Free implements kv.Engine.
+func (e *engine) Free(ctx context.Context, session string) error {
+	_, err := e.changeLock(ctx, "free", session, "")
+	return err
+}

@@ -1,0 +1,31 @@
+package endpoint
+
+import (
+	"context"
+	"math/rand/v2"
+	"net"
+	"net/netip"
+	"slices"
+	"time"
+)
+
+// DialAnyAddress is a Dialer that begins with a random one of a name's addresses. A name may stand for several nodes,
+// and one that hangs still accepts connections.
+func DialAnyAddress(ctx context.Context, network, address string) (net.Conn, error) {
+	host, _, _ := net.SplitHostPort(address)
+	all, _ := net.DefaultResolver.LookupNetIP(ctx, "ip", host) // the dialer reports a failure
+	return dialAnyOf(ctx, network, address, all)
+}
+
+func dialAnyOf(ctx context.Context, network, address string, all []netip.Addr) (net.Conn, error) {
+	// The resolver puts a family first that this machine can reach.
+	otherFamily := func(a netip.Addr) bool { return a.Unmap().Is4() != all[0].Unmap().Is4() }
+	if nodes := slices.DeleteFunc(slices.Clone(all), otherFamily); len(nodes) > 1 {
+		_, port, _ := net.SplitHostPort(address)
+		node := net.JoinHostPort(nodes[rand.IntN(len(nodes))].Unmap().String(), port) //nolint:gosec // it is no secret
+		if conn, err := (&net.Dialer{Timeout: time.Second}).DialContext(ctx, network, node); err == nil {
+			return conn, nil
+		}
+	}
+	return new(net.Dialer).DialContext(ctx, network, address)
+}
