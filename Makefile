@@ -124,7 +124,7 @@ mistakes: ## Plant known bugs one at a time; a named test must fail for each
 
 .PHONY: bench
 bench: ## Measure the figures of docs/performance.md
-	scripts/install consul postgresql rabbitmq-server redis-server maven kafka zookeeper kubernetes python released/3a8643e \
+	scripts/install consul postgresql rabbitmq-server redis-server maven kafka zookeeper kubernetes etcd python released/3a8643e \
 	  nodejs npm node default-jdk-headless psycopg released/c0572bf
 	$(GO) test -tags load -run '^$$' -bench . -benchtime $(BENCH_TURNS) -timeout 90m ./test/load
 
@@ -164,7 +164,7 @@ chaos: # The timed tier in full: ten failovers of each kind, a minute of outage;
 
 .PHONY: faults
 faults: # All clients under random faults, from 20 seeds, and planted defects; FAULTS_START=N FAULTS_SEEDS=1 for one again
-	scripts/install nodejs npm default-jdk-headless haproxy postgresql consul kubernetes redis-server maven zookeeper node python
+	scripts/install nodejs npm default-jdk-headless haproxy postgresql consul etcd redis-server maven zookeeper node python
 	TIMED=yes FAULTS_SEEDS=$${FAULTS_SEEDS:-20} FAULTS_SECONDS=$${FAULTS_SECONDS:-120} \
 	  $(GO) test -tags clients,faults -count=1 -v -parallel 4 -timeout 0 ./test/e2e/faults
 

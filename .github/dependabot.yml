@@ -2,7 +2,7 @@
 version: 2
 updates:
   - package-ecosystem: gomod
-    directories: [/, /internal/tools, /internal/tools/compat, /internal/tools/compose, /internal/tools/dist, /internal/tools/kubernetes]
+    directories: [/, /internal/tools, /internal/tools/compat, /internal/tools/compose, /internal/tools/dist, /internal/tools/etcd, /internal/tools/kubernetes]
     schedule: {interval: monthly}
     groups: {all: {patterns: ["*"]}}
   - package-ecosystem: pip

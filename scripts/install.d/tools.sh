@@ -18,6 +18,7 @@ describe() {
 	apidiff) recipe=(go_tool compat golang.org/x/exp/cmd/apidiff "$(go env GOVERSION)") inputs=("${compat[@]}") ;;
 	golangci-lint) from="conda-forge, or $from" recipe=(linter 2.12.2 "$(go env GOVERSION)") ;;
 	consul) recipe=(consul) && while read -r file; do inputs+=("$file"); done < <(find internal/tools/consul -type f | sort) ;;
+	etcd) recipe=(go_tool etcd go.etcd.io/etcd/server/v3) inputs=(internal/tools/etcd/go.{mod,sum}) ;;
 	released/*) recipe=(release "$1") inputs=("testdata/$1/source.tar.gz") ;;
 	python) from=PyPI recipe=(venv "$requirements-dev.txt") inputs=("$requirements-dev.txt") ;;
 	mkdocs) from=PyPI inputs=(internal/tools/site/requirements.txt) && recipe=(venv "${inputs[0]}") ;;

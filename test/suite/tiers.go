@@ -85,14 +85,14 @@ func tagged(tag string) func(test) bool {
 }
 
 const compatNeeds = "postgresql redis-server openssl procps curl nodejs npm default-jdk-headless maven consul zookeeper " +
-	"kubernetes kubernetes-tools node python golangci-lint oasdiff apidiff japicmp " +
+	"etcd kubernetes kubernetes-tools node python golangci-lint oasdiff apidiff japicmp " +
 	"released/4dae72d released/e4b7771 released/3a8643e released/c0572bf"
 
 func tiers() []tier {
 	const (
 		all     = "./..."
 		engines = "postgresql pgbouncer rabbitmq-server redis-server maven default-jdk-headless openssl procps curl " +
-			"haproxy nginx prometheus amqp-tools python3-pika consul kafka zookeeper kubernetes python313"
+			"haproxy nginx prometheus amqp-tools python3-pika consul kafka zookeeper etcd kubernetes python313"
 		clients = "nodejs npm default-jdk-headless maven libpostgresql-jdbc-java python3-pip openssl curl postgresql " +
 			"haproxy procps consul node python python313 generators/python generators/typescript released/e4b7771 released/3a8643e"
 		browser = "chromium-headless-shell curl consul nodejs npm issuer"
