@@ -64,7 +64,7 @@ linters:
       rules:
         core-is-pure:
           list-mode: lax
-          files: ["**/internal/{model,state,state/table,state/tree,choice,rules,rules/*}/*.go", "!$test"]
+          files: ["**/internal/{model,failures,state,state/table,state/tree,choice,rules,rules/*}/*.go", "!$test"]
           allow: [net/url$]
           deny:
             - {pkg: context}
@@ -80,284 +80,54 @@ linters:
           list-mode: lax
           files: ["**/test/e2e/**", "!**/test/e2e/compat/**"]
           deny: [{pkg: github.com/coordsvc/coordsvc/internal}]
-        packages-without-a-rule:
-          list-mode: lax
-          deny: &ours [{pkg: github.com/coordsvc/coordsvc, desc: see depguard in .golangci.yml}]
-          files:
-            - "!$test"
-            - "!**/internal/{model,model/wire,state,state/table,ports,choice,rules,health,query,elector,consulelector}/*.go"
-            - "!**/internal/rules/{peers,takeover,placement,elections,notify,audit,share}/*.go"
-            - "!**/internal/{ledger,ledger/keyfile,ledger/file,ledger/consul,ledger/postgres,ledger/kubernetes,transport/kube}/*.go"
-            - "!**/internal/{ledger/kv,ledger/etcd,ledger/zookeeper,ledger/redis,transport/redisdial,transport/endpoint}/*.go"
-            - "!**/internal/{monitor,monitor/presence,coordinator,coordinator/outbox,cluster,webhook,telemetry}/*.go"
-            - "!**/internal/{auth,auth/issuers,auth/author,auth/ratelimit,bus,amqpbus,redisbus,kafkabus}/*.go"
-            - "!**/internal/{api,api/contract,web/views,web,agent,app,app/memory}/*.go"
-            - "!**/internal/{cli,cli/parse,cli/settings,cli/workercheck,cli/demo}/*.go"
-            - "!**/{client,test/engine,test/conformance,deploy/examples/projection,deploy/examples/claims,cmd/coordsvc}/*.go"
-        model:
-          <<: &only {list-mode: lax, deny: *ours}
-          files: ["**/internal/model/*.go", "!$test"]
-          allow: [&ranges github.com/coordsvc/coordsvc/internal/model/ranges$,
-            &glob github.com/coordsvc/coordsvc/internal/model/glob$]
-        state:
+        # Six layers, from the bottom. Each may import itself and those below. The sixth is the rest: api, web, app, agent and cli.
+        layer-1-data:
+          <<: &only {list-mode: lax, deny: [{pkg: github.com/coordsvc/coordsvc, desc: see the layers in docs/architecture.md}]}
+          files: ["**/internal/{model,failures,state}/**", "!$test"]
+          allow: [&model github.com/coordsvc/coordsvc/internal/model,
+            &failures github.com/coordsvc/coordsvc/internal/failures,
+            &state github.com/coordsvc/coordsvc/internal/state]
+        layer-2-rules:
           <<: *only
-          files: ["**/internal/state/*.go", "!$test"]
-          allow: [&model github.com/coordsvc/coordsvc/internal/model$, *ranges,
-            github.com/coordsvc/coordsvc/internal/state/table$, &seal github.com/coordsvc/coordsvc/internal/state/seal$,
-            &tree github.com/coordsvc/coordsvc/internal/state/tree$]
-        state-table:
+          files: ["**/internal/{choice,rules,health}/**", "!$test"]
+          allow: [*model, *failures, *state,
+            &choice github.com/coordsvc/coordsvc/internal/choice,
+            &rules github.com/coordsvc/coordsvc/internal/rules,
+            &health github.com/coordsvc/coordsvc/internal/health]
+        layer-3-storage:
           <<: *only
-          files: ["**/internal/state/table/*.go", "!$test"]
-          allow: [*tree]
-        ports:
+          files: ["**/internal/{ports,transport,ledger,elector,consulelector}/**", "!$test"]
+          allow: [*model, *failures, *state, *choice, *rules, *health,
+            &ports github.com/coordsvc/coordsvc/internal/ports,
+            &transport github.com/coordsvc/coordsvc/internal/transport,
+            &ledger github.com/coordsvc/coordsvc/internal/ledger,
+            &elector github.com/coordsvc/coordsvc/internal/elector,
+            &consulelector github.com/coordsvc/coordsvc/internal/consulelector]
+        layer-4-leader:
           <<: *only
-          files: ["**/internal/ports/*.go", "!$test"]
-          allow: [*model]
-        memory:
+          files: ["**/internal/{auth,monitor,query,coordinator}/**", "!$test"]
+          allow: [*model, *failures, *state, *choice, *rules, *health, *ports, *transport, *ledger, *elector, *consulelector,
+            &auth github.com/coordsvc/coordsvc/internal/auth,
+            &monitor github.com/coordsvc/coordsvc/internal/monitor,
+            &query github.com/coordsvc/coordsvc/internal/query,
+            &coordinator github.com/coordsvc/coordsvc/internal/coordinator]
+        layer-5-adapters:
           <<: *only
-          files: ["**/internal/app/memory/*.go", "!$test"]
-          allow: [*model]
-        presence:
-          <<: *only
-          files: ["**/internal/monitor/presence/*.go", "!$test"]
-          allow: [*model, &timers github.com/coordsvc/coordsvc/internal/monitor/timers$]
-        wire:
-          <<: *only
-          files: ["**/internal/model/wire/*.go", "!$test"]
-          allow: [*model, &spelling github.com/coordsvc/coordsvc/internal/model/spelling$]
-        auth:
-          <<: *only
-          files: ["**/internal/auth/*.go", "!$test"]
-          allow: [*glob, *model]
-        auth-issuers:
-          <<: *only
-          files: ["**/internal/auth/issuers/*.go", "!$test"]
-          allow: [&auth github.com/coordsvc/coordsvc/internal/auth$, *glob]
-        author:
-          <<: *only
-          files: ["**/internal/auth/author/*.go", "!$test"]
-          allow: [*auth, *model]
-        ratelimit:
-          <<: *only
-          files: ["**/internal/auth/ratelimit/*.go", "!$test"]
-          allow: [*auth]
-        contract:
-          <<: *only
-          files: ["**/internal/api/contract/*.go", "!$test"]
-          allow: [*auth]
-        kube:
-          <<: *only
-          files: ["**/internal/transport/kube/*.go", "!$test"]
-          allow: [&certs github.com/coordsvc/coordsvc/internal/transport/certs$,
-            &throttle github.com/coordsvc/coordsvc/internal/transport/throttle$]
-        choice:
-          <<: *only
-          files: ["**/internal/choice/*.go", "!$test"]
-          allow: [*model, &state github.com/coordsvc/coordsvc/internal/state$]
-        rules-share:
-          <<: *only
-          files: ["**/internal/rules/share/*.go", "!$test"]
-          allow: [*model, *state]
-        rules-peers:
-          <<: *only
-          files: ["**/internal/rules/peers/*.go", "!$test"]
-          allow: [*model, *state, &share github.com/coordsvc/coordsvc/internal/rules/share$]
-        rules-takeover:
-          <<: *only
-          files: ["**/internal/rules/takeover/*.go", "!$test"]
-          allow: [*model, *state, &peers github.com/coordsvc/coordsvc/internal/rules/peers$]
-        rules-placement:
-          <<: *only
-          files: ["**/internal/rules/placement/*.go", "!$test"]
-          allow: [*model, *state, *ranges, *peers, &takeover github.com/coordsvc/coordsvc/internal/rules/takeover$,
-            github.com/coordsvc/coordsvc/internal/choice$, *share]
-        rules-elections-and-audit:
-          <<: *only
-          files: ["**/internal/rules/{elections,audit}/*.go", "!$test"]
-          allow: [*model, *state, *share]
-        rules-notify:
-          <<: *only
-          files: ["**/internal/rules/notify/*.go", "!$test"]
-          allow: [*model, *state, *glob, *share]
-        rules:
-          <<: *only
-          files: ["**/internal/rules/*.go", "!$test"]
-          allow: [*model, *state, &rules github.com/coordsvc/coordsvc/internal/rules] # with all subjects
-        health:
-          <<: *only
-          files: ["**/internal/health/*.go", "!$test"]
-          allow: [*model, *state, *rules, *spelling]
-        ledger:
-          <<: *only
-          files: ["**/internal/ledger/*.go", "!$test"]
-          allow: [*model, *state, *seal]
-        ledger-keyfile:
-          <<: *only
-          files: ["**/internal/ledger/keyfile/*.go", "!$test"]
-          allow: [*seal]
-        ledger-file:
-          <<: *only
-          files: ["**/internal/ledger/file/*.go", "!$test"]
-          allow: [&ledger github.com/coordsvc/coordsvc/internal/ledger$]
-        ledger-consul:
-          <<: *only
-          files: ["**/internal/ledger/consul/*.go", "!$test"]
-          allow: [*ledger]
-        monitor:
-          <<: *only
-          files: ["**/internal/monitor/*.go", "!$test"]
-          allow: [*model, *state, *rules, *ledger,
-            &ports github.com/coordsvc/coordsvc/internal/ports$,
-            &presence github.com/coordsvc/coordsvc/internal/monitor/presence$, *timers]
-        query:
-          <<: *only
-          files: ["**/internal/query/*.go", "!$test"]
-          allow: [*model, *state, *rules, *presence, &monitor github.com/coordsvc/coordsvc/internal/monitor$, *ranges,
-            &health github.com/coordsvc/coordsvc/internal/health$]
-        outbox:
-          <<: *only
-          files: ["**/internal/coordinator/outbox/*.go", "!$test"]
-          allow: [*model, *state, *rules, *ports, *presence]
-        coordinator:
-          <<: *only
-          files: ["**/internal/coordinator/*.go", "!$test"]
-          allow: [*model, *state, *rules, *ledger, *ranges, *ports, *monitor,
-            &query github.com/coordsvc/coordsvc/internal/query$,
-            &outbox github.com/coordsvc/coordsvc/internal/coordinator/outbox$,
-            &author github.com/coordsvc/coordsvc/internal/auth/author$, *seal]
-        elector:
-          <<: *only
-          files: ["**/internal/elector/*.go", "!$test"]
-          allow: [*model, *ports, *seal]
-        consulelector:
-          <<: *only
-          files: ["**/internal/consulelector/*.go", "!$test"]
-          allow: [*model, *ports, &elector github.com/coordsvc/coordsvc/internal/elector$, *seal]
-        ledger-postgres:
-          <<: *only
-          files: ["**/internal/ledger/postgres/*.go", "!$test"]
-          allow: [*ledger, *elector, *throttle]
-        endpoint:
-          <<: *only
-          files: ["**/internal/transport/endpoint/*.go", "!$test"]
-          allow: [*certs]
-        redisdial:
-          <<: *only
-          files: ["**/internal/transport/redisdial/*.go", "!$test"]
-          allow: [&endpoint github.com/coordsvc/coordsvc/internal/transport/endpoint$]
-        ledger-kv:
-          <<: *only
-          files: ["**/internal/ledger/kv/*.go", "!$test"]
-          allow: [*ledger, *elector, *endpoint, *throttle]
-        ledger-engines:
-          <<: *only
-          files: ["**/internal/ledger/{etcd,zookeeper,redis}/*.go", "!$test"]
-          allow: [*ledger, *elector, *endpoint, github.com/coordsvc/coordsvc/internal/ledger/kv$,
-            &redisdial github.com/coordsvc/coordsvc/internal/transport/redisdial$]
-        ledger-kubernetes:
-          <<: *only
-          files: ["**/internal/ledger/kubernetes/*.go", "!$test"]
-          allow: [*ledger, *elector, &kube github.com/coordsvc/coordsvc/internal/transport/kube$]
-        bus:
-          <<: *only
-          files: ["**/internal/bus/*.go", "!$test"]
-          allow: [*model, *ports, *endpoint, &wire github.com/coordsvc/coordsvc/internal/model/wire$]
-        amqpbus:
-          <<: *only
-          files: ["**/internal/amqpbus/*.go", "!$test"]
-          allow: [*model, *endpoint, &bus github.com/coordsvc/coordsvc/internal/bus$]
-        redisbus:
-          <<: *only
-          files: ["**/internal/redisbus/*.go", "!$test"]
-          allow: [*model, *bus, *throttle, *redisdial]
-        kafkabus:
-          <<: *only
-          files: ["**/internal/kafkabus/*.go", "!$test"]
-          allow: [*model, *bus, *endpoint]
-        conformance:
-          <<: *only
-          files: ["**/test/conformance/*.go", "!$test"]
-          allow: [*model, *ports, *ledger, *bus]
-        webhook:
-          <<: *only
-          files: ["**/internal/webhook/*.go", "!$test"]
-          allow: [*model, *state, *rules, *health, *ranges, *spelling]
-        cluster:
-          <<: *only
-          files: ["**/internal/cluster/*.go", "!$test"]
-          allow: [*model, *ports, &coordinator github.com/coordsvc/coordsvc/internal/coordinator$,
-            &contract github.com/coordsvc/coordsvc/internal/api/contract$, *wire]
-        telemetry:
-          <<: *only
-          files: ["**/internal/telemetry/*.go", "!$test"]
-          allow: [*model, *ports, *query, *health]
-        api:
-          <<: *only
-          files: ["**/internal/api/*.go", "!$test"]
-          allow: [*model, *state, *coordinator, *query, &webhook github.com/coordsvc/coordsvc/internal/webhook$,
-            *auth, *wire, *contract, &cluster github.com/coordsvc/coordsvc/internal/cluster$,
-            *spelling, *author, *health,
-            &ratelimit github.com/coordsvc/coordsvc/internal/auth/ratelimit$,
-            &api-apigen github.com/coordsvc/coordsvc/internal/api/apigen$]
-        web-views:
-          <<: *only
-          files: ["**/internal/web/views/*.go", "!$test"]
-          allow: [*model]
-        web:
-          <<: *only
-          files: ["**/internal/web/*.go", "!$test"]
-          allow: [*model, *state, *coordinator, *query, *webhook, *auth, *author, *ratelimit, *wire, *ranges,
-            *health, *spelling, github.com/coordsvc/coordsvc/docs$,
-            &web-views github.com/coordsvc/coordsvc/internal/web/views$,
-            &web-static github.com/coordsvc/coordsvc/web/static$]
+          files: ["**/internal/{bus,amqpbus,redisbus,kafkabus,cluster,webhook,telemetry}/**", "!$test"]
+          allow: [*model, *failures, *state, *choice, *rules, *health, *ports, *transport, *ledger, *elector, *consulelector, *auth, *monitor, *query, *coordinator,
+            &bus github.com/coordsvc/coordsvc/internal/bus,
+            &amqpbus github.com/coordsvc/coordsvc/internal/amqpbus,
+            &redisbus github.com/coordsvc/coordsvc/internal/redisbus,
+            &kafkabus github.com/coordsvc/coordsvc/internal/kafkabus,
+            &cluster github.com/coordsvc/coordsvc/internal/cluster,
+            &webhook github.com/coordsvc/coordsvc/internal/webhook,
+            &telemetry github.com/coordsvc/coordsvc/internal/telemetry]
+        # Users compile what the public package imports.
         client:
           <<: *only
           files: ["**/client/*.go", "!$test"]
-          allow: [&client-rest github.com/coordsvc/coordsvc/client/rest$, *ranges,
-            &redial github.com/coordsvc/coordsvc/internal/transport/redial$, *certs]
-        workercheck:
-          <<: *only
-          files: ["**/internal/cli/workercheck/*.go", "!$test"]
-          allow: [*ranges]
-        demo:
-          <<: *only
-          files: ["**/internal/cli/demo/*.go", "!$test"]
-          allow: [&client github.com/coordsvc/coordsvc/client$, *redial]
-        agent:
-          <<: *only
-          files: ["**/internal/agent/*.go", "!$test"]
-          allow: [*model, *client, *ranges, &agent-preemption github.com/coordsvc/coordsvc/internal/agent/preemption$,
-            &agent-keeper github.com/coordsvc/coordsvc/internal/agent/keeper$]
-        test-engine:
-          <<: *only
-          files: ["**/test/engine/*.go", "!$test"]
-          allow: [&test-program github.com/coordsvc/coordsvc/test/program$]
-        deploy-examples-projection:
-          <<: *only
-          files: ["**/deploy/examples/{projection,claims}/*.go", "!$test"]
-          allow: [*client]
-        settings:
-          <<: *only
-          files: ["**/internal/cli/settings/*.go", "!$test"]
-          allow: [*model, *spelling, *bus, *endpoint, *auth, *webhook, &app github.com/coordsvc/coordsvc/internal/app$,
-            &agent github.com/coordsvc/coordsvc/internal/agent$,
-            &parse github.com/coordsvc/coordsvc/internal/cli/parse$,
-            &ledger-postgres github.com/coordsvc/coordsvc/internal/ledger/postgres$]
-        cli-parse:
-          <<: *only
-          files: ["**/internal/cli/parse/*.go", "!$test"]
-          allow: [*spelling]
-        cli:
-          <<: *only
-          files: ["**/internal/cli/*.go", "!$test"]
-          allow: [*client, *client-rest, *model, *ranges, *spelling, *app, *agent, *auth, *certs, *ledger,
-            *ledger-postgres, github.com/coordsvc/coordsvc/internal/cli/]
-        cmd-coordsvc:
-          <<: *only
-          files: ["**/cmd/coordsvc/*.go", "!$test"]
-          allow: [*app, *agent-keeper, *model, *webhook, *query, github.com/coordsvc/coordsvc/internal/telemetry$,
-            github.com/coordsvc/coordsvc/internal/api$,
-            github.com/coordsvc/coordsvc/internal/cli$, github.com/coordsvc/coordsvc/internal/cli/settings$]
+          allow: [github.com/coordsvc/coordsvc/client/rest$, github.com/coordsvc/coordsvc/internal/model/ranges$,
+            github.com/coordsvc/coordsvc/internal/transport/redial$, github.com/coordsvc/coordsvc/internal/transport/certs$]
     errcheck:
       exclude-functions:
         - (io.ReadCloser).Close # the body of an answer that was read to its end

@@ -5,6 +5,7 @@
 //
 //   - README.md and docs/tutorial.md: what it does
 //   - internal/state: the stored records, in tables
+//   - internal/failures: what a subscription's bad runs mean
 //   - internal/choice: which worker gets a subscription, and why not the others
 //   - internal/rules: what heartbeats, notifications, claims and the passing of time do to it; one of them, with the
 //     table of its tests
@@ -19,9 +20,15 @@
 // (docs_test.go). The import rules are in .golangci.yml.
 package coordsvc
 
-import _ "embed"
+import "embed"
 
 // OpenAPI is the HTTP contract, openapi.yaml as it stands at the root of the repository. Callers must not modify it.
 //
 //go:embed openapi.yaml
 var OpenAPI []byte
+
+//go:embed clients/*/README.md
+var packageGuides embed.FS
+
+// PackageGuides returns the manual's pages that lie outside docs, by their paths in the repository.
+func PackageGuides() embed.FS { return packageGuides }

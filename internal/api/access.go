@@ -2,6 +2,7 @@ package api
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -14,6 +15,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/api/contract"
 	"github.com/coordsvc/coordsvc/internal/auth"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
 )
 
 // Access says who sends a request.
@@ -242,4 +244,9 @@ func (a *API) sees(r *http.Request) bool {
 	}
 	now, err := a.opts.Access.Authenticate(r)
 	return err == nil && now.SameRights(before)
+}
+
+// readerOf narrows the lists to the caller's groups.
+func (a *API) readerOf(ctx context.Context) query.Source {
+	return query.Narrow(a.reader, auth.TeamOf(ctx))
 }

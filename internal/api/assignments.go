@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
-	"github.com/coordsvc/coordsvc/internal/auth"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/wire"
 	"github.com/coordsvc/coordsvc/internal/query"
@@ -45,8 +44,7 @@ func (h *handlers) ListAssignments(
 ) (apigen.ListAssignmentsResponseObject, error) {
 	p := r.Params
 	states := enums[model.AssignmentState](p.State)
-	list, err := h.reader.Assignments(query.AssignmentQuery{
-		Team: auth.TeamOf(ctx),
+	list, err := h.readerOf(ctx).Assignments(query.AssignmentQuery{
 		Page: page(p.Limit, p.Cursor), Group: wire.Value(p.Group), TargetInstanceID: wire.Value(p.TargetInstanceID),
 		State: states,
 	})

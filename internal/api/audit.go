@@ -38,7 +38,6 @@ func (h *handlers) ListAudit(
 	p := r.Params
 	var wrong wire.Fields
 	q := query.AuditQuery{
-		Team: auth.TeamOf(ctx),
 		Page: page(p.Limit, p.Cursor), Group: wire.Value(p.Group), By: wire.Value(p.By), Address: wire.Value(p.Address),
 		Action: wire.Value(p.Action), Name: wire.Value(p.Name),
 		Since: wrong.Time("/since", withOffset(p.Since)), Until: wrong.Time("/until", withOffset(p.Until)),
@@ -46,7 +45,7 @@ func (h *handlers) ListAudit(
 	if err := wrong.Err(); err != nil {
 		return nil, err
 	}
-	list, err := h.reader.Audit(q)
+	list, err := h.readerOf(ctx).Audit(q)
 	return apigen.ListAudit200JSONResponse{
 		Items: each(list.Items, auditRecord), NextCursor: orNull(list.NextCursor), Total: list.Total,
 	}, err

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
-	"github.com/coordsvc/coordsvc/internal/auth"
 	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/wire"
@@ -42,17 +41,16 @@ func (h *handlers) ListClaims(
 ) (apigen.ListClaimsResponseObject, error) {
 	p := r.Params
 	states := enums[model.ClaimState](p.State)
-	read := h.reader.Claims
+	read := h.readerOf(ctx).Claims
 	if p.Wait != nil {
 		if len(states) > 0 && !slices.Contains(states, model.ClaimActive) {
 			return nil, model.Invalid("/wait", "is for active claims; add state=active, or leave state out")
 		}
 		read = func(q query.ClaimQuery) (model.List[query.Claim], error) {
-			return h.reader.AwaitClaims(ctx, q)
+			return h.readerOf(ctx).AwaitClaims(ctx, q)
 		}
 	}
 	list, err := read(query.ClaimQuery{
-		Team: auth.TeamOf(ctx),
 		Page: page(p.Limit, p.Cursor), Group: wire.Value(p.Group), InstanceID: wire.Value(p.InstanceID),
 		Subscription: wire.Value(p.Subscription),
 		State:        states,

@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
-	"github.com/coordsvc/coordsvc/internal/auth"
 	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/wire"
@@ -64,8 +63,7 @@ func (h *handlers) ListElections(
 ) (apigen.ListElectionsResponseObject, error) {
 	p := r.Params
 	states := enums[model.ElectionState](p.State)
-	list, err := h.reader.Elections(query.ElectionQuery{
-		Team: auth.TeamOf(ctx),
+	list, err := h.readerOf(ctx).Elections(query.ElectionQuery{
 		Page: page(p.Limit, p.Cursor), Group: wire.Value(p.Group), Identity: wire.Value(p.Identity), State: states,
 	})
 	return apigen.ListElections200JSONResponse{

@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
-	"github.com/coordsvc/coordsvc/internal/auth"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/wire"
 	"github.com/coordsvc/coordsvc/internal/query"
@@ -28,18 +27,17 @@ func (h *handlers) ListOrphans(
 	states := enums[model.OrphanState](p.State)
 	cause := model.Status(wire.Value(p.Cause))
 	q := query.OrphanQuery{
-		Team: auth.TeamOf(ctx),
 		Page: page(p.Limit, p.Cursor), Group: wire.Value(p.Group), State: states, Cause: cause,
 		Subscription: wire.Value(p.Subscription),
 		InstanceID:   wire.Value(p.InstanceID), Claimable: wire.Value(p.Claimable), Version: wire.Value(p.Version),
 	}
-	read := h.reader.Orphans
+	read := h.readerOf(ctx).Orphans
 	if p.Wait != nil {
 		if !q.Claimable {
 			return nil, model.Invalid("/wait", "is for orphans that can be claimed; add claimable=true, or leave it out")
 		}
 		read = func(q query.OrphanQuery) (model.List[query.Orphan], error) {
-			return h.reader.AwaitOrphans(ctx, q)
+			return h.readerOf(ctx).AwaitOrphans(ctx, q)
 		}
 	}
 	list, err := read(q)

@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
-	"github.com/coordsvc/coordsvc/internal/auth"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/wire"
 	"github.com/coordsvc/coordsvc/internal/query"
@@ -20,8 +19,7 @@ func (h *handlers) ListPeers(
 	if err != nil {
 		return nil, err
 	}
-	list, err := h.reader.Peers(query.PeerQuery{
-		Team: auth.TeamOf(ctx),
+	list, err := h.readerOf(ctx).Peers(query.PeerQuery{
 		Page: page(p.Limit, p.Cursor), Group: wire.Value(p.Group), Status: statuses,
 		Subscription: wire.Value(p.Subscription),
 		Q:            wire.Value(p.Q),

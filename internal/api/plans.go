@@ -2,10 +2,8 @@ package api
 
 import (
 	"context"
-	"slices"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
-	"github.com/coordsvc/coordsvc/internal/auth"
 	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/wire"
@@ -32,8 +30,7 @@ func (h *handlers) CreatePlan(
 func (h *handlers) ListPlans(
 	ctx context.Context, request apigen.ListPlansRequestObject,
 ) (apigen.ListPlansResponseObject, error) {
-	plans := h.reader.Plans(wire.Value(request.Params.Group))
-	plans = slices.DeleteFunc(plans, func(p state.Plan) bool { return !auth.TeamOf(ctx).Has(p.Group) })
+	plans := h.readerOf(ctx).Plans(wire.Value(request.Params.Group))
 	return apigen.ListPlans200JSONResponse{Items: each(plans, plan), Total: len(plans)}, nil
 }
 

@@ -80,11 +80,8 @@ func lacksIn(ctx context.Context, source ledger.Term, store string, release stat
 
 // storeFeatures returns the kind of store as a feature, unless every release has it.
 func storeFeatures(store string) []Lack {
-	since, newer := map[string]state.Release{
-		StorePostgres: state.Format2, StoreKubernetes: state.Format3,
-		StoreEtcd: state.Format4, StoreZooKeeper: state.Format4, StoreRedis: state.Format4,
-	}[store]
-	if !newer {
+	since := storeNamed(store).since
+	if since == "" {
 		return []Lack{}
 	}
 	return []Lack{{Feature: state.Feature{

@@ -24,9 +24,6 @@ import (
 	"github.com/coordsvc/coordsvc/internal/transport/endpoint"
 )
 
-// StoreNames lists the stores for people.
-const StoreNames = "embedded, postgres, consul, kubernetes, etcd, zookeeper or redis"
-
 // Copying says what CopyStore copies. From and To name stores, such as StoreEmbedded.
 type Copying struct {
 	From, To string
@@ -164,19 +161,15 @@ func (o *Options) keys() (seal.Keys, error) {
 func (c Copying) check(from, to *Options) error {
 	v := &validator{}
 	for _, side := range []struct{ flag, want, have string }{{"from", c.From, from.store()}, {"to", c.To, to.store()}} {
-		switch side.want {
-		case side.have:
-		case StorePostgres:
-			v.fault(side.flag, "needs postgres-url or postgres-url-file")
-		case StoreConsul:
-			v.fault(side.flag, "needs consul-addr")
-		case StoreKubernetes:
-			v.fault(side.flag, "needs kubernetes-namespace")
-		case StoreEtcd, StoreZooKeeper, StoreRedis:
+		switch kind := storeNamed(side.want); {
+		case side.want == side.have:
+		case kind.name == "":
+			v.fault(side.flag, "%q is not a store; use %s", side.want, StoreNames)
+		case kind.needs != "":
+			v.fault(side.flag, "needs %s", kind.needs)
+		default:
 			v.fault(side.flag, "needs a URL of %s in store-url, store-url-file or to-url-file; a URL begins with %s",
 				side.want, storeSchemes)
-		default:
-			v.fault(side.flag, "%q is not a store; use %s", side.want, StoreNames)
 		}
 	}
 	sameCluster := from.Cluster == to.Cluster && c.ToURLFile == ""
@@ -201,27 +194,6 @@ func (c Copying) validateTarget(to *Options) error {
 		}
 	}
 	return err
-}
-
-// only drops the settings that would choose another store.
-func (o *Options) only(store string) Options {
-	kept := *o
-	kept.Consul.CheckListen = ""
-	if store != o.Store.kind() {
-		kept.Store.URL = ""
-		kept.Store.URLFile = ""
-	}
-	if store != StoreConsul {
-		kept.Consul.Addr = ""
-	}
-	if store != StorePostgres {
-		kept.Postgres.URL = ""
-		kept.Postgres.URLFile = ""
-	}
-	if store != StoreKubernetes {
-		kept.Kubernetes.Namespace = ""
-	}
-	return kept
 }
 
 // leased is a store whose followers time the leader's lease.

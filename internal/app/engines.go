@@ -64,21 +64,6 @@ func (e *engines) open(ctx context.Context, o *Options, listen net.Addr, log *sl
 	return nil
 }
 
-// openStore opens the store and its elector.
-func (e *engines) openStore(ctx context.Context, o *Options, listen net.Addr, log *slog.Logger) error {
-	switch o.store() {
-	case StoreConsul:
-		return e.openConsul(ctx, o, listen, log)
-	case StorePostgres:
-		return e.openPostgres(ctx, o, listen, log)
-	case StoreKubernetes:
-		return e.openKubernetes(o, listen, log)
-	case StoreEmbedded:
-		return e.openEmbedded(ctx, o, listen, log)
-	}
-	return e.openKV(ctx, o, listen, log)
-}
-
 // epoch is the electors' EpochSource. The coordinator is built after them.
 func (e *engines) epoch(ctx context.Context, session string) (uint64, error) {
 	return e.takeEpoch(ctx, session)

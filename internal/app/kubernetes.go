@@ -14,7 +14,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/transport/kube"
 )
 
-func (e *engines) openKubernetes(o *Options, listen net.Addr, log *slog.Logger) error {
+func (e *engines) openKubernetes(_ context.Context, o *Options, listen net.Addr, log *slog.Logger) error {
 	api, err := o.Kubernetes.open()
 	if err != nil {
 		return fmt.Errorf("open the store: %w", err)

@@ -160,32 +160,6 @@ type KubernetesOptions struct {
 	AdminSecret string
 }
 
-// The stores.
-const (
-	StoreEmbedded   = "embedded"
-	StorePostgres   = "postgres"
-	StoreConsul     = "consul"
-	StoreKubernetes = "kubernetes"
-	StoreEtcd       = "etcd"
-	StoreZooKeeper  = "zookeeper"
-	StoreRedis      = "redis"
-)
-
-// store is the one that the settings choose.
-func (o *Options) store() string {
-	switch {
-	case o.Store.isSet():
-		return o.Store.kind()
-	case o.Consul.Addr != "":
-		return StoreConsul
-	case o.Postgres.URL != "" || o.Postgres.URLFile != "":
-		return StorePostgres
-	case o.Kubernetes.Namespace != "":
-		return StoreKubernetes
-	}
-	return StoreEmbedded
-}
-
 // Build tells which build this is.
 type Build struct {
 	Version   string

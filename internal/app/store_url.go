@@ -10,11 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/ledger/etcd"
 	"github.com/coordsvc/coordsvc/internal/ledger/kv"
 	"github.com/coordsvc/coordsvc/internal/ledger/postgres"
-	"github.com/coordsvc/coordsvc/internal/ledger/redis"
-	"github.com/coordsvc/coordsvc/internal/ledger/zookeeper"
 	"github.com/coordsvc/coordsvc/internal/transport/endpoint"
 )
 
@@ -34,27 +31,6 @@ func (o *StoreOptions) url() (string, error) {
 		return strings.TrimSpace(o.URL), nil
 	}
 	return readRepeatable(o.URLFile)
-}
-
-const storeSchemes = "postgres://, etcd://, zk:// or redis://, or with etcds://, zks:// or rediss:// for TLS"
-
-// storeUnknown is the kind of a URL that cannot be read.
-const storeUnknown = "unknown"
-
-func (o *StoreOptions) kind() string {
-	text, _ := o.url()
-	scheme, _, _ := strings.Cut(strings.ToLower(text), "://")
-	switch engine, _, _ := strings.Cut(scheme, "+"); {
-	case scheme == "etcd", scheme == "etcds":
-		return StoreEtcd
-	case scheme == "zk", scheme == "zks":
-		return StoreZooKeeper
-	case engine == "redis", engine == "rediss", engine == "valkey", engine == "valkeys":
-		return StoreRedis
-	case engine == "postgres", engine == "postgresql":
-		return StorePostgres
-	}
-	return storeUnknown
 }
 
 // postgresURL adds the files for TLS as libpq's parameters.
@@ -84,9 +60,7 @@ func newKV(o *Options, local *localAddress, log *slog.Logger) (*kv.Store, error)
 	if err != nil {
 		return nil, err
 	}
-	newEngine := map[string]func(kv.Options) (kv.Engine, error){
-		StoreEtcd: etcd.New, StoreZooKeeper: zookeeper.New, StoreRedis: redis.New,
-	}[o.Store.kind()]
+	newEngine := storeNamed(o.Store.kind()).newKV
 	if newEngine == nil {
 		return nil, errors.New("must begin with " + storeSchemes)
 	}

@@ -5,11 +5,13 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"net"
 	"net/http"
 	"os"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -155,10 +157,28 @@ func (f *demoFlags) drive(ctx context.Context, s *streams, servers ...string) er
 	}
 	err = demo.Run(ctx, demo.Options{
 		Servers: servers, Token: token, ReceiveOn: f.receiveOn, HeartbeatTimeout: f.timeout, Seed: f.seed, Out: s.out,
-		Rounds: f.rounds,
+		Rounds: f.rounds, Call: f.caller(s, servers),
 	})
 	if ctx.Err() != nil && errors.Is(err, context.Canceled) {
 		return nil
 	}
 	return err
+}
+
+// caller sends the demonstration's requests as a command does. Its workers share which replica has answered last.
+func (f *demoFlags) caller(s *streams, servers []string) demo.Caller {
+	var current atomic.Int64
+	return func(ctx context.Context, method, path string, body any) ([]byte, error) {
+		client := clientFlags{
+			streams: &streams{out: io.Discard, err: io.Discard, environ: s.environ}, server: strings.Join(servers, ","),
+			tokenFile: f.tokenFile, timeout: time.Duration(len(servers)) * callTimeout / 2,
+			current: int(current.Load()),
+		}
+		answer, err := client.call(ctx, method, path, body)
+		current.Store(int64(client.current))
+		if refused, is := errors.AsType[*refusal](err); is && refused.status == http.StatusConflict {
+			err = fmt.Errorf("%w: %w", demo.ErrConflict, err)
+		}
+		return answer, err
+	}
 }

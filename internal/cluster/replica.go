@@ -13,7 +13,6 @@ import (
 
 	"go.opentelemetry.io/otel/trace"
 
-	"github.com/coordsvc/coordsvc/internal/api/contract"
 	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/wire"
@@ -24,7 +23,7 @@ import (
 type Options struct {
 	Elector     ports.Elector
 	Coordinator *coordinator.Coordinator
-	Contract    *contract.Contract
+	Contract    Routes
 	BasePath    string
 	// Self describes this replica to the leader.
 	Self Status
@@ -221,4 +220,12 @@ func (r *Replica) Ready() (bool, []string) {
 		return false, []string{notAdmitted}
 	}
 	return true, nil
+}
+
+// Routes is what a replica must know of the API.
+type Routes interface {
+	// Local reports whether each replica answers a path itself.
+	Local(path string) bool
+	// Repeatable reports whether a request may be sent again after its answer was lost.
+	Repeatable(method, escapedPath string) bool
 }

@@ -85,19 +85,6 @@ type Scrubber interface {
 	Scrub() error
 }
 
-// Witness is a Store that notices when its engine has lost entries, as a standby does that is promoted too early.
-type Witness interface {
-	// TakeRollback returns a loss that the term has not reported yet, or nil.
-	TakeRollback() *Rollback
-}
-
-// Rollback reports that the engine has lost the entries after Kept, at least up to Lost.
-type Rollback struct {
-	Kept, Lost uint64
-	// Since is when Kept was written, by the engine's or its leader's clock. It is nil if no entry is left.
-	Since *time.Time
-}
-
 // The limits of a usual entry. The bytes include the keys.
 const (
 	MostRecords = state.MostRecords

@@ -40,7 +40,7 @@ func (s *site) handler() http.Handler {
 			p = rest
 		}
 		if wire.IsManual(p) && (r.Method == http.MethodGet || r.Method == http.MethodHead) {
-			s.showManual(w, r, strings.TrimPrefix(p, "/docs/"))
+			s.showManual(w, r, strings.TrimPrefix(p, "/"))
 			return
 		}
 		r, admitted := s.admit(w, r, p)

@@ -15,6 +15,7 @@ import (
 	"github.com/yuin/goldmark/extension"
 	mdtext "github.com/yuin/goldmark/text"
 
+	"github.com/coordsvc/coordsvc"
 	"github.com/coordsvc/coordsvc/docs"
 	"github.com/coordsvc/coordsvc/internal/model/wire"
 	"github.com/coordsvc/coordsvc/internal/web/views"
@@ -22,14 +23,23 @@ import (
 
 // The manual has the same paths here as in the repository, so its links and the alerts' runbook_url work in both.
 
+// manualFile finds a path of the repository among the embedded files.
+func manualFile(name string) (_ fs.FS, file string) {
+	if file, found := strings.CutPrefix(name, "docs/"); found {
+		return docs.Files(), file
+	}
+	return coordsvc.PackageGuides(), name
+}
+
 func (s *site) showManual(w http.ResponseWriter, r *http.Request, name string) {
-	if _, err := fs.Stat(docs.Files(), name); err != nil {
+	files, file := manualFile(name)
+	if _, err := fs.Stat(files, file); err != nil {
 		// The dashboard's own error page names the groups.
 		wire.WriteProblem(w, http.StatusNotFound, "about:blank", "There is no such page", "See /docs/reference.md.")
 		return
 	}
 	if path.Ext(name) == ".png" {
-		http.ServeFileFS(w, r, docs.Files(), name) //nolint:gosec // it reaches only the embedded files
+		http.ServeFileFS(w, r, files, file) //nolint:gosec // it reaches only the embedded files
 		return
 	}
 	key := [2]string{name, theme(r)}
@@ -52,7 +62,7 @@ func (s *site) drawManual(ctx context.Context, name, theme string) picture {
 }
 
 func renderManual(name string) (title, body string, _ error) {
-	source, err := docs.Files().ReadFile(name)
+	source, err := fs.ReadFile(manualFile(name))
 	if err != nil {
 		return "", "", err
 	}
@@ -92,7 +102,7 @@ func anchorOf(heading string) string {
 // target is the path in the repository to which a page's link leads.
 func target(page, link string) string {
 	file, _, _ := strings.Cut(link, "#")
-	return path.Join("docs", path.Dir(page), cmp.Or(file, path.Base(page)))
+	return path.Join(path.Dir(page), cmp.Or(file, path.Base(page)))
 }
 
 func isServed(page, link string) bool {

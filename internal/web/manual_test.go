@@ -9,6 +9,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"golang.org/x/net/html"
+
+	"github.com/coordsvc/coordsvc/internal/model/wire"
 )
 
 func TestShowManual_EveryLinkFromTheDashboardOnOpens(t *testing.T) {
@@ -23,7 +25,7 @@ func TestShowManual_EveryLinkFromTheDashboardOnOpens(t *testing.T) {
 			pages[at.Path] = w.Body.String()
 			walk(t, pages[at.Path], func(n *html.Node) {
 				to, err := at.Parse(attr(n, "href") + attr(n, "src"))
-				if err == nil && to.Host == "" && strings.HasPrefix(to.Path, "/docs/") && *to != *at {
+				if err == nil && to.Host == "" && wire.IsManual(to.Path) && *to != *at {
 					queue = append(queue, to)
 				}
 			})
@@ -32,6 +34,9 @@ func TestShowManual_EveryLinkFromTheDashboardOnOpens(t *testing.T) {
 	}
 	assert.Contains(t, pages["/"], "/docs/work-does-not-run.md#resting")
 	assert.Contains(t, pages["/docs/img/resting.png"], "PNG")
+	for _, language := range []string{"python", "typescript", "java"} {
+		assert.Contains(t, pages["/clients/"+language+"/README.md"], "Write a step")
+	}
 	assert.Contains(t, pages["/docs/workers/tenants.md"], "This poller (deploy/examples/python/poller.py in the source)")
 }
 

@@ -31,45 +31,10 @@ type Commands interface {
 	Handoff(ctx context.Context) (bool, error)
 }
 
-// Reader is the same for *query.Reader, which the pages use.
-type Reader interface {
-	Peer(key model.PeerKey) (query.Peer, error)
-	Peers(q query.PeerQuery) (model.List[query.Peer], error)
-	LabelCounts(group, label string, limit int) (counts []query.LabelCount, others int)
-	Subscription(key model.SubscriptionKey) (query.Subscription, error)
-	Subscriptions(q query.SubscriptionQuery) (model.List[query.Subscription], error)
-	Orphan(id string) (query.Orphan, error)
-	Lags(group string, most int) []query.Lag
-	Lag(peer model.PeerKey, subscription string) *query.Lag
-	Placement(k model.SubscriptionKey) (query.Placement, error)
-	Names(group string) ([]string, error)
-	Runs(k model.SubscriptionKey) []query.Run
-	Timeline(k model.SubscriptionKey, period query.Period) query.Timeline
-	Board(group string, period query.Period) (query.Board, error)
-	Troubles(group string) []query.Trouble
-	LastHour(group string) query.Hour
-	Versions(group string) []query.VersionReport
-	Successors(key model.PeerKey) []query.Move
-	Explain(k model.SubscriptionKey) (query.Explanation, error)
-	Pinned(key model.PeerKey) []string
-	MoveTargets(k model.SubscriptionKey, most int) []string
-	Orphans(q query.OrphanQuery) (model.List[query.Orphan], error)
-	PeerOrphans(key model.PeerKey, limit int) model.List[query.Orphan]
-	ClaimByID(id string) (query.Claim, error)
-	Claims(q query.ClaimQuery) (model.List[query.Claim], error)
-	Assignments(q query.AssignmentQuery) (model.List[state.Assignment], error)
-	PlanByID(id string) (state.Plan, error)
-	Plans(group string) []state.Plan
-	Elections(q query.ElectionQuery) (model.List[query.Election], error)
-	Shares(team model.Team, most int) []query.Share
-	Glance(group string) query.Summary
-	SummaryOf(team model.Team) query.Summary
-	Events(q query.EventQuery) (model.List[query.JournalEntry], error)
-	Audit(q query.AuditQuery) (model.List[state.AuditRecord], error)
-	Invalidations(ctx context.Context, deliver func(query.Invalidation) error) error
-}
+// Reader is what the pages read.
+type Reader = query.Source
 
-// Webhooks is the same for *webhook.Webhooks.
+// Webhooks is the part that the pages use of *webhook.Webhooks.
 type Webhooks interface {
 	For(team model.Team) *webhook.Webhooks
 	Failing() int

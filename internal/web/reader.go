@@ -5,6 +5,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/auth"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
 )
 
 // reader is what a caller may see and do here.
@@ -30,7 +31,7 @@ func (s *site) sourcesFor(r reader) (Reader, Webhooks) {
 	if !r.bound() {
 		return s.Reader, s.Webhooks
 	}
-	return team{s.Reader, r.groups}, s.Webhooks.For(r.groups)
+	return query.Narrow(s.Reader, r.groups), s.Webhooks.For(r.groups)
 }
 
 // needed is the scope that an action needs. What decides where events are sent is an admin's.

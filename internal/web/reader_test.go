@@ -33,6 +33,8 @@ type narrowable struct{ Webhooks }
 
 func (narrowable) For(model.Team) *webhook.Webhooks { return nil }
 
+func (s *stage) SummaryOf(model.Team) query.Summary { return s.Glance("") }
+
 func TestMayDoTo_OffersAndAllowsActionsOnlyInTheOperatedGroup(t *testing.T) {
 	t.Parallel()
 	stage := rollout()

@@ -2,7 +2,7 @@ package sim
 
 import "testing"
 
-// With -v, these tests print the figures of docs/performance.md.
+// With -v, these tests print their figures.
 
 func TestTroubleOfTwoHours(t *testing.T) {
 	playEach(t, []expectation{

@@ -3,7 +3,8 @@ export { CoordsvcError, Lost, Refused, Unreachable, VerificationError } from "./
 export type { MemberOptions } from "./member.js";
 export { add, type Changes, remove, sync, type SyncOptions } from "./members.js";
 export { Owners, shardOf, watchOwners } from "./owners.js";
-export { run, type RunOptions } from "./run.js";
+export type { RunOptions } from "./options.js";
+export { run } from "./run.js";
 export type { Options } from "./service.js";
 export { type Handler, Share, type StepShare, type Stop } from "./share.js";
 export { step, type StepInput, type StepOptions, type StepResult, tryStep } from "./step.js";

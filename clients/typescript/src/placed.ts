@@ -1,7 +1,7 @@
 import { type Grant, Member, type Reply, type StopOrder } from "./member.js";
+import type { RunOptions } from "./options.js";
 import { Outbox } from "./outbox.js";
 import { reasonOf } from "./reason.js";
-import type { RunOptions } from "./run.js";
 import { clock } from "./service.js";
 import { type Handler, isStop, Share } from "./share.js";
 import { Slots } from "./slots.js";

@@ -43,7 +43,7 @@ type Binding struct {
 	Default string `yaml:"default"`
 	// Record is the kind of record that the path names. Group and instance are then that record's.
 	Record string `yaml:"record"`
-	// Narrows admits a bound token that names no group. The handler must then keep to auth.TeamOf.
+	// Narrows admits a bound token that names no group. The handler must then keep to its groups.
 	Narrows bool `yaml:"narrows"`
 }
 

@@ -1,101 +1,32 @@
 package demo
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
-	"net"
 	"net/http"
 	"net/url"
-	"sync/atomic"
 	"time"
 )
 
-// client is the little that a worker needs to speak to the service.
-type client struct {
-	// servers are replicas, asked in turn.
-	servers []string
-	// token is the bearer token, "" for none.
-	token string
-	http  *http.Client
-	asked atomic.Uint64
-}
+// Caller sends a request to any replica, and returns the answer's body. It is safe for concurrent use.
+type Caller func(ctx context.Context, method, path string, body any) ([]byte, error)
 
-// statusError is an answer that is no success.
-type statusError struct {
-	status int
-	text   string
-}
-
-func (e *statusError) Error() string { return fmt.Sprintf("answered %d: %s", e.status, e.text) }
+// ErrConflict is a part of a Caller's error after the status 409.
+var ErrConflict = errors.New("conflict")
 
 type object = map[string]any
 
-// call asks one replica, and the next where that one cannot be reached or says that it cannot help now.
-func (c *client) call(ctx context.Context, method, path string, body, answer any) error {
-	var payload []byte
-	if body != nil {
-		var err error
-		if payload, err = json.Marshal(body); err != nil {
-			return fmt.Errorf("%s %s: %w", method, path, err)
-		}
-	}
-	first := c.asked.Add(1)
-	var text []byte
-	var err error
-	for i := range uint64(len(c.servers)) {
-		text, err = c.ask(ctx, method, c.servers[(first+i)%uint64(len(c.servers))]+path, payload)
-		if !elsewhere(err) {
-			break
-		}
+func (c Caller) call(ctx context.Context, method, path string, body, answer any) error {
+	text, err := c(ctx, method, path, body)
+	if err == nil && answer != nil && len(text) > 0 {
+		err = json.Unmarshal(text, answer)
 	}
 	if err != nil {
-		return fmt.Errorf("%s %s: %w", method, path, err)
-	}
-	if answer == nil || len(text) == 0 {
-		return nil
-	}
-	if err := json.Unmarshal(text, answer); err != nil {
 		return fmt.Errorf("%s %s: %w", method, path, err)
 	}
 	return nil
-}
-
-// elsewhere says that the request was not carried out and may be by another replica.
-func elsewhere(err error) bool {
-	var status *statusError
-	var op *net.OpError
-	return errors.As(err, &status) && status.status == http.StatusServiceUnavailable ||
-		errors.As(err, &op) && op.Op == "dial"
-}
-
-func (c *client) ask(ctx context.Context, method, address string, payload []byte) ([]byte, error) {
-	req, err := http.NewRequestWithContext(ctx, method, address, bytes.NewReader(payload))
-	if err != nil {
-		return nil, err
-	}
-	if c.token != "" {
-		req.Header.Set("Authorization", "Bearer "+c.token)
-	}
-	if len(payload) > 0 {
-		req.Header.Set("Content-Type", "application/json")
-	}
-	resp, err := c.http.Do(req)
-	if err != nil {
-		return nil, err
-	}
-	defer resp.Body.Close()
-	text, err := io.ReadAll(io.LimitReader(resp.Body, 4<<20))
-	if err != nil {
-		return nil, err
-	}
-	if resp.StatusCode >= 300 {
-		return nil, &statusError{resp.StatusCode, string(text[:min(len(text), 300)])}
-	}
-	return text, nil
 }
 
 type claim struct {
@@ -121,7 +52,7 @@ type heartbeatReply struct {
 }
 
 // heartbeatTimeout reads the service's setting from the answer to a worker's first heartbeat.
-func (c *client) heartbeatTimeout(ctx context.Context, group, id string) (time.Duration, error) {
+func (c Caller) heartbeatTimeout(ctx context.Context, group, id string) (time.Duration, error) {
 	var reply struct {
 		Seconds float64 `json:"heartbeat_timeout_seconds"`
 	}
@@ -134,7 +65,7 @@ type orphan struct {
 	InstanceID   string `json:"instance_id"`
 }
 
-func (c *client) claimable(ctx context.Context, group string) ([]orphan, error) {
+func (c Caller) claimable(ctx context.Context, group string) ([]orphan, error) {
 	var list struct {
 		Items []orphan `json:"items"`
 	}

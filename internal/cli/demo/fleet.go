@@ -39,7 +39,7 @@ func plans() []plan {
 // fleet is all workers, and what they tell.
 type fleet struct {
 	options Options
-	client  *client
+	client  Caller
 	start   time.Time
 	workers map[string]*worker
 	order   []string
@@ -52,7 +52,7 @@ type fleet struct {
 
 func newFleet(o Options) *fleet {
 	f := &fleet{
-		options: o, client: &client{servers: o.Servers, token: o.Token, http: o.Client}, start: time.Now(),
+		options: o, client: o.Call, start: time.Now(),
 		workers: map[string]*worker{}, homes: map[[2]string]*worker{},
 	}
 	for i, p := range plans() {

@@ -4,13 +4,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net/http"
 	"net/url"
 	"slices"
 	"strings"
 	"time"
-
-	"github.com/coordsvc/coordsvc/internal/transport/redial"
 )
 
 // Options configure Run.
@@ -28,8 +25,8 @@ type Options struct {
 	ReceiveOn string
 	// Out takes the narration.
 	Out io.Writer
-	// Client speaks to the service; default one with a short timeout.
-	Client *http.Client
+	// Call is required.
+	Call Caller
 	// Rounds ends the demonstration after so many rounds of its script; 0: when the context ends.
 	Rounds int
 }
@@ -50,9 +47,6 @@ func (o Options) withDefaults() (Options, error) {
 	}
 	if o.Out == nil {
 		o.Out = io.Discard
-	}
-	if o.Client == nil {
-		o.Client = &http.Client{Timeout: 5 * time.Second, Transport: redial.Transport{}}
 	}
 	return o, nil
 }

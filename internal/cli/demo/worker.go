@@ -272,9 +272,8 @@ func (w *worker) takeOver(ctx context.Context, owned int) {
 	var granted claim
 	err = w.fleet.client.call(ctx, http.MethodPost, "/v1/claims",
 		object{"group": w.group, "instance_id": w.id, "subscription": chosen.Subscription}, &granted)
-	var refused *statusError
 	switch {
-	case errors.As(err, &refused) && refused.status == http.StatusConflict:
+	case errors.Is(err, ErrConflict):
 		w.fleet.printf("%s is too late for %s", w.id, chosen.Subscription)
 	case err == nil:
 		w.fleet.printf("%s claims %s, which %s left", w.id, chosen.Subscription, chosen.InstanceID)

@@ -3,9 +3,6 @@
 //
 // The head names the newest entry. A commit needs the lock, and the head that its writer saw last. So a late commit
 // does nothing, and neither does one on an engine that has lost entries. A load writes a head of its own first.
-//
-// Each replica remembers the newest entry that it has seen. If the engine lacks that entry later, the replica notes its
-// number there. The leader then reports the rollback.
 package kv
 
 import (

@@ -89,7 +89,7 @@ func (s *Store) fence(ctx context.Context, session string) error {
 			Number: number, Hash: ledger.Entry{Number: number}.Hash(session), Began: number,
 			Entry: v.head.Entry, EntryAt: v.head.EntryAt, Resumed: v.head.Entry, ResumedAt: v.head.EntryAt,
 		}
-		s.begin(number)
+		s.BeginLoad(number)
 		done, err := s.engine.Commit(ctx, Commit{Session: session, After: v.Head, Head: encode(s.last)})
 		if done || err != nil {
 			return err

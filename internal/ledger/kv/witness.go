@@ -13,39 +13,21 @@ import (
 
 // witness is what a replica remembers of the engine.
 type witness struct {
+	ledger.RollbackDetector
+
 	mu sync.Mutex
-	// entry and number are the highest of the heads that were read or written.
-	entry, number uint64
-	// unreported is Began of this replica's last load, until that has reported a rollback.
-	unreported uint64
-	rollback   *ledger.Rollback
-	caution    string
-	fill       model.Fill
+	// number is the highest of the heads that were read or written.
+	number  uint64
+	caution string
+	fill    model.Fill
 }
 
 // see notes a head, and returns the highest values so far.
 func (w *witness) see(h head) (entry, number uint64) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.entry = max(w.entry, h.Entry)
 	w.number = max(w.number, h.Number)
-	return w.entry, w.number
-}
-
-func (w *witness) begin(number uint64) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.unreported = number
-	w.rollback = nil
-}
-
-// TakeRollback implements ledger.Witness.
-func (w *witness) TakeRollback() *ledger.Rollback {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	r := w.rollback
-	w.rollback = nil
-	return r
+	return w.Saw(h.Entry), w.number
 }
 
 // Caution implements ledger.Cautious.
@@ -61,8 +43,6 @@ func (w *witness) Fill() model.Fill {
 	defer w.mu.Unlock()
 	return w.fill
 }
-
-func (h head) skips(entry uint64) bool { return h.Resumed < entry && entry < h.Began }
 
 // view is a decoded Sight.
 type view struct {
@@ -84,12 +64,11 @@ func (s *Store) look(ctx context.Context) (v view, err error) {
 	if err := json.Unmarshal([]byte(v.Head), &v.head); err != nil && v.Head != "" {
 		return view{}, fmt.Errorf("%w: its head is unreadable: %w", ledger.ErrCorrupt, err)
 	}
-	missed, _ := strconv.ParseUint(v.Missed, 10, 64)
-	if missed < seen && (v.head.Entry < seen || v.head.skips(seen)) {
-		missed = seen
-		if err := s.engine.NoteMissed(ctx, strconv.FormatUint(missed, 10)); err != nil {
-			return view{}, err
-		}
+	h := ledger.History{Entry: v.head.Entry, Began: v.head.Began, Resumed: v.head.Resumed, ResumedAt: v.head.ResumedAt}
+	h.Missed, _ = strconv.ParseUint(v.Missed, 10, 64)
+	missed, err := s.Compare(h, seen, func() error { return s.engine.NoteMissed(ctx, strconv.FormatUint(seen, 10)) })
+	if err != nil {
+		return view{}, err
 	}
 	v.highest = max(number, missed, v.head.Number)
 	v.lost = v.head.Number < seen
@@ -97,10 +76,6 @@ func (s *Store) look(ctx context.Context) (v view, err error) {
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if v.head.Began == s.unreported && v.head.skips(missed) {
-		s.unreported = 0
-		s.rollback = &ledger.Rollback{Kept: v.head.Resumed, Lost: missed, Since: v.head.ResumedAt}
-	}
 	if v.Caution != s.caution && v.Caution != "" {
 		s.opts.Logger.Warn("check the store's settings", "reason", v.Caution)
 	}

@@ -63,7 +63,7 @@ type Database struct {
 	// known is whether this process has read its rows.
 	known atomic.Bool
 
-	witness
+	ledger.RollbackDetector
 	// head is the hash that this writer stored last.
 	head string
 	// resumed is the newest entry that the last load found.

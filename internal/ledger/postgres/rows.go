@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -27,57 +26,22 @@ type rows struct {
 	resumedAt      *time.Time
 }
 
-// lacks reports whether an entry that was committed once is not part of this history.
-func (r *rows) lacks(entry uint64) bool {
-	return r.entry < entry || r.resumed < entry && entry < r.began
-}
-
-// witness is what a replica remembers of the database.
-type witness struct {
-	mu sync.Mutex
-	// newest is the newest entry that was read or written.
-	newest uint64
-	// loaded is the term of this replica's last load. reported is began of the last load with a rollback.
-	loaded   string
-	reported uint64
-	rollback *ledger.Rollback
-}
-
-func (w *witness) with(do func()) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	do()
-}
-
-// TakeRollback implements ledger.Witness.
-func (w *witness) TakeRollback() (r *ledger.Rollback) {
-	w.with(func() {
-		r = w.rollback
-		w.rollback = nil
-	})
-	return r
-}
-
 // look reads the rows, and compares them with what this replica has seen.
-func (d *Database) look(ctx context.Context) (r rows, err error) {
-	var seen uint64
-	d.with(func() { seen = d.newest })
-	r, err = d.find(ctx)
-	if err == nil && r.lacks(seen) && r.witnessed < seen {
-		r.witnessed = seen
-		_, err = d.exec(ctx, `UPDATE {leases} SET witnessed = greatest(witnessed, $2) WHERE cluster = $1`,
-			d.opts.Cluster, seen)
-	}
+func (d *Database) look(ctx context.Context) (rows, error) {
+	seen := d.Saw(0)
+	r, err := d.find(ctx)
 	if err != nil {
 		return rows{}, err
 	}
-	d.with(func() {
-		d.newest = max(d.newest, r.entry)
-		if r.headTerm == d.loaded && r.began != d.reported && r.resumed < r.witnessed && r.witnessed < r.began {
-			d.reported = r.began
-			d.rollback = &ledger.Rollback{Kept: r.resumed, Lost: r.witnessed, Since: r.resumedAt}
-		}
+	h := ledger.History{Entry: r.entry, Began: r.began, Resumed: r.resumed, ResumedAt: r.resumedAt, Missed: r.witnessed}
+	r.witnessed, err = d.Compare(h, seen, func() error {
+		_, err := d.exec(ctx, `UPDATE {leases} SET witnessed = greatest(witnessed, $2) WHERE cluster = $1`,
+			d.opts.Cluster, seen)
+		return err
 	})
+	if err != nil {
+		return rows{}, err
+	}
 	return r, nil
 }
 

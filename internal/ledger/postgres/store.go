@@ -21,10 +21,6 @@ var _ interface {
 
 // Load implements ledger.Store. It reads in pages, so neither a statement_timeout nor vacuum meets a long transaction.
 func (d *Database) Load(ctx context.Context, session string) (map[string][]byte, uint64, error) {
-	d.with(func() {
-		d.loaded = session
-		d.rollback = nil
-	})
 	number, err := d.fence(ctx, session)
 	if err != nil {
 		return nil, 0, err
@@ -56,6 +52,7 @@ func (d *Database) fence(ctx context.Context, session string) (number uint64, er
 		number = ledger.NextNumber(max(r.number, r.witnessed), time.Now())
 		d.head = ledger.Entry{Number: number}.Hash(session)
 		d.resumed = r.entry
+		d.BeginLoad(number)
 		done, err := d.exec(ctx, `UPDATE {heads} SET term = $2, server = pg_postmaster_start_time(), number = $4,
 				hash = $5, began = $4, resumed = entry, resumed_at = entry_at
 			WHERE cluster = $1 AND number = $3 AND EXISTS (SELECT FROM {leases} WHERE cluster = $1 AND term = $2)`,
@@ -138,7 +135,7 @@ func (d *Database) Append(ctx context.Context, session string, e ledger.Entry) e
 		return ledger.ErrDeposed
 	}
 	d.head = hash
-	d.with(func() { d.newest = max(d.newest, e.Number) })
+	d.Saw(e.Number)
 	return nil
 }
 

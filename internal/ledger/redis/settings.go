@@ -33,6 +33,7 @@ type settings struct {
 var (
 	// A replica reports each second. Waiting for a silent one would stop all changes for the minute of repl-timeout.
 	livingReplica  = regexp.MustCompile(`state=online,offset=\d+,lag=[012]\b`)
+	keyCounts      = regexp.MustCompile(`:keys=(\d+),expires=(\d+)`)
 	withoutWaitAOF = regexp.MustCompile(`^([0-6]|7\.[01])\.`)
 )
 
@@ -61,13 +62,25 @@ func readSettings(info string) *settings {
 	if s.evicts && !strings.HasPrefix(policy, "volatile-") {
 		s.eviction = "With maxmemory-policy " + policy + ", Redis may evict coordsvc's keys: set noeviction or volatile-lru."
 	}
-	if !s.evicts { // a cache is always full
+	if !s.evicts || !isCache(info) {
 		s.fill = model.Fill{
 			Used: number("used_memory") - number("mem_not_counted_for_evict"), Limit: number("maxmemory"),
 			Remedy: "Raise the maxmemory of Redis, or delete other keys.",
 		}
 	}
 	return s
+}
+
+// isCache reports whether over a tenth of the keys expire. Such a server is full on any day, and can make room.
+func isCache(info string) bool {
+	var all, expiring int
+	for _, database := range keyCounts.FindAllStringSubmatch(info, -1) {
+		keys, _ := strconv.Atoi(database[1])
+		expires, _ := strconv.Atoi(database[2])
+		all += keys
+		expiring += expires
+	}
+	return 10*expiring > all
 }
 
 // waitsForDisk is false for "always", where Redis syncs before it answers, and for "no", where it never syncs.

@@ -34,3 +34,15 @@ func TestReadSettings_KnowsWhatAServerOffers(t *testing.T) {
 		assert.Contains(t, s.caution(), "min-replicas-to-write")
 	}
 }
+
+func TestReadSettings_CountsMemoryUnlessRedisCanEvictIt(t *testing.T) {
+	t.Parallel()
+	for info, percent := range map[string]int{
+		"noeviction\r\ndb0:keys=100,expires=90":                          80,
+		"volatile-lru\r\ndb0:keys=100,expires=10":                        80,
+		"volatile-lru\r\ndb0:keys=3,expires=0\r\ndb1:keys=90,expires=90": 0,
+	} {
+		s := readSettings("# Memory\r\nused_memory:80\r\nmaxmemory:100\r\nmaxmemory_policy:" + info)
+		assert.Equal(t, percent, s.fill.Percent(), info)
+	}
+}

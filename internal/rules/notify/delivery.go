@@ -114,14 +114,14 @@ func wants(w *state.Webhook, e *model.Event) bool {
 	return Subscribes(w, kind)
 }
 
-// AllAlarms is the default filter of a webhook for people. There it includes the store's alarm, because a full store
-// concerns every subscription.
+// AllAlarms is the default filter of a webhook for people. For all groups, it includes the store's alarm, because a full
+// store concerns every subscription.
 const AllAlarms = "subscription.*"
 
 // Subscribes reports whether a type of event passes a webhook's filter.
 func Subscribes(w *state.Webhook, t model.EventType) bool {
 	ofStore := t == model.EventStoreFilling || t == model.EventStoreFillingEnded
-	if ofStore && w.Format != "" && slices.Contains(w.EventTypes, AllAlarms) {
+	if ofStore && w.Format != "" && len(w.Groups) == 0 && slices.Contains(w.EventTypes, AllAlarms) {
 		return true
 	}
 	return slices.ContainsFunc(w.EventTypes, func(pattern string) bool { return model.MatchEventType(pattern, t) })

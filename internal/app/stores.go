@@ -1,0 +1,134 @@
+package app
+
+import (
+	"cmp"
+	"context"
+	"log/slog"
+	"net"
+	"slices"
+	"strings"
+
+	"github.com/coordsvc/coordsvc/internal/ledger/etcd"
+	"github.com/coordsvc/coordsvc/internal/ledger/kv"
+	"github.com/coordsvc/coordsvc/internal/ledger/redis"
+	"github.com/coordsvc/coordsvc/internal/ledger/zookeeper"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// The stores.
+const (
+	StoreEmbedded   = "embedded"
+	StorePostgres   = "postgres"
+	StoreConsul     = "consul"
+	StoreKubernetes = "kubernetes"
+	StoreEtcd       = "etcd"
+	StoreZooKeeper  = "zookeeper"
+	StoreRedis      = "redis"
+	// storeUnknown is the kind of a URL that cannot be read.
+	storeUnknown = "unknown"
+)
+
+// StoreNames and storeSchemes list the stores for people.
+const (
+	StoreNames   = "embedded, postgres, consul, kubernetes, etcd, zookeeper or redis"
+	storeSchemes = "postgres://, etcd://, zk:// or redis://, or with etcds://, zks:// or rediss:// for TLS"
+)
+
+// storeKind is one row of the table of stores.
+type storeKind struct {
+	name string
+	// schemes are patterns for the scheme of --store-url.
+	schemes string
+	// settings returns the store's own settings, which choose it without that URL. needs names them.
+	settings func(*Options) []*string
+	needs    string
+	// since is the first release that has the store, or "" if all have it.
+	since state.Release
+	// Either open or newKV is set.
+	open  func(*engines, context.Context, *Options, net.Addr, *slog.Logger) error
+	newKV func(kv.Options) (kv.Engine, error)
+}
+
+func storeKinds() []storeKind {
+	return []storeKind{
+		{name: StoreEmbedded, open: (*engines).openEmbedded},
+		{
+			name: StoreConsul, open: (*engines).openConsul, needs: "consul-addr",
+			settings: func(o *Options) []*string { return []*string{&o.Consul.Addr} },
+		},
+		{
+			name: StorePostgres, schemes: "postgres postgresql postgres+* postgresql+*", since: state.Format2,
+			open: (*engines).openPostgres, needs: "postgres-url or postgres-url-file",
+			settings: func(o *Options) []*string { return []*string{&o.Postgres.URL, &o.Postgres.URLFile} },
+		},
+		{
+			name: StoreKubernetes, since: state.Format3, open: (*engines).openKubernetes, needs: "kubernetes-namespace",
+			settings: func(o *Options) []*string { return []*string{&o.Kubernetes.Namespace} },
+		},
+		{name: StoreEtcd, schemes: "etcd etcds", since: state.Format4, newKV: etcd.New},
+		{name: StoreZooKeeper, schemes: "zk zks", since: state.Format4, newKV: zookeeper.New},
+		{
+			name: StoreRedis, schemes: "redis rediss valkey valkeys redis+* rediss+* valkey+* valkeys+*",
+			since: state.Format4, newKV: redis.New,
+		},
+	}
+}
+
+// findStore returns the first row that matches, or the zero value.
+func findStore(matches func(storeKind) bool) storeKind {
+	all := storeKinds()
+	if i := slices.IndexFunc(all, matches); i >= 0 {
+		return all[i]
+	}
+	return storeKind{}
+}
+
+func storeNamed(name string) storeKind {
+	return findStore(func(k storeKind) bool { return k.name == name })
+}
+
+func (o *StoreOptions) kind() string {
+	text, _ := o.url()
+	scheme, _, _ := strings.Cut(strings.ToLower(text), "://")
+	if engine, _, hasMode := strings.Cut(scheme, "+"); hasMode {
+		scheme = engine + "+*"
+	}
+	found := findStore(func(k storeKind) bool { return slices.Contains(strings.Fields(k.schemes), scheme) })
+	return cmp.Or(found.name, storeUnknown)
+}
+
+// store is the one that the settings choose.
+func (o *Options) store() string {
+	if o.Store.isSet() {
+		return o.Store.kind()
+	}
+	isSet := func(setting *string) bool { return *setting != "" }
+	found := findStore(func(k storeKind) bool { return k.settings != nil && slices.ContainsFunc(k.settings(o), isSet) })
+	return cmp.Or(found.name, StoreEmbedded)
+}
+
+// only drops the settings that would choose another store.
+func (o *Options) only(store string) Options {
+	kept := *o
+	kept.Consul.CheckListen = ""
+	if store != o.Store.kind() {
+		kept.Store.URL = ""
+		kept.Store.URLFile = ""
+	}
+	for _, k := range storeKinds() {
+		if k.name != store && k.settings != nil {
+			for _, setting := range k.settings(&kept) {
+				*setting = ""
+			}
+		}
+	}
+	return kept
+}
+
+// openStore opens the store and its elector.
+func (e *engines) openStore(ctx context.Context, o *Options, listen net.Addr, log *slog.Logger) error {
+	if open := storeNamed(o.store()).open; open != nil {
+		return open(e, ctx, o, listen, log)
+	}
+	return e.openKV(ctx, o, listen, log)
+}
