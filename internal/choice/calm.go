@@ -73,9 +73,6 @@ func (c *Choice) calmTimes(p *state.Peer) (settled, recovered time.Time) {
 	if p.Setback != nil {
 		recovered = p.Setback.At.Add(wait)
 	}
-	if p.Setback != nil && p.Setback.At.After(started) { // or it would count twice, as in an outage after a scale-up
-		wait = CalmAfter
-	}
 	return started.Add(wait), recovered
 }
 
@@ -92,11 +89,7 @@ func (c *Choice) works(p *state.Peer) bool {
 
 func isNotCalm(c *Choice, p *state.Peer) bool { return c.now.Before(c.CalmAt(p)) }
 
-// waitsOutSetback ranks no retry, because doubtsForRetry includes it.
-func waitsOutSetback(c *Choice, p *state.Peer) bool {
-	retries := len(c.attempts) > 0 && c.purpose&elective == 0
-	return !retries && c.setbacks(p) > 0 && isNotCalm(c, p)
-}
+func waitsOutSetback(c *Choice, p *state.Peer) bool { return c.setbacks(p) > 0 && isNotCalm(c, p) }
 
 func triesItsFirst(c *Choice, p *state.Peer) bool {
 	return c.setbacks(p) > 0 && c.Placements.Count(p.Group, p.ID) > 0 && !c.works(p)

@@ -29,9 +29,8 @@
 //  3. has twice its share, in a rollout
 //  4. runs a version on which its streak has failed
 //  5. in a streak, on such a version: is not calm, or had one of its last three runs; most, if it has also just started
-//  6. outside a streak: is waiting out a setback
-//  7. outside a streak: runs an old version; or the new one, for 10 min after a new worker drained last
-//  8. has more load
+//  6. outside a streak: runs an old version; or the new one, for 10 min after a new worker drained last
+//  7. has more load
 //
 // Failed preparations count like a streak.
 //

@@ -90,7 +90,7 @@ var objections = []objection{
 	},
 	{
 		words: "waits after a move to it ended badly", ofWorker: true,
-		forbids: elective, ranks: placing | ToTry, cost: when(waitsOutSetback), ends: (*Choice).CalmAt,
+		forbids: elective, cost: when(waitsOutSetback), ends: (*Choice).CalmAt,
 	},
 	{
 		words: "has just started", ofWorker: true,

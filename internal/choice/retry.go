@@ -21,8 +21,8 @@ const (
 	SameCause = 30 * time.Second
 	// wakeWithin is how soon a subscription retries after another one with the same cause has recovered.
 	wakeWithin = 2 * time.Second
-	// leastSign is the shortest run that suggests the end of an outage.
-	leastSign = time.Second
+	// SignAfter is the shortest run that suggests the end of an outage.
+	SignAfter = time.Second
 )
 
 // RetryWait returns the wait after a failure. It is shortened by up to a half, so that subscriptions that fail together
@@ -31,12 +31,6 @@ func RetryWait(x *state.Placement, earlierFailures int, failingFor time.Duration
 	limit := min(max(usualWait, failingFor/longFailure), longestWait)
 	wait := doubled(firstWait, earlierFailures, limit)
 	return wait - jitter(x, wait/2)
-}
-
-// SignAfter returns how long a retry must last to suggest that its streak's cause has ended. A call that hangs until
-// its timeout looks the same, so the retry must outlast all that have failed in the group.
-func SignAfter(s *state.State, group string) time.Duration {
-	return max(leastSign, 2*s.Placements.LongestFailedRetry(group))
 }
 
 // WakeWait returns the wait of a subscription whose cause has probably ended.

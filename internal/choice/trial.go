@@ -84,25 +84,6 @@ func IsKiller(s *state.State, x *state.Placement, crashedAt time.Time) bool {
 	return false
 }
 
-// WasOutlived is IsKiller with the evidence that comes after the crash: another run has outlasted the suspect's last
-// two, and has since proved healthy. One is not enough: at the end of an outage, some run is the last to crash.
-func WasOutlived(s *state.State, x *state.Placement) bool {
-	if !IsLoneSuspect(x) {
-		return false
-	}
-	proof := x.Proof()
-	beforeLast := &x.StreakRuns()[x.Streak-2]
-	for _, other := range s.Placements.All(x.Group) {
-		if other.ServingOn() == "" || other.Streak > 0 || other.Token > beforeLast.Token {
-			continue
-		}
-		if p := s.Peers.Get(state.Name(x.Group, other.Owner.ID)); p != nil && p.LastSeen.Sub(other.Since) >= proof {
-			return true
-		}
-	}
-	return false
-}
-
 // IsLoneSuspect reports whether a subscription has crashed often enough to rest, and last as the only suspect.
 func IsLoneSuspect(x *state.Placement) bool {
 	return x.Blame() == state.WholeBlame && x.Crashes() >= RestAfter

@@ -79,31 +79,15 @@ func retryAmongThree(t *testing.T, firstRetry time.Duration) *crew {
 
 func (c *crew) woken(sub string) bool { return c.record(sub).Failures == 0 }
 
-func TestWakeIfOutageEnded_TheRetryMustLastASecondAndTwiceAsLongAsBefore(t *testing.T) {
+func TestWakeIfOutageEnded_TheRetryMustLastASecond(t *testing.T) {
 	t.Parallel()
-	for before, needs := range map[time.Duration]time.Duration{0: time.Second, 3 * time.Second: 6 * time.Second} {
-		c := retryAmongThree(t, before)
-		c.wait(needs - 1)
-		require.False(t, c.woken("u"), before)
+	for _, failedAfter := range []time.Duration{0, 3 * time.Second} {
+		c := retryAmongThree(t, failedAfter)
+		c.wait(time.Second - 1)
+		require.False(t, c.woken("u"))
 		c.wait(1)
-		assert.WithinRange(t, c.record("u").NotBefore, c.now, c.now.Add(2*time.Second), before)
+		assert.WithinRange(t, c.record("u").NotBefore, c.now, c.now.Add(2*time.Second))
 	}
-}
-
-func TestWakeIfOutageEnded_TheRetryMustOutlastThoseOfTheOthersToo(t *testing.T) {
-	t.Parallel()
-	c := retryAmongThree(t, 0)
-	c.change("u", func(x *state.Placement) {
-		x.BadRuns = append(slices.Clone(x.BadRuns), state.BadRun{At: c.now, Failed: true, Lasted: 4 * time.Second})
-		x.Streak++
-	})
-	c.fail("a", "s")
-	c.wait(c.record("s").NotBefore.Sub(c.now))
-	c.obey("a")
-	c.wait(8*time.Second - 1)
-	require.False(t, c.woken("u"))
-	c.wait(1)
-	assert.True(t, c.woken("u"))
 }
 
 func TestWakeIfOutageEnded_WaitsForTheProofIfAnotherHasFailedMeanwhile(t *testing.T) {

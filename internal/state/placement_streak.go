@@ -143,7 +143,7 @@ func (x *Placement) OnTrial() bool { return x.Blame() > 0 && x.Proof() <= longes
 // key in them.
 type streakIndexes struct {
 	unproved, backingOff, awaitingTrial, byOnset, byCrashTime, byDoubt table.Index
-	byLastBadRun, byLongestRetry, byCrashedProcess                     table.Index
+	byLastBadRun, byCrashedProcess                                     table.Index
 	trialCounts, suspectCounts                                         table.Tally
 }
 
@@ -171,11 +171,6 @@ func (t *Placements) addStreakIndexes() {
 	t.byLastBadRun = addIndex(&t.Table, func(x *Placement, keys *table.Keys) {
 		if last := x.LastOfStreak(); last != nil {
 			keys.Add(x.Group, timeKey(last.At))
-		}
-	})
-	t.byLongestRetry = addIndex(&t.Table, func(x *Placement, keys *table.Keys) {
-		if lasted := x.longestFailedRetry(); lasted > 0 {
-			keys.Add(x.Group, descending(uint64(lasted)))
 		}
 	})
 	t.byCrashTime = addIndex(&t.Table, func(x *Placement, keys *table.Keys) {
@@ -330,23 +325,6 @@ func (t *Placements) RetryingFrom(group string, from, to time.Time) iter.Seq[*Pl
 func (t *Placements) StreakGrewAfter(group string, after time.Time) bool {
 	_, found := t.Span(t.byLastBadRun, group).First(table.After(timeKey(after)))
 	return found
-}
-
-// LongestFailedRetry looks at all of a group's streaks.
-func (t *Placements) LongestFailedRetry(group string) time.Duration {
-	if x := firstRecord(&t.Table, t.byLongestRetry, group); x != nil {
-		return x.longestFailedRetry()
-	}
-	return 0
-}
-
-func (x *Placement) longestFailedRetry() (longest time.Duration) {
-	for i, run := range x.StreakRuns() {
-		if i > 0 && run.Failed {
-			longest = max(longest, run.Lasted)
-		}
-	}
-	return longest
 }
 
 // FirstCrashAfter returns the time of a group's earliest crash after the given time.

@@ -98,17 +98,6 @@ func (o *ownership) rest() {
 	o.markRest()
 }
 
-// restIfOutlived spares the group the crash that would only confirm a trial's result. The search for evidence reads the
-// whole group, so it waits until a worker could take the suspect.
-func (o *ownership) restIfOutlived() {
-	if o.Owned() || o.RestCount > 0 || !choice.IsLoneSuspect(o.Placement) || o.choose(choice.ToRun).Best() == nil {
-		return
-	}
-	if choice.WasOutlived(&o.d.State, o.Placement) {
-		o.rest()
-	}
-}
-
 // diedBy returns by when a crashed worker was dead: its connection had closed, or its next heartbeat was overdue.
 func (r Rules) diedBy(p *state.Peer) time.Time {
 	overdue := p.LastSeen.Add(r.Timeout(p.Group) / 2)

@@ -53,7 +53,7 @@ func (r Rules) changeFleet(d *state.Draft, c state.FleetChange) {
 	old := d.Fleets.Get(c.Group)
 	f := *cmp.Or(old, &state.Fleet{Group: c.Group, GatheringSince: now})
 	if old == nil {
-		f.Expected = r.expectedTogether(d, c.Group)
+		f.Expected = r.sizeBeforeCrash(d, c.Group)
 	}
 	if d.Peers.Mixed(c.Group) {
 		f.MixedSince = cmp.Or(f.MixedSince, now)
@@ -89,16 +89,6 @@ func (r Rules) changeFleet(d *state.Draft, c state.FleetChange) {
 		r.awaitUnknownWorkers(d, &f, f.GatheringSince)
 	}
 	putFleet(d, f)
-}
-
-// expectedTogether returns how many workers are about to join an empty group, or 0 if that is unknown.
-func (r Rules) expectedTogether(d *state.Draft, group string) int {
-	for x := range d.Placements.BackingOff(group) {
-		if crash := x.LastOfStreak(); x.Resting && crash != nil && d.Now.Sub(crash.At) < r.Timeout(group) {
-			return 1 // a killer ends the workers one by one, and so they return
-		}
-	}
-	return r.sizeBeforeCrash(d, group)
 }
 
 // sizeBeforeCrash returns how many workers a group had shortly before it lost its last one, or 0 unless that one has

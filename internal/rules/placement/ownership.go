@@ -59,7 +59,6 @@ func (o *ownership) reconcile(events *batch, failures *failureBatch) {
 	o.Due = time.Time{}
 	o.dropMarks()
 	o.pardonReturned()
-	o.restIfOutlived()
 	o.endWaits(events)
 	o.followMember()
 	o.followUnsaved()
@@ -183,7 +182,7 @@ func (o *ownership) followReport(informed, reported bool) {
 	case starting && informed && reported:
 		o.enter(model.PhaseServing)
 		if o.Streak > 0 {
-			o.SignAt = o.Since.Add(choice.SignAfter(&o.d.State, o.Group))
+			o.SignAt = o.Since.Add(choice.SignAfter)
 		}
 		if o.Run.ReadyAt.IsZero() {
 			o.Run.ReadyAt = o.Since
