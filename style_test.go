@@ -5,7 +5,9 @@ import (
 	"go/parser"
 	"go/token"
 	"io/fs"
+	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -53,7 +55,7 @@ func TestTheCoreStartsNoGoroutine(t *testing.T) {
 }
 
 // "if x = f(); cond" hides a change in a line that reads as a test. A header may declare variables, or set an error.
-func TestNoHeaderChangesState(t *testing.T) {
+func TestNoSideEffectInIfOrSwitchInit(t *testing.T) {
 	t.Parallel()
 	for _, dir := range []string{"client", "cmd", "deploy", "internal", "test", "web"} {
 		eachNode(t, dir, func(pos token.Position, n ast.Node) {
@@ -84,4 +86,29 @@ func changesState(s ast.Stmt) bool {
 		id, is := e.(*ast.Ident)
 		return is && (id.Name == "_" || id.Name == "ok" || strings.HasSuffix(strings.ToLower(id.Name), "err"))
 	})
+}
+
+func TestEachScenarioThatAConditionNamesExists(t *testing.T) {
+	t.Parallel()
+	var source, tests strings.Builder
+	for _, pattern := range []string{"internal/*/*.go", "internal/rules/*/*.go", "test/sim/*.go"} {
+		files, err := filepath.Glob(pattern)
+		require.NoError(t, err)
+		for _, file := range files {
+			text, err := os.ReadFile(file)
+			require.NoError(t, err)
+			if strings.HasSuffix(file, "_test.go") {
+				tests.Write(text)
+			} else {
+				source.Write(text)
+			}
+		}
+	}
+	named := regexp.MustCompile(`// For (Test\w+)(?:, (".*"))?`).FindAllStringSubmatch(source.String(), -1)
+	require.NotEmpty(t, named)
+	for _, n := range named {
+		if !strings.Contains(tests.String(), "func "+n[1]+"(") || !strings.Contains(tests.String(), n[2]) {
+			t.Errorf("there is no such scenario: %s", n[0])
+		}
+	}
 }

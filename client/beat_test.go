@@ -138,7 +138,7 @@ func TestAsk_ARefusalIsNotSpreadOverTheServers(t *testing.T) {
 	})
 }
 
-func TestBeat_AHostThatChangesItsMindAllTheTimeIsTalkedToInMeasure(t *testing.T) {
+func TestBeat_CoalescesRapidChanges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNetwork("a")
 		w, _ := n.worker(t, client.Options{}, "a")

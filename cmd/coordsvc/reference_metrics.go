@@ -103,7 +103,7 @@ func scrape() (*httptest.ResponseRecorder, error) {
 	m.RequestTook(some, http.MethodGet, http.StatusOK, 0)
 	s := telemetry.State{
 		BusMessages: map[string]uint64{some: 1}, Elections: map[model.ElectionState]int{some: 1},
-		Lags: make([]query.Lag, 1), Shares: make([]query.Share, 1), Limited: query.LimitCounts{{}: {}},
+		Lags: make([]query.Lag, 1), Usages: make([]query.Usage, 1), Limited: query.LimitCounts{{}: {}},
 	}
 	s.Groups = []query.GroupSummary{{Group: some, Peers: map[model.Status]int{some: 1}}}
 	s.Parts = []model.PartHealth{{Name: "bus"}, {Name: "store"}}

@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/assert"
 )
 
-func TestLastWords(t *testing.T) {
+func TestStderrTail(t *testing.T) {
 	t.Parallel()
 	for written, want := range map[string]string{
 		"": "", " \n\n": "", "a\nb\r\nc\n\nd": "b | c | d", "  indented\n": "indented",

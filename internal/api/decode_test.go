@@ -11,7 +11,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model/wire"
 )
 
-func TestDecodeBatch_BatchNamesTheHeartbeatByItsPlace(t *testing.T) {
+func TestDecodeBatch_ErrorHasTheHeartbeatsIndex(t *testing.T) {
 	t.Parallel()
 	items, err := decodeBatch([]byte(`{"heartbeats":[{"instance_id":"a"},{"instance_id":"b","in_flight_count":"x"},7]}`),
 		10)

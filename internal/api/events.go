@@ -38,7 +38,7 @@ func (a *API) events(w http.ResponseWriter, r *http.Request, params apigen.ListE
 	}
 	filter.Page = page(params.Limit, params.Cursor)
 	filter.OldestFirst = wire.Value(params.Order) == apigen.Oldest
-	return a.eventPage(w, filter)
+	return a.writeEventPage(w, filter)
 }
 
 // withOffset restores the plus sign of a time's offset, which is a space in a query that was not escaped.
@@ -48,7 +48,7 @@ func withOffset(text *string) *string {
 
 var unescapedPlus = regexp.MustCompile(` (\d\d:\d\d)$`)
 
-func (a *API) eventPage(w http.ResponseWriter, filter query.EventQuery) error {
+func (a *API) writeEventPage(w http.ResponseWriter, filter query.EventQuery) error {
 	// The head is read first: what comes in between is on the page and once more in the stream, never in neither.
 	head := a.reader.Head()
 	list, err := a.reader.Events(filter)

@@ -17,8 +17,8 @@ import (
 
 const (
 	adminTokenKey = "token"
-	// adminTokenPatience outlasts the start of a mesh's proxy, and ends before the chart's startup probe does.
-	adminTokenPatience = 40 * time.Second
+	// adminTokenTimeout outlasts the start of a mesh's proxy, and ends before the chart's startup probe does.
+	adminTokenTimeout = 40 * time.Second
 )
 
 // adminToken returns the token of --kubernetes-admin-secret, or "" without that setting.
@@ -36,7 +36,7 @@ func adminToken(ctx context.Context, o *Options, log *slog.Logger) (string, erro
 	}
 	defer api.Close() //nolint:errcheck // it cannot fail
 	return backoff.Retry(ctx, func() (string, error) { return storeAdminToken(ctx, api, o.Kubernetes.AdminSecret) },
-		backoff.WithMaxElapsedTime(adminTokenPatience), backoff.WithBackOff(backoff.NewConstantBackOff(time.Second)),
+		backoff.WithMaxElapsedTime(adminTokenTimeout), backoff.WithBackOff(backoff.NewConstantBackOff(time.Second)),
 		backoff.WithNotify(func(err error, _ time.Duration) {
 			log.Info("waiting for the admin's token", "reason", err)
 		}))

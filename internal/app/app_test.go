@@ -264,7 +264,7 @@ func TestRun_ABasePathIsServedBehindAProxy(t *testing.T) {
 	s.end()
 }
 
-func TestRun_WhatWasSaidLastsOverARestart(t *testing.T) {
+func TestRun_StateSurvivesARestart(t *testing.T) {
 	o := options(t)
 	s := start(t, o)
 	s.call(http.MethodPost, "/v1/heartbeats", map[string]any{"instance_id": "w1", "subscriptions": []string{"a"}})

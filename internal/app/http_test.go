@@ -37,7 +37,7 @@ func TestTimeToEnd_AStreamEndsInOrderLongAfterItsLastEvent(t *testing.T) {
 	assert.Equal(t, "data: 1\n\n", string(got))
 }
 
-func TestBehindProxies_OnlyTrustedProxiesSayForWhomTheyAsk(t *testing.T) {
+func TestBehindProxies_OnlyTrustedProxiesSetTheClientAddress(t *testing.T) {
 	trusted := []netip.Prefix{netip.MustParsePrefix("10.0.0.0/8"), netip.MustParsePrefix("::1/128")}
 	for name, c := range map[string]struct {
 		remote     string

@@ -58,7 +58,7 @@ func (p *parts) stateOf(team model.Team) telemetry.State {
 		return s
 	}
 	s.Lags = reader.DeclaredLags(team, telemetry.MaxLags)
-	s.Shares = reader.Shares(team, telemetry.MaxShares)
+	s.Usages = reader.Usages(team, telemetry.MaxShares)
 	s.Limited = reader.LimitCounts(team)
 	return s
 }

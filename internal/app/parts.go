@@ -292,7 +292,7 @@ func quotas(o *Options) model.Quotas {
 	all := model.Quotas{}
 	for group, g := range o.Groups {
 		for resource, most := range g.Quotas {
-			all[model.Account{Group: group, Resource: resource}] = most
+			all[model.UsageKey{Group: group, Resource: resource}] = most
 		}
 	}
 	return all

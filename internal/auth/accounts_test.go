@@ -21,7 +21,7 @@ func TestAccount_AFileMayHaveOnlyAccounts(t *testing.T) {
 	assert.Equal(t, Account{Principal{Name: "orders/worker", Scope: Worker, Groups: []string{"orders"}}, true}, account)
 }
 
-func TestLoad_WhatIsWrongInAnAccountIsNamed(t *testing.T) {
+func TestLoad_ReportsInvalidServiceAccounts(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ old, replacement, want string }{
 		{"name: worker", "account: worker", `:3: service account 1: "account" is not a key`},

@@ -48,7 +48,7 @@ func assertAlone(t *testing.T, path string) {
 	}
 }
 
-func TestAppend_WhatStandsInTheFileStays(t *testing.T) {
+func TestAppend_KeepsExistingContent(t *testing.T) {
 	t.Parallel()
 	indentless := strings.ReplaceAll(strings.ReplaceAll(good, "  - id", "- id"), "    ", "  ")
 	for name, old := range map[string]string{
@@ -124,7 +124,7 @@ func TestAppend_AFileThatNothingCanBeAddedToIsLeftAsItIs(t *testing.T) {
 	}
 }
 
-func TestAppend_WhatIsWrongWithATokenIsNamedAndNothingIsWritten(t *testing.T) {
+func TestAppend_RejectsAnInvalidEntryWithoutWriting(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		name              string
@@ -176,7 +176,7 @@ func TestAppend_OfManyTokensAddedAtOnceNoneIsLost(t *testing.T) {
 	assertAlone(t, path)
 }
 
-func TestAppend_WhoeverWasKilledWhileAddingIsWaitedForAndThenNamed(t *testing.T) {
+func TestAppend_WaitsForAStaleLockFileAndReportsIt(t *testing.T) {
 	t.Parallel()
 	path := newFile(t)
 	lock := filepath.Join(filepath.Dir(path), ".tokens.yaml.new")

@@ -173,7 +173,7 @@ func TestAuthenticate_APlainCookieIsNoSessionOverTLS(t *testing.T) {
 	assert.False(t, s.knows(t, overTLS, s.login(t, plain)), "somebody between could have set it")
 }
 
-func TestLogin_WhoLogsInWithoutATokenGetsNothing(t *testing.T) {
+func TestLogin_RefusesAMissingToken(t *testing.T) {
 	s := newStand(t)
 	for _, token := range []string{"", "x", s.token + "x"} {
 		w := httptest.NewRecorder()

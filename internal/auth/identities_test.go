@@ -10,7 +10,7 @@ import (
 const goodIdentity = "identities:\n  - issuer: https://ci\n    audience: coordsvc\n    claims: {repository: shop}\n" +
 	"    scope: operator\n    group_patterns: [shop-*]\n"
 
-func TestLoad_WhatIsWrongInAnIdentityIsNamed(t *testing.T) {
+func TestLoad_ReportsInvalidIdentities(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ old, replacement, want string }{
 		{"claims", "claim", `:4: identity 1: "claim" is not a key`},

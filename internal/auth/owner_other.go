@@ -4,5 +4,5 @@ package auth
 
 import "os"
 
-// keepOwner leaves the owner to the directory, from which a file inherits it here.
+// keepOwner does nothing: on this platform, a file inherits its directory's owner.
 func keepOwner(*os.File, os.FileInfo) error { return nil }

@@ -28,7 +28,7 @@ func TestNewToken_TokensHaveTheirFormAndAreAllDifferent(t *testing.T) {
 	}
 }
 
-func TestID_WhatIsNoTokenHasNoID(t *testing.T) {
+func TestID_RejectsMalformedTokens(t *testing.T) {
 	t.Parallel()
 	token, _ := newToken()
 	for _, text := range []string{

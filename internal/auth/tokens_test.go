@@ -50,7 +50,7 @@ func TestLoad_AFileIsReadWithItsEntriesInOrder(t *testing.T) {
 	}, tokens.Entries())
 }
 
-func TestLoad_AnchorsServeWhatEntriesShare(t *testing.T) {
+func TestLoad_ResolvesYAMLAnchors(t *testing.T) {
 	t.Parallel()
 	path := newFile(t)
 	write(t, path, list([2]string{"[orders]", "&shared [&one orders]"},
@@ -68,7 +68,7 @@ func TestLoad_AnchorsServeWhatEntriesShare(t *testing.T) {
 	}
 }
 
-func TestLoad_WhatIsWrongInAFileIsNamedWithItsPlaceAndWhatWouldBeRight(t *testing.T) {
+func TestLoad_ErrorsHaveTheLineAndARemedy(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		file string

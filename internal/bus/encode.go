@@ -22,7 +22,8 @@ func EncodeHeartbeat(h model.Heartbeat) []byte {
 	})
 }
 
-// EncodeShutdown writes a checked shutdown notification. The form has no relative drain, so a timeout becomes its end.
+// EncodeShutdown writes a checked shutdown notification. The bus format has only a deadline, so a timeout is converted
+// to one.
 func EncodeShutdown(n model.Shutdown) []byte {
 	if n.HasDrainTimeout {
 		n.ExpectedCompletionAt = n.InitiatedAt.Add(n.DrainTimeout)

@@ -24,7 +24,7 @@ func NewOutages(r Receiver) *Outages { return &Outages{receiver: r, lost: ErrNot
 
 // Consuming reports that a connection works.
 func (o *Outages) Consuming() {
-	o.change(func() {
+	o.updateAndReport(func() {
 		o.tried = true
 		o.lost = nil
 		o.behind = nil
@@ -33,26 +33,26 @@ func (o *Outages) Consuming() {
 
 // Gone reports that a connection has ended, or an attempt has failed.
 func (o *Outages) Gone(reason error) {
-	o.change(func() {
+	o.updateAndReport(func() {
 		o.tried = true
 		o.lost = reason
 	})
 }
 
 // Blocked reports why the broker takes nothing from publishers, or nil when it does again.
-func (o *Outages) Blocked(reason error) { o.change(func() { o.blocked = reason }) }
+func (o *Outages) Blocked(reason error) { o.updateAndReport(func() { o.blocked = reason }) }
 
 // End stops the reports, because a stop is no outage.
-func (o *Outages) End() { o.change(func() { o.ended = true }) }
+func (o *Outages) End() { o.updateAndReport(func() { o.ended = true }) }
 
 // overdue counts a first attempt that still lasts as an outage.
-func (o *Outages) overdue() { o.change(func() { o.tried = true }) }
+func (o *Outages) overdue() { o.updateAndReport(func() { o.tried = true }) }
 
 var errBacklog = errors.New("heartbeats arrive faster than they are handled")
 
 // lags reports whether the messages wait too long to be handled.
 func (o *Outages) lags(behind bool) {
-	o.change(func() {
+	o.updateAndReport(func() {
 		o.behind = nil
 		if behind {
 			o.behind = errBacklog
@@ -60,7 +60,7 @@ func (o *Outages) lags(behind bool) {
 	})
 }
 
-func (o *Outages) change(change func()) {
+func (o *Outages) updateAndReport(change func()) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	change()

@@ -3,6 +3,7 @@ package choice
 import (
 	"slices"
 
+	"github.com/coordsvc/coordsvc/internal/failures"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -14,11 +15,14 @@ const recentAttempts = 3
 // because in a new group every worker has just started.
 func doubtsForRetry(c *Choice, p *state.Peer) (doubts int) {
 	settled, recovered := c.calmTimes(p)
+	// For TestTroubleWithOneOrTwoWorkers, "two: one keeps crashing".
 	if c.now.Before(settled) {
 		doubts++
 	}
+	// For TestTroubleOnlyTheAlarmOfOverloadedSurvivorsNamesCapacity.
 	recent := c.attempts[max(0, len(c.attempts)-recentAttempts):]
-	if c.now.Before(recovered) || slices.ContainsFunc(recent, func(run state.BadRun) bool { return run.ID == p.ID }) {
+	// For TestTroubleInANewGroupTheFirstRetryLeavesABadMachine.
+	if c.now.Before(recovered) || slices.ContainsFunc(recent, func(run failures.BadRun) bool { return run.ID == p.ID }) {
 		doubts++
 	}
 	return doubts

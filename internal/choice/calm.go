@@ -3,6 +3,7 @@ package choice
 import (
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/failures"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -29,10 +30,12 @@ func BalanceWait(s *state.State, now time.Time, group string) (words string, unt
 	stepEnds := model.Later(f.JoinedAt, f.DrainedAt).Add(BetweenSteps)
 	drainEnds := f.DrainedAt.Add(afterDrain)
 	switch {
+	// For TestScenarioTwoVersionsThatStayComeToRest.
 	case s.Peers.MixedOpen(group) && now.Before(stepEnds):
 		return "versions are mixed, and a worker has just joined or left", stepEnds
 	case now.Before(drainEnds):
 		return "a worker has just begun to drain", drainEnds
+	// For TestScenarioAStagedScaleOutPreparesATenthAtATime.
 	case s.Placements.InTransition(group) >= max(1, s.Placements.CountIn(group, "")/10):
 		return "a tenth of the subscriptions are starting or stopping", time.Time{}
 	}
@@ -41,7 +44,9 @@ func BalanceWait(s *state.State, now time.Time, group string) (words string, unt
 
 // SetbackAfter returns a worker's new Setback after the bad run of an elective move, or nil if it stays the same.
 func SetbackAfter(s *state.State, now time.Time, p *state.Peer, run *state.Run) *state.Setback {
+	// For TestTroubleWithMachines, "three of six new pods are lost".
 	sameRound := p.Setback != nil && !p.Setback.At.Before(run.GrantedAt)
+	// For TestBalance_ARunOfTenMinutesIsNoSetback.
 	if sameRound || run.EndedAt.Sub(run.GrantedAt) >= experimentFor {
 		return nil
 	}
@@ -57,6 +62,7 @@ func (c *Choice) setbacks(p *state.Peer) (count int) {
 	}
 	for inherited, at := range c.lostSetbacks {
 		if !at.IsZero() && !p.StartedAt.Before(at) {
+			// For TestTroubleWithOneOrTwoWorkers, "two: one keeps crashing".
 			count = max(count, inherited)
 		}
 	}
@@ -68,7 +74,8 @@ func (c *Choice) CalmAt(p *state.Peer) time.Time { return model.Later(c.calmTime
 
 // calmTimes returns when a worker has waited long enough after its start, and after its last setback.
 func (c *Choice) calmTimes(p *state.Peer) (settled, recovered time.Time) {
-	wait := doubled(CalmAfter, c.setbacks(p), longestCalm)
+	// For TestTroubleWithOneOrTwoWorkers, "two: one keeps crashing".
+	wait := failures.Doubled(CalmAfter, c.setbacks(p), longestCalm)
 	started := model.Later(model.Later(p.StartedAt, p.Since), p.UncordonedAt)
 	if p.Setback != nil {
 		recovered = p.Setback.At.Add(wait)
@@ -79,7 +86,7 @@ func (c *Choice) calmTimes(p *state.Peer) (settled, recovered time.Time) {
 // worksAt returns when a worker's oldest run has lasted long enough to show that the worker can work.
 func (c *Choice) worksAt(p *state.Peer) (at time.Time, found bool) {
 	since, found := c.Placements.ServingSince(p.Group, p.ID)
-	return since.Add(state.LeastProof), found
+	return since.Add(failures.LeastProof), found
 }
 
 func (c *Choice) works(p *state.Peer) bool {

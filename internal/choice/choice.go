@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/failures"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -58,7 +59,7 @@ type Choice struct {
 	// The other fields are read once, for all workers.
 	fleet        *state.Fleet
 	rollout      rollout
-	attempts     []state.BadRun
+	attempts     []failures.BadRun
 	lostSetbacks [state.MostSetbacks + 1]time.Time
 	// trialEnds is zero unless the subscription's trial limits the choice.
 	trialEnds time.Time
@@ -71,8 +72,9 @@ func For(s *state.State, now time.Time, x *state.Placement, purpose Purpose) *Ch
 	c := InGroup(s, now, x.Group)
 	c.x = x
 	c.purpose = purpose
-	if !x.NeedsSecondTry() { // or a fast rollout would chase it through all old workers, and never pause
-		c.attempts = x.Attempts()
+	// For TestHandOver_TheNextDrainTriesTheNewVersionUntilTheRolloutPauses.
+	if !x.Standing().NeedsSecondTry() { // or a fast rollout would chase it through all old workers, and never pause
+		c.attempts = x.Standing().Attempts()
 	}
 	c.trialEnds = trialUntil(s, now, x)
 	c.trialWaits = !c.trialEnds.IsZero() && s.Placements.LeastBlameAwaitingTrial(x.Group) < x.Blame()
@@ -109,6 +111,7 @@ func (c *Choice) judge(p *state.Peer) judgement {
 	tried := hasTriedVersion(c, p)
 	for i := range objections {
 		switch o := &objections[i]; {
+		// For TestTroubleWithOneOrTwoWorkers, "two: a version that crashes".
 		case c.x == nil && !o.ofWorker, o.ofStreak && !tried:
 		case o.ranks&c.purpose != 0:
 			j.costs[i] = o.cost(c, p)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
+	"github.com/coordsvc/coordsvc/internal/failures"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -71,7 +72,7 @@ func TestBest_AllocatesNothingForEachWorker(t *testing.T) {
 		for _, id := range ids { // no worker is flawless, so all are ranked
 			g.edit(id, func(p *state.Peer) { p.StartedAt = now })
 		}
-		x.BadRuns = []state.BadRun{{At: now, Failed: true}, {At: now, Failed: true}}
+		x.BadRuns = []failures.BadRun{{At: now, Failed: true}, {At: now, Failed: true}}
 		x.Streak = 2
 		return testing.AllocsPerRun(10, func() { For(&g.State, now, x, ToRun).Best() })
 	}
@@ -90,7 +91,7 @@ func (g group) failed(sub string, ids ...string) *state.Placement {
 	x := free(sub)
 	for _, id := range ids {
 		p := g.worker(id)
-		x.BadRuns = append(x.BadRuns, state.BadRun{
+		x.BadRuns = append(x.BadRuns, failures.BadRun{
 			Process: p.Process(), Version: p.Version(), At: now.Add(-time.Minute), Failed: true,
 		})
 		x.Streak++
@@ -122,13 +123,6 @@ func TestBest_FollowsThePreferencesInOrder(t *testing.T) {
 		"but the one before them": {
 			func(g group) *state.Placement { return g.failed("s1", "a", "b", "b", "b") }, "a",
 		},
-		"a setback makes no worker new again": {func(g group) *state.Placement {
-			g.edit("a", func(p *state.Peer) {
-				p.StartedAt = now.Add(-45 * time.Second)
-				p.Setback = &state.Setback{Count: 1, At: now.Add(-5 * time.Second)}
-			})
-			return g.failed("s1", "b", "c", "d")
-		}, "a"},
 		"an untried version": {func(g group) *state.Placement {
 			g.label("d", "v2")
 			g.edit("d", young)

@@ -4,21 +4,8 @@
 // others it ranks the worker lower, and the earlier row decides. The instance id breaks a tie. Explain runs the same
 // table. The choice is greedy: it looks at one subscription, and balancing evens out the loads later.
 //
-// Two principles hold. A bad run counts against something only while its counterpart works. And soon after a cause has
-// ended, the group is as if nothing had happened.
-//
-// A streak is a subscription's bad runs since a run last proved healthy. The proof is twice the longest recent bad
-// run, and at least 10 s: see state.Placement.Proof. The choice forgets a streak when it ends.
-//
-// # Retries
-//
-// The wait doubles from 1 s up to 30 s. After ten minutes of failing, its limit is a twentieth of that time, at most
-// 5 min. A run of a minute resets both. A hash of the name and the token shortens each wait by up to a half.
-//
-// When a subscription works again, the streaks that began within 30 s of its own start their doubling anew, and retry
-// within 2 s. That needs the end of its streak only while others still fail. Otherwise a run of 1 s is enough, if it is
-// twice as long as each failed retry in the group. A worker of a version that the streak has not tried ends a wait, a
-// rest or a trial.
+// The package failures explains streaks, suspects and marks. A worker of a version that a streak has not tried ends its
+// wait, its rest or its trial: see trial.go.
 //
 // # The choice
 //
@@ -34,14 +21,6 @@
 //
 // Failed preparations count like a streak.
 //
-// # Killers
-//
-// After a crash, the worker's subscriptions with the most crashes in their streaks are suspects. From the second crash
-// on, a worker runs at most half of them, the less suspected first. That trial ends after three proofs without a crash.
-//
-// A lone suspect of three crashes rests if another subscription has lasted for its proof. Rests last 1, 2, 4 and 8 min,
-// and then always 16 min.
-//
 // # Balancing
 //
 // Balancing sees only the runs that are not failing. It moves them only to calm workers. A worker is calm 30 s after
@@ -54,20 +33,4 @@
 // Balancing waits for 30 s after a drain or a cordon. While versions are mixed, it waits for 2 min after a join or a
 // drain. It gives nothing to a version with marks. Nothing moves there to make room either, if more than one
 // subscription has marks.
-//
-// # Rollouts
-//
-// A bad run on the new version is a mark. When the subscription works on an old version, it tries the new one again.
-// After its first mark, 10 s on the old one are enough. A run on the new one that lasts for the proof clears its marks.
-// Without old workers, so does a bad run of 2 min, unless they have made the rollout failing.
-//
-// The first to try is the scout. The others wait for it: 10 min longer if it has two marks, else their own proof
-// longer. When the scout loses its marks, they all try.
-//
-// Two marks on one subscription pause the rollout, if an old version has workers. Three over 20 s or more make it
-// failing. That subscription then waits as long as it has failed there, from 30 s to 10 min.
-//
-// A streak is exempt if it had two runs before the rollout, or fails on an old version too. A retry that fails within a
-// minute on an old version shows an outage. Marks of the last 30 s are then dropped, and streaks that begin within the
-// next 30 s get none. The transitions are in placement/rollout.go and marks.go.
 package choice

@@ -1,9 +1,9 @@
 package choice
 
 import (
-	"slices"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/failures"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -24,6 +24,7 @@ func trialUntil(s *state.State, now time.Time, x *state.Placement) time.Time {
 	if !x.OnTrial() {
 		return time.Time{}
 	}
+	// For TestTroubleThatAllWorkersShare, "a lone worker exits for 300 s".
 	quiet := trialProofs * x.Proof()
 	crashed, found := s.Placements.FirstCrashAfter(x.Group, now.Add(-quiet))
 	if !found {
@@ -35,7 +36,7 @@ func trialUntil(s *state.State, now time.Time, x *state.Placement) time.Time {
 func trialEnds(c *Choice, _ *state.Peer) time.Time { return c.trialEnds }
 
 // mostBlame is a half, with room for bystanders. Their least blame keeps them apart only from a lone suspect.
-const mostBlame = state.WholeBlame/2 + state.WholeBlame/1000
+const mostBlame = failures.WholeBlame/2 + failures.WholeBlame/1000
 
 func hasEnoughSuspects(c *Choice, p *state.Peer) bool {
 	if c.trialEnds.IsZero() {
@@ -49,51 +50,3 @@ func hasEnoughSuspects(c *Choice, p *state.Peer) bool {
 }
 
 func waitsForLessSuspected(c *Choice, _ *state.Peer) bool { return c.trialWaits }
-
-const (
-	// RestAfter is how many crashes a subscription has in its streak before it can rest.
-	RestAfter   = 3
-	firstRest   = time.Minute
-	longestRest = 16 * time.Minute
-)
-
-// Rest returns the length of a killer's rest.
-func Rest(earlierRests int) time.Duration { return doubled(firstRest, earlierRests, longestRest) }
-
-// IsKiller reports whether a subscription must rest after the crash that its streak has just recorded. It must be the
-// only suspect, and another subscription must have lasted for its Proof during that streak. If everything crashes,
-// nothing rests.
-func IsKiller(s *state.State, x *state.Placement, crashedAt time.Time) bool {
-	if !IsLoneSuspect(x) {
-		return false
-	}
-	crash := x.LastOfStreak()
-	proof := x.Proof()
-	onset := x.StreakRuns()[0].At
-	lastedMeanwhile := func(run state.BadRun) bool {
-		began := run.At.Add(-run.Lasted)
-		return !run.Failed && run.Lasted >= proof && (run.Process == crash.Process || began.After(onset))
-	}
-	for _, other := range s.Placements.All(x.Group) {
-		lasted := runsFor(other, crash.Process, crashedAt) >= proof ||
-			slices.ContainsFunc(other.StreakRuns(), lastedMeanwhile)
-		if lasted && other.Subscription != x.Subscription {
-			return true
-		}
-	}
-	return false
-}
-
-// IsLoneSuspect reports whether a subscription has crashed often enough to rest, and last as the only suspect.
-func IsLoneSuspect(x *state.Placement) bool {
-	return x.Blame() == state.WholeBlame && x.Crashes() >= RestAfter
-}
-
-// runsFor returns how long a subscription is known to have run when a process crashed. An unproved run elsewhere
-// does not count, because its process may be dead too.
-func runsFor(x *state.Placement, crashed state.Process, at time.Time) time.Duration {
-	if x.ServingOn() != "" && (x.Streak == 0 || x.Owner == crashed) {
-		return at.Sub(x.Since)
-	}
-	return 0
-}

@@ -4,17 +4,12 @@ import (
 	"slices"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/failures"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-const (
-	// undoneFor is how long the drain of a new worker suggests an undo. It may also have been a smaller canary.
-	undoneFor = 10 * time.Minute
-	// A subscription tries a failing version again after as long as it has had marks, from firstTry to longestTry.
-	firstTry   = 30 * time.Second
-	longestTry = 10 * time.Minute
-)
+// undoneFor is how long the drain of a new worker suggests an undo. It may also have been a smaller canary.
+const undoneFor = 10 * time.Minute
 
 // rollout is what the choice needs to know of the group's rollout. The pointer is nil if there is none.
 type rollout struct {
@@ -30,34 +25,11 @@ func rolloutOf(s *state.State, now time.Time, group string) rollout {
 	if r.Rollout == nil {
 		return r
 	}
+	// For the undo of a version that only stalls: without it, drained work would prefer that version.
 	r.undone = now.Before(r.UndoneAt.Add(undoneFor)) && s.Peers.AnyOld(r.Rollout)
-	r.marked = s.Placements.Doubts(r.Rollout, state.Marked) && s.Peers.AnyOld(r.Rollout)
-	r.paused = r.marked && s.Placements.Doubts(r.Rollout, state.Pausing)
+	r.marked = s.Placements.AnyMarks(r.Rollout, failures.Marked) && s.Peers.AnyOld(r.Rollout)
+	r.paused = r.marked && s.Placements.AnyMarks(r.Rollout, failures.Pausing)
 	return r
-}
-
-// TryAt returns when a marked subscription that serves on an old version tries the new one again. The wait for a
-// failing version counts from the start of that run, and anew from each step of an undo.
-func TryAt(s *state.State, x *state.Placement) time.Time {
-	r := s.Rollouts.Current(x.Group)
-	if !s.Placements.Doubts(r, state.Damning) {
-		return x.Since.Add(state.LeastProof)
-	}
-	from := model.Later(x.Marks.Last(), model.Later(x.Since, r.UndoneAt))
-	return from.Add(min(max(firstTry, from.Sub(x.Marks.At[0])), longestTry))
-}
-
-// ScoutWait returns how long after TryAt a subscription still waits for the result of the rollout's scout. When a scout
-// has lost its marks, each subscription gets a try of its own.
-func ScoutWait(s *state.State, x *state.Placement) time.Duration {
-	r := s.Rollouts.Current(x.Group)
-	switch scout := s.Scout(r); {
-	case scout == nil, scout.Subscription == x.Subscription, !x.Marks.Last().After(r.ScoutedAt):
-		return 0
-	case scout.Marks.Pausing():
-		return longestTry
-	}
-	return x.Marks.Proof // the scout may have had a hiccup, and the rollout goes on meanwhile
 }
 
 func runsPausedVersion(c *Choice, p *state.Peer) bool { return c.rollout.paused && c.rollout.Has(p) }
@@ -78,7 +50,7 @@ func hasTwiceItsShare(c *Choice, p *state.Peer) bool {
 }
 
 func hasTriedVersion(c *Choice, p *state.Peer) bool {
-	return slices.ContainsFunc(c.attempts, func(run state.BadRun) bool {
+	return slices.ContainsFunc(c.attempts, func(run failures.BadRun) bool {
 		if c.rollout.Unlabelled() && c.rollout.Has(p) != c.rollout.Includes(run.Version, run.StartedAt) {
 			return false
 		}
@@ -95,4 +67,16 @@ func failsOthersToo(c *Choice, p *state.Peer) bool {
 // the cause.
 func keepsItFromOldVersion(c *Choice, p *state.Peer) bool {
 	return c.x.Marks != nil && runsMarkedVersion(c, p)
+}
+
+// VersionFailing reports whether a worker must be unready, so that its rollout pauses.
+func VersionFailing(s *state.State, p *state.Peer) bool {
+	r := s.Rollouts.Current(p.Group)
+	x := s.Placements.FirstWithMarks(r, failures.Pausing)
+	if x == nil || !r.Has(p) || !s.Peers.AnyOld(r) {
+		return false
+	}
+	// For TestVersionFailing_WithoutLabelsItIsForTheProcessesOfTheRollout.
+	mayBeTheUndo := r.Unlabelled() && p.FirstSeen.After(x.Marks.Last())
+	return !mayBeTheUndo
 }

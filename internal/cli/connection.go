@@ -146,14 +146,14 @@ func (c *connection) attempt(ctx context.Context, server string, r request, read
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	share := c.flags.timeout / time.Duration(len(c.servers)) // a hanging replica must leave time for the others
-	patience := time.AfterFunc(share, func() { cancel(errSilent) })
-	defer patience.Stop()
+	timer := time.AfterFunc(share, func() { cancel(errSilent) })
+	defer timer.Stop()
 	resp, err := c.send(ctx, server, r)
 	if err != nil {
 		return err
 	}
 	defer resp.Body.Close()
-	body := watchedBody{resp.Body, patience, cmp.Or(r.silence, share)}
+	body := watchedBody{resp.Body, timer, cmp.Or(r.silence, share)}
 	if resp.StatusCode < http.StatusMultipleChoices {
 		c.flags.printWarnings(resp.Header)
 		return read(body)

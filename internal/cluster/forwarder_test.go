@@ -25,7 +25,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-func TestForward_TheLeaderKnowsWhoAskedAndAnswers(t *testing.T) {
+func TestForward_PassesTheCallerToTheLeader(t *testing.T) {
 	bubble(t, func(t *testing.T, r *rig) {
 		asked := time.Now()
 		r.set("a", func(w http.ResponseWriter, in *http.Request) {
@@ -56,7 +56,7 @@ func TestForward_TheLeaderKnowsWhoAskedAndAnswers(t *testing.T) {
 	})
 }
 
-func TestVerify_WhatWasSignedForOneRequestIsWorthNothingForAnother(t *testing.T) {
+func TestVerify_RejectsTheSignatureOfAnotherRequest(t *testing.T) {
 	t.Parallel()
 	knows := func(secret string) *forwarder {
 		s := newRig(t).forwarder
@@ -86,7 +86,7 @@ func TestVerify_WhatWasSignedForOneRequestIsWorthNothingForAnother(t *testing.T)
 	}
 }
 
-func TestAwait_ARequestWaitsUntilSomebodyLeads(t *testing.T) {
+func TestAwait_ARequestWaitsForALeader(t *testing.T) {
 	bubble(t, func(t *testing.T, r *rig) {
 		r.set("a", answers("a"))
 		time.AfterFunc(3*time.Second, func() { r.leads("a") })
@@ -133,7 +133,7 @@ func TestRefusal_ARefusalIsWellFormedWhateverItQuotes(t *testing.T) {
 	assert.Contains(t, w.Body.String(), "&lt;b&gt;")
 }
 
-func TestRefusal_APageThatNobodyAnswersAsksAgain(t *testing.T) {
+func TestRefusal_APageWithoutALeaderReloads(t *testing.T) {
 	bubble(t, func(t *testing.T, r *rig) {
 		in := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/peers", http.NoBody)
 		in.Header.Set("Accept", "text/html,application/xhtml+xml")
@@ -222,7 +222,7 @@ func TestRetry_AnswersThatWereLostLeaveADoubt(t *testing.T) {
 	})
 }
 
-func TestRetry_WhatWasSurelyNotBegunIsAlwaysSentAgain(t *testing.T) {
+func TestRetry_AlwaysRepeatsAnUnexecutedRequest(t *testing.T) {
 	bubble(t, func(t *testing.T, r *rig) {
 		r.set("a", func(w http.ResponseWriter, _ *http.Request) { refuseNotExecuted(w) })
 		r.leads("a")
@@ -285,7 +285,7 @@ func TestRetry_ABodyThatIsTooLargeToKeepIsSentOnce(t *testing.T) {
 }
 
 // A process that stands still does not look at its clock.
-func TestPauses_WhatIsReadRightAfterAPauseMayBeOld(t *testing.T) {
+func TestPauses_ARequestRightAfterAPauseMayBeOld(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := pauses{began: time.Now()}
 		time.Sleep(time.Second)

@@ -59,7 +59,7 @@ type registry struct {
 	log  *slog.Logger
 
 	mu sync.Mutex
-	// others are keyed by Run.
+	// others has the other replicas, by their process's unique id.
 	others map[string]received
 	// reply is what the leader said last.
 	reply statusReply

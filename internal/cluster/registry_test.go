@@ -22,7 +22,7 @@ func names(views []model.ReplicaView) (list []string) {
 	return list
 }
 
-func TestReceive_WhoTellsOfItselfIsListedUntilItFallsSilent(t *testing.T) {
+func TestReceive_ListsAReplicaUntilItsReportsStop(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRegistry(statusOf("b", "1"), slog.New(slog.DiscardHandler))
 		assert.Equal(t, 2, r.receive(statusOf("a", "2")).Replicas)

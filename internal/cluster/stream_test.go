@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestStop_AStopAnswersWhoWaitsForAChange(t *testing.T) {
+func TestStop_EndsLongPolls(t *testing.T) {
 	bubble(t, func(t *testing.T, r *rig) {
 		r.set("a", func(w http.ResponseWriter, in *http.Request) {
 			if in.URL.Query().Has("wait") {

@@ -25,9 +25,9 @@ const (
 	deregisterAfter = time.Minute
 	// probeFresh: a check that Consul called this recently works, from Consul to this replica.
 	probeFresh = 5 * time.Second
-	// syncPatience is how long a session may wait for its check before it is made without.
-	syncPatience = 5 * time.Second
-	syncRetry    = 100 * time.Millisecond
+	// syncTimeout is how long a session may wait for its check before it is made without.
+	syncTimeout = 5 * time.Second
+	syncRetry   = 100 * time.Millisecond
 )
 
 var errNotProbed = errors.New("Consul's agent has not called the check recently") //nolint:staticcheck // Consul is a name
@@ -221,7 +221,7 @@ func (l *lock) sessionWithCheck(ctx context.Context) (string, error) {
 		return l.createSession(ctx)
 	}
 	err := errNotProbed
-	for begin := elector.Elapsed(); c.fresh() && elector.Elapsed()-begin < syncPatience; elector.Pause(ctx, syncRetry) {
+	for begin := elector.Elapsed(); c.fresh() && elector.Elapsed()-begin < syncTimeout; elector.Pause(ctx, syncRetry) {
 		var id string
 		if id, err = l.createSession(ctx, c.ids()...); err == nil || !strings.Contains(err.Error(), c.id) {
 			return id, err

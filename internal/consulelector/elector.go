@@ -54,7 +54,7 @@ func (l *lock) startCheck(ctx context.Context) (stop func(), err error) {
 		c.run(checkCtx)
 	}()
 	l.check.Store(c)
-	c.awaitProbe(ctx, syncPatience)
+	c.awaitProbe(ctx, syncTimeout)
 	return func() {
 		l.check.Store(nil)
 		cancel()

@@ -35,7 +35,7 @@ type lock struct {
 }
 
 // Read implements elector.Lock.
-func (l *lock) Read(ctx context.Context, index uint64, wait time.Duration) (elector.Sight, error) {
+func (l *lock) Read(ctx context.Context, index uint64, wait time.Duration) (elector.LockState, error) {
 	// Consul adds up to a sixteenth to the time that a query blocks.
 	limit := wait + wait/16 + cmp.Or(l.options.RequestTimeout, readTimeout)
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, errNoAnswer)
@@ -43,10 +43,10 @@ func (l *lock) Read(ctx context.Context, index uint64, wait time.Duration) (elec
 	query := &api.QueryOptions{RequireConsistent: true, WaitIndex: index, WaitTime: wait}
 	pair, meta, err := l.options.Client.KV().Get(l.options.Key, query.WithContext(ctx))
 	if err != nil {
-		return elector.Sight{}, l.explain(ctx, err)
+		return elector.LockState{}, l.explain(ctx, err)
 	}
 	l.renewalFailed.Store(false)
-	s := elector.Sight{Index: meta.LastIndex}
+	s := elector.LockState{Index: meta.LastIndex}
 	if s.Index < index {
 		s.Index = 0 // Consul was restored: wait from the beginning
 	}

@@ -22,7 +22,7 @@ func (c *Coordinator) auditUnstored(ctx context.Context, what model.Change) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, auditWithin)
 	defer cancel()
-	if c.ledger.Trouble() != nil {
+	if c.ledger.StoreOutage() != nil {
 		ctx = withoutWaiting(ctx)
 	}
 	_, err := record(ctx, c, operatorLane, func(d *state.Draft) (struct{}, error) {

@@ -132,7 +132,7 @@ func TestCloseAfterReply_ShowsACrashBetweenHeldHeartbeats(t *testing.T) {
 			c.monitor.NoteBreak(monitor.Link{Name: name, Incarnation: "a", Received: older})
 		}, early},
 		"it closes while a long poll is stored":    {closeWhileStored("etag", false, 2*time.Second), early},
-		"it closes while its news are stored":      {closeWhileStored("", true, leastPatience), early},
+		"it closes while its news are stored":      {closeWhileStored("", true, leastTimeout), early},
 		"it gives up on a slow store without etag": {closeWhileStored("", true, time.Second), usual - time.Second},
 		"it gives up at once without keep-alive":   {closeWhileStored("", false, 0), usual},
 	} {

@@ -11,9 +11,9 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// savePatience is how long a heartbeat waits for its checkpoints to be stored. Clients time out after 2 s, and send the
+// saveTimeout is how long a heartbeat waits for its checkpoints to be stored. Clients time out after 2 s, and send the
 // unconfirmed ones again.
-const savePatience = 700 * time.Millisecond
+const saveTimeout = 700 * time.Millisecond
 
 // flushRetry is how long a flush is held that the store did not take. A drain may wait only 2 s for it.
 const flushRetry = 500 * time.Millisecond
@@ -65,10 +65,10 @@ func (c *Coordinator) saveCheckpoints(
 	ctx context.Context, key repeatKey, who model.Saver, saves []model.Save,
 ) []model.Receipt {
 	receipts := make([]model.Receipt, 0, len(saves))
-	if c.ledger.Trouble() != nil {
+	if c.ledger.StoreOutage() != nil {
 		return receipts
 	}
-	ctx, cancel := context.WithTimeout(ctx, savePatience)
+	ctx, cancel := context.WithTimeout(ctx, saveTimeout)
 	defer cancel()
 	for len(receipts) < len(saves) {
 		left := saveList(saves[len(receipts):])

@@ -55,7 +55,7 @@ func TestHeldHeartbeat_AFlushThatASlowStoreHasNotTakenIsSoonSentAgain(t *testing
 		reply, err := hold(t.Context(), c, hb, first.ETag)
 		require.NoError(t, err)
 		assert.Empty(t, reply.Receipts)
-		assert.Equal(t, savePatience+flushRetry, time.Since(began))
+		assert.Equal(t, saveTimeout+flushRetry, time.Since(began))
 	})
 }
 

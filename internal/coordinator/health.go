@@ -17,7 +17,7 @@ func (c *Coordinator) Health() []model.PartHealth {
 	}
 	// Ignore an old write error while another replica leads. A standby does not write, so that error would never clear.
 	l := c.Leader()
-	if t := c.ledger.Trouble(); t != nil && (l.Identity == "" || l.Identity == l.Replica) {
+	if t := c.ledger.StoreOutage(); t != nil && (l.Identity == "" || l.Identity == l.Replica) {
 		store.Ready = false
 		store.Reason = t.Reason.Error()
 		store.Since = t.Since
@@ -60,7 +60,7 @@ func (c *Coordinator) stepDownOnFailingWrites(ctx context.Context) {
 		case <-time.After(time.Second):
 		}
 		failing += time.Second
-		if c.ledger.Trouble() == nil || !c.opts.Elector.IsLeader() ||
+		if c.ledger.StoreOutage() == nil || !c.opts.Elector.IsLeader() ||
 			len(c.opts.Replicas()) < 2 {
 			failing = 0
 		}

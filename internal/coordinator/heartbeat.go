@@ -12,7 +12,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/ports"
 	"github.com/coordsvc/coordsvc/internal/rules/peers"
-	"github.com/coordsvc/coordsvc/internal/rules/share"
+	"github.com/coordsvc/coordsvc/internal/rules/quota"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -125,7 +125,7 @@ func (c *Coordinator) receive(
 		// The rules may reject this heartbeat, so ask them before updating the in-memory state. Otherwise rejected
 		// peers would use memory, and a replaced process would keep its successor looking alive.
 		if c.View().Peers.Get(name) == nil { // the rules would check it too, but waiting for them takes memory
-			err = share.AdmitMemory(c.View(), &c.rules.Config, hb.Group)
+			err = quota.AdmitMemory(c.View(), &c.rules.Config, hb.Group)
 			c.monitor.NoteLimit(err)
 		}
 		if err == nil {
@@ -210,7 +210,7 @@ func isSameWorker(p *state.Peer, hb *model.Heartbeat) bool {
 func (c *Coordinator) storeChange(
 	ctx context.Context, hb *model.Heartbeat, seen model.Seen, live bool, reply *HeartbeatReply,
 ) error {
-	if !live || c.ledger.Trouble() == nil || !c.opts.Elector.IsLeader() {
+	if !live || c.ledger.StoreOutage() == nil || !c.opts.Elector.IsLeader() {
 		return c.storeHeartbeat(ctx, hb, seen, reply)
 	}
 	reply.Outcome = model.OutcomeAccepted

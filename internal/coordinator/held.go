@@ -101,12 +101,12 @@ func (c *Coordinator) CloseAfterReply(hb *model.Heartbeat, reply *HeartbeatReply
 	return c.breakUntil(c.opts.Now().Add(CloseWindow), hb, reply)
 }
 
-// leastPatience is how long a client that keeps its connections open waits for a slow store, at least.
-const leastPatience = 500 * time.Millisecond
+// leastTimeout is how long a client that keeps its connections open waits for a slow store, at least.
+const leastTimeout = 500 * time.Millisecond
 
 // CloseBeforeReply is CloseAfterReply for a heartbeat without an etag whose request has ended while it was stored.
 func (c *Coordinator) CloseBeforeReply(hb *model.Heartbeat, reply *HeartbeatReply) func() {
-	return c.breakUntil(reply.ReceivedAt.Add(leastPatience), hb, reply)
+	return c.breakUntil(reply.ReceivedAt.Add(leastTimeout), hb, reply)
 }
 
 func (c *Coordinator) breakUntil(deadline time.Time, hb *model.Heartbeat, reply *HeartbeatReply) func() {

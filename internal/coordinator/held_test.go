@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/coordsvc/coordsvc/internal/failures"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/state"
@@ -143,7 +144,7 @@ func TestHeldHeartbeat_EndsWhenTheNextOneWouldProveASuspectHealthy(t *testing.T)
 		}
 		require.False(t, record("b").Owned())
 		time.Sleep(20 * time.Second)
-		assert.WithinDuration(t, record("a").Since.Add(state.LeastProof), record("b").Since, 100*time.Millisecond)
+		assert.WithinDuration(t, record("a").Since.Add(failures.LeastProof), record("b").Since, 100*time.Millisecond)
 	})
 }
 

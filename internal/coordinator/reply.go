@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/choice"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/state"
@@ -86,7 +87,7 @@ func (c *Coordinator) addOrders(reply *HeartbeatReply, hb *model.Heartbeat) {
 		reply.ListedAt = c.opts.Now()
 		reply.List = c.monitor.ServeList(v, reply.ListedAt, reply.name, hb.Incarnation)
 		p := c.monitor.Peer(reply.name)
-		reply.VersionFailing = p != nil && v.VersionFailing(p)
+		reply.VersionFailing = p != nil && choice.VersionFailing(v, p)
 	}
 }
 

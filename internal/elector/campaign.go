@@ -19,8 +19,8 @@ const (
 	lookAgain = 50 * time.Millisecond
 	// longPoll bounds one read, and so how long a follower goes on naming a leader while the engine is silent.
 	longPoll = 3 * time.Second
-	// loadingPatience bounds a renewal while the store is loaded.
-	loadingPatience = 5 * time.Second
+	// loadingTimeout bounds a renewal while the store is loaded.
+	loadingTimeout = 5 * time.Second
 )
 
 // The longest waits before a retry. A read is cheap, unlike an attempt to lead, which loads the store.
@@ -103,7 +103,7 @@ func (e *Elector) watchLeader(ctx context.Context, retry backoff.BackOff) error 
 		}
 		seen, err := e.options.Lock.Read(ctx, index, wait)
 		if err != nil {
-			e.observe(Sight{}) // who leads is not known
+			e.observe(LockState{}) // who leads is not known
 			return err
 		}
 		if own := e.abandoned.Load(); own != nil && own.Session == seen.Session { // or it holds the lock for its TTL
@@ -140,7 +140,7 @@ func (e *Elector) abstains() time.Duration {
 }
 
 // observe notes what a follower read.
-func (e *Elector) observe(seen Sight) {
+func (e *Elector) observe(seen LockState) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.term != nil {
@@ -244,7 +244,7 @@ func (e *Elector) takeEpoch(ctx context.Context, fence model.Fence) (uint64, err
 	defer func() { end(nil); renewing.Wait() }()
 	renewing.Go(func() {
 		for Pause(ctx, e.options.RenewEvery); ctx.Err() == nil; Pause(ctx, e.options.RenewEvery) {
-			once, cancel := Within(ctx, loadingPatience)
+			once, cancel := Within(ctx, loadingTimeout)
 			if err := e.options.Lock.Renew(once, fence.Session); errors.Is(err, ErrLost) {
 				end(err)
 			}

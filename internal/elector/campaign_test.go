@@ -20,11 +20,11 @@ type unsteady struct {
 	fails func() bool
 }
 
-func (u unsteady) Read(context.Context, uint64, time.Duration) (Sight, error) {
+func (u unsteady) Read(context.Context, uint64, time.Duration) (LockState, error) {
 	if u.fails() {
-		return Sight{}, errors.New("connection refused")
+		return LockState{}, errors.New("connection refused")
 	}
-	return Sight{Session: "theirs", Holder: Holder{Identity: "b", Epoch: 1}}, nil
+	return LockState{Session: "theirs", Holder: Holder{Identity: "b", Epoch: 1}}, nil
 }
 
 func TestRunResetsItsPauseOnceItSeesALeaderAndLogsEachOutageOnce(t *testing.T) {

@@ -41,7 +41,7 @@ type Elector struct {
 	leader  string
 	epoch   uint64
 	address ports.Address
-	// renewal is that of the newest Sight, and renewedAt when it was first read.
+	// renewal is that of the newest LockState, and renewedAt when it was first read.
 	renewal   string
 	renewedAt time.Time
 	// cancelAttempt ends the running TryAcquire; nil when there is none.

@@ -19,7 +19,7 @@ var ErrLost = errors.New("the session no longer holds the leader's lock")
 // Lock is held by one session at a time. Its methods are safe for concurrent use.
 type Lock interface {
 	// Read returns the holder. Given the index of an earlier Read, it may block until a change, for at most wait.
-	Read(ctx context.Context, index uint64, wait time.Duration) (Sight, error)
+	Read(ctx context.Context, index uint64, wait time.Duration) (LockState, error)
 	// Take tries to lock with a new session. Even with an error, it returns the session if that may exist.
 	Take(ctx context.Context, h Holder) (session string, taken bool, err error)
 	// Announce replaces the Holder that standbys read. It returns ErrLost if the session has lost the lock.
@@ -39,8 +39,8 @@ type Holder struct {
 	ports.Address
 }
 
-// Sight is the result of a Read.
-type Sight struct {
+// LockState is the result of a Read.
+type LockState struct {
 	// Session holds the lock. It is "" if the lock is free.
 	Session string
 	Holder  Holder

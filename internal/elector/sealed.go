@@ -66,7 +66,7 @@ func (l *sealedLock) Renew(ctx context.Context, session string) error {
 }
 
 // Read implements Lock.
-func (l *sealedLock) Read(ctx context.Context, index uint64, wait time.Duration) (Sight, error) {
+func (l *sealedLock) Read(ctx context.Context, index uint64, wait time.Duration) (LockState, error) {
 	seen, err := l.Lock.Read(ctx, index, wait)
 	text, sealed := strings.CutPrefix(seen.Holder.Secret, sealedPrefix)
 	if err != nil || !sealed || seen.Session == "" {
@@ -81,7 +81,7 @@ func (l *sealedLock) Read(ctx context.Context, index uint64, wait time.Duration)
 		secret, err = l.keys().Open(sealedName, secret)
 	}
 	if err != nil {
-		return Sight{}, fmt.Errorf("read the secret of the leader %q: %w", seen.Holder.Identity, err)
+		return LockState{}, fmt.Errorf("read the secret of the leader %q: %w", seen.Holder.Identity, err)
 	}
 	seen.Holder.Secret = string(secret)
 	l.opened.Store(&opening{text, seen.Holder.Secret})

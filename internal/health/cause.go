@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/coordsvc/coordsvc/internal/failures"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules/placement"
 	"github.com/coordsvc/coordsvc/internal/state"
@@ -48,12 +49,12 @@ func heldBeforeOverload(s *state.State, x *state.Placement) int {
 		return 0
 	}
 	// Under overload, a trial also ends with one suspect. But then the others stay down too.
-	singledOut := last.Suspects == 1 || last.Suspects == state.Bystander
+	singledOut := last.Suspects == 1 || last.Suspects == failures.Bystander
 	if singledOut && s.Placements.CountIn(x.Group, state.Unserved) <= 1 {
 		return 0
 	}
-	elsewhere := func(run state.BadRun) bool { return !run.Failed && run.ID != last.ID }
-	overloaded := func(run state.BadRun) bool {
+	elsewhere := func(run failures.BadRun) bool { return !run.Failed && run.ID != last.ID }
+	overloaded := func(run failures.BadRun) bool {
 		return s.Placements.CrashedWith(x.Group, run.Process) > last.HeldBefore
 	}
 	if slices.ContainsFunc(x.BadRuns, elsewhere) && slices.ContainsFunc(x.StreakRuns(), overloaded) {

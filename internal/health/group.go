@@ -4,6 +4,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/failures"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -101,7 +102,7 @@ func countWork(s *state.State, group string) (working, total int) {
 
 // changesOf returns the phrases for what goes on in a group without a Trouble.
 func changesOf(s *state.State, now time.Time, group string) (changes []string) {
-	if r := s.Rollouts.Current(group); s.Placements.Doubts(r, state.Pausing) {
+	if r := s.Rollouts.Current(group); s.Placements.AnyMarks(r, failures.Pausing) {
 		changes = append(changes, "runs fail on "+versionOf(r)+", so its rollout is paused")
 	} else if r != nil {
 		changes = append(changes, versionOf(r)+" is rolling out")

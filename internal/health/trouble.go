@@ -3,6 +3,7 @@ package health
 import (
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/failures"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/spelling"
 	"github.com/coordsvc/coordsvc/internal/state"
@@ -98,7 +99,7 @@ func failingRollout(s *state.State, _ time.Time, group string) Trouble {
 		return Trouble{}
 	}
 	t := Trouble{Event: model.EventRolloutFailing, Count: 1, Since: r.FailingSince, What: versionOf(r) + " is failing"}
-	for x := range s.Placements.Doubting(r, state.Damning, time.Time{}) {
+	for x := range s.Placements.WithMarks(r, failures.Failing, time.Time{}) {
 		k := model.SubscriptionKey{Group: group, Subscription: x.Subscription}
 		if run, found := BadRunOn(s, k, r.Version); found {
 			t.Cause = causeOfRun(&run)

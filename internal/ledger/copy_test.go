@@ -59,7 +59,7 @@ type backup struct {
 
 func (b *backup) Resumed() uint64 { return b.entry }
 
-func TestCopyKeepsTheGapThatProvesARestore(t *testing.T) {
+func TestCopy_KeepsSkippedEntryNumbers(t *testing.T) {
 	t.Parallel()
 	source := &backup{memory{records: map[string][]byte{"secret/a": []byte("{}")}, newest: 900}, 100}
 	target := &memory{records: map[string][]byte{}, newest: 1000}

@@ -54,7 +54,7 @@ type Ledger struct {
 	// verified is when the store last had to confirm the newest entry.
 	verified time.Time
 	// trouble is what the store answered last, where that was no success.
-	trouble atomic.Pointer[Trouble]
+	trouble atomic.Pointer[StoreOutage]
 	// computing is since when the writer runs a turn's own code; nil while it waits for commands or for the store.
 	computing atomic.Pointer[time.Time]
 }
@@ -74,14 +74,14 @@ func (l *Ledger) awaitStore(call func() error) error {
 	return call()
 }
 
-// Trouble is why changes are not stored now.
-type Trouble struct {
+// StoreOutage is why changes are not stored now.
+type StoreOutage struct {
 	Reason error
 	Since  time.Time
 }
 
-// Trouble is nil while the store works, or was not asked for anything.
-func (l *Ledger) Trouble() *Trouble { return l.trouble.Load() }
+// StoreOutage is nil while the store works, or was not asked for anything.
+func (l *Ledger) StoreOutage() *StoreOutage { return l.trouble.Load() }
 
 // store asks the store once.
 func (l *Ledger) store(ctx context.Context, e Entry) error {
@@ -94,13 +94,13 @@ func (l *Ledger) store(ctx context.Context, e Entry) error {
 	return l.note(err)
 }
 
-// note keeps Trouble up to date with an answer of the store, and returns the answer.
+// note keeps StoreOutage up to date with an answer of the store, and returns the answer.
 func (l *Ledger) note(err error) error {
 	switch known := l.trouble.Load(); {
 	case err == nil || errors.Is(err, ErrDeposed):
 		l.trouble.Store(nil)
 	case known == nil:
-		l.trouble.Store(&Trouble{err, time.Now()})
+		l.trouble.Store(&StoreOutage{err, time.Now()})
 		l.opts.Logger.Warn("store write failed, retrying", "error", err)
 	}
 	return err
@@ -207,7 +207,7 @@ func (l *Ledger) Begin(ctx context.Context, session string) (epoch uint64, err e
 		gap.LastStored = store.Resumed()
 	}
 	l.draft.BeginTerm(gap)
-	l.draft.MarkAllDirty()
+	l.draft.EnqueueAll()
 	l.publish()
 	l.queue.setOpen(true)
 	return l.draft.Epoch, nil

@@ -135,7 +135,7 @@ func TestLead_WaitsBetweenTheTurnsOfAPanickingRule(t *testing.T) {
 	bubble(t, func(t *testing.T, b *bench) {
 		turns := 0
 		require.NoError(t, b.Do(t.Context(), "", func(d *state.Draft) error {
-			d.MarkPlacement(state.Name("g", "s"))
+			d.EnqueuePlacement(state.Name("g", "s"))
 			b.opts.Reconcile = func(*state.Draft) {
 				turns++
 				if turns == 100 {

@@ -31,7 +31,7 @@ const (
 	ResourcePastOrphans   Resource = "past_orphans"
 )
 
-// ResourceSeries is the lag metric's. It has no account, because each scrape shares it anew.
+// ResourceSeries is the lag metric's. Its usage is not kept, because each scrape shares it anew.
 const ResourceSeries Resource = "series"
 
 // QuotaResources returns the resources that a group can have a quota for.
@@ -47,30 +47,30 @@ func ShownResources() []Resource {
 	return append(QuotaResources(), ResourceEvents, ResourceRuns, ResourceAudit)
 }
 
-// Account is a group's part of one resource. The group "" is the service itself.
-type Account struct {
+// UsageKey names a group's use of one resource. The group "" is the service itself.
+type UsageKey struct {
 	Group    string
 	Resource Resource
 }
 
-// Quotas has the most that an account may have, even while its resource is not full.
-type Quotas map[Account]int
+// Quotas has the most that a group may use, even while its resource is not full.
+type Quotas map[UsageKey]int
 
-// AccountError is an ErrLimit that refuses a group more of a resource. It names no other group.
-type AccountError struct {
-	Account
+// QuotaError is an ErrLimit that refuses a group more of a resource. It names no other group.
+type QuotaError struct {
+	UsageKey
 
 	Reason string
 }
 
-func (e *AccountError) Error() string {
+func (e *QuotaError) Error() string {
 	if e.Group == "" {
 		return fmt.Sprintf("%v: no more %s outside a group: %s", ErrLimit, e.Resource, e.Reason)
 	}
 	return fmt.Sprintf("%v: no more %s for the group %s: %s", ErrLimit, e.Resource, e.Group, e.Reason)
 }
 
-func (e *AccountError) Unwrap() error { return ErrLimit }
+func (e *QuotaError) Unwrap() error { return ErrLimit }
 
 // MemoryUse compares what the process needs with its limit.
 type MemoryUse struct {

@@ -35,3 +35,9 @@ func ClipDetail(detail string) string {
 	const mostBytes = 200
 	return strings.ToValidUTF8(detail[:min(len(detail), mostBytes)], "")
 }
+
+// Process identifies one process of a worker. After a restart under the same id, the worker is a different owner.
+type Process struct {
+	ID          string `json:"id"`
+	Incarnation string `json:"incarnation"`
+}

@@ -123,6 +123,7 @@ func (bs *breaks) judge(name string, now time.Time) (verdict, time.Time) {
 	bs.mu.Lock()
 	defer bs.mu.Unlock()
 	own := bs.newest[name]
+	// For TestCloseAfterReply_ShowsACrashBetweenHeldHeartbeats.
 	if own == nil || own.habit || !own.back.IsZero() || now.After(own.until) {
 		return usualTimeout, time.Time{}
 	}
@@ -134,10 +135,13 @@ func (bs *breaks) judge(name string, now time.Time) (verdict, time.Time) {
 		if b.at.Sub(own.at) > together {
 			break
 		}
+		// For TestJudge_TakesNoneOfSeveralBreaksForACrashWhileAllAreAway.
+		// For TestCloseAfterReply_ShowsACrashBetweenHeldHeartbeats.
 		if b.sameProcess(own) || b.routine() {
 			continue
 		}
 		others++
+		// For TestJudge_TakesNoneOfSeveralBreaksForACrashWhileAllAreAway.
 		if others*massShare > own.held {
 			return usualTimeout, time.Time{}
 		}
@@ -148,6 +152,8 @@ func (bs *breaks) judge(name string, now time.Time) (verdict, time.Time) {
 			lastBack = b.back
 		}
 	}
+	// For TestJudge_TakesNoneOfSeveralBreaksForACrashWhileAllAreAway.
+	// For TestHeldHeartbeat_TellsACrashFromAMassDisconnect.
 	if 2*back < others || now.Sub(lastBack) < backFor {
 		return undecided, time.Time{}
 	}

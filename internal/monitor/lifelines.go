@@ -33,7 +33,9 @@ func (m *Monitor) expireClosedLifelines(d *state.Draft) {
 		closedAt := m.lifelines.RenewedAt(name)
 		p := d.Peers.Get(name)
 		sameProcess := p != nil && !p.StartedAt.After(closedAt)
+		// For TestNoteClosedLifeline_CountsAloneUnlessTheWorkerShowsLife.
 		if sameProcess && m.TrustsLifelines(&d.State, p.Group) && !m.Held.has(name) {
+			// For TestNoteClosedLifeline_CountsAloneUnlessTheWorkerShowsLife.
 			m.Presence.Expire(name, closedAt.Add(overtaken))
 		}
 		m.lifelines.Remove(name)

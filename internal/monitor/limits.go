@@ -18,9 +18,9 @@ const (
 // maxLimited bounds the counters. Beyond it, a new one replaces those that were idle for logRefusalEvery.
 const maxLimited = 1000
 
-// Limited is an account that was refused, or else trimmed.
+// Limited is a group's resource that was refused, or else trimmed.
 type Limited struct {
-	model.Account
+	model.UsageKey
 
 	Refused bool
 }
@@ -58,18 +58,18 @@ func (c *limitCounts) add(now time.Time, l Limited, logEvery time.Duration) (due
 	return due
 }
 
-// NoteLimit counts and logs a *model.AccountError. It ignores any other error.
+// NoteLimit counts and logs a *model.QuotaError. It ignores any other error.
 func (m *Monitor) NoteLimit(err error) {
-	refusal, is := errors.AsType[*model.AccountError](err)
-	if is && m.limits.add(m.opts.Now(), Limited{Account: refusal.Account, Refused: true}, logRefusalEvery) {
+	refusal, is := errors.AsType[*model.QuotaError](err)
+	if is && m.limits.add(m.opts.Now(), Limited{UsageKey: refusal.UsageKey, Refused: true}, logRefusalEvery) {
 		m.opts.Logger.Warn("group refused at a limit", "group", refusal.Group, "resource", refusal.Resource,
 			"reason", refusal.Reason)
 	}
 }
 
-// NoteTrim counts and logs that an account has lost something to make room.
-func (m *Monitor) NoteTrim(a model.Account) {
-	if m.limits.add(m.opts.Now(), Limited{Account: a}, logTrimEvery) {
+// NoteTrim counts and logs that a group has lost something to make room.
+func (m *Monitor) NoteTrim(a model.UsageKey) {
+	if m.limits.add(m.opts.Now(), Limited{UsageKey: a}, logTrimEvery) {
 		m.opts.Logger.Info("group trimmed at a limit", "group", a.Group, "resource", a.Resource)
 	}
 }

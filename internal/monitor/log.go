@@ -80,8 +80,8 @@ func (m *Monitor) logEntry(d *state.Draft) {
 	for _, s := range d.ExpiredSilences {
 		m.opts.Logger.Info("silence ended", "silence_id", s.ID, "silenced_deliveries", s.Silenced)
 	}
-	for _, account := range d.Trimmed {
-		m.NoteTrim(account)
+	for _, key := range d.Trimmed {
+		m.NoteTrim(key)
 	}
 	m.opts.Metrics.Silenced(d.Silenced)
 	m.opts.Metrics.Dropped("webhook_"+notify.DeadQueueFull, d.Refused)

@@ -94,11 +94,13 @@ func (s *scales) record(v *state.State, now time.Time, hb *model.Heartbeat) {
 	sender := state.Process{ID: hb.InstanceID, Incarnation: hb.Incarnation}
 	for sub, load := range hb.Loads {
 		x := v.Placements.Get(state.Name(hb.Group, sub))
+		// For TestScenarioCatchingUpAfterAStartChangesNoWeight.
 		if x.ServingOn() == "" || x.Owner != sender || now.Before(x.Since.Add(warmUp)) {
 			continue
 		}
 		g := s.loadsOf(hb.Group, now)
 		// Another version may have another unit. While two versions report, the averages never get old enough to count.
+		// For TestScenarioAReleaseThatChangesTheUnitChangesNoWeight.
 		if g.version != version {
 			*g = groupLoads{since: now, version: version, averages: map[string]*average{}}
 		}
@@ -163,6 +165,7 @@ func (g *groupLoads) read(d *state.Draft, group string) (readings []reading) {
 }
 
 func weighReadings(d *state.Draft, readings []reading) {
+	// For TestScenarioANewLeaderContinuesFromTheStoredWeights.
 	continueStored(readings)
 	total := 0.0
 	for _, r := range readings {
@@ -173,7 +176,9 @@ func weighReadings(d *state.Draft, readings []reading) {
 	}
 	for _, r := range readings {
 		weight := r.placement.Weight()
+		// For TestScenarioIdleNamesKeepALeastWeight.
 		measured := max(r.mean/total*float64(len(readings))*state.AverageWeight, leastWeight)
+		// For TestScenarioANewLeaderContinuesFromTheStoredWeights.
 		band := weightBand
 		if r.covered < loadWindow {
 			band = earlyBand
@@ -181,6 +186,7 @@ func weighReadings(d *state.Draft, readings []reading) {
 		if measured >= float64(weight)*band || measured*band <= float64(weight) {
 			weight = int(math.Round(measured))
 		}
+		// For TestScenarioAReleaseThatChangesTheUnitChangesNoWeight.
 		if r.covered >= leastCovered && weight != r.placement.StoredWeight {
 			d.QueueWeight(r.placement.Name(), weight)
 		}

@@ -23,7 +23,7 @@ type Board struct {
 	FailedRuns []Run
 	Rollouts   []RolloutRecord
 	// Troubles are sorted by urgency.
-	Troubles []Trouble
+	Troubles []Cause
 	// Seats are sorted by version and id. Unowned has the subscriptions that are on no worker.
 	Seats    []Seat
 	Unowned  []Square

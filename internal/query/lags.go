@@ -6,7 +6,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/monitor/presence"
-	"github.com/coordsvc/coordsvc/internal/rules/share"
+	"github.com/coordsvc/coordsvc/internal/rules/quota"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -47,13 +47,13 @@ func (rd *Reader) DeclaredLags(team model.Team, most int) (lags []Lag) {
 	for i, group := range groups {
 		rd.visitDeclaredLags(v, group, most+1, func(*presence.Lag) { counts[i]++ })
 	}
-	level := max(1, share.Level(counts, most))
+	level := max(1, quota.Level(counts, most))
 	for i, group := range groups {
 		rd.visitDeclaredLags(v, group, level, func(lag *presence.Lag) {
 			lags = append(lags, lagIn(v, new(lag.Snapshot())))
 		})
 		if counts[i] > level {
-			rd.monitor.NoteTrim(model.Account{Group: group, Resource: model.ResourceSeries})
+			rd.monitor.NoteTrim(model.UsageKey{Group: group, Resource: model.ResourceSeries})
 		}
 	}
 	slices.SortStableFunc(lags, func(a, b Lag) int { return cmp.Compare(b.BehindSeconds, a.BehindSeconds) })

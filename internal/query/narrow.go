@@ -24,7 +24,7 @@ type Source interface {
 	Runs(k model.SubscriptionKey) []Run
 	Timeline(k model.SubscriptionKey, period Period) Timeline
 	Board(group string, period Period) (Board, error)
-	Troubles(group string) []Trouble
+	Troubles(group string) []Cause
 	LastHour(group string) Hour
 	Versions(group string) []VersionReport
 	Successors(key model.PeerKey) []Move
@@ -39,7 +39,7 @@ type Source interface {
 	PlanByID(id string) (state.Plan, error)
 	Plans(group string) []state.Plan
 	Elections(q ElectionQuery) (model.List[Election], error)
-	Shares(team model.Team, most int) []Share
+	Usages(team model.Team, most int) []Usage
 	Glance(group string) Summary
 	SummaryOf(team model.Team) Summary
 	Events(q EventQuery) (model.List[JournalEntry], error)
@@ -106,8 +106,8 @@ func (t team) Glance(string) Summary { return t.SummaryOf(t.groups) }
 
 func (t team) SummaryOf(model.Team) Summary { return t.all.SummaryOf(t.groups) }
 
-// Shares are for the page of the system, which no team gets.
-func (team) Shares(model.Team, int) []Share { return nil }
+// Usages are for the page of the system, which no team gets.
+func (team) Usages(model.Team, int) []Usage { return nil }
 
 func (t team) Peers(q PeerQuery) (model.List[Peer], error) {
 	q.Group, q.Team = t.list(q.Group)
@@ -171,7 +171,7 @@ func (t team) LabelCounts(group, label string, limit int) ([]LabelCount, int) {
 func (t team) Lags(group string, most int) []Lag     { return t.all.Lags(t.own(group), most) }
 func (t team) Names(group string) ([]string, error)  { return t.all.Names(t.own(group)) }
 func (t team) LastHour(group string) Hour            { return t.all.LastHour(t.own(group)) }
-func (t team) Troubles(group string) []Trouble       { return t.all.Troubles(t.own(group)) }
+func (t team) Troubles(group string) []Cause         { return t.all.Troubles(t.own(group)) }
 func (t team) Versions(group string) []VersionReport { return t.all.Versions(t.own(group)) }
 
 func (t team) Peer(k model.PeerKey) (Peer, error)   { return t.all.Peer(t.peer(k)) }

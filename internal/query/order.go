@@ -52,13 +52,13 @@ func (rd *Reader) sortKey(q *PeerQuery, name string, r *state.Peer) string {
 	case OrderLastSeen:
 		lastSeen := model.Later(r.LastSeen, rd.monitor.Presence.LastSeen(name))
 		if lastSeen.IsZero() {
-			return state.EventName(math.MaxInt64) // peers without any heartbeat come last
+			return state.SortableUint(math.MaxInt64) // peers without any heartbeat come last
 		}
-		return state.EventName(uint64(lastSeen.UnixNano()))
+		return state.SortableUint(uint64(lastSeen.UnixNano()))
 	case OrderLoad:
 		const most = 1e12
 		load := min(max(rd.monitor.Presence.Newest(name).LoadFactor, 0), most)
-		return state.EventName(uint64((most - load) * 1e6))
+		return state.SortableUint(uint64((most - load) * 1e6))
 	case OrderLabel:
 		if value, is := r.Labels[q.OrderLabel]; is {
 			return rankLabelled + value + "\x00" + urgency(r)

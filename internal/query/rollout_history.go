@@ -1,6 +1,9 @@
 package query
 
-import "github.com/coordsvc/coordsvc/internal/state"
+import (
+	"github.com/coordsvc/coordsvc/internal/failures"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
 
 // The verdicts that only a RolloutRecord can have.
 const (
@@ -30,9 +33,9 @@ func rolloutRecords(v *state.State, group string) (records []RolloutRecord) {
 		switch {
 		case r.End != "":
 			verdict = Verdict(r.End)
-		case v.Placements.Doubts(r, state.Damning):
+		case v.Placements.AnyMarks(r, failures.Failing):
 			verdict = VerdictFailing
-		case v.Placements.Doubts(r, state.Pausing):
+		case v.Placements.AnyMarks(r, failures.Pausing):
 			verdict = VerdictPaused
 		}
 		records = append(records, RolloutRecord{*r, verdict})

@@ -11,7 +11,7 @@ import (
 // eventsAfter yields the journal's events that follow a position, oldest first.
 func eventsAfter(v *state.State, after Position) iter.Seq2[Position, *state.Event] {
 	return func(yield func(Position, *state.Event) bool) {
-		for name, r := range v.Events.From(state.EventName(after.Revision)) {
+		for name, r := range v.Events.From(state.SortableUint(after.Revision)) {
 			at := Position{Revision: state.EventNumber(name)}
 			for i := range r.Events {
 				at.Index = i + r.Events[i].Skipped

@@ -17,7 +17,7 @@ func selectedGroups(v *state.State, team model.Team, group string) []string {
 	groups := slices.Clone(team.Groups)
 	if len(team.Patterns) > 0 { // each listed record counts towards one of these
 		for _, resource := range []model.Resource{model.ResourceMemory, model.ResourceEvents, model.ResourceEpisodes} {
-			for name := range v.Accounts.Ranked(resource) {
+			for name := range v.Usage.Ranked(resource) {
 				if team.Has(name) {
 					groups = append(groups, name)
 				}

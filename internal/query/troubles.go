@@ -17,11 +17,11 @@ type TroubleKey struct {
 	Kind  string
 }
 
-// OtherCauses is the Kind of a Trouble whose subscriptions have many rare causes.
+// OtherCauses is the Kind of a Cause whose subscriptions have many rare causes.
 const OtherCauses = "other"
 
-// Trouble lists the subscriptions that need attention for the same reason.
-type Trouble struct {
+// Cause lists the subscriptions that need attention for the same reason.
+type Cause struct {
 	TroubleKey
 
 	Names []string
@@ -33,17 +33,17 @@ type Trouble struct {
 }
 
 const (
-	// Described is how many subscriptions of one Trouble are in its First, and how many FailedRuns a Board has.
+	// Described is how many subscriptions of one Cause are in its First, and how many FailedRuns a Board has.
 	Described = 3
-	// causesShown is how many causes of one state have a Trouble of their own.
+	// causesShown is how many causes of one state have a Cause of their own.
 	causesShown = 8
 )
 
 // Troubles returns a group's subscriptions that are neither served nor in an ordinary handover, the most urgent first.
 // Its cost grows with their number.
-func (rd *Reader) Troubles(group string) []Trouble { return rd.troubles(rd.view(), group, rd.now()) }
+func (rd *Reader) Troubles(group string) []Cause { return rd.troubles(rd.view(), group, rd.now()) }
 
-func (rd *Reader) troubles(v *state.State, group string, now time.Time) []Trouble {
+func (rd *Reader) troubles(v *state.State, group string, now time.Time) []Cause {
 	byKey := troubleSet{}
 	for _, x := range v.Placements.Select(group, state.Unserved, state.Missing, state.Paused).From("") {
 		if status := health.OfPlacement(v, now, x); !x.Retired && needsAttention(&status) {
@@ -83,32 +83,32 @@ func troubledRuns(v *state.State, group string) map[string]bool {
 	return names
 }
 
-type troubleSet map[TroubleKey]*Trouble
+type troubleSet map[TroubleKey]*Cause
 
 func (set troubleSet) add(name string, s *health.Status) {
 	key := TroubleKey{s.State, state.TextKind(s.Cause, name)}
 	if set[key] == nil {
-		set[key] = &Trouble{TroubleKey: key, Since: s.Since}
+		set[key] = &Cause{TroubleKey: key, Since: s.Since}
 	}
-	set[key].join(&Trouble{Names: []string{name}, Since: s.Since, NeedsPerson: s.NeedsPerson})
+	set[key].join(&Cause{Names: []string{name}, Since: s.Since, NeedsPerson: s.NeedsPerson})
 }
 
-func (t *Trouble) join(other *Trouble) {
+func (t *Cause) join(other *Cause) {
 	t.Names = append(t.Names, other.Names...)
 	t.Since = model.Earlier(t.Since, other.Since)
 	t.NeedsPerson = t.NeedsPerson || other.NeedsPerson
 }
 
 // sorted returns the troubles by state, and then the largest first. It joins the smallest of a state with too many.
-func (set troubleSet) sorted() (all []Trouble) {
+func (set troubleSet) sorted() (all []Cause) {
 	for _, is := range health.States() {
-		var alike []Trouble
+		var alike []Cause
 		for key, t := range set {
 			if key.State == is {
 				alike = append(alike, *t)
 			}
 		}
-		slices.SortFunc(alike, func(a, b Trouble) int {
+		slices.SortFunc(alike, func(a, b Cause) int {
 			return cmp.Or(cmp.Compare(len(b.Names), len(a.Names)), cmp.Compare(a.Kind, b.Kind))
 		})
 		for i := causesShown; i < len(alike); i++ {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/failures"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -27,8 +28,8 @@ func (rd *Reader) unsettled(v *state.State, group string, now time.Time, counts 
 			return "the end of " + p.ID
 		case len(p.Drops) > 0: // it becomes an orphan after a timeout
 			return "a worker that reports " + p.Drops[0].Subscription
-		case !p.Gone() && len(p.Serves) > 0 && rd.lasted(p, now) < state.LeastProof:
-			return fmt.Sprintf("%s to send heartbeats for %s without a restart", p.ID, state.LeastProof)
+		case !p.Gone() && len(p.Serves) > 0 && rd.lasted(p, now) < failures.LeastProof:
+			return fmt.Sprintf("%s to send heartbeats for %s without a restart", p.ID, failures.LeastProof)
 		}
 	}
 	return ""

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/choice"
+	"github.com/coordsvc/coordsvc/internal/failures"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -136,7 +137,7 @@ func TestPlace_BalancingMovesTheWeightNearestToHalfOfTheGap(t *testing.T) {
 		crew.join("b", "s{1..6}")
 		crew.wait(choice.CalmAfter)
 		crew.settle()
-		crew.wait(state.LeastProof)
+		crew.wait(failures.LeastProof)
 		crew.weigh(map[string]int{"s1": c.s1, "s3": c.s3, "s5": c.s5})
 		crew.settle()
 		assert.Equal(t, c.kept, crew.list("a"), name)

@@ -57,7 +57,7 @@ func TestByteBudget_LimitsJournalAndWebhookMemory(t *testing.T) {
 		w.draft.Emit(model.EventPeerJoined, large)
 		w.draft.Close()
 	}
-	assert.InDelta(t, 4<<20, w.draft.Accounts.Total(model.ResourceEventBytes), 2*size)
+	assert.InDelta(t, 4<<20, w.draft.Usage.Total(model.ResourceEventBytes), 2*size)
 	assert.InDelta(t, 4<<20, w.draft.Deliveries.Bytes("e", "dead"), 2*size)
 	assert.InDelta(t, 8<<20, w.draft.Deliveries.Bytes("e", "pending"), 2*size, "with what was due when it filled up")
 }

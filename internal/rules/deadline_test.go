@@ -64,7 +64,7 @@ func TestShortenEndlessDrains_RepairsOnlyImpossibleDeadlines(t *testing.T) {
 	for stored, want := range map[time.Time]time.Time{year: year, newYear(2099): day, newYear(2600): day} {
 		w := newWorld(t, start, timeout)
 		require.NoError(t, w.draft.Load(drainingUntil(stored)))
-		w.draft.MarkAllDirty()
+		w.draft.EnqueueAll()
 		w.tick()
 		p := w.draft.Peers.Get(state.Name(model.DefaultGroup, "w"))
 		assert.Equal(t, []time.Time{want, want, stored}, []time.Time{

@@ -8,7 +8,7 @@
 //	notify      webhook deliveries, silences and open alarms
 //	audit       the audit, the token file's entries and logouts
 //
-// Placement imports takeover, and both import peers. The other three import no subject. The package share has
+// Placement imports takeover, and both import peers. The other three import no subject. The package quota has
 // the rule for the limits that all groups share.
 //
 // A rule validates first, and then changes its own record and emits its events. The write marks the affected records

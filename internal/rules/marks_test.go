@@ -9,15 +9,17 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/coordsvc/coordsvc/internal/choice"
+	"github.com/coordsvc/coordsvc/internal/failures"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-func (c *crew) unready(id string) bool { return c.draft.VersionFailing(c.peer(id)) }
+func (c *crew) unready(id string) bool { return choice.VersionFailing(&c.draft.State, c.peer(id)) }
 
 func (c *crew) rollout() *state.Rollout { return c.draft.Rollouts.Current(model.DefaultGroup) }
 
-func (c *crew) failing() bool { return c.draft.Placements.Doubts(c.rollout(), state.Damning) }
+func (c *crew) failing() bool { return c.draft.Placements.AnyMarks(c.rollout(), failures.Failing) }
 
 func (c *crew) marks(sub string) int {
 	if m := c.record(sub).Marks; m != nil {
@@ -29,7 +31,7 @@ func (c *crew) marks(sub string) int {
 // prove lets the run of s last until it has proved itself.
 func (c *crew) prove() {
 	owner := c.record("s").Owner.ID
-	c.wait(state.LeastProof)
+	c.wait(failures.LeastProof)
 	c.obey(owner)
 	require.Zero(c.t, c.record("s").Streak)
 }
@@ -118,7 +120,7 @@ func TestLacksContrast_WithoutOldWorkersARunOfTwoMinutesHasWorked(t *testing.T) 
 	}
 }
 
-func TestMarkRest_AKillerFailsItsVersionWithoutTheWaitFor20Seconds(t *testing.T) {
+func TestRest_PoisonFailsItsVersionWithoutTheWaitFor20Seconds(t *testing.T) {
 	t.Parallel()
 	for _, othersLast := range []bool{false, true} {
 		c := alone(t, "v1")
@@ -206,7 +208,7 @@ func TestPlace_AVersionFailsUntilItIsCleared(t *testing.T) {
 		"a repair": func(c *crew) {
 			c.wait(20 * time.Second)
 			c.settle()
-			c.wait(state.LeastProof - 1)
+			c.wait(failures.LeastProof - 1)
 			c.obey("new")
 			require.True(t, c.failing())
 			c.wait(1)
@@ -269,7 +271,7 @@ func TestJudgeVersion_ANewConfigIsNoMarkUntilItHasRun(t *testing.T) {
 	t.Parallel()
 	c := canary(t)
 	c.send("old", func(hb *model.Heartbeat) { hb.CanServe = []string{"u"} })
-	c.wait(state.LeastProof) // the run with the old config shows nothing about the new one
+	c.wait(failures.LeastProof) // the run with the old config shows nothing about the new one
 	c.put("s", "2")
 	c.settle()
 	c.failAndRetry()
@@ -323,7 +325,7 @@ func TestEndBackoffEarly_AFailingVersionEndsNoWait(t *testing.T) {
 	assert.True(t, c.record("u").BacksOff())
 }
 
-func TestFillWorker_AnOldWorkerDoesNotWakeWhatWaitsForTheNewVersion(t *testing.T) {
+func TestFillWorker_OldWorkerSkipsRetriesForTheNewVersion(t *testing.T) {
 	t.Parallel()
 	c := canary(t)
 	c.vanish("new")
@@ -337,10 +339,10 @@ func TestFillWorker_AnOldWorkerDoesNotWakeWhatWaitsForTheNewVersion(t *testing.T
 		d.PutPlacement(x.Name(), &x)
 		for range d.DirtyPlacements() { //nolint:revive // only the worker is to be queued
 		}
-		d.MarkWorker(c.peer("old").Name())
+		d.EnqueueWorker(c.peer("old").Name())
 		c.rules.Placement().Place(d)
 		assert.True(t, c.record("s").Retired)
-		d.MarkPlacement(x.Name())
+		d.EnqueuePlacement(x.Name())
 		return nil
 	}))
 	c.wait(time.Second)

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/choice"
+	"github.com/coordsvc/coordsvc/internal/failures"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules/placement"
 	"github.com/coordsvc/coordsvc/internal/state"
@@ -144,7 +145,7 @@ func TestMarkAllDirty_PlacesAMemberThatTheLastLeaderOnlyStored(t *testing.T) {
 		c.storeMember(d, model.Member{Subscription: "t-2"})
 		for range d.DirtyPlacements() { //nolint:revive // the queue is lost with its leader
 		}
-		d.MarkAllDirty()
+		d.EnqueueAll()
 		return nil
 	}))
 	assert.NotNil(t, c.record("t-2"))
@@ -178,7 +179,7 @@ func TestRelax_ARemovalMovesNoOtherMemberUnlessTheLoadsAreFarApart(t *testing.T)
 		c.put("t-"+strconv.Itoa(i), "")
 	}
 	c.obey("a", "b")
-	c.wait(state.LeastProof)
+	c.wait(failures.LeastProof)
 	for i, sub := range c.list("b") {
 		c.drop(sub)
 		c.obey("b")

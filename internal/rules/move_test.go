@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/choice"
+	"github.com/coordsvc/coordsvc/internal/failures"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -26,12 +27,12 @@ func TestMove_BalancingMovesOthersAndLeavesThePinnedAlone(t *testing.T) {
 	c.join("b", "s{1..4}")
 	c.wait(choice.CalmAfter)
 	c.settle()
-	c.wait(state.LeastProof)
+	c.wait(failures.LeastProof)
 	require.Equal(t, []string{"s1", "s3"}, c.list("a"))
 	require.NoError(t, c.move("s2", "b"), "it stays where it is")
 	require.NoError(t, c.move("s1", ""))
 	c.settle()
-	c.wait(state.LeastProof)
+	c.wait(failures.LeastProof)
 	c.settle()
 	assert.Equal(t, []string{"s1", "s2"}, c.list("b"))
 	require.NoError(t, c.move("s3", "b"))
@@ -40,7 +41,7 @@ func TestMove_BalancingMovesOthersAndLeavesThePinnedAlone(t *testing.T) {
 	assert.Empty(t, c.list("a"))
 	assert.Equal(t, "by an operator", c.draft.Runs.Of(model.DefaultGroup, "s3")[0].Detail)
 
-	c.wait(state.LeastProof)
+	c.wait(failures.LeastProof)
 	c.edit(model.RemedyResume, "s3")
 	c.settle()
 	assert.Equal(t, []string{"s3"}, c.list("a"))

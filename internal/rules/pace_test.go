@@ -121,5 +121,5 @@ func TestFull_NoRecordOfALargeEntryOutgrowsAUsualEntry(t *testing.T) {
 		require.NoError(t, err)
 	}
 	assert.Greater(t, len(d.Close()), state.MostRecords)
-	assert.Less(t, d.Accounts.Total(model.ResourceEventBytes), state.MostBytes/2, "even before it is compressed")
+	assert.Less(t, d.Usage.Total(model.ResourceEventBytes), state.MostBytes/2, "even before it is compressed")
 }

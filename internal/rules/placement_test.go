@@ -12,6 +12,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/coordsvc/coordsvc/internal/choice"
+	"github.com/coordsvc/coordsvc/internal/failures"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/ranges"
 	"github.com/coordsvc/coordsvc/internal/state"
@@ -352,7 +353,7 @@ func TestPlace_BalancesAsEvenlyAsCanServeAllows(t *testing.T) {
 		c.wait(choice.CalmAfter)
 		for range 20 {
 			c.obey(ids...)
-			c.wait(state.LeastProof / 2)
+			c.wait(failures.LeastProof / 2)
 		}
 		for _, x := range c.draft.Placements.All() {
 			for _, id := range ids {

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/coordsvc/coordsvc/internal/failures"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -95,7 +96,7 @@ func TestWakeIfOutageEnded_WaitsForTheProofIfAnotherHasFailedMeanwhile(t *testin
 	c := retryAmongThree(t, 0)
 	c.wait(1)
 	c.fail("a", "v")
-	c.wait(state.LeastProof - 2)
+	c.wait(failures.LeastProof - 2)
 	c.obey("a")
 	require.False(t, c.woken("u"))
 	c.wait(1)
@@ -129,7 +130,7 @@ func TestReportBadRuns_EmitsTheFirstThreeAndThenOneAMinute(t *testing.T) {
 	assert.Greater(t, len(reported), 8)
 }
 
-func TestFollowReport_ForgetsTheErrorAfterTenHealthyMinutes(t *testing.T) {
+func TestUpdatePhaseFromHeartbeat_ForgetsTheErrorAfterTenHealthyMinutes(t *testing.T) {
 	t.Parallel()
 	c := alone(t, "")
 	c.failAndRetry()

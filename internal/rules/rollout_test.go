@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/coordsvc/coordsvc/internal/failures"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -25,7 +26,7 @@ func TestFollowRollout_BeginsAndEnds(t *testing.T) {
 	t.Parallel()
 	const running, complete, abandoned = "[v1] to v2: ", "[v1] to v2: complete", "[v1] to v2: abandoned"
 	surge := func(c *crew) { c.joinAs("v2", "b", "s") }
-	work := func(c *crew) { c.settle(); c.wait(gatherFor); c.settle(); c.wait(state.LeastProof) }
+	work := func(c *crew) { c.settle(); c.wait(gatherFor); c.settle(); c.wait(failures.LeastProof) }
 	for name, tc := range map[string]struct {
 		play func(*crew)
 		want []string
@@ -35,7 +36,7 @@ func TestFollowRollout_BeginsAndEnds(t *testing.T) {
 		"a canary":          {func(c *crew) { surge(c); c.wait(time.Hour) }, []string{running}},
 		"a surge":           {func(c *crew) { surge(c); c.finish("a"); work(c) }, []string{complete}},
 		"its run is too young": {
-			func(c *crew) { surge(c); c.finish("a"); c.settle(); c.wait(state.LeastProof - 1) }, []string{running},
+			func(c *crew) { surge(c); c.finish("a"); c.settle(); c.wait(failures.LeastProof - 1) }, []string{running},
 		},
 		"stop, then start":  {func(c *crew) { c.finish("a"); surge(c); work(c) }, []string{complete}},
 		"under the same id": {func(c *crew) { c.joinAs("v2", "a", "s"); work(c) }, []string{complete}},
@@ -106,7 +107,7 @@ func TestEndRollout_KeepsTheNewestWithTheirFigures(t *testing.T) {
 		c.finish(last)
 		c.wait(3 * time.Second)
 		c.settle()
-		c.wait(state.LeastProof)
+		c.wait(failures.LeastProof)
 		last = next
 	}
 	all := slices.Collect(c.draft.Rollouts.Of(model.DefaultGroup))
@@ -130,7 +131,7 @@ func TestUnrecordedRollout_ContinuesThatOfAReleasedLeader(t *testing.T) {
 	c := canary(t)
 	require.NoError(t, c.entry(func(d *state.Draft) error { d.ForgetRollout(c.rollout()); return nil }))
 	for range 2 {
-		require.NoError(t, c.entry(func(d *state.Draft) error { d.MarkAllDirty(); return nil }))
+		require.NoError(t, c.entry(func(d *state.Draft) error { d.EnqueueAll(); return nil }))
 		assert.Equal(t, []string{"[v1] to v2: "}, c.rollouts())
 	}
 }
@@ -140,6 +141,6 @@ func TestUnrecordedRollout_LeavesTheCurrentOneAlone(t *testing.T) {
 	c := badCanary(t)
 	c.vanish("new")
 	c.joinAs("v2", "new", "s")
-	require.NoError(t, c.entry(func(d *state.Draft) error { d.MarkAllDirty(); return nil }))
+	require.NoError(t, c.entry(func(d *state.Draft) error { d.EnqueueAll(); return nil }))
 	assert.True(t, c.failing())
 }

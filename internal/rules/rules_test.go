@@ -165,7 +165,7 @@ func TestMarkAllDirty_NewLeaderFinishesQueuedWork(t *testing.T) {
 	w.draft = next
 	w.tick()
 	assert.Empty(t, w.says())
-	w.draft.MarkAllDirty()
+	w.draft.EnqueueAll()
 	w.tick()
 	assert.Equal(t, []string{"orphan.resolved a taken_over [s]"}, w.says())
 }

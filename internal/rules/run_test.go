@@ -152,7 +152,7 @@ func TestForgetRuns_KeepsTheNewestRunsOfEachSubscription(t *testing.T) {
 	require.Len(t, runs, state.RunsKept)
 	assert.Equal(t, c.draft.Number, runs[0].Token)
 	assert.Len(t, c.draft.Runs.Of(model.DefaultGroup, "quiet"), 1)
-	assert.LessOrEqual(t, c.draft.Accounts.Total(model.ResourceRuns), state.RunsKept+3)
+	assert.LessOrEqual(t, c.draft.Usage.Total(model.ResourceRuns), state.RunsKept+3)
 }
 
 func TestForgetRuns_DropsTheOldestBeyondTheLimit(t *testing.T) {
@@ -168,7 +168,7 @@ func TestForgetRuns_DropsTheOldestBeyondTheLimit(t *testing.T) {
 		}
 		d.Close()
 	}
-	assert.Equal(t, keptRuns, d.Accounts.Total(model.ResourceRuns))
+	assert.Equal(t, keptRuns, d.Usage.Total(model.ResourceRuns))
 	assert.Empty(t, d.Runs.Of("g", "first of 0"))
 	assert.Len(t, d.Runs.Of("g", "first of 1"), 1)
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/coordsvc/coordsvc/internal/failures"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -138,7 +139,7 @@ func TestPlace_KeepsTheRestAndTheWaitOfAReleasedRecord(t *testing.T) {
 		stored := &state.Placement{
 			Group: model.DefaultGroup, Subscription: "s", Phase: model.PhaseFree,
 			Waits:   state.Waits{NotBefore: c.now.Add(time.Minute)},
-			Trouble: state.Trouble{Resting: resting, Failures: 7},
+			History: failures.History{Resting: resting, Failures: 7},
 		}
 		require.NoError(t, c.entry(func(d *state.Draft) error { d.PutPlacement(stored.Name(), stored); return nil }))
 		c.obey("a")

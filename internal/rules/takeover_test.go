@@ -273,7 +273,7 @@ func TestUpdateConflicts_EndsWhenTheGroupBecomesShared(t *testing.T) {
 	w.beats(0, "b", 1, "s")
 	assert.Equal(t, 1, w.draft.Conflicts.Len())
 	w.rules.Default.Shared = true
-	w.draft.MarkAllDirty() // as a new term does
+	w.draft.EnqueueAll() // as a new term does
 	w.tick()
 	assert.Zero(t, w.draft.Conflicts.Len())
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/coordsvc/coordsvc/internal/failures"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -15,7 +16,7 @@ func TestTryNewVersion_WaitsLongerAfterEachMarkOfAFailingVersion(t *testing.T) {
 	t.Parallel()
 	c := badCanary(t)
 	for _, seconds := range []int{30, 50, 100, 200, 400, 600, 600} {
-		c.wait(time.Duration(seconds)*time.Second - state.LeastProof - 1)
+		c.wait(time.Duration(seconds)*time.Second - failures.LeastProof - 1)
 		require.Equal(t, []string{"s"}, c.list("old"), seconds)
 		c.wait(1)
 		c.settle()
@@ -26,7 +27,7 @@ func TestTryNewVersion_WaitsLongerAfterEachMarkOfAFailingVersion(t *testing.T) {
 func TestNeedsSecondTry_OnlyTheThirdTryWaitsForAFullContrast(t *testing.T) {
 	t.Parallel()
 	c := canary(t)
-	for _, onOld := range []time.Duration{state.LeastProof, time.Minute} {
+	for _, onOld := range []time.Duration{failures.LeastProof, time.Minute} {
 		c.wait(30 * time.Second)
 		c.fail("new", "s")
 		c.obey("old")
@@ -82,7 +83,7 @@ func badCanaryOfTwo(t *testing.T) *crew {
 func TestTryNewVersion_AFailingVersionDelaysWhatHasFailedThereOnlyOnce(t *testing.T) {
 	t.Parallel()
 	c := badCanaryOfTwo(t)
-	c.change("s", func(x *state.Placement) { x.PinnedTo = "old" }) // so the scout brings no result
+	c.change("s", func(x *state.Placement) { x.PinnedTo = "old" }) // so the probe brings no result
 	c.wait(30*time.Second + 10*time.Minute - 1)
 	c.obey("old")
 	require.Contains(t, c.list("old"), "u")
@@ -90,8 +91,8 @@ func TestTryNewVersion_AFailingVersionDelaysWhatHasFailedThereOnlyOnce(t *testin
 	assert.Equal(t, "new", c.record("u").Next)
 }
 
-// scouting returns a crew in which s and u have one mark each. s has just begun its try, and u waits on "old".
-func scouting(t *testing.T) *crew {
+// probing returns a crew in which s and u have one mark each. s has just begun its try, and u waits on "old".
+func probing(t *testing.T) *crew {
 	t.Helper()
 	c := canary(t)
 	c.fail("new", "s")
@@ -104,9 +105,9 @@ func scouting(t *testing.T) *crew {
 	return c
 }
 
-func TestScoutWait_OnlyTheScoutTriesAPausedVersionUntilItWorksThere(t *testing.T) {
+func TestProbeWait_OnlyTheProbeTriesAPausedVersionUntilItWorksThere(t *testing.T) {
 	t.Parallel()
-	c := scouting(t)
+	c := probing(t)
 	for _, wait := range []time.Duration{0, 20 * time.Second} {
 		c.fail("new", "s")
 		c.obey("old")
@@ -122,10 +123,10 @@ func TestScoutWait_OnlyTheScoutTriesAPausedVersionUntilItWorksThere(t *testing.T
 	assert.Equal(t, "new", c.record("u").Next)
 }
 
-func TestScoutWait_ASlowScoutDelaysThePauseOnlyByAProof(t *testing.T) {
+func TestProbeWait_ASlowProbeDelaysThePauseOnlyByAProof(t *testing.T) {
 	t.Parallel()
-	c := scouting(t)
-	c.wait(state.LeastProof - 1)
+	c := probing(t)
+	c.wait(failures.LeastProof - 1)
 	require.Empty(t, c.record("u").Next)
 	c.wait(1)
 	require.Equal(t, 1, c.marks("s"))

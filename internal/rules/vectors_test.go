@@ -75,7 +75,7 @@ func (w *world) entry(change func(d *state.Draft) error) error {
 	for key, value := range w.draft.Close() {
 		w.size += len(key) + len(value)
 	}
-	if emitted := w.draft.Events.Get(state.EventName(w.draft.Number)); emitted != nil && len(w.draft.Emitted()) > 0 {
+	if emitted := w.draft.Events.Get(state.SortableUint(w.draft.Number)); emitted != nil && len(w.draft.Emitted()) > 0 {
 		for _, e := range emitted.Events {
 			var event model.Event
 			require.NoError(w.t, json.Unmarshal(e.JSON, &event))

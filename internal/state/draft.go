@@ -88,8 +88,8 @@ type sideEffects struct {
 	TimeoutsOfRemoved map[string]time.Time
 	// StepResults are those that this ledger entry stores.
 	StepResults []StepResults
-	// Trimmed has an account for each time that it lost history to make room.
-	Trimmed []model.Account
+	// Trimmed has a key for each time that a group lost history to make room.
+	Trimmed []model.UsageKey
 	// Audited are the records that the ledger entry adds to the audit.
 	Audited []*AuditRecord
 }

@@ -49,9 +49,9 @@ func (d *Draft) DirtyPeers() iter.Seq[DirtyPeer] {
 // cause a write, and the writes of one step must fit into one ledger entry.
 const maxChangedAtOnce = 20
 
-// MarkPeer queues a changed peer, so that the rules update the records that depend on it. Pass in changed the
+// EnqueuePeer queues a changed peer, so that the rules update the records that depend on it. Pass in changed the
 // subscriptions that the peer has started or stopped serving.
-func (d *Draft) MarkPeer(name string, changed []string) {
+func (d *Draft) EnqueuePeer(name string, changed []string) {
 	for len(changed) > maxChangedAtOnce {
 		d.dirtyPeers = append(d.dirtyPeers, DirtyPeer{name, changed[:maxChangedAtOnce]})
 		changed = changed[maxChangedAtOnce:]
@@ -80,38 +80,38 @@ func (d *Draft) DirtyOrphans() iter.Seq2[string, func(subscription string) bool]
 	}
 }
 
-// MarkAllDirty queues every record that may need evaluating. A new leader calls it, because the previous leader's
+// EnqueueAll queues every record that may need evaluating. A new leader calls it, because the previous leader's
 // queues were only in memory.
-func (d *Draft) MarkAllDirty() {
-	d.markAllPlacements()
+func (d *Draft) EnqueueAll() {
+	d.enqueueAllPlacements()
 	for _, a := range d.Assignments.All() {
 		if a.Open() {
-			d.MarkPeer(Name(a.Group, a.Target), nil)
+			d.EnqueuePeer(Name(a.Group, a.Target), nil)
 		}
 	}
 	for _, r := range d.Directives.All() {
-		d.MarkPeer(Name(r.Group, r.ID), nil)
+		d.EnqueuePeer(Name(r.Group, r.ID), nil)
 	}
 	for _, w := range d.Withheld.All() {
 		if w.Parsed.Data.InstanceID != "" {
-			d.MarkPeer(w.Peer(), nil)
+			d.EnqueuePeer(w.Peer(), nil)
 		}
 	}
 	for name, peers := range d.Peers.Counters(d.Peers.subscriptionCounts) {
 		if group, sub, _ := strings.Cut(name, sep); peers > 1 {
-			d.MarkPeer(Name(group, ""), []string{sub})
+			d.EnqueuePeer(Name(group, ""), []string{sub})
 		}
 	}
 	for _, c := range d.Conflicts.All() {
-		d.MarkPeer(Name(c.Group, ""), []string{c.Subscription})
+		d.EnqueuePeer(Name(c.Group, ""), []string{c.Subscription})
 	}
 	for name, c := range d.Claims.All() {
 		if c.Active() {
 			d.dirtyClaims.Insert(name)
 		}
 	}
-	d.markAlarmedPeers()
-	d.markAlarmedCheckpoints()
+	d.enqueueAlarmedPeers()
+	d.enqueueAlarmedCheckpoints()
 	restored := d.Terms.FollowsRestore()
 	for name, p := range d.Peers.All() {
 		if restored {
@@ -121,7 +121,7 @@ func (d *Draft) MarkAllDirty() {
 			d.dirtyOrphans.Insert(name)
 		}
 		if p.HasOrphans() || p.Overdue || p.Stuck != nil { // a released leader has stored no alarm for it
-			d.MarkPeer(name, nil)
+			d.EnqueuePeer(name, nil)
 		}
 	}
 }

@@ -108,13 +108,13 @@ func newEvents() Events {
 	return t
 }
 
-// EventName pads a number to 20 digits, so that such names sort in numeric order. The events of a ledger entry are
-// stored under the EventName of its number.
-func EventName(number uint64) string { return padded(number, 20) }
+// SortableUint pads a number to 20 digits, so that such names sort in numeric order. The events of a ledger entry are
+// stored under the SortableUint of its number.
+func SortableUint(number uint64) string { return padded(number, 20) }
 
-// EventNumber parses a name that EventName returned.
+// EventNumber parses a name that SortableUint returned.
 func EventNumber(name string) uint64 {
-	n, _ := strconv.ParseUint(name, 10, 64) // EventName wrote a valid number
+	n, _ := strconv.ParseUint(name, 10, 64) // SortableUint wrote a valid number
 	return n
 }
 
@@ -166,5 +166,5 @@ func (d *Draft) Emit(t model.EventType, data model.EventData) {
 
 // recordEvents adds the emitted events to the journal.
 func (d *Draft) recordEvents(events []Event) {
-	put(d, &d.Events.Table, EventName(d.Number), &EntryEvents{events})
+	put(d, &d.Events.Table, SortableUint(d.Number), &EntryEvents{events})
 }

@@ -52,7 +52,7 @@ func (s *State) CutSince(entry uint64) bool { return entry <= s.JournalCuts.newe
 // groups, it asks for all.
 func (s *State) HasEventsSince(entry uint64, groups ...string) bool {
 	if !s.CutSince(entry) { // a released leader records no cut, and neither does a restore
-		return s.Events.Get(EventName(entry)) != nil
+		return s.Events.Get(SortableUint(entry)) != nil
 	}
 	mayHaveLost := func(group string) bool {
 		oldest := s.Events.History().OldestOf(group)

@@ -103,7 +103,7 @@ func (s EventSelection) Entries(from uint64, oldestFirst bool) iter.Seq2[uint64,
 	return func(yield func(uint64, []Event) bool) {
 		var cursors []eventCursor // the nearest is last
 		advance := func(in *table.Span, to uint64) {
-			if name, found := seek(*in, EventName(to)); found {
+			if name, found := seek(*in, SortableUint(to)); found {
 				next := eventCursor{in, EventNumber(name)}
 				at, _ := slices.BinarySearchFunc(cursors, next, func(a, b eventCursor) int {
 					return step * cmp.Compare(b.number, a.number)
@@ -121,7 +121,7 @@ func (s EventSelection) Entries(from uint64, oldestFirst bool) iter.Seq2[uint64,
 			if c.number < s.first || c.number >= s.end {
 				return
 			}
-			if c.number != yielded && !yield(c.number, s.table.Get(EventName(c.number)).Events) {
+			if c.number != yielded && !yield(c.number, s.table.Get(SortableUint(c.number)).Events) {
 				return
 			}
 			yielded = c.number

@@ -14,7 +14,7 @@ import (
 
 // timeKey formats a time so that the strings sort chronologically. All times before 1970 share the lowest key, and all
 // after 2262 the highest.
-func timeKey(at time.Time) string { return EventName(unixNano(at)) }
+func timeKey(at time.Time) string { return SortableUint(unixNano(at)) }
 
 // unixNano is like time.Time.UnixNano, but saturates where that wraps around.
 func unixNano(at time.Time) uint64 { return uint64(max(0, at.Sub(time.Unix(0, 0)))) }

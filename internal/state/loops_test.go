@@ -46,9 +46,9 @@ func TestConsume_StopsIfTheCallerKeepsTheElement(t *testing.T) {
 func TestDirtyQueues_TerminateIfARuleRequeuesItsRecord(t *testing.T) {
 	t.Parallel()
 	d, steps := openDraft(), 0
-	d.MarkPeer("a", nil)
+	d.EnqueuePeer("a", nil)
 	for m := range d.DirtyPeers() {
-		d.MarkPeer(m.Name, nil)
+		d.EnqueuePeer(m.Name, nil)
 		steps++
 	}
 	d.dirtyClaims.Insert("a")

@@ -44,7 +44,7 @@ func PeerName(k model.PeerKey) string { return Name(k.Group, k.InstanceID) }
 func LastPart(name string) string { return name[strings.LastIndex(name, sep)+1:] }
 
 // descending formats a number for a key so that the largest sorts first. fromDescending is its inverse.
-func descending(n uint64) string { return EventName(math.MaxUint64 - n) }
+func descending(n uint64) string { return SortableUint(math.MaxUint64 - n) }
 
 func fromDescending(key string) uint64 { return math.MaxUint64 - EventNumber(key) }
 

@@ -150,6 +150,6 @@ func (d *Draft) recordUnsent() {
 		unsent.Topics = nil // as after a load
 	}
 	if len(unsent.To) > 0 {
-		put(d, &d.Unsent.Table, EventName(d.Number), &unsent)
+		put(d, &d.Unsent.Table, SortableUint(d.Number), &unsent)
 	}
 }

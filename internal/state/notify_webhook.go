@@ -42,7 +42,7 @@ type Webhook struct {
 	OfTeam bool `json:"of_team,omitempty"`
 }
 
-// Owner returns the group whose account and audit have a team's webhook, and "" for any other webhook.
+// Owner returns the group whose usage and audit have a team's webhook, and "" for any other webhook.
 func (w *Webhook) Owner() string {
 	if w == nil || !w.OfTeam || len(w.Groups) == 0 {
 		return ""

@@ -107,9 +107,9 @@ func (t *PeerAlarms) Due(now time.Time) iter.Seq[*PeerAlarm] { return due(&t.Tab
 // PutPeerAlarm writes an alarm's record; nil removes it.
 func (d *Draft) PutPeerAlarm(name string, a *PeerAlarm) { put(d, &d.PeerAlarms.Table, name, a) }
 
-// markAlarmedPeers queues the peers that have an alarm's record, in one group or in all.
-func (d *Draft) markAlarmedPeers(group ...string) {
+// enqueueAlarmedPeers queues the peers that have an alarm's record, in one group or in all.
+func (d *Draft) enqueueAlarmedPeers(group ...string) {
 	for _, a := range d.PeerAlarms.All(group...) {
-		d.MarkPeer(Name(a.Group, a.InstanceID), nil)
+		d.EnqueuePeer(Name(a.Group, a.InstanceID), nil)
 	}
 }

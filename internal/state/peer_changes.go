@@ -21,16 +21,16 @@ func (d *Draft) replacePeer(name string, p *Peer) {
 		d.changedReplies = append(d.changedReplies, name)
 	}
 	old, p = narrowToChanged(old, p)
-	d.markClaims(name, old, p)
+	d.enqueueClaims(name, old, p)
 	changed := difference(old.served(), p.served())
-	d.MarkPeer(name, changed)
+	d.EnqueuePeer(name, changed)
 	reportOnly := onlyReportChanged(old, p)
 	orphaned := slices.Concat(old.orphaned(), p.orphaned())
 	dropped := slices.Concat(old.dropped(), p.dropped())
 	if reportOnly {
 		dropped = difference(old.dropped(), p.dropped())
 	}
-	d.markPlacements(name, old, p, slices.Concat(changed, orphaned, dropped), reportOnly)
+	d.enqueuePlacements(name, old, p, slices.Concat(changed, orphaned, dropped), reportOnly)
 	group := cmp.Or(p, old).Group
 	if old.episodeRef().Episode != nil || p.episodeRef().Episode != nil {
 		d.takeoverGroups = append(d.takeoverGroups, group)
@@ -78,9 +78,9 @@ func onlyReportChanged(old, p *Peer) bool {
 	return reflect.DeepEqual(old, &withOldReport)
 }
 
-// markClaims queues the active claims that a change of a peer may affect. These are the peer's own claims, and the
+// enqueueClaims queues the active claims that a change of a peer may affect. These are the peer's own claims, and the
 // claims on its subscriptions and orphans.
-func (d *Draft) markClaims(name string, old, p *Peer) {
+func (d *Draft) enqueueClaims(name string, old, p *Peer) {
 	if d.Claims.Active() == 0 {
 		return
 	}

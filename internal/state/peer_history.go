@@ -82,7 +82,7 @@ func newPastEpisodes() PastEpisodes {
 // PutPast adds an ended episode to the history.
 func (d *Draft) PutPast(p *PastEpisode) {
 	d.idsIssued++
-	put(d, &d.Past.Table, Name(EventName(d.Number), EventName(uint64(d.idsIssued))), p)
+	put(d, &d.Past.Table, Name(SortableUint(d.Number), SortableUint(uint64(d.idsIssued))), p)
 }
 
 // History returns the records by age and group.

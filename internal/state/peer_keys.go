@@ -56,7 +56,7 @@ func (p *Peer) leavingKeys(keys *table.Keys) {
 	if p.Status == model.StatusTerminated {
 		end = p.Since
 	}
-	latestFirst := EventName(math.MaxUint64 - unixNano(end))
+	latestFirst := SortableUint(math.MaxUint64 - unixNano(end))
 	for _, sub := range p.mayRun() {
 		keys.Add(p.Group, sub, string(p.Status), latestFirst)
 	}

@@ -222,7 +222,7 @@ func oldestFirst(in table.Span, read func(string) (string, OrphanRef)) List[Orph
 	const digits = 20
 	flip := func(sortKey string) string {
 		number, n, _ := strings.Cut(sortKey, "-")
-		return EventName(math.MaxUint64-EventNumber(number)) + "-" + n
+		return SortableUint(math.MaxUint64-EventNumber(number)) + "-" + n
 	}
 	return List[OrphanRef]{in.Count(), func(from string) iter.Seq2[string, OrphanRef] {
 		return func(yield func(string, OrphanRef) bool) {

@@ -132,7 +132,7 @@ func (t *Peers) DrainExpired(now time.Time) iter.Seq[*Peer] {
 
 // DrainingBeyond yields the draining peers whose deadline is at or after the given time.
 func (t *Peers) DrainingBeyond(at time.Time) iter.Seq[*Peer] {
-	return recordsBetween(&t.Table, t.byDeadline, timeKey(at), EventName(math.MaxUint64))
+	return recordsBetween(&t.Table, t.byDeadline, timeKey(at), SortableUint(math.MaxUint64))
 }
 
 // OldestRemovable returns the peer that left longest ago and may be deleted, or nil. Such a peer has stopped, and has

@@ -6,14 +6,12 @@ import (
 	"strings"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/failures"
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// Process identifies one process of a worker. After a restart under the same id, the worker is a different owner.
-type Process struct {
-	ID          string `json:"id"`
-	Incarnation string `json:"incarnation"`
-}
+// Process identifies one process of a worker.
+type Process = model.Process
 
 // Placement records which worker owns a subscription that should run, and why it has no owner if it has none. The table
 // of its phases and transitions is in rules/placement/doc.go.
@@ -30,7 +28,7 @@ type Placement struct {
 	Handover
 	Balancing
 	Waits
-	Trouble
+	failures.History
 	Membership
 	Alarm
 
@@ -119,45 +117,6 @@ type Waits struct {
 	Pause *Pause `json:"pause,omitempty"`
 	// PastPauses are the last few pauses that have ended, oldest first. A timeline tells them from outages.
 	PastPauses []Period `json:"past_pauses,omitempty"`
-}
-
-// Trouble has a subscription's recent bad runs, and what the rules have concluded from them.
-type Trouble struct {
-	// BadRuns lists the most recent runs that failed or crashed, oldest first. While Streak is 0, the rules drop each
-	// one LoopWindow after it ended.
-	BadRuns []BadRun `json:"bad_runs,omitempty"`
-	// Losses is a copy of the newest crashes in BadRuns. Version e4b7771 of coordsvc reads this field instead of
-	// BadRuns. PutPlacement sets it.
-	Losses []BadRun `json:"losses,omitempty"`
-	// Streak counts the bad runs since the last run that proved healthy. They are the last elements of BadRuns. See
-	// rules/placement/streak.go.
-	Streak int `json:"streak,omitempty"`
-	// FirstFailing is only for a released leader: see placement_released.go.
-	FirstFailing *string `json:"first_failing,omitempty"`
-	// Marks is set while the subscription's bad runs count against the new version of the group's rollout.
-	Marks *Marks `json:"marks,omitempty"`
-	// Exempt is true if the current streak is not the fault of a new version. Read it with ExemptIn.
-	Exempt bool `json:"exempt,omitempty"`
-	// Failures counts the handler's consecutive failures. Each one doubles the wait before the next grant. A run that
-	// proves healthy or lasts a minute resets the count. So does the recovery of a subscription with the same cause.
-	Failures int `json:"failures,omitempty"`
-	// RetryingSince is the first failure since a run proved healthy or lasted a minute, or zero.
-	RetryingSince time.Time `json:"retrying_since,omitzero"`
-	// SignAt is when a serving retry suggests that the cause has ended. It is zero once the rules have looked.
-	SignAt time.Time `json:"sign_at,omitzero"`
-	// ReportedAt is when a bad run was last in the event run.failed.
-	ReportedAt time.Time `json:"reported_at,omitzero"`
-	// FailedOn and Failure are the instance id and the reason of the newest failure, for operators.
-	FailedOn string `json:"failed_on,omitempty"`
-	Failure  string `json:"failure,omitempty"`
-	// RestCount is how many times in a row the subscription has rested after crashes: see choice.Rest.
-	RestCount int `json:"rests,omitempty"`
-	// Resting is true while the subscription rests, because it may have crashed several owners. No worker gets it
-	// before NotBefore.
-	Resting bool `json:"resting,omitempty"`
-	// Crashed is true if the last owner disappeared without announcing a shutdown. It is cleared when the subscription
-	// gets a new owner.
-	Crashed bool `json:"crashed,omitempty"`
 }
 
 // Membership says whether a subscription should still run, and with which config.

@@ -25,11 +25,11 @@ type placementQueues struct {
 	// dirtyRuns names the records of ended runs to check for deletion, because newer runs may have replaced those runs.
 	dirtyRuns    tree.Set
 	fleetChanges []FleetChange
-	// groupChecks has the times and groups of MarkGroupAt. nextCheck has the same keys by group.
+	// groupChecks has the times and groups of EnqueueGroupAt. nextCheck has the same keys by group.
 	groupChecks tree.Set
 	nextCheck   map[string]string
-	// unshown has the names of SetUnshown by group.
-	unshown map[string]string
+	// rolloutCursor has the names of SetRolloutCursor by group.
+	rolloutCursor map[string]string
 	// lastSuccess has the times of NoteSuccess by group.
 	lastSuccess map[string]time.Time
 	// recoveries has the group and the start of each streak whose subscription works again.
@@ -44,9 +44,9 @@ type placementQueues struct {
 	turnLeft int
 }
 
-// markPlacements queues the subscriptions and workers that placement must evaluate again after a peer has changed. The
+// enqueuePlacements queues the subscriptions and workers that placement must evaluate again after a peer has changed. The
 // parameter changed lists the subscriptions that the peer has started, stopped or orphaned.
-func (d *Draft) markPlacements(name string, old, p *Peer, changed []string, reportOnly bool) {
+func (d *Draft) enqueuePlacements(name string, old, p *Peer, changed []string, reportOnly bool) {
 	group := cmp.Or(p, old).Group
 	change := FleetChange{Group: group, Before: old, After: p}
 	joined := change.Joined()
@@ -69,7 +69,7 @@ func (d *Draft) markPlacements(name string, old, p *Peer, changed []string, repo
 	if d.Placements.CountIn(group, "") == 0 {
 		return
 	}
-	d.markReserved(name)
+	d.enqueueReserved(name)
 	if joined { // a process that seemed to have crashed may be back
 		for crashed := range d.Placements.KeysUnder(d.Placements.byCrashedProcess, group, p.ID, p.Incarnation) {
 			d.dirtyPlacements.Insert(crashed)
@@ -77,7 +77,7 @@ func (d *Draft) markPlacements(name string, old, p *Peer, changed []string, repo
 	}
 	changed = slices.Concat(changed, old.pending(), p.pending())
 	if reportOnly {
-		d.markUnsettled(p)
+		d.enqueueUnsettled(p)
 		changed = slices.Concat(changed, difference(old.Reported, p.Reported), difference(old.refused(), p.refused()))
 	} else {
 		for placement := range d.Placements.KeysUnder(d.Placements.byOwner, Parts(name)...) {
@@ -85,11 +85,11 @@ func (d *Draft) markPlacements(name string, old, p *Peer, changed []string, repo
 		}
 		changed = slices.Concat(changed, old.reportedForPlacement(), p.reportedForPlacement())
 	}
-	d.markSubscriptions(group, changed, p)
+	d.enqueueSubscriptions(group, changed, p)
 }
 
-// markUnsettled queues a worker's subscriptions that are starting or stopping, or whose run has yet to prove healthy.
-func (d *Draft) markUnsettled(p *Peer) {
+// enqueueUnsettled queues a worker's subscriptions that are starting or stopping, or whose run has yet to prove healthy.
+func (d *Draft) enqueueUnsettled(p *Peer) {
 	for key := range d.Placements.KeysUnder(d.Placements.byUnconfirmed, p.Group, p.ID) {
 		d.dirtyPlacements.Insert(Name(p.Group, LastPart(key)))
 	}
@@ -98,8 +98,8 @@ func (d *Draft) markUnsettled(p *Peer) {
 	}
 }
 
-// markReserved queues the subscriptions that wait for the given worker to have room, or to have prepared them.
-func (d *Draft) markReserved(worker string) {
+// enqueueReserved queues the subscriptions that wait for the given worker to have room, or to have prepared them.
+func (d *Draft) enqueueReserved(worker string) {
 	for name := range d.Placements.KeysUnder(d.Placements.byReservation, Parts(worker)...) {
 		d.dirtyPlacements.Insert(name)
 	}
@@ -113,21 +113,21 @@ func (p *Peer) reportedForPlacement() []string {
 	return nil
 }
 
-// markAllPlacements queues every placement for evaluation after a failover. The previous leader may have been an old
+// enqueueAllPlacements queues every placement for evaluation after a failover. The previous leader may have been an old
 // version, which does not maintain placements.
-func (d *Draft) markAllPlacements() {
+func (d *Draft) enqueueAllPlacements() {
 	for name := range d.Placements.All() {
 		d.dirtyPlacements.Insert(name)
 	}
 	for group, w := range d.Workloads.All() {
-		d.markNames(group, w.Subscriptions)
+		d.enqueueNames(group, w.Subscriptions)
 	}
 	for name := range d.Members.All() {
 		d.dirtyPlacements.Insert(name)
 	}
 	groups := map[string]bool{}
 	for name, o := range d.Offers.All() {
-		d.markNames(o.Group, o.CanServe)
+		d.enqueueNames(o.Group, o.CanServe)
 		d.dirtyOffers.Insert(name)
 		groups[o.Group] = true
 	}
@@ -141,7 +141,7 @@ func (d *Draft) markAllPlacements() {
 		d.fleetChanges = append(d.fleetChanges, FleetChange{Group: group})
 	}
 	for _, s := range d.Stalls.All() {
-		d.MarkPeer(Name(s.Group, s.InstanceID), nil)
+		d.EnqueuePeer(Name(s.Group, s.InstanceID), nil)
 		d.dirtyPlacements.Insert(Name(s.Group, s.Subscription))
 	}
 }
@@ -167,8 +167,8 @@ func (d *Draft) UnusedOffers() iter.Seq[*Offer] {
 // DirtyWorkers pops and yields the names of the workers that may have room for more subscriptions now.
 func (d *Draft) DirtyWorkers() iter.Seq[string] { return popAll(&d.dirtyWorkers) }
 
-// MarkWorker queues a worker, so that the rules look for more subscriptions to give to it.
-func (d *Draft) MarkWorker(name string) { d.dirtyWorkers.Insert(name) }
+// EnqueueWorker queues a worker, so that the rules look for more subscriptions to give to it.
+func (d *Draft) EnqueueWorker(name string) { d.dirtyWorkers.Insert(name) }
 
 // PutPlacement writes a placement, and queues the records that it affects. If x is nil, it deletes the placement.
 func (d *Draft) PutPlacement(name string, x *Placement) {
@@ -184,7 +184,7 @@ func (d *Draft) PutPlacement(name string, x *Placement) {
 	}
 	put(d, &d.Placements.Table, name, x)
 	group := cmp.Or(x, old).Group
-	d.markHandover(name, x)
+	d.enqueueHandover(name, x)
 	d.dirtyBalance.Insert(group)
 	if d.Claims.Get(name).Active() {
 		d.dirtyClaims.Insert(name)
@@ -201,11 +201,11 @@ func (d *Draft) PutPlacement(name string, x *Placement) {
 		d.dirtyWorkers.Insert(Name(group, id))
 	}
 	if old.awaitsTrial() && !x.awaitsTrial() {
-		d.markNextSuspects(group, old.Blame())
+		d.enqueueNextSuspects(group, old.Blame())
 	}
 	if old.Owned() && !x.Owned() {
 		d.dirtyWorkers.Insert(Name(group, old.Owner.ID))
-		d.markReserved(Name(group, old.Owner.ID))
+		d.enqueueReserved(Name(group, old.Owner.ID))
 	}
 	if old.ServingOn() != x.ServingOn() {
 		d.rerouted = append(d.rerouted, group)
@@ -215,9 +215,9 @@ func (d *Draft) PutPlacement(name string, x *Placement) {
 	}
 }
 
-// MarkOrphans makes the rules check a subscription's orphan again. That includes an orphan that is about to open,
+// EnqueueOrphans makes the rules check a subscription's orphan again. That includes an orphan that is about to open,
 // because a peer has just dropped the subscription. It reports whether there was any.
-func (d *Draft) MarkOrphans(group, sub string) (found bool) {
+func (d *Draft) EnqueueOrphans(group, sub string) (found bool) {
 	for name := range d.Peers.KeysUnder(d.Peers.byDrop, group, sub) {
 		d.dirtyOrphans.Insert(Name(name, sub))
 		found = true

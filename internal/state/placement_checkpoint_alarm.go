@@ -74,8 +74,8 @@ func (d *Draft) PutCheckpointAlarm(name string, a *CheckpointAlarm) {
 	put(d, &d.CheckpointAlarms.Table, name, a)
 }
 
-func (d *Draft) markAlarmedCheckpoints() {
+func (d *Draft) enqueueAlarmedCheckpoints() {
 	for _, a := range d.CheckpointAlarms.All() {
-		d.MarkPlacement(Name(a.Group, a.Subscription))
+		d.EnqueuePlacement(Name(a.Group, a.Subscription))
 	}
 }

@@ -71,7 +71,7 @@ func (t *Formers) Oldest(group string) *Former {
 // LostBy yields the values that were lost up to a time.
 func (t *Formers) LostBy(at time.Time) iter.Seq[*Former] { return due(&t.Table, t.byAge, at) }
 
-// BytesIn returns their part of a group's account of memory.
+// BytesIn returns their part of a group's memory usage.
 func (t *Formers) BytesIn(group string) int { return t.Counted(t.bytes, group) }
 
 // PutFormer writes a former value's record; nil removes it.

@@ -57,17 +57,17 @@ func (d *Draft) DirtyBalance() iter.Seq[string] {
 	for key, found := d.groupChecks.Min(); found && !d.Now.Before(timeOfKey(key)); key, found = d.groupChecks.Min() {
 		d.groupChecks.Delete(key)
 		delete(d.nextCheck, LastPart(key))
-		d.MarkGroup(LastPart(key))
+		d.EnqueueGroup(LastPart(key))
 	}
 	return popAll(&d.dirtyBalance)
 }
 
-// MarkGroup queues a group for DirtyBalance.
-func (d *Draft) MarkGroup(group string) { d.dirtyBalance.Insert(group) }
+// EnqueueGroup queues a group for DirtyBalance.
+func (d *Draft) EnqueueGroup(group string) { d.dirtyBalance.Insert(group) }
 
-// MarkGroupAt queues a group at a later time, unless that is zero. Only the earliest time is kept, so the rules must
+// EnqueueGroupAt queues a group at a later time, unless that is zero. Only the earliest time is kept, so the rules must
 // ask again at each check. A new leader checks every group.
-func (d *Draft) MarkGroupAt(group string, at time.Time) {
+func (d *Draft) EnqueueGroupAt(group string, at time.Time) {
 	key := Name(timeKey(at), group)
 	known, found := d.nextCheck[group]
 	if at.IsZero() || found && known <= key {
@@ -103,7 +103,7 @@ func (d *Draft) EndTrial(group string) { d.endedTrials.Insert(group) }
 // EndedTrials pops and yields what EndTrial has queued.
 func (d *Draft) EndedTrials() iter.Seq[string] { return popAll(&d.endedTrials) }
 
-// NextCheck returns the earliest time that MarkGroupAt has noted for a group, or zero.
+// NextCheck returns the earliest time that EnqueueGroupAt has noted for a group, or zero.
 func (d *Draft) NextCheck(group string) time.Time {
 	if key, found := d.nextCheck[group]; found {
 		return timeOfKey(key)

@@ -119,17 +119,17 @@ func (s *State) AnyOffer(group, sub string) bool {
 // PutOffer writes an offer's record.
 func (d *Draft) PutOffer(o *Offer) {
 	put(d, &d.Offers.Table, Name(o.Group, o.ID), o)
-	d.markOffered(o)
+	d.enqueueOffered(o)
 }
 
 // ForgetOffer deletes an offer's record.
 func (d *Draft) ForgetOffer(o *Offer) {
 	put(d, &d.Offers.Table, Name(o.Group, o.ID), nil)
-	d.markOffered(o)
+	d.enqueueOffered(o)
 }
 
-func (d *Draft) markOffered(o *Offer) {
-	d.markNames(o.Group, o.CanServe)
+func (d *Draft) enqueueOffered(o *Offer) {
+	d.enqueueNames(o.Group, o.CanServe)
 	for _, prefix := range o.Prefixes { // a declared name without a placement is queued already
 		if d.Offers.withPrefix(o.Group, prefix) > 1 { // its names were offered before, and still are
 			continue

@@ -11,8 +11,8 @@ import (
 // The queue of placements serves the groups in turn. Within a group, the subscriptions that stand still come first, and
 // those that still run on a draining worker come last.
 
-// markSubscriptions queues the placements that a change of the peer p affects. p may be nil.
-func (d *Draft) markSubscriptions(group string, subs []string, p *Peer) {
+// enqueueSubscriptions queues the placements that a change of the peer p affects. p may be nil.
+func (d *Draft) enqueueSubscriptions(group string, subs []string, p *Peer) {
 	var stillRuns map[string]bool
 	if p.Placed() && p.Gone() {
 		stillRuns = Set(p.Reported)
@@ -24,7 +24,7 @@ func (d *Draft) markSubscriptions(group string, subs []string, p *Peer) {
 		case stillRuns[sub] && x.ServingOn() == p.ID && x.Owner == p.Process():
 			d.dirtyLeavers.Insert(p.Name())
 		default:
-			d.markHandover(name, x)
+			d.enqueueHandover(name, x)
 		}
 	}
 }
@@ -66,16 +66,16 @@ func (d *Draft) behindIn(group string) bool {
 	return d.HalfFull() || table.SpanOf(&d.dirtyPlacements).InGroup(group).Count() >= d.Size.limits().backlog
 }
 
-// markHandover queues a placement, ahead of the others if it has no owner, or its owner was told to stop it.
-func (d *Draft) markHandover(name string, x *Placement) {
+// enqueueHandover queues a placement, ahead of the others if it has no owner, or its owner was told to stop it.
+func (d *Draft) enqueueHandover(name string, x *Placement) {
 	d.dirtyPlacements.Insert(name)
 	if x != nil && !x.Running() {
 		d.dirtyHandovers.Insert(name)
 	}
 }
 
-// MarkPlacement queues a subscription's placement for the rules.
-func (d *Draft) MarkPlacement(name string) { d.markHandover(name, d.Placements.Get(name)) }
+// EnqueuePlacement queues a subscription's placement for the rules.
+func (d *Draft) EnqueuePlacement(name string) { d.enqueueHandover(name, d.Placements.Get(name)) }
 
 // DirtyPlacements pops and yields the names of the queued placements. Writing a placement queues it again, so the
 // caller must limit the loop.
@@ -106,7 +106,7 @@ func (d *Draft) QueueOverdue() {
 			if at > now || room == 0 {
 				break
 			}
-			d.MarkPlacement(name)
+			d.EnqueuePlacement(name)
 			room--
 		}
 	}

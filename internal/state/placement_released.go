@@ -3,6 +3,8 @@ package state
 import (
 	"slices"
 	"time"
+
+	"github.com/coordsvc/coordsvc/internal/failures"
 )
 
 // A released leader may take over at any time. So a placement keeps the fields that such a leader reads, although no
@@ -29,11 +31,11 @@ func (x *Placement) fillReleasedFields() {
 }
 
 // newestCrashes returns the last three crashes in BadRuns, in the form in which Placement.Losses stores them.
-func (x *Placement) newestCrashes() (crashes []BadRun) {
+func (x *Placement) newestCrashes() (crashes []failures.BadRun) {
 	const kept = 3
 	for _, run := range x.BadRuns {
 		if !run.Failed {
-			crashes = append(crashes, BadRun{Process: run.Process, At: run.At, Version: run.Version})
+			crashes = append(crashes, failures.BadRun{Process: run.Process, At: run.At, Version: run.Version})
 		}
 	}
 	return crashes[max(0, len(crashes)-kept):]

@@ -5,22 +5,10 @@ import (
 	"slices"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/failures"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state/table"
 )
-
-// NewVersion says which processes a rollout brings.
-type NewVersion struct {
-	// Version is their label "version".
-	Version string `json:"version,omitempty"`
-	// Since is set in a group without that label. The processes that started from then on are the new version.
-	Since time.Time `json:"since,omitzero"`
-}
-
-// Includes reports whether a process with this label and start belongs to the new version.
-func (v NewVersion) Includes(version string, startedAt time.Time) bool {
-	return version == v.Version && !startedAt.Before(v.Since)
-}
 
 // Rollout is one attempt to bring a version into a group. The table of its transitions is at the top of
 // rules/placement/rollout.go.
@@ -28,7 +16,7 @@ type Rollout struct {
 	Group string `json:"group"`
 	// Number is that of the ledger entry in which it began.
 	Number uint64 `json:"number"`
-	NewVersion
+	failures.NewVersion
 	// From has the versions that it replaces.
 	From    []string  `json:"from,omitempty"`
 	BeganAt time.Time `json:"began_at"`
@@ -41,10 +29,10 @@ type Rollout struct {
 	LostAt time.Time `json:"lost_at,omitzero"`
 	// OutageAt is when a retry on an old version last showed an outage.
 	OutageAt time.Time `json:"outage_at,omitzero"`
-	// Scout is the marked subscription that tries the new version for all, or "". ScoutedAt is when the previous one
+	// Probe is the marked subscription that tries the new version for all, or "". ProbedAt is when the previous one
 	// lost its marks.
-	Scout     string    `json:"scout,omitempty"`
-	ScoutedAt time.Time `json:"scouted_at,omitzero"`
+	Probe    string    `json:"scout,omitempty"`
+	ProbedAt time.Time `json:"scouted_at,omitzero"`
 	// FailingSince is when subscription.rollout_failing was emitted. It is zero while that alarm is not open.
 	FailingSince time.Time `json:"failing_since,omitzero"`
 	// HasStepped is true once a step has succeeded on the new version.
@@ -64,6 +52,14 @@ const (
 	RolloutFailing   RolloutEnd = "failing"
 	RolloutAbandoned RolloutEnd = "abandoned"
 )
+
+// ForJudgement returns the zero value if r is nil.
+func (r *Rollout) ForJudgement() failures.Rollout {
+	if r == nil {
+		return failures.Rollout{}
+	}
+	return failures.Rollout{NewVersion: r.NewVersion, Number: r.Number, BeganAt: r.BeganAt, OutageAt: r.OutageAt}
+}
 
 // Has reports whether a worker runs the new version. It is false if r is nil.
 func (r *Rollout) Has(p *Peer) bool { return r != nil && r.Includes(p.Version(), p.StartedAt) }
@@ -151,11 +147,11 @@ func (t *Rollouts) EndedBy(at time.Time) iter.Seq[*Rollout] { return due(&t.Tabl
 func (d *Draft) PutRollout(r *Rollout) {
 	if r.End != "" {
 		put(d, &d.Rollouts.Table, r.Group, nil)
-		delete(d.unshown, r.Group)
+		delete(d.rolloutCursor, r.Group)
 		delete(d.lastSuccess, r.Group)
 	}
 	put(d, &d.Rollouts.Table, r.name(), r)
-	d.MarkGroup(r.Group)
+	d.EnqueueGroup(r.Group)
 }
 
 // ForgetRollout deletes the record of an ended rollout.
@@ -198,15 +194,15 @@ func (t *Peers) AnyOld(r *Rollout) bool {
 	return later || found && first < Name(r.Version, timeKey(r.Since))
 }
 
-// Unshown names a group's first placement that may have yet to work on the new version of its rollout, or is "".
-func (d *Draft) Unshown(group string) string { return d.unshown[group] }
+// RolloutCursor names a group's first placement that may have yet to work on the new version of its rollout, or is "".
+func (d *Draft) RolloutCursor(group string) string { return d.rolloutCursor[group] }
 
-// SetUnshown remembers that placement, so that the next search begins there.
-func (d *Draft) SetUnshown(group, name string) {
-	if d.unshown == nil {
-		d.unshown = map[string]string{}
+// SetRolloutCursor remembers that placement, so that the next search begins there.
+func (d *Draft) SetRolloutCursor(group, name string) {
+	if d.rolloutCursor == nil {
+		d.rolloutCursor = map[string]string{}
 	}
-	d.unshown[group] = name
+	d.rolloutCursor[group] = name
 }
 
 // LastSuccess returns when a step last succeeded in a rollout, on any version. It is zero after a failover.

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/failures"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state/table"
 )
@@ -55,7 +56,7 @@ func (p *Peer) UnlabelledStart() time.Time {
 
 // Worked reports whether the run ends a gap in the work. A bad run that was too short to prove anything does not.
 func (r *Run) Worked() bool {
-	return !r.ReadyAt.IsZero() && (!r.End.Bad() || r.EndedAt.Sub(r.ReadyAt) >= LeastProof)
+	return !r.ReadyAt.IsZero() && (!r.End.Bad() || r.EndedAt.Sub(r.ReadyAt) >= failures.LeastProof)
 }
 
 // LeavesGap reports whether the time after the run counts as a gap. It does not after a pause, or if the worker was
@@ -86,15 +87,15 @@ func (r *EntryRuns) loaded() {
 	for i := 1; i < len(r.Runs); i++ {
 		run := &r.Runs[i]
 		previous := &r.Runs[i-1]
-		share(&run.Group, previous.Group)
-		share(&run.Process, previous.Process)
-		share(&run.Version, previous.Version)
-		share(&run.End, previous.End)
-		share(&run.Detail, previous.Detail)
+		intern(&run.Group, previous.Group)
+		intern(&run.Process, previous.Process)
+		intern(&run.Version, previous.Version)
+		intern(&run.End, previous.End)
+		intern(&run.Detail, previous.Detail)
 	}
 }
 
-func share[T comparable](own *T, other T) {
+func intern[T comparable](own *T, other T) {
 	if *own == other {
 		*own = other
 	}
@@ -201,7 +202,7 @@ func (d *Draft) recordRuns() {
 	if len(d.endedRuns) == 0 {
 		return
 	}
-	put(d, &d.Runs.Table, EventName(d.Number), &EntryRuns{slices.Clone(d.endedRuns)})
+	put(d, &d.Runs.Table, SortableUint(d.Number), &EntryRuns{slices.Clone(d.endedRuns)})
 	for i := range d.endedRuns {
 		run := &d.endedRuns[i]
 		token := d.Runs.newestSuperseded(run.Group, run.Subscription)

@@ -59,7 +59,7 @@ func BenchmarkLoadRuns(b *testing.B) {
 	}
 	b.ReportMetric((liveHeap()-before)/(1<<20), "MiB-heap")
 	b.ReportMetric(float64(stored)/(1<<20), "MiB-stored")
-	require.Equal(b, 200_000, s.Accounts.Total(model.ResourceRuns))
+	require.Equal(b, 200_000, s.Usage.Total(model.ResourceRuns))
 	runtime.KeepAlive(records)
 }
 

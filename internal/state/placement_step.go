@@ -4,6 +4,7 @@ import (
 	"iter"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/failures"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state/table"
 )
@@ -61,7 +62,7 @@ func (s *State) StepOfRun(x *Placement) *Step {
 
 // StepOf is StepOfRun, but also spans a handover. An owner that serves without a report has another kind of handler.
 func (s *State) StepOf(x *Placement, now time.Time) *Step {
-	if x.Phase == model.PhaseServing && now.Sub(x.Since) >= LeastProof {
+	if x.Phase == model.PhaseServing && now.Sub(x.Since) >= failures.LeastProof {
 		return s.StepOfRun(x)
 	}
 	return s.Checkpoints.Get(x.Name()).Step()

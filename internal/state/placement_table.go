@@ -50,7 +50,7 @@ func newPlacements() Placements {
 	})
 	t.byUnconfirmed = addIndex(&t.Table, func(x *Placement, keys *table.Keys) {
 		if x.Owned() && x.Phase != model.PhaseServing {
-			keys.Add(x.Group, x.Owner.ID, EventName(x.ListRevision))
+			keys.Add(x.Group, x.Owner.ID, SortableUint(x.ListRevision))
 		}
 	})
 	t.waiting = addIndex(&t.Table, func(x *Placement, keys *table.Keys) {
@@ -194,8 +194,8 @@ func (t *Placements) PreparedBy(group string, by Process) (all []*Placement) {
 // ConfirmsChange reports whether a heartbeat acknowledges a pending order to start or stop a subscription. It looks for
 // orders whose revision is in the range (from, to].
 func (t *Placements) ConfirmsChange(group, id string, from, to uint64) bool {
-	key, found := t.Span(t.byUnconfirmed, group, id).First(EventName(from + 1))
-	return found && key < EventName(to+1)
+	key, found := t.Span(t.byUnconfirmed, group, id).First(SortableUint(from + 1))
+	return found && key < SortableUint(to+1)
 }
 
 // Waiting yields a group's placements that wait for a worker, sorted by name. The caller may change them meanwhile.

@@ -65,13 +65,13 @@ func (d *Draft) PutWorkload(group string, w *Workload) {
 		d.dirtyPlacements.Insert(name)
 	}
 	if w != nil {
-		d.markNames(group, w.Subscriptions)
+		d.enqueueNames(group, w.Subscriptions)
 	}
 	d.redeclared = append(d.redeclared, group)
-	d.markAlarmedPeers(group)
+	d.enqueueAlarmedPeers(group)
 }
 
-func (d *Draft) markNames(group string, patterns []string) {
+func (d *Draft) enqueueNames(group string, patterns []string) {
 	for _, name := range ranges.Expand(patterns) {
 		d.dirtyPlacements.Insert(Name(group, name))
 	}

@@ -33,7 +33,7 @@ type State struct {
 	StoreAlarms StoreAlarms
 	Features    FeatureLog
 	PlacementTables
-	Accounts Accounts
+	Usage Usage
 	// Keys encrypt the records that hold secrets. Set them before Load.
 	Keys seal.Keys
 
@@ -220,7 +220,7 @@ func (s *State) View() *State {
 	v.orphans = s.orphans.Copy()
 	v.unattended = s.unattended.Copy()
 	v.workersByLoad = s.workersByLoad.Copy()
-	v.Accounts = s.Accounts.fork()
+	v.Usage = s.Usage.fork()
 	v.groups = s.groups.Copy()
 	for _, t := range v.tables() {
 		fork(t)

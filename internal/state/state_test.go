@@ -33,11 +33,11 @@ func TestLoad_RestoresStoredRecords(t *testing.T) {
 	}
 	loaded := New()
 	require.NoError(t, loaded.Load(maps.Clone(stored)))
-	assert.Equal(t, 4, loaded.Accounts.Total(model.ResourceEvents))
+	assert.Equal(t, 4, loaded.Usage.Total(model.ResourceEvents))
 	for name, emitted := range d.Events.All() {
 		assert.Equal(t, emitted, loaded.Events.Get(name))
 	}
-	assert.Less(t, len(stored["event/"+EventName(2)]), 10_000, "large records are compressed")
+	assert.Less(t, len(stored["event/"+SortableUint(2)]), 10_000, "large records are compressed")
 	require.ErrorContains(t, loaded.Load(map[string][]byte{"later/x": []byte("{}")}), "newer than this one")
 	require.ErrorContains(t, loaded.Load(map[string][]byte{"event/1": []byte("{")}), "event/1")
 }

@@ -36,7 +36,7 @@ type State struct {
 	HeldHeartbeats int
 	// Lags are those of up to MaxLags declared subscriptions.
 	Lags    []query.Lag
-	Shares  []query.Share
+	Usages  []query.Usage
 	Limited query.LimitCounts
 }
 

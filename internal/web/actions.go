@@ -65,7 +65,9 @@ func unchanged(title string) outcome {
 	return outcome{Result: views.Result{Tone: views.ToneInfo, Title: title}}
 }
 
-func done(title string) outcome { return outcome{Result: unchanged(title).Result, objects: 1} }
+func successOutcome(title string) outcome {
+	return outcome{Result: unchanged(title).Result, objects: 1}
+}
 
 // actionKind is what the dashboard can do.
 type actionKind struct {

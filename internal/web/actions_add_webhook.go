@@ -32,7 +32,7 @@ func (f *form) askAddWebhook() (*question, error) {
 	}
 	q.do = func(ctx context.Context) (outcome, error) {
 		w, err := f.Webhooks.Create(ctx, f.registration())
-		out := done("The webhook is added")
+		out := successOutcome("The webhook is added")
 		out.to = f.endpointAt(w.ID).String()
 		if w.Format == "" { // only a program checks signatures
 			out.secret = secretOnce(say("The secret of {}", w.URL), w.Secret, nil, slices.Concat(

@@ -145,5 +145,5 @@ func (p *screen) assign(ctx context.Context, o *query.Orphan, target string, sub
 	_, err = p.Service.Assign(ctx, model.Assignment{
 		Group: o.Group, TargetInstanceID: target, Subscriptions: subs, SourceInstanceID: o.InstanceID,
 	})
-	return done(fmt.Sprintf("%s is asked to take %s", short(target), work)), err
+	return successOutcome(fmt.Sprintf("%s is asked to take %s", short(target), work)), err
 }

@@ -95,7 +95,7 @@ func (f *form) askWithdraw() (*question, error) {
 		q.already = sayOf("%s is not asked to drain", x.InstanceID)
 	}
 	q.do = func(ctx context.Context) (outcome, error) {
-		return done(sayOf("%s is no longer asked to drain", x.InstanceID)), f.Service.WithdrawDrain(ctx, keyOf(&x))
+		return successOutcome(sayOf("%s is no longer asked to drain", x.InstanceID)), f.Service.WithdrawDrain(ctx, keyOf(&x))
 	}
 	return q, missing(err, "worker")
 }
@@ -123,7 +123,7 @@ func (f *form) askCancelDrain() (*question, error) {
 	}
 	q.do = func(ctx context.Context) (outcome, error) {
 		_, err := f.Service.CancelDrain(ctx, keyOf(&x))
-		return done(sayOf("The drain of %s is cancelled", x.InstanceID)), err
+		return successOutcome(sayOf("The drain of %s is cancelled", x.InstanceID)), err
 	}
 	return q, missing(err, "worker")
 }

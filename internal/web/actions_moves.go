@@ -62,7 +62,7 @@ func (f *form) askMove() (*question, error) {
 	}
 	q.do = func(ctx context.Context) (outcome, error) {
 		_, err := f.Service.Move(ctx, key, f.values.Get(paramTarget))
-		return done(sayOf("Moving %s", sub)), err
+		return successOutcome(sayOf("Moving %s", sub)), err
 	}
 	return q, nil
 }
@@ -81,7 +81,7 @@ func (f *form) askUnpin() (*question, error) {
 	}
 	q.do = func(ctx context.Context) (outcome, error) {
 		_, err := f.Service.Remedy(ctx, x.Group, []string{x.Subscription}, model.Remedy{Kind: model.RemedyUnpin})
-		return done(sayOf("%s is no longer pinned", x.Subscription)), err
+		return successOutcome(sayOf("%s is no longer pinned", x.Subscription)), err
 	}
 	return q, nil
 }
@@ -111,7 +111,7 @@ func (f *form) askCordon() (*question, error) {
 	}
 	q.do = func(ctx context.Context) (outcome, error) {
 		_, err := f.Service.Cordon(ctx, keyOf(&x), f.values.Get(paramReason))
-		return done(sayOf("%s is cordoned", x.InstanceID)), err
+		return successOutcome(sayOf("%s is cordoned", x.InstanceID)), err
 	}
 	return q, missing(err, "worker")
 }
@@ -125,7 +125,7 @@ func (f *form) askUncordon() (*question, error) {
 		q.already = sayOf("%s is not cordoned", x.InstanceID)
 	}
 	q.do = func(ctx context.Context) (outcome, error) {
-		return done(sayOf("%s is no longer cordoned", x.InstanceID)), f.Service.Uncordon(ctx, keyOf(&x))
+		return successOutcome(sayOf("%s is no longer cordoned", x.InstanceID)), f.Service.Uncordon(ctx, keyOf(&x))
 	}
 	return q, missing(err, "worker")
 }

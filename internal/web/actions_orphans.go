@@ -35,7 +35,7 @@ func (f *form) chooseOrphans() (*chosen[query.Orphan], error) {
 	return c, cmp.Or(err, c.all(f.Reader.Orphans(q)))
 }
 
-// aboutOrphan asks again if the orphan's state or claim changes.
+// aboutOrphan adds an orphan to a confirmation. A change of its state or claim invalidates that confirmation.
 func (f *form) aboutOrphan(q *question, o *query.Orphan) *question {
 	claim := cmp.Or(o.Claim, &query.Claim{})
 	q.Group = o.Group

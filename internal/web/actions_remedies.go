@@ -169,7 +169,7 @@ func (f *form) chosenSubscriptions() (group string, names []string, err error) {
 	}
 	key := query.TroubleKey{State: health.State(f.values.Get(paramState)), Kind: f.values.Get(paramCause)}
 	troubles := f.Reader.Troubles(group)
-	if i := slices.IndexFunc(troubles, func(t query.Trouble) bool { return t.TroubleKey == key }); i >= 0 {
+	if i := slices.IndexFunc(troubles, func(t query.Cause) bool { return t.TroubleKey == key }); i >= 0 {
 		return group, slices.SortedFunc(slices.Values(troubles[i].Names), ranges.Compare), nil
 	}
 	return group, nil, unprocessable("Nothing matches", "No subscription is in that state now. Go back to see.")
@@ -212,7 +212,7 @@ func (f *form) remedy(ctx context.Context, kind model.RemedyKind, group string, 
 		return unchanged(wordsOf(kind).needless), err
 	}
 	what := pick(len(changed) == 1, changed[0], counted(len(changed), "", "subscriptions"))
-	out := done(sayOf(wordsOf(kind).done, what))
+	out := successOutcome(sayOf(wordsOf(kind).done, what))
 	out.objects = len(changed)
 	return out, nil
 }

@@ -27,7 +27,7 @@ func (f *form) askTest() (*question, error) {
 	q.once = true
 	q.do = func(ctx context.Context) (outcome, error) {
 		d, err := f.Webhooks.Test(ctx, w.ID)
-		out := done("A test is on its way")
+		out := successOutcome("A test is on its way")
 		out.Text = d.ID
 		return out, err
 	}
@@ -88,7 +88,7 @@ func (f *form) switchWebhook(q *question, w *webhook.Webhook, on bool) *question
 	q.already = pick(w.Enabled == on, result, "")
 	q.do = func(ctx context.Context) (outcome, error) {
 		_, err := f.Webhooks.Patch(ctx, w.ID, webhook.Patch{Enabled: &on})
-		return done(result), err
+		return successOutcome(result), err
 	}
 	return q
 }
@@ -114,7 +114,7 @@ func (f *form) askRetry() (*question, error) {
 	}
 	q.do = func(ctx context.Context) (outcome, error) {
 		_, err := f.Webhooks.Retry(ctx, d.ID)
-		return done("The delivery is due now"), err
+		return successOutcome("The delivery is due now"), err
 	}
 	return q, missing(cmp.Or(err, gone), "delivery")
 }

@@ -127,7 +127,7 @@ func (f *form) askRelease() (*question, error) {
 	}
 	q.do = func(ctx context.Context) (outcome, error) {
 		_, err := f.Service.ReleaseClaim(ctx, c.ID)
-		return done(sayOf("The claim on %s is released", c.Subscription)), err
+		return successOutcome(sayOf("The claim on %s is released", c.Subscription)), err
 	}
 	return q, missing(err, "claim")
 }

@@ -78,7 +78,7 @@ func (f *form) askCheckpoint(button, title string, do replacement) (*question, e
 	)
 	q.do = func(ctx context.Context) (outcome, error) {
 		err := do(ctx, model.SubscriptionKey{Group: x.Group, Subscription: x.Subscription})
-		return done(sayOf("Replaced the checkpoint of %s", x.Subscription)), err
+		return successOutcome(sayOf("Replaced the checkpoint of %s", x.Subscription)), err
 	}
 	return q, nil
 }

@@ -81,7 +81,7 @@ func (v view) allowed(name string) []string {
 	return nil
 }
 
-// chosenIn keeps a value that the select does not offer.
+// chosenIn selects a value, and adds it as an option if it is missing.
 func chosenIn(f views.Field, value string) views.Field {
 	f.Value = value
 	if f.Choices != nil && !slices.ContainsFunc(f.Choices, func(c views.Choice) bool { return c.Value == value }) {

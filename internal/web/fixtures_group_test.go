@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/failures"
 	"github.com/coordsvc/coordsvc/internal/health"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/query"
@@ -20,8 +21,8 @@ func (s *stage) Board(group string, _ query.Period) (query.Board, error) {
 	return b, nil
 }
 
-func (s *stage) Troubles(group string) []query.Trouble {
-	return slices.DeleteFunc(slices.Clone(s.troubles), func(t query.Trouble) bool { return t.First[0].Group != group })
+func (s *stage) Troubles(group string) []query.Cause {
+	return slices.DeleteFunc(slices.Clone(s.troubles), func(t query.Cause) bool { return t.First[0].Group != group })
 }
 
 func (s *stage) Runs(k model.SubscriptionKey) []query.Run {
@@ -94,11 +95,11 @@ func failingCanary() *stage {
 	failed := runOn("orders-3", "2.15.0", model.RunFailed, `column "tax_region" does not exist`)
 	b.Rollouts = []query.RolloutRecord{
 		{Verdict: query.VerdictFailing, Rollout: state.Rollout{
-			Number: 2, NewVersion: state.NewVersion{Version: "2.15.0"}, From: []string{"2.14.3"},
+			Number: 2, NewVersion: failures.NewVersion{Version: "2.15.0"}, From: []string{"2.14.3"},
 			BeganAt: ago(10 * time.Minute), Moves: 19, LongestGap: 4200 * time.Millisecond,
 		}},
 		{Verdict: query.VerdictComplete, Rollout: state.Rollout{
-			Number: 1, NewVersion: state.NewVersion{Version: "2.14.3"}, From: []string{"2.14.2"},
+			Number: 1, NewVersion: failures.NewVersion{Version: "2.14.3"}, From: []string{"2.14.2"},
 			BeganAt: ago(26 * time.Hour), EndedAt: ago(26*time.Hour - 134*time.Second), End: state.RolloutComplete,
 			Moves: 48, LongestGap: time.Second / 5,
 		}},
@@ -155,7 +156,7 @@ func paused() query.Placement {
 
 // trouble adds subscriptions without an owner that are all like x.
 func (s *stage) trouble(x query.Placement, names ...string) {
-	t := query.Trouble{
+	t := query.Cause{
 		TroubleKey: query.TroubleKey{State: x.Status.State, Kind: x.Status.Obstacle}, Names: names,
 		Since:       x.Status.Since,
 		NeedsPerson: x.Status.NeedsPerson,

@@ -114,7 +114,7 @@ func (p *screen) versionRow(b *query.Board) views.Row {
 }
 
 // shortage says how many workers are lacking.
-func shortage(c query.Capacity, t *query.Trouble) node {
+func shortage(c query.Capacity, t *query.Cause) node {
 	switch obstacle := t.First[0].Status.Obstacle; {
 	case obstacle == "no_worker" && t.First[0].Member != nil:
 		return below("Start a worker whose open range covers it, or remove the member.")

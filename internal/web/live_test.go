@@ -90,7 +90,7 @@ func liveServer(t *testing.T, o Options) *httptest.Server {
 	return srv
 }
 
-func TestLive_AStreamGreetsWithTheClockAndCarriesScopesOnly(t *testing.T) {
+func TestLive_SendsServerTimeThenOnlyInvalidations(t *testing.T) {
 	s := rollout()
 	srv := liveServer(t, Options{Service: s, Reader: s, Now: func() time.Time { return now }})
 	l := listen(t, t.Context(), srv.URL)
@@ -161,7 +161,7 @@ func (*session) Renew(http.ResponseWriter, *http.Request) {}
 
 func (*session) Logout(http.ResponseWriter, *http.Request) error { return nil }
 
-func TestLive_NothingIsToldToAReaderWhoseSessionIsOver(t *testing.T) {
+func TestLive_StreamEndsWithItsSession(t *testing.T) {
 	stage, reader := rollout(), &session{}
 	srv := liveServer(t, Options{Service: stage, Reader: stage, Login: reader})
 	l := listen(t, t.Context(), srv.URL)

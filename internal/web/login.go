@@ -80,7 +80,8 @@ func (s *site) admit(w http.ResponseWriter, r *http.Request, p string) (*http.Re
 	return r, !tooMany(w, s.Limiter.Request(r))
 }
 
-// tooMany answers a request that the rate limit has refused. It renders no page, because that is the work to save.
+// tooMany answers a request that the rate limit has refused. It renders no page, because rendering is the cost that
+// the limit prevents.
 func tooMany(w http.ResponseWriter, limited *ratelimit.Error) bool {
 	if limited == nil {
 		return false
@@ -190,10 +191,10 @@ func (s *site) loginPageFor(w http.ResponseWriter, r *http.Request, status int, 
 	}))
 }
 
-// account is nil in an update, which readers share. The script keeps the one that it has.
-func account(r *http.Request) *views.Account {
+// userOf is nil in an update, which readers share. The script keeps the one that it has.
+func userOf(r *http.Request) *views.User {
 	p, known := auth.From(r.Context())
-	return pick(known && !isUpdate(r), &views.Account{Name: p.Name, Scope: rightsOf(p)}, nil)
+	return pick(known && !isUpdate(r), &views.User{Name: p.Name, Scope: rightsOf(p)}, nil)
 }
 
 func rightsOf(p auth.Principal) string {

@@ -95,10 +95,10 @@ func (o Options) withDefaults() Options {
 type site struct {
 	Options
 
-	assets  *assets
-	streams chan struct{}
-	sharing sharing
-	once    once
+	assets    *assets
+	streams   chan struct{}
+	coalescer coalescer
+	once      once
 	// assigning lets one assignment after the other be made.
 	assigning sync.Mutex
 	// boot is different in every process.
@@ -117,7 +117,7 @@ func New(o Options) (http.Handler, error) {
 	o.Logger = o.Logger.With(slog.String("component", "web"))
 	s := &site{
 		Options: o, assets: a, streams: make(chan struct{}, o.MaxStreams), boot: rand.Text()[:8],
-		sharing: sharing{turns: map[string]*turn{}}, once: once{sent: map[string]*sending{}},
+		coalescer: coalescer{turns: map[string]*turn{}}, once: once{sent: map[string]*sending{}},
 	}
 	if s.Acted != nil {
 		for name := range actions() {

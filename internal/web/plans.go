@@ -152,7 +152,7 @@ func (f *form) askPlan() (*question, error) {
 		plan, err := f.Service.MakePlan(ctx, coordinator.PlanRequest{
 			Group: f.values.Get(paramIn), Strategy: model.Strategy(f.values.Get(paramStrategy)),
 		})
-		out := done("The plan is made")
+		out := successOutcome("The plan is made")
 		out.to = planRoute(plan.ID)
 		out.Text = pick(len(plan.Choices) > 0, "Nothing is assigned yet.", "")
 		return out, err
@@ -179,7 +179,7 @@ func (f *form) askApply() (*question, error) {
 	}
 	q.do = func(ctx context.Context) (outcome, error) {
 		applied, err := f.Service.ApplyPlan(ctx, plan.ID)
-		out := done("The plan is applied")
+		out := successOutcome("The plan is applied")
 		out.Text = planContent(&applied)
 		out.objects = len(applied.Choices)
 		return out, err

@@ -99,7 +99,7 @@ func (s *site) show(w http.ResponseWriter, r *http.Request, page route, id strin
 	}
 	var p picture
 	if isUpdate(r) {
-		p = s.sharing.get(r.Context(), s.shareKey(r), render)
+		p = s.coalescer.get(r.Context(), s.coalesceKey(r), render)
 	} else {
 		p = render(r.Context())
 		s.dropResult(w, r)

@@ -111,7 +111,7 @@ func (p *screen) frame(parts ...node) node {
 		),
 		Vitals:    p.vitals(),
 		Groups:    p.groupSwitch(),
-		Account:   account(p.r),
+		User:      userOf(p.r),
 		ReadOnly:  p.reader.readOnly,
 		Version:   p.Version,
 		Replica:   cmp.Or(p.sum.Leader.Replica, p.Identity),

@@ -83,7 +83,7 @@ func (f *form) askSilence() (*question, error) {
 			return outcome{}, cmp.Or[error](err, model.Invalid("/group", "or workers or subscriptions must be set"))
 		}
 		made, err := f.Webhooks.CreateSilence(ctx, s)
-		out := done("Deliveries are silenced")
+		out := successOutcome("Deliveries are silenced")
 		out.Text = "for " + silenceScope(&made)
 		return out, err
 	}
@@ -103,7 +103,7 @@ func (f *form) askEndSilence() (*question, error) {
 		q.already = "The silence has already ended"
 	}
 	q.do = func(ctx context.Context) (outcome, error) {
-		return done("The silence has ended"), f.Webhooks.EndSilence(ctx, s.ID)
+		return successOutcome("The silence has ended"), f.Webhooks.EndSilence(ctx, s.ID)
 	}
 	return q, missing(err, "silence")
 }

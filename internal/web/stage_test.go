@@ -27,7 +27,7 @@ type stage struct {
 	events  []query.JournalEntry
 	audit   []state.AuditRecord
 	// troubles are those of the group orders.
-	troubles []query.Trouble
+	troubles []query.Cause
 	asked    []state.Assignment
 	claimed  []query.Claim
 	terms    []query.Election
@@ -52,13 +52,13 @@ func (s *stage) Summary() query.Summary {
 	return s.summary
 }
 
-func (s *stage) Shares(model.Team, int) []query.Share {
-	return []query.Share{
+func (s *stage) Usages(model.Team, int) []query.Usage {
+	return []query.Usage{
 		{
-			Account: model.Account{Group: "imports", Resource: model.ResourceMemory},
-			Amount:  200 << 20, Total: 250 << 20, Quota: 200 << 20, RefusedAt: s.Summary().Now.Add(-time.Minute),
+			UsageKey: model.UsageKey{Group: "imports", Resource: model.ResourceMemory},
+			Amount:   200 << 20, Total: 250 << 20, Quota: 200 << 20, RefusedAt: s.Summary().Now.Add(-time.Minute),
 		},
-		{Account: model.Account{Group: "orders", Resource: model.ResourceEvents}, Amount: 2500, Total: 10_000},
+		{UsageKey: model.UsageKey{Group: "orders", Resource: model.ResourceEvents}, Amount: 2500, Total: 10_000},
 	}
 }
 

@@ -13,7 +13,7 @@ import (
 // urgentShown bounds the orphaned ones that stand above the first page.
 const subscriptionsPerPage, urgentShown = 50, 25
 
-// subscriptions lists who runs what, by name. Trouble stands above the first page, and first in a search.
+// subscriptions lists who runs what, by name. Subscriptions that do not work are listed first.
 func (p *screen) subscriptions() []node {
 	list, err := p.Reader.Subscriptions(query.SubscriptionQuery{
 		Page: p.page(subscriptionsPerPage), Group: p.group(), Q: p.get(paramQ), Dashboard: true,

@@ -118,7 +118,7 @@ func (f *form) askHandOver() (*question, error) {
 	}
 	q.do = func(ctx context.Context) (outcome, error) {
 		released, err := f.Service.Handoff(ctx)
-		return pick(released, done("Leadership is handed over"), unchanged("Another replica leads already")), err
+		return pick(released, successOutcome("Leadership is handed over"), unchanged("Another replica leads already")), err
 	}
 	return q, nil
 }

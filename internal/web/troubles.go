@@ -38,10 +38,10 @@ func (p *screen) worstTroubles(groups []query.GroupSummary, withPaused bool) nod
 	var rows []views.Row
 	var notes []node
 	for _, g := range listOf(groups, troubledShown).Items {
-		troubles := slices.DeleteFunc(p.Reader.Troubles(g.Group), func(t query.Trouble) bool {
+		troubles := slices.DeleteFunc(p.Reader.Troubles(g.Group), func(t query.Cause) bool {
 			return !withPaused && t.State == health.Paused
 		})
-		shown := each(listOf(troubles, troublesShown).Items, func(t query.Trouble) views.Row {
+		shown := each(listOf(troubles, troublesShown).Items, func(t query.Cause) views.Row {
 			return p.troubleRow(&t, nil)
 		})
 		for _, r := range append(shown, p.checkpointTroubles(g.Group, &g.Health)...) {
@@ -56,7 +56,7 @@ func (p *screen) worstTroubles(groups []query.GroupSummary, withPaused bool) nod
 }
 
 // troubleRow is one row for all subscriptions with one cause. Its remedies act on them all.
-func (p *screen) troubleRow(t *query.Trouble, advice node) views.Row {
+func (p *screen) troubleRow(t *query.Cause, advice node) views.Row {
 	x := &t.First[0]
 	var subject string
 	var what, cause node
@@ -86,7 +86,7 @@ func (p *screen) troubleRow(t *query.Trouble, advice node) views.Row {
 }
 
 // sharedCause is that of the first subscription. If the row has many rare causes, it names a few.
-func (p *screen) sharedCause(t *query.Trouble) node {
+func (p *screen) sharedCause(t *query.Cause) node {
 	if x := &t.First[0]; t.Kind != query.OtherCauses {
 		return all(name(x.Status.Cause), below(say("{}: {}", x.Subscription, p.circumstances(x))))
 	}

@@ -25,10 +25,10 @@ import (
 
 const (
 	excerptBytes = 1024
-	// drainBytes of an answer are read so that its connection can be used again; bodyPatience bounds the time for it:
+	// drainBytes of an answer are read so that its connection can be used again; bodyTimeout bounds the time for it:
 	// the status line has decided already, a dribbling body must not hold the slot.
 	drainBytes       = 64 << 10
-	bodyPatience     = time.Second
+	bodyTimeout      = time.Second
 	maxErrorBytes    = 512
 	maxAnswerHeaders = 64 << 10
 )
@@ -141,7 +141,7 @@ func (c *client) exchange(
 		return state.Attempt{}, verdict{outcome: failureOutcome(ctx, err)}, cause(ctx, err, timeout)
 	}
 	defer resp.Body.Close()
-	patience := time.AfterFunc(bodyPatience, cancel)
+	patience := time.AfterFunc(bodyTimeout, cancel)
 	defer patience.Stop()
 	a := state.Attempt{Status: resp.StatusCode, Response: withoutSecrets(w, excerpt(resp.Body))}
 	v := c.classify(resp, at)

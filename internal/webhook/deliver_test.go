@@ -282,7 +282,7 @@ func TestRotateSecret_RotatedSecretSignsForTheOverlap(t *testing.T) {
 	assert.ElementsMatch(t, []string{"/secret", "/overlap_seconds"}, pointers(err))
 }
 
-func TestSecrets_OldSecretEndsAtItsInstant(t *testing.T) {
+func TestSecrets_RotatedSecretExpiresOnTime(t *testing.T) {
 	t.Parallel()
 	until := time.Date(2026, 12, 1, 12, 0, 0, 0, time.UTC)
 	w := &state.Webhook{Secret: "new", OldSecret: "old", OldSecretUntil: until}

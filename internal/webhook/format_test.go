@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/coordsvc/coordsvc/internal/failures"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -31,11 +32,11 @@ func schemaOf(t *testing.T, format state.Format) *jsonschema.Schema {
 func withAllAlarms(text string) *state.State {
 	d := &state.Draft{State: state.New()}
 	d.Open(time.Now())
-	d.PutRollout(&state.Rollout{Group: text, NewVersion: state.NewVersion{Version: text}, FailingSince: d.Now})
+	d.PutRollout(&state.Rollout{Group: text, NewVersion: failures.NewVersion{Version: text}, FailingSince: d.Now})
 	for _, suffix := range []string{"1", "2", "3", "4"} {
 		x := &state.Placement{Group: text, Subscription: text + suffix, Phase: model.PhaseFree}
 		x.Alarm = state.Alarm{Unserved: true, DownSince: d.Now}
-		x.Trouble = state.Trouble{FailedOn: text, Failure: text + text}
+		x.History = failures.History{FailedOn: text, Failure: text + text}
 		x.NotBefore = d.Now
 		d.PutPlacement(x.Name(), x)
 		stall := &state.Stall{Group: text, InstanceID: text, Subscription: text + suffix}

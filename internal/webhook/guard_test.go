@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/assert"
 )
 
-func TestGuardRefusesWhatIsNoReceiver(t *testing.T) {
+func TestGuardRefusesForbiddenAddresses(t *testing.T) {
 	t.Parallel()
 	g := newGuard(nil, nil)
 	for _, refused := range []string{

@@ -33,7 +33,7 @@ func (e *Webhooks) indexDues(id string) (s *state.State, place string) {
 		x.epoch = fence.Epoch
 		x.through = 0
 	}
-	for number := range s.Unsent.From(state.EventName(x.through + 1)) {
+	for number := range s.Unsent.From(state.SortableUint(x.through + 1)) {
 		for at := range s.Unsent.OfEntry(number) {
 			event := s.Event(at).ID
 			for webhook := range s.Unsent.WebhooksOf(at) {

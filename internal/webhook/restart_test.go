@@ -43,7 +43,7 @@ func TestRun_RestartedAtRandomInstants(t *testing.T) {
 	assert.Equal(t, expected, seen)
 }
 
-func TestRun_WhatIsCutOffWasNotMadeAndWaitsForTheNextLeader(t *testing.T) {
+func TestRun_TheNextLeaderRepeatsAnInterruptedAttempt(t *testing.T) {
 	t.Parallel()
 	slow := newReceiver(t, hang)
 	r := newRig(t, func(o *Options) { o.AttemptsPerEndpoint = 1 })

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/rules/share"
+	"github.com/coordsvc/coordsvc/internal/rules/quota"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -55,7 +55,7 @@ func (e *Webhooks) find(s *state.State, id string) (*state.Webhook, error) {
 // put stores a webhook. If it is new to its owner, that must have room for it.
 func (e *Webhooks) put(d *state.Draft, w *state.Webhook) error {
 	if old := d.Webhooks.Get(w.ID); old == nil || old.Owner() != w.Owner() {
-		limit := share.Limit{Resource: model.ResourceWebhooks, Most: e.opts.MaxWebhooks}
+		limit := quota.Limit{Resource: model.ResourceWebhooks, Most: e.opts.MaxWebhooks}
 		if err := limit.Admit(&d.State, e.opts.Quotas, w.Owner(), 1); err != nil {
 			return err
 		}

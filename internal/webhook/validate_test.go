@@ -46,7 +46,7 @@ func (n nowhere) RoundTrip(r *http.Request) (*http.Response, error) {
 	return nil, http.ErrNotSupported
 }
 
-func TestCreate_RegistrationRefusesWhatCannotWork(t *testing.T) {
+func TestCreate_RefusesInvalidRegistrations(t *testing.T) {
 	t.Parallel()
 	r := newRig(t, func(o *Options) {
 		o.Resolver = fakeResolver{"metadata.internal": "169.254.169.254", "good.internal": "10.0.0.1"}

@@ -22,7 +22,7 @@ func (w *world) stored() *state.State {
 	for _, r := range w.replicas {
 		if v := r.View(); r.term.get() == w.store.leader.get() && v.Number == w.store.newest {
 			for _, resource := range append(model.ShownResources(), model.ResourceEndedPeers) {
-				if kept, loaded := v.Accounts.Total(resource), s.Accounts.Total(resource); kept != loaded {
+				if kept, loaded := v.Usage.Total(resource), s.Usage.Total(resource); kept != loaded {
 					w.failf("the accounts have %d of %s, and the store has %d", kept, resource, loaded)
 				}
 			}

@@ -314,7 +314,7 @@ func TestScenarioAllCheckpointsOfAFullWorkerReachItsSuccessor(t *testing.T) {
 	})
 }
 
-func TestScenarioAStepsResultReplacesWhatItSavedOnTheWay(t *testing.T) {
+func TestScenarioStepResultOverridesEarlierSave(t *testing.T) {
 	var starts notes[string]
 	scan := func(_ context.Context, share *client.Share, page string) (string, error) {
 		starts.add(page)

@@ -47,9 +47,9 @@ var gateMistakes = []mistake{
 	{"a full quota refuses every save", "rules/placement/checkpoint.go", "(d, who.Group, old)", "(d, who.Group, nil)"},
 
 	// Accounts
-	{"one large request passes a quota", "rules/share/admit.go", "l.Resource, group)+more >", "l.Resource, group) >="},
-	{"a group above its quota cannot shrink", "rules/share/admit.go", "case more <= 0:", ""},
-	{"a trimmed group learns another's operator", "rules/share/trim.go", `d.Actor = ""`, ""},
+	{"one large request passes a quota", "rules/quota/admit.go", "l.Resource, group)+more >", "l.Resource, group) >="},
+	{"a group above its quota cannot shrink", "rules/quota/admit.go", "case more <= 0:", ""},
+	{"a trimmed group learns another's operator", "rules/quota/trim.go", `d.Actor = ""`, ""},
 	{
 		"a checkpoint's value costs no memory", "state/account_costs.go",
 		"1).plus(r.Group, memory, r.bytes()", "1).plus(r.Group, memory, nameBytes",

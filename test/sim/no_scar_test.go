@@ -102,7 +102,7 @@ func (w *watch) scar() string {
 func (f *fleet) checkAtRest() {
 	newest := f.store.newest
 	f.operate(func(ctx context.Context, r *replica) error {
-		return r.Change(ctx, func(d *state.Draft) error { d.MarkAllDirty(); return nil })
+		return r.Change(ctx, func(d *state.Draft) error { d.EnqueueAll(); return nil })
 	})
 	for range 5 {
 		f.exchange()

@@ -38,7 +38,7 @@ func (f *fleet) namesByWorker() map[string][]string {
 // eventsAfter counts the events of the entries above a number.
 func (f *fleet) eventsAfter(entry uint64) map[model.EventType]int {
 	counts := map[model.EventType]int{}
-	for _, events := range f.stored().Events.From(state.EventName(entry + 1)) {
+	for _, events := range f.stored().Events.From(state.SortableUint(entry + 1)) {
 		for i := range events.Events {
 			counts[events.Events[i].Type]++
 		}

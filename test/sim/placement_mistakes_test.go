@@ -100,11 +100,11 @@ var placementMistakes = []mistake{
 	{"a preparation outlasts the drain", prepare, ", o.mustLeave(owner):", ":"},
 	{
 		"a failed preparation is repeated at once", prepare,
-		"now.Add(choice.RetryWait(o.Placement, len(o.Attempts()), 0))", "now.Add(0 * choice.CalmAfter)",
+		"now.Add(o.Standing().RetryWait(len(o.Standing().Attempts()), 0))", "now",
 	},
 	{
 		"a failed preparation is no mark", prepare,
-		"o.judgeVersion(o.NewConfig && now.Sub(o.Run.ReadyAt) < state.LeastProof)", "",
+		"o.judgeVersion(o.NewConfig && now.Sub(o.Run.ReadyAt) < failures.LeastProof)", "",
 	},
 	{"preparations do not count as moving", "state/placement_table.go", " || x.Preparation != nil) {", ") {"},
 	{"an old token starts with a new config", "rules/placement/serve.go", "case !configOutdated(s, x):", "default:"},
@@ -142,27 +142,27 @@ var placementMistakes = []mistake{
 	{"a cordon stops work that has no place", "rules/placement/cordon.go", "o.Waiting = true", `o.revokeFor("", "")`},
 	{"work awaits a cordoned worker", "rules/placement/wait.go", "awaitsInVain ||", "awaitsInVain && false ||"},
 	{"a router misses a change", "state/placement_changes.go", "old.ServingOn() != x.ServingOn()", `x.ServingOn() != ""`},
-	{"a report does not confirm a start or a stop", "state/placement_changes.go", "d.markUnsettled(p)", ""},
+	{"a report does not confirm a start or a stop", "state/placement_changes.go", "d.enqueueUnsettled(p)", ""},
 }
 
 const (
-	failures = "rules/placement/failures.go"
-	streak   = "rules/placement/streak.go"
-	balance  = "rules/placement/balance.go"
-	free     = "rules/placement/free.go"
+	backoff = "rules/placement/failures.go"
+	streak  = "rules/placement/streak.go"
+	balance = "rules/placement/balance.go"
+	free    = "rules/placement/free.go"
 )
 
 // runMistakes must be caught by the simulation of troubles, or the tables of the rules for bad runs.
 var runMistakes = []mistake{
 	{
 		"time alone ends a streak", streak,
-		"o.ProvedBy(owner.LastSeen)", "o.ProvedBy(model.Later(owner.LastSeen, o.d.Now))",
+		"Prove(owner.LastSeen,", "Prove(model.Later(owner.LastSeen, o.d.Now),",
 	},
-	{"ten seconds always end a streak", "state/placement_streak.go", "max(proof, 2*run.Lasted)", "LeastProof"},
+	{"ten seconds always end a streak", "failures/proof.go", "max(proof, 2*run.Lasted)", "LeastProof"},
 	{"an unchanged heartbeat ends no streak", "rules/placement/serve.go", " || provesRun(s, now, hb)", ""},
 	{"a process that is back has crashed", ownership, "	o.pardonReturned()\n", ""},
 	{"each start ends the alarm", "rules/placement/alarm.go", "finishes) && !o.Failing()", "finishes)"},
-	{"one bad run raises the alarm", "state/placement_streak.go", "x.Streak >= 2", "x.Streak >= 1"},
+	{"one bad run raises the alarm", "failures/history.go", "h.Streak >= 2", "h.Streak >= 1"},
 	{
 		"a bad version gets it again", objections,
 		"forbids: ToRetry, ranks: placing, cost: when(hasTriedVersion)", "forbids: ToRetry, cost: when(hasTriedVersion)",
@@ -178,19 +178,19 @@ var runMistakes = []mistake{
 		"any worker ends a backoff", objections,
 		"forbids: ToRetry, ranks: placing, cost: when(hasTriedVersion)", "ranks: placing, cost: when(hasTriedVersion)",
 	},
-	{"all subscriptions of a crashed worker rest", "choice/trial.go", "x.Blame() == state.WholeBlame && ", ""},
+	{"all subscriptions of a crashed worker rest", "failures/poison.go", "h.Blame() != WholeBlame || ", ""},
 	{
 		"no subscription is on trial", objections,
 		"when(hasEnoughSuspects)", "func(*Choice, *state.Peer) int { return 0 }",
 	},
 	{"a trial never ends", "choice/trial.go", "trialProofs = 3", "trialProofs = 3000"},
 	{
-		"an old poison message marks a new version", "state/placement_marks.go",
-		"x.Exempt || failedBefore", "x.Exempt || failedBefore && false",
+		"an old poison message marks a new version", "failures/rollout.go",
+		"h.Exempt || failedBefore", "h.Exempt || failedBefore && false",
 	},
 	{
-		"a run on an old version clears the marks", "state/placement_marks.go",
-		"x.TriesAgain() && arrived", "x.Marks != nil && arrived",
+		"a run on an old version clears the marks", "failures/proof.go",
+		"s.TriesAgain() && arrived", "s.Marks != nil && arrived",
 	},
 	{"balancing ignores kinds", balance, "&& lead > mostLead", "&& lead > mostLead+1000"},
 	{"no subscription moves to make room", "rules/placement/room.go", "&& displace(", "&& false && displace("},
@@ -200,20 +200,20 @@ var runMistakes = []mistake{
 		"a crashing machine gets more after each start", "choice/calm.go",
 		"count = max(count, inherited)", "_ = inherited",
 	},
-	{"retries stay in step", "choice/retry.go", "wait - jitter(x, wait/2)", "wait"},
-	{"a recovery wakes no other streak", streak, "o.d.QueueRecovery(o.Group, o.StreakRuns()[0].At)", ""},
+	{"retries stay in step", "failures/retry.go", "wait - s.jitter(wait/2)", "wait"},
+	{"a recovery wakes no other streak", streak, "o.d.QueueRecovery(o.Group, recovery.Onset)", ""},
 	{"the others wait for the proof after an outage", streak, "\t\to.wakeIfOutageEnded()\n", ""},
-	{"a chance run ends all waits", failures, "!o.d.Placements.StreakGrewAfter(o.Group, o.Since)", "true"},
+	{"a chance run ends all waits", backoff, "!o.d.Placements.StreakGrewAfter(o.Group, o.Since)", "true"},
 	{"every retry is in the journal", "rules/placement/run.go", "End.Bad() && due {", "End.Bad() && (due || true) {"},
 	{
-		"a lone suspect rests without a contrast", "choice/trial.go",
-		"crashedAt) >= proof ||", "crashedAt) >= 0*proof ||",
+		"a lone suspect rests without a contrast", "failures/poison.go",
+		"known && n.Served >= proof ||", "known || true ||",
 	},
 	{
 		"the most suspected go first", objections,
 		"forbids: ToRun, cost: when(waitsForLessSuspected)", "cost: when(waitsForLessSuspected)",
 	},
-	{"a lone suspect takes the others down for ever", failures, "bad.Suspects = state.Bystander", ""},
+	{"a lone suspect takes the others down for ever", "failures/poison.go", "h.setSuspects(Bystander)", ""},
 	{"balancing is not woken when a worker is calm", "choice/choice.go", "c.noteEnd(o.end(c, p))", ""},
 	{
 		"balancing moves a failing subscription", "state/placement_table.go",
@@ -221,10 +221,10 @@ var runMistakes = []mistake{
 	},
 	{"an outage leaves its marks", marks, "\t\tnoteOutage(o.d, r)\n", ""},
 	{"a marked subscription never tries again", ownership, "\t\t\to.tryNewVersion()\n", ""},
-	{"every marked subscription tries a failing version", marks, "scouted.Scout = o.Subscription", ""},
-	{"the second try waits for a full contrast", "state/placement_streak.go", "if x.NeedsSecondTry() {", "if false {"},
-	{"a long run is blamed without a contrast", marks, "case o.lacksContrast(r, bad):", "case false:"},
-	{"the others still wait after a repair", marks, "\tr.ScoutedAt = d.Now.UTC()\n", ""},
+	{"every marked subscription tries a failing version", marks, "probed.Probe = o.Subscription", ""},
+	{"the second try waits for a full contrast", "failures/proof.go", "if s.NeedsSecondTry() {", "if false {"},
+	{"a long run is blamed without a contrast", "failures/rollout.go", "case h.lacksContrast(e, bad):", "case false:"},
+	{"the others still wait after a repair", marks, "\tr.ProbedAt = d.Now.UTC()\n", ""},
 	{
 		"a rollout ends before its work has run", "rules/placement/rollout.go",
 		"if allWorkOnNew(d, r, passed) && ", "if ",

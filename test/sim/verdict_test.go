@@ -52,7 +52,7 @@ func TestScenarioACanaryFailsItsRolloutUntilItIsUndone(t *testing.T) {
 		report := f.rollout("")
 		assert.Equal(t, query.VerdictFailing, report.Verdict)
 		assert.Equal(t, []string{"s1", "s4"}, report.Versions[1].Failing)
-		assert.Equal(t, 4, report.Versions[1].BadRuns, "three of the scout, and one of the other")
+		assert.Equal(t, 4, report.Versions[1].BadRuns, "three of the probe, and one of the other")
 		assert.InDelta(t, w.down["s1"]/3, report.LongestGap.Seconds(), 1)
 
 		canary := f.living()[2]

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/failures"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/ranges"
 	"github.com/coordsvc/coordsvc/internal/state"
@@ -167,7 +168,7 @@ func (w *watch) measure() {
 	if loads := w.loads(); len(loads) == 0 || loads[len(loads)-1]-loads[0] > 1+w.sick {
 		w.lastUneven = w.now()
 	}
-	if s := w.leaderView(); w.failingAt == 0 && s.Placements.Doubts(s.Rollouts.Current("g"), state.Damning) {
+	if s := w.leaderView(); w.failingAt == 0 && s.Placements.AnyMarks(s.Rollouts.Current("g"), failures.Failing) {
 		w.failingAt = w.now()
 	}
 }

@@ -59,8 +59,8 @@ func isSlow(t test) bool {
 	}, t.name)
 }
 
-const rulePackages = "./internal/rules ./internal/rules/notify ./internal/rules/placement ./internal/rules/share " +
-	"./internal/choice ./internal/health ./internal/model"
+const rulePackages = "./internal/rules ./internal/rules/notify ./internal/rules/placement ./internal/rules/quota " +
+	"./internal/failures ./internal/choice ./internal/health ./internal/model"
 
 func isRule(t test) bool { return slices.Contains(strings.Fields(rulePackages), t.pkg) }
 

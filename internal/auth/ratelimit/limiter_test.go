@@ -112,7 +112,7 @@ func TestWorker_NeverLimitsAFleetThatKeepsItsPace(t *testing.T) {
 	}
 }
 
-func TestWorker_LimitsALoopAndInventedInstances(t *testing.T) {
+func TestWorker_LimitsBusyLoopsAndChangingIDs(t *testing.T) {
 	t.Parallel()
 	l := newRig(3)
 	r := as(t, "fleet", 0)

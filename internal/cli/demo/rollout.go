@@ -38,7 +38,7 @@ func (f *fleet) roll(ctx context.Context) {
 	for version := 1; ctx.Err() == nil; version++ {
 		for n := range placedWorkers {
 			w, err := goclient.Start(ctx, goclient.Options{
-				Servers: f.options.Servers, Token: f.options.Token, Group: placedGroup, DrainTimeout: farewell,
+				Servers: f.options.Servers, Token: f.options.Token, Group: placedGroup, DrainTimeout: shutdownTimeout,
 				InstanceID: fmt.Sprintf("%s-v%d-%d", placedGroup, version, n+1), FarewellTimeout: time.Second,
 				Labels:   map[string]string{"version": fmt.Sprint("v", version)},
 				Handlers: map[string]goclient.Handler{placedNames: r.project},

@@ -9,8 +9,8 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// farewell bounds what is done after the context ended.
-const farewell = 5 * time.Second
+// shutdownTimeout limits the cleanup after cancellation.
+const shutdownTimeout = 5 * time.Second
 
 // Run drives the fleet until ctx ends or the rounds are over.
 func Run(ctx context.Context, o Options) error {
@@ -48,7 +48,7 @@ func Run(ctx context.Context, o Options) error {
 	f.play(fleetCtx)
 	stop()
 	_ = g.Wait() // workers end with the context, and have no errors of their own
-	after, cancel := context.WithTimeout(context.WithoutCancel(ctx), farewell)
+	after, cancel := context.WithTimeout(context.WithoutCancel(ctx), shutdownTimeout)
 	defer cancel()
 	operator.close(after)
 	return nil

@@ -77,7 +77,7 @@ func (o *Outbox) Stored(d *state.Draft) {
 	}
 	for _, name := range d.ChangedReplies() {
 		if p := d.Peers.Get(name); p.Placed() && o.opts.Presence.OverBus(name) {
-			o.owe(process{p.Key(), p.Incarnation})
+			o.queueList(process{p.Key(), p.Incarnation})
 		}
 	}
 }
@@ -87,7 +87,7 @@ func (o *Outbox) Stored(d *state.Draft) {
 func (o *Outbox) Answer(hb *model.Heartbeat) {
 	list := o.opts.Rules.Placement().ServeList(o.opts.View(), o.opts.Now(), hb.Key(), hb.Incarnation)
 	if list != nil && (list.StopWhenCutOff || !follows(hb, list)) {
-		o.owe(process{hb.Key(), hb.Incarnation})
+		o.queueList(process{hb.Key(), hb.Incarnation})
 	}
 }
 
@@ -106,7 +106,7 @@ func follows(hb *model.Heartbeat, list *model.ServeList) bool {
 	return !missing && len(runs) == len(list.Grants)
 }
 
-func (o *Outbox) owe(p process) {
+func (o *Outbox) queueList(p process) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.owed[p] = true

@@ -19,8 +19,8 @@ import (
 // version of Consul takes a transaction of pageSize operations.
 const (
 	pageSize, pagesAtOnce = 64, 8
-	// loadPatience bounds each request of a load. The load as a whole takes as long as it needs.
-	loadPatience = 30 * time.Second
+	// loadTimeout bounds each request of a load. The load as a whole takes as long as it needs.
+	loadTimeout = 30 * time.Second
 )
 
 // Load implements ledger.Store. It ends by writing the head that it read first, which proves that no record changed
@@ -47,7 +47,7 @@ func (s *Store) Resumed() uint64 { return s.resumed }
 
 // list returns the highest number that may have been given out, and the keys of the records.
 func (s *Store) list(ctx context.Context, session string) (stored uint64, keys []string, err error) {
-	ctx, cancel := context.WithTimeout(ctx, loadPatience)
+	ctx, cancel := context.WithTimeout(ctx, loadTimeout)
 	defer cancel()
 	kv := s.opts.Client.KV()
 	lock, _, err := kv.Get(s.opts.LeaderKey, consistent(ctx))
@@ -91,7 +91,7 @@ func (s *Store) fetch(ctx context.Context, keys []string) (map[string][]byte, er
 	pages.SetLimit(pagesAtOnce)
 	for page := range slices.Chunk(keys, pageSize) {
 		pages.Go(func() error {
-			ctx, cancel := context.WithTimeout(ctx, loadPatience)
+			ctx, cancel := context.WithTimeout(ctx, loadTimeout)
 			defer cancel()
 			ops := make(api.TxnOps, len(page))
 			for i, key := range page {

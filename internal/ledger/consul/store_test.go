@@ -171,7 +171,7 @@ func TestLoadReportsATokenThatMayNotWrite(t *testing.T) {
 	l := ledger.New(ledger.Options{Store: p.open()})
 	_, err = l.Begin(t.Context(), term)
 	require.ErrorIs(t, err, ledger.ErrUnavailable)
-	assert.ErrorContains(t, l.Trouble().Reason, "needs write access")
+	assert.ErrorContains(t, l.StoreOutage().Reason, "needs write access")
 }
 
 func TestTransactTakesConsulsLimitsForFinal(t *testing.T) {

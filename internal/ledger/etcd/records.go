@@ -27,7 +27,7 @@ func found(answer *clientv3.TxnResponse, operation int) *mvccpb.KeyValue {
 }
 
 // Look implements kv.Engine.
-func (e *engine) Look(ctx context.Context) (s kv.Sight, err error) {
+func (e *engine) Look(ctx context.Context) (s kv.Snapshot, err error) {
 	err = e.Do(ctx, func(ctx context.Context, c *client) error {
 		answer, err := c.Txn(ctx).
 			Then(clientv3.OpGet(e.lock), clientv3.OpGet(e.head), clientv3.OpGet(e.missed)).Commit()
@@ -35,7 +35,7 @@ func (e *engine) Look(ctx context.Context) (s kv.Sight, err error) {
 			return explain(err)
 		}
 		lock, head, missed := found(answer, 0), found(answer, 1), found(answer, 2)
-		s = kv.Sight{Holder: string(lock.GetValue()), Head: string(head.GetValue()), Missed: string(missed.GetValue())}
+		s = kv.Snapshot{Holder: string(lock.GetValue()), Head: string(head.GetValue()), Missed: string(missed.GetValue())}
 		if lock != nil {
 			s.Session = fmt.Sprintf(sessionForm, lock.GetLease(), lock.GetCreateRevision())
 		}

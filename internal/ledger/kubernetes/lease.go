@@ -102,7 +102,7 @@ type lease struct {
 }
 
 // Read implements elector.Lock.
-func (l *lease) Read(ctx context.Context, index uint64, wait time.Duration) (elector.Sight, error) {
+func (l *lease) Read(ctx context.Context, index uint64, wait time.Duration) (elector.LockState, error) {
 	if index != 0 {
 		l.awaitChange(ctx, wait)
 	}
@@ -113,7 +113,7 @@ func (l *lease) Read(ctx context.Context, index uint64, wait time.Duration) (ele
 		defer l.mu.Unlock()
 		l.failed = true
 		l.free = false
-		return elector.Sight{}, err
+		return elector.LockState{}, err
 	}
 	sight := l.judge(h, asked)
 	if sight.Session != "" && sight.Holder.Epoch != 0 {
@@ -123,7 +123,7 @@ func (l *lease) Read(ctx context.Context, index uint64, wait time.Duration) (ele
 }
 
 // judge decides whether the Lease was free when it was asked for.
-func (l *lease) judge(h holding, asked time.Duration) elector.Sight {
+func (l *lease) judge(h holding, asked time.Duration) elector.LockState {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if h.version == (version{}) && l.seen.session != "" { // its holder does not know of the deletion yet
@@ -137,7 +137,7 @@ func (l *lease) judge(h holding, asked time.Duration) elector.Sight {
 	l.seen = h
 	l.failed = false
 	l.free = h.session == "" || asked >= l.freeAt
-	sight := elector.Sight{Session: h.session, Holder: h.holder, Renewal: h.renewal, Index: 1}
+	sight := elector.LockState{Session: h.session, Holder: h.holder, Renewal: h.renewal, Index: 1}
 	if l.free {
 		sight.Session = ""
 	}

@@ -34,7 +34,7 @@ type Options struct {
 // Records. An absent value is "".
 type Engine interface {
 	// Look returns values that are not older than the call.
-	Look(ctx context.Context) (Sight, error)
+	Look(ctx context.Context) (Snapshot, error)
 	// Take is as in elector.Lock.
 	Take(ctx context.Context, holder string) (session string, taken bool, err error)
 	// Hold keeps other sessions out for a lease from the call on. It replaces the holder, unless that is "".
@@ -45,14 +45,14 @@ type Engine interface {
 	Commit(ctx context.Context, c Commit) (done bool, err error)
 	// Records may read in pages, because nothing writes meanwhile.
 	Records(ctx context.Context) (map[string][]byte, error)
-	// NoteMissed sets Sight.Missed. It needs no lock.
+	// NoteMissed sets Snapshot.Missed. It needs no lock.
 	NoteMissed(ctx context.Context, missed string) error
 	Close()
 }
 
-// Sight is all that an engine has beside the records.
-type Sight struct {
-	// Session and Renewal are as in elector.Sight.
+// Snapshot is all that an engine has beside the records.
+type Snapshot struct {
+	// Session and Renewal are as in elector.LockState.
 	Session, Renewal     string
 	Holder, Head, Missed string
 	// Caution says which setting of the engine endangers the store.

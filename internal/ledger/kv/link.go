@@ -13,8 +13,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/transport/throttle"
 )
 
-// pagePatience bounds one page of a load.
-const pagePatience = 30 * time.Second
+// pageTimeout bounds one page of a load.
+const pageTimeout = 30 * time.Second
 
 // Link keeps one client of an engine, and replaces it after a failure. That one rule covers a silent connection, a node
 // without a quorum, a former primary, and rotated secrets.
@@ -22,9 +22,9 @@ type Link[C io.Closer] struct {
 	// IsBusy recognises the engine's "try again".
 	IsBusy func(error) bool
 
-	name     string
-	patience time.Duration
-	connect  func(ctx context.Context, attempt int) (C, error)
+	name    string
+	timeout time.Duration
+	connect func(ctx context.Context, attempt int) (C, error)
 
 	client atomic.Pointer[C]
 	// connecting admits one caller, and guards attempts.
@@ -36,19 +36,19 @@ type Link[C io.Closer] struct {
 func NewLink[C io.Closer](name string, o *Options, connect func(context.Context, int) (C, error)) *Link[C] {
 	return &Link[C]{
 		// After half a lease, a leader still has time to renew through another node.
-		name: name, patience: o.Lease / 2, connect: connect, connecting: make(chan struct{}, 1),
+		name: name, timeout: o.Lease / 2, connect: connect, connecting: make(chan struct{}, 1),
 		IsBusy: func(error) bool { return false },
 	}
 }
 
 // Do makes a call. Its error is ledger.ErrUnavailable, unless it is ledger.ErrTooLarge or ErrUnfit.
 func (l *Link[C]) Do(ctx context.Context, call func(context.Context, C) error) error {
-	return l.within(ctx, l.patience, call)
+	return l.within(ctx, l.timeout, call)
 }
 
 // Page is Do for a part of a load.
 func (l *Link[C]) Page(ctx context.Context, call func(context.Context, C) error) error {
-	return l.within(ctx, pagePatience, call)
+	return l.within(ctx, pageTimeout, call)
 }
 
 func (l *Link[C]) within(caller context.Context, limit time.Duration, call func(context.Context, C) error) error {

@@ -24,9 +24,9 @@ func (s *Store) HoldersLease(context.Context) time.Duration { return s.opts.Leas
 type lock struct{ store *Store }
 
 // Read implements elector.Lock. It never waits for a change, because a standby is also a witness of the head.
-func (l lock) Read(ctx context.Context, _ uint64, _ time.Duration) (elector.Sight, error) {
+func (l lock) Read(ctx context.Context, _ uint64, _ time.Duration) (elector.LockState, error) {
 	v, err := l.store.look(ctx)
-	sight := elector.Sight{Session: v.Session, Renewal: v.Renewal}
+	sight := elector.LockState{Session: v.Session, Renewal: v.Renewal}
 	_ = json.Unmarshal([]byte(v.Holder), &sight.Holder) // a free lock has none
 	return sight, err
 }

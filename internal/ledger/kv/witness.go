@@ -44,9 +44,9 @@ func (w *witness) Fill() model.Fill {
 	return w.fill
 }
 
-// view is a decoded Sight.
+// view is a decoded Snapshot.
 type view struct {
-	Sight
+	Snapshot
 
 	head head
 	// highest is the highest number that this replica knows to be given out.
@@ -58,7 +58,7 @@ type view struct {
 // look reads the engine, and compares it with what this replica has seen.
 func (s *Store) look(ctx context.Context) (v view, err error) {
 	seen, number := s.see(head{})
-	if v.Sight, err = s.engine.Look(ctx); err != nil {
+	if v.Snapshot, err = s.engine.Look(ctx); err != nil {
 		return view{}, err
 	}
 	if err := json.Unmarshal([]byte(v.Head), &v.head); err != nil && v.Head != "" {

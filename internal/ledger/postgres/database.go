@@ -41,8 +41,8 @@ func (o Options) statementLimit() time.Duration { return max(patience, o.trust()
 // maxConnections are the writer's, the elector's, and one for a release.
 const maxConnections = 3
 
-// patience bounds one statement, unless the lease allows more. loadPatience bounds one page of a load.
-const patience, loadPatience = 2 * time.Second, 30 * time.Second
+// patience bounds one statement, unless the lease allows more. loadTimeout bounds one page of a load.
+const patience, loadTimeout = 2 * time.Second, 30 * time.Second
 
 // The SQLSTATE codes that need more than a retry.
 const (

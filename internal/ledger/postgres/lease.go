@@ -41,7 +41,7 @@ type lease struct {
 }
 
 // Read implements elector.Lock. It never waits: LISTEN would need a connection of its own, and fails behind a pooler.
-func (l *lease) Read(ctx context.Context, _ uint64, _ time.Duration) (elector.Sight, error) {
+func (l *lease) Read(ctx context.Context, _ uint64, _ time.Duration) (elector.LockState, error) {
 	asked := elector.Elapsed()
 	r, err := l.db.look(ctx)
 	l.mu.Lock()
@@ -54,14 +54,14 @@ func (l *lease) Read(ctx context.Context, _ uint64, _ time.Duration) (elector.Si
 	// The holder's length counts, so replicas may have different settings.
 	l.expired = err == nil && asked-l.since >= time.Duration(r.leaseMillis)*time.Millisecond
 	if err != nil {
-		return elector.Sight{}, err
+		return elector.LockState{}, err
 	}
-	s := elector.Sight{Session: r.leaseTerm, Renewal: r.renewal}
+	s := elector.LockState{Session: r.leaseTerm, Renewal: r.renewal}
 	if l.expired {
 		s.Session = ""
 	}
 	if err := json.Unmarshal([]byte(r.holder), &s.Holder); err != nil {
-		return elector.Sight{}, fmt.Errorf("read the holder of the lease: %w", err)
+		return elector.LockState{}, fmt.Errorf("read the holder of the lease: %w", err)
 	}
 	return s, nil
 }

@@ -86,7 +86,7 @@ func (d *Database) page(
 		return err
 	}
 	args := []any{d.opts.Cluster, after, pageSize}
-	err = d.send(ctx, loadPatience, sql, args, func(statement *pgx.QueuedQuery) { statement.Query(read) })
+	err = d.send(ctx, loadTimeout, sql, args, func(statement *pgx.QueuedQuery) { statement.Query(read) })
 	return last, len(records)-before == pageSize, err
 }
 

@@ -43,15 +43,15 @@ func (e *engine) onLock(ctx context.Context, p *primary, action string, args ...
 type stamps struct{ lock, wait string }
 
 // look deletes the keys that still have the stale stamps. It returns the stamps that are stale now.
-func (e *engine) look(ctx context.Context, p *primary, stale stamps) (kv.Sight, stamps, error) {
+func (e *engine) look(ctx context.Context, p *primary, stale stamps) (kv.Snapshot, stamps, error) {
 	asked := elector.Elapsed()
 	answer, err := e.onLock(ctx, p, "look", stale.lock, stale.wait)
 	if err != nil {
-		return kv.Sight{}, stamps{}, err
+		return kv.Snapshot{}, stamps{}, err
 	}
 	found, err := answer.StringSlice()
 	if err != nil {
-		return kv.Sight{}, stamps{}, err
+		return kv.Snapshot{}, stamps{}, err
 	}
 	ifStale := func(timer *kv.Timer, stamp string) string {
 		ms, _, _ := strings.Cut(stamp, " ")
@@ -62,14 +62,14 @@ func (e *engine) look(ctx context.Context, p *primary, stale stamps) (kv.Sight, 
 		return stamp
 	}
 	settings := p.settings.Load()
-	return kv.Sight{
+	return kv.Snapshot{
 		Session: found[0], Renewal: found[1], Holder: found[2], Head: found[3], Missed: found[4],
 		Caution: settings.caution(), Fill: settings.fill,
 	}, stamps{lock: ifStale(&e.lockTimer, found[5]), wait: ifStale(&e.waitTimer, found[6])}, nil
 }
 
 // Look implements kv.Engine.
-func (e *engine) Look(ctx context.Context) (s kv.Sight, err error) {
+func (e *engine) Look(ctx context.Context) (s kv.Snapshot, err error) {
 	err = e.Do(ctx, func(ctx context.Context, p *primary) (err error) {
 		var stale stamps
 		if s, stale, err = e.look(ctx, p, stamps{}); stale != (stamps{}) {

@@ -108,7 +108,7 @@ func (e *engine) connect(ctx context.Context, attempt int) (*client, error) {
 		}
 	}()
 	c := &client{conn, socket}
-	if err := bounded(e.prepare)(ctx, c); err != nil {
+	if err := bounded(e.loginAndCreateNodes)(ctx, c); err != nil {
 		_ = c.Close()
 		return nil, err
 	}
@@ -143,8 +143,8 @@ func explain(err error) error {
 	return err
 }
 
-// prepare logs in, and creates the nodes of a new cluster. With a login, only that may read them.
-func (e *engine) prepare(c *client) error {
+// loginAndCreateNodes logs in, and creates the nodes of a new cluster. With a login, only that may read them.
+func (e *engine) loginAndCreateNodes(c *client) error {
 	acl := zk.WorldACL(zk.PermAll)
 	if user, password := e.opts.Credentials(e.url); user != "" {
 		acl = zk.DigestACL(zk.PermAll, user, password)

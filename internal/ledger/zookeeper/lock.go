@@ -38,7 +38,7 @@ func (e *engine) readLock(c *client) (h holding, err error) {
 }
 
 // Look implements kv.Engine.
-func (e *engine) Look(ctx context.Context) (s kv.Sight, err error) {
+func (e *engine) Look(ctx context.Context) (s kv.Snapshot, err error) {
 	err = e.Do(ctx, bounded(func(c *client) error {
 		lock, err := e.readLock(c)
 		if err != nil {
@@ -46,7 +46,7 @@ func (e *engine) Look(ctx context.Context) (s kv.Sight, err error) {
 		}
 		head, _, headErr := c.Get(e.head)
 		missed, _, missedErr := c.Get(e.missed)
-		s = kv.Sight{
+		s = kv.Snapshot{
 			Holder: lock.Holder, Renewal: strconv.FormatInt(lock.stat.Mzxid, 10),
 			Head: string(head), Missed: string(missed), Caution: e.caution,
 		}

@@ -114,12 +114,12 @@ func (p *plain) work() (w Work) {
 func (p *plain) saves() []model.Save {
 	var all []Save
 	for more := p.open('[', ']'); more; more = p.next(']') {
-		all = append(all, p.save())
+		all = append(all, p.decodeCheckpoint())
 	}
 	return savesOf(all)
 }
 
-func (p *plain) save() (s Save) {
+func (p *plain) decodeCheckpoint() (s Save) {
 	p.members(func(key []byte) {
 		switch string(key) {
 		case "subscription":

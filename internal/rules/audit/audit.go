@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/rules/share"
+	"github.com/coordsvc/coordsvc/internal/rules/quota"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -46,9 +46,9 @@ func Record(d *state.Draft, by *model.Author, command func() error) error {
 
 // ForgetOldest deletes old records until the audit is within its limits.
 func ForgetOldest(d *state.Draft, most int) {
-	records := share.Limit{Resource: model.ResourceAudit, Most: most}
-	bytes := share.Limit{Resource: model.ResourceAuditBytes, Most: maxAuditBytes}
-	for cut := range share.Trim(d, d.Audit.History(), records, bytes) {
+	records := quota.Limit{Resource: model.ResourceAudit, Most: most}
+	bytes := quota.Limit{Resource: model.ResourceAuditBytes, Most: maxAuditBytes}
+	for cut := range quota.Trim(d, d.Audit.History(), records, bytes) {
 		d.ForgetAudit(cut.Record)
 	}
 }

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/rules/share"
+	"github.com/coordsvc/coordsvc/internal/rules/quota"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -24,7 +24,7 @@ func (r Rules) Acquire(
 	case old.Active() && old.TTL == ttl:
 		return old, true, nil
 	case old == nil:
-		limit := share.Limit{Resource: model.ResourceElections, Most: r.MaxElections, Setting: "--max-elections"}
+		limit := quota.Limit{Resource: model.ResourceElections, Most: r.MaxElections, Setting: "--max-elections"}
 		if err := limit.Admit(&d.State, r.Quotas, k.Group, 1); err != nil {
 			return nil, false, fmt.Errorf("%w; names are kept for ever, so that their epochs only grow", err)
 		}

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/rules/share"
+	"github.com/coordsvc/coordsvc/internal/rules/quota"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -84,7 +84,7 @@ func partOf(d *state.Draft, webhook string, limit int) int {
 	if owner == "" {
 		return limit
 	}
-	return max(1, limit/d.Accounts.Of(model.ResourceWebhooks, owner))
+	return max(1, limit/d.Usage.Of(model.ResourceWebhooks, owner))
 }
 
 // CountPending counts a webhook's events that still need a first attempt or a retry.
@@ -211,9 +211,9 @@ func ForgetWebhooks(d *state.Draft) {
 
 // ForgetEvents deletes old events until the journal is within its limit.
 func ForgetEvents(d *state.Draft, most int) {
-	events := share.Limit{Resource: model.ResourceEvents, Most: most}
-	bytes := share.Limit{Resource: model.ResourceEventBytes, Most: byteBudget(most)}
-	for cut := range share.Trim(d, d.Events.History(), events, bytes) {
+	events := quota.Limit{Resource: model.ResourceEvents, Most: most}
+	bytes := quota.Limit{Resource: model.ResourceEventBytes, Most: byteBudget(most)}
+	for cut := range quota.Trim(d, d.Events.History(), events, bytes) {
 		if !copyUnsent(d, cut.Record) {
 			return
 		}

@@ -7,7 +7,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/glob"
-	"github.com/coordsvc/coordsvc/internal/rules/share"
+	"github.com/coordsvc/coordsvc/internal/rules/quota"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -77,7 +77,7 @@ func ForgetWithheld(d *state.Draft, name string) {
 	open := isOpen(d, name)
 	for _, w := range withheld {
 		if d.Full() {
-			d.MarkPeer(name, nil) // continue in the next entry
+			d.EnqueuePeer(name, nil) // continue in the next entry
 			return
 		}
 		if !troubleLasts(d, &w.Parsed, open) {
@@ -91,12 +91,12 @@ const maxSilences = 1000
 
 // BeginSilence stores a new silence. At a limit, an ended one makes room for it.
 func BeginSilence(d *state.Draft, quotas model.Quotas, s *state.Silence) error {
-	limit := share.Limit{Resource: model.ResourceSilences, Most: maxSilences}
+	limit := quota.Limit{Resource: model.ResourceSilences, Most: maxSilences}
 	trimmed := false
-	if share.AtQuota(&d.State, quotas, model.Account{Group: s.Group, Resource: limit.Resource}) {
+	if quota.AtQuota(&d.State, quotas, model.UsageKey{Group: s.Group, Resource: limit.Resource}) {
 		trimmed = trimSilence(d, s.Group)
 	} else if limit.Full(&d.State) {
-		largest, _ := d.Accounts.Largest(model.ResourceEndedSilences)
+		largest, _ := d.Usage.Largest(model.ResourceEndedSilences)
 		trimmed = trimSilence(d, largest)
 	}
 	if !trimmed {
@@ -112,7 +112,7 @@ func BeginSilence(d *state.Draft, quotas model.Quotas, s *state.Silence) error {
 func trimSilence(d *state.Draft, group string) bool {
 	for s := range d.Silences.OverBefore(d.Now) {
 		if s.Group == group {
-			share.MakeRoom(d, model.Account{Group: group, Resource: model.ResourceSilences}, func() {
+			quota.MakeRoom(d, model.UsageKey{Group: group, Resource: model.ResourceSilences}, func() {
 				d.ForgetSilence(s.ID)
 			})
 			return true

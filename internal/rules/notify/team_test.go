@@ -37,5 +37,5 @@ func TestRecipients_ATeamsWebhooksShareOneQueue(t *testing.T) {
 	for id, want := range map[string][]int{"a": {5, 2}, "b": {5, 2}, "admin's": {10, 4}} {
 		assert.Equal(t, want, []int{CountPending(&d.State, id), d.Deliveries.Count(id, state.DeliveryDead)}, id)
 	}
-	assert.Positive(t, d.Accounts.Of(model.ResourceMemory, "own"))
+	assert.Positive(t, d.Usage.Of(model.ResourceMemory, "own"))
 }

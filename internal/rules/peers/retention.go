@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/rules/share"
+	"github.com/coordsvc/coordsvc/internal/rules/quota"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -28,9 +28,9 @@ func (r Rules) ForgetDeparted(d *state.Draft) {
 
 // ForgetEpisodes deletes old ended episodes, once there are too many.
 func ForgetEpisodes(d *state.Draft) {
-	episodes := share.Limit{Resource: model.ResourceEpisodes, Most: keptEpisodes}
-	orphans := share.Limit{Resource: model.ResourcePastOrphans, Most: keptOrphans}
-	for cut := range share.Trim(d, d.Past.History(), episodes, orphans) {
+	episodes := quota.Limit{Resource: model.ResourceEpisodes, Most: keptEpisodes}
+	orphans := quota.Limit{Resource: model.ResourcePastOrphans, Most: keptOrphans}
+	for cut := range quota.Trim(d, d.Past.History(), episodes, orphans) {
 		d.ForgetPast(cut.Record)
 	}
 }
@@ -44,14 +44,14 @@ const desperateFill = 1.5
 // spareForMemory returns a departed peer whose memory the service or its own group needs, or nil.
 func (r Rules) spareForMemory(d *state.Draft) *state.Peer {
 	var spares []*state.Peer
-	for account := range r.Quotas {
-		if account.Resource == model.ResourceMemory && share.AtQuota(&d.State, r.Quotas, account) {
-			spares = append(spares, d.Peers.OldestRemovable(account.Group))
+	for key := range r.Quotas {
+		if key.Resource == model.ResourceMemory && quota.AtQuota(&d.State, r.Quotas, key) {
+			spares = append(spares, d.Peers.OldestRemovable(key.Group))
 		}
 	}
 	use := r.MemoryUse()
 	if use.Short() {
-		largest, _ := d.Accounts.Largest(model.ResourceEndedPeers)
+		largest, _ := d.Usage.Largest(model.ResourceEndedPeers)
 		spares = append(spares, d.Peers.OldestRemovable(largest))
 	}
 	for _, p := range spares {
@@ -61,7 +61,7 @@ func (r Rules) spareForMemory(d *state.Draft) *state.Peer {
 	}
 	// A peer's orphans take more memory than it was admitted with. So a crash loop grows on after its refusal, and
 	// would pass the limit within leastRetention. A small group is not the cause, even if it is the largest.
-	largest, bytes := d.Accounts.Largest(model.ResourceMemory)
+	largest, bytes := d.Usage.Largest(model.ResourceMemory)
 	if use.Fill > desperateFill && int64(bytes) > use.Limit/10 {
 		return oldestCrashed(d, largest, func(p *state.Peer) bool {
 			mayBeLate := p.Worker != nil || p.LastSeen.Sub(p.FirstSeen) > r.Timeout(p.Group)/2
@@ -90,23 +90,23 @@ func oldestCrashed(d *state.Draft, group string, fits func(*state.Peer) bool) *s
 // admit makes room for a new peer. If a limit of peers is reached, it removes one that has left.
 // It returns ErrLimit if the group gets no room.
 func (r Rules) admit(d *state.Draft, group string) error {
-	if err := share.AdmitMemory(&d.State, r.Config, group); err != nil {
+	if err := quota.AdmitMemory(&d.State, r.Config, group); err != nil {
 		return replaceWorker(d, group, err)
 	}
-	account := model.Account{Group: group, Resource: model.ResourcePeers}
-	limit := share.Limit{Resource: account.Resource, Most: r.MaxPeers, Setting: "--max-peers"}
-	quota, hasQuota := r.Quotas[account]
-	groupFull := d.Peers.CountIn(group) >= cmp.Or(quota, r.MaxPeersPerGroup)
+	key := model.UsageKey{Group: group, Resource: model.ResourcePeers}
+	limit := quota.Limit{Resource: key.Resource, Most: r.MaxPeers, Setting: "--max-peers"}
+	most, hasQuota := r.Quotas[key]
+	groupFull := d.Peers.CountIn(group) >= cmp.Or(most, r.MaxPeersPerGroup)
 	var spare *state.Peer
 	if groupFull {
 		spare = d.Peers.OldestRemovable(group)
 	} else if limit.Full(&d.State) {
-		largest, _ := d.Accounts.Largest(model.ResourceEndedPeers)
+		largest, _ := d.Usage.Largest(model.ResourceEndedPeers)
 		spare = d.Peers.OldestRemovable(largest)
 	}
 	refusal := limit.Admit(&d.State, r.Quotas, group, 1)
 	if groupFull && !hasQuota {
-		refusal = share.Refuse(&d.State, account, "--max-peers-per-group is %d", r.MaxPeersPerGroup)
+		refusal = quota.Refuse(&d.State, key, "--max-peers-per-group is %d", r.MaxPeersPerGroup)
 	}
 	if spare == nil && refusal != nil {
 		return replaceWorker(d, group, refusal)
@@ -129,8 +129,8 @@ func replaceWorker(d *state.Draft, group string, refusal error) error {
 }
 
 func trim(d *state.Draft, p *state.Peer) {
-	account := model.Account{Group: p.Group, Resource: model.ResourcePeers}
-	share.MakeRoom(d, account, func() { Remove(d, p.Name(), "limit") })
+	key := model.UsageKey{Group: p.Group, Resource: model.ResourcePeers}
+	quota.MakeRoom(d, key, func() { Remove(d, p.Name(), "limit") })
 }
 
 // Remove deletes a peer's record, and resolves its orphans as removed. It returns false if the peer is unknown.

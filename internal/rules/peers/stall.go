@@ -113,7 +113,7 @@ func UpdateStalls(d *state.Draft, name string, p *state.Peer) {
 	}
 	for _, s := range left {
 		if d.Full() {
-			d.MarkPeer(name, nil) // continue in the next entry
+			d.EnqueuePeer(name, nil) // continue in the next entry
 			return
 		}
 		x := d.Placements.Get(state.Name(s.Group, s.Subscription))

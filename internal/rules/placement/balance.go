@@ -14,7 +14,7 @@ import (
 // experiment: see noteSetback.
 func balance(d *state.Draft, group string, immovable map[string]bool) {
 	if words, until := choice.BalanceWait(&d.State, d.Now, group); words != "" {
-		d.MarkGroupAt(group, until)
+		d.EnqueueGroupAt(group, until)
 		return
 	}
 	skipped := len(immovable) > 0
@@ -56,9 +56,12 @@ func mostWeight(d *state.Draft, group string, from, to int) int {
 	switch {
 	case d.Placements.Weighed(group):
 		// Beside one giant subscription, the mean is far above the loads of all other workers.
+		// For TestScenarioCatchingUpAfterAStartChangesNoWeight.
+		// For TestScenarioAGiantDoesNotKeepTheOtherWorkersUneven.
 		slack := max(2, min(from, d.Placements.OwnedWeight(group)/workers)*slackPercent/100)
 		// A heavy subscription needs only half of the slack. Otherwise a worker with a few could give none away.
 		return min(2*(gap-slack), gap-slack/2)
+	// For TestRelax_ARemovalMovesNoOtherMemberUnlessTheLoadsAreFarApart.
 	case d.Fleets.Get(group).Relaxed:
 		return gap - (3+d.Placements.Owned(group)/workers/10)*state.AverageWeight
 	}
@@ -76,7 +79,7 @@ func findMove(d *state.Draft, group string, immovable map[string]bool) (*state.P
 		if receiver == nil { // while no worker is calm, this saves a search for each subscription
 			c := choice.InGroup(&d.State, d.Now, group)
 			receiver = c.Receiver()
-			d.MarkGroupAt(group, c.Again)
+			d.EnqueueGroupAt(group, c.Again)
 			if receiver == nil {
 				break
 			}
@@ -117,6 +120,7 @@ func workingOn(d *state.Draft, p *state.Peer) (working []*state.Placement, load 
 			load += x.Weight()
 		}
 	}
+	// For TestTroubleInAGoodRollout, "a tenant breaks".
 	return working, load
 }
 
@@ -143,6 +147,7 @@ func chooseSurplus(d *state.Draft, owned []*state.Placement, fromLoad int, to *s
 	mostLead := leadOf(chosen)
 	for _, x := range owned[1:] {
 		lead := leadOf(x)
+		// For TestPlace_BalancingMovesTheWeightNearestToHalfOfTheGap.
 		better := gapAfter(x) < gapAfter(chosen) || gapAfter(x) == gapAfter(chosen) && lead > mostLead
 		if better && x.Weight() <= heaviest && choose(d, x, choice.ToBalance).Allows(to) {
 			chosen = x

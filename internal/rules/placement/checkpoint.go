@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/rules/share"
+	"github.com/coordsvc/coordsvc/internal/rules/quota"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -81,8 +81,8 @@ func (r Rules) save(d *state.Draft, who model.Saver, s *model.Save) (refused str
 		recordStep(d, x, old, &c, s.Step)
 	}
 	d.PutCheckpoint(name, &c)
-	if d.Unshown(who.Group) == name && awaitsStep(x, old) { // a rollout may now be complete
-		d.MarkGroup(who.Group)
+	if d.RolloutCursor(who.Group) == name && awaitsStep(x, old) { // a rollout may now be complete
+		d.EnqueueGroup(who.Group)
 	}
 	return ""
 }
@@ -100,11 +100,11 @@ func (r Rules) roomForCheckpoint(d *state.Draft, group string, old *state.Checkp
 	if old != nil {
 		return nil
 	}
-	limit := share.Limit{Resource: model.ResourceCheckpoints, Most: maxNames}
+	limit := quota.Limit{Resource: model.ResourceCheckpoints, Most: maxNames}
 	if err := limit.Admit(&d.State, r.Quotas, group, 1); err != nil {
 		return fmt.Errorf("%w; clear those of names that no longer run", err)
 	}
-	return share.AdmitMemory(&d.State, r.Config, group)
+	return quota.AdmitMemory(&d.State, r.Config, group)
 }
 
 // SetCheckpoint stores an operator's value, or none for "", and restarts the subscription if it runs.

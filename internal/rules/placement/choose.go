@@ -52,6 +52,6 @@ func (o *ownership) setNext(id string) {
 func bestInGroup(d *state.Draft, x *state.Placement, purpose choice.Purpose) *state.Peer {
 	c := choose(d, x, purpose)
 	to := c.Best()
-	d.MarkGroupAt(x.Group, c.Again)
+	d.EnqueueGroupAt(x.Group, c.Again)
 	return to
 }

@@ -25,7 +25,7 @@ func Cordon(d *state.Draft, k model.PeerKey, reason string) (*state.Peer, error)
 	d.PutPeer(&p)
 	for x := range d.Placements.Waiting(p.Group) {
 		if x.AwaitsReturn && x.Last == p.ID {
-			d.MarkPlacement(x.Name())
+			d.EnqueuePlacement(x.Name())
 		}
 	}
 	return &p, nil

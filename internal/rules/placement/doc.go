@@ -40,5 +40,6 @@
 //	*  owned: starting or serving
 //	** lost: it finished, turned stale, restarted, was removed, or no longer sends can_serve
 //
-// Smaller tables stand at the top of their files: streak.go, step.go, prepare.go, rollout.go, marks.go and restore.go.
+// Smaller tables stand at the top of their files: step.go, prepare.go, rollout.go and restore.go. The package failures
+// has those of streaks and marks.
 package placement

@@ -41,7 +41,7 @@ func (e *evaluator) reconcile() (done bool) {
 		if e.used() >= maxEvaluations/2 || e.d.HalfFull() {
 			break
 		}
-		e.d.MarkPlacement(x.Name())
+		e.d.EnqueuePlacement(x.Name())
 		if !e.reconcileQueued() {
 			return false
 		}

@@ -53,6 +53,7 @@ func (r Rules) changeFleet(d *state.Draft, c state.FleetChange) {
 	old := d.Fleets.Get(c.Group)
 	f := *cmp.Or(old, &state.Fleet{Group: c.Group, GatheringSince: now})
 	if old == nil {
+		// For TestLifelineClosed_AGroupThatCrashedWaitsOnlyForItsOwnWorkers.
 		f.Expected = r.sizeBeforeCrash(d, c.Group)
 	}
 	if d.Peers.Mixed(c.Group) {
@@ -64,7 +65,7 @@ func (r Rules) changeFleet(d *state.Draft, c state.FleetChange) {
 		r.awaitUnknownWorkers(d, &f, d.Terms.BeganAt())
 	}
 	if c.Before == nil && c.After == nil && old != nil && f == *old {
-		d.MarkGroup(c.Group)
+		d.EnqueueGroup(c.Group)
 		return
 	}
 	f.ChangedAt = now
@@ -82,7 +83,7 @@ func (r Rules) changeFleet(d *state.Draft, c state.FleetChange) {
 	if c.Joined() {
 		f.NewestVersion = c.After.Version()
 		for x := range d.Placements.BackingOff(c.Group) {
-			d.MarkPlacement(x.Name())
+			d.EnqueuePlacement(x.Name())
 		}
 	}
 	if !f.GatheringSince.IsZero() && c.Joined() && isForgotten(c.After) {
@@ -161,13 +162,14 @@ func putFleet(d *state.Draft, f state.Fleet) {
 	if !f.GatheringSince.IsZero() {
 		end := model.Earlier(f.ChangedAt.Add(gatherFor), f.GatheringSince.Add(gatherAtMost))
 		complete := f.Expected > 0 && d.Peers.Workers(f.Group) >= f.Expected
+		// For TestScenarioARouterLearnsThatASubscriptionHasStopped.
 		if d.Now.Before(end) && !complete {
 			f.Due = end
 		} else {
 			f.GatheringSince = time.Time{}
 			f.Expected = 0
 			for x := range d.Placements.Waiting(f.Group) {
-				d.MarkPlacement(x.Name())
+				d.EnqueuePlacement(x.Name())
 			}
 		}
 	}

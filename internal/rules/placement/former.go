@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/rules/share"
+	"github.com/coordsvc/coordsvc/internal/rules/quota"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -168,7 +168,7 @@ func (r Rules) ForgetFormers(d *state.Draft) {
 		d.PutFormer(f.Name(), nil)
 	}
 	for !d.Full() {
-		f := share.FormerInExcess(&d.State, r.Config)
+		f := quota.FormerInExcess(&d.State, r.Config)
 		if f == nil {
 			return
 		}

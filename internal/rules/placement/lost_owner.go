@@ -68,6 +68,7 @@ func (o *ownership) noteCrashBetweenRuns() {
 	if o.Owned() || o.wanted || o.OfMember {
 		return
 	}
+	// For TestRetire_KeepsTheAlarmOfAFailingSubscriptionWhoseWorkerThenCrashes.
 	if last := o.peer(o.Last); last != nil && last.Status == model.StatusStale && last.Drain == nil {
 		o.Crashed = true
 	}
@@ -98,6 +99,7 @@ func (o *ownership) lostOwnerStopsBy(timedOut bool) time.Time {
 // operator wants the subscription elsewhere.
 func (o *ownership) mayAwaitReturn() bool {
 	sentAway := o.peer(o.Last).Cordoned() || o.PinnedTo != "" && o.PinnedTo != o.Last
+	// For TestPlace_AFailingSubscriptionDoesNotWaitForItsWorker.
 	return o.workload.ReturnWithin > 0 && !o.Failing() && !sentAway
 }
 

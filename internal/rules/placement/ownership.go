@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/choice"
+	"github.com/coordsvc/coordsvc/internal/failures"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules/peers"
 	"github.com/coordsvc/coordsvc/internal/rules/takeover"
@@ -49,7 +50,7 @@ func (r Rules) ownershipOf(d *state.Draft, x *state.Placement) *ownership {
 }
 
 // reconcile advances a subscription by at most one phase. If the record changes, it is queued to be evaluated again.
-func (o *ownership) reconcile(events *batch, failures *failureBatch) {
+func (o *ownership) reconcile(events *batch, badRuns *failureBatch) {
 	d := o.d
 	name := o.Name()
 	knownRuns := len(d.EndedRuns())
@@ -57,7 +58,9 @@ func (o *ownership) reconcile(events *batch, failures *failureBatch) {
 	o.Waiting = false
 	o.Retired = false
 	o.Due = time.Time{}
-	o.dropMarks()
+	if o.Marks != nil {
+		o.DropMarks(d.Rollouts.Current(o.Group).ForJudgement())
+	}
 	o.pardonReturned()
 	o.endWaits(events)
 	o.followMember()
@@ -69,7 +72,7 @@ func (o *ownership) reconcile(events *batch, failures *failureBatch) {
 		o.checkOwner()
 	case o.Pause != nil:
 		o.Next = ""
-		d.MarkOrphans(o.Group, o.Subscription)
+		d.EnqueueOrphans(o.Group, o.Subscription)
 	case o.wanted, o.Crashed && o.isOrphaned():
 		o.place()
 	default:
@@ -79,9 +82,9 @@ func (o *ownership) reconcile(events *batch, failures *failureBatch) {
 			return
 		}
 	}
-	o.reportBadRuns(d.EndedRuns()[knownRuns:], failures)
+	o.reportBadRuns(d.EndedRuns()[knownRuns:], badRuns)
 	o.checkPin()
-	o.forgetOldRuns()
+	o.waitsUntil(o.Expire(d.Now), housekeeping)
 	o.updateAlarm(events)
 	if !reflect.DeepEqual(o.Placement, d.Placements.Get(name)) {
 		d.PutPlacement(name, o.Placement)
@@ -101,7 +104,7 @@ func (o *ownership) retire(events *batch) {
 	// A peer that picks its own subscriptions could still claim this subscription. So leave the orphans unresolved if
 	// the group has such peers.
 	if o.OfMember || !o.Crashed && o.d.Peers.Choosers(o.Group) == 0 {
-		o.Retired = o.d.MarkOrphans(o.Group, o.Subscription) || o.outlastsRestore()
+		o.Retired = o.d.EnqueueOrphans(o.Group, o.Subscription) || o.outlastsRestore()
 	}
 	if o.OfMember && len(o.d.Peers.Runners(o.Group, o.Subscription, 1)) > 0 { // that peer may yet leave an orphan
 		o.Retired = true
@@ -168,21 +171,21 @@ func (o *ownership) checkOwner() {
 		case o.Marks != nil:
 			o.tryNewVersion()
 		}
-		o.followReport(informed, reported)
+		o.updatePhaseFromHeartbeat(informed, reported)
 		o.checkProof(p)
 	}
 }
 
-// followReport switches a subscription between starting and serving, according to its owner's newest heartbeat. If
+// updatePhaseFromHeartbeat switches a subscription between starting and serving, according to its owner's newest heartbeat. If
 // informed is true, the owner knows that it owns the subscription. If reported is true, the owner is running it.
-func (o *ownership) followReport(informed, reported bool) {
+func (o *ownership) updatePhaseFromHeartbeat(informed, reported bool) {
 	starting := o.Phase == model.PhaseStarting
 	serving := o.Phase == model.PhaseServing
 	switch {
 	case starting && informed && reported:
 		o.enter(model.PhaseServing)
 		if o.Streak > 0 {
-			o.SignAt = o.Since.Add(choice.SignAfter)
+			o.SignAt = o.Since.Add(failures.SignAfter)
 		}
 		if o.Run.ReadyAt.IsZero() {
 			o.Run.ReadyAt = o.Since
@@ -194,7 +197,7 @@ func (o *ownership) followReport(informed, reported bool) {
 		o.enter(model.PhaseStarting)
 	case serving && (o.RestCount > 0 || o.FailedOn != "") &&
 		!o.waitsUntil(o.Since.Add(failureWindow), housekeeping):
-		forgetFailures(o.Placement)
+		o.ResetBackoff()
 	}
 }
 
@@ -237,6 +240,7 @@ func (o *ownership) handOver(owner *state.Peer) {
 	case to != nil && o.PrepareAfter.IsZero():
 		o.moveTo(to, "")
 	case to != nil: // it waits after a failed preparation
+	// For TestScenarioAHandlerLearnsWhyItMustStopAndByWhen.
 	case o.d.AnyOffer(o.Group, o.Subscription) && o.d.Peers.Places(o.Group) > 0,
 		o.waitsUntil(owner.Since.Add(lastWorkerWait), "Its draining owner stops it without a successor."):
 		o.Waiting = true

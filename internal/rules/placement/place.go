@@ -23,7 +23,7 @@ func (r Rules) Place(d *state.Draft) {
 	unneeded := map[string]bool{}
 	for name := range d.DirtyWorkers() {
 		if !fillWorker(d, d.Peers.Get(name), unneeded, e.reconcile) {
-			d.MarkWorker(name)
+			d.EnqueueWorker(name)
 			return
 		}
 	}
@@ -37,7 +37,7 @@ func (r Rules) Place(d *state.Draft) {
 	crowded := map[string]bool{}
 	for group := range d.DirtyBalance() {
 		followRollout(d, group)
-		followScout(d, group)
+		followProbe(d, group)
 		updateRolloutAlarm(d, group)
 		if !makeRoom(d, group, crowded) {
 			balance(d, group, immovable)
@@ -91,7 +91,7 @@ func fillWorker(d *state.Draft, p *state.Peer, unneeded map[string]bool, reconci
 		if !admitted || (!x.Owned() && runsElsewhere(&d.State, x, p)) {
 			continue
 		}
-		d.MarkPlacement(x.Name())
+		d.EnqueuePlacement(x.Name())
 		if !reconcile() {
 			return false
 		}

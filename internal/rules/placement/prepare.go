@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/choice"
+	"github.com/coordsvc/coordsvc/internal/failures"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -98,6 +98,7 @@ func (o *ownership) mustLeave(owner *state.Peer) bool {
 	if owner.Status != model.StatusDraining {
 		return owner.Gone()
 	}
+	// For TestFollowPreparation_Deadlines.
 	halfway := owner.Since.Add(owner.Drain.Deadline.Sub(owner.Since) / 2)
 	return !o.waitsUntil(halfway, "Its draining owner stops it, even if no successor has prepared.")
 }
@@ -121,10 +122,10 @@ func (o *ownership) failPreparation(end model.RunEnd, reason string) {
 	if o.Streak > 0 { // a streak must stay the last of the bad runs
 		return
 	}
-	o.PrepareAfter = now.Add(choice.RetryWait(o.Placement, len(o.Attempts()), 0))
-	o.keepBadRun(state.BadRun{
+	o.PrepareAfter = now.Add(o.Standing().RetryWait(len(o.Standing().Attempts()), 0))
+	o.Add(failures.BadRun{
 		Process: failed.By, At: now, Version: failed.Version, StartedAt: failed.StartedAt, Token: failed.Revision,
 		Failed: end == model.RunFailed, Preparing: true,
 	})
-	o.judgeVersion(o.NewConfig && now.Sub(o.Run.ReadyAt) < state.LeastProof)
+	o.judgeVersion(o.NewConfig && now.Sub(o.Run.ReadyAt) < failures.LeastProof)
 }

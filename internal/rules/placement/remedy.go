@@ -125,11 +125,8 @@ func (o *ownership) endPause() {
 
 // forgetBadRuns forgets a subscription's bad runs, and ends its waits.
 func (o *ownership) forgetBadRuns() {
-	forgetFailures(o.Placement)
+	o.Reset()
 	o.endBackoff()
-	o.BadRuns = nil
-	o.Streak = 0
-	o.Marks = nil
 	o.AwaitsReturn = false
 }
 

@@ -5,12 +5,13 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/choice"
+	"github.com/coordsvc/coordsvc/internal/failures"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// A group has at most one current rollout. Only a rollout can be failing: see marks.go. In this table, a worker is one
-// that can get work.
+// A group has at most one current rollout. Only a rollout can be failing: see the package failures. In this table, a
+// worker is one that can get work.
 //
 //	when                                                                  the rollout
 //	--------------------------------------------------------------------  ---------------------------------
@@ -76,11 +77,12 @@ func rolloutBegunBy(d *state.Draft, c state.FleetChange) *state.Rollout {
 	}
 	if c.FirstOfVersion && !knows(c.After.Version()) {
 		if version, from := c.After.Version(), otherVersions(d, c); len(from) > 0 {
-			return &state.Rollout{Group: c.Group, NewVersion: state.NewVersion{Version: version}, From: from}
+			return &state.Rollout{Group: c.Group, NewVersion: failures.NewVersion{Version: version}, From: from}
 		}
 	}
+	// For TestVersionFailing_WithoutLabelsItIsForTheProcessesOfTheRollout.
 	if since := unlabelledSince(d, c); !since.IsZero() {
-		return &state.Rollout{Group: c.Group, NewVersion: state.NewVersion{Since: since}}
+		return &state.Rollout{Group: c.Group, NewVersion: failures.NewVersion{Since: since}}
 	}
 	return nil
 }
@@ -147,7 +149,7 @@ func unrecordedRollout(d *state.Draft, group string) *state.Rollout {
 	from := slices.Collect(d.Peers.Versions(group))
 	from = slices.DeleteFunc(from, func(v string) bool { return v == f.NewestVersion })
 	from = from[:min(len(from), maxFrom)]
-	return &state.Rollout{Group: group, NewVersion: state.NewVersion{Version: f.NewestVersion}, From: from}
+	return &state.Rollout{Group: group, NewVersion: failures.NewVersion{Version: f.NewestVersion}, From: from}
 }
 
 func beginRollout(d *state.Draft, r *state.Rollout) {
@@ -166,12 +168,12 @@ func endRollout(d *state.Draft, current *state.Rollout, end state.RolloutEnd) {
 	endRolloutAlarm(d, current.Group, "ended")
 	r := *d.Rollouts.Current(current.Group)
 	r.End = end
-	if d.Placements.Doubts(current, state.Damning) {
+	if d.Placements.AnyMarks(current, failures.Failing) {
 		r.End = state.RolloutFailing
 	}
 	r.EndedAt = d.Now.UTC()
 	d.PutRollout(&r)
-	queueMarked(d, &r, time.Time{})
+	enqueueMarked(d, &r, time.Time{})
 }
 
 // followRollout ends a group's rollout when it is over.
@@ -182,20 +184,22 @@ func followRollout(d *state.Draft, group string) {
 	}
 	passed := func(at time.Time) bool {
 		if d.Now.Before(at) {
-			d.MarkGroupAt(group, at)
+			d.EnqueueGroupAt(group, at)
 		}
 		return !d.Now.Before(at)
 	}
 	switch f := d.Fleets.Get(group); {
 	case !d.Peers.AnyNew(r):
+		// For TestScenarioACanaryFailsItsRolloutUntilItIsUndone.
 		if passed(r.LostAt.Add(restartWithin)) {
 			endRollout(d, r, state.RolloutAbandoned)
 		}
 	case !d.Peers.AnyOld(r):
-		if allWorkOnNew(d, r, passed) && !d.Placements.Doubts(r, state.Pausing) {
+		if allWorkOnNew(d, r, passed) && !d.Placements.AnyMarks(r, failures.Pausing) {
 			endRollout(d, r, state.RolloutComplete)
 		}
-	case r.Unlabelled() && f != nil && !d.Placements.Doubts(r, state.Marked): // as when one node was drained
+	// For TestFollowRollout_WithoutLabelsAJoinAndADrainAreOne.
+	case r.Unlabelled() && f != nil && !d.Placements.AnyMarks(r, failures.Marked): // as when one node was drained
 		if passed(model.Later(f.JoinedAt, f.DrainedAt).Add(choice.BetweenSteps)) {
 			endRollout(d, r, state.RolloutComplete)
 		}
@@ -205,12 +209,12 @@ func followRollout(d *state.Draft, group string) {
 // allWorkOnNew reports whether each subscription has worked on the new version, or need not. It continues where its
 // last call has stopped, so a rollout reads each subscription about once.
 func allWorkOnNew(d *state.Draft, r *state.Rollout, passed func(time.Time) bool) bool {
-	from := d.Unshown(r.Group)
+	from := d.RolloutCursor(r.Group)
 	for name, x := range d.Placements.From(from, r.Group) {
 		onNew := x.AtWork() && r.Includes(x.Run.Version, x.Run.StartedAt) && x.Marks == nil
 		needed := d.AnyOffer(x.Group, x.Subscription) && !IsExcused(&d.State, x, r)
 		if needed && (!onNew || !passed(WorkedAt(&d.State, x))) {
-			d.SetUnshown(r.Group, name)
+			d.SetRolloutCursor(r.Group, name)
 			return false
 		}
 	}
@@ -220,8 +224,9 @@ func allWorkOnNew(d *state.Draft, r *state.Rollout, passed func(time.Time) bool)
 // WorkedAt returns when a serving subscription counts as having worked. The wait for a periodic step is no work.
 func WorkedAt(s *state.State, x *state.Placement) time.Time {
 	readyAt := x.CurrentRun().ReadyAt
+	// For TestScenarioARolloutWaitsForAPeriodicStep.
 	if !awaitsStep(x, s.Checkpoints.Get(x.Name())) {
-		return readyAt.Add(state.LeastProof)
+		return readyAt.Add(failures.LeastProof)
 	}
 	if step := s.StepOfRun(x); step != nil && step.Failed > 0 { // its retries may still fail the run
 		return step.ErrorAt.Add(stepWithin)
@@ -240,7 +245,7 @@ func awaitsStep(x *state.Placement, c *state.Checkpoint) bool {
 // IsExcused reports whether a version need not run a subscription to be complete. r is the newest rollout, or nil.
 func IsExcused(s *state.State, x *state.Placement, r *state.Rollout) bool {
 	switch {
-	case x.Pause != nil, x.NewConfig, x.ExemptIn(r): // members come and go during a rollout too
+	case x.Pause != nil, x.NewConfig, x.ExemptIn(r.ForJudgement()): // members come and go during a rollout too
 		return true
 	case x.Owned():
 		return false
@@ -261,7 +266,7 @@ func (o *ownership) countMove() {
 // countGap adds the time before a run's start to the figures of the group's rollout. No rule reads those.
 func (o *ownership) countGap() {
 	old := o.d.Rollouts.Current(o.Group)
-	if old == nil || o.ExemptIn(old) {
+	if old == nil || o.ExemptIn(old.ForJudgement()) {
 		return
 	}
 	for run := range o.d.Runs.Newest(o.Group, o.Subscription) {

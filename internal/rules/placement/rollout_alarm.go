@@ -3,6 +3,7 @@ package placement
 import (
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/failures"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -11,7 +12,7 @@ import (
 func updateRolloutAlarm(d *state.Draft, group string) {
 	old := d.Rollouts.Current(group)
 	switch {
-	case !d.Placements.Doubts(old, state.Damning):
+	case !d.Placements.AnyMarks(old, failures.Failing):
 		endRolloutAlarm(d, group, "cleared")
 	case old.FailingSince.IsZero():
 		r := *old
@@ -29,6 +30,6 @@ func endRolloutAlarm(d *state.Draft, group, reason string) {
 		r.FailingSince = time.Time{}
 		d.PutRollout(&r)
 		d.Emit(model.EventRolloutFailingEnded, model.EventData{Group: group, Version: r.Version, Reason: reason})
-		queueMarked(d, &r, time.Time{}) // their tries have waited because of the verdict
+		enqueueMarked(d, &r, time.Time{}) // their tries have waited because of the verdict
 	}
 }

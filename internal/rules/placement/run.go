@@ -5,8 +5,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/failures"
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/rules/share"
+	"github.com/coordsvc/coordsvc/internal/rules/quota"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -32,7 +33,7 @@ func (o *ownership) recordRun(endedAt time.Time) state.Run {
 	if run.End == "" { // version e4b7771 told the owner to stop, and kept no cause
 		run.End = model.RunMoved
 	}
-	if run.Token >= o.ConfigRevision && !run.ReadyAt.IsZero() && run.EndedAt.Sub(run.ReadyAt) >= state.LeastProof {
+	if run.Token >= o.ConfigRevision && !run.ReadyAt.IsZero() && run.EndedAt.Sub(run.ReadyAt) >= failures.LeastProof {
 		o.NewConfig = false
 	}
 	o.d.EndRun(&run)
@@ -72,8 +73,8 @@ func ForgetRuns(d *state.Draft) {
 	if len(d.EndedRuns()) == 0 {
 		return
 	}
-	limit := share.Limit{Resource: model.ResourceRuns, Most: keptRuns - len(d.EndedRuns())}
-	for cut := range share.Trim(d, d.Runs.History(), limit) {
+	limit := quota.Limit{Resource: model.ResourceRuns, Most: keptRuns - len(d.EndedRuns())}
+	for cut := range quota.Trim(d, d.Runs.History(), limit) {
 		d.ForgetRuns(cut)
 	}
 	for name := range state.WhileRoom(d, d.DirtyRuns()) {
@@ -83,19 +84,19 @@ func ForgetRuns(d *state.Draft) {
 	}
 }
 
-// After reportedRuns bad runs in a row, a subscription is in at most one run.failed in each reportEvery. The history
+// After reportedRuns bad runs in a row, run.failed names a subscription at most once in each reportEvery. The history
 // and the metric have every run.
 const (
 	reportedRuns = 3
 	reportEvery  = time.Minute
 )
 
-func (o *ownership) reportBadRuns(ended []state.Run, failures *failureBatch) {
+func (o *ownership) reportBadRuns(ended []state.Run, badRuns *failureBatch) {
 	for i := range ended {
-		due := len(o.Attempts()) <= reportedRuns || o.d.Now.Sub(o.ReportedAt) >= reportEvery
+		due := len(o.Standing().Attempts()) <= reportedRuns || o.d.Now.Sub(o.ReportedAt) >= reportEvery
 		if ended[i].End.Bad() && due {
 			o.ReportedAt = o.d.Now.UTC()
-			failures.add(o.d, &ended[i])
+			badRuns.add(o.d, &ended[i])
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"math"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/failures"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -55,9 +56,9 @@ func recordStep(d *state.Draft, x *state.Placement, old, c *state.Checkpoint, re
 	d.StepResults = append(d.StepResults, state.StepResults{StepCounts: news, Group: x.Group})
 	noteStepInRollout(d, x, old, c, news.Succeeded > 0)
 
-	proves := x.Unproved() && before.Succeeded == 0 && step.Succeeded > 0
+	proves := x.Standing().Unproved() && before.Succeeded == 0 && step.Succeeded > 0
 	if proves || !step.StopBy.IsZero() {
-		d.MarkPlacement(x.Name())
+		d.EnqueuePlacement(x.Name())
 	}
 	if x.ExtraStep != 0 && x.ExtraStep == uint64(max(report.ExtraStep, 0)) {
 		done := *x
@@ -152,7 +153,7 @@ func (o *ownership) overtakeMove(end model.RunEnd, detail string) {
 // dropExtraStep forgets a request that the owner cannot read. It would otherwise run after the next upgrade.
 func (o *ownership) dropExtraStep() {
 	unreported := o.ExtraStep != 0 && o.Phase == model.PhaseServing && o.d.StepOfRun(o.Placement) == nil
-	if unreported && !o.waitsUntil(o.Since.Add(state.LeastProof), housekeeping) {
+	if unreported && !o.waitsUntil(o.Since.Add(failures.LeastProof), housekeeping) {
 		o.ExtraStep = 0
 	}
 }

@@ -10,10 +10,6 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// confirmations is how many marks must follow a success in their group. One is too few: at the start and at the end of
-// an outage, some steps succeed while others fail.
-const confirmations = 2
-
 // noteStepInRollout keeps what a report shows about a new version. The checkpoint c replaces old, and is not stored
 // yet.
 func noteStepInRollout(d *state.Draft, x *state.Placement, old, c *state.Checkpoint, succeeded bool) {
@@ -50,14 +46,8 @@ func scheduleFor(x *state.Placement, step *state.Step) *model.Schedule {
 	return &schedule
 }
 
-// isReshapedBy reports whether an old version may be unable to read the subscription's checkpoint. A new value of the
-// same form does not count. Otherwise any tenant that breaks during a rollout would stop it.
-func (o *ownership) isReshapedBy(r *state.Rollout) bool {
-	step := o.d.Checkpoints.Get(o.Name()).Step()
-	return step != nil && step.ReshapedIn == r.Number
-}
-
-// reshapes reports whether two checkpoints differ in their types or keys.
+// reshapes reports whether two checkpoints differ in their types or keys, so that an old version may be unable to read
+// the second. A new value alone does not count, or any tenant that breaks during a rollout would stop it.
 func reshapes(before, after string) bool {
 	var a, b any
 	return before != after && json.Unmarshal([]byte(before), &a) == nil && json.Unmarshal([]byte(after), &b) == nil &&
@@ -78,18 +68,4 @@ func sameForm(a, b any) bool {
 		return is && slices.EqualFunc(a[:n], b[:n], sameForm)
 	}
 	return reflect.TypeOf(a) == reflect.TypeOf(b)
-}
-
-// unconfirmedAfter returns the marks' Unconfirmed after one more bad run. If steps have worked on a version and then
-// all fail, the cause is likely elsewhere. Late in a rollout, no old worker is left to show that.
-func (o *ownership) unconfirmedAfter(r *state.Rollout, bad *state.BadRun) int {
-	switch {
-	case !bad.Failed || !r.HasStepped || o.d.Checkpoints.Get(o.Name()).Step() == nil:
-		return 0
-	case o.Marks == nil:
-		return confirmations
-	case o.d.LastSuccess(r).After(o.Marks.Last()):
-		return max(o.Marks.Unconfirmed-1, 0)
-	}
-	return o.Marks.Unconfirmed
 }

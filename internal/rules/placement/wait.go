@@ -3,7 +3,6 @@ package placement
 import (
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/choice"
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
@@ -45,7 +44,7 @@ func (o *ownership) endWaits(events *batch) {
 		events.add(o.key(), model.EventSubscriptionResumed, "expired")
 	}
 	if o.Resting && o.NotBefore.IsZero() { // a released version lets the sixth rest wait for an operator
-		o.NotBefore = o.Since.Add(choice.Rest(o.RestCount))
+		o.NotBefore = o.Since.Add(o.RestLength())
 	}
 	then := "It is retried."
 	switch {

@@ -7,7 +7,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/ranges"
-	"github.com/coordsvc/coordsvc/internal/rules/share"
+	"github.com/coordsvc/coordsvc/internal/rules/quota"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -19,9 +19,9 @@ const (
 )
 
 func (r Rules) roomForNames(d *state.Draft, group string, more int) error {
-	limit := share.Limit{Resource: model.ResourceNames, Most: maxNames}
-	if more > 0 && d.Accounts.Of(limit.Resource, group)+more > maxNamesInGroup {
-		return share.Refuse(&d.State, model.Account{Group: group, Resource: limit.Resource},
+	limit := quota.Limit{Resource: model.ResourceNames, Most: maxNames}
+	if more > 0 && d.Usage.Of(limit.Resource, group)+more > maxNamesInGroup {
+		return quota.Refuse(&d.State, model.UsageKey{Group: group, Resource: limit.Resource},
 			"its workload, members and different can_serve lists may have %d names", maxNamesInGroup)
 	}
 	return limit.Admit(&d.State, r.Quotas, group, more)
@@ -33,7 +33,7 @@ func (r Rules) roomToDeclare(d *state.Draft, group string, more int) error {
 		return nil
 	}
 	bytes := more * state.SubscriptionBytes
-	return cmp.Or(r.roomForNames(d, group, more), share.AdmitBytes(&d.State, r.Config, group, bytes))
+	return cmp.Or(r.roomForNames(d, group, more), quota.AdmitBytes(&d.State, r.Config, group, bytes))
 }
 
 // Declare replaces a group's workload. Declaring the same workload again changes nothing.

@@ -91,7 +91,7 @@ func CompleteAssignments(d *state.Draft, p *state.Peer) {
 	}
 	for _, id := range slices.Collect(d.Assignments.For(p.Group, p.ID)) {
 		if d.Full() {
-			d.MarkPeer(p.Name(), nil) // continue in the next entry
+			d.EnqueuePeer(p.Name(), nil) // continue in the next entry
 			return
 		}
 		a := d.Assignments.Get(id)
@@ -110,7 +110,7 @@ func ExpirePlanned(d *state.Draft, name string, p *state.Peer) {
 	group, target := state.SplitName(name)
 	for _, id := range slices.Collect(d.Assignments.For(group, target)) {
 		if d.Full() {
-			d.MarkPeer(name, nil) // continue in the next entry
+			d.EnqueuePeer(name, nil) // continue in the next entry
 			return
 		}
 		if a := d.Assignments.Get(id); a.Source == model.PlanSource {

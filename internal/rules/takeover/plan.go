@@ -202,7 +202,7 @@ func (r Rules) AssignPlanned(d *state.Draft) {
 				SourceInstanceID: model.PlanSource,
 				AssignedAt:       p.AppliedAt,
 			})
-			d.MarkPeer(state.Name(p.Group, to.id), nil) // the target may have left since the plan was applied
+			d.EnqueuePeer(state.Name(p.Group, to.id), nil) // the target may have left since the plan was applied
 			p.Assigned++
 			if d.Full() {
 				break

@@ -21,8 +21,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/tools/kubernetes/standin"
 )
 
-// clusterPatience bounds what a cluster does in its own time.
-const clusterPatience = 4 * time.Minute
+// clusterTimeout bounds what a cluster does in its own time.
+const clusterTimeout = 4 * time.Minute
 
 // cluster is a control plane with stand-in nodes, and the shell of its user.
 type cluster struct {
@@ -133,7 +133,7 @@ func freePort(t *testing.T) string {
 // try runs a script until a command fails, and then ends what it left in the background.
 func (c *cluster) try(script string) (string, error) {
 	c.t.Helper()
-	ctx, cancel := context.WithTimeout(c.t.Context(), clusterPatience)
+	ctx, cancel := context.WithTimeout(c.t.Context(), clusterTimeout)
 	defer cancel()
 	out, err := os.CreateTemp(c.home, "output")
 	require.NoError(c.t, err)
@@ -170,7 +170,7 @@ func (c *cluster) refuses(script, reason string) {
 func (c *cluster) eventually(what string, holds func() bool) {
 	c.t.Helper()
 	ticks := time.Tick(100 * time.Millisecond)
-	for end := time.Now().Add(clusterPatience); !holds(); <-ticks {
+	for end := time.Now().Add(clusterTimeout); !holds(); <-ticks {
 		require.True(c.t, time.Now().Before(end), what)
 	}
 }

@@ -23,12 +23,12 @@ type Page struct {
 	ReadOnly, HasResult bool
 	// Pages are those under the current one of the Tabs.
 	Tabs, Pages []Link
-	// Account is nil without authentication.
-	Account *Account
+	// User is nil without authentication.
+	User *User
 }
 
-// Account is who reads the page.
-type Account struct{ Name, Scope string }
+// User is who reads the page.
+type User struct{ Name, Scope string }
 
 // Login is the page that asks for a token. Fault says why the last one was refused.
 type Login struct {

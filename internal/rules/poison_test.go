@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/coordsvc/coordsvc/internal/failures"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/ranges"
 	"github.com/coordsvc/coordsvc/internal/state"
@@ -30,7 +31,7 @@ func (c *crew) crashes(times int) {
 	}
 }
 
-func TestCrash_AKillerRestsForUpTo16MinutesAndNeedsNoOperator(t *testing.T) {
+func TestCrash_PoisonRestsForUpTo16MinutesAndNeedsNoOperator(t *testing.T) {
 	t.Parallel()
 	c := alone(t, "")
 	c.witness("")
@@ -81,18 +82,18 @@ func TestEndWaits_EndsTheEndlessRestOfAReleasedRecord(t *testing.T) {
 	assert.Equal(t, []string{"s"}, c.list("a"))
 }
 
-func TestCrash_OnOneWorkerTheOthersRunSoonWhicheverIsTheKiller(t *testing.T) {
+func TestCrash_OnOneWorkerTheOthersRunSoonWhicheverIsPoison(t *testing.T) {
 	t.Parallel()
 	names := strings.Split("abcdefghijks", "")
 	for _, version := range []string{"", "v1"} {
-		for _, killer := range names {
+		for _, poison := range names {
 			c := alone(t, version)
 			c.declare(nil, names...)
 			c.send("a", func(hb *model.Heartbeat) { hb.CanServe = names })
 			var took time.Duration
-			for ; !c.record(killer).Resting || len(c.list("a")) < len(names)-1; took += time.Second {
-				require.Less(t, took, 100*time.Second, "%s on version %q", killer, version)
-				if slices.Contains(c.list("a"), killer) {
+			for ; !c.record(poison).Resting || len(c.list("a")) < len(names)-1; took += time.Second {
+				require.Less(t, took, 100*time.Second, "%s on version %q", poison, version)
+				if slices.Contains(c.list("a"), poison) {
 					c.crashes(1)
 				} else if took%(7*time.Second) == 0 { // a proof needs a heartbeat
 					c.obey("a")
@@ -106,25 +107,25 @@ func TestCrash_OnOneWorkerTheOthersRunSoonWhicheverIsTheKiller(t *testing.T) {
 func TestCrash_OnTwoWorkersPoisonRestsAfterAtMostFiveCrashes(t *testing.T) {
 	t.Parallel()
 	names := strings.Split("abcdefghijkl", "")
-	for _, killer := range names {
+	for _, poison := range names {
 		c := newCrew(t)
 		c.joinAs("", "a", names...)
 		c.joinAs("", "b", names...)
 		c.wait(gatherFor)
-		for seconds := 0; !c.record(killer).Resting; seconds++ {
-			require.Less(t, seconds, 60, killer)
+		for seconds := 0; !c.record(poison).Resting; seconds++ {
+			require.Less(t, seconds, 60, poison)
 			c.obey("a", "b")
 			c.wait(time.Second)
-			if x := c.record(killer); x.Owned() {
+			if x := c.record(poison); x.Owned() {
 				c.joinAs("", x.Owner.ID, names...)
 			}
 		}
-		x := c.record(killer)
-		assert.LessOrEqual(t, x.Crashes(), 5, killer)
+		x := c.record(poison)
+		assert.LessOrEqual(t, x.Crashes(), 5, poison)
 		c.wait(x.LastOfStreak().At.Add(time.Minute - 1).Sub(c.now))
-		assert.False(t, c.record(killer).Owned(), killer)
+		assert.False(t, c.record(poison).Owned(), poison)
 		c.wait(1)
-		assert.True(t, c.record(killer).Owned(), killer)
+		assert.True(t, c.record(poison).Owned(), poison)
 	}
 }
 
@@ -142,7 +143,7 @@ func TestPlace_TheLastCrashOfAnOutageCausesNoRest(t *testing.T) {
 	c.joinAs("", "b", "other") // so its suspect waits for the run on "a"
 	for range names {
 		c.obey("a")
-		c.wait(state.LeastProof)
+		c.wait(failures.LeastProof)
 	}
 	assert.Equal(t, names, c.list("a"))
 }
@@ -155,7 +156,7 @@ func TestCheckProof_AllSuspectsRunOnceALoneOneHasProvedHealthy(t *testing.T) {
 	c.send("a", func(hb *model.Heartbeat) { hb.CanServe = names })
 	c.crashes(20)
 	c.obey("a")
-	c.wait(state.LeastProof - 1)
+	c.wait(failures.LeastProof - 1)
 	c.obey("a")
 	require.Len(t, c.list("a"), 1)
 	c.wait(1)
@@ -163,7 +164,7 @@ func TestCheckProof_AllSuspectsRunOnceALoneOneHasProvedHealthy(t *testing.T) {
 	assert.Equal(t, names, c.list("a"))
 }
 
-func TestCrash_AKillersNextTryDoesNotLengthenTheProofOfItsNeighbour(t *testing.T) {
+func TestCrash_PoisonsNextTryDoesNotLengthenTheProofOfItsNeighbour(t *testing.T) {
 	t.Parallel()
 	c := alone(t, "")
 	c.witness("")
@@ -175,7 +176,7 @@ func TestCrash_AKillersNextTryDoesNotLengthenTheProofOfItsNeighbour(t *testing.T
 	c.crashes(1)
 	require.Equal(t, 1, c.record("neighbour").Streak)
 	c.obey("a")
-	c.wait(state.LeastProof)
+	c.wait(failures.LeastProof)
 	c.obey("a")
 	assert.Zero(t, c.record("neighbour").Streak)
 }
@@ -187,14 +188,14 @@ func TestAcquitAfterTrials_ContinuesInTheNextEntryAndKeepsTheProofOfABystander(t
 	accuse := func(sub string, suspects int) {
 		c.change(sub, func(x *state.Placement) {
 			x.Streak = 1
-			x.BadRuns = []state.BadRun{{At: c.now, Lasted: 25 * time.Second, Suspects: suspects}}
+			x.BadRuns = []failures.BadRun{{At: c.now, Lasted: 25 * time.Second, Suspects: suspects}}
 		})
 	}
 	names := ranges.Expand([]string{"p-{1..150}"})
 	for _, sub := range names {
 		accuse(sub, len(names))
 	}
-	accuse("bystander", state.Bystander)
+	accuse("bystander", failures.Bystander)
 	require.NoError(t, c.entry(func(d *state.Draft) error {
 		d.EndTrial(model.DefaultGroup)
 		return nil
@@ -203,5 +204,5 @@ func TestAcquitAfterTrials_ContinuesInTheNextEntryAndKeepsTheProofOfABystander(t
 	for _, sub := range names {
 		require.Zero(t, c.record(sub).Blame(), sub)
 	}
-	assert.Equal(t, state.LeastProof, c.record("bystander").Proof())
+	assert.Equal(t, failures.LeastProof, c.record("bystander").Proof())
 }

@@ -8,13 +8,13 @@ import (
 	"github.com/coordsvc/coordsvc/internal/query"
 )
 
-func accountLabels(a model.Account) []attribute.KeyValue {
+func accountLabels(a model.UsageKey) []attribute.KeyValue {
 	return []attribute.KeyValue{attribute.String("group", a.Group), attribute.String("resource", string(a.Resource))}
 }
 
 func showShares(s *State, show series) {
-	for _, share := range s.Shares {
-		show(int64(share.Amount), accountLabels(share.Account)...)
+	for _, share := range s.Usages {
+		show(int64(share.Amount), accountLabels(share.UsageKey)...)
 	}
 }
 
@@ -24,7 +24,7 @@ func observeLimited(o metric.Observer, counter metric.Int64Observable, counts qu
 		if limited.Refused {
 			action = "refused"
 		}
-		labels := append(accountLabels(limited.Account), attribute.String("action", action))
+		labels := append(accountLabels(limited.UsageKey), attribute.String("action", action))
 		o.ObserveInt64(counter, int64(count.Times), metric.WithAttributes(labels...))
 	}
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules/audit"
 	"github.com/coordsvc/coordsvc/internal/rules/notify"
-	"github.com/coordsvc/coordsvc/internal/rules/share"
+	"github.com/coordsvc/coordsvc/internal/rules/quota"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -46,7 +46,7 @@ func (grow grower) fill(t *testing.T, r *Rules, d *state.Draft, group string) (g
 	for ; got < 5000; got++ {
 		d.Open(d.Now)
 		if err := grow(r, d, group, strconv.FormatUint(d.Number, 10)); err != nil {
-			refusal, is := errors.AsType[*model.AccountError](err)
+			refusal, is := errors.AsType[*model.QuotaError](err)
 			require.True(t, is, err)
 			assert.Equal(t, group, refusal.Group)
 			break
@@ -87,7 +87,7 @@ func TestAdmitMemory_RefusesSmallGroupsOnlyWithoutAReserve(t *testing.T) {
 		r.Memory = func() model.MemoryUse { return model.MemoryUse{Fill: fill} }
 		var admitted []string
 		for _, group := range []string{"large", "small", "new"} {
-			if share.AdmitMemory(&d.State, &r.Config, group) == nil {
+			if quota.AdmitMemory(&d.State, &r.Config, group) == nil {
 				admitted = append(admitted, group)
 			}
 		}
@@ -116,7 +116,7 @@ func TestBeginSilence_ReplacesAnEndedOneOutsideTheAudit(t *testing.T) {
 	d.Open(start.Add(time.Hour))
 	notify.EndSilences(d)
 	require.NoError(t, audit.Record(d, &model.Author{}, func() error { return growSilences(r, d, "quiet", "a") }))
-	assert.Equal(t, 999, d.Accounts.Of(model.ResourceSilences, "noisy"))
+	assert.Equal(t, 999, d.Usage.Of(model.ResourceSilences, "noisy"))
 	assert.Len(t, d.Audited[0].Changes, 1)
 }
 
@@ -137,8 +137,8 @@ func TestTrim_BusyGroupsEraseOnlyTheirOwnHistory(t *testing.T) {
 		model.ResourceRuns: {
 			func(d *state.Draft, group string) { d.EndRun(&state.Run{Group: group, Token: d.Number}) },
 			func(d *state.Draft, most int) {
-				limit := share.Limit{Resource: model.ResourceRuns, Most: most}
-				for cut := range share.Trim(d, d.Runs.History(), limit) {
+				limit := quota.Limit{Resource: model.ResourceRuns, Most: most}
+				for cut := range quota.Trim(d, d.Runs.History(), limit) {
 					d.ForgetRuns(cut)
 				}
 			},
@@ -160,10 +160,10 @@ func TestTrim_BusyGroupsEraseOnlyTheirOwnHistory(t *testing.T) {
 			maps.DeleteFunc(stored, func(_ string, value []byte) bool { return value == nil })
 			loaded := state.New()
 			require.NoError(t, loaded.Load(stored))
-			amounts := maps.Collect(loaded.Accounts.Ranked(resource))
-			assert.Equal(t, maps.Collect(d.Accounts.Ranked(resource)), amounts, resource)
+			amounts := maps.Collect(loaded.Usage.Ranked(resource))
+			assert.Equal(t, maps.Collect(d.Usage.Ranked(resource)), amounts, resource)
 			assert.Equal(t, []int{3, 3}, []int{amounts["quiet"], amounts[""]}, "%s beside %d", resource, busyGroups)
-			assert.InDelta(t, most, loaded.Accounts.Total(resource), 1, resource)
+			assert.InDelta(t, most, loaded.Usage.Total(resource), 1, resource)
 		}
 	}
 }
@@ -177,7 +177,7 @@ func TestTrim_KeepsABurstAmongManySmallGroups(t *testing.T) {
 		notify.ForgetEvents(d, 1000)
 		d.Close()
 	}
-	assert.Equal(t, 50, d.Accounts.Of(model.ResourceEvents, "1000"))
+	assert.Equal(t, 50, d.Usage.Of(model.ResourceEvents, "1000"))
 }
 
 func TestDeclare_CountsAWorkloadsSizeAgainstTheMemoryQuota(t *testing.T) {

@@ -8,9 +8,9 @@ import (
 	"github.com/coordsvc/coordsvc/internal/monitor"
 )
 
-// Share is a group's part of a resource that all groups share.
-type Share struct {
-	model.Account
+// Usage is a group's part of a resource that all groups share.
+type Usage struct {
+	model.UsageKey
 
 	// Total is that of all groups. Quota is 0 for none.
 	Amount, Total, Quota int
@@ -18,29 +18,29 @@ type Share struct {
 	RefusedAt time.Time
 }
 
-// Shares returns so many of the team's largest groups for each resource, and its groups that were refused.
-func (rd *Reader) Shares(team model.Team, most int) (shares []Share) {
+// Usages returns so many of the team's largest groups for each resource, and its groups that were refused.
+func (rd *Reader) Usages(team model.Team, most int) (usages []Usage) {
 	v := rd.view()
 	limited := rd.monitor.LimitCounts()
 	for _, resource := range model.ShownResources() {
 		listed := 0
-		for group, amount := range v.Accounts.Ranked(resource) {
-			account := model.Account{Group: group, Resource: resource}
-			refused := limited[monitor.Limited{Account: account, Refused: true}]
+		for group, amount := range v.Usage.Ranked(resource) {
+			key := model.UsageKey{Group: group, Resource: resource}
+			refused := limited[monitor.Limited{UsageKey: key, Refused: true}]
 			if group == "" || listed >= most && refused.Times == 0 || !team.Has(group) {
 				continue
 			}
 			listed++
-			shares = append(shares, Share{
-				Account: account, Amount: amount, Total: v.Accounts.Total(resource), Quota: rd.rules.Quotas[account],
+			usages = append(usages, Usage{
+				UsageKey: key, Amount: amount, Total: v.Usage.Total(resource), Quota: rd.rules.Quotas[key],
 				RefusedAt: refused.Last,
 			})
 		}
 	}
-	return shares
+	return usages
 }
 
-// LimitCounts has how often each account was refused or trimmed.
+// LimitCounts has how often each group's resource was refused or trimmed.
 type LimitCounts = map[monitor.Limited]monitor.LimitCount
 
 // LimitCounts returns those of a team's groups at this replica.

@@ -1,4 +1,4 @@
-package share
+package quota
 
 import (
 	"strconv"
@@ -44,7 +44,7 @@ func TestAdmit(t *testing.T) {
 		d := withCheckpoints(map[string]int{"own": c.own, "other": c.others})
 		quotas := model.Quotas{}
 		if c.quota > 0 {
-			quotas[model.Account{Group: "own", Resource: limit.Resource}] = c.quota
+			quotas[model.UsageKey{Group: "own", Resource: limit.Resource}] = c.quota
 		}
 		if err := limit.Admit(&d.State, quotas, "own", c.more); c.refusal == "" {
 			assert.NoError(t, err, name)
@@ -72,14 +72,14 @@ func TestMakeRoom_HidesTheAuthorOnlyDuringTheDeletion(t *testing.T) {
 	d := withCheckpoints(nil)
 	d.Actor = "operator"
 	d.OnPut = func(_, _ any) {}
-	account := model.Account{Group: "g", Resource: model.ResourceSilences}
+	account := model.UsageKey{Group: "g", Resource: model.ResourceSilences}
 	MakeRoom(d, account, func() {
 		assert.Empty(t, d.Actor)
 		assert.Nil(t, d.OnPut)
 	})
 	assert.Equal(t, "operator", d.Actor)
 	assert.NotNil(t, d.OnPut)
-	assert.Equal(t, []model.Account{account}, d.Trimmed)
+	assert.Equal(t, []model.UsageKey{account}, d.Trimmed)
 }
 
 func TestLevel_TrimsTheLargestFirst(t *testing.T) {

@@ -1,4 +1,4 @@
-// Package share has the one rule for what all groups share: when a resource is full, the group that has most of it is
+// Package quota has the one rule for what all groups share: when a resource is full, the group that has most of it is
 // refused or trimmed.
 //
 // What is in use cannot be taken away. So the smaller groups go on in a reserve, which is as large as the limit. No
@@ -6,5 +6,5 @@
 //
 // A history has no reserve. Its largest group loses its oldest records.
 //
-// The package does not know who created a group. A caller that may invent groups has an account for each.
-package share
+// The package does not know who created a group. A caller that may invent groups is counted for each.
+package quota

@@ -10,30 +10,30 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state/tree"
 )
 
-// Accounts has how much of each shared resource each group uses. It is derived from the records: see account_costs.go.
-type Accounts struct {
+// Usage has how much of each shared resource each group uses. It is derived from the records: see account_costs.go.
+type Usage struct {
 	// amounts is keyed by resource and group. The key of a resource alone has its total.
 	amounts tree.Counts
 	// ranks sorts the groups of each resource, the largest first.
 	ranks tree.Set
 }
 
-func (a *Accounts) fork() Accounts { return Accounts{amounts: a.amounts.Copy(), ranks: a.ranks.Copy()} }
+func (a *Usage) fork() Usage { return Usage{amounts: a.amounts.Copy(), ranks: a.ranks.Copy()} }
 
 // Of returns a group's amount.
-func (a *Accounts) Of(r model.Resource, group string) int {
+func (a *Usage) Of(r model.Resource, group string) int {
 	amount, _ := a.amounts.Get(Name(string(r), group))
 	return amount
 }
 
 // Total returns the amount of all groups together.
-func (a *Accounts) Total(r model.Resource) int {
+func (a *Usage) Total(r model.Resource) int {
 	amount, _ := a.amounts.Get(string(r))
 	return amount
 }
 
 // Ranked yields the groups that use a resource with their amounts, the largest first.
-func (a *Accounts) Ranked(r model.Resource) iter.Seq2[string, int] {
+func (a *Usage) Ranked(r model.Resource) iter.Seq2[string, int] {
 	return func(yield func(string, int) bool) {
 		for key := range table.SpanOf(&a.ranks).Under(string(r)).From("") {
 			amount, group, _ := strings.Cut(key, sep)
@@ -45,14 +45,14 @@ func (a *Accounts) Ranked(r model.Resource) iter.Seq2[string, int] {
 }
 
 // Largest returns the first of Ranked. The amount is 0 if there is none.
-func (a *Accounts) Largest(r model.Resource) (group string, amount int) {
+func (a *Usage) Largest(r model.Resource) (group string, amount int) {
 	for group, amount := range a.Ranked(r) {
 		return group, amount
 	}
 	return "", 0
 }
 
-func (a *Accounts) add(to model.Account, more int) {
+func (a *Usage) add(to model.UsageKey, more int) {
 	resource := string(to.Resource)
 	before := a.Of(to.Resource, to.Group)
 	after := before + more
@@ -67,33 +67,33 @@ func (a *Accounts) add(to model.Account, more int) {
 }
 
 // replace books the difference between two versions of a record. Either may be nil.
-func (a *Accounts) replace(old, written any) {
+func (a *Usage) replace(old, written any) {
 	b := bill(make([]item, 0, 4)).with(old)
 	for i := range b {
 		b[i].amount = -b[i].amount
 	}
 	for _, it := range b.with(written) {
 		if it.amount != 0 { // most writes change no amount
-			a.add(it.account, it.amount)
+			a.add(it.key, it.amount)
 		}
 	}
 }
 
-// bill has at most one item for each account.
+// bill has at most one item for each key.
 type bill []item
 
 type item struct {
-	account model.Account
-	amount  int
+	key    model.UsageKey
+	amount int
 }
 
 func (b bill) plus(group string, r model.Resource, amount int) bill {
-	account := model.Account{Group: group, Resource: r}
+	key := model.UsageKey{Group: group, Resource: r}
 	for i := range slices.Backward(b) {
-		if b[i].account == account {
+		if b[i].key == key {
 			b[i].amount += amount
 			return b
 		}
 	}
-	return append(b, item{account, amount})
+	return append(b, item{key, amount})
 }

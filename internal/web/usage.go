@@ -18,8 +18,8 @@ func (p *screen) shares() node {
 		{Name: "Has", Width: views.WidthState},
 		{Name: "Of all in use", Width: views.WidthState},
 	}
-	list := listOf(p.Reader.Shares(model.Team{}, largestPerResource), sharesShown)
-	t := extract(p, "shares", "Largest groups", layout, list, func(s *query.Share) views.Row {
+	list := listOf(p.Reader.Usages(model.Team{}, largestPerResource), sharesShown)
+	t := extract(p, "shares", "Largest groups", layout, list, func(s *query.Usage) views.Row {
 		return row(elementID("sh", string(s.Resource), s.Group),
 			pick(s.Resource == model.ResourcePeers, "Workers", capital(string(s.Resource))),
 			all(p.linkTo(p.groupView(s.Group), name(s.Group)),

@@ -15,7 +15,7 @@ import (
 
 func TestSharing_WhoAsksAtOnceSharesOneRendering(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := sharing{turns: map[string]*turn{}}
+		s := coalescer{turns: map[string]*turn{}}
 		var rendered atomic.Int64
 		var state atomic.Value
 		state.Store("old")
@@ -37,16 +37,16 @@ func TestSharing_WhoAsksAtOnceSharesOneRendering(t *testing.T) {
 		}
 		all.Wait()
 		assert.EqualValues(t, 2, rendered.Load())
-		assert.Equal(t, shareFor, time.Since(began))
+		assert.Equal(t, coalesceFor, time.Since(began))
 
 		s.get(t.Context(), "b", render)
-		assert.Equal(t, shareFor, time.Since(began), "another page has its own turns")
+		assert.Equal(t, coalesceFor, time.Since(began), "another page has its own turns")
 	})
 }
 
 func TestSharing_WhoAsksWhileOneIsRenderedGetsTheNext(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := sharing{turns: map[string]*turn{}}
+		s := coalescer{turns: map[string]*turn{}}
 		hold := make(chan struct{})
 		var all sync.WaitGroup
 		all.Go(func() {
@@ -65,7 +65,7 @@ func TestSharing_WhoAsksWhileOneIsRenderedGetsTheNext(t *testing.T) {
 
 func TestSharing_AReaderWhoLeavesDoesNotEndTheRenderingOfOthers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := sharing{turns: map[string]*turn{}}
+		s := coalescer{turns: map[string]*turn{}}
 		render := func(ctx context.Context) picture { return picture{tag: "there", err: ctx.Err()} }
 		s.get(t.Context(), "a", render)
 		leaving, leave := context.WithCancel(t.Context())
@@ -84,11 +84,11 @@ func TestSharing_AReaderWhoLeavesDoesNotEndTheRenderingOfOthers(t *testing.T) {
 
 func TestSharing_PagesThatNobodyAsksForAreForgotten(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := sharing{turns: map[string]*turn{}}
+		s := coalescer{turns: map[string]*turn{}}
 		for i := range 3 * turnsKept {
 			s.get(t.Context(), decimal(uint64(i)), func(context.Context) picture { return picture{} })
 			if i%100 == 99 {
-				time.Sleep(2 * shareFor) // virtual time
+				time.Sleep(2 * coalesceFor) // virtual time
 			}
 		}
 		assert.LessOrEqual(t, len(s.turns), turnsKept)
@@ -111,7 +111,7 @@ func TestSharing_APageIsSharedBetweenEqualAddressesOnly(t *testing.T) {
 
 func TestSharingReportsAPanicToAllWhoWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := sharing{turns: map[string]*turn{"a": {began: time.Now()}}}
+		s := coalescer{turns: map[string]*turn{"a": {began: time.Now()}}}
 		go func() {
 			assert.Panics(t, func() { s.get(t.Context(), "a", func(context.Context) picture { panic("fault") }) })
 		}()

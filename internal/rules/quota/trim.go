@@ -1,4 +1,4 @@
-package share
+package quota
 
 import (
 	"iter"
@@ -14,7 +14,7 @@ const candidates = 100
 // Trim yields what a history must lose, until it is within its limits or the ledger entry is full. The caller must
 // delete each cut, or end the loop.
 func Trim(d *state.Draft, h state.History, limits ...Limit) iter.Seq[state.Cut] {
-	exceeded := func(l Limit) bool { return d.Accounts.Total(l.Resource) > l.Most }
+	exceeded := func(l Limit) bool { return d.Usage.Total(l.Resource) > l.Most }
 	return func(yield func(state.Cut) bool) {
 		for !d.Full() {
 			i := slices.IndexFunc(limits, exceeded)
@@ -26,7 +26,7 @@ func Trim(d *state.Draft, h state.History, limits ...Limit) iter.Seq[state.Cut] 
 				return
 			}
 			if !cut.Whole {
-				d.Trimmed = append(d.Trimmed, model.Account{Group: cut.Group, Resource: limits[0].Resource})
+				d.Trimmed = append(d.Trimmed, model.UsageKey{Group: cut.Group, Resource: limits[0].Resource})
 			}
 		}
 	}
@@ -37,7 +37,7 @@ func Trim(d *state.Draft, h state.History, limits ...Limit) iter.Seq[state.Cut] 
 // only in the older half.
 func (l Limit) nextCut(s *state.State, h state.History) state.Cut {
 	seen := 0
-	for group, amount := range s.Accounts.Ranked(l.Resource) {
+	for group, amount := range s.Usage.Ranked(l.Resource) {
 		oldest := h.OldestOf(group)
 		newer := h.NewerThan(oldest)
 		if newer >= h.Len()/2 || amount > l.Most/10 && newer > 0 {
@@ -51,9 +51,9 @@ func (l Limit) nextCut(s *state.State, h state.History) state.Cut {
 	return state.Cut{Record: h.Oldest(), Whole: true}
 }
 
-// MakeRoom runs a deletion at an account's expense. The audit and the events do not name the command's author,
+// MakeRoom runs a deletion at a group's expense. The audit and the events do not name the command's author,
 // who may be of another group.
-func MakeRoom(d *state.Draft, at model.Account, deletion func()) {
+func MakeRoom(d *state.Draft, at model.UsageKey, deletion func()) {
 	audit := d.OnPut
 	actor := d.Actor
 	d.OnPut = nil

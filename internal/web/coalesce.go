@@ -12,18 +12,18 @@ import (
 )
 
 const (
-	// shareFor is how soon after one rendering of a page the next may begin: who asks meanwhile waits for that one,
+	// coalesceFor is how soon after one rendering of a page the next may begin: who asks meanwhile waits for that one,
 	// together with all others who do. A hundred dashboards that are told of one change cost little more than one.
-	shareFor = 250 * time.Millisecond
+	coalesceFor = 250 * time.Millisecond
 	// turnsKept bounds the memory of pages that are no longer requested.
 	turnsKept = 512
 )
 
 var errRenderPanic = errors.New("the request that rendered this page panicked")
 
-// sharing renders a page once for all requests that arrive at about the same time. No request gets a rendering that
+// coalescer renders a page once for all requests that arrive at about the same time. No request gets a rendering that
 // began before it arrived, so the page has the change that caused the request.
-type sharing struct {
+type coalescer struct {
 	mu    sync.Mutex
 	turns map[string]*turn
 }
@@ -42,7 +42,7 @@ type rendering struct {
 
 // get renders, or waits for the rendering of another request. A rendering serves other requests too, so it goes on if
 // its own reader leaves.
-func (s *sharing) get(ctx context.Context, key string, render func(context.Context) picture) picture {
+func (s *coalescer) get(ctx context.Context, key string, render func(context.Context) picture) picture {
 	r, mine, wait := s.join(key)
 	if !mine {
 		select {
@@ -63,7 +63,7 @@ func (s *sharing) get(ctx context.Context, key string, render func(context.Conte
 }
 
 // join returns the page's next rendering, whether the caller is to do it, and how long to wait before.
-func (s *sharing) join(key string) (r *rendering, mine bool, wait time.Duration) {
+func (s *coalescer) join(key string) (r *rendering, mine bool, wait time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	t := s.turns[key]
@@ -76,11 +76,11 @@ func (s *sharing) join(key string) (r *rendering, mine bool, wait time.Duration)
 		return t.next, false, 0
 	}
 	t.next = &rendering{done: make(chan struct{})}
-	return t.next, true, time.Until(t.began.Add(shareFor))
+	return t.next, true, time.Until(t.began.Add(coalesceFor))
 }
 
 // begin lets those who ask from now on wait for another rendering.
-func (s *sharing) begin(key string) {
+func (s *coalescer) begin(key string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	t := s.turns[key]
@@ -89,19 +89,19 @@ func (s *sharing) begin(key string) {
 }
 
 // sweep forgets pages whose turn is over.
-func (s *sharing) sweep() {
+func (s *coalescer) sweep() {
 	if len(s.turns) < turnsKept {
 		return
 	}
 	for key, t := range s.turns {
-		if t.next == nil && time.Since(t.began) > shareFor {
+		if t.next == nil && time.Since(t.began) > coalesceFor {
 			delete(s.turns, key)
 		}
 	}
 }
 
-// shareKey is what a page depends on beside the state of the service.
-func (s *site) shareKey(r *http.Request) string {
+// coalesceKey is what a page depends on beside the state of the service.
+func (s *site) coalesceKey(r *http.Request) string {
 	key := r.Host + " " + r.URL.EscapedPath() + "?" + r.URL.RawQuery
 	if auth.OverTLS(r) {
 		key = "s " + key

@@ -1,0 +1,44 @@
+// Package failures decides what a subscription's failed and crashed runs mean. It is pure: a method takes an event,
+// changes a History, and returns a verdict. It never writes to a slice or to Marks that the History had before, so a
+// shallow copy is enough to keep the old one.
+//
+// The package state stores histories, placement feeds them, and choice reads them. One principle holds: a bad run
+// counts against something only while its counterpart works.
+//
+// A comment "For Test…", here and in the rules, names a scenario that fails without the condition below it.
+//
+// # The streak
+//
+// A streak is the bad runs since a run last proved healthy. Time alone ends none, because the owner may be dead.
+//
+//	event                                               method        the streak
+//	--------------------------------------------------  ------------  ----------------------------------------
+//	the handler fails, or does not start in time        Fail, Add     grows; the next try waits
+//	the owner crashes                                   Add, Accuse   grows; those with most crashes are suspects
+//	a lone suspect has crashed three times              IsPoison      rests, if another run has lasted meanwhile
+//	a process that seemed to have crashed is back       Pardon        loses that crash
+//	a run lasts for the Proof, or a step succeeds       Prove         ends
+//	another streak of the same onset has ended          Wake          retries soon
+//	a lone suspect has proved healthy                   Acquit        of each other suspect has no blame
+//	an operator resumes the subscription                Reset         ends, and its bad runs are forgotten
+//
+// # Rollouts
+//
+// A mark is a bad run that counts against the new version. Two marks on one subscription pause the rollout, if an old
+// version has workers. Three over 20 s, or with a rest, make the version failing.
+//
+//	event                                               method        the subscription
+//	--------------------------------------------------  ------------  ----------------------------------------
+//	a run or preparation ends badly on the new version  Judge         gets a mark, unless it is exempt
+//	it was failing before the rollout                   ExemptIn      is exempt until its streak ends
+//	it fails on an old version, or crashes there twice  Judge         loses its marks, and is exempt
+//	it does so from a checkpoint of a changed form      Judge         gets a mark instead, until a step succeeds
+//	any retry soon fails on an old version: an outage   DropMarks     loses the marks within 30 s of that
+//	it has marks, and works on an old version           TryAt         tries the new one; the first is the probe
+//	another subscription is the probe                   ProbeWait     waits for that result
+//	a run on the new version lasts for the proof        Prove         loses its marks
+//	a run of 2 min ends badly, and no old one is left   Judge         loses them, unless the version is failing
+//	the rollout ends                                    DropMarks     loses its marks
+//
+// When a rollout begins and ends is in rules/placement/rollout.go.
+package failures

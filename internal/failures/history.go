@@ -1,0 +1,166 @@
+package failures
+
+import (
+	"slices"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+)
+
+// History has a subscription's recent bad runs, and what the rules have concluded from them.
+type History struct {
+	// BadRuns lists the most recent runs that failed or crashed, oldest first. While Streak is 0, the rules drop each
+	// one LoopWindow after it ended.
+	BadRuns []BadRun `json:"bad_runs,omitempty"`
+	// Losses is a copy of the newest crashes in BadRuns. Version e4b7771 of coordsvc reads this field instead of
+	// BadRuns. PutPlacement sets it.
+	Losses []BadRun `json:"losses,omitempty"`
+	// Streak counts the bad runs since the last run that proved healthy. They are the last elements of BadRuns.
+	Streak int `json:"streak,omitempty"`
+	// FirstFailing is only for a released leader: see state/placement_released.go.
+	FirstFailing *string `json:"first_failing,omitempty"`
+	// Marks is set while the subscription's bad runs count against the new version of the group's rollout.
+	Marks *Marks `json:"marks,omitempty"`
+	// Exempt is true if the current streak is not the fault of a new version. Read it with ExemptIn.
+	Exempt bool `json:"exempt,omitempty"`
+	// Failures counts the handler's consecutive failures. Each one doubles the wait before the next grant. A run that
+	// proves healthy or lasts a minute resets the count. So does the recovery of a subscription with the same cause.
+	Failures int `json:"failures,omitempty"`
+	// RetryingSince is the first failure since a run proved healthy or lasted a minute, or zero.
+	RetryingSince time.Time `json:"retrying_since,omitzero"`
+	// SignAt is when a serving retry suggests that the cause has ended. It is zero once the rules have looked.
+	SignAt time.Time `json:"sign_at,omitzero"`
+	// ReportedAt is when a bad run was last in the event run.failed.
+	ReportedAt time.Time `json:"reported_at,omitzero"`
+	// FailedOn and Failure are the instance id and the reason of the newest failure, for operators.
+	FailedOn string `json:"failed_on,omitempty"`
+	Failure  string `json:"failure,omitempty"`
+	// RestCount is how many times in a row the subscription has rested after crashes: see Rest.
+	RestCount int `json:"rests,omitempty"`
+	// Resting is true while the subscription rests, because it may have crashed several owners. No worker gets it
+	// before NotBefore.
+	Resting bool `json:"resting,omitempty"`
+	// Crashed is true if the last owner disappeared without announcing a shutdown. It is cleared when the subscription
+	// gets a new owner.
+	Crashed bool `json:"crashed,omitempty"`
+}
+
+// BadRun records a run that failed or crashed. The placement stores it, so that the rules' decisions do not depend on
+// the history in Runs.
+type BadRun struct {
+	model.Process
+	// At is when the rules learned of the run's end.
+	At      time.Time `json:"at"`
+	Version string    `json:"version,omitempty"`
+	Token   uint64    `json:"token,omitempty"`
+	// StartedAt is as in RunState.
+	StartedAt time.Time `json:"started_at,omitzero"`
+	// Failed is true if the handler failed, and false if the worker crashed.
+	Failed bool `json:"failed,omitempty"`
+	// Preparing is true if the handler failed while it only prepared the subscription. That is no part of a streak.
+	Preparing bool `json:"preparing,omitempty"`
+	// Lasted is how long the subscription ran after its start.
+	Lasted time.Duration `json:"lasted_ns,omitempty"`
+	// Suspects is how many of the crashed worker's subscriptions are suspected of causing the crash. It is 0 if this
+	// subscription is not a suspect.
+	Suspects int `json:"accused,omitempty"`
+	// HeldBefore is the most subscriptions that a worker ran before the group's series of crashes began, or 0.
+	HeldBefore int `json:"held_before,omitempty"`
+	// Convicts and Redeemed are only for a released leader: see state/placement_released.go.
+	Convicts bool `json:"convicts,omitempty"`
+	Redeemed bool `json:"redeemed,omitempty"`
+	// Position is set and read only by a released leader.
+	Position *int64 `json:"position,omitempty"`
+}
+
+// MaxBadRuns limits the bad runs that a placement keeps. A longer streak keeps its first run and its newest ones.
+const MaxBadRuns = 16
+
+// StreakRuns returns the bad runs since the subscription last proved itself, the newest last.
+func (h *History) StreakRuns() []BadRun { return h.BadRuns[len(h.BadRuns)-h.Streak:] }
+
+// LastOfStreak returns the newest bad run, or nil if the subscription has proved itself since.
+func (h *History) LastOfStreak() *BadRun {
+	if h.Streak == 0 {
+		return nil
+	}
+	return &h.BadRuns[len(h.BadRuns)-1]
+}
+
+// Failing reports whether the subscription's streak has two or more bad runs. A failing subscription counts as not
+// served, even while it runs.
+func (h *History) Failing() bool { return h.Streak >= 2 }
+
+// Crashes counts the crashes in the streak.
+func (h *History) Crashes() (n int) {
+	for _, run := range h.StreakRuns() {
+		if !run.Failed {
+			n++
+		}
+	}
+	return n
+}
+
+// Add extends the streak by a run that has just ended. A failed preparation begins none, because the owner serves on.
+func (h *History) Add(bad BadRun) {
+	h.BadRuns = append(slices.Clone(h.BadRuns), bad)
+	switch {
+	case h.Streak >= MaxBadRuns:
+		h.BadRuns = slices.Delete(h.BadRuns, 1, 2)
+	case len(h.BadRuns) > MaxBadRuns:
+		h.BadRuns = h.BadRuns[1:]
+	}
+	if !bad.Preparing {
+		h.Streak = min(h.Streak+1, len(h.BadRuns))
+	}
+}
+
+// Pardon forgets the crash at an index of BadRuns, whose process was only unreachable. That also ends a rest.
+func (h *History) Pardon(i int) (restEnded bool) {
+	crashedAt := h.BadRuns[i].At
+	if i >= len(h.BadRuns)-h.Streak {
+		h.Streak--
+	}
+	h.keepMarks(func(at time.Time) bool { return !at.Equal(crashedAt) })
+	h.BadRuns = slices.Concat(h.BadRuns[:i], h.BadRuns[i+1:])
+	if !h.Resting {
+		return false
+	}
+	h.RestCount--
+	h.Resting = false
+	return true
+}
+
+// Expire drops the bad runs that no longer lengthen a proof, unless there is a streak. It returns when the next one
+// expires, or zero.
+func (h *History) Expire(now time.Time) (next time.Time) {
+	if h.Streak > 0 {
+		return next
+	}
+	h.Exempt = false
+	for ; len(h.BadRuns) > 0; h.BadRuns = h.BadRuns[1:] {
+		if at := h.BadRuns[0].At.Add(LoopWindow); now.Before(at) {
+			return at
+		}
+	}
+	h.BadRuns = nil
+	h.ReportedAt = time.Time{}
+	return next
+}
+
+// ResetBackoff makes the waits and rests start from the beginning, and forgets the newest error.
+func (h *History) ResetBackoff() {
+	h.RestCount = 0
+	h.Failures = 0
+	h.RetryingSince = time.Time{}
+	h.FailedOn = ""
+	h.Failure = ""
+}
+
+// Reset forgets all bad runs.
+func (h *History) Reset() {
+	h.ResetBackoff()
+	h.BadRuns = nil
+	h.Streak = 0
+	h.Marks = nil
+}

@@ -1,0 +1,105 @@
+package failures
+
+import (
+	"iter"
+	"slices"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+)
+
+// WholeBlame is the total blame for one crash. The crash's suspects share it equally.
+const WholeBlame = 1_000_000
+
+// Bystander is the Suspects of a run whose crash another subscription has caused. It gives the least blame.
+const Bystander = WholeBlame
+
+// Blame returns the subscription's share of the blame for its last crash, until it proves itself.
+func (h *History) Blame() int {
+	if last := h.LastOfStreak(); last != nil && last.Suspects > 0 {
+		return WholeBlame / last.Suspects
+	}
+	return 0
+}
+
+// OnTrial reports whether the subscription is a suspect in its last crash, and can prove healthy within longestTrial.
+// The rules limit how many such subscriptions share a worker: see choice/trial.go.
+// For TestTroubleWithMachines, "a lone worker is killed six times".
+func (h *History) OnTrial() bool { return h.Blame() > 0 && h.Proof() <= longestTrial }
+
+// Accuse shares the blame for the streak's newest crash. Of the crashed process's subscriptions, so many suspects have
+// the most crashes in their streaks. A first crash makes no suspect.
+func (h *History) Accuse(most, suspects int) {
+	switch {
+	case h.Crashes() == most:
+		h.setSuspects(suspects)
+	// For TestCrash_ALoneSuspectLetsTheOthersProveThemselves.
+	case suspects == 1 && most >= restAfter:
+		// The least blame keeps it apart from the suspect until it has proved healthy. Otherwise the two could crash
+		// together for ever, and no run would last to show the contrast.
+		h.setSuspects(Bystander)
+	}
+}
+
+// Acquit takes the blame away. The streak stays, so the next crash continues the search.
+func (h *History) Acquit() { h.setSuspects(0) }
+
+func (h *History) setSuspects(n int) {
+	h.BadRuns = slices.Clone(h.BadRuns)
+	h.LastOfStreak().Suspects = n
+}
+
+const (
+	// restAfter is how many crashes a subscription has in its streak before it can rest.
+	restAfter   = 3
+	firstRest   = time.Minute
+	longestRest = 16 * time.Minute
+)
+
+// Neighbour is another subscription of the group at the time of a crash.
+type Neighbour struct {
+	*History
+
+	// Served is how long its present run on Owner has served, or 0.
+	Owner  model.Process
+	Served time.Duration
+}
+
+// IsPoison reports whether a subscription must rest after its newest crash. It must be the only suspect, and another
+// subscription must have lasted for its Proof during that streak. If everything crashes, nothing rests.
+func (h *History) IsPoison(neighbours iter.Seq[Neighbour]) bool {
+	// For TestTroubleWithPoison, "on a lone worker".
+	if h.Blame() != WholeBlame || h.Crashes() < restAfter {
+		return false
+	}
+	crashed := h.LastOfStreak().Process
+	proof := h.Proof()
+	onset := h.StreakRuns()[0].At
+	lastedMeanwhile := func(run BadRun) bool {
+		began := run.At.Add(-run.Lasted)
+		return !run.Failed && run.Lasted >= proof && (run.Process == crashed || began.After(onset))
+	}
+	// For TestLifelineClosed_AGroupThatCrashedWaitsOnlyForItsOwnWorkers.
+	for n := range neighbours {
+		known := n.Streak == 0 || n.Owner == crashed // the process of an unproved run elsewhere may be dead too
+		if known && n.Served >= proof || slices.ContainsFunc(n.StreakRuns(), lastedMeanwhile) {
+			return true
+		}
+	}
+	return false
+}
+
+// RestLength is that of the next rest.
+func (h *History) RestLength() time.Duration { return Doubled(firstRest, h.RestCount, longestRest) }
+
+// Rest begins a rest, and returns its end. It counts from the last crash.
+func (h *History) Rest() (until time.Time) {
+	until = h.LastOfStreak().At.Add(h.RestLength())
+	h.Resting = true
+	h.RestCount++
+	if h.Marks != nil { // the next mark would come only after the rest
+		h.Marks = new(*h.Marks)
+		h.Marks.Rested = true
+	}
+	return until
+}

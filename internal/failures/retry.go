@@ -1,0 +1,70 @@
+package failures
+
+import (
+	"hash/fnv"
+	"strconv"
+	"time"
+)
+
+const (
+	// The wait after a failure doubles from firstWait up to usualWait. After a long time of failing, its limit is that
+	// time divided by longFailure, up to longestWait.
+	firstWait   = time.Second
+	usualWait   = 30 * time.Second
+	longFailure = 20
+	longestWait = 5 * time.Minute
+	// steadyAfter is how long a run must last so that its failure has the first wait again.
+	steadyAfter = time.Minute
+	// SameCause is how close together streaks begin if they probably have one cause.
+	SameCause = 30 * time.Second
+	// wakeWithin is how soon a subscription retries after another one with the same cause has recovered.
+	wakeWithin = 2 * time.Second
+	// SignAfter is the shortest run that suggests the end of an outage.
+	SignAfter = time.Second
+)
+
+// Fail notes a handler's error, and returns the wait before the next try. The caller then adds the run.
+func (s Standing) Fail(now time.Time, worker, reason string) (wait time.Duration) {
+	// For TestFail_ARunOfAMinuteResetsTheWait.
+	steady := s.Serving && now.Sub(s.Since) >= steadyAfter
+	if steady {
+		s.Failures = 0
+	}
+	if steady || s.RetryingSince.IsZero() {
+		s.RetryingSince = now.UTC()
+	}
+	wait = s.RetryWait(s.Failures, now.Sub(s.RetryingSince))
+	s.Failures++
+	s.FailedOn = worker
+	s.Failure = reason
+	return wait
+}
+
+// Wake returns the wait of a subscription whose cause has probably ended. Its doubling starts anew.
+func (s Standing) Wake() (wait time.Duration) {
+	s.Failures = 0
+	return s.jitter(wakeWithin)
+}
+
+// RetryWait returns the wait after a failure. It is shortened by up to a half, so that subscriptions that fail together
+// do not retry together.
+func (s Standing) RetryWait(earlierFailures int, failingFor time.Duration) time.Duration {
+	// For TestTroubleOfTwoHours, "an outage of 2 h".
+	limit := min(max(usualWait, failingFor/longFailure), longestWait)
+	wait := Doubled(firstWait, earlierFailures, limit)
+	// For TestTroubleThatAllWorkersShare, "an outage with timeouts".
+	return wait - s.jitter(wait/2)
+}
+
+// Doubled doubles a wait so many times, up to a limit.
+func Doubled(first time.Duration, times int, limit time.Duration) time.Duration {
+	return min(first<<min(times, 10), limit)
+}
+
+// jitter returns a time below most that depends only on the subscription's name and token.
+func (s Standing) jitter(most time.Duration) time.Duration {
+	const steps = 1009 // a prime, so that every bit of the hash counts
+	h := fnv.New32a()
+	_, _ = h.Write(strconv.AppendUint([]byte(s.Subscription), s.Token, 10)) // a hash never fails
+	return most / steps * time.Duration(h.Sum32()%steps)
+}

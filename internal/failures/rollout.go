@@ -1,0 +1,149 @@
+package failures
+
+import (
+	"slices"
+	"time"
+)
+
+const (
+	// maxMarks limits a subscription's marks. The first ones and the newest are kept.
+	maxMarks = 8
+	// Without old workers, a run of workedAfter has worked on its version, however it ends.
+	workedAfter = 2 * time.Minute
+	// confirmations is how many marks must follow a success in their group. One is too few: at the start and at the end
+	// of an outage, some steps succeed while others fail.
+	confirmations = 2
+)
+
+// Rollout is what a judgement needs of the group's current rollout. It is zero if there is none.
+type Rollout struct {
+	NewVersion
+
+	Number  uint64
+	BeganAt time.Time
+	// OutageAt is when Judge last found an outage, for any subscription.
+	OutageAt time.Time
+}
+
+// Evidence is what else is known when a run ends badly.
+type Evidence struct {
+	// AnyOld is true if another version has a worker that can get work.
+	AnyOld bool
+	// Reshaped is true if the new version has changed the form of the subscription's checkpoint.
+	Reshaped bool
+	// HasStepped is true for a step, once any has succeeded on the new version. LastSuccess is the group's newest.
+	HasStepped  bool
+	LastSuccess time.Time
+}
+
+// ExemptIn reports whether the streak says nothing about the version of a rollout.
+func (h *History) ExemptIn(r Rollout) bool {
+	// For TestJudgeVersion_OnlyWhatWasFailingBeforeTheRolloutIsExempt.
+	failedBefore := h.Failing() && h.StreakRuns()[1].At.Before(r.BeganAt)
+	return h.Exempt || failedBefore
+}
+
+// Judge applies the newest bad run to a rollout, and reports whether it shows an outage.
+func (h *History) Judge(r Rollout, e Evidence) (outage bool) {
+	bad := &h.BadRuns[len(h.BadRuns)-1]
+	onset := bad.At
+	if h.Streak > 0 {
+		onset = h.StreakRuns()[0].At
+	}
+	h.Exempt = h.ExemptIn(r)
+	switch {
+	case !r.Includes(bad.Version, bad.StartedAt) && !e.Reshaped:
+		return h.judgeOldVersion(r)
+	case h.Exempt:
+	// For TestTroubleInAGoodRollout, "pollers fail every 200 s".
+	case h.lacksContrast(e, bad):
+		h.Marks = nil
+	// For TestTroubleInAGoodRollout, "an outage, and a new name".
+	case onset.Sub(r.OutageAt) > SameCause:
+		h.addMark(r, e, bad)
+	}
+	return false
+}
+
+// lacksContrast reports whether a long run has ended too late to be compared with an old version. A poller may fail
+// every few minutes on all versions.
+func (h *History) lacksContrast(e Evidence, bad *BadRun) bool {
+	hasVerdict := h.Marks != nil && h.Marks.Failing()
+	return bad.Lasted >= workedAfter && !e.AnyOld && !hasVerdict
+}
+
+func (h *History) addMark(r Rollout, e Evidence, bad *BadRun) {
+	marks := Marks{Rollout: r.Number, NewVersion: r.NewVersion, Proof: h.Proof()}
+	marks.Unconfirmed = h.unconfirmedAfter(e, bad)
+	marks.Reshaped = !r.Includes(bad.Version, bad.StartedAt)
+	if h.Marks != nil {
+		marks.At = slices.Clone(h.Marks.At[:min(len(h.Marks.At), maxMarks-1)])
+		marks.Rested = h.Marks.Rested
+		marks.Reshaped = marks.Reshaped || h.Marks.Reshaped
+	}
+	marks.At = append(marks.At, bad.At)
+	h.Marks = &marks
+}
+
+// judgeOldVersion looks at the streak's runs on old versions. A failed preparation there excuses nothing: the owner
+// still serves, and the rollout would take it down.
+func (h *History) judgeOldVersion(r Rollout) (outage bool) {
+	runs := h.StreakRuns()
+	var onOld, failedRetries int
+	newestIsRetry := false
+	for i := range runs {
+		run := &runs[i]
+		if r.Includes(run.Version, run.StartedAt) {
+			continue
+		}
+		onOld++
+		// For TestTroubleWithABadVersion, "old workers get SIGKILL".
+		fails := run.Failed || onOld > 1 // one crash says nothing: a rollout may kill its old workers
+		// For TestTroubleInAGoodRollout, "a tenant breaks".
+		h.Exempt = h.Exempt || fails
+		newestIsRetry = fails && i > 0 && run.Lasted < steadyAfter
+		if newestIsRetry {
+			failedRetries++
+		}
+	}
+	if h.Exempt {
+		h.Marks = nil
+	}
+	return newestIsRetry && failedRetries == 1 && !runs[0].At.Before(r.BeganAt)
+}
+
+// unconfirmedAfter returns the marks' Unconfirmed after one more bad run. If steps have worked on a version and then
+// all fail, the cause is likely elsewhere. Late in a rollout, no old worker is left to show that.
+func (h *History) unconfirmedAfter(e Evidence, bad *BadRun) int {
+	switch {
+	case !bad.Failed || !e.HasStepped:
+		return 0
+	case h.Marks == nil:
+		return confirmations
+	case e.LastSuccess.After(h.Marks.Last()):
+		return max(h.Marks.Unconfirmed-1, 0)
+	}
+	return h.Marks.Unconfirmed
+}
+
+// DropMarks removes the marks of an ended rollout, and those that an outage explains.
+func (h *History) DropMarks(current Rollout) {
+	if h.Marks != nil && h.Marks.Rollout != current.Number {
+		h.Marks = nil
+	}
+	// For TestTroubleInAGoodRollout, "half of all starts fail".
+	h.keepMarks(func(at time.Time) bool { return current.OutageAt.Sub(at).Abs() > SameCause })
+}
+
+func (h *History) keepMarks(keep func(at time.Time) bool) {
+	if h.Marks == nil {
+		return
+	}
+	marks := *h.Marks
+	marks.At = slices.DeleteFunc(slices.Clone(marks.At), func(at time.Time) bool { return !keep(at) })
+	marks.Rested = marks.Rested && len(marks.At) == len(h.Marks.At)
+	h.Marks = &marks
+	if len(marks.At) == 0 {
+		h.Marks = nil
+	}
+}
