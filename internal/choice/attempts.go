@@ -22,7 +22,8 @@ func doubtsForRetry(c *Choice, p *state.Peer) (doubts int) {
 	// For TestTroubleOnlyTheAlarmOfOverloadedSurvivorsNamesCapacity.
 	recent := c.attempts[max(0, len(c.attempts)-recentAttempts):]
 	// For TestTroubleInANewGroupTheFirstRetryLeavesABadMachine.
-	if c.now.Before(recovered) || slices.ContainsFunc(recent, func(run failures.BadRun) bool { return run.ID == p.ID }) {
+	failedHere := func(run failures.BadRun) bool { return run.ID == p.ID }
+	if c.now.Before(recovered) || slices.ContainsFunc(recent, failedHere) {
 		doubts++
 	}
 	return doubts

@@ -104,7 +104,7 @@ func TestPlace_OneBadRunRaisesNoAlarm(t *testing.T) {
 
 func TestPlace_OnlyAnUntriedVersionEndsABackoff(t *testing.T) {
 	t.Parallel()
-	failures := func(n int) func(*crew) {
+	failTimes := func(n int) func(*crew) {
 		return func(c *crew) {
 			for range n - 1 {
 				c.failAndRetry()
@@ -118,8 +118,8 @@ func TestPlace_OnlyAnUntriedVersionEndsABackoff(t *testing.T) {
 		backOff        func(*crew)
 		ends           bool
 	}{
-		"a wait, another version":  {"v2", "v1", failures(5), true},
-		"a wait, the same version": {"v2", "v2", failures(1), false},
+		"a wait, another version":  {"v2", "v1", failTimes(5), true},
+		"a wait, the same version": {"v2", "v2", failTimes(1), false},
 		"a rest, another version":  {"v2", "v1", rests, true},
 		"a rest, the same version": {"v2", "v2", rests, false},
 	} {

@@ -44,8 +44,8 @@ type placementQueues struct {
 	turnLeft int
 }
 
-// enqueuePlacements queues the subscriptions and workers that placement must evaluate again after a peer has changed. The
-// parameter changed lists the subscriptions that the peer has started, stopped or orphaned.
+// enqueuePlacements queues the subscriptions and workers that placement must evaluate again after a peer has changed.
+// The parameter changed lists the subscriptions that the peer has started, stopped or orphaned.
 func (d *Draft) enqueuePlacements(name string, old, p *Peer, changed []string, reportOnly bool) {
 	group := cmp.Or(p, old).Group
 	change := FleetChange{Group: group, Before: old, After: p}
@@ -88,7 +88,8 @@ func (d *Draft) enqueuePlacements(name string, old, p *Peer, changed []string, r
 	d.enqueueSubscriptions(group, changed, p)
 }
 
-// enqueueUnsettled queues a worker's subscriptions that are starting or stopping, or whose run has yet to prove healthy.
+// enqueueUnsettled queues a worker's subscriptions that are starting or stopping, or whose run has yet to prove
+// healthy.
 func (d *Draft) enqueueUnsettled(p *Peer) {
 	for key := range d.Placements.KeysUnder(d.Placements.byUnconfirmed, p.Group, p.ID) {
 		d.dirtyPlacements.Insert(Name(p.Group, LastPart(key)))

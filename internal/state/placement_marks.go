@@ -26,7 +26,8 @@ func (x *Placement) severityKeys(keys *table.Keys) {
 	}
 }
 
-// WithMarks yields the subscriptions whose marks have a severity. For Marked, it skips those without a mark from the given time.
+// WithMarks yields the subscriptions whose marks have a severity. For Marked, it skips those without a mark from the
+// given time.
 func (t *Placements) WithMarks(r *Rollout, severity failures.Severity, from time.Time) iter.Seq[*Placement] {
 	return func(yield func(*Placement) bool) {
 		for key := range t.Span(t.bySeverity, r.Group, SortableUint(r.Number), string(severity)).From(timeKey(from)) {

@@ -24,7 +24,8 @@ func fullHistory() map[string][]byte {
 				d.EndRun(&Run{
 					Group: "orders", Subscription: fmt.Sprint("invoices-", 10*worker+i), Token: d.Number, EndedAt: at,
 					Process: Process{
-						fmt.Sprintf("orders-worker-%010d-%05d", rollout, worker), fmt.Sprintf("%032d", worker),
+						ID:          fmt.Sprintf("orders-worker-%010d-%05d", rollout, worker),
+						Incarnation: fmt.Sprintf("%032d", worker),
 					},
 					RunState: RunState{
 						Version: fmt.Sprintf("%010d", rollout), GrantedAt: at, ReadyAt: at, End: model.RunDrained,

@@ -125,7 +125,8 @@ func (x *Placement) awaitsTrial() bool {
 // NextToAcquit returns one of a group's suspects without an owner, or nil. It skips bystanders: nobody accuses them,
 // and Proof must still recognise their runs.
 func (t *Placements) NextToAcquit(group string) *Placement {
-	key, found := t.Span(t.awaitingTrial, group).First(table.After(SortableUint(failures.WholeBlame / failures.Bystander)))
+	bystanderBlame := SortableUint(failures.WholeBlame / failures.Bystander)
+	key, found := t.Span(t.awaitingTrial, group).First(table.After(bystanderBlame))
 	if !found {
 		return nil
 	}

@@ -55,7 +55,7 @@ type Cordon struct {
 func (p *Peer) Cordoned() bool { return p != nil && p.Cordon != nil }
 
 // Process returns the identity of the peer's current process.
-func (p *Peer) Process() Process { return Process{p.ID, p.Incarnation} }
+func (p *Peer) Process() Process { return Process{ID: p.ID, Incarnation: p.Incarnation} }
 
 // Runs reports whether the peer's newest heartbeat lists a subscription as running, starting or stopping.
 func (p *Peer) Runs(sub string) bool {

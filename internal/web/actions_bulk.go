@@ -115,7 +115,8 @@ func (c *chosen[T]) each(d deed, change func(*T) (changed bool, err error)) (out
 	idOf := func(i int) string { _, id, _ := c.names(&c.list[i]); return id }
 	if record := c.single(); record != nil {
 		changed, err := change(record)
-		return pick(changed, successOutcome(sayOf(d.done, idOf(0))), unchanged(sayOf(cmp.Or(d.same, d.done), idOf(0)))), err
+		done := successOutcome(sayOf(d.done, idOf(0)))
+		return pick(changed, done, unchanged(sayOf(cmp.Or(d.same, d.done), idOf(0)))), err
 	}
 	changed := make([]bool, len(c.list))
 	errs := make([]error, len(c.list))

@@ -95,7 +95,8 @@ func (f *form) askWithdraw() (*question, error) {
 		q.already = sayOf("%s is not asked to drain", x.InstanceID)
 	}
 	q.do = func(ctx context.Context) (outcome, error) {
-		return successOutcome(sayOf("%s is no longer asked to drain", x.InstanceID)), f.Service.WithdrawDrain(ctx, keyOf(&x))
+		done := successOutcome(sayOf("%s is no longer asked to drain", x.InstanceID))
+		return done, f.Service.WithdrawDrain(ctx, keyOf(&x))
 	}
 	return q, missing(err, "worker")
 }

@@ -118,7 +118,8 @@ func (f *form) askHandOver() (*question, error) {
 	}
 	q.do = func(ctx context.Context) (outcome, error) {
 		released, err := f.Service.Handoff(ctx)
-		return pick(released, successOutcome("Leadership is handed over"), unchanged("Another replica leads already")), err
+		done := successOutcome("Leadership is handed over")
+		return pick(released, done, unchanged("Another replica leads already")), err
 	}
 	return q, nil
 }

@@ -35,7 +35,9 @@ func (e *engine) Look(ctx context.Context) (s kv.Snapshot, err error) {
 			return explain(err)
 		}
 		lock, head, missed := found(answer, 0), found(answer, 1), found(answer, 2)
-		s = kv.Snapshot{Holder: string(lock.GetValue()), Head: string(head.GetValue()), Missed: string(missed.GetValue())}
+		s = kv.Snapshot{
+			Holder: string(lock.GetValue()), Head: string(head.GetValue()), Missed: string(missed.GetValue()),
+		}
 		if lock != nil {
 			s.Session = fmt.Sprintf(sessionForm, lock.GetLease(), lock.GetCreateRevision())
 		}

@@ -114,8 +114,8 @@ func wants(w *state.Webhook, e *model.Event) bool {
 	return Subscribes(w, kind)
 }
 
-// AllAlarms is the default filter of a webhook for people. For all groups, it includes the store's alarm, because a full
-// store concerns every subscription.
+// AllAlarms is the default filter of a webhook for people. For all groups, it includes the store's alarm, because a
+// full store concerns every subscription.
 const AllAlarms = "subscription.*"
 
 // Subscribes reports whether a type of event passes a webhook's filter.

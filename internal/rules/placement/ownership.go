@@ -176,8 +176,9 @@ func (o *ownership) checkOwner() {
 	}
 }
 
-// updatePhaseFromHeartbeat switches a subscription between starting and serving, according to its owner's newest heartbeat. If
-// informed is true, the owner knows that it owns the subscription. If reported is true, the owner is running it.
+// updatePhaseFromHeartbeat switches a subscription between starting and serving, according to its owner's newest
+// heartbeat. If informed is true, the owner knows that it owns the subscription. If reported is true, the owner is
+// running it.
 func (o *ownership) updatePhaseFromHeartbeat(informed, reported bool) {
 	starting := o.Phase == model.PhaseStarting
 	serving := o.Phase == model.PhaseServing

@@ -53,7 +53,8 @@ func (o *ownership) checkProof(owner *state.Peer) {
 // provesRun reports whether a heartbeat ends the streak or clears the marks of one of its sender's subscriptions.
 func provesRun(s *state.State, now time.Time, hb *model.Heartbeat) bool {
 	for x := range s.Placements.Unproved(hb.Group, hb.InstanceID) {
-		if (x.Standing().ProvedBy(now) || x.Standing().ClearedBy(now)) && !slices.Contains(hb.Unproved, x.Subscription) {
+		standing := x.Standing()
+		if (standing.ProvedBy(now) || standing.ClearedBy(now)) && !slices.Contains(hb.Unproved, x.Subscription) {
 			return true
 		}
 	}
