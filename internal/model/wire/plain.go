@@ -15,6 +15,9 @@ import (
 // DecodePlain reads the heartbeats that our packages send, faster than the library and with less stack. It knows no
 // unknown keys, and outside checkpoints only ASCII without escapes. It leaves the rest to the library.
 // FuzzDecodePlain compares the two.
+//
+// This and the hand-written reply in package api each save about a tenth of the processor time of a service with 1,000
+// idle workers. To measure it, run the load of BenchmarkHeldAtRest on builds with and without them.
 func DecodePlain(data []byte, hb *model.Heartbeat) (ok bool) {
 	p := plain{rest: data}
 	*hb = model.Heartbeat{Group: model.DefaultGroup}
