@@ -3,6 +3,7 @@ package api
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"net/http"
 	"path/filepath"
 	"strings"
@@ -122,7 +123,7 @@ func calls(tb testing.TB) map[string]*contract.Call {
 	tb.Helper()
 	c, err := readCalls()
 	require.NoError(tb, err)
-	return c.Calls
+	return maps.Clone(c.Calls)
 }
 
 func TestAdmit_OnlyProbesNeedNoToken(t *testing.T) {

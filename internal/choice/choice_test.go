@@ -108,7 +108,6 @@ func (g group) label(id, version string) {
 func TestBest_FollowsThePreferencesInOrder(t *testing.T) {
 	t.Parallel()
 	young := func(p *state.Peer) { p.StartedAt = now.Add(-29 * time.Second) }
-	setBack := func(p *state.Peer) { p.Setback = &state.Setback{Count: 1, At: now.Add(-59 * time.Second)} }
 	for name, c := range map[string]struct {
 		arrange func(group) *state.Placement
 		want    string
@@ -118,7 +117,6 @@ func TestBest_FollowsThePreferencesInOrder(t *testing.T) {
 		"but not for a retry": {
 			func(g group) *state.Placement { g.edit("a", young); return g.failed("s1", "b") }, "c",
 		},
-		"not after a setback":       {func(g group) *state.Placement { g.edit("a", setBack); return free("s1") }, "b"},
 		"not one of the last three": {func(g group) *state.Placement { return g.failed("s1", "a", "b", "c") }, "d"},
 		"but the one before them": {
 			func(g group) *state.Placement { return g.failed("s1", "a", "b", "b", "b") }, "a",

@@ -10,7 +10,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state/tree"
 )
 
-// Usage has how much of each shared resource each group uses. It is derived from the records: see account_costs.go.
+// Usage has how much of each shared resource each group uses. It is derived from the records: see usage_costs.go.
 type Usage struct {
 	// amounts is keyed by resource and group. The key of a resource alone has its total.
 	amounts tree.Counts

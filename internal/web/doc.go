@@ -9,7 +9,7 @@
 //	group.go                   a group's page           seats.go, timeline.go           its squares, and its history
 //	reader.go                  what a token may do      team.go                         reads of a bound token
 //	event_words.go             an event as a sentence   handovers.go                    a shutdown as one row
-//	result.go                  an action's outcome      live.go, share.go               the stream, and shared updates
+//	result.go                  an action's outcome      live.go, coalesce.go            the stream, and shared updates
 //
 // # Pages
 //

@@ -51,7 +51,7 @@ var gateMistakes = []mistake{
 	{"a group above its quota cannot shrink", "rules/quota/admit.go", "case more <= 0:", ""},
 	{"a trimmed group learns another's operator", "rules/quota/trim.go", `d.Actor = ""`, ""},
 	{
-		"a checkpoint's value costs no memory", "state/account_costs.go",
+		"a checkpoint's value costs no memory", "state/usage_costs.go",
 		"1).plus(r.Group, memory, r.bytes()", "1).plus(r.Group, memory, nameBytes",
 	},
 
