@@ -43,6 +43,7 @@ func isSlow(t test) bool {
 	return slices.Contains([]string{
 		// Each of these sends thousands of requests, one after the other. Other tests make the same calls.
 		"TestEvents_SearchStopsAtItsLimitAndResumes",
+		"TestEnter_AllowsEveryCallThatOneEntryAllowsAndNoOther",
 		"TestHeartbeat_CostDoesNotGrowWithTheFleet",
 		"TestOrphans_FindsExactNameBeyondTheSearchLimit",
 		"TestPage_CostDoesNotGrowWithTheTable",

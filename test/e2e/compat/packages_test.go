@@ -76,7 +76,7 @@ func TestCompatTypeScriptAPI(t *testing.T) {
 				"Lost extends CoordsvcError was removed",
 			},
 			{"elector.d.ts", "ttl?:", "lease?:", "ElectorOptions.ttl was removed"},
-			{"run.d.ts", "capacity?:", "capacity:", "RunOptions has an incompatible type"},
+			{"options.d.ts", "capacity?:", "capacity:", "RunOptions has an incompatible type"},
 			{"verify.d.ts", "secret: string", "secret: number", "verify has an incompatible type"},
 			{"worker.d.ts", "drain(", "drain(force: boolean, ", "Worker has an incompatible type"},
 		})
