@@ -35,6 +35,37 @@ type saveLog struct {
 	granted   map[string]map[int64]saved
 	// ran has all that each process has ever run. It keeps saving those too, as a frozen handler might.
 	ran map[*process]map[string]uint64
+	// unreported are the tokens of a subscription since it was last served.
+	unreported map[string][]uint64
+	// confirmedAtEnd is how many saves were confirmed when such a grant ended without a successor.
+	confirmedAtEnd map[model.Grant]int
+}
+
+// notePlacement finds the grants that end before a worker has reported them. After those, the service accepts the saves
+// of a cut-off owner again.
+func (l *saveLog) notePlacement(old, x *state.Placement) {
+	sub := x.Subscription
+	switch {
+	case x.Phase == model.PhaseServing:
+		delete(l.unreported, sub)
+	case !x.Owned():
+		for _, token := range l.unreported[sub] {
+			l.confirmedAtEnd[model.Grant{Subscription: sub, Token: token}] = len(l.confirmed[sub])
+		}
+		delete(l.unreported, sub)
+	case old == nil || old.Token != x.Token:
+		l.unreported[sub] = append(l.unreported[sub], x.Token)
+	}
+}
+
+// owedTo returns the confirmed saves that a grant must not fall behind.
+func (l *saveLog) owedTo(sub string, token int64) []saved {
+	all := l.confirmed[sub]
+	n, unreported := l.confirmedAtEnd[model.Grant{Subscription: sub, Token: uint64(token)}]
+	if unreported && !slices.ContainsFunc(all, func(s saved) bool { return s[0] == token }) {
+		return all[:n]
+	}
+	return all
 }
 
 func (l *saveLog) send(p *process, hb *model.Heartbeat) {
@@ -88,7 +119,7 @@ func (f *fleet) checkNoSaveWasLost() (handedOn int) {
 			if got != (saved{}) {
 				handedOn++
 			}
-			for _, flushed := range f.saves.confirmed[sub] {
+			for _, flushed := range f.saves.owedTo(sub, token) {
 				if flushed[0] < token && got.before(flushed) && uint64(flushed[0]) > f.restoredAt {
 					f.failf("the token %d of %s got the checkpoint %v, although %v was confirmed", token, sub, got, flushed)
 				}
@@ -104,8 +135,10 @@ func TestWhateverHappensASuccessorGetsTheLastConfirmedCheckpoint(t *testing.T) {
 		f := newFleet(t, seed, 5, func(w *model.Workload) { w.StopWhenCutOff = seed%2 == 0 })
 		f.saves = &saveLog{
 			confirmed: map[string][]saved{}, granted: map[string]map[int64]saved{},
-			ran: map[*process]map[string]uint64{},
+			ran:        map[*process]map[string]uint64{},
+			unreported: map[string][]uint64{}, confirmedAtEnd: map[model.Grant]int{},
 		}
+		f.onPlacement = f.saves.notePlacement
 		f.staged = int(seed%3) * 50
 		f.pass(3 * time.Second)
 		f.faults.Store(true)
