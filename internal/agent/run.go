@@ -246,11 +246,11 @@ func (a *agent) announceExit() {
 		}
 		a.worker.Drain(d)
 	}
-	patience := goodbye
+	timeout := goodbye
 	if seen.Err != nil {
-		patience = shortGoodbye
+		timeout = shortGoodbye
 	}
-	timer := time.NewTimer(patience)
+	timer := time.NewTimer(timeout)
 	defer timer.Stop()
 	select {
 	case <-a.worker.Done():

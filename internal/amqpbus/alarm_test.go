@@ -105,7 +105,7 @@ func TestPublish_ThePublicationThatMeetsTheAlarmFailsAtOnce(t *testing.T) {
 		o.ConfirmTimeout = time.Hour
 	})
 	endAlarm := alarm(t, broker)
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	defer cancel()
 	err := r.PublishShutdown(ctx, fullShutdown())
 	if ctx.Err() != nil {

@@ -89,7 +89,7 @@ func TestRun_ADeletedExchangeIsBoundAgain(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			deadline := time.NewTimer(patience)
+			deadline := time.NewTimer(testTimeout)
 			defer deadline.Stop()
 			for heard := false; !heard; {
 				// Where the exchange is missing the channel ends.

@@ -17,8 +17,8 @@ import (
 	"github.com/coordsvc/coordsvc/test/engine"
 )
 
-// patience is what a healthy broker on a busy machine may take.
-const patience = time.Minute
+// testTimeout is what a healthy broker on a busy machine may take.
+const testTimeout = time.Minute
 
 // replica is a bus that runs, with what its receiver hears and what it logs.
 type replica struct {
@@ -107,7 +107,7 @@ func isDown(t *testing.T, r *replica) string {
 // await takes the next value.
 func await[T any](t *testing.T, what string, from <-chan T) T {
 	t.Helper()
-	timer := time.NewTimer(patience)
+	timer := time.NewTimer(testTimeout)
 	defer timer.Stop()
 	select {
 	case v := <-from:
@@ -123,13 +123,13 @@ func eventually(t *testing.T, what string, holds func() bool) {
 	t.Helper()
 	ticker := time.NewTicker(5 * time.Millisecond)
 	defer ticker.Stop()
-	deadline := time.NewTimer(patience)
+	deadline := time.NewTimer(testTimeout)
 	defer deadline.Stop()
 	for !holds() {
 		select {
 		case <-ticker.C:
 		case <-deadline.C:
-			t.Fatalf("not within %v: %s", patience, what)
+			t.Fatalf("not within %v: %s", testTimeout, what)
 		}
 	}
 }

@@ -93,7 +93,7 @@ func (g *guarded) token(scope auth.Scope, groups, instances []string) string {
 	require.NoError(g.t, err)
 	require.Eventually(g.t, func() bool {
 		return g.do(http.MethodGet, "/v1/leader", nil, bearer(token)...).status != http.StatusUnauthorized
-	}, patience, time.Millisecond)
+	}, testTimeout, time.Millisecond)
 	return token
 }
 

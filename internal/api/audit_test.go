@@ -205,7 +205,7 @@ func TestListAudit_AChangeThatIsNotStoredHasNoRecord(t *testing.T) {
 	h.store.goAway(nil)
 	require.Eventually(t, func() bool {
 		return h.do(http.MethodPut, "/v1/workloads/b", fields{"subscriptions": []string{"s"}}).status == http.StatusOK
-	}, patience, time.Millisecond)
+	}, testTimeout, time.Millisecond)
 	assert.Zero(t, h.audit("group=a").Total)
 	assert.Equal(t, 1, h.audit("group=b").Total)
 }

@@ -49,7 +49,7 @@ func (g *guarded) about(group, instance string, boss []string) target {
 		on.ids["/v1/orphans"] = made(http.StatusOK, http.MethodGet, "/v1/orphans?group="+group+"&instance_id="+instance,
 			nil)
 		return on.ids["/v1/orphans"] != ""
-	}, patience, time.Millisecond)
+	}, testTimeout, time.Millisecond)
 	beat("2")
 	on.ids["/v1/claims"] = made(http.StatusCreated, http.MethodPost, "/v1/claims", fields{
 		"group": group, "instance_id": instance, "subscription": "free-" + instance,

@@ -120,7 +120,7 @@ func (h *harness) waiting(path string) <-chan reply {
 	before := h.api.Polls()
 	answered := make(chan reply, 1)
 	go func() { answered <- h.do("GET", path, nil) }()
-	require.Eventually(h.t, func() bool { return h.api.Polls() > before }, patience, time.Millisecond)
+	require.Eventually(h.t, func() bool { return h.api.Polls() > before }, testTimeout, time.Millisecond)
 	return answered
 }
 
@@ -176,10 +176,10 @@ func TestLongPoll_AWaitingRequestEndsWithItsClient(t *testing.T) {
 		}
 		gone <- err
 	}()
-	require.Eventually(t, func() bool { return h.api.Polls() == 1 }, patience, time.Millisecond)
+	require.Eventually(t, func() bool { return h.api.Polls() == 1 }, testTimeout, time.Millisecond)
 	leave()
 	require.ErrorIs(t, <-gone, context.Canceled)
-	require.Eventually(t, func() bool { return h.api.Polls() == 0 }, patience, time.Millisecond)
+	require.Eventually(t, func() bool { return h.api.Polls() == 0 }, testTimeout, time.Millisecond)
 }
 
 func TestLongPoll_AnAnswerMayComeLaterThanTheServersOwnLimit(t *testing.T) {

@@ -222,7 +222,7 @@ func (x *extremist) checkWorks(operations []operation) {
 
 func startExtremist(t *testing.T) (*extremist, []operation) {
 	t.Helper()
-	h := startWith(t, setup{service: func(o *coordinator.Options) { o.Patience = 20 * time.Second }})
+	h := startWith(t, setup{service: func(o *coordinator.Options) { o.StoreTimeout = 20 * time.Second }})
 	pages, err := web.New(web.Options{Service: h.service, Reader: h.service.Reader(), Webhooks: h.api.opts.Webhooks})
 	require.NoError(t, err)
 	h.want(http.StatusOK, http.MethodPut, "/v1/workloads/orders", fields{"subscriptions": []string{"x"}})

@@ -31,8 +31,8 @@ import (
 	"github.com/coordsvc/coordsvc/test/pipes"
 )
 
-// patience is how long a test waits for what must come to be so: only a broken product lets it run out.
-const patience = time.Minute
+// testTimeout is how long a test waits for what must come to be so: only a broken product lets it run out.
+const testTimeout = time.Minute
 
 var update = flag.Bool("update", false, "rewrite golden files")
 
@@ -84,8 +84,8 @@ type setup struct {
 	network *pipes.Listener
 }
 
-// impatient is for a store that goes away: a change waits for it only so long.
-func impatient(o *coordinator.Options) { o.Patience = 2 * time.Second }
+// shortTimeout is for a store that goes away: a change waits for it only so long.
+func shortTimeout(o *coordinator.Options) { o.StoreTimeout = 2 * time.Second }
 
 func start(t *testing.T) *harness {
 	t.Helper()
@@ -113,7 +113,7 @@ func startWith(t *testing.T, with setup) *harness {
 			return c.Begin(ctx, session)
 		}, slog.New(slog.DiscardHandler))
 	options := coordinator.Options{
-		Store: h.store, StoreKind: "bbolt", Elector: elector, Patience: time.Minute,
+		Store: h.store, StoreKind: "bbolt", Elector: elector, StoreTimeout: time.Minute,
 		Rules:  rules.Rules{Config: model.DefaultConfig(), Sending: webhook.Options{}.Sending()},
 		Limits: model.DefaultLimits(),
 		Parts:  func() []model.PartHealth { return []model.PartHealth{bus.Health(), elector.Health()} },
@@ -184,7 +184,7 @@ func (h *harness) serve(with setup) {
 // awaitEvent waits until the journal holds an event of the type and returns the first.
 func (h *harness) awaitEvent(want model.EventType) model.Event {
 	h.t.Helper()
-	ctx, cancel := context.WithTimeout(h.t.Context(), patience)
+	ctx, cancel := context.WithTimeout(h.t.Context(), testTimeout)
 	defer cancel()
 	var pos query.Position
 	for {

@@ -173,7 +173,7 @@ func TestPostNodeTermination_ACallDrainsAPageAndTheNextOneTheRest(t *testing.T) 
 func TestPostNodeTermination_WhatIsNotDurableIsNotAnswered(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		h := startInBubble(t, setup{service: impatient})
+		h := startInBubble(t, setup{service: shortTimeout})
 		h.on("node-1", "orders", "a")
 		h.store.goAway(fmt.Errorf("%w: %w", model.ErrUnavailable, errors.New("the disk is gone")))
 		const spot = `{"kind":"SPOT_ITN","node_name":"node-1"}`

@@ -38,7 +38,7 @@ func TestGetLivez_FailsWhileTheWriterIsStuckButNotWhileItWaitsForTheStore(t *tes
 	require.NoError(t, err)
 	synctest.Test(t, func(t *testing.T) {
 		store := slowStore{func() error { time.Sleep(time.Minute); return nil }}
-		c := coordinator.New(coordinator.Options{Store: store, Elector: onlyReplica{}, Patience: time.Hour})
+		c := coordinator.New(coordinator.Options{Store: store, Elector: onlyReplica{}, StoreTimeout: time.Hour})
 		a := New(Options{Service: c, Webhooks: webhook.New(c, webhook.Options{}), Spec: spec})
 		probe := func(after time.Duration) (statuses []int) {
 			time.Sleep(after)

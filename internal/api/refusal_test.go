@@ -154,7 +154,7 @@ func TestBind_ABodyOfUnknownLengthIsBoundedToo(t *testing.T) {
 func TestAnswerTo_WhileTheStoreIsAwayDurableWritesSayWhenToComeBack(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		h := startInBubble(t, setup{service: impatient})
+		h := startInBubble(t, setup{service: shortTimeout})
 		h.want(200, "POST", "/v1/heartbeats", `{"instance_id":"a"}`)
 		h.store.goAway(fmt.Errorf("disk: secret/path: %w", model.ErrUnavailable))
 		for _, path := range []string{"/v1/shutdowns", "/v1/webhooks"} {
@@ -175,7 +175,7 @@ func TestHeartbeat_AFailingStoreRefusesNewsAndStillRenewsLeases(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		const holder = `{"identity":"a","ttl_seconds":600}`
-		h := startInBubble(t, setup{service: impatient})
+		h := startInBubble(t, setup{service: shortTimeout})
 		h.want(200, "POST", "/v1/heartbeats", `{"instance_id":"a"}`)
 		var held struct{ Epoch int64 }
 		require.NoError(t, json.Unmarshal(h.want(200, "POST", "/v1/elections/held/acquire", holder).body, &held))

@@ -34,7 +34,7 @@ type listener struct {
 // listen opens a stream and reads the block that begins each.
 func (h *harness) listen(query string, header ...string) *listener {
 	h.t.Helper()
-	ctx, cancel := context.WithTimeout(h.t.Context(), patience)
+	ctx, cancel := context.WithTimeout(h.t.Context(), testTimeout)
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, h.url+"/v1/events"+query, http.NoBody)
 	require.NoError(h.t, err)
 	r.Header.Set("Accept", "text/event-stream")
@@ -275,7 +275,7 @@ func TestStream_AClientThatDoesNotReadIsCut(t *testing.T) {
 	require.Eventually(t, func() bool {
 		_, cut := h.api.Streams()
 		return cut == 1
-	}, patience, 5*time.Millisecond)
+	}, testTimeout, 5*time.Millisecond)
 	h.awaitNoStreams()
 }
 
@@ -285,7 +285,7 @@ func (h *harness) awaitNoStreams() {
 	require.Eventually(h.t, func() bool {
 		open, _ := h.api.Streams()
 		return open == 0
-	}, patience, time.Millisecond)
+	}, testTimeout, time.Millisecond)
 }
 
 func TestStream_AClientThatLeavesIsNotCounted(t *testing.T) {

@@ -250,7 +250,7 @@ func tourWebhooks(h *harness) {
 	assert.Equal(t, "/v1/deliveries/"+d.ID, r.header.Get("Location"))
 	// Events of the tour before may have been on their way when the webhook was registered.
 	arrives := func() {
-		late := time.After(patience)
+		late := time.After(testTimeout)
 		for id := ""; id != d.ID; {
 			select {
 			case id = <-received:
@@ -264,7 +264,7 @@ func tourWebhooks(h *harness) {
 	require.Eventually(t, func() bool {
 		h.want(200, "GET", "/v1/deliveries/"+d.ID, nil).decode(t, &d)
 		return d.Status == apigen.DeliveryStatusDelivered
-	}, patience, time.Millisecond)
+	}, testTimeout, time.Millisecond)
 	h.want(202, "POST", "/v1/deliveries/"+d.ID+"/retry", nil)
 	arrives()
 	var deliveries apigen.DeliveryList

@@ -24,8 +24,8 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// patience is how long a test waits for what must come to be so: only a broken service lets it run out.
-const patience = time.Minute
+// testTimeout is how long a test waits for what must come to be so: only a broken service lets it run out.
+const testTimeout = time.Minute
 
 // instance is a service under test.
 type instance struct {
@@ -64,7 +64,7 @@ func options(t *testing.T) app.Options {
 
 func start(t *testing.T, o app.Options) *instance {
 	t.Helper()
-	s := &instance{t: t, client: &http.Client{Timeout: patience}, log: &lockedBuffer{}, result: make(chan error, 1)}
+	s := &instance{t: t, client: &http.Client{Timeout: testTimeout}, log: &lockedBuffer{}, result: make(chan error, 1)}
 	o.LogOutput = s.log
 	listening := make(chan net.Addr, 1)
 	o.OnListening = func(a net.Addr) { listening <- a }
@@ -92,7 +92,7 @@ func (s *instance) end() {
 	select {
 	case err := <-s.result:
 		require.NoError(s.t, err)
-	case <-time.After(patience):
+	case <-time.After(testTimeout):
 		require.Fail(s.t, "the service does not stop", s.log.String())
 	}
 }
@@ -376,7 +376,7 @@ func TestRun_StoppingEndsStreamsAndHangingWebhooksInTime(t *testing.T) {
 	})
 	require.Equal(t, http.StatusCreated, status)
 	s.call(http.MethodPost, "/v1/heartbeats", map[string]any{"instance_id": "w1", "subscriptions": []string{"a"}})
-	require.Eventually(t, func() bool { return len(called) > 0 }, patience, time.Millisecond, "the webhook is called")
+	require.Eventually(t, func() bool { return len(called) > 0 }, testTimeout, time.Millisecond, "the webhook is called")
 	events, live := s.openStream("/v1/events"), s.openStream("/live")
 	began := time.Now()
 	s.end()

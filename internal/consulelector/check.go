@@ -206,8 +206,8 @@ func (c *check) fresh() bool {
 }
 
 // awaitProbe waits until Consul has called.
-func (c *check) awaitProbe(ctx context.Context, patience time.Duration) bool {
-	for end := elector.Elapsed() + patience; ctx.Err() == nil && elector.Elapsed() < end && !c.fresh(); {
+func (c *check) awaitProbe(ctx context.Context, timeout time.Duration) bool {
+	for end := elector.Elapsed() + timeout; ctx.Err() == nil && elector.Elapsed() < end && !c.fresh(); {
 		elector.Pause(ctx, syncRetry/4)
 	}
 	return c.fresh()

@@ -70,12 +70,12 @@ func TestElectorConformance(t *testing.T) {
 					epoch = epochs
 				}
 				return open(t, Options{ // a slow Consul must end no term
-					Client: client, Key: key, Identity: identity, Epoch: epoch, RequestTimeout: patience,
+					Client: client, Key: key, Identity: identity, Epoch: epoch, RequestTimeout: testTimeout,
 					SessionTTL: 5 * time.Minute, TrustWindow: 59 * time.Second, LockDelay: time.Minute,
 				})
 			},
 			Seize:  func(t *testing.T, _ conformance.Candidate) func() { return seize(t, client, key) },
-			Within: patience,
+			Within: testTimeout,
 			Rounds: 10,
 		}
 	})

@@ -63,15 +63,15 @@ func started(t *testing.T, options Options) (e *Elector, gained <-chan tenure, s
 	return e, gains, stop
 }
 
-// patience is how long a test waits for what must come to be so: only a broken elector lets it run out.
-const patience = time.Minute
+// testTimeout is how long a test waits for what must come to be so: only a broken elector lets it run out.
+const testTimeout = time.Minute
 
 func await(t *testing.T, gained <-chan tenure) tenure {
 	t.Helper()
 	select {
 	case g := <-gained:
 		return g
-	case <-time.After(patience):
+	case <-time.After(testTimeout):
 		t.Fatal("nobody gained leadership")
 		return tenure{}
 	}
@@ -80,7 +80,7 @@ func await(t *testing.T, gained <-chan tenure) tenure {
 // until waits for a condition.
 func until(t *testing.T, what string, holds func() bool) {
 	t.Helper()
-	deadline := time.After(patience)
+	deadline := time.After(testTimeout)
 	look := time.NewTicker(time.Millisecond)
 	defer look.Stop()
 	for !holds() {

@@ -78,7 +78,7 @@ func leader(b testing.TB) (c *Coordinator, now *time.Time) {
 	c = New(Options{
 		Store: roomy{store, b}, Elector: alone{}, Rules: rules.Rules{Config: config},
 		Limits: model.DefaultLimits(), Now: func() time.Time { return *now },
-		Patience: time.Minute, // only a broken store takes that long
+		StoreTimeout: time.Minute, // only a broken store takes that long
 	})
 	_, err = c.Begin(b.Context(), "first")
 	require.NoError(b, err)

@@ -48,7 +48,7 @@ func submit[T any](
 	ctx context.Context, c *Coordinator, queue func(context.Context, string, func(*state.Draft) error) error,
 	lane string, change func(*state.Draft) (T, error),
 ) (T, error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, c.opts.Patience, errSlow)
+	ctx, cancel := context.WithTimeoutCause(ctx, c.opts.StoreTimeout, errSlow)
 	defer cancel()
 	// After a timeout, the writer may still be setting the variable answer. So read it only on success.
 	answer := new(T)

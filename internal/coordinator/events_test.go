@@ -28,7 +28,7 @@ func TestAfter_ReportsEventsLostInARestore(t *testing.T) {
 			t.Cleanup(func() { assert.NoError(t, store.Close()) })
 			c := New(Options{
 				Store: store, Elector: alone{}, Rules: rules.Rules{Config: model.DefaultConfig()},
-				Limits: model.DefaultLimits(), Patience: time.Minute,
+				Limits: model.DefaultLimits(), StoreTimeout: time.Minute,
 			})
 			_, err = c.Begin(t.Context(), id)
 			require.NoError(t, err)

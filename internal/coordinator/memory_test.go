@@ -36,7 +36,7 @@ func (m *memory) Append(_ context.Context, _ string, e ledger.Entry) error {
 func inMemory(t *testing.T, o Options) *Coordinator {
 	t.Helper()
 	o.Store = &memory{full: new(atomic.Bool)}
-	o.Elector, o.Limits, o.Patience = alone{}, model.DefaultLimits(), time.Minute
+	o.Elector, o.Limits, o.StoreTimeout = alone{}, model.DefaultLimits(), time.Minute
 	o.Rules.Config = model.DefaultConfig()
 	c := New(o)
 	_, err := c.Begin(t.Context(), "term")

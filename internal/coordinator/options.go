@@ -44,9 +44,10 @@ type Options struct {
 	// Parts returns the health of the elector and the bus. Replicas returns the registered replicas.
 	Parts    func() []model.PartHealth
 	Replicas func() []model.ReplicaView
-	// Patience is how long a command waits for the store (5 s). After that it fails, although it may still be stored.
-	Patience time.Duration
-	Now      func() time.Time
+	// StoreTimeout is how long a command waits for the store (5 s). After that it fails, although it may still be
+	// stored.
+	StoreTimeout time.Duration
+	Now          func() time.Time
 	// Jitter returns a random number in [0,1).
 	Jitter  func() float64
 	Logger  *slog.Logger
@@ -60,7 +61,7 @@ type Options struct {
 func (o *Options) setDefaults() {
 	o.JournalSize = cmp.Or(o.JournalSize, 10_000)
 	o.AuditSize = cmp.Or(o.AuditSize, 10_000)
-	o.Patience = cmp.Or(o.Patience, 5*time.Second)
+	o.StoreTimeout = cmp.Or(o.StoreTimeout, 5*time.Second)
 	o.Rules.AssignmentTTL = cmp.Or(o.Rules.AssignmentTTL, 10*time.Minute)
 	o.Rules.DirectiveTTL = cmp.Or(o.Rules.DirectiveTTL, 10*time.Minute)
 	o.Rules.MaxSubscriptions = o.Limits.Subscriptions

@@ -17,7 +17,7 @@ import (
 // byHand returns a leader whose writer takes a turn only when the test calls Turn.
 func byHand(t *testing.T, elector ports.Elector) *Coordinator {
 	t.Helper()
-	o := Options{Store: &memory{}, Elector: elector, Limits: model.DefaultLimits(), Patience: time.Minute}
+	o := Options{Store: &memory{}, Elector: elector, Limits: model.DefaultLimits(), StoreTimeout: time.Minute}
 	o.Rules.Config = model.DefaultConfig()
 	c := New(o)
 	_, err := c.Begin(t.Context(), "term")

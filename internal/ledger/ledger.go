@@ -53,8 +53,8 @@ type Ledger struct {
 	broken bool
 	// verified is when the store last had to confirm the newest entry.
 	verified time.Time
-	// trouble is what the store answered last, where that was no success.
-	trouble atomic.Pointer[StoreOutage]
+	// outage is what the store answered last, where that was no success.
+	outage atomic.Pointer[StoreOutage]
 	// computing is since when the writer runs a turn's own code; nil while it waits for commands or for the store.
 	computing atomic.Pointer[time.Time]
 }
@@ -81,7 +81,7 @@ type StoreOutage struct {
 }
 
 // StoreOutage is nil while the store works, or was not asked for anything.
-func (l *Ledger) StoreOutage() *StoreOutage { return l.trouble.Load() }
+func (l *Ledger) StoreOutage() *StoreOutage { return l.outage.Load() }
 
 // store asks the store once.
 func (l *Ledger) store(ctx context.Context, e Entry) error {
@@ -96,11 +96,11 @@ func (l *Ledger) store(ctx context.Context, e Entry) error {
 
 // note keeps StoreOutage up to date with an answer of the store, and returns the answer.
 func (l *Ledger) note(err error) error {
-	switch known := l.trouble.Load(); {
+	switch known := l.outage.Load(); {
 	case err == nil || errors.Is(err, ErrDeposed):
-		l.trouble.Store(nil)
+		l.outage.Store(nil)
 	case known == nil:
-		l.trouble.Store(&StoreOutage{err, time.Now()})
+		l.outage.Store(&StoreOutage{err, time.Now()})
 		l.opts.Logger.Warn("store write failed, retrying", "error", err)
 	}
 	return err

@@ -24,7 +24,7 @@ type Source interface {
 	Runs(k model.SubscriptionKey) []Run
 	Timeline(k model.SubscriptionKey, period Period) Timeline
 	Board(group string, period Period) (Board, error)
-	Troubles(group string) []Cause
+	Causes(group string) []Cause
 	LastHour(group string) Hour
 	Versions(group string) []VersionReport
 	Successors(key model.PeerKey) []Move
@@ -171,7 +171,7 @@ func (t team) LabelCounts(group, label string, limit int) ([]LabelCount, int) {
 func (t team) Lags(group string, most int) []Lag     { return t.all.Lags(t.own(group), most) }
 func (t team) Names(group string) ([]string, error)  { return t.all.Names(t.own(group)) }
 func (t team) LastHour(group string) Hour            { return t.all.LastHour(t.own(group)) }
-func (t team) Troubles(group string) []Cause         { return t.all.Troubles(t.own(group)) }
+func (t team) Causes(group string) []Cause           { return t.all.Causes(t.own(group)) }
 func (t team) Versions(group string) []VersionReport { return t.all.Versions(t.own(group)) }
 
 func (t team) Peer(k model.PeerKey) (Peer, error)   { return t.all.Peer(t.peer(k)) }

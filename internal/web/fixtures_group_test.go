@@ -17,11 +17,11 @@ func (s *stage) Board(group string, _ query.Period) (query.Board, error) {
 		return query.Board{}, model.ErrNotFound
 	}
 	b := *s.board
-	b.Health, b.Troubles = *s.health(group), s.troubles
+	b.Health, b.Causes = *s.health(group), s.troubles
 	return b, nil
 }
 
-func (s *stage) Troubles(group string) []query.Cause {
+func (s *stage) Causes(group string) []query.Cause {
 	return slices.DeleteFunc(slices.Clone(s.troubles), func(t query.Cause) bool { return t.First[0].Group != group })
 }
 
@@ -157,7 +157,7 @@ func paused() query.Placement {
 // trouble adds subscriptions without an owner that are all like x.
 func (s *stage) trouble(x query.Placement, names ...string) {
 	t := query.Cause{
-		TroubleKey: query.TroubleKey{State: x.Status.State, Kind: x.Status.Obstacle}, Names: names,
+		CauseKey: query.CauseKey{State: x.Status.State, Kind: x.Status.Obstacle}, Names: names,
 		Since:       x.Status.Since,
 		NeedsPerson: x.Status.NeedsPerson,
 	}

@@ -83,8 +83,8 @@ func (p *screen) verdict(b *query.Board) node {
 	if b.Verdict == query.VerdictFailing {
 		rows = append(rows, p.versionRow(b))
 	}
-	for i := range b.Troubles {
-		rows = append(rows, p.troubleRow(&b.Troubles[i], shortage(b.Capacity, &b.Troubles[i])))
+	for i := range b.Causes {
+		rows = append(rows, p.troubleRow(&b.Causes[i], shortage(b.Capacity, &b.Causes[i])))
 	}
 	for _, t := range b.Health.Troubles {
 		if flag := workerFlag(&t); flag != "" {

@@ -38,7 +38,7 @@ func (p *screen) worstTroubles(groups []query.GroupSummary, withPaused bool) nod
 	var rows []views.Row
 	var notes []node
 	for _, g := range listOf(groups, troubledShown).Items {
-		troubles := slices.DeleteFunc(p.Reader.Troubles(g.Group), func(t query.Cause) bool {
+		troubles := slices.DeleteFunc(p.Reader.Causes(g.Group), func(t query.Cause) bool {
 			return !withPaused && t.State == health.Paused
 		})
 		shown := each(listOf(troubles, troublesShown).Items, func(t query.Cause) views.Row {

@@ -141,8 +141,8 @@ func (c *client) exchange(
 		return state.Attempt{}, verdict{outcome: failureOutcome(ctx, err)}, cause(ctx, err, timeout)
 	}
 	defer resp.Body.Close()
-	patience := time.AfterFunc(bodyTimeout, cancel)
-	defer patience.Stop()
+	timer := time.AfterFunc(bodyTimeout, cancel)
+	defer timer.Stop()
 	a := state.Attempt{Status: resp.StatusCode, Response: withoutSecrets(w, excerpt(resp.Body))}
 	v := c.classify(resp, at)
 	a.RetryAfter = v.retryAfter

@@ -16,7 +16,7 @@ import (
 
 func sendOnce(t *testing.T, url string, adapt func(*Options)) (state.Attempt, verdict) {
 	t.Helper()
-	opts := Options{Timeout: patience, DenyNetworks: nil}
+	opts := Options{Timeout: testTimeout, DenyNetworks: nil}
 	if adapt != nil {
 		adapt(&opts)
 	}

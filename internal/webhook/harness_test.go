@@ -27,7 +27,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-const patience = time.Minute
+const testTimeout = time.Minute
 
 // elector always leads.
 type elector struct{ ports.Elector }
@@ -76,7 +76,7 @@ func newRig(t *testing.T, adapt func(*Options)) *rig {
 	r := &rig{t: t, dir: t.TempDir(), elector: &elector{}, logs: &lockedBuffer{}}
 	r.opts = Options{
 		RetrySchedule: []time.Duration{20 * time.Millisecond, 20 * time.Millisecond, 20 * time.Millisecond},
-		Timeout:       patience,
+		Timeout:       testTimeout,
 		DashboardURL:  "https://c.example/",
 		StopGrace:     50 * time.Millisecond,
 		Logger:        slog.New(slog.NewTextHandler(r.logs, &slog.HandlerOptions{Level: slog.LevelDebug})),
@@ -99,7 +99,7 @@ func (r *rig) start() {
 	r.c = coordinator.New(coordinator.Options{
 		Store: store, Elector: r.elector,
 		Rules:  rules.Rules{Config: config, Sending: r.opts.Sending()},
-		Limits: model.DefaultLimits(), Now: r.opts.Now, Logger: r.opts.Logger, Patience: time.Minute,
+		Limits: model.DefaultLimits(), Now: r.opts.Now, Logger: r.opts.Logger, StoreTimeout: time.Minute,
 	})
 	r.w = New(r.c, r.opts)
 	ctx, cancel := context.WithCancel(context.Background())
@@ -132,7 +132,7 @@ func (r *rig) restart() {
 // await waits until a condition over the replica's reads holds.
 func (r *rig) await(what string, holds func() bool) {
 	r.t.Helper()
-	late, look := time.After(patience), time.NewTicker(10*time.Millisecond)
+	late, look := time.After(testTimeout), time.NewTicker(10*time.Millisecond)
 	defer look.Stop()
 	for !holds() {
 		select {
@@ -178,7 +178,7 @@ func heard[T any](t *testing.T, from <-chan T) (events T) {
 	t.Helper()
 	select {
 	case events = <-from:
-	case <-time.After(patience):
+	case <-time.After(testTimeout):
 		t.Fatal("waited in vain")
 	}
 	return events

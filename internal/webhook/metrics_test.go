@@ -57,7 +57,7 @@ func TestSend_MetricsHearOfEveryAttempt(t *testing.T) {
 	assert.Equal(t, map[string]int{"webhook_gone": 1}, metrics.dropped)
 	assert.Len(t, metrics.first, 2, "retries are no first attempts")
 	for _, d := range metrics.first {
-		assert.Less(t, d, patience)
+		assert.Less(t, d, testTimeout)
 		assert.Positive(t, d)
 	}
 	assert.Zero(t, r.w.Pending())

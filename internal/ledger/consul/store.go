@@ -24,8 +24,8 @@ type Options struct {
 	LeaderKey string
 	// Namespace and Partition are the client's. A transaction that writes reads them from each operation only.
 	Namespace, Partition string
-	// Patience is how long one answer is waited for (2 s).
-	Patience time.Duration
+	// Timeout is how long one answer is waited for (2 s).
+	Timeout time.Duration
 }
 
 // Store implements ledger.Store for one writer: it remembers the head.
@@ -48,8 +48,8 @@ func New(o Options) (*Store, error) {
 		return nil, errors.New(
 			"consul: Client, LeaderKey and a Prefix that ends in a slash and does not hold the LeaderKey are required")
 	}
-	if o.Patience == 0 {
-		o.Patience = 2 * time.Second
+	if o.Timeout == 0 {
+		o.Timeout = 2 * time.Second
 	}
 	return &Store{opts: o}, nil
 }
@@ -139,7 +139,7 @@ func (s *Store) write(ctx context.Context, session string, next head, writes map
 
 // commit does all of it or nothing. It returns the head's new index.
 func (s *Store) commit(ctx context.Context, ops api.TxnOps) (uint64, error) {
-	ctx, cancel := context.WithTimeout(ctx, s.opts.Patience)
+	ctx, cancel := context.WithTimeout(ctx, s.opts.Timeout)
 	defer cancel()
 	results, err := s.transact(ctx, ops)
 	switch {
@@ -175,7 +175,7 @@ func (s *Store) transact(ctx context.Context, ops api.TxnOps) (api.TxnResults, e
 
 // there returns the index of next if it is the newest entry, and else why it is not.
 func (s *Store) there(ctx context.Context, next head, refused error) (uint64, error) {
-	ctx, cancel := context.WithTimeout(ctx, s.opts.Patience)
+	ctx, cancel := context.WithTimeout(ctx, s.opts.Timeout)
 	defer cancel()
 	p, _, err := s.opts.Client.KV().Get(s.opts.Prefix+headKey, consistent(ctx))
 	if err != nil {

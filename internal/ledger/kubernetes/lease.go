@@ -115,11 +115,11 @@ func (l *lease) Read(ctx context.Context, index uint64, wait time.Duration) (ele
 		l.free = false
 		return elector.LockState{}, err
 	}
-	sight := l.judge(h, asked)
-	if sight.Session != "" && sight.Holder.Epoch != 0 {
-		sight.Holder.Secret, err = l.secretOf(ctx, sight.Session)
+	seen := l.judge(h, asked)
+	if seen.Session != "" && seen.Holder.Epoch != 0 {
+		seen.Holder.Secret, err = l.secretOf(ctx, seen.Session)
 	}
-	return sight, err
+	return seen, err
 }
 
 // judge decides whether the Lease was free when it was asked for.
@@ -137,11 +137,11 @@ func (l *lease) judge(h holding, asked time.Duration) elector.LockState {
 	l.seen = h
 	l.failed = false
 	l.free = h.session == "" || asked >= l.freeAt
-	sight := elector.LockState{Session: h.session, Holder: h.holder, Renewal: h.renewal, Index: 1}
+	seen := elector.LockState{Session: h.session, Holder: h.holder, Renewal: h.renewal, Index: 1}
 	if l.free {
-		sight.Session = ""
+		seen.Session = ""
 	}
-	return sight
+	return seen
 }
 
 // awaitChange returns when the Lease has changed or expired, and at the latest after wait.

@@ -192,8 +192,8 @@ func TestRedis_ConformsInACluster(t *testing.T) {
 func (p place) fill() (fill model.Fill) {
 	e := p.engine()
 	eventually(p.t, func() error {
-		sight, err := e.Look(p.t.Context())
-		fill = sight.Fill
+		seen, err := e.Look(p.t.Context())
+		fill = seen.Fill
 		if fill.Unknown {
 			return assert.AnError
 		}

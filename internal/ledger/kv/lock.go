@@ -26,9 +26,9 @@ type lock struct{ store *Store }
 // Read implements elector.Lock. It never waits for a change, because a standby is also a witness of the head.
 func (l lock) Read(ctx context.Context, _ uint64, _ time.Duration) (elector.LockState, error) {
 	v, err := l.store.look(ctx)
-	sight := elector.LockState{Session: v.Session, Renewal: v.Renewal}
-	_ = json.Unmarshal([]byte(v.Holder), &sight.Holder) // a free lock has none
-	return sight, err
+	seen := elector.LockState{Session: v.Session, Renewal: v.Renewal}
+	_ = json.Unmarshal([]byte(v.Holder), &seen.Holder) // a free lock has none
+	return seen, err
 }
 
 // Take implements elector.Lock.

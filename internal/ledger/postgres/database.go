@@ -36,13 +36,13 @@ type Options struct {
 func (o Options) trust() time.Duration { return o.Lease * 4 / 5 }
 
 // statementLimit bounds one statement.
-func (o Options) statementLimit() time.Duration { return max(patience, o.trust()) }
+func (o Options) statementLimit() time.Duration { return max(statementTimeout, o.trust()) }
 
 // maxConnections are the writer's, the elector's, and one for a release.
 const maxConnections = 3
 
-// patience bounds one statement, unless the lease allows more. loadTimeout bounds one page of a load.
-const patience, loadTimeout = 2 * time.Second, 30 * time.Second
+// statementTimeout bounds one statement, unless the lease allows more. loadTimeout bounds one page of a load.
+const statementTimeout, loadTimeout = 2 * time.Second, 30 * time.Second
 
 // The SQLSTATE codes that need more than a retry.
 const (

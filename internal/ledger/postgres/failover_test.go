@@ -105,7 +105,7 @@ func awaitsTheStandby(t *testing.T, setting string) {
 		server.SQL(1, "ALTER SYSTEM SET synchronous_standby_names = '"+name+"'")
 		server.SQL(1, "SELECT pg_reload_conf()")
 	}
-	w.opts.Lease = patience
+	w.opts.Lease = statementTimeout
 	standby("absent")
 	eventually(t, func() error {
 		if w.write("a") == nil {
@@ -140,7 +140,7 @@ func TestUseLeavesAHostThatFellSilent(t *testing.T) {
 	t.Parallel()
 	proxy := loopback.NewProxy(t, shared(t).Addr(1))
 	w := lead(t, newPlace(t, shared(t).URL(proxy.Addr(), shared(t).Addr(1))).open())
-	w.opts.Lease = patience
+	w.opts.Lease = statementTimeout
 	proxy.Cut()
 	failed := make(chan error)
 	for range maxConnections {

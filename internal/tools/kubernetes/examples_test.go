@@ -20,7 +20,7 @@ import (
 	core "k8s.io/api/core/v1"
 )
 
-const patience = 20 * time.Second
+const testTimeout = 20 * time.Second
 
 // examples are the files for workers, by name.
 func examples(t *testing.T) map[string]objects {
@@ -195,12 +195,12 @@ func eventually(t *testing.T, what string, holds func() bool) {
 	t.Helper()
 	ticker := time.NewTicker(50 * time.Millisecond)
 	defer ticker.Stop()
-	for end := time.Now().Add(patience); time.Now().Before(end); <-ticker.C {
+	for end := time.Now().Add(testTimeout); time.Now().Before(end); <-ticker.C {
 		if holds() {
 			return
 		}
 	}
-	t.Fatalf("after %s: not so: %s", patience, what)
+	t.Fatalf("after %s: not so: %s", testTimeout, what)
 }
 
 // inPlace is the text with the container's mounts replaced by directories of the test, in which there is the token.
@@ -252,7 +252,7 @@ func TestThePreStopHookAnnouncesTheWorker(t *testing.T) {
 		t.Fatalf("%d: %+v", status, p)
 	}
 	if window := float64(number(t, `^(\d+)$`, env["DRAIN_SECONDS"])); p.Remaining == nil || *p.Remaining > window ||
-		*p.Remaining < window-patience.Seconds() {
+		*p.Remaining < window-testTimeout.Seconds() {
 		t.Errorf("it has %v s left, want about %v", p.Remaining, window)
 	}
 	beat("restarted in its pod")

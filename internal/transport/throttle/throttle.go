@@ -10,8 +10,8 @@ import (
 const (
 	// usualPause applies if the server names none.
 	usualPause = 50 * time.Millisecond
-	// patience applies to a request without a deadline.
-	patience = 10 * time.Second
+	// defaultTimeout applies to a request without a deadline.
+	defaultTimeout = 10 * time.Second
 	// leastTries shortens the server's pause. Kubernetes asks for a second or more, and a lease would end meanwhile.
 	leastTries = 20
 )
@@ -21,7 +21,7 @@ const (
 func Repeat(ctx context.Context, try func() (refused bool, asked time.Duration)) {
 	deadline, has := ctx.Deadline()
 	if !has {
-		deadline = time.Now().Add(patience)
+		deadline = time.Now().Add(defaultTimeout)
 	}
 	longest := time.Until(deadline) / leastTries
 	for unasked := usualPause; ; unasked = min(2*unasked, longest) {

@@ -11,8 +11,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// TroubleKey tells troubles apart. Kind is equal for equal causes: see state.TextKind.
-type TroubleKey struct {
+// CauseKey tells causes apart. Kind is equal for equal causes: see state.TextKind.
+type CauseKey struct {
 	State health.State
 	Kind  string
 }
@@ -22,7 +22,7 @@ const OtherCauses = "other"
 
 // Cause lists the subscriptions that need attention for the same reason.
 type Cause struct {
-	TroubleKey
+	CauseKey
 
 	Names []string
 	// First describes the first few names in numeric order.
@@ -39,11 +39,11 @@ const (
 	causesShown = 8
 )
 
-// Troubles returns a group's subscriptions that are neither served nor in an ordinary handover, the most urgent first.
+// Causes returns a group's subscriptions that are neither served nor in an ordinary handover, the most urgent first.
 // Its cost grows with their number.
-func (rd *Reader) Troubles(group string) []Cause { return rd.troubles(rd.view(), group, rd.now()) }
+func (rd *Reader) Causes(group string) []Cause { return rd.causes(rd.view(), group, rd.now()) }
 
-func (rd *Reader) troubles(v *state.State, group string, now time.Time) []Cause {
+func (rd *Reader) causes(v *state.State, group string, now time.Time) []Cause {
 	byKey := troubleSet{}
 	for _, x := range v.Placements.Select(group, state.Unserved, state.Missing, state.Paused).From("") {
 		if status := health.OfPlacement(v, now, x); !x.Retired && needsAttention(&status) {
@@ -83,12 +83,12 @@ func troubledRuns(v *state.State, group string) map[string]bool {
 	return names
 }
 
-type troubleSet map[TroubleKey]*Cause
+type troubleSet map[CauseKey]*Cause
 
 func (set troubleSet) add(name string, s *health.Status) {
-	key := TroubleKey{s.State, state.TextKind(s.Cause, name)}
+	key := CauseKey{s.State, state.TextKind(s.Cause, name)}
 	if set[key] == nil {
-		set[key] = &Cause{TroubleKey: key, Since: s.Since}
+		set[key] = &Cause{CauseKey: key, Since: s.Since}
 	}
 	set[key].join(&Cause{Names: []string{name}, Since: s.Since, NeedsPerson: s.NeedsPerson})
 }
