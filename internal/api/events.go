@@ -9,7 +9,6 @@ import (
 	json "github.com/go-json-experiment/json/v1"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
-	"github.com/coordsvc/coordsvc/internal/auth"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/wire"
 	"github.com/coordsvc/coordsvc/internal/query"
@@ -17,16 +16,17 @@ import (
 
 // events answers GET /v1/events: a page, or the stream for those who accept nothing but that.
 func (a *API) events(w http.ResponseWriter, r *http.Request, params apigen.ListEventsParams) error {
+	source := a.readerOf(r.Context())
 	filter := query.EventQuery{
 		Types: wire.Value(params.Type), Group: wire.Value(params.Group), InstanceID: wire.Value(params.InstanceID),
-		Subscription: wire.Value(params.Subscription), Team: auth.TeamOf(r.Context()),
+		Subscription: wire.Value(params.Subscription),
 	}
 	if wantsStream(r.Header.Values("Accept")) {
 		after, err := resumePosition(params)
 		if err != nil {
 			return err
 		}
-		return a.stream(w, r, filter, after)
+		return a.stream(w, r, source.StreamFilter(filter), after)
 	}
 	if err := a.checkParameters(opEvents, reflect.ValueOf(params)); err != nil {
 		return err
@@ -38,7 +38,7 @@ func (a *API) events(w http.ResponseWriter, r *http.Request, params apigen.ListE
 	}
 	filter.Page = page(params.Limit, params.Cursor)
 	filter.OldestFirst = wire.Value(params.Order) == apigen.Oldest
-	return a.writeEventPage(w, filter)
+	return a.writeEventPage(w, source, filter)
 }
 
 // withOffset restores the plus sign of a time's offset, which is a space in a query that was not escaped.
@@ -48,10 +48,10 @@ func withOffset(text *string) *string {
 
 var unescapedPlus = regexp.MustCompile(` (\d\d:\d\d)$`)
 
-func (a *API) writeEventPage(w http.ResponseWriter, filter query.EventQuery) error {
+func (a *API) writeEventPage(w http.ResponseWriter, source query.Source, filter query.EventQuery) error {
 	// The head is read first: what comes in between is on the page and once more in the stream, never in neither.
 	head := a.reader.Head()
-	list, err := a.reader.Events(filter)
+	list, err := source.Events(filter)
 	if err != nil {
 		return err
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
-	"github.com/coordsvc/coordsvc/internal/auth"
 	"github.com/coordsvc/coordsvc/internal/health"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/wire"
@@ -14,7 +13,7 @@ import (
 func (h *handlers) GetSummary(
 	ctx context.Context, _ apigen.GetSummaryRequestObject,
 ) (apigen.GetSummaryResponseObject, error) {
-	s := h.reader.SummaryOf(auth.TeamOf(ctx))
+	s := h.readerOf(ctx).Summary()
 	return apigen.GetSummary200JSONResponse{
 		Now:         shown(s.Now),
 		Peers:       peerCounts(&s.GroupSummary),
@@ -33,7 +32,9 @@ func (h *handlers) GetSummary(
 func (h *handlers) ListGroups(
 	ctx context.Context, r apigen.ListGroupsRequestObject,
 ) (apigen.ListGroupsResponseObject, error) {
-	list, err := h.reader.Groups(auth.TeamOf(ctx), wire.Value(r.Params.Group), page(r.Params.Limit, r.Params.Cursor))
+	list, err := h.readerOf(ctx).Groups(query.GroupQuery{
+		Group: wire.Value(r.Params.Group), Page: page(r.Params.Limit, r.Params.Cursor),
+	})
 	return apigen.ListGroups200JSONResponse{
 		Items: each(list.Items, groupSummary), NextCursor: orNull(list.NextCursor), Total: list.Total,
 	}, err

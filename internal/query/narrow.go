@@ -41,7 +41,10 @@ type Source interface {
 	Elections(q ElectionQuery) (model.List[Election], error)
 	Usages(team model.Team, most int) []Usage
 	Glance(group string) Summary
+	Summary() Summary
 	SummaryOf(team model.Team) Summary
+	Groups(q GroupQuery) (model.List[GroupSummary], error)
+	StreamFilter(q EventQuery) EventQuery
 	Events(q EventQuery) (model.List[JournalEntry], error)
 	Audit(q AuditQuery) (model.List[state.AuditRecord], error)
 	AwaitClaims(ctx context.Context, q ClaimQuery) (model.List[Claim], error)
@@ -102,9 +105,19 @@ func ifOwn[R any](t team, group string, record R, err error) (R, error) {
 	return record, err
 }
 
-func (t team) Glance(string) Summary { return t.SummaryOf(t.groups) }
+func (t team) Glance(string) Summary        { return t.Summary() }
+func (t team) SummaryOf(model.Team) Summary { return t.Summary() }
+func (t team) Summary() Summary             { return t.all.SummaryOf(t.groups) }
 
-func (t team) SummaryOf(model.Team) Summary { return t.all.SummaryOf(t.groups) }
+func (t team) Groups(q GroupQuery) (model.List[GroupSummary], error) {
+	q.Group, q.Team = t.list(q.Group)
+	return t.all.Groups(q)
+}
+
+func (t team) StreamFilter(q EventQuery) EventQuery {
+	q.Group, q.Team = t.list(q.Group)
+	return q
+}
 
 // Usages are for the page of the system, which no team gets.
 func (team) Usages(model.Team, int) []Usage { return nil }

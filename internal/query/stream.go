@@ -48,6 +48,9 @@ func head(v *state.State) Position {
 	return Position{Revision: state.EventNumber(name), Index: last + r.Events[last].Skipped}
 }
 
+// StreamFilter returns the filter for a stream of the events that q asks for. Only a team's Source restricts it.
+func (*Reader) StreamFilter(q EventQuery) EventQuery { return q }
+
 // After returns up to limit events that follow a position. If there are none, it waits until there is one or ctx ends.
 // It returns ErrGap if the journal may have dropped some of them, or the store was restored since.
 //

@@ -83,17 +83,24 @@ func (rd *Reader) Summary() Summary {
 	return rd.summary(v, slices.Collect(groupNames(v)))
 }
 
-// Groups returns one page of a team's summaries, sorted by name. If only is set, it has just that group.
-func (rd *Reader) Groups(team model.Team, only string, p model.Page) (model.List[GroupSummary], error) {
+// GroupQuery selects groups. An empty field matches all.
+type GroupQuery struct {
+	Group string
+	Team  model.Team
+	Page  model.Page
+}
+
+// Groups returns one page of summaries, sorted by name.
+func (rd *Reader) Groups(q GroupQuery) (model.List[GroupSummary], error) {
 	v := rd.view()
 	list := listing[string, GroupSummary]{
 		kind: "g", of: v.Groups(),
 		show: func(group string) GroupSummary { return rd.groupSummary(v, group) },
 	}
-	if only != "" || team.Bound() {
-		list.matches = func(group string) bool { return (only == "" || group == only) && team.Has(group) }
+	if q.Group != "" || q.Team.Bound() {
+		list.matches = func(group string) bool { return (q.Group == "" || group == q.Group) && q.Team.Has(group) }
 	}
-	return list.page(p)
+	return list.page(q.Page)
 }
 
 // troubledGroups is how many of the worst groups Glance includes beyond MaxGroups, and also how many in mass staleness.
