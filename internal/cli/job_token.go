@@ -2,15 +2,15 @@ package cli
 
 import (
 	"context"
-	"encoding/base64"
 	"encoding/json"
 	"fmt"
 	"io"
 	"net/http"
-	"strings"
 	"time"
 
 	"github.com/go-jose/go-jose/v4/jwt"
+
+	"github.com/coordsvc/coordsvc/internal/auth/issuers"
 )
 
 // GitHub Actions gives these to a job with the permission id-token: write. Its ID tokens last five minutes, and a wait
@@ -24,8 +24,11 @@ const (
 // bearer returns the token to send. It replaces a job's ID token that is about to expire.
 func (c *connection) bearer(ctx context.Context) (string, error) {
 	f := c.flags
+	if f.streams.getenv(envJobIssuer) == "" {
+		return c.token, nil
+	}
 	given := unverifiedClaims(c.token)
-	if f.streams.getenv(envJobIssuer) == "" || len(given.Audience) != 1 || !expiresWithin(given, renewBefore) {
+	if len(given.Audience) != 1 || !expiresWithin(given, renewBefore) {
 		return c.token, nil
 	}
 	var err error
@@ -47,9 +50,8 @@ func expiresWithin(c *jwt.Claims, d time.Duration) bool { return time.Until(c.Ex
 // unverifiedClaims are zero for a token that is no JWT.
 func unverifiedClaims(token string) *jwt.Claims {
 	claims := new(jwt.Claims)
-	if parts := strings.Split(token, "."); len(parts) == 3 {
-		text, _ := base64.RawURLEncoding.DecodeString(parts[1])
-		_ = json.Unmarshal(text, claims)
+	if parsed, err := jwt.ParseSigned(token, issuers.Algorithms()); err == nil {
+		_ = parsed.UnsafeClaimsWithoutVerification(claims)
 	}
 	return claims
 }

@@ -16,7 +16,8 @@ import (
 func TestBearer_RenewsOnlyTheJobsOwnExpiringToken(t *testing.T) {
 	jwt := func(issuer string, lasts time.Duration) string {
 		claims := fmt.Appendf(nil, `{"iss":%q,"aud":"coordsvc","exp":%d}`, issuer, time.Now().Add(lasts).Unix())
-		return "e30." + base64.RawURLEncoding.EncodeToString(claims) + ".c2ln"
+		encode := base64.RawURLEncoding.EncodeToString
+		return encode([]byte(`{"alg":"RS256"}`)) + "." + encode(claims) + ".c2ln"
 	}
 	renewed := jwt("ci", time.Hour)
 	sent := make(chan string, 1)

@@ -18,8 +18,8 @@ import (
 // clockLeeway admits a new token whose issuer's clock is ahead.
 const clockLeeway = time.Minute
 
-// algorithms are those with a public key.
-func algorithms() []jose.SignatureAlgorithm {
+// Algorithms are those with a public key.
+func Algorithms() []jose.SignatureAlgorithm {
 	return []jose.SignatureAlgorithm{
 		jose.RS256, jose.RS384, jose.RS512, jose.PS256, jose.PS384, jose.PS512, jose.ES256, jose.ES384, jose.ES512,
 		jose.EdDSA,
@@ -44,7 +44,7 @@ type signer struct {
 
 // verify checks algorithm, issuer, signature and times. The token's sender may read its errors.
 func (s *Source) verify(text string) (*token, error) {
-	parsed, err := jwt.ParseSigned(text, algorithms())
+	parsed, err := jwt.ParseSigned(text, Algorithms())
 	if wrong, is := errors.AsType[*jose.ErrUnexpectedSignatureAlgorithm](err); is {
 		return nil, fmt.Errorf("its algorithm %.20q has no public key; sign it with one such as RS256", wrong.Got)
 	}
