@@ -164,7 +164,7 @@ func (c Copying) check(from, to *Options) error {
 		switch kind := storeNamed(side.want); {
 		case side.want == side.have:
 		case kind.name == "":
-			v.fault(side.flag, "%q is not a store; use %s", side.want, StoreNames)
+			v.fault(side.flag, "%q is not a store; use %s", side.want, StoreNames())
 		case kind.needs != "":
 			v.fault(side.flag, "needs %s", kind.needs)
 		default:

@@ -28,11 +28,8 @@ const (
 	storeUnknown = "unknown"
 )
 
-// StoreNames and storeSchemes list the stores for people.
-const (
-	StoreNames   = "embedded, postgres, consul, kubernetes, etcd, zookeeper or redis"
-	storeSchemes = "postgres://, etcd://, zk:// or redis://, or with etcds://, zks:// or rediss:// for TLS"
-)
+// storeSchemes lists the usual schemes for people. The table also has their other spellings.
+const storeSchemes = "postgres://, etcd://, zk:// or redis://, or with etcds://, zks:// or rediss:// for TLS"
 
 // storeKind is one row of the table of stores.
 type storeKind struct {
@@ -72,6 +69,17 @@ func storeKinds() []storeKind {
 			since: state.Format4, newKV: redis.New,
 		},
 	}
+}
+
+// StoreNames lists the stores for people.
+func StoreNames() string {
+	all := storeKinds()
+	names := make([]string, len(all))
+	for i := range all {
+		names[i] = all[i].name
+	}
+	last := len(names) - 1
+	return strings.Join(names[:last], ", ") + " or " + names[last]
 }
 
 // findStore returns the first row that matches, or the zero value.

@@ -60,8 +60,8 @@ func storeCopyCommand(s *streams) *cobra.Command {
 The source keeps its data. After an interruption, run the command again.
 
 Set both stores' addresses as for serve: see coordsvc serve --help.`)
-	cmd.Flags().StringVar(&copying.From, "from", "", "the source: "+app.StoreNames)
-	cmd.Flags().StringVar(&copying.To, "to", "", "the target: "+app.StoreNames)
+	cmd.Flags().StringVar(&copying.From, "from", "", "the source: "+app.StoreNames())
+	cmd.Flags().StringVar(&copying.To, "to", "", "the target: "+app.StoreNames())
 	cmd.Flags().StringVar(&copying.ToCluster, "to-cluster", "", "the target's cluster, if it differs from --cluster")
 	cmd.Flags().StringVar(&copying.ToURLFile, "to-url-file", "", "holds the target's URL, if --store-url is the source")
 	cmd.Flags().StringVar(&copying.ToTLS.CAFile, "to-ca-file", "", "as --store-ca-file, for --to-url-file")
