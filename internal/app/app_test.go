@@ -376,7 +376,7 @@ func TestRun_StoppingEndsStreamsAndHangingWebhooksInTime(t *testing.T) {
 	})
 	require.Equal(t, http.StatusCreated, status)
 	s.call(http.MethodPost, "/v1/heartbeats", map[string]any{"instance_id": "w1", "subscriptions": []string{"a"}})
-	require.Eventually(t, func() bool { return len(called) > 0 }, testTimeout, time.Millisecond, "the webhook is called")
+	require.Eventually(t, func() bool { return len(called) > 0 }, testTimeout, time.Millisecond, "no webhook call")
 	events, live := s.openStream("/v1/events"), s.openStream("/live")
 	began := time.Now()
 	s.end()
