@@ -1,4 +1,4 @@
-// Package elector elects one leader among replicas on a Lock, which Consul, PostgreSQL or Kubernetes keeps.
+// Package elector elects one leader among replicas on a Lock, which the store keeps.
 //
 //	           lock free, taken,
 //	           epoch taken                     window passed without a renewal

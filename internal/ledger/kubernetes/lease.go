@@ -90,13 +90,14 @@ func (s *Store) HoldersLease(ctx context.Context) time.Duration {
 // lease implements elector.Lock.
 type lease struct {
 	store *Store
+	timer elector.LeaseTimer
 
 	mu sync.Mutex
 	// seen was read last. Unless it is renewed, it is free from freeAt, on the clock of elector.Elapsed.
 	seen   holding
 	freeAt time.Duration
-	// free is the verdict of that read, and failed says that a later read had an error.
-	free, failed bool
+	// free is the verdict of that read, unless a later one had an error.
+	free bool
 	// secret is the newest one that was read.
 	secret sessionSecret
 }
@@ -111,7 +112,7 @@ func (l *lease) Read(ctx context.Context, index uint64, wait time.Duration) (ele
 	if err != nil {
 		l.mu.Lock()
 		defer l.mu.Unlock()
-		l.failed = true
+		l.timer.Restart()
 		l.free = false
 		return elector.LockState{}, err
 	}
@@ -130,12 +131,8 @@ func (l *lease) judge(h holding, asked time.Duration) elector.LockState {
 		h.session = l.seen.session
 		h.length = l.seen.length
 	}
-	// After an outage, the holder gets a whole lease to renew.
-	if l.failed || h.renewal != l.seen.renewal || h.session != l.seen.session {
-		l.freeAt = elector.Elapsed() + h.length
-	}
 	l.seen = h
-	l.failed = false
+	l.freeAt = l.timer.ExpiresAt(h.length, h.session, h.renewal)
 	l.free = h.session == "" || asked >= l.freeAt
 	seen := elector.LockState{Session: h.session, Holder: h.holder, Renewal: h.renewal, Index: 1}
 	if l.free {

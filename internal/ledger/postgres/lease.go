@@ -31,12 +31,11 @@ func (d *Database) HoldersLease(ctx context.Context) time.Duration {
 type lease struct {
 	db     *Database
 	length time.Duration
+	timer  elector.LeaseTimer
 
 	mu sync.Mutex
-	// renewal is the value that was read last, and since is when it was first read, on the clock of elector.Elapsed.
-	// Every write of a holder chooses a new value.
+	// renewal is the value that was read last. Every write of a holder chooses a new one.
 	renewal string
-	since   time.Duration
 	expired bool
 }
 
@@ -46,16 +45,14 @@ func (l *lease) Read(ctx context.Context, _ uint64, _ time.Duration) (elector.Lo
 	r, err := l.db.look(ctx)
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	// After an outage, the holder gets a whole lease to renew.
-	if err != nil || r.renewal != l.renewal {
-		l.renewal = r.renewal
-		l.since = elector.Elapsed()
-	}
-	// The holder's length counts, so replicas may have different settings.
-	l.expired = err == nil && asked-l.since >= time.Duration(r.leaseMillis)*time.Millisecond
 	if err != nil {
+		l.timer.Restart()
+		l.expired = false
 		return elector.LockState{}, err
 	}
+	l.renewal = r.renewal
+	// The holder's length counts, so replicas may have different settings.
+	l.expired = asked >= l.timer.ExpiresAt(time.Duration(r.leaseMillis)*time.Millisecond, r.renewal)
 	s := elector.LockState{Session: r.leaseTerm, Renewal: r.renewal}
 	if l.expired {
 		s.Session = ""

@@ -12,6 +12,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/coordsvc/coordsvc/internal/elector"
 	"github.com/coordsvc/coordsvc/internal/ledger"
 	"github.com/coordsvc/coordsvc/internal/ledger/kv"
 	"github.com/coordsvc/coordsvc/internal/transport/redisdial"
@@ -33,7 +34,7 @@ type engine struct {
 	headcount headcount
 	// waitForDisk is false if the URL says so.
 	waitForDisk          bool
-	lockTimer, waitTimer kv.Timer
+	lockTimer, waitTimer elector.LeaseTimer
 }
 
 // New does not connect yet. redisdial.Parse has the forms of the URL.

@@ -53,10 +53,10 @@ func (e *engine) look(ctx context.Context, p *primary, stale stamps) (kv.Snapsho
 	if err != nil {
 		return kv.Snapshot{}, stamps{}, err
 	}
-	ifStale := func(timer *kv.Timer, stamp string) string {
+	ifStale := func(timer *elector.LeaseTimer, stamp string) string {
 		ms, _, _ := strings.Cut(stamp, " ")
 		lease, _ := time.ParseDuration(ms + "ms")
-		if asked-timer.UnchangedSince(p, stamp) < lease {
+		if asked < timer.ExpiresAt(lease, p, stamp) { // an outage replaces p, which restarts the lease
 			return ""
 		}
 		return stamp

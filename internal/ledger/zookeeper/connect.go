@@ -20,6 +20,7 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
+	"github.com/coordsvc/coordsvc/internal/elector"
 	"github.com/coordsvc/coordsvc/internal/ledger/kv"
 	"github.com/coordsvc/coordsvc/internal/transport/endpoint"
 )
@@ -37,7 +38,7 @@ type engine struct {
 	// These are paths.
 	root, lock, head, missed string
 
-	timer   kv.Timer
+	timer   elector.LeaseTimer
 	caution string
 	// stored has the nodes of the records, because ZooKeeper has no write that either creates or replaces.
 	stored map[digest]bool

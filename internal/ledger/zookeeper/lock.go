@@ -33,7 +33,8 @@ func (e *engine) readLock(c *client) (h holding, err error) {
 	}
 	_ = json.Unmarshal(text, &h) // a new lock is empty
 	h.stat = stat
-	h.expired = h.Session == "" || asked-e.timer.UnchangedSince(c, stat.Mzxid) >= h.Lease
+	// An outage replaces the client, which restarts the lease.
+	h.expired = h.Session == "" || asked >= e.timer.ExpiresAt(h.Lease, c, stat.Mzxid)
 	return h, nil
 }
 
