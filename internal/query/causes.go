@@ -44,7 +44,7 @@ const (
 func (rd *Reader) Causes(group string) []Cause { return rd.causes(rd.view(), group, rd.now()) }
 
 func (rd *Reader) causes(v *state.State, group string, now time.Time) []Cause {
-	byKey := troubleSet{}
+	byKey := causeSet{}
 	for _, x := range v.Placements.Select(group, state.Unserved, state.Missing, state.Paused).From("") {
 		if status := health.OfPlacement(v, now, x); !x.Retired && needsAttention(&status) {
 			byKey.add(x.Subscription, &status)
@@ -83,9 +83,9 @@ func troubledRuns(v *state.State, group string) map[string]bool {
 	return names
 }
 
-type troubleSet map[CauseKey]*Cause
+type causeSet map[CauseKey]*Cause
 
-func (set troubleSet) add(name string, s *health.Status) {
+func (set causeSet) add(name string, s *health.Status) {
 	key := CauseKey{s.State, state.TextKind(s.Cause, name)}
 	if set[key] == nil {
 		set[key] = &Cause{CauseKey: key, Since: s.Since}
@@ -99,8 +99,8 @@ func (t *Cause) join(other *Cause) {
 	t.NeedsPerson = t.NeedsPerson || other.NeedsPerson
 }
 
-// sorted returns the troubles by state, and then the largest first. It joins the smallest of a state with too many.
-func (set troubleSet) sorted() (all []Cause) {
+// sorted returns the causes by state, and then the largest first. It joins the smallest of a state with too many.
+func (set causeSet) sorted() (all []Cause) {
 	for _, is := range health.States() {
 		var alike []Cause
 		for key, t := range set {

@@ -153,8 +153,7 @@ func (t team) Elections(q ElectionQuery) (model.List[Election], error) {
 }
 
 func (t team) Events(q EventQuery) (model.List[JournalEntry], error) {
-	q.Group, q.Team = t.list(q.Group)
-	return t.all.Events(q)
+	return t.all.Events(t.StreamFilter(q))
 }
 
 func (t team) Audit(q AuditQuery) (model.List[state.AuditRecord], error) {

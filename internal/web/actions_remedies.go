@@ -168,9 +168,9 @@ func (f *form) chosenSubscriptions() (group string, names []string, err error) {
 		return group, names, nil
 	}
 	key := query.CauseKey{State: health.State(f.values.Get(paramState)), Kind: f.values.Get(paramCause)}
-	troubles := f.Reader.Causes(group)
-	if i := slices.IndexFunc(troubles, func(t query.Cause) bool { return t.CauseKey == key }); i >= 0 {
-		return group, slices.SortedFunc(slices.Values(troubles[i].Names), ranges.Compare), nil
+	causes := f.Reader.Causes(group)
+	if i := slices.IndexFunc(causes, func(c query.Cause) bool { return c.CauseKey == key }); i >= 0 {
+		return group, slices.SortedFunc(slices.Values(causes[i].Names), ranges.Compare), nil
 	}
 	return group, nil, unprocessable("Nothing matches", "No subscription is in that state now. Go back to see.")
 }

@@ -38,18 +38,18 @@ func (p *screen) worstTroubles(groups []query.GroupSummary, withPaused bool) nod
 	var rows []views.Row
 	var notes []node
 	for _, g := range listOf(groups, troubledShown).Items {
-		troubles := slices.DeleteFunc(p.Reader.Causes(g.Group), func(t query.Cause) bool {
-			return !withPaused && t.State == health.Paused
+		causes := slices.DeleteFunc(p.Reader.Causes(g.Group), func(c query.Cause) bool {
+			return !withPaused && c.State == health.Paused
 		})
-		shown := each(listOf(troubles, troublesShown).Items, func(t query.Cause) views.Row {
-			return p.troubleRow(&t, nil)
+		shown := each(listOf(causes, troublesShown).Items, func(c query.Cause) views.Row {
+			return p.troubleRow(&c, nil)
 		})
 		for _, r := range append(shown, p.checkpointTroubles(g.Group, &g.Health)...) {
 			r.Cells[0] = all(r.Cells[0], when(several, below(name(g.Group))))
 			rows = append(rows, r)
 		}
 		notes = append(notes, p.linkTo(p.groupView(g.Group),
-			plural(max(len(troubles)-troublesShown, 0), "1 more cause in {}", "{} more causes in {}", g.Group)))
+			plural(max(len(causes)-troublesShown, 0), "1 more cause in {}", "{} more causes in {}", g.Group)))
 	}
 	return attention(rows, append(notes,
 		plural(max(len(groups)-troubledShown, 0), "1 more group is left out.", "{} more groups are left out."))...)
