@@ -80,7 +80,9 @@ func (p *Postgres) BackUp(tb testing.TB) (restore func()) {
 	tb.Helper()
 	dump := filepath.Join(tb.TempDir(), "dump")
 	run := func(name string, args ...string) {
-		out, err := exec.CommandContext(tb.Context(), program.Need(tb, name), args...).CombinedOutput()
+		// A newer pg_restore sets parameters that an old server lacks, and an older pg_dump refuses a new server.
+		tool := filepath.Join(p.env["SERVICES_POSTGRES_BIN"], name)
+		out, err := exec.CommandContext(tb.Context(), tool, args...).CombinedOutput()
 		require.NoError(tb, err, "%s", out)
 	}
 	run("pg_dump", "-Fc", "--schema", "coordsvc", "-f", dump, p.URL(p.Addr(1)))
