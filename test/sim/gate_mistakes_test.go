@@ -38,7 +38,7 @@ var gateMistakes = []mistake{
 		"r.nextPlace(a.began)", "time.Now().Add(r.every)",
 	},
 	{"a refused flush succeeds", "../client/checkpoint.go", `&& c.refusal != ""`, "&& false"},
-	{"an operator's value erases the schedule", "rules/placement/checkpoint.go", "old.SteppedAt", "time.Time{}"},
+	{"an operator's value erases the schedule", "rules/placement/checkpoint.go", "next.SteppedAt = old.SteppedAt", ""},
 	{"a token from before a restore saves", "rules/placement/checkpoint.go", " || token <= voidFor(&d.State, who)", ""},
 	{
 		"a save erases what it omits", "rules/placement/checkpoint.go",

@@ -107,6 +107,20 @@ func TestLookupEndsSessionsWhenTheirProviderIsReplacedOrTurnedOff(t *testing.T) 
 	})
 }
 
+func TestLookupEndsASessionThatNamesNoProviderWhenSignOnIsTurnedOff(t *testing.T) {
+	bubble(t, identities, func(t *testing.T, r *rig) {
+		id, err := r.login(object{"groups": "shop"}, nil)
+		require.NoError(t, err)
+		released, _, _ := strings.Cut(id, providerSeparator)
+		_, known := r.Lookup(released)
+		assert.True(t, known)
+		options := r.opts
+		options.Provider = Provider{}
+		_, known = New(options).Lookup(released)
+		assert.False(t, known)
+	})
+}
+
 func TestLookupFollowsTheFileAndNeedsNoIssuer(t *testing.T) {
 	bubble(t, identities, func(t *testing.T, r *rig) {
 		id, err := r.login(nil, object{"sub": "u1", "groups": "shop"})
