@@ -15,8 +15,6 @@ const (
 	// An elective move is a setback if its run ends badly within experimentFor. The count lapses after setbacksFor.
 	experimentFor = 10 * time.Minute
 	setbacksFor   = time.Hour
-	// Balancing waits for afterDrain, because another drain often follows.
-	afterDrain = 30 * time.Second
 	// BetweenSteps is the longest time between the joins and drains of one rollout.
 	BetweenSteps = 2 * time.Minute
 )
@@ -28,13 +26,10 @@ func BalanceWait(s *state.State, now time.Time, group string) (words string, unt
 		return "the group has no worker", time.Time{}
 	}
 	stepEnds := model.Later(f.JoinedAt, f.DrainedAt).Add(BetweenSteps)
-	drainEnds := f.DrainedAt.Add(afterDrain)
 	switch {
 	// For TestScenarioTwoVersionsThatStayComeToRest.
 	case s.Peers.MixedOpen(group) && now.Before(stepEnds):
 		return "versions are mixed, and a worker has just joined or left", stepEnds
-	case now.Before(drainEnds):
-		return "a worker has just begun to drain", drainEnds
 	// For TestScenarioAStagedScaleOutPreparesATenthAtATime.
 	case s.Placements.InTransition(group) >= max(1, s.Placements.CountIn(group, "")/10):
 		return "a tenth of the subscriptions are starting or stopping", time.Time{}
@@ -57,6 +52,7 @@ func SetbackAfter(s *state.State, now time.Time, p *state.Peer, run *state.Run) 
 // setbacks includes those of the workers that were lost before this process started. It may be one of them, under a
 // new id.
 func (c *Choice) setbacks(p *state.Peer) (count int) {
+	// For TestTroubleAMachineThatWasBadAnHourAgoGetsWorkLikeAnyOther.
 	if p.Setback != nil && c.now.Sub(p.Setback.At) < setbacksFor {
 		count = p.Setback.Count
 	}

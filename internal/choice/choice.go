@@ -72,8 +72,12 @@ func For(s *state.State, now time.Time, x *state.Placement, purpose Purpose) *Ch
 	c := InGroup(s, now, x.Group)
 	c.x = x
 	c.purpose = purpose
+	switch {
+	// For TestTroubleOneBadMachineFailsNoGoodVersion.
+	case purpose == ToTry: // its streak has ended on an old version, but a bad machine is still the least loaded
+		c.attempts = x.BadRuns
 	// For TestHandOver_TheNextDrainTriesTheNewVersionUntilTheRolloutPauses.
-	if !x.Standing().NeedsSecondTry() { // or a fast rollout would chase it through all old workers, and never pause
+	case !x.Standing().NeedsSecondTry(): // or a fast rollout would chase it through all old workers, and never pause
 		c.attempts = x.Standing().Attempts()
 	}
 	c.trialEnds = trialUntil(s, now, x)

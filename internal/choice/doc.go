@@ -19,7 +19,7 @@
 //  6. outside a streak: runs an old version; or the new one, for 10 min after a new worker drained last
 //  7. has more load
 //
-// Failed preparations count like a streak.
+// Failed preparations count like a streak. So do the recent bad runs of a subscription that tries a new version again.
 //
 // # Balancing
 //
@@ -30,7 +30,6 @@
 // doubles the worker's 30 s, up to 10 min, and the worker then gets one subscription before the others. The count
 // lapses after an hour. A process inherits the highest count that a stale worker had when the process started.
 //
-// Balancing waits for 30 s after a drain or a cordon. While versions are mixed, it waits for 2 min after a join or a
-// drain. It gives nothing to a version with marks. Nothing moves there to make room either, if more than one
-// subscription has marks.
+// While versions are mixed, balancing waits for 2 min after a join, a drain or a cordon. It gives nothing to a version
+// with marks. Nothing moves there to make room either, if more than one subscription has marks.
 package choice

@@ -97,6 +97,7 @@ var objections = []objection{
 		words: "has just started, or has had recent bad runs", ofStreak: true,
 		ranks: placing | ToTry, cost: doubtsForRetry,
 	},
+	// It comes before "has just started", which is the same wait, so that Explain names the cause.
 	{
 		words: "waits after a move to it ended badly", ofWorker: true,
 		forbids: elective, cost: when(waitsOutSetback), ends: (*Choice).CalmAt,

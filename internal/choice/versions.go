@@ -25,7 +25,7 @@ func rolloutOf(s *state.State, now time.Time, group string) rollout {
 	if r.Rollout == nil {
 		return r
 	}
-	// For the undo of a version that only stalls: without it, drained work would prefer that version.
+	// For TestTroubleAnUndoGivesNoWorkToAVersionThatOnlyStalls.
 	r.undone = now.Before(r.UndoneAt.Add(undoneFor)) && s.Peers.AnyOld(r.Rollout)
 	r.marked = s.Placements.AnyMarks(r.Rollout, failures.Marked) && s.Peers.AnyOld(r.Rollout)
 	r.paused = r.marked && s.Placements.AnyMarks(r.Rollout, failures.Pausing)

@@ -94,8 +94,10 @@ func (s Standing) TryAt(versionFailing bool, undoneAt time.Time) time.Time {
 // probe has lost its marks, as the last one did at probedAt, each subscription gets a try of its own.
 func (m *Marks) ProbeWait(probe *Marks, probedAt time.Time) time.Duration {
 	switch {
+	// For TestTroubleAfterALateRepairAllMarkedNamesTryTheVersionTogether.
 	case !m.Last().After(probedAt):
 		return 0
+	// For TestProbeWait_OnlyTheProbeTriesAPausedVersionUntilItWorksThere.
 	case probe.Pausing():
 		return longestTry
 	}

@@ -117,6 +117,7 @@ func (s Standing) Prove(arrived time.Time, succeeded bool) (_ Recovery, ended bo
 		s.Marks = nil
 	}
 	// One success does not show that an old version does better than the one with the marks.
+	// For TestScenarioATenantWhoseRunsFailAfterSomeStepsFailsNoVersion.
 	byStep := succeeded && s.Streak > 0 && s.LastOfStreak().Failed && !s.BackOnOld()
 	if !byStep && !s.ProvedBy(arrived) {
 		return Recovery{}, false

@@ -52,6 +52,7 @@ func (h *History) Judge(r Rollout, e Evidence) (outage bool) {
 	}
 	h.Exempt = h.ExemptIn(r)
 	switch {
+	// For TestScenarioABadVersionThatChangesItsCheckpointsFormStopsItsRollout.
 	case !r.Includes(bad.Version, bad.StartedAt) && !e.Reshaped:
 		return h.judgeOldVersion(r)
 	case h.Exempt:
@@ -68,12 +69,14 @@ func (h *History) Judge(r Rollout, e Evidence) (outage bool) {
 // lacksContrast reports whether a long run has ended too late to be compared with an old version. A poller may fail
 // every few minutes on all versions.
 func (h *History) lacksContrast(e Evidence, bad *BadRun) bool {
+	// For TestLacksContrast_WithoutOldWorkersARunOfTwoMinutesHasWorked.
 	hasVerdict := h.Marks != nil && h.Marks.Failing()
 	return bad.Lasted >= workedAfter && !e.AnyOld && !hasVerdict
 }
 
 func (h *History) addMark(r Rollout, e Evidence, bad *BadRun) {
 	marks := Marks{Rollout: r.Number, NewVersion: r.NewVersion, Proof: h.Proof()}
+	// For TestScenarioAGoodRolloutOfStepsOutlastsAnOutageNearItsEnd.
 	marks.Unconfirmed = h.unconfirmedAfter(e, bad)
 	marks.Reshaped = !r.Includes(bad.Version, bad.StartedAt)
 	if h.Marks != nil {
@@ -101,6 +104,7 @@ func (h *History) judgeOldVersion(r Rollout) (outage bool) {
 		fails := run.Failed || onOld > 1 // one crash says nothing: a rollout may kill its old workers
 		// For TestTroubleInAGoodRollout, "a tenant breaks".
 		h.Exempt = h.Exempt || fails
+		// For TestTroubleWithABadVersion, "beside pollers that fail every 200 s".
 		newestIsRetry = fails && i > 0 && run.Lasted < steadyAfter
 		if newestIsRetry {
 			failedRetries++
@@ -109,7 +113,8 @@ func (h *History) judgeOldVersion(r Rollout) (outage bool) {
 	if h.Exempt {
 		h.Marks = nil
 	}
-	return newestIsRetry && failedRetries == 1 && !runs[0].At.Before(r.BeganAt)
+	// For TestTroubleWithABadVersion, "beside hiccups and a broken tenant".
+	return newestIsRetry && failedRetries == 1
 }
 
 // unconfirmedAfter returns the marks' Unconfirmed after one more bad run. If steps have worked on a version and then

@@ -44,7 +44,7 @@ func TestBalance_WaitsUntilTheReceiverIsCalm(t *testing.T) {
 		"a join":      {func(c *crew) { join(c, "b") }, 30 * time.Second},
 		"and another": {func(c *crew) { join(c, "b"); c.wait(20 * time.Second); join(c, "c") }, 10 * time.Second},
 		"and a drain": {
-			func(c *crew) { join(c, "b"); join(c, "c"); c.wait(time.Second); c.finish("c") }, 30 * time.Second,
+			func(c *crew) { join(c, "b"); join(c, "c"); c.wait(time.Second); c.finish("c") }, 29 * time.Second,
 		},
 		"of another version": {func(c *crew) { c.joinAs("v2", "b", "s{1..40}") }, 2 * time.Minute},
 		"a setback":          {func(c *crew) { join(c, "b"); c.setBack("b") }, time.Minute - time.Second},

@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/coordsvc/coordsvc/internal/failures"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -60,6 +61,16 @@ func TestMoveTo_TheOwnerStopsOnlyAfterItsSuccessorHasPrepared(t *testing.T) {
 	assert.Equal(t, []string{"s"}, c.prepares("b"))
 	c.obey("a")
 	assert.Equal(t, []string{"s"}, c.list("b"))
+	assert.Empty(t, c.prepares("b"))
+}
+
+func TestMoveTo_ARunThatHasYetToProveHealthyMovesWithoutAPreparation(t *testing.T) {
+	t.Parallel()
+	c := serving2(t, nil)
+	c.prepared("b")
+	c.change("s", func(x *state.Placement) { x.Add(failures.BadRun{At: c.now, Failed: true}) })
+	c.leave("a")
+	assert.Empty(t, c.list("a"))
 	assert.Empty(t, c.prepares("b"))
 }
 

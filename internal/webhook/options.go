@@ -87,13 +87,15 @@ type Options struct {
 
 const maxSecretOverlap = 7 * 24 * time.Hour
 
+const defaultMaxWebhooks = 1000
+
 func (o Options) withDefaults() Options {
 	o.Timeout = cmp.Or(o.Timeout, 15*time.Second)
 	o.RetryAfterLimit = cmp.Or(o.RetryAfterLimit, time.Hour)
 	o.DisableAfter = cmp.Or(o.DisableAfter, 5*24*time.Hour)
 	o.AttemptsPerEndpoint = cmp.Or(o.AttemptsPerEndpoint, 4)
 	o.SharedAttempts = cmp.Or(o.SharedAttempts, 64)
-	o.MaxWebhooks = cmp.Or(o.MaxWebhooks, 1000)
+	o.MaxWebhooks = cmp.Or(o.MaxWebhooks, defaultMaxWebhooks)
 	o.QueueLimit = cmp.Or(o.QueueLimit, 10_000)
 	o.LogLimit = cmp.Or(o.LogLimit, 1000)
 	o.SecretOverlap = cmp.Or(o.SecretOverlap, 24*time.Hour)

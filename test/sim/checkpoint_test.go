@@ -116,10 +116,13 @@ func TestScenarioAPeriodicStepKeepsItsPeriodThroughHandoversAndFailovers(t *test
 }
 
 func TestScenarioAFailingPeriodicStepStaysFailingUntilAStepSucceeds(t *testing.T) {
-	var mended notes[bool]
+	var mended, tries notes[bool]
 	job := func(context.Context, *client.Share, int) (int, error) {
 		works := len(mended.get()) > 0
-		time.Sleep(45 * time.Second)
+		tries.add(works)
+		if len(tries.get()) > 4 { // its calls are refused at first, and time out later
+			time.Sleep(45 * time.Second)
+		}
 		if !works {
 			return 0, assert.AnError
 		}
@@ -130,8 +133,8 @@ func TestScenarioAFailingPeriodicStepStaysFailingUntilAStepSucceeds(t *testing.T
 		for began := time.Now(); f.leaderView().Placements.Get(state.Name("g", "s1")).Streak == 0; f.pass(time.Second) {
 			require.Less(t, time.Since(began), 5*time.Minute, "a period, and three tries")
 		}
-		f.pass(time.Minute)
-		for range 100 {
+		f.pass(10 * time.Second)
+		for range 150 {
 			require.True(t, failing())
 			f.pass(time.Second)
 		}

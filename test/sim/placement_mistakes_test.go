@@ -224,6 +224,7 @@ var runMistakes = []mistake{
 	{"every marked subscription tries a failing version", marks, "probed.Probe = o.Subscription", ""},
 	{"the second try waits for a full contrast", "failures/proof.go", "if s.NeedsSecondTry() {", "if false {"},
 	{"a long run is blamed without a contrast", "failures/rollout.go", "case h.lacksContrast(e, bad):", "case false:"},
+	{"each try goes to the bad machine", "choice/choice.go", "c.attempts = x.BadRuns", ""},
 	{"the others still wait after a repair", marks, "\tr.ProbedAt = d.Now.UTC()\n", ""},
 	{
 		"a rollout ends before its work has run", "rules/placement/rollout.go",

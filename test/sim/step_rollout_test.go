@@ -92,6 +92,33 @@ func TestScenarioARareErrorOnTheOldVersionDoesNotExcuseABadOne(t *testing.T) {
 	})
 }
 
+func TestScenarioATenantWhoseRunsFailAfterSomeStepsFailsNoVersion(t *testing.T) {
+	var broken atomic.Bool
+	var firstSteps sync.Map
+	j := job{then: func(share *client.Share, _ int) error {
+		first, _ := firstSteps.LoadOrStore(fmt.Sprint(share.Subscription, share.Token), time.Now())
+		began, _ := first.(time.Time)
+		if share.Subscription == "s1" && broken.Load() && time.Since(began) > 25*time.Second {
+			return errPoll
+		}
+		return nil
+	}}
+	withSteps(t, 2, asItIs, j.every(2*time.Second), func(f *fleet) {
+		f.pass(10 * time.Second)
+		first := f.living()[0]
+		f.spawn("canary", "new")
+		f.pass(time.Second)
+		f.announce(first, false)
+		f.pass(5 * time.Second)
+		f.spawn("second", "old")
+		broken.Store(true)
+		for range 200 {
+			f.pass(time.Second)
+			assert.NotEqual(t, query.VerdictFailing, f.rollout("new").Verdict)
+		}
+	})
+}
+
 func TestScenarioAGoodRolloutOfStepsOutlastsAnOutageNearItsEnd(t *testing.T) {
 	for name, c := range map[string]struct{ names, oldWorkersLeft int }{
 		"with an old worker": {6, 1}, "without one": {6, 0}, "with one name": {1, 0},

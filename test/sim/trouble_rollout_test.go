@@ -176,6 +176,14 @@ func TestTroubleWithABadVersion(t *testing.T) {
 			figures{lasts: 500, down: 12, failing: 74, oldLeft: 9},
 		},
 		{
+			"beside pollers that fail every 200 s",
+			trouble{
+				workers: 5, names: 10, scripts: scripts{deployment{from: 250}.script},
+				fate: either(badVersion(fails(1)), hiccups(200)),
+			},
+			figures{lasts: 320, down: 10, failing: 311, oldLeft: 3},
+		},
+		{
 			"an old pod joins",
 			trouble{
 				workers: 5, names: 20, scripts: scripts{deployment{}.script, joins("old", 100)},

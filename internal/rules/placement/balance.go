@@ -60,6 +60,7 @@ func mostWeight(d *state.Draft, group string, from, to int) int {
 		// For TestScenarioAGiantDoesNotKeepTheOtherWorkersUneven.
 		slack := max(2, min(from, d.Placements.OwnedWeight(group)/workers)*slackPercent/100)
 		// A heavy subscription needs only half of the slack. Otherwise a worker with a few could give none away.
+		// For TestScenarioWeightsStayWhenAllAreBusier.
 		return min(2*(gap-slack), gap-slack/2)
 	// For TestRelax_ARemovalMovesNoOtherMemberUnlessTheLoadsAreFarApart.
 	case d.Fleets.Get(group).Relaxed:
@@ -148,6 +149,7 @@ func chooseSurplus(d *state.Draft, owned []*state.Placement, fromLoad int, to *s
 	for _, x := range owned[1:] {
 		lead := leadOf(x)
 		// For TestPlace_BalancingMovesTheWeightNearestToHalfOfTheGap.
+		// For TestPlace_BalancingKeepsKindsMixed.
 		better := gapAfter(x) < gapAfter(chosen) || gapAfter(x) == gapAfter(chosen) && lead > mostLead
 		if better && x.Weight() <= heaviest && choose(d, x, choice.ToBalance).Allows(to) {
 			chosen = x

@@ -26,6 +26,7 @@ import (
 
 // moveTo begins a planned move. cause is "" for a drain.
 func (o *ownership) moveTo(to *state.Peer, cause string) {
+	// For TestMoveTo_ARunThatHasYetToProveHealthyMovesWithoutAPreparation.
 	if !to.Worker.Prepares || o.Phase != model.PhaseServing || o.Streak > 0 {
 		o.revokeFor(to.ID, cause)
 		return

@@ -250,6 +250,7 @@ func IsExcused(s *state.State, x *state.Placement, r *state.Rollout) bool {
 	case x.Owned():
 		return false
 	}
+	// For TestTroubleARolloutCompletesWhileANameStillLacksRoom.
 	downBefore := r != nil && x.Unserved && x.Streak == 0 && x.DownSince.Before(r.BeganAt)
 	return downBefore || x.Condition() == state.Served || !s.Wanted(x.Group, x.Subscription)
 }

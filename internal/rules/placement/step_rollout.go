@@ -38,6 +38,7 @@ func noteStepInRollout(d *state.Draft, x *state.Placement, old, c *state.Checkpo
 // excuse the new version.
 func scheduleFor(x *state.Placement, step *state.Step) *model.Schedule {
 	schedule := step.Schedule
+	// For TestScenarioARareErrorOnTheOldVersionDoesNotExcuseABadOne.
 	if x.Marks != nil && x.Streak > 0 && !x.Marks.Includes(x.Run.Version, x.Run.StartedAt) {
 		if last := x.LastOfStreak(); x.Marks.Includes(last.Version, last.StartedAt) {
 			schedule.Errors = 0

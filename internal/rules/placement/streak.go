@@ -29,6 +29,7 @@ func (o *ownership) addBadRun(run *state.Run) {
 // checkProof ends the streak, and clears the marks, if the owner's newest heartbeat proves the run healthy.
 func (o *ownership) checkProof(owner *state.Peer) {
 	succeeded := o.Standing().Unproved() && o.hasSucceeded()
+	// For TestScenarioAFailingPeriodicStepStaysFailingUntilAStepSucceeds.
 	if o.Standing().Unproved() && !succeeded && slices.Contains(owner.Worker.Unproved, o.Subscription) {
 		o.expects(time.Time{}, "Its run can prove healthy only after a step has succeeded.")
 		return
