@@ -48,13 +48,14 @@ func commandsPage(root *cobra.Command) (any, error) {
 
 func runnable(parent *cobra.Command) (all []*cobra.Command) {
 	for _, c := range parent.Commands() {
-		switch {
-		case !c.IsAvailableCommand():
-		case c.HasAvailableSubCommands():
-			all = append(all, runnable(c)...)
-		default:
+		if !c.IsAvailableCommand() {
+			continue
+		}
+		onlyGroups := c.HasAvailableSubCommands() && len(flagRows(c)) == 0
+		if !onlyGroups {
 			all = append(all, c)
 		}
+		all = append(all, runnable(c)...)
 	}
 	return all
 }

@@ -82,7 +82,7 @@ checkpoint in ` + agent.EnvCheckpoint + `, and may write the next, as JSON, to t
 To choose its next time, it writes the seconds until then to the file in ` + agent.EnvNextInFile + `.
 With --all, one program serves all names of this agent, which keeps them in the file --list.
 
-Without --each or --elect, a slow or unavailable service never delays the program.
+Without --each, --all or --elect, a slow or unavailable service never delays the program.
 The agent exits with the program's code, or with 128 plus the number of the signal that ended it.
 It exits with 2 for wrong flags, 126 if it cannot run the program, and 127 if it cannot find it.`,
 		Example: `  coordsvc agent --server http://a:8080,http://b:8080 --group orders --instance-id "$HOSTNAME" \
@@ -100,7 +100,7 @@ It exits with 2 for wrong flags, 126 if it cannot run the program, and 127 if it
 		"comma-separated URLs of the replicas [COORDSVC_SERVER] (default "+defaultServer+")")
 	flags.StringVar(&o.Worker.Group, "group", "default", "the worker's group")
 	flags.StringVar(&o.Worker.InstanceID, "instance-id", "",
-		"the worker's id, unique in its group (required; with --each or --elect, default host name and process id)")
+		"the worker's id, unique in its group (required; with --each, --all or --elect, default host name and process id)")
 	parse.ListVar(flags, &o.Each, "each",
 		"comma-separated names or ranges such as 'bot-{0..7}' and 'tenant-{..}'; run the program once for each that this agent gets")
 	f.registerStepsAndList(flags)

@@ -26,8 +26,8 @@ It exits with 1 if something must be removed.
 
 It reads a backup of the running service, so the token needs the scope admin.
 For a stopped service, give the flags of its store, or --config, as for serve.`,
-		Example: `  coordsvc store check --for e4b7771
-  coordsvc store check --for e4b7771 --data-dir ./coordsvc-data`,
+		Example: `  coordsvc store check --for "$RELEASE"
+  coordsvc store check --for "$RELEASE" --data-dir ./coordsvc-data`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			release, err := releaseOf(commit)
 			if err != nil {
@@ -40,7 +40,7 @@ For a stopped service, give the flags of its store, or --config, as for serve.`,
 			return printLacks(client, release, lacks)
 		},
 	}
-	cmd.Flags().StringVar(&commit, "for", "", "the commit of the release")
+	cmd.Flags().StringVar(&commit, "for", "", "the release, by its heading in the changelog")
 	client.registerReading(cmd)
 	var ofService cobra.Command
 	stopped.RegisterHidden(&ofService, "")

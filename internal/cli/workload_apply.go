@@ -32,7 +32,7 @@ The service checks all of them before the first is declared.
   alert_after: 30s         # how long one may be unserved before subscription.unserved
   start_within: 5m         # how long a start may take
   return_within: 0s        # how long work waits for the same instance id to come back
-  report_within: 0s        # how long a handler may go without a report; 0s: any time
+  report_within: 0s        # how long a handler may go without a report; 0s: only steps have a limit
   keep_removed: 0s         # how long a removed member can return to its checkpoint
   place: true              # false: only watch
   when_cut_off: continue   # or stop

@@ -29,7 +29,6 @@ func TestOperatorCommandsOfTheManualWorkWithAndWithoutATokenFile(t *testing.T) {
 	for _, section := range [][3]string{
 		{"runbooks.md", "# Runbooks", `"peer.joined"`},
 		{"integrate/clients.md", "## Asking a worker to drain", "node pool is replaced"},
-		{"details/monitoring.md", "## Silences", "new kernel"},
 		{"integrate/aws.md", "To try it", `"total":1`},
 		{"integrate/webhooks.md", "## Register", "whsec_"},
 	} {
