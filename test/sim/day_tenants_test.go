@@ -115,12 +115,17 @@ func (all *tenants) begin(name string, page int) {
 	tenant := all.truths[name]
 	tenant.triedAt = time.Now()
 	sinceStart := time.Since(tenant.beganAt)
-	switch mayRepeat := all.crashedAt.Sub(tenant.succeededAt).Abs() < noticedWithin; {
-	case page > tenant.pages, page < tenant.pages && !mayRepeat:
+	switch {
+	case page > tenant.pages, page < tenant.pages && !all.mayHaveLost(tenant):
 		all.faults = append(all.faults, fmt.Sprintf("%s begins at %d after %d pages", name, page, tenant.pages))
 	case page == tenant.pages && sinceStart < tenant.every/2:
 		all.faults = append(all.faults, fmt.Sprintf("%s runs again after %v", name, sinceStart))
 	}
+}
+
+// mayHaveLost reports whether a tenant's last success came so shortly before a crash that it may not have been sent.
+func (all *tenants) mayHaveLost(tenant *truth) bool {
+	return all.crashedAt.Sub(tenant.succeededAt).Abs() < noticedWithin
 }
 
 func (all *tenants) hangs(name string) bool {

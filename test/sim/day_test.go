@@ -109,7 +109,7 @@ func (d *day) misjudged(truth *truth, alarmed, late bool) string {
 		return "hangs without an alarm"
 	case !late && hangs > lateWithin:
 		return "hangs, and is not late"
-	case late && idle > noticedWithin && idle < truth.every/2 && informed:
+	case late && idle > noticedWithin && idle < truth.every/2 && informed && !d.tenants.mayHaveLost(truth):
 		return "is on time, and shown as late"
 	case !late && truth.pages > 0 && truth.every > 0 && idle > truth.every*3/2+lateWithin:
 		return "has missed its time, and is not late"
