@@ -4362,7 +4362,7 @@ components:
       description: How soon the death of the peer's process would be noticed. A machine that vanishes always takes the heartbeat timeout. A peer that is gone has none.
       required: [seconds, by, reason]
       properties:
-        seconds: {type: number, format: double}
+        seconds: {type: number, format: double, description: 'The time from the death until the peer is stale.'}
         by: {type: string, description: 'Today `lifeline`, `connection` or `timeout`.'}
         reason: {type: string}
     PeerStatus:
@@ -4881,7 +4881,7 @@ components:
       properties:
         format: {type: string, description: 'Always `coordsvc-group-1`.'}
         group: {type: string}
-        taken_at: {type: string, format: date-time}
+        taken_at: {type: string, format: date-time, description: 'When the export, or its backup, was made.'}
         highest_token: {type: integer, format: int64, description: 'No fencing token of the group is higher.'}
         running: {type: integer, description: 'The subscriptions that had an owner. An import repeats their later work.'}
         workload: {$ref: '#/components/schemas/WorkloadRequest'}
@@ -4898,7 +4898,7 @@ components:
           x-go-type: json.RawMessage
           description: That of a member.
         pause_reason: {type: string, maxLength: 255, description: 'It is set if the subscription is paused.'}
-        paused_until: {type: string, format: date-time}
+        paused_until: {type: string, format: date-time, description: 'When the pause ends by itself, if it does.'}
         checkpoint_json: {type: string, maxLength: 1024, description: 'The value, as JSON text. Without it, an import clears the checkpoint.'}
         stepped_at: {type: string, format: date-time, description: 'When the last period began.'}
         step: {$ref: '#/components/schemas/ExportedStep'}

@@ -95,7 +95,8 @@ func tiers() []tier {
 		engines = "postgresql pgbouncer rabbitmq-server redis-server maven default-jdk-headless openssl procps curl " +
 			"haproxy nginx prometheus amqp-tools python3-pika consul kafka zookeeper etcd kubernetes python313"
 		clients = "nodejs npm default-jdk-headless maven libpostgresql-jdbc-java python3-pip openssl curl postgresql " +
-			"haproxy procps consul node python python313 generators/python generators/typescript released/e4b7771 released/3a8643e"
+			"haproxy procps consul node python python313 generators/python generators/typescript " +
+			"released/e4b7771 released/3a8643e released/c0572bf"
 		browser = "chromium-headless-shell curl consul nodejs npm issuer"
 	)
 	return []tier{

@@ -753,8 +753,10 @@ type CordonRequest struct {
 // CrashDetection How soon the death of the peer's process would be noticed. A machine that vanishes always takes the heartbeat timeout. A peer that is gone has none.
 type CrashDetection struct {
 	// By Today `lifeline`, `connection` or `timeout`.
-	By      string  `json:"by"`
-	Reason  string  `json:"reason"`
+	By     string `json:"by"`
+	Reason string `json:"reason"`
+
+	// Seconds The time from the death until the peer is stale.
 	Seconds float64 `json:"seconds"`
 }
 
@@ -1177,7 +1179,9 @@ type ExportedSubscription struct {
 	Member *bool            `json:"member,omitempty"`
 
 	// PauseReason It is set if the subscription is paused.
-	PauseReason *string       `json:"pause_reason,omitempty"`
+	PauseReason *string `json:"pause_reason,omitempty"`
+
+	// PausedUntil When the pause ends by itself, if it does.
 	PausedUntil *time.Time    `json:"paused_until,omitempty"`
 	Step        *ExportedStep `json:"step,omitempty"`
 
@@ -1272,8 +1276,10 @@ type GroupExport struct {
 	// Running The subscriptions that had an owner. An import repeats their later work.
 	Running       int                    `json:"running"`
 	Subscriptions []ExportedSubscription `json:"subscriptions"`
-	TakenAt       time.Time              `json:"taken_at"`
-	Workload      *WorkloadRequest       `json:"workload,omitempty"`
+
+	// TakenAt When the export, or its backup, was made.
+	TakenAt  time.Time        `json:"taken_at"`
+	Workload *WorkloadRequest `json:"workload,omitempty"`
 }
 
 // GroupHealth defines model for GroupHealth.
