@@ -128,6 +128,12 @@ func newWorld(t *testing.T, seed uint64) *world {
 	for i := range w.replicas {
 		w.replicas[i] = w.start()
 	}
+	t.Cleanup(func() {
+		if t.Failed() { // synctest panics if goroutines remain, and the other tests would not run
+			w.stopAll()
+			time.Sleep(time.Minute)
+		}
+	})
 	return w
 }
 
@@ -154,6 +160,12 @@ func run(t *testing.T, seed uint64) uint64 {
 
 // end returns the hash of all entries.
 func (w *world) end() uint64 {
+	w.stopAll()
+	w.sleep(time.Minute) // until all that they had begun is given up
+	return w.trace.Sum64()
+}
+
+func (w *world) stopAll() {
 	if w.fleet != nil {
 		for _, p := range w.fleet.living() {
 			w.fleet.kill(p)
@@ -162,8 +174,6 @@ func (w *world) end() uint64 {
 	for _, r := range w.replicas {
 		w.crash(r)
 	}
-	w.sleep(time.Minute) // until all that they had begun is given up
-	return w.trace.Sum64()
 }
 
 // start runs a replica. Its elector keeps the promise of a trust window: it stops believing before another can lead.
