@@ -76,7 +76,7 @@ func (r *Replica) reachLeader(ctx context.Context, named *leader) bool {
 		r.unreachableSince.Store(nil)
 	} else if ctx.Err() == nil && r.unreachableSince.CompareAndSwap(nil, new(time.Now())) {
 		r.log.Warn("cannot reach leader; check its --replica-url and the network, "+
-			"and that no other installation has this --cluster", "url", named.URL)
+			"and that no other installation has this --cluster", "url", named.URL, "error", err)
 	}
 	return accepted
 }
