@@ -157,6 +157,10 @@ func TestCompatReleasedTestsOfTheTypeScriptPackagePass(t *testing.T) {
 				const start = `after start has returned", async (t) => {
     const service = await serve(t, "--heartbeat-timeout", `
 				text = changed(r.t, text, start+`"1s"`, start+`"15s"`)
+				// A busy machine delays a timer together with the worker's own. The clock would run on.
+				text = changed(r.t, text, "await worker.close();\n    assert.ok(Date.now() - began < 1900);",
+					"const late = new Promise((resolve) => setTimeout(resolve, 1900, false));\n"+
+						"assert.ok(await Promise.race([worker.close().then(() => true), late]));")
 			}
 			for _, name := range r.exceptions {
 				text = strings.ReplaceAll(text, `test("`+name, `test.skip("`+name)
