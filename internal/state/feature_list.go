@@ -15,12 +15,13 @@ const (
 	Format2 Release = "e4b7771"
 	Format3 Release = "3a8643e"
 	Format4 Release = "c0572bf"
+	Format5 Release = "523d3a9"
 	// Later stands for the versions after the newest release.
-	Later Release = "after c0572bf"
+	Later Release = "after 523d3a9"
 )
 
 // Releases returns the releases, the oldest first.
-func Releases() []Release { return []Release{Format1, Format2, Format3, Format4} }
+func Releases() []Release { return []Release{Format1, Format2, Format3, Format4, Format5} }
 
 // Has reports whether a release has a feature. A feature of an unknown release is newer than all.
 func (r Release) Has(f Feature) bool {
@@ -67,7 +68,7 @@ func (s *State) listFeatures() {
 		"Give those callers tokens. Remove identities from the token file, and the --oidc settings.",
 	}, func(c *Credential) bool { return c.Kind == "identity" })
 	addFeature(&s.Credentials.Table, Feature{
-		"rights that add up", Later, "It does not start.",
+		"rights that add up", Format5, "It does not start.",
 		"Remove rights_add_up from the token file, and keep one of any identities with equal claims.",
 	}, func(c *Credential) bool { return c.RightsAddUp })
 	addFeature(&s.Webhooks.Table, Feature{
@@ -117,7 +118,7 @@ func (s *State) listPlacementFeatures() {
 			"next upgrade, and then repeats its work since the rollback.", "",
 	}, always)
 	addFeature(&s.Workloads.Table, Feature{
-		"keep_removed", Later, "A member that it removes loses its checkpoint and its pause for good.", "",
+		"keep_removed", Format5, "A member that it removes loses its checkpoint and its pause for good.", "",
 	}, func(w *Workload) bool { return w.KeepRemoved > 0 })
 	addFeature(&s.Peers.Table, Feature{
 		"staged starts", Format3, "Handlers load only after the old owner has stopped.", "",

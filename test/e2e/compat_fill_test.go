@@ -124,7 +124,10 @@ func continueHistory(s *service, writer program.Release) {
 	assert.Subset(s.t, asList(member["runs"])[0], object{"instance_id": "poller", "version": "7"})
 	webhooks := 2
 	if writer.AtLeast(program.Fourth) {
-		webhooks = 3 // with a team's
+		webhooks++ // a team's
+	}
+	if writer.AtLeast(program.Fifth) {
+		webhooks += 2 // those of the watched group
 	}
 	assert.EqualValues(s.t, webhooks, s.get("/v1/audit?action=webhook.create")["total"])
 	receiver := newReceiver(s.t)
@@ -164,6 +167,9 @@ func contents(s *service, writer program.Release) map[string][]object {
 		lists["webhooks"] += " groups"
 		lists["workloads/feeds/checkpoints"] = "subscription value stepped_at saved_at saved_by"
 		all["rollout"] = []object{currentRollout(s)}
+	}
+	if writer.AtLeast(program.Fifth) {
+		all["step"] = []object{stepRecord(s)}
 	}
 	for list, fields := range lists {
 		for _, item := range items(s.t, s.get("/v1/"+list)) {

@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -205,11 +206,16 @@ func TestCompatReleasedStore(t *testing.T) {
 func fillAll(t *testing.T, store storeCopy, build string) {
 	t.Helper()
 	fillTeam(t, store, build)
-	s := store.serve(t, build, "--stuck-after", "2s")
+	settings := filepath.Join(t.TempDir(), "coordsvc.yaml")
+	require.NoError(t, os.WriteFile(settings, []byte(mailSettings), 0o600))
+	s := store.serve(t, build, "--stuck-after", "2s", "--config", settings)
+	fillWatchedGroup(s)
 	fillWorkload(s)
 	fillStore(s)
 	fillHistory(s)
 	fillSteps(s)
+	fillStepRecord(s)
+	fillFormerValues(s)
 	s.terminate()
 }
 
@@ -241,7 +247,10 @@ func checkReleasedStore(t *testing.T, release program.Release, store storeCopy) 
 		continueHistory(s, release)
 	}
 	if release.AtLeast(program.Fourth) {
-		continueSteps(s)
+		continueSteps(s, release)
+	}
+	if release.AtLeast(program.Fifth) {
+		continueWatchedGroup(s)
 	}
 	reopen(s, release.Coordsvc(t))
 }

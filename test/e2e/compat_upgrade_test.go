@@ -46,6 +46,9 @@ func TestCompatRollingUpgradeUnderLoad(t *testing.T) {
 		{program.Fourth, "Consul"},
 		{program.Fourth, "PostgreSQL"},
 		{program.Fourth, "Kubernetes"},
+		{program.Fifth, "Consul"},
+		{program.Fifth, "PostgreSQL"},
+		{program.Fifth, "Kubernetes"},
 	} {
 		t.Run(string(c.release)+" on "+c.store, func(t *testing.T) {
 			t.Parallel()

@@ -18,10 +18,12 @@ const (
 	Third Release = "3a8643e"
 	// Fourth wrote store format 4: checkpoints, rollouts, teams' webhooks, and etcd, ZooKeeper and Redis.
 	Fourth Release = "c0572bf"
+	// Fifth wrote store format 5: step records and former values.
+	Fifth Release = "523d3a9"
 )
 
 // Releases returns all releases, the oldest first.
-func Releases() []Release { return []Release{Oldest, Second, Third, Fourth} }
+func Releases() []Release { return []Release{Oldest, Second, Third, Fourth, Fifth} }
 
 // AtLeast reports whether r is the other release, or a later one.
 func (r Release) AtLeast(other Release) bool {

@@ -100,6 +100,7 @@ func checkRecords(t *testing.T, release program.Release) {
 	encode(t, current, "secret/peer-alarm", s.PeerAlarms.All())
 	encode(t, current, "secret/checkpoint", s.Checkpoints.All())
 	encode(t, current, "secret/rollout", s.Rollouts.All())
+	encode(t, current, "secret/former", s.Formers.All())
 	require.Greater(t, len(released), 20)
 	assert.Empty(t, missing("", released, current))
 }
