@@ -1,5 +1,6 @@
 import { setImmediate, setTimeout } from "node:timers/promises";
 import { Checkpoint, TOO_OLD } from "./checkpoint.js";
+import { CheckpointReads } from "./checkpoint-reads.js";
 import { decode, encode } from "./checkpoint-value.js";
 import { CoordsvcError, Lost } from "./errors.js";
 import type { Outbox } from "./outbox.js";
@@ -69,8 +70,8 @@ export class Share {
   slots = new Slots();
   /** @internal */
   steps: Steps | undefined;
-  /** @internal The checkpoint as the running step has read it. */
-  read: { value?: unknown } | undefined;
+  /** @internal Undefined outside a step. */
+  reads: CheckpointReads | undefined;
   /** @internal What the running step has passed to `nextIn`. */
   chosenWait: number | undefined;
   /** @internal The step that was due at the start has not succeeded yet. */
@@ -179,12 +180,13 @@ export class Share {
   }
 
   /**
-   * The JSON value that this or an earlier owner saved last, or undefined. A staged share has it after `own`. A step may
-   * change it in place, and return it. Throws a RangeError instead of rounding a whole number.
+   * The JSON value that this or an earlier owner saved last, or undefined. A staged share has it after `own`. Each
+   * read returns a copy, which a step may change and return. Once a step has changed a copy, its further reads have that
+   * change too. Throws a RangeError instead of rounding a whole number.
    */
   get checkpoint(): unknown {
-    const read = this.read ?? {};
-    return (read.value ??= decode(this.#checkpoint().text));
+    const { text } = this.#checkpoint();
+    return this.reads ? this.reads.read(text) : decode(text);
   }
 
   /**
@@ -193,8 +195,8 @@ export class Share {
    */
   save(value: unknown): void {
     const checkpoint = this.#checkpoint();
-    checkpoint.save(encode(value, checkpoint.text, this.warn));
-    this.read &&= {};
+    checkpoint.save(encode(this.reads ? this.reads.toSave(value) : value, checkpoint.text, this.warn));
+    this.reads &&= new CheckpointReads(this.warn);
     if (this.steps) this.countReport();
   }
 

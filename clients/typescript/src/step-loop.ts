@@ -2,6 +2,7 @@
 import { setImmediate } from "node:timers/promises";
 import { inspect } from "node:util";
 import { AT_ONCE, type Checkpoint, GATHERED, ROUTINE } from "./checkpoint.js";
+import { CheckpointReads } from "./checkpoint-reads.js";
 import { reasonOf } from "./reason.js";
 import { clock } from "./service.js";
 import { LONGEST_TIMER, type Share, type Steps } from "./share.js";
@@ -25,10 +26,13 @@ interface Step {
 }
 
 export async function runOnce(once: Step["once"], share: Share): Promise<void> {
-  share.read = {};
-  const next = await once(share);
-  share.read = undefined;
-  if (next !== undefined && next !== null) share.save(next);
+  share.reads = new CheckpointReads(share.warn);
+  try {
+    const next = await once(share);
+    if (next !== undefined && next !== null) share.save(next);
+  } finally {
+    share.reads = undefined;
+  }
 }
 
 /** The steps of one share: when each runs, and what its result changes. */

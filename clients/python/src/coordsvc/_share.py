@@ -11,6 +11,7 @@ from datetime import timedelta
 from typing import TYPE_CHECKING, Any
 
 from ._checkpoint import TOO_OLD, Checkpoint, encode
+from ._checkpoint_reads import CheckpointReads
 from ._errors import Error, Lost
 from ._stop import Signal, Stop
 from ._threads import in_thread, outlast_cancellation
@@ -49,7 +50,7 @@ class Share:
         self._slots: dict[object, Slots] = {}
         self._loop: StepLoop | None = None  # None unless the handler is a step
         self._next_in: float | None = None
-        self._read: list[Any] | None = None  # in a step, it has the checkpoint once that has been read
+        self._reads: CheckpointReads | None = None  # None unless the handler is a step
         self._unproved = False  # the step that was due at the start has not succeeded yet
         self._token = token
         self._owned = True
@@ -156,19 +157,16 @@ class Share:
     def checkpoint(self) -> Any:
         """The JSON value that this or an earlier owner saved last, or None. A staged share has it after `own`.
 
-        A step may change it in place, and return it. Outside a step, each read gives a new copy.
+        Each read returns a copy, which a step may change and return. Once a step has changed a copy, its further reads
+        have that change too.
         """
-        text, read = self._own_checkpoint().text, self._read
-        if read is None:
-            return json.loads(text)
-        if not read:
-            read.append(json.loads(text))
-        return read[0]
+        text, reads = self._own_checkpoint().text, self._reads
+        return reads.read(text) if reads else json.loads(text)
 
     def _begin_step(self) -> None:
         """Forget what the last step has chosen, and what it has changed in place without saving it."""
         self._next_in = None
-        self._read = []
+        self._reads = CheckpointReads()
 
     def save(self, value: Any) -> None:
         """Replace the checkpoint with up to 1 KiB of JSON, and return at once. Raises ValueError if it has more.
@@ -176,9 +174,10 @@ class Share:
         The next heartbeat carries the newest value, and a stop waits for it. So only a crash makes the next owner
         repeat work.
         """
-        self._own_checkpoint().save(encode(value))
-        if self._read:
-            self._read = []
+        checkpoint, reads = self._own_checkpoint(), self._reads
+        checkpoint.save(encode(reads.to_save(value) if reads else value))
+        if reads:
+            self._reads = CheckpointReads()
         if self._loop:
             self._count_report()
 

@@ -7,12 +7,10 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadFactory;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
@@ -50,8 +48,8 @@ public final class Share {
   /** What the running step has passed to {@link #nextIn}, or null. */
   volatile Duration chosenWait;
 
-  /** The checkpoint as the running step has read it. Is null outside a step. */
-  volatile AtomicReference<Object> read;
+  /** Is null outside a step. */
+  volatile CheckpointReads reads;
 
   /** The step that was due at the start has not succeeded yet. */
   volatile boolean unproved;
@@ -148,14 +146,14 @@ public final class Share {
 
   /**
    * Returns the value that this or an earlier owner saved last. The type is Long, Integer, Double,
-   * BigDecimal, String, Boolean, Map or List. Numbers in the last two are BigDecimal. A step may
-   * change the value in place, and return it.
+   * BigDecimal, String, Boolean, Map or List. Numbers in the last two are BigDecimal. Each read
+   * returns a copy, which a step may change and return. Once a step has changed a copy, its further
+   * reads have that change too.
    */
   public <T> Optional<T> checkpoint(Class<T> type) {
-    Checkpoint own = ownCheckpoint();
-    AtomicReference<Object> kept = Objects.requireNonNullElseGet(read, AtomicReference::new);
-    return CheckpointValue.as(
-        kept.updateAndGet(old -> old == null ? Json.read(own.text()) : old), type);
+    String text = ownCheckpoint().text();
+    CheckpointReads inStep = reads;
+    return CheckpointValue.as(inStep == null ? Json.read(text) : inStep.read(text), type);
   }
 
   /**
@@ -166,9 +164,10 @@ public final class Share {
    *     and lists, and has at most 1 KiB as JSON
    */
   public void save(Object value) {
-    ownCheckpoint().save(value);
-    if (read != null) {
-      read = new AtomicReference<>();
+    CheckpointReads inStep = reads;
+    ownCheckpoint().save(inStep == null ? value : inStep.toSave(value));
+    if (inStep != null) {
+      reads = new CheckpointReads();
     }
     if (steps != null) {
       countReport();

@@ -4,7 +4,6 @@ import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicReference;
 
 /**
  * A handler that calls its body again and again. The body's result is the next checkpoint.
@@ -81,15 +80,14 @@ public final class Step implements Handler {
    */
   public Optional<Duration> once(Share share) throws Exception {
     share.chosenWait = null;
-    share.read = new AtomicReference<>();
-    Object next;
+    share.reads = new CheckpointReads();
     try {
-      next = body.run(share);
+      Object next = body.run(share);
+      if (next != null) {
+        share.save(next);
+      }
     } finally {
-      share.read = null;
-    }
-    if (next != null) {
-      share.save(next);
+      share.reads = null;
     }
     return Optional.ofNullable(share.chosenWait);
   }

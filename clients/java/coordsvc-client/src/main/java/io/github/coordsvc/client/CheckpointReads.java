@@ -1,0 +1,145 @@
+package io.github.coordsvc.client;
+
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
+
+/**
+ * The copies of its checkpoint that a step has read since it began, or since it last saved.
+ *
+ * <p>Version c0572bf returned a copy for each read, and version 523d3a9 one object for all reads.
+ * To serve the steps of both, a read returns a new copy until the step has changed one. From then
+ * on, it returns the value with all changes.
+ */
+final class CheckpointReads {
+  /**
+   * Each read compares the copies with the saved value, so a step that reads in a loop keeps only
+   * its first and last ones.
+   */
+  private static final int KEPT_AT_EACH_END = 8;
+
+  private static final Object ABSENT = new Object();
+  private static final AtomicBoolean WARNED = new AtomicBoolean();
+
+  private final List<Object> changed = new ArrayList<>();
+  private List<Object> unchanged = new ArrayList<>();
+  private Object saved;
+
+  /** Has the changes of all copies in changed. */
+  private Object merged;
+
+  synchronized Object read(String text) {
+    collectChanges();
+    if (!changed.isEmpty()) {
+      warnOfAmbiguity();
+      return merged;
+    }
+    if (unchanged.isEmpty()) {
+      saved = Json.read(text);
+    }
+    if (unchanged.size() == 2 * KEPT_AT_EACH_END) {
+      unchanged.remove(KEPT_AT_EACH_END);
+    }
+    Object copy = Json.read(text);
+    unchanged.add(copy);
+    return copy;
+  }
+
+  /** Returns what the step means by saving a value. One of its copies stands for all changes. */
+  synchronized Object toSave(Object value) {
+    if (Stream.concat(unchanged.stream(), changed.stream()).noneMatch(copy -> copy == value)) {
+      return value;
+    }
+    collectChanges();
+    if (changed.stream().allMatch(copy -> copy == value)) {
+      return value;
+    }
+    warnOfAmbiguity();
+    return merged;
+  }
+
+  private void collectChanges() {
+    List<Object> copies = unchanged;
+    unchanged = new ArrayList<>();
+    for (Object copy : copies) {
+      if (Objects.equals(saved, copy)) {
+        unchanged.add(copy);
+      } else {
+        merged = changed.isEmpty() ? copy : merge(saved, merged, copy);
+        changed.add(copy);
+      }
+    }
+  }
+
+  /**
+   * Adds the changes from saved to theirs to ours. In a conflict, theirs wins. A step changes two
+   * copies if it reads the checkpoint once for each of two lists, and moves an item between them.
+   */
+  @SuppressWarnings("unchecked")
+  private static Object merge(Object saved, Object ours, Object theirs) {
+    if (Objects.equals(saved, theirs)) {
+      return ours;
+    }
+    if (Objects.equals(saved, ours)) {
+      return theirs;
+    }
+    if (saved instanceof Map && ours instanceof Map && theirs instanceof Map) {
+      mergeMaps(
+          (Map<Object, Object>) saved, (Map<Object, Object>) ours, (Map<Object, Object>) theirs);
+      return ours;
+    }
+    if (saved instanceof List && ours instanceof List && theirs instanceof List) {
+      mergeLists((List<Object>) saved, (List<Object>) ours, (List<Object>) theirs);
+      return ours;
+    }
+    return theirs;
+  }
+
+  private static void mergeMaps(
+      Map<Object, Object> saved, Map<Object, Object> ours, Map<Object, Object> theirs) {
+    Set<Object> keys = new LinkedHashSet<>(saved.keySet());
+    keys.addAll(theirs.keySet());
+    for (Object key : keys) {
+      Object value =
+          merge(
+              saved.getOrDefault(key, ABSENT),
+              ours.getOrDefault(key, ABSENT),
+              theirs.getOrDefault(key, ABSENT));
+      if (value == ABSENT) {
+        ours.remove(key);
+      } else {
+        ours.put(key, value);
+      }
+    }
+  }
+
+  private static void mergeLists(List<Object> saved, List<Object> ours, List<Object> theirs) {
+    int size = saved.size();
+    if (theirs.size() < size) {
+      ours.subList(0, Math.min(size, ours.size())).clear();
+      ours.addAll(0, theirs);
+      return;
+    }
+    if (ours.size() >= size) {
+      for (int i = 0; i < size; i++) {
+        ours.set(i, merge(saved.get(i), ours.get(i), theirs.get(i)));
+      }
+    }
+    ours.addAll(theirs.subList(size, theirs.size()));
+  }
+
+  private static void warnOfAmbiguity() {
+    if (!WARNED.getAndSet(true)) {
+      Background.warn(
+          "a step changed its checkpoint through one read and then used another, which has the"
+              + " change too. To be unambiguous, read before you change: var old ="
+              + " share.checkpoint(Map.class).get(); var next = share.checkpoint(Map.class).get();"
+              + " next.put(\"n\", 1); return next");
+    }
+  }
+}

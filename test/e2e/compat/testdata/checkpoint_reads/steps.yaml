@@ -1,0 +1,226 @@
+# Steps that read their checkpoint more than once, in each language whose package has changed those reads.
+# Each runs twice, from the checkpoint {"after": 0, "todo": ["a", "b", "c"], "done": []}.
+#
+#   written_for  the release whose result must stay; the test runs that release's packages too
+#   handled      the rows that the step has passed to handle(from, to)
+#   changes      the keys of the checkpoint that differ from the first one afterwards
+#   warns        the current packages log one warning, because the step means something else in the other release
+#
+# In Java, read(share) is share.checkpoint(Map.class).orElseThrow(). The other helpers are in Steps.java.tmpl.
+
+- name: two reads, and then a change
+  written_for: c0572bf
+  handled: 20
+  changes: {after: 20}
+  python: |
+    old, new = share.checkpoint, share.checkpoint
+    new["after"] += 10
+    handle(old["after"], new["after"])
+    return new
+  typescript: |
+    const old = share.checkpoint, next = share.checkpoint;
+    next.after += 10;
+    handle(old.after, next.after);
+    return next;
+  java: |
+    Map<String, Object> old = read(share), next = read(share);
+    advance(next);
+    handle(after(old), after(next));
+    return next;
+
+- name: it changes the first of two reads, and saves only if they differ
+  written_for: c0572bf
+  changes: {todo: [c], done: [a, b]}
+  python: |
+    new, old = share.checkpoint, share.checkpoint
+    new["done"].append(new["todo"].pop(0))
+    return new if new != old else None
+  typescript: |
+    const next = share.checkpoint, old = share.checkpoint;
+    next.done.push(next.todo.shift());
+    return next.done.length === old.done.length ? undefined : next;
+  java: |
+    Map<String, Object> next = read(share), old = read(share);
+    list(next, "done").add(list(next, "todo").remove(0));
+    return next.equals(old) ? null : next;
+
+- name: two reads after each save, and after 20,000 others
+  written_for: c0572bf
+  handled: 40
+  changes: {after: 40}
+  python: |
+    for _ in range(2):
+        for _ in range(20_000):
+            share.checkpoint
+        old, new = share.checkpoint, share.checkpoint
+        new["after"] += 10
+        handle(old["after"], new["after"])
+        share.save(new)
+  typescript: |
+    for (let batch = 0; batch < 2; batch++) {
+      for (let i = 0; i < 20_000; i++) share.checkpoint;
+      const old = share.checkpoint, next = share.checkpoint;
+      next.after += 10;
+      handle(old.after, next.after);
+      share.save(next);
+    }
+  java: |
+    for (int batch = 0; batch < 2; batch++) {
+      for (int i = 0; i < 20_000; i++) read(share);
+      Map<String, Object> old = read(share), next = read(share);
+      advance(next);
+      handle(after(old), after(next));
+      share.save(next);
+    }
+    return null;
+
+- name: it changes a read, and returns nothing
+  written_for: c0572bf
+  changes: {}
+  python: |
+    share.checkpoint["after"] += 10
+  typescript: |
+    share.checkpoint.after += 10;
+  java: |
+    advance(read(share));
+    return null;
+
+- name: it changes a read, and returns the next
+  written_for: 523d3a9
+  changes: {after: 20}
+  warns: true
+  python: |
+    share.checkpoint["after"] += 10
+    return share.checkpoint
+  typescript: |
+    share.checkpoint.after += 10;
+    return share.checkpoint;
+  java: |
+    advance(read(share));
+    return read(share);
+
+- name: an assignment reads on both sides
+  written_for: 523d3a9
+  changes: {after: 20}
+  warns: true
+  python: |
+    share.checkpoint["after"] = share.checkpoint["after"] + 10
+    share.save(share.checkpoint)
+  typescript: |
+    share.checkpoint.after = share.checkpoint.after + 10;
+    share.save(share.checkpoint);
+  java: |
+    read(share).put("after", after(read(share)) + 10);
+    share.save(read(share));
+    return null;
+
+- name: one statement changes two lists
+  written_for: 523d3a9
+  changes: {todo: [c], done: [a, b]}
+  warns: true
+  python: |
+    share.checkpoint["done"].append(share.checkpoint["todo"].pop(0))
+    return share.checkpoint
+  typescript: |
+    share.checkpoint.done.push(share.checkpoint.todo.shift());
+    return share.checkpoint;
+  java: |
+    list(read(share), "done").add(list(read(share), "todo").remove(0));
+    return read(share);
+
+- name: one statement changes one list twice
+  written_for: 523d3a9
+  changes: {todo: [c, a, b]}
+  warns: true
+  python: |
+    share.checkpoint["todo"].append(share.checkpoint["todo"].pop(0))
+    return share.checkpoint
+  typescript: |
+    share.checkpoint.todo.push(share.checkpoint.todo.shift());
+    return share.checkpoint;
+  java: |
+    list(read(share), "todo").add(list(read(share), "todo").remove(0));
+    return read(share);
+
+- name: two reads change different items and keys
+  written_for: 523d3a9
+  changes: {after: 20, todo: [x, y, c], done: null}
+  warns: true
+  python: |
+    one, other = share.checkpoint, share.checkpoint
+    one["todo"][0], other["todo"][1] = "x", "y"
+    one["after"] += 10
+    other.pop("done", None)
+    return other
+  typescript: |
+    const one = share.checkpoint, other = share.checkpoint;
+    [one.todo[0], other.todo[1]] = ["x", "y"];
+    one.after += 10;
+    delete other.done;
+    return other;
+  java: |
+    Map<String, Object> one = read(share), other = read(share);
+    list(one, "todo").set(0, "x");
+    list(other, "todo").set(1, "y");
+    advance(one);
+    other.remove("done");
+    return other;
+
+- name: it keeps two lists while a loop reads
+  written_for: 523d3a9
+  changes: {todo: [], done: [a, b, c]}
+  warns: true
+  python: |
+    todo, done = share.checkpoint["todo"], share.checkpoint["done"]
+    for row in range(100):
+        if row > share.checkpoint["after"] + 50 and todo:
+            done.append(todo.pop(0))
+    return share.checkpoint
+  typescript: |
+    const todo = share.checkpoint.todo, done = share.checkpoint.done;
+    for (let row = 0; row < 100; row++) {
+      if (row > share.checkpoint.after + 50 && todo.length > 0) done.push(todo.shift());
+    }
+    return share.checkpoint;
+  java: |
+    List<Object> todo = list(read(share), "todo"), done = list(read(share), "done");
+    for (int row = 0; row < 100; row++) {
+      if (row > after(read(share)) + 50 && !todo.isEmpty()) done.add(todo.remove(0));
+    }
+    return read(share);
+
+# With c0572bf, this step kept its checkpoint.
+- name: it changes a read, and returns an earlier one
+  written_for: 523d3a9
+  changes: {after: 20}
+  warns: true
+  python: |
+    state = share.checkpoint
+    share.checkpoint["after"] += 10
+    return state
+  typescript: |
+    const state = share.checkpoint;
+    share.checkpoint.after += 10;
+    return state;
+  java: |
+    Map<String, Object> state = read(share);
+    advance(read(share));
+    return state;
+
+# With c0572bf, this step saved its change.
+- name: it compares a changed read with a later one
+  written_for: 523d3a9
+  changes: {}
+  warns: true
+  python: |
+    state = share.checkpoint
+    state["after"] += 10
+    return state if state != share.checkpoint else None
+  typescript: |
+    const state = share.checkpoint;
+    state.after += 10;
+    return state.after === share.checkpoint.after ? undefined : state;
+  java: |
+    Map<String, Object> state = read(share);
+    advance(state);
+    return state.equals(read(share)) ? null : state;
