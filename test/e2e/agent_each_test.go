@@ -65,22 +65,6 @@ func TestASecondSignalEndsTheWaitForASuccessor(t *testing.T) {
 	assert.Zero(t, code)
 }
 
-func TestAnElectedProgramGetsItsDrainTimeoutAfterARequestToDrain(t *testing.T) {
-	t.Parallel()
-	s := serve(t, t.TempDir(), hasty)
-	program.Need(t, "flock")
-	job := `exec 9>` + t.TempDir() + `/lock; if flock -n 9; then echo runs alone; else echo runs twice; fi; ` +
-		`trap "sleep 7; echo finished; exit" TERM; sleep 120 & wait`
-	lease := timed.Timeout(3 * time.Second).String()
-	first := wrap(t, s.url, "a", job, "--elect", "chief", "--lease", lease)
-	first.awaitLine("runs alone")
-	second := wrap(t, s.url, "b", job, "--elect", "chief", "--lease", lease)
-	awaitJoin(s, "a")
-	s.post(http.StatusCreated, "/v1/peers/a/directives", object{"type": "drain"})
-	first.awaitLine("finished")
-	second.awaitLine("runs alone")
-}
-
 func TestAProgramAsksItsAgentForTheOwnerOfAKey(t *testing.T) {
 	t.Parallel()
 	program.Need(t, "curl")

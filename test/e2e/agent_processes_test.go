@@ -173,3 +173,13 @@ func TestAnAgentPassesOnOnlyATerminalThatItHas(t *testing.T) {
 		serve(t, t.TempDir()).url).CombinedOutput()
 	assert.NoError(t, err, "%s", out)
 }
+
+func TestAgentExitCodesForAProgramThatCannotStart(t *testing.T) {
+	t.Parallel()
+	s := serve(t, t.TempDir())
+	for program, code := range map[string]int{"./doc.go": 126, "./missing": 127} {
+		cmd := command(t.Context(), "agent", "--server", s.url, "--instance-id", "a", "--", program)
+		require.Error(t, cmd.Run())
+		assert.Equal(t, code, cmd.ProcessState.ExitCode(), program)
+	}
+}

@@ -61,3 +61,33 @@ func TestMembersSyncMakesARangeEqualToATable(t *testing.T) {
 	require.NoError(t, members.Remove(t.Context(), "other", "other", "none"))
 	s.call(http.StatusNotFound, http.MethodDelete, defaultWorkload+"/subscriptions/other", nil)
 }
+
+func TestWorkloadSyncMakesTheMembersEqualToAFile(t *testing.T) {
+	t.Parallel()
+	s := serve(t, t.TempDir())
+	sync := func(text string, more ...string) operated {
+		return operate(t, s.url, append([]string{"workload", "sync", "g", savedAs(t, text)}, more...)...)
+	}
+	assert.Equal(t, "3 added, 0 changed, 0 removed\n", sync("t-a\nt-b\nother\n").out)
+	partly := sync("name,plan\nt-a,gold\nt-c,"+strings.Repeat("x", 2000), "t-{..}")
+	assert.Equal(t, "0 added, 1 changed, 1 removed\n", partly.out)
+	assert.Equal(t, 3, partly.code)
+	assert.Contains(t, partly.err, `"t-c": `)
+	assert.Equal(t, object{"plan": "gold"}, s.get("/v1/workloads/g/subscriptions/t-a")["config"])
+	assert.Contains(t, sync("").err, "Add --force")
+	assert.Equal(t, "0 added, 0 changed, 2 removed\n", sync("", "--force").out)
+}
+
+func TestWorkloadSyncSparesAMistypedMemberAndNamesTheRemovedOnesOfAFullGroup(t *testing.T) {
+	t.Parallel()
+	s := serve(t, t.TempDir(), "--config", strings.TrimPrefix(savedAs(t, "groups: {g: {max_names: 5}}"), "--file="))
+	s.prints("workload", "add", "g", "t-a", "t-b", "t-c", "t-d", "t-old", "--config", `{"y": "<", "x": 1}`)
+	file := savedAs(t, `{" T-a": 1, "t-b\t": 1, "t-c": {"x": 1, "y": "<"}, "t-d": 2, "t-new": 1}`)
+	for _, run := range []struct{ flag, verb string }{{"--dry-run", "would remove"}, {"--dry-run=false", "removed"}} {
+		got := operate(t, s.url, "workload", "sync", "g", "t-{..}", file, run.flag)
+		assert.Equal(t, "1 added, 1 changed, 1 removed\n", got.out)
+		assert.Contains(t, got.err, run.verb+" t-old\n")
+		assert.Contains(t, got.err, "2 invalid rows")
+		assert.Equal(t, 3, got.code)
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net/http"
+	"strings"
 	"sync"
 	"syscall"
 	"testing"
@@ -133,4 +134,68 @@ func nobodySeesTheLeaderGo(t *testing.T, store string, afterKill, afterStop time
 			c.assertEachEventOnce(rounds)
 		})
 	}
+}
+
+// A rollout of the service itself must not be seen by those it watches.
+func TestARollingRestartIsSeenByNoWorker(t *testing.T) {
+	t.Parallel()
+	const workers, leaving = 300, 30
+	c := onBoth(t, rabbitMQOf(t), 3, "--heartbeat-timeout", "15s")
+	hook := newReceiver(t)
+	hook.register(c.replicas[0], "orphan.detected", "peer.stale", "peer.draining")
+	fleet := &fleet{t: t, cluster: c, leaving: map[int]bool{}}
+	stop := fleet.run(workers)
+	for _, s := range c.replicas {
+		eventually(t, "every replica knows the fleet", func() bool {
+			return s.get("/v1/peers?status=healthy&limit=1")["total"] == float64(workers)
+		})
+	}
+	left := 0
+	for i := range c.replicas {
+		for range leaving / 3 {
+			fleet.leave(left)
+			left++
+		}
+		c.replicas[i].signal(syscall.SIGTERM)
+		<-c.replicas[i].exited
+		fleet.replace(i, c.start(i, "--listen", strings.TrimPrefix(c.replicas[i].url, "http://")))
+		for _, s := range c.replicas {
+			eventually(t, "it is one of three again", func() bool {
+				return s.reasons() == "[]" &&
+					s.get("/v1/peers?status=healthy&limit=1")["total"] == float64(workers-left)
+			})
+		}
+	}
+	eventually(t, "every leaver's orphans are told", func() bool { return len(timesDelivered(hook)) >= 2*leaving })
+	stop()
+	assertDeliveries(t, hook.deliveries("*"))
+	assert.Len(t, timesDelivered(hook), 2*leaving)
+	for _, s := range c.replicas {
+		assert.Empty(t, s.events("peer.stale", "group.mass_staleness"))
+		assert.Len(t, s.events("orphan.detected"), leaving)
+	}
+}
+
+// Without the check only the session's TTL tells of a death, and Consul takes up to twice as long.
+func TestWithoutTheCheckAKilledLeaderIsReplacedByItsTTL(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, consulOf(t).Addr(1), 2, "--consul-check-listen", "")
+	old := c.leader()
+	epoch := c.acts(c.replicas[1-old], epochOf(c.replicas[old])-1)
+	began := time.Now()
+	c.replicas[old].kill()
+	c.acts(c.replicas[1-old], epoch)
+	timed.Within(t, "from the kill to the next leader's first event, by the TTL alone", time.Since(began),
+		2*10*time.Second+1200*time.Millisecond+2*time.Second)
+}
+
+func TestAHandoffMovesLeadership(t *testing.T) {
+	t.Parallel()
+	c := onBoth(t, rabbitMQOf(t), 3)
+	old := c.leader()
+	epoch := c.acts(c.replicas[old], epochOf(c.replicas[old])-1)
+	assert.Equal(t, true, c.replicas[(old+1)%3].call(http.StatusOK, http.MethodPost, "/v1/leader/handoff",
+		nil)["released"])
+	c.acts(c.replicas[old], epoch)
+	assert.NotEqual(t, old, c.leader(), "the one that handed over leads again")
 }

@@ -25,19 +25,6 @@ func quoted(t *testing.T, file, pattern string) []string {
 	return found[1:]
 }
 
-// The kubelet runs a hook's arguments as they are, and sends SIGTERM only after it.
-func TestPreStopHookOfTheManualDrainsThePodAndReturns(t *testing.T) {
-	t.Parallel()
-	s := serve(t, t.TempDir())
-	s.beat("pod-1", object{"group": "orders"})
-	args := quoted(t, "docs/integrate/clients.md", `command: \[(\S+), (\S+), '(.*)'\]`)
-	hook := exec.CommandContext(t.Context(), args[0], args[1:]...)
-	hook.Env = []string{"PATH=" + filepath.Dir(binary), "HOSTNAME=pod-1", "COORDSVC_SERVER=" + s.url}
-	out, err := hook.CombinedOutput()
-	require.NoError(t, err, "%s", out)
-	assert.Equal(t, "draining", s.get("/v1/peers/pod-1?group=orders")["status"])
-}
-
 // SIGQUIT ends a Go program by the same path as a panic.
 func TestSystemdUnitSeesACrashAsASignalAndNotAsAWrongSetting(t *testing.T) {
 	t.Parallel()

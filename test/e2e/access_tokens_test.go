@@ -5,7 +5,9 @@ package e2e
 import (
 	"bytes"
 	"context"
+	"fmt"
 	"net/http"
+	"net/url"
 	"os"
 	"path/filepath"
 	"strings"
@@ -133,4 +135,32 @@ func TestTokensAreAskedForBoundAndRevoked(t *testing.T) {
 		assert.NotContains(t, s.logged(), secret[len("coordsvc_")+9:], "no log shows a token")
 	}
 	assert.Contains(t, s.logged(), `"msg":"request refused"`)
+}
+
+func TestWorkersThatShareALimitedTokenAreAnsweredBesideAFlood(t *testing.T) {
+	t.Parallel()
+	file := filepath.Join(t.TempDir(), "tokens.yaml")
+	workerToken, viewerToken := newToken(t, file, "worker"), newToken(t, file, "viewer", "--rate-limit", "off")
+	s := serve(t, t.TempDir(), "--auth-file", file, "--rate-limit", "1")
+	fleet, viewer := s.with(workerToken), s.with(viewerToken)
+	limited := func(ask func() fetched) {
+		var answer fetched
+		eventually(t, "it is limited", func() bool {
+			answer = ask()
+			return answer.status == http.StatusTooManyRequests
+		})
+		assert.Equal(t, "1", answer.header.Get("Retry-After"))
+	}
+	for round := range 3 {
+		limited(func() fetched { return fleet.fetch("/v1/peers", nil) })
+		limited(func() fetched { return s.with("wrong").fetch("/v1/peers", nil) })
+		limited(func() fetched { return s.with("wrong").fetch("/peers", nil) })
+		limited(func() fetched { return s.fetch("/login", url.Values{"token": {"wrong"}}) })
+		for i := range 100 {
+			fleet.beat(fmt.Sprint("w", i), object{"in_flight_count": round})
+		}
+		assert.EqualValues(t, 100, viewer.get("/v1/peers?status=healthy")["total"])
+		s.logIn(viewerToken)
+	}
+	assert.Contains(t, s.logged(), "rate limit reached")
 }

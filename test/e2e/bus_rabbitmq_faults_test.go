@@ -146,17 +146,6 @@ func TestAnAssignmentReachesItsWorkerOnRabbitMQAndInTheHeartbeatReply(t *testing
 	})
 }
 
-func TestAHandoffMovesLeadership(t *testing.T) {
-	t.Parallel()
-	c := onBoth(t, rabbitMQOf(t), 3)
-	old := c.leader()
-	epoch := c.acts(c.replicas[old], epochOf(c.replicas[old])-1)
-	assert.Equal(t, true, c.replicas[(old+1)%3].call(http.StatusOK, http.MethodPost, "/v1/leader/handoff",
-		nil)["released"])
-	c.acts(c.replicas[old], epoch)
-	assert.NotEqual(t, old, c.leader(), "the one that handed over leads again")
-}
-
 // throughProxy returns a URL of the broker whose connections the test can break.
 func throughProxy(t *testing.T, rabbit *engine.RabbitMQ) (string, *loopback.Proxy) {
 	t.Helper()

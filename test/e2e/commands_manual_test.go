@@ -13,9 +13,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/coordsvc/coordsvc/test/program"
-
 	"github.com/coordsvc/coordsvc/test/engine"
+	"github.com/coordsvc/coordsvc/test/program"
 )
 
 func TestOperatorCommandsOfTheManualWorkWithAndWithoutATokenFile(t *testing.T) {
@@ -74,14 +73,4 @@ func TestASingleReplicaHasThePartsAndVariablesOfTheManual(t *testing.T) {
 	}
 	assert.Equal(t, []string{"store", "bus", "elector", "tokens", "certificate"}, parts)
 	assert.Regexp(t, `(?m)^coordsvc_replicas 0$`, s.with(token).text("/metrics"))
-}
-
-func TestAgentExitCodesForAProgramThatCannotStart(t *testing.T) {
-	t.Parallel()
-	s := serve(t, t.TempDir())
-	for program, code := range map[string]int{"./doc.go": 126, "./missing": 127} {
-		cmd := command(t.Context(), "agent", "--server", s.url, "--instance-id", "a", "--", program)
-		require.Error(t, cmd.Run())
-		assert.Equal(t, code, cmd.ProcessState.ExitCode(), program)
-	}
 }

@@ -6,6 +6,7 @@ import (
 	"bufio"
 	"fmt"
 	"net/http"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -13,24 +14,22 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func (s *service) leaveOrphans(group string, subs ...string) {
-	s.post(202, "/v1/shutdowns", object{
-		"group": group, "instance_id": "w", "intent": "graceful", "finished": true, "subscriptions": subs,
-	})
-}
-
-func TestOrphansDismissesAllThatAreNamedOrNone(t *testing.T) {
+func TestWebhookAndSilenceCommands(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
-	s.leaveOrphans("eu", "ledger", "mail", "stock")
-	s.leaveOrphans("us", "ledger")
-	assert.Equal(t, 2, operate(t, s.url, "orphans", "dismiss", "mail", "ledger").code, "two groups have ledger")
-	assert.Equal(t, 3, operate(t, s.url, "orphans", "dismiss", "mail", "stokc").code)
-	assert.Equal(t, 4, strings.Count(s.prints("orphans"), "orp_"))
-	s.prints("orphans", "dismiss", "ledger, mail", "--group", "eu", "--reason", "retired")
-	s.prints("orphans", "dismiss", fmt.Sprint(items(t, s.get("/v1/orphans?group=us"))[0]["id"]))
-	assert.Regexp(t, `NOTE eu stock w terminated \S+ orp_\w+ -$`, s.prints("orphans"))
-	assert.Equal(t, 2, strings.Count(s.prints("orphans", "--all"), "dismissed: retired"))
+	firstID := func(table string) string { return regexp.MustCompile(`\b[a-z]+_\w+`).FindString(table) }
+	added := s.prints("webhook", "add", "http://127.0.0.1:1/x", "--type", "peer.stale,run.*", "--group", "a,b")
+	assert.Regexp(t, `http://127.0.0.1:1/x - peer.stale,run.\* a,b .* whsec_`, added)
+	assert.Contains(t, s.prints("webhook", "list", "--group", "a"), firstID(added))
+	assert.NotContains(t, s.prints("webhook", "list", "--group", "c"), firstID(added))
+	s.prints("webhook", "remove", firstID(added))
+	s.call(http.StatusNotFound, http.MethodGet, "/v1/webhooks/"+firstID(added), nil)
+
+	silence := s.prints("silence", "add", "--group", "a", "--instance-id", "w-*", "--for", "2d", "--reason", "kernel")
+	assert.Regexp(t, `a w-\* \(all\) \d+-\S+ 0 kernel`, silence)
+	assert.Contains(t, operate(t, s.url, "silence", "end", firstID(silence), "--group", "b").err, "its groups are a")
+	s.prints("silence", "end", firstID(silence), "--group", "a")
+	assert.Contains(t, s.prints("silence", "list"), "(ended) 0 kernel")
 }
 
 func TestWebhookListenPrintsOnlySignedCallsAndLeavesNoWebhook(t *testing.T) {

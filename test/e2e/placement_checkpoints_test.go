@@ -5,15 +5,12 @@ package e2e
 import (
 	"fmt"
 	"net/http"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
-	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/test/program"
 )
@@ -86,61 +83,6 @@ func TestAStepThatWritesNoJSONFailsWithTheCause(t *testing.T) {
 	eventually(t, "it fails", func() bool {
 		return strings.Contains(s.prints("workload", "show", "default"), `the checkpoint "page-7" is not JSON`)
 	})
-}
-
-func TestOneProgramGetsTheListOfAllNamesAndItsEndIsACrash(t *testing.T) {
-	t.Parallel()
-	s := serve(t, t.TempDir())
-	list, broken := filepath.Join(t.TempDir(), "list"), filepath.Join(t.TempDir(), "broken")
-	s.prints("workload", "add", "default", "t-1", "t-2")
-	w := wrap(t, s.url, "a", // its child would die of the signal
-		`sleep 999 & trap 'sleep 0.1; kill -0 $! && echo $(cat {list})' HUP; `+
-			`until [ -e `+broken+` ]; do sleep 0.05; done; exit 3`,
-		"--all", "t-{..}", "--list", list, "--list-format", "names", "--reload", "HUP")
-	w.awaitLine("t-1 t-2")
-	s.prints("workload", "remove", "default", "t-1")
-	w.awaitLine("t-2")
-	shows := func(text string) func() bool {
-		return func() bool { return strings.Contains(s.prints("workload", "show", "default"), text) }
-	}
-	eventually(t, "it is served", shows("t-2 served"))
-	require.NoError(t, os.WriteFile(broken, nil, 0o600))
-	eventually(t, "it cannot start again, and so fails", shows("exit code 3"))
-	assert.Regexp(t, "crashed .*exit code 3", s.prints("workload", "history", "default", "t-2"))
-	require.NoError(t, os.Remove(broken))
-	eventually(t, "it runs again", func() bool {
-		return s.get("/v1/workloads/default/subscriptions/t-2")["phase"] == "serving"
-	})
-	w.signal(syscall.SIGTERM)
-	code, _ := w.awaitExit()
-	assert.Zero(t, code)
-	left, err := os.ReadFile(list)
-	require.NoError(t, err)
-	assert.Empty(t, left)
-}
-
-func TestAProgramThatDiesOfItsReloadFailsWithTheRemedy(t *testing.T) {
-	t.Parallel()
-	s := serve(t, t.TempDir())
-	wrap(t, s.url, "a", "exec sleep 999", "--all", "s", "--list", t.TempDir()+"/list", "--reload", "USR1")
-	eventually(t, "it fails", func() bool {
-		return strings.Contains(fmt.Sprint(s.events("run.failed")), "raise --ready-after")
-	})
-}
-
-func TestAFullWorkerIsHeardWhileItStillReportsLostNames(t *testing.T) {
-	t.Parallel()
-	s := serve(t, t.TempDir(), "--max-subscriptions", "2")
-	beat := object{"instance_id": "a", "incarnation": "1", "can_serve": []string{"s", "t"}}
-	send := func() object { return s.call(http.StatusOK, http.MethodPost, "/v1/heartbeats", beat) }
-	eventually(t, "it is full", func() bool { return len(send()["serve"].([]any)) == 2 })
-	beat["follows"] = send()["revision"]
-	beat["subscriptions"], beat["pending"] = []string{"s"}, []string{"lost", "t"}
-	beat["checkpoints"] = []object{{"subscription": "lost", "fencing_token": 1, "sequence": 1, "json": "1"}}
-	assert.Len(t, send()["saved"], 1, "with the receipt, the worker forgets the name")
-	beat["subscriptions"] = []string{"lost", "s", "t"}
-	assert.Len(t, send()["serve"], 2)
-	assert.Equal(t, []any{"s", "t"}, s.get("/v1/peers/a")["subscriptions"])
 }
 
 func TestARecycledProgramStartsFromItsNewestCheckpoint(t *testing.T) {

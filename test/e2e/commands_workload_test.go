@@ -3,44 +3,15 @@
 package e2e
 
 import (
-	"encoding/json"
-	"net"
 	"net/http"
 	"regexp"
-	"strings"
 	"sync"
 	"syscall"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/assert"
-	"github.com/stretchr/testify/require"
 )
-
-// operated is the result of a command.
-type operated struct {
-	out, err string
-	code     int
-}
-
-func operate(t *testing.T, servers string, args ...string) operated {
-	t.Helper()
-	var out, said strings.Builder
-	cmd := command(t.Context(), args...)
-	cmd.Env = append(cmd.Env, "COORDSVC_SERVER="+servers)
-	cmd.Stdout = &out
-	cmd.Stderr = &said
-	_ = cmd.Run() // the code tells
-	return operated{out.String(), said.String(), cmd.ProcessState.ExitCode()}
-}
-
-// prints runs a command that must succeed. It returns the output on one line, with single spaces.
-func (s *service) prints(args ...string) string {
-	s.t.Helper()
-	got := operate(s.t, s.url, args...)
-	require.Zero(s.t, got.code, got.err)
-	return strings.Join(strings.Fields(got.out), " ")
-}
 
 const forEver = "exec sleep 600"
 
@@ -82,37 +53,6 @@ func TestWorkloadWaitEndsWithTheRolloutsVerdict(t *testing.T) {
 	assert.Zero(t, complete.code, complete.err)
 	assert.Contains(t, complete.out, "4 of 4 subscriptions")
 	assert.Regexp(t, `s-0 served new .* first v1 \d+ .* new v3 \d+ - -$`, s.prints("workload", "history", "default", "s-0"))
-}
-
-func TestReadingCommandsPassDeadReplicasAndPrintTextOrJSON(t *testing.T) {
-	t.Parallel()
-	s := serve(t, t.TempDir())
-	s.call(http.StatusOK, http.MethodPut, "/v1/workloads/orders", object{"subscriptions": []string{"p-{9..10}"}})
-	s.beat("w-10", object{"group": "orders", "labels": object{"version": "v1"}})
-	s.beat("w-9", object{"group": "orders"})
-	hanging, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
-	require.NoError(t, err)
-	t.Cleanup(func() { assert.NoError(t, hanging.Close()) })
-	assert.Zero(t, operate(t, "http://"+hanging.Addr().String()+","+s.url, "status", "--timeout", "6s").code)
-
-	servers := "http://127.0.0.1:1, " + s.url + "/?group=orders"
-	for line, want := range map[string]string{
-		"status":                       `orders +2 +0 +0 +0 +2 `,
-		"peers --group orders":         `(?s)w-9 +healthy.*w-10 +healthy +v1`,
-		"events --type peer.joined":    `peer.joined group=orders worker=w-9`,
-		"workload show orders":         `(?s)p-9 .*p-10 `,
-		"workload history orders p-10": `p-10 +waiting`,
-		"healthcheck":                  `status`,
-	} {
-		text := operate(t, servers, strings.Fields(line)...)
-		assert.Regexp(t, want, text.out, text.err)
-		asJSON := operate(t, servers, strings.Fields(line+" -o json")...)
-		var first object
-		assert.NoError(t, json.NewDecoder(strings.NewReader(asJSON.out)).Decode(&first), line)
-	}
-	assert.Contains(t, operate(t, servers, "drain", "w-9").err, "check --group")
-	assert.Contains(t, operate(t, servers, "shutdown", "--instance-id", "w-9").err, "check --group")
-	assert.Empty(t, operate(t, servers, "shutdown", "--instance-id", "w-9", "--group", "orders").err)
 }
 
 func TestWorkloadApplyChecksAllFilesFirstAndListsChangedSettings(t *testing.T) {

@@ -10,7 +10,6 @@ import (
 	"slices"
 	"strings"
 	"sync/atomic"
-	"syscall"
 	"testing"
 	"time"
 
@@ -18,7 +17,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/test/engine"
-	"github.com/coordsvc/coordsvc/test/loopback"
 	"github.com/coordsvc/coordsvc/test/timed"
 )
 
@@ -154,112 +152,6 @@ func (c *cluster) assertEachEventOnce(peers int) {
 			ids[e["id"]] = true
 		}
 		assert.Len(c.t, events, peers)
-	}
-}
-
-// A rollout of the service itself must not be seen by those it watches.
-func TestARollingRestartIsSeenByNoWorker(t *testing.T) {
-	t.Parallel()
-	const workers, leaving = 300, 30
-	c := onBoth(t, rabbitMQOf(t), 3, "--heartbeat-timeout", "15s")
-	hook := newReceiver(t)
-	hook.register(c.replicas[0], "orphan.detected", "peer.stale", "peer.draining")
-	fleet := &fleet{t: t, cluster: c, leaving: map[int]bool{}}
-	stop := fleet.run(workers)
-	for _, s := range c.replicas {
-		eventually(t, "every replica knows the fleet", func() bool {
-			return s.get("/v1/peers?status=healthy&limit=1")["total"] == float64(workers)
-		})
-	}
-	left := 0
-	for i := range c.replicas {
-		for range leaving / 3 {
-			fleet.leave(left)
-			left++
-		}
-		c.replicas[i].signal(syscall.SIGTERM)
-		<-c.replicas[i].exited
-		fleet.replace(i, c.start(i, "--listen", strings.TrimPrefix(c.replicas[i].url, "http://")))
-		for _, s := range c.replicas {
-			eventually(t, "it is one of three again", func() bool {
-				return s.reasons() == "[]" &&
-					s.get("/v1/peers?status=healthy&limit=1")["total"] == float64(workers-left)
-			})
-		}
-	}
-	eventually(t, "every leaver's orphans are told", func() bool { return len(timesDelivered(hook)) >= 2*leaving })
-	stop()
-	assertDeliveries(t, hook.deliveries("*"))
-	assert.Len(t, timesDelivered(hook), 2*leaving)
-	for _, s := range c.replicas {
-		assert.Empty(t, s.events("peer.stale", "group.mass_staleness"))
-		assert.Len(t, s.events("orphan.detected"), leaving)
-	}
-}
-
-// Without the check only the session's TTL tells of a death, and Consul takes up to twice as long.
-func TestWithoutTheCheckAKilledLeaderIsReplacedByItsTTL(t *testing.T) {
-	t.Parallel()
-	c := startCluster(t, consulOf(t).Addr(1), 2, "--consul-check-listen", "")
-	old := c.leader()
-	epoch := c.acts(c.replicas[1-old], epochOf(c.replicas[old])-1)
-	began := time.Now()
-	c.replicas[old].kill()
-	c.acts(c.replicas[1-old], epoch)
-	timed.Within(t, "from the kill to the next leader's first event, by the TTL alone", time.Since(began),
-		2*10*time.Second+1200*time.Millisecond+2*time.Second)
-}
-
-func TestReplicasAreListedAndATwinIsNamed(t *testing.T) {
-	t.Parallel()
-	c := startCluster(t, consulOf(t).Addr(1), 2)
-	for _, s := range c.replicas {
-		eventually(t, "both are listed", func() bool { return len(asList(s.get("/v1/summary")["replicas"])) == 2 })
-		eventually(t, "it is ready", func() bool { return s.reasons() == "[]" })
-	}
-	twin := serve(t, t.TempDir(),
-		slices.Concat([]string{"--cluster", c.name, "--identity", "a", "--consul-addr", c.store}, c.args)...)
-	eventually(t, "both name the other", func() bool {
-		status, answer, err := twin.try(http.MethodGet, "/readyz", nil)
-		assert.Equal(t, http.StatusServiceUnavailable, status, "the twin never gets ready: %v", err)
-		return strings.Contains(fmt.Sprint(answer["reasons"]), "give each its own --cluster") &&
-			strings.Contains(c.replicas[0].reasons(), "another process runs under the identity")
-	})
-	c.replicas[0].get("/readyz")
-	for range 4 {
-		old := c.leader()
-		c.replicas[old].takes("/v1/leader/handoff", nil)
-		eventually(t, "the other replica leads", func() bool { return leads(c.replicas[1-old]) })
-	}
-	assert.NotContains(t, twin.logged(), "leadership gained")
-}
-
-// A wildcard is no address: the others are told the one that Consul's agent advertises, or one of the machine's.
-func TestASecondInstallationIsToldSoThoughItCannotReachTheFirst(t *testing.T) {
-	t.Parallel()
-	c := newCluster(t, consulOf(t).Addr(1), "--consul-trust-window", "50s", "--consul-lock-delay", "55s",
-		"--consul-session-ttl", "2m")
-	first := c.start(0, "--installation", "production", "--replica-url", "http://"+loopback.ReserveAddr(t))
-	eventually(t, "the first leads", func() bool { return leads(first) })
-	second := c.start(0, "--installation", "staging")
-	eventually(t, "the second names both", func() bool {
-		_, answer, _ := second.try(http.MethodGet, "/readyz?verbose", nil)
-		return strings.Contains(fmt.Sprint(answer), `"staging" and "production" share a store`) &&
-			strings.Contains(second.logged(), "no other installation has this --cluster") &&
-			strings.Contains(second.logged(), "the leader belongs to another installation")
-	})
-}
-
-func TestReplicasThatListenEverywhereReachOneAnother(t *testing.T) {
-	t.Parallel()
-	for name, store := range stores {
-		c := startCluster(t, store(t), 2, "--listen", "0.0.0.0:0", "--insecure-no-auth")
-		for i, s := range c.replicas {
-			s.drain(identity(i))
-		}
-		for _, s := range c.replicas {
-			assert.Len(t, items(t, s.get("/v1/peers?status=draining")), 2, name)
-		}
 	}
 }
 

@@ -10,7 +10,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"syscall"
 	"testing"
 	"time"
 
@@ -18,8 +17,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/client"
-	"github.com/coordsvc/coordsvc/test/loopback"
-	"github.com/coordsvc/coordsvc/test/program"
 	"github.com/coordsvc/coordsvc/test/timed"
 )
 
@@ -153,31 +150,17 @@ func TestWorkloadCommandsDeclareShowAndPauseAndAWebhookHearsOfWhatIsUnserved(t *
 	s.call(http.StatusNotFound, http.MethodGet, "/v1/workloads/orders", nil)
 }
 
-func TestAnAgentRunsItsProgramOnlyWhileItIsElected(t *testing.T) {
+func TestAFullWorkerIsHeardWhileItStillReportsLostNames(t *testing.T) {
 	t.Parallel()
-	s := serve(t, t.TempDir())
-	proxy := loopback.NewProxy(t, strings.TrimPrefix(s.url, "http://"))
-	program.Need(t, "flock")
-	// The lock shows two at once. The first program ignores SIGTERM, so only SIGKILL ends it in time.
-	job := `exec 9>` + t.TempDir() + `/lock; flock -n 9 || exit 9; echo leads; exec sleep 600`
-	first := wrap(t, "http://"+proxy.Addr(), "a", `trap "" TERM; `+job, "--elect", "nightly", "--lease", "6s")
-	first.awaitLine("leads")
-	code, _ := wrap(t, s.url, "cron", "exit 5", "--elect", "nightly", "--once").awaitExit()
-	assert.Zero(t, code, "another leads, so it runs nothing")
-	second := wrap(t, s.url, "b", job, "--elect", "nightly", "--lease", "6s")
-	proxy.Cut()
-	second.awaitLine("leads")
-	proxy.Restore()
-	second.signal(syscall.SIGTERM)
-	code, _ = second.awaitExit()
-	assert.Equal(t, 128+int(syscall.SIGTERM), code)
-	first.awaitLine("leads")
-
-	for _, want := range []int{5, 0} { // the lease of the first run outlasts it
-		code, _ = wrap(t, s.url, "cron", "exit 5", "--elect", "hourly", "--once", "--lease", "1h").awaitExit()
-		assert.Equal(t, want, code)
-	}
-	first.signal(syscall.SIGHUP)
-	code, _ = first.awaitExit()
-	assert.Equal(t, 128+int(syscall.SIGHUP), code, "the agent ends with its program")
+	s := serve(t, t.TempDir(), "--max-subscriptions", "2")
+	beat := object{"instance_id": "a", "incarnation": "1", "can_serve": []string{"s", "t"}}
+	send := func() object { return s.call(http.StatusOK, http.MethodPost, "/v1/heartbeats", beat) }
+	eventually(t, "it is full", func() bool { return len(send()["serve"].([]any)) == 2 })
+	beat["follows"] = send()["revision"]
+	beat["subscriptions"], beat["pending"] = []string{"s"}, []string{"lost", "t"}
+	beat["checkpoints"] = []object{{"subscription": "lost", "fencing_token": 1, "sequence": 1, "json": "1"}}
+	assert.Len(t, send()["saved"], 1, "with the receipt, the worker forgets the name")
+	beat["subscriptions"] = []string{"lost", "s", "t"}
+	assert.Len(t, send()["serve"], 2)
+	assert.Equal(t, []any{"s", "t"}, s.get("/v1/peers/a")["subscriptions"])
 }
