@@ -8,11 +8,6 @@ SHELL       := /usr/bin/env bash
 .DELETE_ON_ERROR:
 .DEFAULT_GOAL := help
 
-# The linters run side by side, and must not mix their lines. macOS has make 3.81, which lacks the option.
-ifeq ($(MAKECMDGOALS) $(filter output-sync,$(.FEATURES)),lint-gate output-sync)
-MAKEFLAGS += --output-sync
-endif
-
 BIN   := bin
 TOOLS := internal/tools
 GO    ?= go
@@ -58,10 +53,6 @@ run: build ## Build and serve on http://127.0.0.1:8080, no settings needed
 demo: build ## A simulated fleet that drains, crashes and takes over; joins `make run`, or starts its own service
 	$(BIN)/coordsvc demo --join $(addprefix --listen=,$(COORDSVC_LISTEN))
 
-.PHONY: demo-python
-demo-python: build # The service and five Python workers that are rolled out again and again
-	PYTHONPATH=clients/python/src python3 clients/python/examples/rollout.py --coordsvc $(BIN)/coordsvc $(addprefix --listen=,$(COORDSVC_LISTEN))
-
 .PHONY: cluster
 cluster: build ## Three replicas on a real Consul and RabbitMQ, with a simulated fleet unless FLEET=no
 	scripts/cluster
@@ -73,6 +64,7 @@ storybook: # Every state of every page from its fixtures, on http://127.0.0.1:80
 # The compiler is faster if it collects less garbage. With 1 GiB, it would be slower on the largest package.
 .PHONY: build
 build: ## Build the service into bin/
+	@test -e $(BIN)/coordsvc || echo 'Compiling coordsvc and its libraries. The first build takes about 4 minutes on two cores.'
 	GOGC=$(or $(GOGC),400) GOMEMLIMIT=$(or $(GOMEMLIMIT),2GiB) $(GO) build -ldflags '$(LDFLAGS)' -o $(BIN)/coordsvc ./cmd/coordsvc
 
 .PHONY: dist
@@ -99,12 +91,12 @@ docs: ## The manual as a site with search, in bin/site; a broken link fails it
 SUITE := MAY_LEAVE_OUT=$(or $(MAY_LEAVE_OUT),yes) GOGC=$(or $(GOGC),400) GOMEMLIMIT=$(or $(GOMEMLIMIT),3GiB) $(GO) run ./test/suite
 
 .PHONY: test
-test: ## The gate: quick, Go's linter, and the end-to-end tests without an engine; names the tiers to run next
-	@$(SUITE) -since '$(BASE)' quick checks
+test: ## The gate: quick, and the end-to-end tests without an engine; names the tiers to run next
+	@$(SUITE) -since '$(BASE)' quick processes
 
 .PHONY: quick core engines clients browser race compat timed
 quick: ## The gate's first part: the rules, the unit tests and 32 seeds of the simulation; needs only Go
-core: ## What CI runs after the gate: a fixed sample of each tier, and all comparisons with the releases
+core: ## What CI runs after test and lint: a fixed sample of each tier, and all comparisons with the releases
 engines: ## Stores, buses and replicas on real PostgreSQL, Consul, Kubernetes, etcd, ZooKeeper, RabbitMQ, Redis and Kafka
 clients: ## The packages for Go, Python, TypeScript and Java, and the agent: every story, and random faults
 browser: ## The dashboard in Chromium
@@ -148,7 +140,7 @@ fuzz: # All fuzz targets, ten minutes in total
 .PHONY: sim
 sim: # The simulation from 10,000 seeds; SIM_START=N SIM_SEEDS=1 for one again
 	export SIM_START=$${SIM_START:-1} SIM_SEEDS=$${SIM_SEEDS:-10000}; echo "SIM_START=$$SIM_START SIM_SEEDS=$$SIM_SEEDS"; \
-	  $(GO) test -count=1 -timeout 0 ./test/sim
+	  SIM_MINUTES=$${SIM_MINUTES:-60} $(GO) test -count=1 -timeout 0 ./test/sim
 
 .PHONY: crash
 crash: # kill -9 at 200 random instants under load, and of 100 leaders each on Consul and PostgreSQL
@@ -171,10 +163,6 @@ faults: # All clients under random faults, from 20 seeds, and planted defects; F
 .PHONY: agent-cycles
 agent-cycles: # The agent in full: 1,000 starts and stops without a lost signal, a minute of its memory
 	COORDSVC_FULL=1 $(GO) test -timeout 20m -count=1 -v -run 'NoSignalIsLost|AgentNeedsLittleMemory' -tags e2e ./test/e2e
-
-.PHONY: bench-dashboard
-bench-dashboard: # The dashboard with 10,000 peers at 2,000 heartbeats/s; fails if a target is missed
-	$(GO) test -tags load -run '^$$' -bench 'Page$$|Dashboards' -benchtime $(BENCH_TURNS) -timeout 15m ./test/load
 
 .PHONY: bench-versus
 bench-versus: # coordsvc beside Kafka's consumer groups, and its steps beside a polled table
@@ -232,21 +220,19 @@ dist-check: # The same for every platform, without a shared build cache; runs ar
 
 ##@ Keep clean
 
-.PHONY: lint lint-gate lint-go lint-python verify lint-contract lint-shell lint-site
-lint: lint-gate lint-python ## golangci-lint, ruff and mypy; fails if a generated file is out of date
-
-lint-gate: lint-go verify
+.PHONY: lint lint-go lint-python lint-generated lint-contract lint-shell lint-site
+lint: lint-go lint-python lint-generated ## golangci-lint, ruff and mypy; fails if a generated file is out of date
 
 lint-go:
 	scripts/install golangci-lint
 	$(BIN)/golangci-lint run ./...
 
-lint-python: # Part of core and clients
+lint-python: # Also part of clients
 	scripts/install python
 	cd clients/python && PATH="$$OLDPWD/$(BIN)/python/bin:$$PATH" && ruff check -q . $(PYTHON_PROGRAMS) && \
 	  ruff format -q --check && mypy --exclude 'eventsource|_bus|_feed|_fence'
 
-verify:
+lint-generated:
 	scripts/install oapi-codegen templ
 	scripts/verify-generated
 
@@ -283,7 +269,7 @@ manual: ## Run the manual's commands, write their output into its pages, and tak
 	$(GO) test -tags e2e,engines,clients -count=1 -parallel 8 -run TestPage ./test/e2e/tour -update
 
 .PHONY: clean
-clean: # Remove bin/, the linter's cache and Go's test cache; the tools stay in the user's cache directory
+clean: ## Remove bin/, the linter's cache and Go's test cache; the tools stay in the user's cache directory
 	rm -rf $(BIN) "$$GOLANGCI_LINT_CACHE"
 	$(GO) clean -testcache
 

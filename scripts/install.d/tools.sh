@@ -17,7 +17,10 @@ describe() {
 	# These two cannot read the packages of a newer Go than the one that built them.
 	apidiff) recipe=(go_tool compat golang.org/x/exp/cmd/apidiff "$(go env GOVERSION)") inputs=("${compat[@]}") ;;
 	golangci-lint) from="conda-forge, or $from" recipe=(linter 2.12.2 "$(go env GOVERSION)") ;;
-	consul) recipe=(consul) && while read -r file; do inputs+=("$file"); done < <(find internal/tools/consul -type f | sort) ;;
+	consul)
+		from="compiled with Go, which takes about 3 minutes on two cores" recipe=(consul)
+		while read -r file; do inputs+=("$file"); done < <(find internal/tools/consul -type f | sort)
+		;;
 	etcd) recipe=(go_tool etcd go.etcd.io/etcd/server/v3) inputs=(internal/tools/etcd/go.{mod,sum}) ;;
 	released/*) recipe=(release "$1") inputs=("testdata/$1/source.tar.gz") ;;
 	python) from=PyPI recipe=(venv "$requirements-dev.txt") inputs=("$requirements-dev.txt") ;;

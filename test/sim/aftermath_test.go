@@ -13,6 +13,7 @@ import (
 )
 
 func TestTroubleAfterALateRepairAllMarkedNamesTryTheVersionTogether(t *testing.T) {
+	skipIfShort(t)
 	scenario(t, 2, 24, defaults, func(t *testing.T, f *fleet) {
 		const repairedAt = 700
 		untilRepaired := where(fails(1), func(a attempt) bool { return a.version == "new" && a.now < repairedAt })
@@ -30,6 +31,7 @@ func TestTroubleAfterALateRepairAllMarkedNamesTryTheVersionTogether(t *testing.T
 }
 
 func TestTroubleOneBadMachineFailsNoGoodVersion(t *testing.T) {
+	skipIfShort(t)
 	scenario(t, 2, 12, defaults, func(t *testing.T, f *fleet) {
 		w := f.watch(trouble{scripts: scripts{replace(1), joins("new", 5)}})
 		w.play(time.Millisecond)
@@ -44,6 +46,7 @@ func TestTroubleOneBadMachineFailsNoGoodVersion(t *testing.T) {
 }
 
 func TestTroubleAnUndoGivesNoWorkToAVersionThatOnlyStalls(t *testing.T) {
+	skipIfShort(t)
 	scenario(t, 6, 24, defaults, func(t *testing.T, f *fleet) {
 		w := f.watch(trouble{scripts: scripts{deployment{until: 100}.script, undo(100)}})
 		w.play(100 * time.Second)
@@ -60,6 +63,7 @@ func TestTroubleAnUndoGivesNoWorkToAVersionThatOnlyStalls(t *testing.T) {
 }
 
 func TestTroubleARolloutCompletesWhileANameStillLacksRoom(t *testing.T) {
+	skipIfShort(t)
 	returning := func(w *model.Workload) { w.ReturnWithin = 20 * time.Second }
 	scenario(t, 2, 7, returning, func(t *testing.T, f *fleet) {
 		w := f.watch(trouble{capacity: 3})
@@ -74,6 +78,7 @@ func TestTroubleARolloutCompletesWhileANameStillLacksRoom(t *testing.T) {
 }
 
 func TestTroubleAMachineThatWasBadAnHourAgoGetsWorkLikeAnyOther(t *testing.T) {
+	skipIfShort(t)
 	scenario(t, 2, 8, defaults, func(t *testing.T, f *fleet) {
 		w := f.watch(trouble{fate: badMachines(1, 300)})
 		w.play(10 * time.Minute)

@@ -210,6 +210,7 @@ func (d *day) awaitRecovery() {
 
 // SIM_TENANTS and SIM_CALM_MINUTES make the day larger and longer.
 func TestOnAnOrdinaryDayAlarmsMatchWhatTheStepsHaveDone(t *testing.T) {
+	skipIfShort(t)
 	eachSeed(t, 100, func(t *testing.T, seed uint64) uint64 {
 		t.Helper()
 		d := newDay(t, seed, int(fromEnv("SIM_TENANTS", smallDay)))

@@ -5,6 +5,6 @@
 // network that delays and loses their messages.
 //
 // The first seeds run twice, and must store the same, except those with real workers.
-// SIM_SEEDS and SIM_START choose how many and the first; a failure
-// prints its seed and what happened.
+// SIM_SEEDS and SIM_START choose how many seeds run, and the first. A failure prints its seed and what happened.
+// SIM_MINUTES sets how long a lasting fault is watched. With -short, the long scenarios are left out.
 package sim

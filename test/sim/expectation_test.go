@@ -35,6 +35,7 @@ type expectation struct {
 
 func playEach(t *testing.T, all []expectation) {
 	t.Helper()
+	skipIfShort(t)
 	for _, e := range all {
 		t.Run(e.name, func(t *testing.T) {
 			t.Parallel()

@@ -21,6 +21,7 @@ func (f *fleet) cordon(p *process) {
 }
 
 func TestTroubleEndsWithinSecondsOfTheUndoOfABadRollout(t *testing.T) {
+	skipIfShort(t)
 	for _, f := range []fate{fails(1), crashes(1)} {
 		scenario(t, 3, 12, defaults, func(t *testing.T, fleet *fleet) {
 			w := fleet.watch(trouble{fate: badVersion(f), scripts: scripts{replace(3), joins("old", 600, 600, 600)}})
@@ -33,6 +34,7 @@ func TestTroubleEndsWithinSecondsOfTheUndoOfABadRollout(t *testing.T) {
 }
 
 func TestTroubleAFixForPoisonCrashesNoOldWorker(t *testing.T) {
+	skipIfShort(t)
 	scenario(t, 3, 12, defaults, func(t *testing.T, f *fleet) {
 		killsOld := where(crashes(1), func(a attempt) bool { return a.n == 1 && a.version == "old" })
 		w := f.watch(trouble{fate: killsOld})
@@ -46,6 +48,7 @@ func TestTroubleAFixForPoisonCrashesNoOldWorker(t *testing.T) {
 }
 
 func TestTroubleALongCanaryAddsNoMoveToItsRollout(t *testing.T) {
+	skipIfShort(t)
 	scenario(t, 4, 40, defaults, func(t *testing.T, f *fleet) {
 		w := f.watch(trouble{})
 		w.join("new")
@@ -63,6 +66,7 @@ func TestTroubleALongCanaryAddsNoMoveToItsRollout(t *testing.T) {
 }
 
 func TestTroubleOnlyMarkedNamesTryAFailingVersion(t *testing.T) {
+	skipIfShort(t)
 	for _, bad := range []fate{fails(1), crashes(1)} {
 		scenario(t, 5, 50, defaults, func(t *testing.T, f *fleet) {
 			w := f.watch(trouble{fate: badVersion(bad), scripts: scripts{replace(1)}})
@@ -82,6 +86,7 @@ func TestTroubleOnlyMarkedNamesTryAFailingVersion(t *testing.T) {
 }
 
 func TestTroubleAWorkerThatKeepsLosingContactGetsLessWork(t *testing.T) {
+	skipIfShort(t)
 	scenario(t, 3, 30, defaults, func(t *testing.T, f *fleet) {
 		p, lost := f.living()[0], 0
 		for range 15 {
@@ -96,6 +101,7 @@ func TestTroubleAWorkerThatKeepsLosingContactGetsLessWork(t *testing.T) {
 }
 
 func TestTroubleARolloutWithSIGKILLRaisesNoAlarm(t *testing.T) {
+	skipIfShort(t)
 	for _, gap := range []time.Duration{10 * time.Second, 30 * time.Second, 90 * time.Second} {
 		scenario(t, 6, 60, defaults, func(t *testing.T, f *fleet) {
 			w := f.watch(trouble{})
@@ -113,6 +119,7 @@ func TestTroubleARolloutWithSIGKILLRaisesNoAlarm(t *testing.T) {
 }
 
 func TestTroubleAnOldWorkerThatJoinsARolloutGetsNoDrainedWork(t *testing.T) {
+	skipIfShort(t)
 	scenario(t, 9, 90, defaults, func(t *testing.T, f *fleet) {
 		w := f.watch(trouble{scripts: scripts{joins("new", 0, 0, 0), joins("old", 1)}})
 		w.play(2 * time.Second)
@@ -127,6 +134,7 @@ func TestTroubleAnOldWorkerThatJoinsARolloutGetsNoDrainedWork(t *testing.T) {
 }
 
 func TestTroubleACordonEmptiesItsWorkerSoonAfterFailures(t *testing.T) {
+	skipIfShort(t)
 	scenario(t, 1, 12, defaults, func(t *testing.T, f *fleet) {
 		threeFailOnce := where(fails(0), func(a attempt) bool { return a.n <= 3 && a.began < 0 })
 		w := f.watch(trouble{fate: threeFailOnce, scripts: scripts{joins("old", 60)}})
@@ -140,6 +148,7 @@ func TestTroubleACordonEmptiesItsWorkerSoonAfterFailures(t *testing.T) {
 }
 
 func TestTroubleInANewGroupTheFirstRetryLeavesABadMachine(t *testing.T) {
+	skipIfShort(t)
 	scenario(t, 5, 20, defaults, func(t *testing.T, f *fleet) {
 		w := f.watchNew(trouble{fate: badMachines(1, forEver)})
 		w.play(20 * time.Second)
@@ -161,6 +170,7 @@ func overloadAbove(most int) func(*process, float64) bool {
 }
 
 func TestTroubleOnlyTheAlarmOfOverloadedSurvivorsNamesCapacity(t *testing.T) {
+	skipIfShort(t)
 	for name, tr := range map[string]trouble{
 		"overload": {dies: overloadAbove(7)}, "poison": {fate: poison(1)},
 	} {

@@ -34,6 +34,20 @@ const (
 	steps   = 400
 )
 
+// These defaults keep `go test` short. The tiers raise them with SIM_SEEDS and SIM_MINUTES.
+const (
+	usualSeeds      = 32
+	troubledMinutes = 6
+)
+
+// skipIfShort leaves a long scenario out of `go test -short`.
+func skipIfShort(t *testing.T) {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("a long scenario")
+	}
+}
+
 func fromEnv(name string, otherwise uint64) uint64 {
 	if n, err := strconv.ParseUint(os.Getenv(name), 10, 64); err == nil {
 		return n

@@ -166,6 +166,7 @@ func fewAre100(r *rand.Rand) float64 {
 
 // The usual run has one seed of the small fleets. `make sim` has twenty of all, and -v prints the figures.
 func TestWeightsSpreadTheLoadWithFewMoves(t *testing.T) {
+	skipIfShort(t)
 	seeds := max(1, fromEnv("SIM_SEEDS", usualSeeds)/500)
 	for name, c := range map[string]struct {
 		names, workers int

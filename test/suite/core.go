@@ -32,12 +32,11 @@ const concurrentPackages = "./client ./internal/agent ./internal/app ./internal/
 	"./internal/monitor/... ./internal/state ./internal/transport/... ./internal/webhook ./internal/api " +
 	"./internal/query ./internal/telemetry"
 
-// core is what CI runs after the gate, whatever has changed. Each of its tests belongs to another tier too.
+// core is what CI runs after the gate and the linters, whatever has changed. Each of its tests belongs to another tier too.
 func core() tier {
 	return tier{
 		name: "core", needs: compatNeeds + " pgbouncer rabbitmq-server chromium-headless-shell",
 		stages: []stage{
-			{name: "python", target: "lint-python"},
 			{
 				name: "race", packages: concurrentPackages, race: true, flags: "-p 3", env: "GORACE=atexit_sleep_ms=0",
 				takes: func(t test) bool { return !isSlow(t) },

@@ -1,8 +1,8 @@
 // Command suite runs tiers of this repository's tests, and ends with one verdict for all of them. Run it in the root.
 //
-//	suite quick checks                 each tier once, in this order
-//	suite -since HEAD~1 quick checks   and then name the other tiers whose inputs have changed since that commit
-//	suite -stress 30m engines          again and again, while busy loops occupy every core
+//	suite quick processes                 each tier once, in this order
+//	suite -since HEAD~1 quick processes   also name the other tiers whose inputs have changed since that commit
+//	suite -stress 30m engines             again and again, while busy loops occupy every core
 //
 // gotestsum prints the results and the logs of failures, repeats failed tests, and finds the slowest. This program
 // knows the tiers, and lists the tests that failed, were unsteady or were left out.
@@ -30,7 +30,7 @@ func main() {
 
 func run() (ok bool, err error) {
 	stress := flag.Duration("stress", 0, "repeat the tiers for this long, with every core kept busy")
-	since := flag.String("since", "", "end by naming the tiers whose inputs have changed since this commit")
+	since := flag.String("since", "", "also name the tiers whose inputs have changed since this commit")
 	flag.Parse()
 	chosen, err := choose(flag.Args())
 	if err != nil {
@@ -38,14 +38,10 @@ func run() (ok bool, err error) {
 	}
 	r := &runner{
 		out: os.Stdout, dir: ".", installer: "scripts/install", gotestsum: "bin/gotestsum",
-		mayLeaveOut: os.Getenv("MAY_LEAVE_OUT") == "yes",
+		mayLeaveOut: os.Getenv("MAY_LEAVE_OUT") == "yes", since: *since,
 	}
 	if *stress > 0 {
 		return r.runUnderStress(chosen, *stress, runtime.NumCPU()), nil
 	}
-	ok = r.runOnce(chosen)
-	if *since != "" {
-		fmt.Println(adviceSince(".", *since))
-	}
-	return ok, nil
+	return r.runOnce(chosen), nil
 }

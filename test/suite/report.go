@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// report prints the verdict. An unsteady test failed, and passed when it was repeated. That is a defect, but no reason
-// to hold up an unrelated change.
+// report ends with the verdict and the number of tests. An unsteady test failed, and passed when it was repeated. That
+// is a defect, but no reason to hold up an unrelated change.
 func (r *runner) report(all results, took time.Duration) (ok bool) {
 	_, _ = fmt.Fprintln(r.out, "\n--- the slowest tests")
 	slowest := r.command(r.gotestsum, "tool", "slowest", "--num", "10")
@@ -16,6 +16,9 @@ func (r *runner) report(all results, took time.Duration) (ok bool) {
 	_ = slowest.Run() // the verdict does not depend on it
 
 	_, _ = fmt.Fprintln(r.out, "\ntiers:", strings.Join(all.took, ", "))
+	if r.since != "" {
+		_, _ = fmt.Fprintln(r.out, adviceSince(r.dir, r.since))
+	}
 	r.list("measured", all.measured)
 	r.list("left out", all.leftOut)
 	r.list("unsteady", all.unsteady)

@@ -16,6 +16,8 @@ type runner struct {
 	// dir is the module. installer and gotestsum are paths of programs, from there.
 	dir, installer, gotestsum string
 	mayLeaveOut               bool
+	// since, if set, is a commit. The report names the tiers whose inputs have changed after it.
+	since string
 }
 
 // runOnce runs one stage after the other, whatever fails, and reports.

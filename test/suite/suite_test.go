@@ -1,6 +1,9 @@
+//go:build e2e
+
 package main
 
 import (
+	"regexp"
 	"strings"
 	"testing"
 
@@ -88,10 +91,14 @@ func TestRunOnce(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			r, out := newRunner(t)
 			r.mayLeaveOut = c.mayLeaveOut
+			r.since = "HEAD"
 			if ok := r.runOnce([]tier{{stages: []stage{c.stage}}}); ok != c.ok {
 				t.Errorf("ok is %t:\n%s", ok, out)
 			}
 			checkOutput(t, out, c.prints...)
+			if !regexp.MustCompile(`\n(ok|FAILED): \d+ tests .*\n$`).MatchString(out.String()) {
+				t.Errorf("the last line is not the count of the tests:\n%s", out)
+			}
 		})
 	}
 }

@@ -74,7 +74,7 @@ func canRace(t test) bool {
 	return !isRule(t) && t.pkg != "." && t.pkg != "./test/suite"
 }
 
-// growsWithSettings is true for the simulation's tests that SIM_SEEDS or SIM_MINUTES make longer than in the gate.
+// growsWithSettings is true for the simulation's tests that SIM_SEEDS or SIM_MINUTES make longer than they are by default.
 func growsWithSettings(t test) bool {
 	return isSimulation(t) && !strings.HasPrefix(t.name, "TestScenario")
 }
@@ -103,12 +103,11 @@ func tiers() []tier {
 		{name: "quick", stages: []stage{
 			{name: "rules", packages: rulePackages, takes: isRule, cached: true},
 			{
-				name: "unit", packages: all, cached: true, env: "SIM_SEEDS=32 SIM_MINUTES=6", flags: "-p 3 -parallel 8",
+				name: "unit", packages: all, cached: true, flags: "-p 3 -parallel 8",
 				takes: func(t test) bool { return !isRule(t) && !isSlow(t) && !t.startsProcesses },
 			},
 		}},
-		{name: "checks", needs: "golangci-lint oapi-codegen templ", stages: []stage{
-			{name: "lint", target: "lint-gate"},
+		{name: "processes", stages: []stage{
 			{
 				name: "processes", packages: all, tags: "e2e", flags: "-p 4 -parallel 16",
 				takes: func(t test) bool { return t.startsProcesses && !isSlow(t) },
@@ -161,7 +160,7 @@ func tiers() []tier {
 					takes: func(t test) bool { return canRace(t) && !isSlow(t) },
 				},
 				{
-					name: "slow", packages: all, tags: "e2e", env: "SIM_MINUTES=15",
+					name: "slow", packages: all, tags: "e2e", env: "SIM_SEEDS=500 SIM_MINUTES=15",
 					takes: func(t test) bool { return isSlow(t) || growsWithSettings(t) },
 				},
 			},

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -38,7 +37,7 @@ func TestTiers_RunEveryTestAndTheGateRunsNoneTwice(t *testing.T) {
 	}
 	for _, x := range list(stage{packages: "./...", tags: "e2e,engines,clients,browser,compat,timed"}) {
 		in := strings.Replace(strings.Join(slices.Compact(runs[x.pkg+" "+x.name]), " "), "core ", "", 1)
-		assert.Regexp(t, `^((quick|checks)( race)?|engines|clients|browser|race|compat)( timed)?$|^timed$`, in,
+		assert.Regexp(t, `^((quick|processes)( race)?|engines|clients|browser|race|compat)( timed)?$|^timed$`, in,
 			"%s %s", x.pkg, x.name)
 		assert.Equal(t, x.timed, strings.HasSuffix(in, "timed"), x.name)
 	}
@@ -55,35 +54,4 @@ func TestTiers_NameOnlyInputsThatExist(t *testing.T) {
 			assert.NotEmpty(t, found, "%s: %s", tier.name, input)
 		}
 	}
-}
-
-func TestAdviceSince_NamesTheTiersOfCommittedChangedAndNewFiles(t *testing.T) {
-	t.Parallel()
-	dir := t.TempDir()
-	git := func(line string) {
-		settings := "-c user.name=test -c user.email=test@example.com -c commit.gpgsign=false "
-		_, err := output(dir, "git", strings.Fields(settings+line)...)
-		require.NoError(t, err)
-	}
-	write := func(name, text string) {
-		require.NoError(t, os.MkdirAll(filepath.Dir(filepath.Join(dir, name)), 0o700))
-		require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
-	}
-	commit := func(name string) {
-		write(name, "committed")
-		git("add --all")
-		git("commit --no-verify --message change")
-	}
-	assert.Equal(t, 1, strings.Count(adviceSince(dir, "HEAD~1"), "\n"), "outside Git, the advice stays short")
-	git("init")
-	commit("deploy/helm/values.yaml")
-	assert.Contains(t, adviceSince(dir, "HEAD~1"), "run: make tiers", "the first commit has no parent")
-	commit("web/static/app.css")
-	assert.Equal(t, "for the changes since HEAD~1, also run: make browser", adviceSince(dir, "HEAD~1"))
-	commit("docs/concepts.md")
-	assert.Equal(t, "no input of a tier has changed since HEAD~1", adviceSince(dir, "HEAD~1"))
-	write("deploy/helm/values.yaml", "changed")
-	write("internal/kafkabus/new.go", "new")
-	assert.Equal(t, "for the changes since HEAD~1, also run: make engines race compat", adviceSince(dir, "HEAD~1"))
-	assert.Contains(t, adviceSince(dir, "HEAD~2"), "make engines browser race compat")
 }

@@ -1,4 +1,9 @@
-"""Starts the service and five workers, and replaces the workers one by one until Ctrl-C."""
+"""Starts the service and five workers, and replaces the workers one by one until Ctrl-C.
+
+In a checkout, run `make build`, and then:
+
+    PYTHONPATH=clients/python/src python3 clients/python/examples/rollout.py --coordsvc bin/coordsvc
+"""
 
 import argparse
 import asyncio

@@ -1,7 +1,0 @@
-//go:build !race
-
-package sim
-
-const usualSeeds = 500
-
-const troubledMinutes = 60
