@@ -9,7 +9,8 @@ info:
     **Bodies** are JSON in snake_case. The service ignores unknown fields, so a newer worker works with an older
     service. `null` in an optional field counts as absent. `3.0` counts as an integer. A wrong type gets 400, and a
     wrong value 422. Both name the field by JSON pointer. By default, a body has at most 1 MiB and 32 levels. A batch of
-    heartbeats may have 8 MiB.
+    heartbeats may have 8 MiB. A worker's message may also have a few forms that the schemas do not list, such as a number
+    as an id or a label, or `[]` as an empty map.
 
     **Warnings.** An answer has a `Warning` header, such as `299 - "grop is not known; did you mean group? It was
     ignored."`, if the request may not do what was meant. A call with `x-coordsvc-strict` refuses such a name instead.
@@ -4156,9 +4157,9 @@ components:
                 type: urn:coordsvc:problem:wrong-type
                 title: A value has the wrong type
                 status: 400
-                detail: '/in_flight_count must be an integer, not a string'
+                detail: '/in_flight_count must be an integer, not a string; send it without quotes'
                 errors:
-                  - {pointer: /in_flight_count, detail: 'must be an integer, not a string'}
+                  - {pointer: /in_flight_count, detail: 'must be an integer, not a string; send it without quotes'}
     Unauthorized:
       description: The bearer token is missing or invalid.
       headers:
@@ -5587,7 +5588,7 @@ components:
           description: True if the service has no heartbeat from this peer. Its `group` or `instance_id` may be wrong.
         warnings:
           type: array
-          description: One sentence for each ignored key that looks mistyped. Absent if there is none.
+          description: A warning for each ignored key that looks mistyped, and if the worker runs in another group. Absent if there is none.
           items: {type: string}
     NodeTermination:
       type: object

@@ -29,7 +29,7 @@ func badInputs() map[string]badInput {
 	)
 	long := strings.Repeat("x", 256)
 	tests := map[string]badInput{
-		"heartbeat: wrong type of an id": {heartbeats, `{"instance_id":7}`, 400, "/instance_id"},
+		"heartbeat: wrong type of an id": {heartbeats, `{"instance_id":[7]}`, 400, "/instance_id"},
 		"heartbeat: missing id":          {heartbeats, `{}`, 422, "/instance_id"},
 		"heartbeat: null id":             {heartbeats, `{"instance_id":null}`, 422, "/instance_id"},
 		"heartbeat: empty id":            {heartbeats, `{"instance_id":""}`, 422, "/instance_id"},
@@ -75,7 +75,7 @@ func badInputs() map[string]badInput {
 			heartbeats, `{"instance_id":"a","is_leader":"yes"}`, 400, "/is_leader",
 		},
 		"heartbeat: subscriptions as a string": {
-			heartbeats, `{"instance_id":"a","subscriptions":"s"}`, 400, "/subscriptions",
+			heartbeats, `{"instance_id":"a","subscriptions":"s,t"}`, 400, "/subscriptions",
 		},
 		"heartbeat: empty subscription": {
 			heartbeats, `{"instance_id":"a","subscriptions":["s",""]}`, 422, "/subscriptions/1",
@@ -90,7 +90,7 @@ func badInputs() map[string]badInput {
 			heartbeats, `{"instance_id":"a","subscriptions":[` + padded(300, 250) + `]}`, 422, "/subscriptions",
 		},
 		"heartbeat: a wrong label": {
-			heartbeats, `{"instance_id":"a","labels":{"zone":1}}`, 400, "/labels/zone",
+			heartbeats, `{"instance_id":"a","labels":{"zone":[1]}}`, 400, "/labels/zone",
 		},
 		"heartbeat: too many labels": {
 			heartbeats, `{"instance_id":"a","labels":{` + labels(65) + `}}`, 422, "/labels",

@@ -112,6 +112,7 @@ func (b *bodies) read(w http.ResponseWriter, r *http.Request, limit int64, buf *
 		case err == nil && int64(len(buf.data)) != r.ContentLength:
 			continue
 		case err == nil || errors.Is(err, io.EOF):
+			buf.data = wire.WithoutByteOrderMark(buf.data)
 			return nil
 		}
 		var tooLarge *http.MaxBytesError
@@ -154,7 +155,7 @@ func declaredJSON(h http.Header) error {
 		kind != "application/json" && (!strings.HasPrefix(kind, "application/") || !strings.HasSuffix(kind, "+json")) {
 		return &mediaError{fmt.Sprintf("Send Content-Type: application/json, not %q.", declared)}
 	}
-	if charset := params["charset"]; charset != "" && !strings.EqualFold(charset, "utf-8") {
+	if charset := params["charset"]; !slices.Contains([]string{"", "utf-8", "utf8", "us-ascii"}, strings.ToLower(charset)) {
 		return &mediaError{fmt.Sprintf("Send the body in UTF-8, not in %q.", charset)}
 	}
 	return nil

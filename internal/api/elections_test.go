@@ -74,7 +74,7 @@ func TestAcquireElection_WrongElectionRequestsNameTheField(t *testing.T) {
 		{400, "acquire", `{"identity":"a","ttl_seconds":"30s"}`, []string{"/ttl_seconds"}},
 		{422, "renew", `{"identity":"","epoch":0}`, []string{"/identity", "/epoch"}},
 		{422, "renew", `{"identity":"a","epoch":-1}`, []string{"/epoch"}},
-		{400, "release", `{"identity":1,"epoch":1.5}`, []string{"/identity", "/epoch"}},
+		{400, "release", `{"identity":[1],"epoch":1.5}`, []string{"/identity", "/epoch"}},
 		{422, "release", `{"identity":"a"}`, []string{"/epoch"}},
 	} {
 		p := h.want(wrong.status, "POST", "/v1/elections/e/"+wrong.call, wrong.body).problem(t)

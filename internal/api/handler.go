@@ -143,7 +143,7 @@ func (a *API) serve(w *recorder, r *http.Request) {
 func (a *API) serveOther(w *recorder, r *http.Request) {
 	secure(w.Header())
 	if path, ok := strings.CutPrefix(r.URL.Path, a.opts.BasePath); !ok || path != "" && path[0] != '/' {
-		a.refuse(w, r, echo.ErrNotFound)
+		a.send(w, r, a.noSuchPath(r), echo.ErrNotFound)
 		return
 	}
 	if a.opts.BasePath != "" {
@@ -162,10 +162,8 @@ func (a *API) serveOther(w *recorder, r *http.Request) {
 		http.Redirect(w, r, a.opts.BasePath+"/docs", http.StatusFound)
 		return
 	}
-	if strings.HasPrefix(r.URL.Path, "//") && isAPI(r.URL.Path[1:]) {
-		out := a.answerTo(echo.ErrNotFound)
-		out.problem.Detail = new("The path begins with two slashes. Remove the slash at the end of the base URL.")
-		a.send(w, r, out, echo.ErrNotFound)
+	if missesAPI(r) {
+		a.send(w, r, a.noSuchPath(r), echo.ErrNotFound)
 		return
 	}
 	if a.opts.Web != nil && !isAPI(r.URL.Path) {
@@ -251,6 +249,9 @@ func (a *API) handleError(err error, c echo.Context) {
 	}
 	err = a.limitRefused(c.Request(), c.Path(), err)
 	out := a.answerTo(err)
+	if errors.Is(err, echo.ErrNotFound) {
+		out = a.noSuchPath(c.Request())
+	}
 	if out.problem.Status == http.StatusMethodNotAllowed {
 		out.allow = allowed(c.Response().Header().Get("Allow"))
 		out.problem.Detail = new(c.Request().Method + " is not among " + out.allow + ".")

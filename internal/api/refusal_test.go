@@ -231,7 +231,7 @@ func TestAnswerTo_ProblemsReadAsRecorded(t *testing.T) {
 	h.want(201, "POST", "/v1/claims", `{"instance_id":"worker-1","subscription":"new"}`)
 	tests := map[string]struct{ method, path, body string }{
 		"malformed-json":      {"POST", "/v1/heartbeats", `{"instance_id":"a","subscriptions":["s`},
-		"wrong-type":          {"POST", "/v1/heartbeats", `{"instance_id":1,"subscriptions":["s",{}]}`},
+		"wrong-type":          {"POST", "/v1/heartbeats", `{"crash_cause":1,"subscriptions":["s",{}]}`},
 		"bad-parameter":       {"GET", "/v1/peers?limit=many", ""},
 		"no-such-path":        {"GET", "/v1/unknown", ""},
 		"not-found":           {"GET", "/v1/peers/nobody", ""},

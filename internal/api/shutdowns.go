@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
+	"github.com/coordsvc/coordsvc/internal/auth"
 	"github.com/coordsvc/coordsvc/internal/cluster"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/wire"
@@ -19,6 +20,7 @@ func (h *handlers) PostShutdown(
 	}
 	n.ReceivedAt = cluster.ReceivedAt(ctx)
 	n.Typos = typosOf(ctx)
+	n.Team = auth.TeamOf(ctx)
 	reply, err := h.service.HandleShutdown(ctx, n)
 	if err != nil {
 		return nil, err
@@ -31,8 +33,11 @@ func (h *handlers) PostShutdown(
 	if reply.Status == model.StatusDraining || reply.Status == model.StatusTerminated {
 		out.TimeRemainingSeconds = seconds(&reply.TimeRemaining)
 	}
-	if n.Typos != nil {
-		out.Warnings = &n.Typos
+	if reply.Warnings != nil {
+		out.Warnings = &reply.Warnings
+	}
+	for _, warning := range reply.Warnings {
+		warn(ctx, warning)
 	}
 	if reply.NeverSeen {
 		out.NeverSeen = new(true)

@@ -85,9 +85,7 @@ func decodeAnyHeartbeat(data []byte) (model.Heartbeat, error) {
 	return decodeForm(data, func(h *wire.Heartbeat, f *wire.Fields, typos []string) model.Heartbeat {
 		f.Require("/instance_id", h.InstanceID != nil)
 		f.Require("/timestamp", h.Timestamp != nil)
-		hb := h.Message(f)
-		hb.Typos = typos
-		return hb
+		return h.Message(f, typos)
 	})
 }
 

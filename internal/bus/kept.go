@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/model/wire"
 )
 
 const (
@@ -80,7 +81,7 @@ func (b *Checked) store(ctx context.Context, cursor Cursor) error {
 
 // isShutdown opens a message only if it can be one. Conn.Live has parsed the others already.
 func isShutdown(m *Message) bool {
-	if m.Topic != "" || mayHave(m.Body, "intent") {
+	if m.Topic != "" || mayHave(wire.WithoutByteOrderMark(m.Body), "intent") {
 		m.Open()
 	}
 	return m.Topic == model.TopicShutdown

@@ -8,6 +8,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/model/wire"
 )
 
 // MaxBody is the size of the largest message that is read, as over HTTP.
@@ -51,8 +52,12 @@ func (m *Message) ReadHeaders(get func(name string) string) {
 // Open takes an incoming message out of its envelope. If it has no Topic, its content decides. Topic stays "" for
 // anything but the three messages.
 func (m *Message) Open() {
+	if len(m.Body) > MaxBody {
+		return
+	}
+	m.Body = wire.WithoutByteOrderMark(m.Body)
 	// A bound source carries all of an application's events. Most of them need not be parsed.
-	if len(m.Body) > MaxBody || m.Topic == "" && !bytes.Contains(m.Body, []byte(`instance_id"`)) {
+	if m.Topic == "" && !bytes.Contains(m.Body, []byte(`instance_id"`)) {
 		return
 	}
 	m.Body = unwrap(m.Body)

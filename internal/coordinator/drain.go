@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -20,6 +21,8 @@ type ShutdownReply struct {
 	TimeRemaining time.Duration
 	// NeverSeen is true if the service has no heartbeat from the peer.
 	NeverSeen bool
+	// Warnings are about the notification's keys and its group.
+	Warnings []string
 }
 
 // defaultDrain is the drain timeout of a notification that gives no deadline.
@@ -96,6 +99,10 @@ func (c *Coordinator) announce(ctx context.Context, n *model.Shutdown) (reply Sh
 		reply.Status = p.Status
 	}
 	reply.NeverSeen = p == nil || p.LastSeen.IsZero()
+	reply.Warnings = n.Typos
+	if reply.NeverSeen {
+		reply.Warnings = slices.Concat(n.Typos, c.warnOfWrongGroup(n))
+	}
 	if p != nil && p.Drain != nil {
 		reply.Notification = *query.DescribeShutdown(p)
 	} else { // the notification was obsolete, so the reply only echoes it

@@ -137,6 +137,8 @@ type Shutdown struct {
 	ReceivedAt time.Time
 	// Typos are as in a Heartbeat.
 	Typos []string
+	// Team has the groups that the sender may see.
+	Team Team
 }
 
 // Key is the peer the notification belongs to.

@@ -2,6 +2,7 @@ package wire
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/coordsvc/coordsvc/internal/model"
 )
@@ -90,9 +91,12 @@ func nilIfEmpty(texts map[string]string) map[string]string {
 	return texts
 }
 
-// Message converts it.
-func (h *Heartbeat) Message(f *Fields) model.Heartbeat {
+// Message converts it. typos are the warnings of its decoder.
+func (h *Heartbeat) Message(f *Fields, typos []string) model.Heartbeat {
 	work, loads := splitWork(h.Work)
+	if i := slices.Index(typos, versionBesideLabels); i >= 0 && h.Labels[model.VersionLabel] != "" {
+		typos = slices.Concat(typos[:i], typos[i+1:]) // the worker sends both, so nothing is lost
+	}
 	return model.Heartbeat{
 		CanServe: h.CanServe, Capacity: h.Capacity, Cannot: nilIfEmpty(h.Cannot), Follows: h.Follows, Work: work,
 		Group: f.Group(h.Group), InstanceID: Value(h.InstanceID), Timestamp: f.Time("/timestamp", h.Timestamp),
@@ -102,7 +106,7 @@ func (h *Heartbeat) Message(f *Fields) model.Heartbeat {
 		Pending: h.Pending, HasPending: h.Pending != nil,
 		Progress: Value(h.Progress), HasProgress: h.Progress != nil, Transient: h.Transient,
 		UnansweredSeconds: h.Unanswered, Prepared: h.Prepared, Loads: loads,
-		Unproved: h.Unproved, Saves: savesOf(h.Checkpoints), Flush: h.Flush, CrashCause: h.CrashCause,
+		Unproved: h.Unproved, Saves: savesOf(h.Checkpoints), Flush: h.Flush, CrashCause: h.CrashCause, Typos: typos,
 	}
 }
 
@@ -118,7 +122,6 @@ func decodeAny(data []byte, hb *model.Heartbeat) error {
 	var h Heartbeat
 	typos, err := UnmarshalWithTypos(data, &h)
 	var f Fields
-	*hb = h.Message(&f)
-	hb.Typos = typos
+	*hb = h.Message(&f, typos)
 	return cmp.Or(err, f.Err())
 }

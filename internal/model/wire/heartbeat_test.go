@@ -57,12 +57,12 @@ func TestDecodeHeartbeatNamesWhatIsWrongWithABody(t *testing.T) {
 		"a string for an integer": {
 			`{"in_flight_count":"1"}`, "/in_flight_count", "must be an integer, not a string", false,
 		},
-		"a number for a string": {`{"instance_id":1}`, "/instance_id", "must be a string, not a number", false},
+		"a number for a string": {`{"crash_cause":1}`, "/crash_cause", "must be a string, not a number", false},
 		"a boolean for an array": {
 			`{"subscriptions":true}`, "/subscriptions", "must be an array of strings, not a boolean", false,
 		},
 		"a string for an array": {
-			`{"subscriptions":"a"}`, "/subscriptions", "must be an array of strings, not a string", false,
+			`{"subscriptions":"a,b"}`, "/subscriptions", "must be an array of strings, not a string", false,
 		},
 		"an object in an array": {
 			`{"subscriptions":["a",{"b":[]}]}`, "/subscriptions/1", "must be a string, not an object", false,
@@ -70,9 +70,9 @@ func TestDecodeHeartbeatNamesWhatIsWrongWithABody(t *testing.T) {
 		"null in an array": {
 			`{"subscriptions":[null]}`, "/subscriptions/0", "must be a string, not null", false,
 		},
-		"an array for an object": {`{"labels":[]}`, "/labels", "must be an object, not an array", false},
-		"a number for a label": {
-			`{"labels":{"a~b":1}}`, "/labels/a~0b", "must be a string, not a number", false,
+		"an array for an object": {`{"labels":["a"]}`, "/labels", "must be an object, not an array", false},
+		"an array for a label": {
+			`{"labels":{"a~b":[]}}`, "/labels/a~0b", "must be a string, not an array", false,
 		},
 		"a string for a boolean": {
 			`{"is_leader":"true"}`, "/is_leader", "must be true or false, not a string", false,
@@ -121,7 +121,7 @@ func TestDecodeHeartbeatNamesWhatIsWrongWithABody(t *testing.T) {
 func TestDecodeHeartbeatListsAllWrongTypesTogetherUpToALimit(t *testing.T) {
 	t.Parallel()
 	var hb model.Heartbeat
-	err := DecodeHeartbeat([]byte(`{"instance_id":1,"is_leader":"x","subscriptions":["a",2],"load_factor":[]}`), &hb)
+	err := DecodeHeartbeat([]byte(`{"instance_id":[],"is_leader":"x","subscriptions":["a",{}],"load_factor":[]}`), &hb)
 	var wrong *Error
 	require.ErrorAs(t, err, &wrong)
 	pointers := make([]string, 0, len(wrong.Fields))

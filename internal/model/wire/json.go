@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"reflect"
 	"slices"
 	"strconv"
 	"strings"
@@ -42,8 +43,9 @@ func Unmarshal(data []byte, into any) error {
 	if err := checkSyntax(data); err != nil {
 		return err
 	}
-	wrong := model.FieldErrors{{Detail: "must be an object, not " + kindName(jsontext.Value(data).Kind())}}
-	if jsontext.Value(data).Kind() == '{' {
+	kind := jsontext.Value(data).Kind()
+	wrong := model.FieldErrors{{Detail: "must be an object, not " + kindName(kind) + typeRemedy("", '{', kind)}}
+	if kind == '{' {
 		wrong = unmarshalFields(data, into)
 	}
 	if len(wrong) == 0 {
@@ -63,7 +65,8 @@ func checkSyntax(data []byte) error {
 	for {
 		_, err := dec.ReadToken()
 		if syntax, is := errors.AsType[*jsontext.SyntacticError](err); is {
-			detail := fmt.Sprintf("invalid JSON at byte %d: %v", syntax.ByteOffset, syntax.Err)
+			detail := fmt.Sprintf("invalid JSON at byte %d: %v%s", syntax.ByteOffset, syntax.Err,
+				syntaxRemedy(data, syntax.ByteOffset))
 			if rest := string(data[syntax.ByteOffset:]); strings.HasPrefix(rest, "NaN") ||
 				strings.HasPrefix(rest, "Inf") {
 				detail = "JSON has no NaN or Infinity; send a finite number" // Python writes them
@@ -117,9 +120,14 @@ func describe(field string, err error) (pointer, detail string) {
 	case e.Err != nil:
 		return string(e.JSONPointer), e.Err.Error()
 	}
-	want := map[string]string{"string": "a string", "bool": "true or false", "float64": "a number", "slice": "an array"}
-	return string(e.JSONPointer), "must be " + cmp.Or(want[e.GoType.Kind().String()], "an object") + ", not " +
-		kindName(e.JSONKind)
+	kinds := map[reflect.Kind]jsontext.Kind{reflect.String: '"', reflect.Bool: 't', reflect.Float64: '0', reflect.Slice: '['}
+	want := cmp.Or(kinds[e.GoType.Kind()], '{')
+	name := kindName(want)
+	if want == 't' {
+		name = "true or false"
+	}
+	return string(e.JSONPointer), "must be " + name + ", not " + kindName(e.JSONKind) +
+		typeRemedy(e.JSONPointer, want, e.JSONKind)
 }
 
 func kindName(k jsontext.Kind) string {

@@ -3,6 +3,7 @@ package wire
 import (
 	"bytes"
 	"cmp"
+	"errors"
 	"maps"
 	"reflect"
 	"slices"
@@ -12,20 +13,27 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/spelling"
 )
 
 //nolint:gochecknoglobals // constant, like valueRules
 var onlyKnownKeys = json.JoinOptions(valueRules, json.RejectUnknownMembers(true))
 
-// UnmarshalWithTypos is Unmarshal for a worker's message. It also returns a warning for each ignored key that very
-// likely means a known one, even together with an error. A message without unknown keys costs no more.
+// UnmarshalWithTypos is Unmarshal for a worker's message, which may have the habits in habits.go. It also returns a
+// warning for each ignored key that very likely means a known one, even together with an error. A message without
+// habits or unknown keys costs no more.
 func UnmarshalWithTypos(data []byte, into any) (typos []string, _ error) {
 	withinDepth := isShallowObject(data) || jsontext.Value(data).Kind() == '{' && checkSyntax(data) == nil
 	if withinDepth && json.Unmarshal(data, into, onlyKnownKeys) == nil {
 		return nil, nil
 	}
-	return typosIn(lenientDecoder(data), reflect.TypeOf(into)), Unmarshal(data, into)
+	typos = typosIn(lenientDecoder(data), reflect.TypeOf(into))
+	err := Unmarshal(data, into)
+	if wrong, is := errors.AsType[*Error](err); is && !wrong.Malformed && withinDepth {
+		err = Unmarshal(withoutHabits(data, reflect.TypeOf(into), false), into)
+	}
+	return typos, err
 }
 
 // typosIn reads one value. It checks only the first element of a list or a map, because the same code wrote them all.
@@ -78,6 +86,8 @@ func typosInObject(dec *jsontext.Decoder, f *form) (typos []string) {
 	return append(typos, f.typosAmong(given)...)
 }
 
+const versionBesideLabels = `version was ignored, because it must be a label: send "labels": {"version": "v2"}.`
+
 // form has the keys of a struct.
 type form struct {
 	fields map[string]reflect.Type
@@ -115,6 +125,10 @@ func (f *form) typosAmong(given []string) []string {
 	}
 	known := slices.Sorted(maps.Keys(f.fields))
 	for _, key := range given {
+		if key == model.VersionLabel && f.fields["labels"] != nil {
+			typos = append(typos, versionBesideLabels)
+			continue
+		}
 		if meant := spelling.MeantKey(key, given, known); meant != "" && f.fields[key] == nil {
 			typos = append(typos, spelling.IgnoredKey(key, meant))
 		}

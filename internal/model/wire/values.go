@@ -42,7 +42,7 @@ func Expect(dec *jsontext.Decoder, kind jsontext.Kind, name string) error {
 	_ = dec.SkipValue() // moves the pointer there
 	return &json.SemanticError{
 		JSONPointer: dec.StackPointer(),
-		Err:         fmt.Errorf("must be %s, not %s", name, kindName(got)),
+		Err:         fmt.Errorf("must be %s, not %s%s", name, kindName(got), typeRemedy(dec.StackPointer(), kind, got)),
 	}
 }
 

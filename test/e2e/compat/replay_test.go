@@ -83,6 +83,16 @@ func (r replay) glob(pattern string) []string {
 	return files
 }
 
+// stillWrong pairs each wrong type in the released tests that a worker's message may have now with one that it may not.
+// So those tests keep checking the refusal, and all their other rows.
+var stillWrong = strings.NewReplacer(
+	`{"instance_id":7}`, `{"instance_id":[7]}`,
+	`"subscriptions":"s"}`, `"subscriptions":"s,t"}`,
+	`"labels":{"zone":1}`, `"labels":{"zone":[1]}`,
+	`{"identity":1,`, `{"identity":[1],`,
+	`{"instance_id":1,"subscriptions"`, `{"crash_cause":1,"subscriptions"`,
+)
+
 func TestCompatReleasedTestsOfTheAPIPass(t *testing.T) {
 	t.Parallel()
 	eachReplay(t, "api", func(r replay) {
@@ -96,7 +106,10 @@ func TestCompatReleasedTestsOfTheAPIPass(t *testing.T) {
 		r.write("internal/api/current_test.go", read(r.t, "testdata/replay_harness.go"))
 		var names []string
 		function := regexp.MustCompile(`(?s)\nfunc (Test\w+)\(.*?\n}`)
+		const golden = "internal/api/testdata/problems/wrong-type.json"
+		r.write(golden, changed(r.t, read(r.t, filepath.Join(r.dir, golden)), "/instance_id", "/crash_cause"))
 		for _, file := range r.glob("internal/api/*_test.go") {
+			require.NoError(r.t, os.WriteFile(file, []byte(stillWrong.Replace(read(r.t, file))), 0o600))
 			for _, found := range function.FindAllStringSubmatch(read(r.t, file), -1) {
 				if strings.Contains(found[0], "start(t)") && !slices.Contains(r.exceptions, found[1]) {
 					names = append(names, found[1])

@@ -1,0 +1,44 @@
+package api
+
+import (
+	"net/http"
+	"path"
+	"strings"
+
+	"github.com/labstack/echo/v4"
+)
+
+// meantPath returns the path of a worker's message if an unknown path ends like it, or "". Clients add a slash at the
+// end, and URL joiners drop or repeat /v1.
+func meantPath(unknown string) string {
+	last := strings.TrimSuffix(path.Base(strings.ToLower(unknown)), ".json")
+	switch strings.TrimSuffix(last, "s") {
+	case "heartbeat":
+		return heartbeatPath
+	case "shutdown":
+		return "/v1/shutdowns"
+	}
+	return ""
+}
+
+// noSuchPath answers a request for an unknown path, and names the right one if it can.
+func (a *API) noSuchPath(r *http.Request) answer {
+	out := a.answerTo(echo.ErrNotFound)
+	switch meant := meantPath(r.URL.Path); {
+	case strings.HasPrefix(r.URL.Path, "//"):
+		out.problem.Detail = new("The path begins with two slashes. Remove the slash at the end of the base URL.")
+	case meant != "":
+		out.problem.Detail = new("Send this message to exactly " + a.opts.BasePath + meant + ".")
+	}
+	return out
+}
+
+// missesAPI reports whether a request outside the API's paths was meant for the API. The dashboard would answer it with
+// a page.
+func missesAPI(r *http.Request) bool {
+	if strings.HasPrefix(r.URL.Path, "//") && isAPI(r.URL.Path[1:]) {
+		return true
+	}
+	return r.Method == http.MethodPost && !isAPI(r.URL.Path) && meantPath(r.URL.Path) != "" &&
+		declaredJSON(r.Header) == nil
+}

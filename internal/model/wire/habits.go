@@ -1,0 +1,142 @@
+package wire
+
+import (
+	"bytes"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/go-json-experiment/json/jsontext"
+)
+
+// The stock JSON encoders of some languages write a value in another form than the contract asks for. A worker's
+// message is accepted if that form can only mean one thing:
+//
+//	sent                                     read as            who does that
+//	---------------------------------------  -----------------  -----------------------------------------------
+//	[] for an object                         {}                 PHP
+//	{"0": "a", "2": "b"} or {} for a list    ["a", "b"] or []   PHP after array_filter, Lua
+//	"a" for a list of names                  ["a"]              PowerShell, for a pipeline with one result
+//	a number or boolean as an id or a label  its literal text   any language, for a process id or a commit hash
+//	null as a label                          no label           any language, for a variable that is not set
+//
+// Only a message that is refused as it stands is rewritten, so no accepted message changes its meaning.
+
+// idKeys are the keys whose value is a name. Other strings, such as a timestamp or an intent, have no numeric form.
+const idKeys = "instance_id target_instance_id source_instance_id incarnation identity group subscription"
+
+// withoutHabits rewrites a well-formed value for a Go type. It leaves what it does not know to the decoder's errors.
+func withoutHabits(value jsontext.Value, into reflect.Type, isName bool) jsontext.Value {
+	switch kind := into.Kind(); {
+	case kind == reflect.Pointer:
+		return withoutHabits(value, into.Elem(), isName)
+	case kind == reflect.String && isName && isLiteral(value):
+		return slices.Concat([]byte(`"`), value, []byte(`"`))
+	case kind == reflect.Struct, kind == reflect.Map:
+		return objectWithoutHabits(value, into)
+	case kind == reflect.Slice && into != reflect.TypeFor[jsontext.Value]():
+		return listWithoutHabits(value, into.Elem())
+	}
+	return value
+}
+
+func isLiteral(value jsontext.Value) bool {
+	kind := value.Kind()
+	return kind == '0' || kind == 't' || kind == 'f'
+}
+
+func isEmptyList(value jsontext.Value) bool {
+	return value.Kind() == '[' && len(bytes.TrimSpace(value[1:len(value)-1])) == 0
+}
+
+func objectWithoutHabits(value jsontext.Value, into reflect.Type) jsontext.Value {
+	if isEmptyList(value) {
+		return jsontext.Value("{}")
+	}
+	if value.Kind() != '{' {
+		return value
+	}
+	var rewritten [][]byte
+	for _, m := range membersOf(value) {
+		switch {
+		case into.Kind() == reflect.Struct:
+			m.value = fieldWithoutHabits(m, formOf(into).fields[m.key])
+		case into.Elem().Kind() == reflect.String && m.value.Kind() == 'n':
+			continue
+		default:
+			m.value = withoutHabits(m.value, into.Elem(), true)
+		}
+		rewritten = append(rewritten, slices.Concat(m.quotedKey, []byte(":"), m.value))
+	}
+	return enclose("{", rewritten, "}")
+}
+
+// fieldWithoutHabits takes a nil type for an unknown key.
+func fieldWithoutHabits(m member, into reflect.Type) jsontext.Value {
+	switch {
+	case into == nil:
+		return m.value
+	case m.key == "metadata" && isEmptyList(m.value): // its Go type is raw JSON
+		return jsontext.Value("{}")
+	}
+	return withoutHabits(m.value, into, slices.Contains(strings.Fields(idKeys), m.key))
+}
+
+func listWithoutHabits(value jsontext.Value, element reflect.Type) jsontext.Value {
+	var items []member
+	switch kind := value.Kind(); {
+	case kind == '[', kind == '{':
+		items = membersOf(value)
+	case element.Kind() == reflect.String && isOneName(value):
+		items = []member{{value: value}}
+	default:
+		return value
+	}
+	var rewritten [][]byte
+	for _, item := range items {
+		if value.Kind() == '{' && (!isIndex(item.key) || isLiteral(item.value)) {
+			return value // {"3": true} and {"3": 1} may be sets of names
+		}
+		rewritten = append(rewritten, withoutHabits(item.value, element, true))
+	}
+	return enclose("[", rewritten, "]")
+}
+
+// isOneName is false for a string that may be a shell's list of names, or a variable that was not set.
+func isOneName(value jsontext.Value) bool {
+	return value.Kind() == '0' || value.Kind() == '"' && len(value) > len(`""`) && !bytes.ContainsAny(value, `,; \[`)
+}
+
+func isIndex(key string) bool { return key != "" && strings.Trim(key, "0123456789") == "" }
+
+// member is a part of an object, or without a key, of an array.
+type member struct {
+	key       string
+	quotedKey jsontext.Value
+	value     jsontext.Value
+}
+
+// membersOf splits a well-formed object or array. It keeps repeated keys, which the decoder then refuses.
+func membersOf(value jsontext.Value) (all []member) {
+	dec := lenientDecoder(value)
+	read := func() jsontext.Value {
+		part, _ := dec.ReadValue()
+		return part.Clone()
+	}
+	_ = Elements(dec, func() error {
+		var m member
+		if value.Kind() == '{' {
+			m.quotedKey = read()
+			key, _ := jsontext.AppendUnquote(nil, m.quotedKey)
+			m.key = string(key)
+		}
+		m.value = read()
+		all = append(all, m)
+		return nil
+	})
+	return all
+}
+
+func enclose(opening string, parts [][]byte, closing string) jsontext.Value {
+	return slices.Concat([]byte(opening), bytes.Join(parts, []byte(",")), []byte(closing))
+}
