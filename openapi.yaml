@@ -5117,8 +5117,21 @@ components:
             if in addition nothing works. More may be added.
         reason: {type: string, description: 'Words for people.'}
         since: {type: string, format: date-time, nullable: true, description: 'When the oldest trouble began; null unless a person is needed.'}
-        working: {type: integer, minimum: 0, description: 'The subscriptions that are served and not stalled.'}
-        total: {type: integer, minimum: 0, description: 'The declared and offered subscriptions. Without any, those that peers report.'}
+        working: {type: integer, minimum: 0, description: 'The subscriptions that are running or handing over.'}
+        total: {type: integer, minimum: 0, description: 'The subscriptions that are declared or offered, or that workers have chosen.'}
+        tally: {$ref: '#/components/schemas/Tally'}
+    Tally:
+      type: object
+      description: A group's subscriptions by condition. Each is counted once, so the numbers add up to the total.
+      required: [running, handing_over, without_worker, unserved, stalled, crash_looping, paused]
+      properties:
+        running: {type: integer, minimum: 0, description: 'A healthy worker runs them.'}
+        handing_over: {type: integer, minimum: 0, description: 'Workers have chosen them, and all of those are shutting down.'}
+        without_worker: {type: integer, minimum: 0, description: 'No worker runs them, and their alarm is not raised yet.'}
+        unserved: {type: integer, minimum: 0, description: 'No worker runs them, and their alarm is raised.'}
+        stalled: {type: integer, minimum: 0, description: 'They have a worker, but make no progress.'}
+        crash_looping: {type: integer, minimum: 0, description: 'A worker has chosen them, but their workers keep crashing.'}
+        paused: {type: integer, minimum: 0, description: 'An operator has paused them.'}
     Rollout:
       type: object
       required: [group, verdict, version, versions, longest_gap_seconds, counts]
@@ -5141,6 +5154,7 @@ components:
         steps: {type: integer, description: 'How many subscriptions are steps, apart from the paused ones. Absent for none.'}
         stepped: {type: integer, description: 'How many of them had their last success on the judged version.'}
         waiting_for: {type: string, description: 'If the workers choose their own work: one thing that is lacking, in words for people.'}
+        watched: {type: boolean, description: 'True if the workers choose their own work. A version is then `failing` while a subscription is in a crash loop on it.'}
         counts: {$ref: '#/components/schemas/WorkloadCounts'}
     RolloutVersion:
       type: object
@@ -5740,6 +5754,20 @@ components:
           description: Operators' requests to this peer.
           items: {$ref: '#/components/schemas/Directive'}
         cordon: {$ref: '#/components/schemas/Cordon'}
+        refusals:
+          type: array
+          description: Why its recent heartbeats, or its shutdown notification, were refused. Absent if none was.
+          items: {$ref: '#/components/schemas/RefusedMessage'}
+    RefusedMessage:
+      type: object
+      description: An invalid message of a worker. It is listed until the worker sends a valid one, or for about five minutes after the last.
+      required: [group, instance_id, message, reason, at]
+      properties:
+        group: {type: string, description: 'The group that the message names.'}
+        instance_id: {type: string, description: 'The worker that the message names.'}
+        message: {type: string, description: '`heartbeat` or `shutdown`. More may be added.'}
+        reason: {type: string, description: 'The first wrong field, and what is wrong with it.'}
+        at: {type: string, format: date-time, description: 'When such a message last arrived, to within a minute.'}
     PeerList:
       type: object
       required: [items, next_cursor, total]
@@ -5750,6 +5778,10 @@ components:
           items: {$ref: '#/components/schemas/Peer'}
         next_cursor: {type: string, nullable: true, description: 'Pass it as `cursor` for the next page; null on the last.'}
         total: {type: integer, minimum: 0, description: 'How many records the filters match.'}
+        unlisted_refusals:
+          type: array
+          description: Up to 20 refused messages of workers that have no record, because none of their messages was valid. Only the filter `group` applies. Absent if there is none.
+          items: {$ref: '#/components/schemas/RefusedMessage'}
     OrphanedSubscriptions:
       type: object
       additionalProperties:

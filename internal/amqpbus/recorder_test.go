@@ -58,6 +58,8 @@ func (r *recorder) ReceiveAssignment(_ context.Context, a model.Assignment) erro
 	return err
 }
 
+func (r *recorder) ReceiveRefusal(context.Context, model.Refusal) {}
+
 func (r *recorder) BusUp() {
 	if r.up != nil {
 		r.up <- struct{}{}

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -13,6 +14,7 @@ import (
 	"github.com/labstack/echo/v4"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/wire"
 )
 
@@ -25,6 +27,8 @@ type bodies struct {
 	buffers           sync.Pool
 	// vocabularies are by method and route.
 	vocabularies map[string]*vocabulary
+	// noteRefusal is API.noteRefusal.
+	noteRefusal func(context.Context, model.PeerKey, model.MessageKind, error)
 }
 
 // bodyBuffer is what one request needs to read its body; nothing decoded may point into it.
@@ -72,6 +76,9 @@ func (b *bodies) Bind(into any, c echo.Context) error {
 		typos, err := wire.UnmarshalWithTypos(buf.data, into)
 		addWarnings(c.Response().Header(), typos)
 		c.SetRequest(withTypos(c.Request(), typos))
+		if _, isShutdown := into.(*apigen.ShutdownRequest); isShutdown && err != nil {
+			b.noteRefusal(c.Request().Context(), wire.SenderOf(buf.data), model.MessageShutdown, err)
+		}
 		return err
 	}
 	if err := names.checkObject(c.Response().Header(), "", buf.data); err != nil {

@@ -36,8 +36,8 @@ func TestNoSuchPath_NamesThePathOfAWorkersMessage(t *testing.T) {
 func TestPostShutdown_WarnsOfAWorkerInAnotherGroupThatTheCallerMaySee(t *testing.T) {
 	t.Parallel()
 	g := startGuarded(t)
-	both := bearer(g.token(auth.ScopeWorker, []string{"billing", "default"}, nil))
-	stranger := bearer(g.token(auth.ScopeWorker, []string{"mail"}, nil))
+	both := bearer(g.token(auth.Worker, []string{"billing", "default"}, nil))
+	stranger := bearer(g.token(auth.Worker, []string{"mail"}, nil))
 	g.want(200, "POST", "/v1/heartbeats", `{"group":"billing","instance_id":"w"}`, both...)
 
 	const warning = "w sends its heartbeats to the group billing, but this notification is for the group default."

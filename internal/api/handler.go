@@ -81,6 +81,7 @@ func New(opts Options) *API {
 	a.byInstance = routesByInstance(opts.Calls)
 	a.parameters = parametersOf(doc)
 	a.bodies.vocabularies = vocabulariesOf(doc, opts.Calls)
+	a.bodies.noteRefusal = a.noteRefusal
 	a.router = a.newRouter()
 	return a
 }

@@ -54,6 +54,7 @@ func (a *API) heldHeartbeat(w http.ResponseWriter, r *http.Request, seen string)
 	}
 	var reply coordinator.HeartbeatReply
 	if err := a.service.HeldHeartbeat(r.Context(), a.opts.Term().Done(), &hb, seen, &reply); err != nil {
+		a.noteRefusal(r.Context(), hb.Key(), model.MessageHeartbeat, err)
 		if seen == "" && r.Context().Err() != nil {
 			cluster.OnCallerClose(r, a.service.CloseBeforeReply(&hb, &reply))
 		}
@@ -71,6 +72,7 @@ func (a *API) heartbeat(w http.ResponseWriter, r *http.Request) error {
 	}
 	reply, err := a.service.Heartbeat(r.Context(), hb)
 	if err != nil {
+		a.noteRefusal(r.Context(), hb.Key(), model.MessageHeartbeat, err)
 		return err
 	}
 	return a.sendHeartbeatReply(w, r, &reply)
@@ -85,6 +87,7 @@ func (a *API) readHeartbeat(w http.ResponseWriter, r *http.Request, operation st
 	err := wire.DecodeHeartbeat(buf.data, hb)
 	addWarnings(w.Header(), hb.Typos)
 	if err != nil {
+		a.noteRefusal(r.Context(), hb.Key(), model.MessageHeartbeat, err)
 		return err
 	}
 	return a.mayBeat(r, operation, hb)
@@ -132,6 +135,7 @@ func (a *API) heartbeatBatch(w http.ResponseWriter, r *http.Request) error {
 		case errors.Is(err, model.ErrNotLeading): // the next leader takes all of them
 			return err
 		}
+		a.noteRefusal(r.Context(), items[i].hb.Key(), model.MessageHeartbeat, err)
 		reply.Rejected = append(reply.Rejected, apigen.RejectedHeartbeat{
 			Index: i, Problem: a.answerTo(inBatch(i, err)).problem,
 		})

@@ -360,7 +360,7 @@ func TestHeartbeatBatch_AHeartbeatOfAWrongTypeIsRefusedAlone(t *testing.T) {
 	h := startWith(t, setup{})
 	var reply apigen.HeartbeatBatchReply
 	h.want(200, "POST", "/v1/heartbeats/batch",
-		`{"heartbeats":[{"instance_id":"a"},{"instance_id":3,"labels":[]},{"instance_id":"b"},"c"]}`).decode(t, &reply)
+		`{"heartbeats":[{"instance_id":"a"},{"instance_id":[3],"labels":[3]},{"instance_id":"b"},"c"]}`).decode(t, &reply)
 	assert.Equal(t, 2, reply.Accepted)
 	require.Len(t, reply.Rejected, 2)
 	assert.Equal(t, 1, reply.Rejected[0].Index)

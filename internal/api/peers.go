@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
+	"github.com/coordsvc/coordsvc/internal/auth"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/wire"
 	"github.com/coordsvc/coordsvc/internal/query"
@@ -26,9 +27,13 @@ func (h *handlers) ListPeers(
 		Labels:       labels, Overdue: wire.Value(p.Overdue), Stuck: wire.Value(p.Stuck),
 		Flapping: wire.Value(p.Flapping),
 	})
-	return apigen.ListPeers200JSONResponse{
+	out := apigen.ListPeers200JSONResponse{
 		Items: each(list.Items, peer), NextCursor: orNull(list.NextCursor), Total: list.Total,
-	}, err
+	}
+	if unlisted := h.reader.UnlistedRefusals(auth.TeamOf(ctx), wire.Value(p.Group)); len(unlisted) > 0 {
+		out.UnlistedRefusals = new(each(unlisted, refusedMessage))
+	}
+	return out, err
 }
 
 // labelFilter reads key=value pairs.
@@ -117,6 +122,9 @@ func peer(p query.Peer) apigen.Peer {
 		}
 	}
 	out.Cordon = cordon(p.Cordon)
+	if p.Refusals != nil {
+		out.Refusals = new(each(p.Refusals, refusedMessage))
+	}
 	if p.Shutdown != nil {
 		n := notification(p.Shutdown)
 		out.Shutdown = &n

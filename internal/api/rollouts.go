@@ -18,6 +18,9 @@ func (h *handlers) GetRollout(
 		Versions: each(report.Versions, rolloutVersion), Counts: workloadCounts(report.Counts),
 		WaitingFor: orNull(report.WaitingFor),
 	}
+	if report.Watched {
+		out.Watched = new(true)
+	}
 	if report.Steps > 0 {
 		out.Steps = &report.Steps
 		out.Stepped = &report.Stepped

@@ -16,6 +16,7 @@ func (h *handlers) PostShutdown(
 ) (apigen.PostShutdownResponseObject, error) {
 	n, err := shutdownMessage(r.Body)
 	if err != nil {
+		h.noteRefusal(ctx, n.Key(), model.MessageShutdown, err)
 		return nil, err
 	}
 	n.ReceivedAt = cluster.ReceivedAt(ctx)
@@ -23,6 +24,7 @@ func (h *handlers) PostShutdown(
 	n.Team = auth.TeamOf(ctx)
 	reply, err := h.service.HandleShutdown(ctx, n)
 	if err != nil {
+		h.noteRefusal(ctx, n.Key(), model.MessageShutdown, err)
 		return nil, err
 	}
 	out := apigen.PostShutdown202JSONResponse{

@@ -8,6 +8,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/wire"
 	"github.com/coordsvc/coordsvc/internal/query"
+	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 func (h *handlers) GetSummary(
@@ -64,8 +65,14 @@ func groupSummary(g query.GroupSummary) apigen.GroupSummary {
 }
 
 func groupHealth(g *health.Group) *apigen.GroupHealth {
+	t := &g.Tally
 	return &apigen.GroupHealth{
 		State: g.Level.String(), Reason: g.Reason, Since: timeOrNull(g.Since), Working: g.Working, Total: g.Total,
+		Tally: &apigen.Tally{
+			Running: t[state.RowRunning], HandingOver: t[state.RowHandingOver], WithoutWorker: t[state.RowWithoutWorker],
+			Unserved: t[state.RowUnserved], Stalled: t[state.RowStalled], CrashLooping: t[state.RowCrashLoop],
+			Paused: t[state.RowPaused],
+		},
 	}
 }
 

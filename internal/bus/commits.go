@@ -37,6 +37,7 @@ func (c *Commits) Take(ctx context.Context, m *Message, done func(refusal error)
 	}
 	in, err := c.core.read(m)
 	if err != nil {
+		c.core.noteRefusal(ctx, c.receiver, m, err)
 		done(err)
 		return
 	}

@@ -31,6 +31,8 @@ type Receiver interface {
 	ReceiveShutdown(ctx context.Context, n model.Shutdown) error
 	// ReceiveAssignment receives an assignment that a worker published on the reserved topic.
 	ReceiveAssignment(ctx context.Context, a model.Assignment) error
+	// ReceiveRefusal learns why a heartbeat or a shutdown notification was refused. It must not wait.
+	ReceiveRefusal(ctx context.Context, r model.Refusal)
 	// BusUp and BusDown report that consuming (re)started or stopped.
 	BusUp()
 	BusDown(reason error)

@@ -2,6 +2,7 @@ package bus
 
 import (
 	"context"
+	"errors"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -41,6 +42,14 @@ type receiver struct {
 
 	heartbeat func(context.Context, model.Heartbeat) error
 	shutdown  func(model.Shutdown) error
+	// refusals may be nil.
+	refusals chan model.Refusal
+}
+
+func (r receiver) ReceiveRefusal(_ context.Context, refusal model.Refusal) {
+	if r.refusals != nil {
+		r.refusals <- refusal
+	}
 }
 
 func (r receiver) ReceiveHeartbeat(ctx context.Context, hb model.Heartbeat) error {
@@ -59,6 +68,32 @@ func commit(t *testing.T, c *Core, r Receiver, m *Message) error {
 	outcome := make(chan error, 1)
 	c.NewCommits(r).Take(t.Context(), m, func(refusal error) { outcome <- refusal })
 	return <-outcome
+}
+
+func TestNoteRefusal_NamesTheWorkerOfAnInvalidMessageIfItsSenderIsAdmitted(t *testing.T) {
+	c, _ := newTestCore(t)
+	c.options.Admit = func(sender, _, _ string) error {
+		if sender != "worker" {
+			return errors.New("a stranger")
+		}
+		return nil
+	}
+	r := receiver{refusals: make(chan model.Refusal, 4)}
+	live := c.NewLive(r, &Outages{})
+	for _, sender := range []string{"stranger", "worker"} {
+		for _, topic := range []string{model.TopicHeartbeat, model.TopicShutdown} {
+			m := &Message{Topic: topic, Sender: sender, Body: []byte("\ufeff" + `{"instance_id":7,"subscriptions":"a,b"}`)}
+			m.Open()
+			live.Take(t.Context(), m, func(error) {})
+		}
+	}
+	require.Len(t, r.refusals, 2)
+	for _, message := range []model.MessageKind{model.MessageHeartbeat, model.MessageShutdown} {
+		got := <-r.refusals
+		assert.Contains(t, got.Reason, "/subscriptions must be an array")
+		got.Reason = ""
+		assert.Equal(t, model.Refusal{Group: model.DefaultGroup, InstanceID: "7", Message: message}, got)
+	}
 }
 
 func TestCommits_AHeldNotificationHoldsUpOnlyItsOwnPeer(t *testing.T) {

@@ -55,6 +55,7 @@ func (l *Live) Take(ctx context.Context, m *Message, refuse func(reason error)) 
 	}
 	in, err := l.core.read(m)
 	if err != nil {
+		l.core.noteRefusal(ctx, l.receiver, m, err)
 		refuse(err)
 		return
 	}

@@ -1,12 +1,14 @@
 package bus
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"runtime/debug"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/model/wire"
 )
 
 var (
@@ -106,15 +108,36 @@ func (c *Core) read(m *Message) (incoming, error) {
 	if len(m.Body) > MaxBody {
 		return incoming{}, fmt.Errorf("%w: it has %d bytes, at most %d are read", errTooLarge, len(m.Body), MaxBody)
 	}
-	group, bound := c.groups[m.Source]
-	if !bound || m.Headers[HeaderReplica] != "" { // a replica names every group but the default one
-		group = model.DefaultGroup
-	}
-	in, err := decode(m.Topic, m.Body, group)
+	in, err := decode(m.Topic, m.Body, c.groupOf(m))
 	if err == nil && c.options.Admit != nil {
 		err = c.admit(m, in)
 	}
 	return in, err
+}
+
+// groupOf returns the group of a message that names none.
+func (c *Core) groupOf(m *Message) string {
+	group, bound := c.groups[m.Source]
+	if !bound || m.Headers[HeaderReplica] != "" { // a replica names every group but the default one
+		return model.DefaultGroup
+	}
+	return group
+}
+
+// noteRefusal tells the receiver of an invalid message, if its sender may speak for the worker that it names.
+func (c *Core) noteRefusal(ctx context.Context, r Receiver, m *Message, err error) {
+	kinds := map[string]model.MessageKind{
+		model.TopicHeartbeat: model.MessageHeartbeat, model.TopicShutdown: model.MessageShutdown,
+	}
+	if !errors.Is(err, model.ErrInvalid) || kinds[m.Topic] == "" {
+		return
+	}
+	sender := wire.SenderOf(m.Body)
+	sender.Group = cmp.Or(sender.Group, c.groupOf(m))
+	refusal, invalid := model.RefusalOf(sender, kinds[m.Topic], err)
+	if invalid && (c.options.Admit == nil || c.options.Admit(m.Sender, sender.Group, sender.InstanceID) == nil) {
+		r.ReceiveRefusal(ctx, refusal)
+	}
 }
 
 // admit skips assignments, because the service only logs them.
@@ -140,6 +163,9 @@ func (c *Core) hand(ctx context.Context, r Receiver, m *Message, in incoming) (e
 			err = fmt.Errorf("%w: %v\n%s", errPanicked, p, debug.Stack())
 		}
 		setError(span, err)
+		if err != nil {
+			c.noteRefusal(ctx, r, m, err)
+		}
 	}()
 	switch {
 	case in.heartbeat != nil:

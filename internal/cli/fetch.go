@@ -11,6 +11,8 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+
+	"github.com/coordsvc/coordsvc/client/rest"
 )
 
 // decoded is an answer with its text. -o json prints the text, so that the fields of a newer service are kept.
@@ -47,6 +49,8 @@ type page[T any] struct {
 	NextCursor *string      `json:"next_cursor"`
 	// Head is set only for events.
 	Head string `json:"head"`
+	// UnlistedRefusals is set only for peers. Each page repeats it.
+	UnlistedRefusals []rest.RefusedMessage `json:"unlisted_refusals"`
 }
 
 // getAll reads all pages of a list.
@@ -60,6 +64,7 @@ func getAll[T any](ctx context.Context, client *clientFlags, path string, query 
 		}
 		all = append(all, got.Items...)
 		if got.NextCursor == nil {
+			client.streams.warnOfUnlisted(got.UnlistedRefusals)
 			return all, nil
 		}
 		query.Set("cursor", *got.NextCursor)

@@ -13,6 +13,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/cli/parse"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/ranges"
+	"github.com/coordsvc/coordsvc/internal/model/wire"
 )
 
 func peersCommand(s *streams) *cobra.Command {
@@ -56,6 +57,14 @@ func peersCommand(s *streams) *cobra.Command {
 	return cmd
 }
 
+// warnOfUnlisted names the workers that a list lacks because all their messages were refused.
+func (s *streams) warnOfUnlisted(refusals []rest.RefusedMessage) {
+	for _, r := range refusals {
+		s.warnf("%q of the group %q is not listed, because its %s was refused: %s", r.InstanceID, r.Group, r.Message,
+			printable(r.Reason))
+	}
+}
+
 func peerNote(p *rest.Peer) string {
 	var notes []string
 	for note, applies := range map[string]bool{
@@ -69,6 +78,9 @@ func peerNote(p *rest.Peer) string {
 	slices.Sort(notes)
 	if left := p.TimeRemainingSeconds; left != nil && *left > 0 {
 		notes = append(notes, time.Duration(*left*float64(time.Second)).Round(time.Second).String()+" left")
+	}
+	for _, r := range wire.Value(p.Refusals) {
+		notes = append(notes, r.Message+" refused: "+r.Reason)
 	}
 	return strings.Join(notes, ", ")
 }

@@ -153,7 +153,9 @@ func groupTable(all []rest.GroupSummary) table {
 		c := cmp.Or(g.Subscriptions, &rest.WorkloadCounts{})
 		h := cmp.Or(g.Health, &rest.GroupHealth{Working: c.Served}) // an older service sends none
 		work := []any{"", "", "", ""}
-		if c.Declared > 0 {
+		if t := h.Tally; t != nil && h.Total > 0 {
+			work = []any{h.Working, t.WithoutWorker + t.Unserved, t.Unserved, t.Paused}
+		} else if c.Declared > 0 { // an older service sends no tally
 			work = []any{h.Working, c.Missing, c.Unserved, c.Paused}
 		}
 		canLose := ""

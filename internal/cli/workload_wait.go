@@ -24,7 +24,7 @@ func workloadWaitCommand(s *streams) *cobra.Command {
 		Args:  cobra.ExactArgs(1),
 		Long: `Wait until only workers with the label version=V have or can get work, and no work moves or is orphaned.
 The exit code is 0 then, 6 as soon as placed work is failing on that version, and 5 when --wait-timeout runs out.
-If the workers choose their own work, a bad version ends with 5.
+If the workers choose their own work, a version that keeps crashing ends with 5, or with --fail-fast at once with 6.
 Without --wait-timeout, --timeout limits the wait. With -o json, the command prints the last verdict.`,
 		Example: `  coordsvc workload wait orders --version "$TAG" --wait-timeout 15m`,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -50,6 +50,8 @@ Without --wait-timeout, --timeout limits the wait. With -o json, the command pri
 		},
 	}
 	cmd.Flags().StringVar(&w.version, "version", "", "the label version of the new workers (required)")
+	cmd.Flags().BoolVar(&w.failFast, "fail-fast", false,
+		"exit with 6 as soon as workers that choose their own work are in a crash loop on that version")
 	parse.LengthVar(cmd.Flags(), &limit, "wait-timeout", 10*time.Minute, "longest time to wait")
 	w.client.registerInGroup(cmd)
 	return cmd
@@ -59,6 +61,7 @@ Without --wait-timeout, --timeout limits the wait. With -o json, the command pri
 type rolloutWait struct {
 	client         *clientFlags
 	group, version string
+	failFast       bool
 	last           decoded[rest.Rollout]
 }
 
@@ -104,9 +107,22 @@ func (w *rolloutWait) look(ctx context.Context) error {
 		}
 		return nil
 	case "failing":
+		if isTrue(r.Watched) {
+			return w.crashLoop(judged)
+		}
 		return &exitError{exitRolloutFails, fmt.Errorf("%s is failing%s", w.version, w.causes(ctx, judged.Failing))}
 	}
 	return w.progress(r, judged)
+}
+
+// crashLoop ends the wait only with --fail-fast, because released scripts expect such a wait to run out.
+func (w *rolloutWait) crashLoop(judged *rest.RolloutVersion) error {
+	names := printable(strings.Join(judged.Failing[:min(len(judged.Failing), 5)], ", "))
+	err := fmt.Errorf("%s is failing, because the workers of %s keep crashing", w.version, names)
+	if w.failFast {
+		return &exitError{exitRolloutFails, err}
+	}
+	return pending("%v; --fail-fast would not wait for that to end", err)
 }
 
 func (w *rolloutWait) progress(r *rest.Rollout, judged *rest.RolloutVersion) error {

@@ -31,6 +31,18 @@ func TestWorkloadWait_ExitsWithTheVerdict(t *testing.T) {
 	}
 }
 
+func TestWorkloadWait_EndsAtAWatchedCrashLoopOnlyWithFailFast(t *testing.T) {
+	const rollout = `{"verdict": "failing", "watched": true, "versions": [{"version": "v2", "failing": ["s-1"]}]}`
+	for flag, want := range map[string]int{"--wait-timeout=200ms": 5, "--fail-fast": 6} {
+		service := newFakeService(t, answer{status: http.StatusOK, body: rollout})
+		code, _, errOut := execute(t, nil, "workload", "wait", "g", "--version", "v2", flag, "--server", service.URL)
+		assert.Equal(t, want, code, flag)
+		if want == 6 {
+			assert.Contains(t, errOut, "v2 is failing, because the workers of s-1 keep crashing")
+		}
+	}
+}
+
 func TestHintAtOldUses_SaysWhatToWrite(t *testing.T) {
 	var said strings.Builder
 	w := rolloutWait{client: &clientFlags{streams: &streams{err: &said}}}

@@ -84,6 +84,7 @@ func (c *Coordinator) announce(ctx context.Context, n *model.Shutdown) (reply Sh
 		}
 		alive, clock := c.monitor.Presence.SenderClock(name, c.rules.Timeout(n.Group))
 		outcome, refused := c.rules.Peers().ApplyShutdown(d, &notice, alive, clock)
+		peers.EndRefusal(d, n.Key(), model.MessageShutdown)
 		return result{outcome, d.Peers.Get(name)}, refused
 	})
 	if err != nil {

@@ -1,6 +1,7 @@
 package health
 
 import (
+	"cmp"
 	"strings"
 	"time"
 
@@ -42,16 +43,18 @@ type Group struct {
 	Reason string
 	// Since is when the oldest Trouble began, or zero.
 	Since time.Time
-	// Working counts the subscriptions that are served and not stalled. Total counts all, even the paused ones.
+	// Working and Total are those of Tally.
 	Working, Total int
+	Tally          state.Tally
 	Troubles       []Trouble
 	Late           LateSteps
 }
 
 // OfGroup returns a group's health.
 func OfGroup(s *state.State, now time.Time, group string) Group {
-	g := Group{Troubles: troublesOf(s, now, group), Late: lateStepsOf(s, now, group)}
-	g.Working, g.Total = countWork(s, group)
+	g := Group{Troubles: troublesOf(s, now, group), Late: lateStepsOf(s, now, group), Tally: s.Tally(group)}
+	g.Working = g.Tally.Working()
+	g.Total = g.Tally.Total()
 	if len(g.Troubles) > 0 {
 		g.judgeTroubles()
 		return g
@@ -64,7 +67,7 @@ func OfGroup(s *state.State, now time.Time, group string) Group {
 	g.Reason = strings.Join(changes, "; ")
 	if g.Reason == "" {
 		g.Level = Fine
-		g.Reason = calmOf(&g, s.Placements.CountIn(group, state.Paused))
+		g.Reason = calmOf(&g, g.Tally[state.RowPaused])
 	}
 	return g
 }
@@ -83,25 +86,11 @@ func (g *Group) judgeTroubles() {
 	g.Reason = strings.Join(reasons, "; ")
 }
 
-// countWork counts the declared and offered subscriptions. In a group without any, it counts those that peers
-// have chosen.
-func countWork(s *state.State, group string) (working, total int) {
-	total = s.Placements.CountIn(group, "")
-	working = s.Placements.CountIn(group, state.Served)
-	if total == 0 && s.UsesClaims(group) {
-		total = max(s.Peers.Subscriptions(group).Len-s.UnattendedOrphans(group).Len, 0)
-		working = total - stoppedOrphans(s, group).Len
-	}
-	for stall := range s.Stalls.AllLingering(group) {
-		if x := s.Placements.Get(state.Name(group, stall.Subscription)); x != nil && x.Condition() != state.Served {
-			working++ // it is between two runs, so it was not counted as served
-		}
-	}
-	return max(working-s.Stalls.CountIn(group)-s.PeerAlarms.InCrashLoops(group), 0), total
-}
-
 // changesOf returns the phrases for what goes on in a group without a Trouble.
 func changesOf(s *state.State, now time.Time, group string) (changes []string) {
+	if n := s.Unheard(group); n > 0 {
+		changes = append(changes, count(n, "worker")+" not heard, because the bus is unavailable")
+	}
 	if r := s.Rollouts.Current(group); s.Placements.AnyMarks(r, failures.Pausing) {
 		changes = append(changes, "runs fail on "+versionOf(r)+", so its rollout is paused")
 	} else if r != nil {
@@ -119,7 +108,8 @@ func changesOf(s *state.State, now time.Time, group string) (changes []string) {
 		}
 		return append(changes, count(missing.Len, "subscription")+" moving")
 	}
-	if n := stoppedOrphans(s, group).Len; n > 0 {
+	// A placed worker's orphan has no row if the store has lost its member.
+	if n := cmp.Or(s.UndeclaredTally(group).Missing(), stoppedOrphans(s, group).Len); n > 0 {
 		changes = append(changes, count(n, "subscription")+" waiting for a new owner")
 	}
 	if n := s.Placements.InTransition(group); n > 0 {

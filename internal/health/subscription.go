@@ -120,12 +120,8 @@ func ofRun(s *state.State, k model.SubscriptionKey, owner string) (_ Status, fou
 	if stall := stallOf(s, k, owner); stall != nil {
 		return Status{State: Stalled, Since: stall.Since, Cause: causeOfStall(s, stall), NeedsPerson: true}, true
 	}
-	if s.PeerAlarms.InCrashLoops(k.Group) > 0 {
-		for _, p := range s.Peers.Runners(k.Group, k.Subscription, 1) {
-			if a := s.PeerAlarms.Of(k.Group, p.ID, model.EventSubscriptionOrphaned); a.Names(k.Subscription) {
-				return Status{State: Failing, Since: a.Since, Cause: crashes, NeedsPerson: true}, true
-			}
-		}
+	if streak := s.Crashes.Of(k.Group, k.Subscription); streak.Loops() {
+		return Status{State: Failing, Since: streak.Since, Cause: crashes, NeedsPerson: true}, true
 	}
 	if s.Conflicts.Len() > 0 {
 		if c := s.Conflicts.Get(state.Name(k.Group, k.Subscription)); c != nil && c.Announced {
@@ -163,8 +159,7 @@ func ofOrphan(s *state.State, k model.SubscriptionKey) (_ Status, found bool) {
 		return Status{State: Stopping, Since: o.OpenedAt, Cause: drains, StopsLate: p.Overdue}, true
 	default:
 		return Status{
-			State: Waiting, Since: o.StoppedAt(), Cause: notTakenOver,
-			NeedsPerson: s.PeerAlarms.Of(k.Group, p.ID, model.EventSubscriptionOrphaned).Names(k.Subscription),
+			State: Waiting, Since: o.StoppedAt(), Cause: notTakenOver, NeedsPerson: s.PeerAlarms.IsOrphaned(k.Group, k.Subscription),
 		}, true
 	}
 }

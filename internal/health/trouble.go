@@ -36,10 +36,21 @@ func troublesOf(s *state.State, now time.Time, group string) (all []Trouble) {
 		unserved, orphaned, failingRollout, stalled, conflicting, rewound, unsaved, stuck, overdue,
 	} {
 		if t := find(s, now, group); t.Count > 0 {
+			t.addRefusal(s, group)
 			all = append(all, t)
 		}
 	}
 	return all
+}
+
+// addRefusal names refused heartbeats in the cause of missing work, because their worker may be running that work.
+func (t *Trouble) addRefusal(s *state.State, group string) {
+	if t.Event != model.EventSubscriptionUnserved && t.Event != model.EventSubscriptionOrphaned {
+		return
+	}
+	if r := s.Refusals.NewestIn(group, model.MessageHeartbeat); r != nil {
+		t.Cause += "; " + r.String()
+	}
 }
 
 func unserved(s *state.State, now time.Time, group string) Trouble {
@@ -59,9 +70,7 @@ func orphaned(s *state.State, _ time.Time, group string) Trouble {
 	if t.Count > 0 && !s.UsesClaims(group) {
 		t.Cause = "the store has lost these members; add them again"
 	}
-	if n := s.PeerAlarms.InCrashLoops(group); n > 0 {
-		t.Cause = partly(crashes, n, t.Count)
-	}
+	t.addCrashLoops(s, group)
 	return t
 }
 

@@ -36,7 +36,9 @@ func (m *Monitor) Reconcile(d *state.Draft) {
 	m.announceTerm(d)
 	m.reportRollback(d)
 	notify.NoteFill(d, m.storeFill())
+	peers.NoteBus(d, m.IsBusDown())
 	d.QuietUntil = m.GraceUntil(d.Now)
+	d.Heard = m.Presence.LastSeen
 	m.scales.weigh(d)
 	unrecorded := takeover.MarkDelivered(d, m.delivered.take())
 	m.delivered.add(unrecorded...)

@@ -3,6 +3,7 @@ package monitor
 import (
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -60,6 +61,18 @@ func (m *Monitor) NoteTypos(k model.PeerKey, typos []string) {
 	}
 	if m.Peer(name) != nil { // a job's last message removes its record
 		m.typos.byPeer[name] = seen
+	}
+}
+
+// LogRefusal logs why a worker's message was refused, once for the group and the reason.
+func (m *Monitor) LogRefusal(r *model.Refusal) {
+	m.typos.mu.Lock()
+	defer m.typos.mu.Unlock()
+	// A reason may quote a value or an offset that differs in each message, so only its field tells reasons apart.
+	field, _, _ := strings.Cut(r.Reason, " ")
+	if m.typos.isNew(state.Name(r.Group, string(r.Message), field), m.opts.Now()) {
+		m.opts.Logger.Warn("worker's message refused", "group", r.Group, "instance_id", r.InstanceID,
+			"message", r.Message, "reason", r.Reason)
 	}
 }
 

@@ -37,7 +37,9 @@ func (rd *Reader) Explain(k model.SubscriptionKey) (Explanation, error) {
 		return Explanation{}, err
 	}
 	if choosesNoOwner(v, k) {
-		return explainWatched(v, rd.now(), k), nil
+		e := explainWatched(v, rd.now(), k)
+		e.Summary += explainUnheard(v, k.Group)
+		return e, nil
 	}
 	d := rd.scratch(v)
 	d.QuietUntil = rd.monitor.GraceUntil(d.Now)
@@ -48,7 +50,7 @@ func (rd *Reader) Explain(k model.SubscriptionKey) (Explanation, error) {
 	} else {
 		e, err = rd.rules.Placement().Explain(d, k)
 	}
-	out := Explanation{Summary: e.Summary, WorkerCount: len(e.Workers), Next: e.Next}
+	out := Explanation{Summary: e.Summary + explainUnheard(v, k.Group), WorkerCount: len(e.Workers), Next: e.Next}
 	for _, s := range e.Workers[:min(len(e.Workers), maxCandidates)] {
 		out.Workers = append(out.Workers, Candidate{
 			ID: s.Worker.ID, Version: s.Worker.Version(), Subscriptions: v.Placements.Count(k.Group, s.Worker.ID),

@@ -87,12 +87,13 @@ func (rd *Reader) progress() (*state.State, progress) {
 
 // changed returns the scopes that differ between two snapshots of progress.
 func changed(v *state.State, known, now *progress) (scopes []string) {
-	alarms := max(v.Stalls.Changed(), v.PeerAlarms.Changed(), v.CheckpointAlarms.Changed())
+	alarms := max(v.Stalls.Changed(), v.PeerAlarms.Changed(), v.CheckpointAlarms.Changed(), v.BusOutages.Changed(),
+		v.Crashes.Changed())
 	for _, s := range []struct {
 		name    string
 		changed bool
 	}{
-		{"peers", now.heartbeats != known.heartbeats || v.Peers.Changed() > known.entry},
+		{"peers", now.heartbeats != known.heartbeats || max(v.Peers.Changed(), v.Refusals.Changed()) > known.entry},
 		{"workloads", max(v.Placements.Changed(), alarms) > known.entry},
 		{"orphans", v.Peers.Changed() > known.entry || v.Past.Changed() > known.entry},
 		{"claims", v.Claims.Changed() > known.entry},

@@ -92,6 +92,8 @@ type Peer struct {
 	Assigned int
 	// Typos has the warnings about mistyped keys in its recent heartbeats, and in its shutdown notification.
 	Typos []string
+	// Refusals say why its recent heartbeats, or its shutdown notification, were refused.
+	Refusals []*state.Refusal
 }
 
 // Cordon is a worker's cordon. Remaining counts the subscriptions that the worker still owns.
@@ -161,6 +163,7 @@ func (rd *Reader) describePeer(v *state.State, r *state.Peer) Peer {
 	}
 	p.CrashDetection = rd.monitor.DetectionOf(v, r, seen.Connected)
 	p.Typos = rd.monitor.Typos(r.Name(), recent)
+	p.Refusals = refusalsOf(v, r.Key())
 	return p
 }
 

@@ -171,11 +171,11 @@ func (rd *Reader) groupSummary(v *state.State, group string) GroupSummary {
 		OpenClaims: v.Claims.ActiveIn(group), Conflicts: v.Conflicts.CountIn(group),
 		EndUncertain:     v.Peers.EndUncertain(group),
 		HeartbeatTimeout: rd.rules.Timeout(group), Shared: rd.rules.Shared(group),
-		Subscriptions: countsOf(v, group), Stalled: v.Stalls.CountIn(group), CanLose: canLose(v, group),
+		Subscriptions: countsOf(v.DeclaredTally(group)), Stalled: v.Stalls.CountIn(group), CanLose: canLose(v, group),
 		PlacesUsed: v.Placements.Owned(group), PlacesOffered: v.Peers.Places(group),
 	}
 	g.BadRuns, g.Steps = rd.monitor.Results(group)
-	g.InCrashLoops = v.PeerAlarms.InCrashLoops(group)
+	g.InCrashLoops = v.Crashes.Loops(group).Len
 	g.UsesClaims = v.UsesClaims(group)
 	if group != "" {
 		g.Health = health.OfGroup(v, rd.now(), group)

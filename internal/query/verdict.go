@@ -32,6 +32,8 @@ type RolloutReport struct {
 	Steps, Stepped int
 	// WaitingFor names one thing that keeps a watched group from being complete, apart from other versions, or is "".
 	WaitingFor string
+	// Watched is true if the workers choose their own work.
+	Watched bool
 }
 
 // JudgeRollout returns the verdict on a version of a group, or on its newest if the version is "". The cost grows with
@@ -92,9 +94,10 @@ func badRunsByVersion(v *state.State, group string, since time.Time) map[string]
 func (rd *Reader) judge(v *state.State, group, version string, now time.Time) RolloutReport {
 	report := RolloutReport{
 		Verdict: VerdictProgressing, Versions: versionReports(v, group, version, now, judgedPeers(v, group)),
-		Counts: countsOfAny(v, now, group),
+		Counts: countsOf(v.Tally(group)),
 	}
 	watched := isWatched(v, group)
+	report.Watched = watched
 	if watched {
 		report.LongestGap = longestOrphanGap(v, group, report.began(now), now)
 		report.WaitingFor = rd.unsettled(v, group, now, report.Counts)

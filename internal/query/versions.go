@@ -101,6 +101,9 @@ func versionReports(v *state.State, group, judged string, now time.Time, peers c
 		r.Began = cmp.Or(r.Began, current.BeganAt)
 		r.Failing = v.Placements.FailingIn(current)
 	}
+	if watched {
+		addCrashLoops(v, group, byName)
+	}
 	var lastStart time.Time
 	for _, r := range byName {
 		lastStart = model.Later(lastStart, r.LastStart)
@@ -126,6 +129,15 @@ func versionReports(v *state.State, group, judged string, now time.Time, peers c
 		}
 	}
 	return reports
+}
+
+// addCrashLoops makes each version failing on which a subscription in a crash loop has crashed last.
+func addCrashLoops(v *state.State, group string, byName map[string]*VersionReport) {
+	for _, streak := range v.Crashes.Loops(group).First(sampled) {
+		if r := byName[streak.Last.Version]; r != nil && len(r.Failing) < maxNamed {
+			r.Failing = append(r.Failing, streak.Subscription)
+		}
+	}
 }
 
 func tallyVersions(v *state.State, peers census, watched bool, now time.Time) map[string]*VersionReport {

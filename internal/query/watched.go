@@ -11,7 +11,7 @@ import (
 )
 
 // The service only watches the work that peers choose themselves. Unless a workload declares such a subscription, it
-// has no record of its own. The reads here derive one from the peers and their orphans.
+// has a row, but no record of its own.
 
 // isWatched reports whether the service chooses no owner in a group.
 func isWatched(v *state.State, group string) bool {
@@ -32,8 +32,7 @@ func healthyIn(v *state.State, group string) state.List[*state.Peer] {
 
 // isUndeclared reports whether a subscription without a record runs, or needs an owner.
 func isUndeclared(v *state.State, k model.SubscriptionKey) bool {
-	return v.UsesClaims(k.Group) && v.Placements.Get(state.Name(k.Group, k.Subscription)) == nil &&
-		(v.Peers.Served(k.Group, k.Subscription, "") || v.Peers.Dropped(k.Group, k.Subscription) || leftBy(v, k) != nil)
+	return v.Placements.Get(state.Name(k.Group, k.Subscription)) == nil && v.Row(k.Group, k.Subscription) != state.NoRow
 }
 
 // leftBy returns the peer that has an unresolved orphan of a subscription, or nil.
@@ -43,30 +42,6 @@ func leftBy(v *state.State, k model.SubscriptionKey) *state.Peer {
 		return p
 	}
 	return nil
-}
-
-// countsOfAny is countsOf. In a group that neither declares nor offers anything, it counts what the peers have chosen.
-func countsOfAny(v *state.State, now time.Time, group string) Counts {
-	c := countsOf(v, group)
-	if c.Declared > 0 {
-		return c
-	}
-	for _, k := range v.Peers.Subscriptions(group).From("") {
-		if !isUndeclared(v, k) {
-			continue
-		}
-		c.Declared++
-		switch status := health.Of(v, now, k); {
-		case status.State != health.Waiting:
-			c.Served++
-		case status.NeedsPerson:
-			c.Missing++
-			c.Unserved++
-		default:
-			c.Missing++
-		}
-	}
-	return c
 }
 
 // checkGroup returns ErrNotFound unless a group has a peer, a subscription or a workload.
@@ -84,7 +59,7 @@ func (rd *Reader) AnyWorkload(group string) (Workload, error) {
 		return Workload{}, err
 	}
 	w := rd.DescribeWorkload(v, group)
-	w.Counts = countsOfAny(v, rd.now(), group)
+	w.Counts = countsOf(w.Health.Tally)
 	return w, nil
 }
 
@@ -109,21 +84,12 @@ func (rd *Reader) AnyPlacements(group string, p model.Page) (model.List[Placemen
 	if err := checkGroup(v, group); err != nil {
 		return model.List[Placement]{}, err
 	}
-	type entry struct {
-		key       model.SubscriptionKey
-		hasRecord bool
-	}
-	recorded := mapped(v.Placements.Select(group), func(x *state.Placement) entry {
-		return entry{key: model.SubscriptionKey{Group: group, Subscription: x.Subscription}, hasRecord: true}
+	declared := mapped(v.Placements.Select(group), func(x *state.Placement) model.SubscriptionKey {
+		return model.SubscriptionKey{Group: group, Subscription: x.Subscription}
 	})
-	list := listing[entry, Placement]{
-		kind: "g", of: recorded.Ranked("0"), bounded: true,
-		show: func(e entry) Placement { return rd.describeAny(v, rd.now(), e.key) },
-	}
-	if v.UsesClaims(group) {
-		reported := mapped(v.Peers.Subscriptions(group), func(k model.SubscriptionKey) entry { return entry{key: k} })
-		list.of = state.Union(list.of, reported.Ranked("1"))
-		list.matches = func(e entry) bool { return e.hasRecord || isUndeclared(v, e.key) }
+	list := listing[model.SubscriptionKey, Placement]{
+		kind: "g", of: state.Union(declared.Ranked("0"), v.Undeclared(group).Ranked("1")),
+		show: func(k model.SubscriptionKey) Placement { return rd.describeAny(v, rd.now(), k) },
 	}
 	return list.page(p)
 }

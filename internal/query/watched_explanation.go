@@ -36,7 +36,7 @@ func explainWatched(v *state.State, now time.Time, k model.SubscriptionKey) Expl
 	}
 	if k.Subscription != "" {
 		status := health.Of(v, now, k)
-		e.Summary = watchedSummary(v, k, &status) + " " + e.Summary
+		e.Summary = watchedSummary(v, k, &status) + crashSummary(v, k) + " " + e.Summary
 		e.Next = watchedSteps(v, k, &status)
 	}
 	return e
@@ -60,6 +60,15 @@ func watchedSummary(v *state.State, k model.SubscriptionKey, status *health.Stat
 		return fmt.Sprintf("It is orphaned, because %s has shut down.", former.ID)
 	}
 	return fmt.Sprintf("It needs a new owner, because %s no longer reports it.", former.ID)
+}
+
+// crashSummary returns a sentence that begins with a space, or "".
+func crashSummary(v *state.State, k model.SubscriptionKey) string {
+	streak := v.Crashes.Of(k.Group, k.Subscription)
+	if streak == nil {
+		return ""
+	}
+	return " Its workers " + health.Crashes(streak) + "."
 }
 
 func watchedSteps(v *state.State, k model.SubscriptionKey, status *health.Status) (next []Step) {

@@ -5,7 +5,9 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/failures"
+	"github.com/coordsvc/coordsvc/internal/health"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/peers"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -21,6 +23,10 @@ func (rd *Reader) unsettled(v *state.State, group string, now time.Time, counts 
 	}
 	for _, x := range v.Placements.Select(group, state.Unserved, state.Missing).First(1) {
 		return "a worker that reports " + x.Subscription
+	}
+	for _, streak := range v.Crashes.All(group) {
+		return fmt.Sprintf("a worker of %s to last for %s, because its workers %s", streak.Subscription,
+			peers.SteadyAfter, health.Crashes(streak))
 	}
 	for _, p := range v.Peers.All(group) {
 		switch {

@@ -22,15 +22,14 @@ type Workload struct {
 	Health   health.Group
 }
 
-// Counts counts a group's declared and offered subscriptions by condition. Missing includes Unserved, whose alarm has
-// been raised.
+// Counts is a tally in the API's released terms. Served includes the stalled subscriptions. Missing includes Unserved,
+// whose alarm has been raised.
 type Counts struct{ Declared, Served, Missing, Unserved, Paused int }
 
-func countsOf(v *state.State, group string) Counts {
-	in := func(c state.Condition) int { return v.Placements.CountIn(group, c) }
+func countsOf(t state.Tally) Counts {
 	return Counts{
-		Declared: in(""), Served: in(state.Served), Missing: in(state.Missing) + in(state.Unserved),
-		Unserved: in(state.Unserved), Paused: in(state.Paused),
+		Declared: t.Total(), Served: t.Total() - t.Missing() - t[state.RowPaused], Missing: t.Missing(),
+		Unserved: t[state.RowUnserved], Paused: t[state.RowPaused],
 	}
 }
 
@@ -74,8 +73,8 @@ func (rd *Reader) Workload(group string) (Workload, error) {
 // DescribeWorkload returns a group's declaration, or the defaults, with its current counts.
 func (rd *Reader) DescribeWorkload(v *state.State, group string) Workload {
 	return Workload{
-		*cmp.Or(v.Workloads.Get(group), &state.Workload{Workload: model.DefaultWorkload(group)}), countsOf(v, group),
-		rd.capacityOf(v, group), health.OfGroup(v, rd.now(), group),
+		*cmp.Or(v.Workloads.Get(group), &state.Workload{Workload: model.DefaultWorkload(group)}),
+		countsOf(v.DeclaredTally(group)), rd.capacityOf(v, group), health.OfGroup(v, rd.now(), group),
 	}
 }
 

@@ -21,6 +21,7 @@ func checkInvariants(t require.TestingT, s *state.State) {
 	for _, x := range s.Placements.All() {
 		check(x, placementInvariants(x))
 	}
+	require.Equal(t, tallyOfRows(s), s.Tally(""))
 	for _, p := range s.Peers.All() {
 		check(p, peerInvariants(p))
 		if p.Episode != nil {
@@ -29,6 +30,31 @@ func checkInvariants(t require.TestingT, s *state.State) {
 			}
 		}
 	}
+}
+
+// tallyOfRows counts without the index.
+func tallyOfRows(s *state.State) (tally state.Tally) {
+	names := map[model.SubscriptionKey]bool{}
+	for _, x := range s.Placements.All() {
+		names[model.SubscriptionKey{Group: x.Group, Subscription: x.Subscription}] = true
+	}
+	for _, k := range s.Peers.Subscriptions("").From("") {
+		names[k] = true
+	}
+	for _, p := range s.Peers.All() {
+		for _, drop := range p.Drops {
+			names[model.SubscriptionKey{Group: p.Group, Subscription: drop.Subscription}] = true
+		}
+		for o := range p.Episode.Open() {
+			names[model.SubscriptionKey{Group: p.Group, Subscription: o.Subscription}] = true
+		}
+	}
+	for k := range names {
+		if row := s.Row(k.Group, k.Subscription); row != state.NoRow {
+			tally[row]++
+		}
+	}
+	return tally
 }
 
 func placementInvariants(x *state.Placement) map[string]bool {

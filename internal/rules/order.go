@@ -13,7 +13,8 @@ import (
 
 // ChangesNothing reports whether a heartbeat needs no write. The coordinator then answers it from memory.
 func (r *Rules) ChangesNothing(s *state.State, now time.Time, p *state.Peer, hb *model.Heartbeat) bool {
-	return peers.Unchanged(p, hb) && r.Placement().OfferUnchanged(s, now, p, hb)
+	return peers.Unchanged(p, hb) && r.Placement().OfferUnchanged(s, now, p, hb) &&
+		s.Refusals.Of(hb.Key(), model.MessageHeartbeat) == nil
 }
 
 // Heartbeat applies a heartbeat. Pass alive = true if the peer's heartbeat timeout has not expired. It returns ErrLimit
@@ -26,6 +27,7 @@ func (r *Rules) Heartbeat(d *state.Draft, hb *model.Heartbeat, alive bool, seen 
 	r.Placement().DetectRestore(d, hb)
 	outcome, err := r.Peers().ApplyHeartbeat(d, hb, alive, seen)
 	placement.StoreOffer(d, hb, offer)
+	peers.EndRefusal(d, hb.Key(), model.MessageHeartbeat)
 	return outcome, err
 }
 
@@ -47,7 +49,8 @@ func (r *Rules) Reconcile(d *state.Draft) {
 		peers.OpenDrops,
 		takeover.ExpireAssignments,
 		peers.ExpireDirectives,
-		peers.AnnounceConflicts,
+		r.Peers().AnnounceConflicts,
+		r.Peers().EndSteadyStreaks,
 		peers.RaiseDueAlarms,
 		placement.AnnounceCheckpointAlarms,
 		peers.EndMassStaleness,
@@ -59,6 +62,7 @@ func (r *Rules) Reconcile(d *state.Draft) {
 		takeover.ForgetEnded,
 		peers.ForgetEpisodes,
 		peers.ForgetTransient,
+		peers.ForgetRefusals,
 		takeover.ForgetPlans,
 		placement.ForgetRollouts,
 		r.Placement().ForgetFormers,
@@ -71,7 +75,7 @@ func (r *Rules) Reconcile(d *state.Draft) {
 	}
 }
 
-// reconcilePeers updates the assignments, directives and conflicts of changed peers.
+// reconcilePeers updates the assignments, crashes, alarms, directives and conflicts of changed peers.
 func (r *Rules) reconcilePeers(d *state.Draft) {
 	for m := range d.DirtyPeers() {
 		p := d.Peers.Get(m.Name)
@@ -79,6 +83,7 @@ func (r *Rules) reconcilePeers(d *state.Draft) {
 			takeover.CompleteAssignments(d, p)
 		}
 		takeover.ExpirePlanned(d, m.Name, p)
+		r.Peers().UpdateCrashes(d, state.GroupOf(m.Name), p, m.Changed)
 		peers.UpdateAlarms(d, m.Name, p)
 		notify.ForgetWithheld(d, m.Name)
 		peers.EndAnsweredDirectives(d, m.Name, p)

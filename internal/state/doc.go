@@ -41,6 +41,9 @@
 //	secret/checkpoint/  what a subscription's owner leaves for the next
 //	secret/former/      a value that a checkpoint had, for an undo
 //	secret/peer-alarm/  an alarm about a peer's orphans, or about a stuck or overdue peer
+//	secret/crashes/     the successive crashes of a subscription whose workers choose it
+//	secret/refusal/     why a worker's message was refused
+//	secret/bus-outage/  since when the bus has been unavailable
 //	secret/journal/     the newest entry that has lost events
 //	secret/features/    the features in use: see feature_list.go
 //

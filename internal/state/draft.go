@@ -21,6 +21,8 @@ type Draft struct {
 	// QuietUntil is the end of a grace period that follows a failover, or a freeze of the service's process. Until
 	// then, the rules emit no subscription.unserved event, and keep waiting for replaced processes.
 	QuietUntil time.Time
+	// Heard returns when a peer's newest heartbeat arrived, which is not stored. Read it with LastHeard.
+	Heard func(peer string) time.Time
 	// Epoch is the epoch of the leader that writes the ledger entry.
 	Epoch uint64
 	// Size is how much the store takes in one ledger entry.
@@ -92,6 +94,14 @@ type sideEffects struct {
 	Trimmed []model.UsageKey
 	// Audited are the records that the ledger entry adds to the audit.
 	Audited []*AuditRecord
+}
+
+// LastHeard returns when a healthy peer's newest heartbeat arrived. Without Heard, it assumes that one has just now.
+func (d *Draft) LastHeard(p *Peer) time.Time {
+	if d.Heard == nil {
+		return d.Now
+	}
+	return model.Later(p.LastSeen, d.Heard(p.Name()))
 }
 
 // WrittenPeers returns the names of the peers that the ledger entry wrote or deleted.

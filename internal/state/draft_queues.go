@@ -105,6 +105,9 @@ func (d *Draft) EnqueueAll() {
 	for _, c := range d.Conflicts.All() {
 		d.EnqueuePeer(Name(c.Group, ""), []string{c.Subscription})
 	}
+	for _, c := range d.Crashes.All() {
+		d.EnqueuePeer(Name(c.Group, c.AlarmID), []string{c.Subscription})
+	}
 	for name, c := range d.Claims.All() {
 		if c.Active() {
 			d.dirtyClaims.Insert(name)

@@ -42,7 +42,9 @@ type Peer struct {
 	RestartStamp time.Time `json:"began,omitzero"`
 	// StartedAt is when the first heartbeat of the incarnation arrived.
 	StartedAt time.Time `json:"started_at,omitzero"`
-	// Crashes is nil unless the peer chooses its own work, and its last restart came without a drain.
+	// LastCrash is the newest process under this id that has crashed soon after its start, or nil.
+	LastCrash *Crash `json:"last_crash,omitempty"`
+	// Crashes is written only by version 523d3a9, which counts crashes for each peer.
 	Crashes *Crashes `json:"crashes,omitempty"`
 	// IDConflict is set if an old process keeps sending heartbeats after a new process has taken its instance id. The
 	// next restart clears it.

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"iter"
 	"slices"
 	"time"
@@ -19,7 +20,7 @@ type PeerAlarm struct {
 	Since time.Time `json:"since,omitzero"`
 	// Subscriptions are sorted. A stuck or overdue peer may have none.
 	Subscriptions []string `json:"subscriptions,omitempty"`
-	// Restarts is true if the peer looks healthy, but is in a crash loop.
+	// Restarts is written only by version 523d3a9, for a crash loop.
 	Restarts bool `json:"restarts,omitempty"`
 	// Due is when time alone changes the alarm, or zero.
 	Due time.Time `json:"due,omitzero"`
@@ -67,16 +68,19 @@ func newPeerAlarms() PeerAlarms {
 		}
 	})
 	t.counts = addTally(&t.Table, func(a *PeerAlarm, keys *table.Keys) {
-		if a.Restarts {
-			keys.Count(len(a.Subscriptions), a.Group, restarting)
-		}
 		switch {
 		case !a.Raised():
 		case a.Kind == model.EventSubscriptionOrphaned:
 			keys.Count(len(a.Subscriptions), a.Group, string(a.Kind))
+			for _, sub := range a.Subscriptions {
+				keys.Count(1, a.Group, string(a.Kind), sub)
+			}
 		default:
 			keys.Count(1, a.Group, string(a.Kind))
 		}
+	})
+	afterWrite(&t.Table, func(s *State, _ string, old, a *PeerAlarm) {
+		s.indexRows(cmp.Or(a, old).Group, difference(old.orphans(), a.orphans())...)
 	})
 	return t
 }
@@ -91,10 +95,18 @@ func (t *PeerAlarms) CountIn(group string, kind model.EventType) int {
 	return t.Counted(t.counts, group, string(kind))
 }
 
-const restarting = "restarting"
+// orphans returns the subscriptions of a raised subscription.orphaned.
+func (a *PeerAlarm) orphans() []string {
+	if !a.Raised() || a.Kind != model.EventSubscriptionOrphaned {
+		return nil
+	}
+	return a.Subscriptions
+}
 
-// InCrashLoops counts a group's subscriptions in the alarms with Restarts.
-func (t *PeerAlarms) InCrashLoops(group string) int { return t.Counted(t.counts, group, restarting) }
+// IsOrphaned reports whether a subscription has the alarm subscription.orphaned.
+func (t *PeerAlarms) IsOrphaned(group, sub string) bool {
+	return t.Len() > 0 && t.Counted(t.counts, group, string(model.EventSubscriptionOrphaned), sub) > 0
+}
 
 // RaisedIn lists a group's raised alarms of one kind, the oldest first.
 func (t *PeerAlarms) RaisedIn(group string, kind model.EventType) List[*PeerAlarm] {

@@ -30,6 +30,11 @@ func (d *Draft) replacePeer(name string, p *Peer) {
 	if reportOnly {
 		dropped = difference(old.dropped(), p.dropped())
 	}
+	if d.Crashes.Len() > 0 { // a streak of crashes ends with its subscription's last orphan
+		d.EnqueuePeer(name, slices.DeleteFunc(distinct(orphaned, dropped), func(sub string) bool {
+			return d.Crashes.Of(GroupOf(name), sub) == nil
+		}))
+	}
 	d.enqueuePlacements(name, old, p, slices.Concat(changed, orphaned, dropped), reportOnly)
 	group := cmp.Or(p, old).Group
 	if old.episodeRef().Episode != nil || p.episodeRef().Episode != nil {

@@ -154,6 +154,9 @@ func (p *Peer) countConditions(keys *table.Keys) {
 	if p.hasDismissed() {
 		keys.Count(1, p.Group, dismissed)
 	}
+	if p.OverBus && p.Status == model.StatusHealthy {
+		keys.Count(1, p.Group, overBus)
+	}
 	for _, group := range []string{p.Group, ""} {
 		if p.Worker == nil {
 			keys.Count(1, group, choosing)
@@ -185,6 +188,7 @@ const (
 	orphaned     = "orphaned"
 	dismissed    = "dismissed"
 	choosing     = "choosing"
+	overBus      = "over bus"
 )
 
 // The names of the counters in Peers.workerCounts.
@@ -221,6 +225,7 @@ func (p *Peer) countWorkers(keys *table.Keys) {
 func (s *State) indexPeer(name string, old, p *Peer) {
 	s.indexEpisode(name, old.episodeRef(), p.episodeRef())
 	s.indexUnattended(old, p)
+	s.indexRowsOfPeer(old, p)
 	s.indexWorker(name, old, p)
 	if old == nil || p == nil {
 		s.indexGroup(cmp.Or(p, old).Group)

@@ -2,7 +2,6 @@ package state
 
 import (
 	"iter"
-	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state/table"
@@ -120,9 +119,5 @@ func (t *Peers) FormerlyServing(group, subscription string) List[*Peer] {
 
 // Subscriptions lists the subscriptions that the peers of a group ("" for all) serve, or served when they left.
 func (t *Peers) Subscriptions(group string) List[model.SubscriptionKey] {
-	all := t.CountedKeys(t.subscriptionCounts)
-	return listOf(all.InGroup(group), func(name string) (string, model.SubscriptionKey) {
-		in, sub, _ := strings.Cut(name, sep)
-		return name, model.SubscriptionKey{Group: in, Subscription: sub}
-	})
+	return listOf(t.CountedKeys(t.subscriptionCounts).InGroup(group), readSubscriptionKey)
 }

@@ -2,8 +2,6 @@ package state
 
 import (
 	"cmp"
-	"iter"
-	"strings"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/state/table"
@@ -37,8 +35,10 @@ type Stalls struct {
 func newStalls() Stalls {
 	t := Stalls{Table: newTable[Stall](extension + "stall")}
 	t.counts = addTally(&t.Table, func(s *Stall, keys *table.Keys) {
-		keys.Count(1, s.Group)
-		keys.Count(1, "")
+		keys.Count(1, s.Group, s.Subscription)
+	})
+	afterWrite(&t.Table, func(s *State, _ string, old, stall *Stall) {
+		s.indexRows(cmp.Or(stall, old).Group, cmp.Or(stall, old).Subscription)
 	})
 	t.lingering = addIndex(&t.Table, func(s *Stall, keys *table.Keys) {
 		if s.RunEnded {
@@ -53,17 +53,6 @@ func (t *Stalls) Lingering(group, sub string) *Stall {
 	return firstRecord(&t.Table, t.lingering, group, sub)
 }
 
-// AllLingering yields a group's stalls that have outlasted their runs.
-func (t *Stalls) AllLingering(group string) iter.Seq[*Stall] {
-	return func(yield func(*Stall) bool) {
-		for key := range t.KeysUnder(t.lingering, group) {
-			if sub, _, _ := strings.Cut(key, sep); !yield(t.Lingering(group, sub)) {
-				return
-			}
-		}
-	}
-}
-
 // On returns the stall of a subscription that a peer runs, or nil. It may be from an earlier run.
 func (t *Stalls) On(group, id, sub string) *Stall {
 	if t.Len() == 0 {
@@ -72,8 +61,18 @@ func (t *Stalls) On(group, id, sub string) *Stall {
 	return cmp.Or(t.Get(Name(group, id, sub)), t.Lingering(group, sub))
 }
 
-// CountIn counts the stalls of a group ("" for all).
-func (t *Stalls) CountIn(group string) int { return t.Counted(t.counts, group) }
+// Any reports whether a subscription is stalled on any peer.
+func (t *Stalls) Any(group, sub string) bool {
+	return t.Len() > 0 && t.Counted(t.counts, group, sub) > 0
+}
+
+// CountIn counts the stalled subscriptions of a group ("" for all). Several peers may stall on one.
+func (t *Stalls) CountIn(group string) int {
+	if t.Len() == 0 { // each heartbeat with progress asks
+		return 0
+	}
+	return t.CountedKeys(t.counts).InGroup(group).Count()
+}
 
 // PutStall writes a stall's record; nil removes it.
 func (d *Draft) PutStall(name string, s *Stall) { put(d, &d.Stalls.Table, name, s) }

@@ -23,7 +23,7 @@ type Peers struct {
 	// These indexes serve the lists that operators read.
 	byClass, byUrgency, byEpisode table.Index
 
-	statusCounts, conditionCounts, subscriptionCounts, workerCounts table.Tally
+	statusCounts, conditionCounts, subscriptionCounts, chosenCounts, workerCounts table.Tally
 }
 
 func newPeers() Peers {
@@ -48,11 +48,12 @@ func newPeers() Peers {
 	t.statusCounts = addTally(&t.Table, (*Peer).countStatus)
 	t.conditionCounts = addTally(&t.Table, (*Peer).countConditions)
 	t.subscriptionCounts = addTally(&t.Table, (*Peer).countSubscriptions)
+	t.chosenCounts = addTally(&t.Table, (*Peer).countChosen)
 	t.workerCounts = addTally(&t.Table, (*Peer).countWorkers)
 
 	afterWrite(&t.Table, (*State).indexPeer)
 	wide := []table.Index{t.byServed, t.byOrphan, t.byLeaving, t.byRun}
-	table.Narrow(&t.Rows, narrowToChanged, wide, []table.Tally{t.subscriptionCounts})
+	table.Narrow(&t.Rows, narrowToChanged, wide, []table.Tally{t.subscriptionCounts, t.chosenCounts})
 	return t
 }
 
@@ -75,7 +76,7 @@ func (t *Peers) Orphaned(group string) int { return t.Counted(t.conditionCounts,
 
 // UsesClaims reports whether a group has, or recently had, peers that choose their own subscriptions.
 func (s *State) UsesClaims(group string) bool {
-	return s.Peers.Counted(s.Peers.conditionCounts, group, choosing) > 0 || s.Workloads.Of(group).WatchOnly
+	return s.Peers.choosing(group) > 0 || s.Workloads.Of(group).WatchOnly
 }
 
 // ServedBy yields the names of the healthy peers that serve a subscription.

@@ -198,6 +198,7 @@ func (s *State) indexPlacement(_ string, old, x *Placement) {
 	if old == nil || x == nil {
 		s.indexGroup(group)
 	}
+	s.indexRowOfPlacement(old, x)
 	for _, id := range slices.Compact([]string{old.ChargedTo(), x.ChargedTo()}) {
 		if id != "" {
 			s.reseat(group, id, old.burdenOn(id), x.burdenOn(id))

@@ -21,6 +21,9 @@ type State struct {
 	Past        PastEpisodes
 	StaleGroups StaleGroups
 	PeerAlarms  PeerAlarms
+	Crashes     CrashStreaks
+	Refusals    Refusals
+	BusOutages  BusOutages
 	ClaimTables
 	Events      Events
 	JournalCuts JournalCuts
@@ -41,6 +44,7 @@ type State struct {
 	orphans tree.Set
 	// This set has the subscriptions that no peer serves, but whose alarm an operator has dismissed.
 	unattended tree.Set
+	rows       rowIndex
 	// workersByLoad indexes the workers that may get more subscriptions, sorted by their current load.
 	workersByLoad tree.Set
 	// groups has the groups with peers, or with subscriptions that should run.
@@ -94,9 +98,9 @@ func New() State {
 		Peers: newPeers(), Past: newPastEpisodes(), StaleGroups: newStaleGroups(), Events: newEvents(),
 		Secrets: newSecrets(), codec: table.NewCodec(),
 		Terms: newTermLog(), Audit: newAudit(), Logouts: newLogoutLog(), PeerAlarms: newPeerAlarms(),
-		StoreAlarms: newStoreAlarms(),
+		StoreAlarms: newStoreAlarms(), Refusals: newRefusals(), BusOutages: newBusOutages(),
 		Credentials: newCredentials(), keysInUse: map[string]bool{}, Features: newFeatureLog(), featuresChanged: true,
-		JournalCuts: newJournalCuts(),
+		JournalCuts: newJournalCuts(), Crashes: newCrashStreaks(),
 		PlacementTables: PlacementTables{
 			Workloads: newWorkloads(), Offers: newOffers(), Placements: newPlacements(), Fleets: newFleets(),
 			Stalls: newStalls(), Runs: newRuns(), Members: newMembers(), Rollouts: newRollouts(),
@@ -124,7 +128,7 @@ func (s *State) tables() []*anyTable {
 		&s.Deliveries.anyTable, &s.Silences.anyTable, &s.Withheld.anyTable, &s.Secrets.anyTable,
 		&s.Workloads.anyTable, &s.Offers.anyTable, &s.Placements.anyTable, &s.Fleets.anyTable,
 		&s.Stalls.anyTable, &s.Runs.anyTable, &s.Terms.anyTable, &s.Members.anyTable,
-		&s.StoreAlarms.anyTable,
+		&s.StoreAlarms.anyTable, &s.Refusals.anyTable, &s.BusOutages.anyTable, &s.Crashes.anyTable,
 		&s.Audit.anyTable, &s.Logouts.anyTable, &s.Credentials.anyTable, &s.Rollouts.anyTable,
 		&s.Features.anyTable, &s.PeerAlarms.anyTable, &s.Checkpoints.anyTable, &s.JournalCuts.anyTable,
 		&s.Formers.anyTable, &s.CheckpointAlarms.anyTable,
@@ -219,6 +223,7 @@ func (s *State) View() *State {
 	v := *s
 	v.orphans = s.orphans.Copy()
 	v.unattended = s.unattended.Copy()
+	v.rows = s.rows.copy()
 	v.workersByLoad = s.workersByLoad.Copy()
 	v.Usage = s.Usage.fork()
 	v.groups = s.groups.Copy()

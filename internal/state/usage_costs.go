@@ -31,6 +31,10 @@ func (b bill) with(record any) bill {
 		return b.plus(r.Group, memory, plainBytes)
 	case *Claim:
 		return b.plus(r.Group, memory, plainBytes)
+	case *CrashStreak:
+		return b.plus(r.Group, memory, plainBytes)
+	case *Refusal:
+		return b.plus(r.Group, memory, plainBytes)
 	case *Assignment:
 		return b.plus(r.Group, memory, plainBytes+nameBytes*len(r.Subscriptions))
 	case *Workload:

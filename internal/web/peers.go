@@ -121,6 +121,7 @@ func flags(x *query.Peer) node {
 		span("flag late", when(x.Stuck && x.Status != model.StatusHealthy, "stuck")),
 		span("flag late", when(x.Flapping, "flapping")), span("flag late", when(x.IDConflict, "id conflict")),
 		span("flag", when(skew.Abs() > skewShown, say("clock {}", signed(skew)))),
+		span("flag late", when(len(x.Refusals) > 0, "message refused")),
 		span("flag late", when(len(x.Typos) > 0, "mistyped key")), span("flag", when(x.Cordon != nil, "cordoned")),
 		span("flag", when(len(x.Directives) > 0, "drain requested")))
 }

@@ -57,6 +57,9 @@ func (r *Receiver) ReceiveAssignment(_ context.Context, a model.Assignment) erro
 	return r.take(received{assignment: &a})
 }
 
+// ReceiveRefusal ignores the call, because the core of all adapters makes it.
+func (r *Receiver) ReceiveRefusal(context.Context, model.Refusal) {}
+
 // BusUp records the call.
 func (r *Receiver) BusUp() { r.states <- errUp }
 

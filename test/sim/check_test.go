@@ -21,6 +21,9 @@ func (w *world) stored() *state.State {
 	}
 	for _, r := range w.replicas {
 		if v := r.View(); r.term.get() == w.store.leader.get() && v.Number == w.store.newest {
+			if kept, loaded := v.Tally(""), s.Tally(""); kept != loaded {
+				w.failf("the tally is %v, and a new leader would count %v", kept, loaded)
+			}
 			for _, resource := range append(model.ShownResources(), model.ResourceEndedPeers) {
 				if kept, loaded := v.Usage.Total(resource), s.Usage.Total(resource); kept != loaded {
 					w.failf("the accounts have %d of %s, and the store has %d", kept, resource, loaded)

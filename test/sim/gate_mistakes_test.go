@@ -29,7 +29,12 @@ var gateMistakes = []mistake{
 		"errors.Is(err, io.EOF)", "errors.Is(err, io.EOF) || err != nil",
 	},
 	{"a local proxy's lifeline is direct", "api/lifelines.go", " && r.Body.LocalPort == int(socket.Port())", ""},
-	{"stalled subscriptions count as working", "health/group.go", "working-s.Stalls.CountIn(group)", "working"},
+	{
+		"a killed worker conflicts with its successor", "rules/peers/conflict.go",
+		"longestOverlap(d, &c) >= r.Timeout(c.Group)", "true",
+	},
+	{"a stale worker has not crashed", "rules/peers/heartbeat.go", "noteCrash(d, old, &p, p.LastSeen)", ""},
+	{"stalled subscriptions count as working", "state/row.go", "t[RowRunning] + t[RowHandingOver]", "t[RowRunning] + t[RowHandingOver] + t[RowStalled]"},
 
 	// Checkpoints
 	{"a receipt confirms later saves", "../client/checkpoint_outbox.go", "= receipt.Sequence", "= c.sequence"},

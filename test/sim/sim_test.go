@@ -126,6 +126,8 @@ type world struct {
 	receiver receiver
 	// fleet replaces the workers in the simulation of placement.
 	fleet *fleet
+	// settings, if set, changes those of the replicas that start afterwards.
+	settings func(*model.GroupSettings)
 }
 
 func newWorld(t *testing.T, seed uint64) *world {
@@ -195,6 +197,9 @@ func (w *world) start() *replica {
 	r := &replica{}
 	config := model.DefaultConfig()
 	config.Default.HeartbeatTimeout = timeout
+	if w.settings != nil {
+		w.settings(&config.Default)
+	}
 	r.Coordinator = coordinator.New(coordinator.Options{
 		Store: w.store, Elector: &seat{w: w, r: r}, Limits: model.DefaultLimits(),
 		Rules: rules.Rules{Config: config, Sending: w.sending(r).Sending()},

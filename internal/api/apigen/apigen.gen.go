@@ -1293,10 +1293,13 @@ type GroupHealth struct {
 	// State `fine`; `changing` while work moves or has just gone down; `degraded` while a person is needed; or `down` if in addition nothing works. More may be added.
 	State string `json:"state"`
 
-	// Total The declared and offered subscriptions. Without any, those that peers report.
+	// Tally A group's subscriptions by condition. Each is counted once, so the numbers add up to the total.
+	Tally *Tally `json:"tally,omitempty"`
+
+	// Total The subscriptions that are declared or offered, or that workers have chosen.
 	Total int `json:"total"`
 
-	// Working The subscriptions that are served and not stalled.
+	// Working The subscriptions that are running or handing over.
 	Working int `json:"working"`
 }
 
@@ -1923,8 +1926,11 @@ type Peer struct {
 	Overdue bool `json:"overdue"`
 
 	// ProgressAt When `progress` last changed, or the work began. Null without work in flight, or without `progress`.
-	ProgressAt *time.Time            `json:"progress_at"`
-	Shutdown   *ShutdownNotification `json:"shutdown"`
+	ProgressAt *time.Time `json:"progress_at"`
+
+	// Refusals Why its recent heartbeats, or its shutdown notification, were refused. Absent if none was.
+	Refusals *[]RefusedMessage     `json:"refusals,omitempty"`
+	Shutdown *ShutdownNotification `json:"shutdown"`
 
 	// Status A `healthy` peer sends heartbeats. A `stale` one has sent none for longer than the timeout. A `draining` one has
 	// announced its shutdown. A `terminated` one is past its drain deadline, finished early, or sent `can_serve` and
@@ -1982,6 +1988,9 @@ type PeerList struct {
 
 	// Total How many records the filters match.
 	Total int `json:"total"`
+
+	// UnlistedRefusals Up to 20 refused messages of workers that have no record, because none of their messages was valid. Only the filter `group` applies. Absent if there is none.
+	UnlistedRefusals *[]RefusedMessage `json:"unlisted_refusals,omitempty"`
 }
 
 // PeerStatus A `healthy` peer sends heartbeats. A `stale` one has sent none for longer than the timeout. A `draining` one has
@@ -2185,6 +2194,24 @@ type Readiness struct {
 	Reasons []string `json:"reasons"`
 }
 
+// RefusedMessage An invalid message of a worker. It is listed until the worker sends a valid one, or for about five minutes after the last.
+type RefusedMessage struct {
+	// At When such a message last arrived, to within a minute.
+	At time.Time `json:"at"`
+
+	// Group The group that the message names.
+	Group string `json:"group"`
+
+	// InstanceID The worker that the message names.
+	InstanceID string `json:"instance_id"`
+
+	// Message `heartbeat` or `shutdown`. More may be added.
+	Message string `json:"message"`
+
+	// Reason The first wrong field, and what is wrong with it.
+	Reason string `json:"reason"`
+}
+
 // RejectedHeartbeat defines model for RejectedHeartbeat.
 type RejectedHeartbeat struct {
 	// Index The position in `heartbeats`, from 0.
@@ -2289,6 +2316,9 @@ type Rollout struct {
 
 	// WaitingFor If the workers choose their own work: one thing that is lacking, in words for people.
 	WaitingFor *string `json:"waiting_for,omitempty"`
+
+	// Watched True if the workers choose their own work. A version is then `failing` while a subscription is in a crash loop on it.
+	Watched *bool `json:"watched,omitempty"`
 }
 
 // RolloutHistory defines model for RolloutHistory.
@@ -2430,7 +2460,7 @@ type ShutdownReply struct {
 	// TimeRemainingSeconds Until the deadline, in the service's clock; null when there is no drain.
 	TimeRemainingSeconds *float64 `json:"time_remaining_seconds"`
 
-	// Warnings One sentence for each ignored key that looks mistyped. Absent if there is none.
+	// Warnings A warning for each ignored key that looks mistyped, and if the worker runs in another group. Absent if there is none.
 	Warnings *[]string `json:"warnings,omitempty"`
 }
 
@@ -2661,6 +2691,30 @@ type Summary struct {
 
 	// Replicas The registered replicas, ordered by identity. Empty with the embedded store.
 	Replicas []Replica `json:"replicas"`
+}
+
+// Tally A group's subscriptions by condition. Each is counted once, so the numbers add up to the total.
+type Tally struct {
+	// CrashLooping A worker has chosen them, but their workers keep crashing.
+	CrashLooping int `json:"crash_looping"`
+
+	// HandingOver Workers have chosen them, and all of those are shutting down.
+	HandingOver int `json:"handing_over"`
+
+	// Paused An operator has paused them.
+	Paused int `json:"paused"`
+
+	// Running A healthy worker runs them.
+	Running int `json:"running"`
+
+	// Stalled They have a worker, but make no progress.
+	Stalled int `json:"stalled"`
+
+	// Unserved No worker runs them, and their alarm is raised.
+	Unserved int `json:"unserved"`
+
+	// WithoutWorker No worker runs them, and their alarm is not raised yet.
+	WithoutWorker int `json:"without_worker"`
 }
 
 // TermRequest defines model for TermRequest.

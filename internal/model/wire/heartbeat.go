@@ -110,12 +110,19 @@ func (h *Heartbeat) Message(f *Fields, typos []string) model.Heartbeat {
 	}
 }
 
-// DecodeHeartbeat reads the body of an HTTP request. It sets hb.Typos even if it returns an error.
+// DecodeHeartbeat reads the body of an HTTP request. If it returns an error, it still sets hb.Typos, and the
+// group and instance id as SenderOf does.
 func DecodeHeartbeat(data []byte, hb *model.Heartbeat) error {
 	if DecodePlain(data, hb) {
 		return nil
 	}
-	return decodeAny(data, hb)
+	err := decodeAny(data, hb)
+	if err != nil {
+		sender := SenderOf(data)
+		hb.Group = sender.Group
+		hb.InstanceID = sender.InstanceID
+	}
+	return err
 }
 
 func decodeAny(data []byte, hb *model.Heartbeat) error {

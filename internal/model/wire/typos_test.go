@@ -32,7 +32,7 @@ func TestUnmarshalWithTypos_NamesTheKeyThatWasMeant(t *testing.T) {
 func TestUnmarshalWithTypos_IsSilentAboutOtherKeys(t *testing.T) {
 	t.Parallel()
 	for _, body := range []string{
-		`{"hostname":"a","pid":1,"version":"2","instance_id":"a"}`,
+		`{"hostname":"a","pid":1,"build":"2","instance_id":"a"}`,
 		`{"worker":"of another tool","instance_id":"a"}`,
 		`{"subscription":null,"instance_id":"a"}`,
 		`{"labels":{"subscription":"a"},"x":1,"instance_id":"a"}`,

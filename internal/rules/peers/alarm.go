@@ -13,13 +13,13 @@ import (
 //
 //	alarm                   raised
 //	----------------------  -------------------------------------------------------------------------------
-//	subscription.orphaned   alert_after after the peer stopped work that no workload declares; see crash_loop.go
+//	subscription.orphaned   alert_after after the peer stopped work that no workload declares, or in a crash loop
 //	subscription.overdue    alert_after after its drain's deadline, if it still reports work
 //	subscription.stuck      with peer.stuck
 
 // UpdateAlarms raises and ends a peer's alarms. p is nil if the peer was removed.
 func UpdateAlarms(d *state.Draft, name string, p *state.Peer) {
-	if d.PeerAlarms.Len() == 0 && (p == nil || p.Stuck == nil && !p.Overdue && p.Episode == nil && p.Crashes == nil) {
+	if d.PeerAlarms.Len()+d.Crashes.Len() == 0 && (p == nil || p.Stuck == nil && !p.Overdue && p.Episode == nil) {
 		return
 	}
 	group, id := state.SplitName(name)
@@ -35,6 +35,9 @@ func UpdateAlarms(d *state.Draft, name string, p *state.Peer) {
 		a.PeerAlarm = state.PeerAlarm{Group: group, InstanceID: id, Kind: kind.raised}
 		if p != nil {
 			kind.find(&a, p)
+		}
+		if kind.raised == model.EventSubscriptionOrphaned {
+			a.findCrashLoops()
 		}
 		a.store(kind.ended)
 	}
@@ -62,15 +65,15 @@ func (a *alarm) findOrphans(p *state.Peer) {
 		if a.d.Wanted(p.Group, o.Subscription) || a.d.Placements.Get(state.Name(p.Group, o.Subscription)) != nil {
 			continue // subscription.unserved covers it
 		}
+		if a.d.Crashes.Of(p.Group, o.Subscription).Loops() {
+			continue // the loop's alarm covers it
+		}
 		if !usesClaims && !a.d.InOpenRange(p.Group, o.Subscription) && !a.old.Names(o.Subscription) {
 			continue // no worker offers it any more; one that is offered is a member that a restore has dropped
 		}
 		if ref := p.RefTo(o); !ref.Running() && a.isLate(ref.StoppedAt(), a.old.Names(o.Subscription)) {
 			a.raise(ref.StoppedAt(), o.Subscription)
 		}
-	}
-	if usesClaims {
-		a.findCrashLoop(p)
 	}
 }
 

@@ -1,6 +1,9 @@
 package peers
 
 import (
+	"slices"
+	"time"
+
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -32,14 +35,36 @@ func (r Rules) UpdateConflicts(d *state.Draft, group string, subs []string) {
 	}
 }
 
-// AnnounceConflicts emits subscription.conflict for each conflict that has lasted longer than the heartbeat timeout.
-func AnnounceConflicts(d *state.Draft) {
-	for c := range state.WhileRoom(d, d.Conflicts.Unannounced(d.Now)) {
-		announced := *c
-		announced.Announced = true
-		d.PutConflict(&announced)
-		d.Emit(model.EventSubscriptionConflict, model.EventData{
-			Group: c.Group, Subscription: c.Subscription, Peers: ServingIDs(d, c.Group, c.Subscription, ""),
-		})
+// AnnounceConflicts emits subscription.conflict once two of a conflict's peers have both sent heartbeats for a whole
+// timeout. A killed process counts as healthy for a while, but it sends nothing, so it conflicts with no successor.
+func (r Rules) AnnounceConflicts(d *state.Draft) {
+	for old := range state.WhileRoom(d, d.Conflicts.Unannounced(d.Now)) {
+		c := *old
+		c.Announced = longestOverlap(d, &c) >= r.Timeout(c.Group)
+		if !c.Announced {
+			c.AnnounceAt = r.afterNextHeartbeat(d, c.Group)
+		}
+		d.PutConflict(&c)
+		if c.Announced {
+			d.Emit(model.EventSubscriptionConflict, model.EventData{
+				Group: c.Group, Subscription: c.Subscription, Peers: ServingIDs(d, c.Group, c.Subscription, ""),
+			})
+		}
 	}
+}
+
+// longestOverlap returns the longest time in a conflict during which two of its peers have both sent heartbeats.
+func longestOverlap(d *state.Draft, c *state.Conflict) (longest time.Duration) {
+	began := func(p *state.Peer) time.Time { return model.Later(c.Since, p.FirstSeen) }
+	runners := d.Peers.Serving(c.Group, c.Subscription).First(mostRunners)
+	slices.SortFunc(runners, func(a, b *state.Peer) int { return began(a).Compare(began(b)) })
+	var earlierUntil time.Time
+	for i, p := range runners {
+		heard := d.LastHeard(p)
+		if i > 0 {
+			longest = max(longest, model.Earlier(earlierUntil, heard).Sub(began(p)))
+		}
+		earlierUntil = model.Later(earlierUntil, heard)
+	}
+	return longest
 }

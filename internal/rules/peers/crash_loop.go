@@ -1,48 +1,162 @@
 package peers
 
 import (
+	"reflect"
 	"slices"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// A worker that restarts within its heartbeat timeout leaves no orphan. If that goes on, its work counts as orphaned
-// all the same. Placed work has its streaks instead.
+// A worker that restarts within its heartbeat timeout leaves no lasting orphan, and under a new id it leaves no trace on
+// its own record. So crashes count against the subscription. Placed work has its streaks in package failures instead.
+//
+//	from          to            when
+//	------------  ------------  ------------------------------------------------------------------------------
+//	(no record)   streak        a process with an incarnation is replaced or turns stale, within its first minute
+//	streak, loop  (one more)    another does, which started after the last one had ended
+//	streak, loop  (one less)    the last crashed process returns, so it was only cut off
+//	streak        loop          three crashes span alert_after; that raises subscription.orphaned
+//	streak        (no record)   a later process shuts down in order, as a job does
+//	loop          (no record)   the same, if no crash has been noticed for a minute
+//	streak, loop  (no record)   a worker has lasted a minute, or the subscription is paused or has no row
+
 const (
 	loopCrashes = 3
-	// steadyAfter is how long a process must last to end a crash loop.
-	steadyAfter = time.Minute
+	// SteadyAfter is how long a process must send heartbeats to end a streak of crashes.
+	SteadyAfter = time.Minute
+	// mostRunners bounds the search for a lasting worker among those that share a subscription.
+	mostRunners = 200
 )
 
-// crashesAfterRestart returns the Crashes of the process that replaces old.
-func crashesAfterRestart(old *state.Peer, now time.Time) *state.Crashes {
-	switch {
-	case old.Drain != nil || old.Worker != nil:
-		return nil
-	case old.Crashes == nil || now.Sub(old.StartedAt) >= steadyAfter:
-		return &state.Crashes{Count: 1, Since: now.UTC()}
-	}
-	return &state.Crashes{Count: old.Crashes.Count + 1, Since: old.Crashes.Since}
-}
-
-// findCrashLoop adds the work of a peer whose crashes have gone on for alert_after.
-func (a *alarm) findCrashLoop(p *state.Peer) {
-	ends := p.StartedAt.Add(steadyAfter)
-	if p.Crashes == nil || p.Crashes.Count < loopCrashes || p.Drain != nil || !a.d.Now.Before(ends) ||
-		p.StartedAt.Sub(p.Crashes.Since) < a.d.Workloads.Of(p.Group).AlertAfter {
+// noteCrash records on p that the process of old has ended without a drain. UpdateCrashes then counts that for each
+// subscription, because a worker may have more of them than fit into one ledger entry.
+func noteCrash(d *state.Draft, old, p *state.Peer, ended time.Time) {
+	if old.Status != model.StatusHealthy || old.Worker != nil || old.Incarnation == "" || old.StartedAt.IsZero() ||
+		ended.Sub(old.StartedAt) >= SteadyAfter {
 		return
 	}
-	a.checkAgainAt(ends)
+	p.LastCrash = &state.Crash{
+		Process: model.Process{ID: old.ID, Incarnation: old.Incarnation}, Version: old.Version(),
+		BeganAt: old.StartedAt, EndedAt: ended.UTC(),
+	}
+	d.EnqueuePeer(p.Name(), workOf(old))
+}
+
+// workOf includes what a peer has dropped, because a new process may report its work only after its start.
+func workOf(p *state.Peer) []string {
 	work := slices.Clone(p.Serves)
-	for _, drop := range p.Drops { // a new process may report its work only after its start
+	for _, drop := range p.Drops {
 		work = append(work, drop.Subscription)
 	}
-	for _, sub := range state.Without(work, a.Subscriptions) {
-		x := a.d.Placements.Get(state.Name(p.Group, sub))
-		if !a.d.Peers.Served(p.Group, sub, p.Name()) && (x == nil || x.Pause == nil) {
-			a.raise(p.Crashes.Since, sub)
-			a.Restarts = !p.Gone()
+	return work
+}
+
+// UpdateCrashes updates the streaks of some subscriptions after a change of a peer. p is nil if it was removed.
+func (r Rules) UpdateCrashes(d *state.Draft, group string, p *state.Peer, subs []string) {
+	if d.Crashes.Len() == 0 && (p == nil || p.LastCrash == nil) {
+		return
+	}
+	for _, sub := range subs {
+		streak := state.CrashStreak{Group: group, Subscription: sub}
+		if old := d.Crashes.Of(group, sub); old != nil {
+			streak = *old
 		}
+		if p != nil {
+			r.countCrash(d, &streak, p)
+		}
+		r.storeStreak(d, &streak)
+	}
+}
+
+// EndSteadyStreaks checks the streaks whose worker may have lasted by now.
+func (r Rules) EndSteadyStreaks(d *state.Draft) {
+	for old := range state.WhileRoom(d, d.Crashes.Due(d.Now)) {
+		r.storeStreak(d, new(*old))
+	}
+}
+
+// countCrash applies what a peer's record says about its process. Applying it twice changes nothing.
+func (r Rules) countCrash(d *state.Draft, streak *state.CrashStreak, p *state.Peer) {
+	crash := p.LastCrash
+	last := &streak.Last
+	noticedWithin := r.Timeout(p.Group) + SteadyAfter
+	switch {
+	case !p.Gone() && last.Process == model.Process{ID: p.ID, Incarnation: p.Incarnation}:
+		streak.Count--
+		last.Incarnation = "" // so that it is pardoned only once
+	case p.Drain != nil && p.StartedAt.After(last.BeganAt):
+		if !streak.Loops() || d.Now.Sub(last.EndedAt) >= noticedWithin {
+			streak.Count = 0
+		}
+	case crash == nil, d.Now.Sub(crash.EndedAt) >= noticedWithin:
+	case crash.BeganAt.Before(last.EndedAt), !crash.BeganAt.After(last.BeganAt): // workers that ran together count once
+	default:
+		if streak.Count == 0 {
+			streak.Since = crash.EndedAt
+		}
+		streak.Count++
+		streak.Last = *crash
+	}
+}
+
+// storeStreak ends a streak or makes it a loop, and updates the alarms that this changes.
+func (r Rules) storeStreak(d *state.Draft, streak *state.CrashStreak) {
+	group := streak.Group
+	name := streak.Name()
+	old := d.Crashes.Get(name)
+	if streak.Count <= 0 || !d.Peers.HasChosen(group, streak.Subscription) ||
+		d.Row(group, streak.Subscription) == state.RowPaused || r.hasLastingWorker(d, streak) {
+		streak = nil
+	} else if !streak.Loops() && streak.Count >= loopCrashes &&
+		streak.Last.EndedAt.Sub(streak.Since) >= d.Workloads.Of(group).AlertAfter {
+		streak.AlarmID = streak.Last.ID
+	}
+	if reflect.DeepEqual(old, streak) {
+		return
+	}
+	d.PutCrashStreak(name, streak)
+	for _, changed := range []*state.CrashStreak{old, streak} {
+		if old.Loops() == streak.Loops() || !changed.Loops() {
+			continue
+		}
+		d.EnqueuePeer(state.Name(group, changed.AlarmID), nil)
+		if former := d.Peers.OrphanOwner(group, changed.Subscription); former != nil { // a loop stands for its orphan
+			d.EnqueuePeer(former.Name(), nil)
+		}
+	}
+}
+
+// hasLastingWorker reports whether a worker of the subscription has sent heartbeats for SteadyAfter. If not, it sets
+// when to look again. A dead process stays healthy for a timeout, so the time since its start proves nothing.
+func (r Rules) hasLastingWorker(d *state.Draft, streak *state.CrashStreak) bool {
+	if !streak.Due.After(d.Now) {
+		streak.Due = time.Time{}
+	}
+	for _, p := range d.Peers.Serving(streak.Group, streak.Subscription).First(mostRunners) {
+		due := model.Later(p.FirstSeen, p.StartedAt).Add(SteadyAfter)
+		if !due.After(d.Now) {
+			if !d.LastHeard(p).Before(due) {
+				return true
+			}
+			due = r.afterNextHeartbeat(d, streak.Group)
+		}
+		if streak.Due.IsZero() || due.Before(streak.Due) {
+			streak.Due = due.UTC()
+		}
+	}
+	return false
+}
+
+// afterNextHeartbeat returns a time by which a living worker of a group has sent another heartbeat.
+func (r Rules) afterNextHeartbeat(d *state.Draft, group string) time.Time {
+	return d.Now.Add(r.Timeout(group)/3 + 1).UTC()
+}
+
+// findCrashLoops adds the crash loops that are reported under the alarm's instance id. Its peer may be gone.
+func (a *alarm) findCrashLoops() {
+	for streak := range a.d.Crashes.AlarmedAs(a.Group, a.InstanceID) {
+		a.raise(streak.Since, streak.Subscription)
 	}
 }

@@ -57,15 +57,16 @@ type Span struct {
 // SpanOf selects all keys of a set.
 func SpanOf(set *tree.Set) Span { return Span{keys: sortedKeys{set: set}} }
 
+// SpanOfCounts selects all keys of a map.
+func SpanOfCounts(counts *tree.Counts) Span { return Span{keys: sortedKeys{counts: counts}} }
+
 // Span selects the keys of an index that begin with the given parts.
 func (t *Rows) Span(index Index, parts ...string) Span {
 	return SpanOf(&t.indexes[index].set).Under(parts...)
 }
 
 // CountedKeys selects the names of the counters that are not zero.
-func (t *Rows) CountedKeys(tally Tally) Span {
-	return Span{keys: sortedKeys{counts: &t.tallies[tally].counts}}
-}
+func (t *Rows) CountedKeys(tally Tally) Span { return SpanOfCounts(&t.tallies[tally].counts) }
 
 // Under extends a span's prefix by the given key parts.
 func (s Span) Under(parts ...string) Span {

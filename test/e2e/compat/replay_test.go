@@ -89,6 +89,7 @@ var stillWrong = strings.NewReplacer(
 	`{"instance_id":7}`, `{"instance_id":[7]}`,
 	`"subscriptions":"s"}`, `"subscriptions":"s,t"}`,
 	`"labels":{"zone":1}`, `"labels":{"zone":[1]}`,
+	`{"instance_id":3,"labels":[]}`, `{"instance_id":[3],"labels":[3]}`,
 	`{"identity":1,`, `{"identity":[1],`,
 	`{"instance_id":1,"subscriptions"`, `{"crash_cause":1,"subscriptions"`,
 )

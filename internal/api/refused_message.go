@@ -1,0 +1,34 @@
+package api
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/coordsvc/coordsvc/internal/api/apigen"
+	"github.com/coordsvc/coordsvc/internal/auth"
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// noteRefusal lets operators see why a worker's message was refused, if the caller may speak for that worker. Both
+// kinds of message need the same rights.
+func (a *API) noteRefusal(ctx context.Context, sender model.PeerKey, message model.MessageKind, err error) {
+	sender.Group = cmp.Or(sender.Group, model.DefaultGroup)
+	refusal, invalid := model.RefusalOf(sender, message, err)
+	if !invalid {
+		return
+	}
+	if p, known := auth.From(ctx); known {
+		p = p.For(a.rules[opHeartbeat].Scopes...)
+		if !a.mayCall(opHeartbeat, p.Scope) || !p.Team().Has(sender.Group) || !p.CoversInstance(sender.InstanceID) {
+			return
+		}
+	}
+	a.service.ReceiveRefusal(ctx, refusal)
+}
+
+func refusedMessage(r *state.Refusal) apigen.RefusedMessage {
+	return apigen.RefusedMessage{
+		Group: r.Group, InstanceID: r.InstanceID, Message: string(r.Message), Reason: r.Reason, At: shown(r.At),
+	}
+}

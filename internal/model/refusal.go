@@ -1,0 +1,43 @@
+package model
+
+import (
+	"errors"
+	"strings"
+)
+
+// MessageKind is the kind of a worker's message.
+type MessageKind string
+
+// The kinds of message whose refusal is remembered.
+const (
+	MessageHeartbeat MessageKind = "heartbeat"
+	MessageShutdown  MessageKind = "shutdown"
+)
+
+// Refusal says why a worker's message was refused.
+type Refusal struct {
+	Group      string      `json:"group"`
+	InstanceID string      `json:"instance_id"`
+	Message    MessageKind `json:"message"`
+	Reason     string      `json:"reason"`
+}
+
+// RefusalOf returns false unless err says that the message itself is wrong. Other errors, such as an outage, are not
+// the worker's to mend.
+func RefusalOf(sender PeerKey, message MessageKind, err error) (_ Refusal, invalid bool) {
+	wrong, is := errors.AsType[*InvalidError](err)
+	if !is || len(wrong.Fields) == 0 {
+		return Refusal{}, false
+	}
+	first := wrong.Fields[0]
+	reason := ClipDetail(strings.TrimSpace(first.Pointer + " " + first.Detail))
+	return Refusal{Group: sender.Group, InstanceID: sender.InstanceID, Message: message, Reason: reason}, true
+}
+
+// String returns a phrase that names the worker.
+func (r *Refusal) String() string {
+	if r.Message == MessageShutdown {
+		return "the shutdown notification of " + r.InstanceID + " was refused: " + r.Reason
+	}
+	return "the heartbeats of " + r.InstanceID + " were refused: " + r.Reason
+}

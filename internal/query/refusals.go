@@ -1,0 +1,43 @@
+package query
+
+import (
+	"slices"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// refusalsOf returns the refusals of a worker's heartbeats and of its shutdown notification.
+func refusalsOf(v *state.State, k model.PeerKey) (all []*state.Refusal) {
+	for _, message := range []model.MessageKind{model.MessageHeartbeat, model.MessageShutdown} {
+		if r := v.Refusals.Of(k, message); r != nil {
+			all = append(all, r)
+		}
+	}
+	return all
+}
+
+// UnlistedRefusals returns the first refusals of workers that no list of peers shows.
+func (rd *Reader) UnlistedRefusals(team model.Team, group string) []*state.Refusal {
+	const most = 20
+	v := rd.view()
+	if v.Refusals.Len() == 0 {
+		return nil
+	}
+	hasJoined := func(r *state.Refusal) bool { return v.Peers.Get(state.Name(r.Group, r.InstanceID)) != nil }
+	return slices.DeleteFunc(within(v, team, group, v.Refusals.Unlisted).First(most), hasJoined)
+}
+
+// explainUnheard returns sentences about the messages that a group's workers have sent in vain. Each begins with a
+// space.
+func explainUnheard(v *state.State, group string) (text string) {
+	for _, message := range []model.MessageKind{model.MessageHeartbeat, model.MessageShutdown} {
+		if r := v.Refusals.NewestIn(group, message); r != nil {
+			text += " In this group, " + r.String() + "."
+		}
+	}
+	if v.Unheard(group) > 0 {
+		text += " The bus is unavailable, so coordsvc cannot hear the workers on it."
+	}
+	return text
+}

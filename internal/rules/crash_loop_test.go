@@ -1,0 +1,116 @@
+package rules
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/peers"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// newHearingWorld lets the rules know when each heartbeat arrived, as the monitor does.
+func newHearingWorld(t *testing.T) *world {
+	t.Helper()
+	w := newWorld(t, start, timeout)
+	w.draft.Heard = w.presence.LastSeen
+	return w
+}
+
+// task sends a heartbeat for the subscription s, from a process that is the only one with its id.
+func (w *world) task(at time.Duration, id string) {
+	w.at(start.Add(at))
+	w.beat(&model.Heartbeat{
+		Group: model.DefaultGroup, InstanceID: id, Incarnation: id, Subscriptions: []string{"s"}, HasSubscriptions: true,
+	})
+}
+
+func (w *world) crashes() int {
+	if streak := w.draft.Crashes.Of(model.DefaultGroup, "s"); streak != nil {
+		return streak.Count
+	}
+	return 0
+}
+
+func TestUpdateCrashes_CountsUnderNewIDs(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		lives, until time.Duration
+		// orderly is true for the starts that end with a shutdown notification.
+		orderly func(n time.Duration) bool
+		want    []string
+	}{
+		"every 20 s": {20 * time.Second, 2 * time.Minute, nil, []string{
+			"1m15s subscription.orphaned task-2 [s]", "3m0s subscription.orphaned_ended task-2 [s]",
+		}},
+		"just within a minute": {time.Minute, 3 * time.Minute, nil, []string{
+			"3m15s subscription.orphaned task-2 [s]", "4m0s subscription.orphaned_ended task-2 [s]",
+		}},
+		"after a minute":   {61 * time.Second, time.Hour, nil, nil},
+		"a brief loop":     {5 * time.Second, 30 * time.Second, nil, nil},
+		"every second job": {20 * time.Second, time.Hour, func(n time.Duration) bool { return n%2 == 0 }, nil},
+	} {
+		w := newHearingWorld(t)
+		var got []string
+		for at := time.Duration(0); at < 5*time.Minute; at += time.Second {
+			n := min(at, c.until) / c.lives
+			if at > 0 && at%c.lives == 0 && c.orderly != nil && c.orderly(n-1) {
+				w.leaves(at, fmt.Sprint("task-", int(n-1)), 0)
+			}
+			w.task(at, fmt.Sprint("task-", int(n)))
+			for _, line := range w.alarms() {
+				got = append(got, fmt.Sprint(at, " ", line))
+			}
+		}
+		assert.Equal(t, c.want, got, name)
+	}
+}
+
+func TestUpdateCrashes_AStreakEndsWithAReturnOrWithTheLastOrphan(t *testing.T) {
+	t.Parallel()
+	for name, end := range map[string]func(*world, *state.Draft) error{
+		"a return": nil,
+		"a dismissal": func(w *world, d *state.Draft) error {
+			return peers.DismissOrphan(d, w.peer("a").Name(), w.peer("a").Episode.Find("s").ID, "")
+		},
+		"a removal": func(w *world, d *state.Draft) error {
+			peers.Remove(d, w.peer("a").Name(), "removed")
+			return nil
+		},
+	} {
+		w := newHearingWorld(t)
+		w.task(0, "a")
+		w.status(timeout+1, "a")
+		require.Equal(t, 1, w.crashes())
+		if end == nil {
+			w.task(timeout+time.Second, "a")
+		} else {
+			require.NoError(t, w.entry(func(d *state.Draft) error { return end(w, d) }))
+		}
+		assert.Zero(t, w.draft.Crashes.Len(), name)
+	}
+}
+
+func TestAnnounceConflicts_NeedsHeartbeatsOfBothForATimeout(t *testing.T) {
+	t.Parallel()
+	for killedAt, want := range map[time.Duration][]string{
+		timeout - time.Second: nil,
+		timeout:               {"subscription.conflict  [s]", "subscription.conflict_resolved  [s]"},
+	} {
+		w := newHearingWorld(t)
+		var got []string
+		for at := time.Duration(0); at < time.Minute; at += time.Second {
+			if at <= killedAt {
+				w.task(at, "old")
+				got = append(got, w.alarms()...)
+			}
+			w.task(at, "new")
+			got = append(got, w.alarms()...)
+		}
+		assert.Equal(t, want, got, "last heartbeat at %v", killedAt)
+	}
+}

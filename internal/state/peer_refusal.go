@@ -1,0 +1,69 @@
+package state
+
+import (
+	"iter"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state/table"
+)
+
+// Refusal records that a worker's message was refused. The worker may have no record, because all its heartbeats were.
+type Refusal struct {
+	model.Refusal
+
+	// At is when the message arrived. Repeats update it only now and then.
+	At time.Time `json:"at"`
+	// Until is when the record is deleted.
+	Until time.Time `json:"until"`
+	// Unlisted is true if the worker had no record at that time.
+	Unlisted bool `json:"unlisted,omitempty"`
+}
+
+// Name returns the key of the record in its table.
+func (r *Refusal) Name() string { return Name(r.Group, r.InstanceID, string(r.Message)) }
+
+// Refusals is the table of refusals, keyed by group, instance id and kind of message.
+type Refusals struct {
+	Table[*Refusal]
+
+	byEnd, byMessage, unlisted table.Index
+}
+
+func newRefusals() Refusals {
+	t := Refusals{Table: newTable[Refusal](extension + "refusal")}
+	t.byEnd = addIndex(&t.Table, func(r *Refusal, keys *table.Keys) { keys.Add(timeKey(r.Until)) })
+	t.byMessage = addIndex(&t.Table, func(r *Refusal, keys *table.Keys) {
+		keys.Add(r.Group, string(r.Message), descending(unixNano(r.At)))
+	})
+	t.unlisted = addIndex(&t.Table, func(r *Refusal, keys *table.Keys) {
+		if r.Unlisted {
+			keys.Add()
+		}
+	})
+	return t
+}
+
+// Of returns the refusal of a worker's message, or nil.
+func (t *Refusals) Of(k model.PeerKey, message model.MessageKind) *Refusal {
+	if t.Len() == 0 { // each heartbeat asks
+		return nil
+	}
+	return t.Get(Name(k.Group, k.InstanceID, string(message)))
+}
+
+// NewestIn returns the newest refusal of a kind of message in a group, or nil.
+func (t *Refusals) NewestIn(group string, message model.MessageKind) *Refusal {
+	return firstRecord(&t.Table, t.byMessage, group, string(message))
+}
+
+// Unlisted lists the refusals of workers without a record. An empty group selects all groups.
+func (t *Refusals) Unlisted(group string) List[*Refusal] {
+	return listOf(t.Span(t.unlisted).InGroup(group), t.ReadName)
+}
+
+// Ended yields the refusals whose time is over.
+func (t *Refusals) Ended(now time.Time) iter.Seq[*Refusal] { return due(&t.Table, t.byEnd, now) }
+
+// PutRefusal writes a refusal's record; nil removes it.
+func (d *Draft) PutRefusal(name string, r *Refusal) { put(d, &d.Refusals.Table, name, r) }

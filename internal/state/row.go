@@ -1,0 +1,222 @@
+package state
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state/table"
+	"github.com/coordsvc/coordsvc/internal/state/tree"
+)
+
+// Each subscription of a group has one row, whoever chooses its worker. A subscription that is declared or offered has a
+// Placement. Any other has a row while a worker that chooses its own work runs it, has dropped it, or has orphaned it.
+// Rows are not stored: they are an index over those records.
+
+// Row is the condition of a subscription.
+type Row int
+
+// The conditions.
+const (
+	// NoRow means that the group has no such subscription, or that an operator has dismissed it.
+	NoRow Row = iota
+	RowRunning
+	// RowHandingOver means that only workers that are shutting down run it.
+	RowHandingOver
+	// RowWithoutWorker and RowUnserved both lack a worker. The second has raised its alarm.
+	RowWithoutWorker
+	RowUnserved
+	RowStalled
+	// RowCrashLoop has a worker now. Between two workers, the subscription is RowUnserved.
+	RowCrashLoop
+	RowPaused
+	rowKinds
+)
+
+// Tally counts a group's rows by condition.
+type Tally [rowKinds]int
+
+// Total counts all rows.
+func (t Tally) Total() (n int) {
+	for _, rows := range t {
+		n += rows
+	}
+	return n
+}
+
+// Working counts the rows whose work gets done.
+func (t Tally) Working() int { return t[RowRunning] + t[RowHandingOver] }
+
+// Missing counts the rows without a worker, with or without an alarm.
+func (t Tally) Missing() int { return t[RowWithoutWorker] + t[RowUnserved] }
+
+// Tally returns the one count of a group's subscriptions ("" for all groups), in constant time.
+func (s *State) Tally(group string) Tally {
+	t := s.DeclaredTally(group)
+	for row, n := range s.UndeclaredTally(group) {
+		t[row] += n
+	}
+	return t
+}
+
+// DeclaredTally is the part of Tally that has a Placement.
+func (s *State) DeclaredTally(group string) Tally {
+	t := s.rows.notRunning.tally(group)
+	t[RowRunning] = s.Placements.CountIn(group, Served) - t.Total()
+	t[RowWithoutWorker] = s.Placements.CountIn(group, Missing)
+	t[RowUnserved] = s.Placements.CountIn(group, Unserved)
+	t[RowPaused] = s.Placements.CountIn(group, Paused)
+	return t
+}
+
+// UndeclaredTally is the part of Tally that only workers report.
+func (s *State) UndeclaredTally(group string) Tally { return s.rows.undeclared.tally(group) }
+
+// Undeclared lists the subscriptions of UndeclaredTally, sorted by name.
+func (s *State) Undeclared(group string) List[model.SubscriptionKey] {
+	return listOf(table.SpanOfCounts(&s.rows.undeclared.byName).InGroup(group), readSubscriptionKey)
+}
+
+func readSubscriptionKey(name string) (string, model.SubscriptionKey) {
+	group, sub, _ := strings.Cut(name, sep)
+	return name, model.SubscriptionKey{Group: group, Subscription: sub}
+}
+
+// Row returns a subscription's condition.
+func (s *State) Row(group, sub string) Row {
+	x := s.Placements.LookUp(group, sub)
+	if x == nil {
+		return s.undeclaredRow(group, sub)
+	}
+	switch x.Condition() {
+	case Unserved:
+		return RowUnserved
+	case Missing:
+		return RowWithoutWorker
+	case Paused:
+		return RowPaused
+	case Served:
+	}
+	return s.runningRow(group, sub)
+}
+
+func (s *State) undeclaredRow(group, sub string) Row {
+	switch {
+	case s.Peers.HasChosenRun(group, sub):
+		return s.runningRow(group, sub)
+	case !s.Peers.hasChosen(group, sub, chosenLeft):
+		return NoRow
+	case s.PeerAlarms.IsOrphaned(group, sub):
+		return RowUnserved
+	}
+	return RowWithoutWorker
+}
+
+// runningRow returns the condition of a subscription that has a worker.
+func (s *State) runningRow(group, sub string) Row {
+	switch {
+	case s.Stalls.Any(group, sub):
+		return RowStalled
+	case !s.Peers.HasChosenRun(group, sub):
+		return RowRunning
+	case !s.Peers.hasChosen(group, sub, chosenServed):
+		return RowHandingOver
+	case s.Crashes.Of(group, sub).Loops():
+		return RowCrashLoop
+	}
+	return RowRunning
+}
+
+// rowIndex has the rows that the table of placements does not count by itself.
+type rowIndex struct {
+	undeclared rowSet
+	// notRunning has the placements that are Served, but whose row is not RowRunning.
+	notRunning rowSet
+}
+
+func (x *rowIndex) copy() rowIndex { return rowIndex{x.undeclared.copy(), x.notRunning.copy()} }
+
+// rowSet has rows by the subscription's name, and counts them by group and condition.
+type rowSet struct{ byName, counts tree.Counts }
+
+func (r *rowSet) copy() rowSet { return rowSet{r.byName.Copy(), r.counts.Copy()} }
+
+func rowCounter(group string, row Row) string { return group + sep + string(rune('0'+row)) }
+
+func (r *rowSet) tally(group string) (t Tally) {
+	if r.byName.Len() == 0 {
+		return t
+	}
+	for row := RowRunning; row < rowKinds; row++ {
+		t[row], _ = r.counts.Get(rowCounter(group, row))
+	}
+	return t
+}
+
+func (r *rowSet) set(group, sub string, row Row) {
+	name := Name(group, sub)
+	old, _ := r.byName.Get(name)
+	if Row(old) == row {
+		return
+	}
+	if row == NoRow {
+		r.byName.Delete(name)
+	} else {
+		r.byName.Set(name, int(row))
+	}
+	r.count(group, Row(old), -1)
+	r.count(group, row, 1)
+}
+
+func (r *rowSet) count(group string, row Row, more int) {
+	if row == NoRow {
+		return
+	}
+	for _, counter := range []string{rowCounter(group, row), rowCounter("", row)} {
+		if n, _ := r.counts.Get(counter); n+more == 0 {
+			r.counts.Delete(counter)
+		} else {
+			r.counts.Set(counter, n+more)
+		}
+	}
+}
+
+// indexRows updates rows after a write to a record that they depend on.
+func (s *State) indexRows(group string, subs ...string) {
+	for _, sub := range subs {
+		undeclared := NoRow
+		notRunning := NoRow
+		if x := s.Placements.LookUp(group, sub); x == nil {
+			undeclared = s.undeclaredRow(group, sub)
+		} else if row := s.runningRow(group, sub); x.Condition() == Served && row != RowRunning {
+			notRunning = row
+		}
+		s.rows.undeclared.set(group, sub, undeclared)
+		s.rows.notRunning.set(group, sub, notRunning)
+	}
+}
+
+// indexRowOfPlacement costs an ordinary group of placed work two lookups.
+func (s *State) indexRowOfPlacement(old, x *Placement) {
+	if old != nil && x != nil && old.Condition() == x.Condition() {
+		return
+	}
+	x = cmp.Or(x, old)
+	if s.Peers.choosing(x.Group) > 0 || s.Stalls.Len() > 0 {
+		s.indexRows(x.Group, x.Subscription)
+	}
+}
+
+func (s *State) indexRowsOfPeer(old, p *Peer) {
+	if !old.choosesItsWork() && !p.choosesItsWork() {
+		return
+	}
+	old, p = narrowToChanged(old, p)
+	var changed []string
+	for _, how := range []string{chosenServed, chosenLeaving, chosenLeft} {
+		changed = append(changed, difference(old.chosen(how), p.chosen(how))...)
+	}
+	slices.Sort(changed)
+	s.indexRows(cmp.Or(p, old).Group, slices.Compact(changed)...)
+}

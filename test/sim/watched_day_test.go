@@ -1,0 +1,170 @@
+package sim
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/health"
+	"github.com/coordsvc/coordsvc/internal/query"
+)
+
+// SIM_PODS makes the deployments larger.
+func TestOnAnOrdinaryDayWatchedWorkIsToldAsItRan(t *testing.T) {
+	skipIfShort(t)
+	const interval, timeout = 5 * time.Second, 15 * time.Second // the defaults
+	for _, on := range []platform{
+		{name: "a StatefulSet", interval: interval, timeout: timeout},
+		{name: "new ids at each start", newIDs: true, interval: interval, timeout: timeout},
+		{name: "consumers of one queue", newIDs: true, shared: true, interval: interval, timeout: timeout},
+		{name: "a script from cron", script: true, interval: time.Minute, timeout: 150 * time.Second},
+	} {
+		t.Run(on.name, func(t *testing.T) {
+			eachSeed(t, 32, func(t *testing.T, seed uint64) uint64 {
+				t.Helper()
+				f := newWatchedFleet(t, seed, on, int(fromEnv("SIM_PODS", 3)))
+				f.playDay()
+				f.end()
+				return unrepeatable
+			})
+		})
+	}
+}
+
+func (f *watchedFleet) playDay() {
+	f.expect("the start", "v1", "")
+	f.rollOut("v2")
+	f.expect("a rolling deploy with a failover", "v2", "")
+	f.recreate("v3")
+	f.expect("a deploy that stops all pods first", "v3", "")
+	f.replaceWithoutNotice("v4")
+	f.expect("a deploy that kills", "v4", "")
+	f.cutOff(f.slots[0])
+	f.expect("a network cut", "v4", "")
+	f.loseNode("v4")
+	if f.shared {
+		f.expect("a lost node", "v4", "")
+		f.autoscale("v4")
+		f.expect("an autoscaler", "v4", "")
+	} else {
+		f.expect("a lost node", "v4", "2 subscriptions are orphaned: no worker has taken over")
+	}
+	if f.script { // without an incarnation, a crash is only a missing heartbeat
+		return
+	}
+	for _, lives := range []time.Duration{6 * time.Second, 20 * time.Second, 50 * time.Second} {
+		bad := len(f.slots)
+		if !f.shared && f.chance(50) { // one bad consumer of many stops no queue
+			bad = 1
+		}
+		f.crashAndRollBack(fmt.Sprint("crashes-after-", lives), lives, bad)
+		f.expect(fmt.Sprintf("crashes after %v on %d pods", lives, bad), "v4", `in a crash loop: .* crashed \d times in `)
+	}
+}
+
+// expect lets two calm minutes pass. It then checks the verdict, and that the phase has paged once or not at all.
+func (f *watchedFleet) expect(phase, version, page string) {
+	f.live(2 * time.Minute)
+	phase = fmt.Sprintf("seed %d, after %s", f.seed, phase)
+	group := health.OfGroup(f.leader().View(), time.Now(), watchedGroup)
+	require.Equal(f.t, health.Fine, group.Level, "%s: %s", phase, group.Reason)
+	report := f.verdictOn(version)
+	assert.Equal(f.t, query.VerdictComplete, report.Verdict, "%s: %s", phase, report.WaitingFor)
+	if page == "" {
+		assert.Empty(f.t, f.truth.pages, phase)
+	} else if assert.Len(f.t, f.truth.pages, 1, phase) {
+		assert.Regexp(f.t, page, f.truth.pages[0], phase)
+	}
+	f.truth.pages = nil
+}
+
+func (f *watchedFleet) verdictOn(version string) query.RolloutReport {
+	report, err := f.leader().Reader().JudgeRollout(watchedGroup, version)
+	require.NoError(f.t, err)
+	return report
+}
+
+func (f *watchedFleet) replace(slot int, version string) {
+	f.stop(f.slots[slot])
+	f.live(f.someSeconds(5))
+	f.launch(slot, version)
+	f.live(f.someSeconds(3))
+}
+
+func (f *watchedFleet) rollOut(version string) {
+	for slot := range f.slots {
+		if slot == len(f.slots)/2 {
+			f.failOver()
+			assert.Equal(f.t, query.VerdictProgressing, f.verdictOn(version).Verdict)
+		}
+		f.replace(slot, version)
+	}
+}
+
+func (f *watchedFleet) recreate(version string) {
+	f.stop(slices.Clone(f.slots)...)
+	f.live(f.someSeconds(20))
+	for slot := range f.slots {
+		f.launch(slot, version)
+	}
+}
+
+// replaceWithoutNotice kills each pod. If ids differ, its successor has started a few seconds before.
+func (f *watchedFleet) replaceWithoutNotice(version string) {
+	for slot, old := range f.slots {
+		if !f.newIDs {
+			f.kill(old)
+		}
+		f.launch(slot, version)
+		f.live(f.someSeconds(10))
+		f.kill(old)
+	}
+}
+
+// cutOff makes a pod stale, and lets it return before its alarm.
+func (f *watchedFleet) cutOff(p *pod) {
+	p.cut = true
+	f.live(time.Until(p.nextBeat.Add(f.timeout-f.interval)) + f.someSeconds(20))
+	p.cut = false
+}
+
+func (f *watchedFleet) loseNode(version string) {
+	slot := f.rnd.IntN(len(f.slots))
+	f.kill(f.slots[slot])
+	f.live(f.timeout + time.Minute)
+	f.launch(slot, version)
+}
+
+// autoscale adds pods that are killed again within their first minute.
+func (f *watchedFleet) autoscale(version string) {
+	for range 6 {
+		extra := []*pod{f.launch(len(f.slots), version), f.launch(len(f.slots)+1, version)}
+		for _, p := range extra {
+			f.live(f.someSeconds(20))
+			f.kill(p)
+		}
+	}
+}
+
+// crashAndRollBack deploys a version that crashes in the first slots. Its wait must not pass while the alarm is open.
+func (f *watchedFleet) crashAndRollBack(version string, lives time.Duration, slots int) {
+	good := f.slots[0].version
+	f.lives[version] = lives
+	for slot := range slots {
+		f.replace(slot, version)
+	}
+	f.live(3*lives + time.Minute)
+	f.failOver()
+	for range 12 {
+		f.live(5 * time.Second)
+		require.True(f.t, f.truth.needsPerson, "seed %d: %s has no alarm", f.seed, version)
+		require.Equal(f.t, query.VerdictFailing, f.verdictOn(version).Verdict, "seed %d", f.seed)
+	}
+	for slot := range slots {
+		f.replace(slot, good)
+	}
+}
