@@ -162,7 +162,8 @@ func declaredJSON(h http.Header) error {
 		kind != "application/json" && (!strings.HasPrefix(kind, "application/") || !strings.HasSuffix(kind, "+json")) {
 		return &mediaError{fmt.Sprintf("Send Content-Type: application/json, not %q.", declared)}
 	}
-	if charset := params["charset"]; !slices.Contains([]string{"", "utf-8", "utf8", "us-ascii"}, strings.ToLower(charset)) {
+	charset := params["charset"]
+	if !slices.Contains([]string{"", "utf-8", "utf8", "us-ascii"}, strings.ToLower(charset)) {
 		return &mediaError{fmt.Sprintf("Send the body in UTF-8, not in %q.", charset)}
 	}
 	return nil

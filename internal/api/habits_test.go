@@ -27,7 +27,8 @@ func TestNoSuchPath_NamesThePathOfAWorkersMessage(t *testing.T) {
 	h := startWith(t, setup{api: func(o *Options) { o.Web = http.NotFoundHandler() }})
 	for sent, meant := range map[string]string{
 		"/v1/heartbeats/": "/v1/heartbeats", "/v1/heartbeat": "/v1/heartbeats", "/heartbeats": "/v1/heartbeats",
-		"/v1//shutdowns": "/v1/shutdowns", "/v1/v1/shutdowns": "/v1/shutdowns", "/api/V1/Shutdown.json": "/v1/shutdowns",
+		"/v1//shutdowns": "/v1/shutdowns", "/v1/v1/shutdowns": "/v1/shutdowns",
+		"/api/V1/Shutdown.json": "/v1/shutdowns",
 	} {
 		assert.Contains(t, string(h.want(404, "POST", sent, "{}").body), "exactly "+meant+".", sent)
 	}

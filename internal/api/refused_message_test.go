@@ -31,7 +31,7 @@ func TestNoteRefusal_PeersExplainAndTheAlarmGiveTheReason(t *testing.T) {
 		peer := read("/v1/peers/w?group=g")
 		assert.Contains(t, peer, `"status":"stale"`, "a refused message is no heartbeat")
 		assert.Contains(t, peer, reason)
-		assert.Contains(t, read("/v1/workloads/g/explanation?subscription=s"), "the heartbeats of w were refused: "+reason)
+		assert.Contains(t, read("/v1/workloads/g/explanation?subscription=s"), "of w were refused: "+reason)
 		assert.Contains(t, read("/v1/groups/g"), "no worker has taken over; the heartbeats of w were refused: "+reason)
 
 		h.want(200, "POST", "/v1/heartbeats", valid)

@@ -69,9 +69,9 @@ func groupHealth(g *health.Group) *apigen.GroupHealth {
 	return &apigen.GroupHealth{
 		State: g.Level.String(), Reason: g.Reason, Since: timeOrNull(g.Since), Working: g.Working, Total: g.Total,
 		Tally: &apigen.Tally{
-			Running: t[state.RowRunning], HandingOver: t[state.RowHandingOver], WithoutWorker: t[state.RowWithoutWorker],
-			Unserved: t[state.RowUnserved], Stalled: t[state.RowStalled], CrashLooping: t[state.RowCrashLoop],
-			Paused: t[state.RowPaused],
+			Running: t[state.RowRunning], HandingOver: t[state.RowHandingOver],
+			WithoutWorker: t[state.RowWithoutWorker], Unserved: t[state.RowUnserved],
+			Stalled: t[state.RowStalled], CrashLooping: t[state.RowCrashLoop], Paused: t[state.RowPaused],
 		},
 	}
 }

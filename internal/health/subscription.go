@@ -159,7 +159,8 @@ func ofOrphan(s *state.State, k model.SubscriptionKey) (_ Status, found bool) {
 		return Status{State: Stopping, Since: o.OpenedAt, Cause: drains, StopsLate: p.Overdue}, true
 	default:
 		return Status{
-			State: Waiting, Since: o.StoppedAt(), Cause: notTakenOver, NeedsPerson: s.PeerAlarms.IsOrphaned(k.Group, k.Subscription),
+			State: Waiting, Since: o.StoppedAt(), Cause: notTakenOver,
+			NeedsPerson: s.PeerAlarms.IsOrphaned(k.Group, k.Subscription),
 		}, true
 	}
 }

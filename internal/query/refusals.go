@@ -2,6 +2,7 @@ package query
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
@@ -28,16 +29,16 @@ func (rd *Reader) UnlistedRefusals(team model.Team, group string) []*state.Refus
 	return slices.DeleteFunc(within(v, team, group, v.Refusals.Unlisted).First(most), hasJoined)
 }
 
-// explainUnheard returns sentences about the messages that a group's workers have sent in vain. Each begins with a
-// space.
-func explainUnheard(v *state.State, group string) (text string) {
+// withUnheard adds sentences to an explanation about the messages that a group's workers have sent in vain.
+func withUnheard(summary string, v *state.State, group string) string {
+	sentences := []string{summary}
 	for _, message := range []model.MessageKind{model.MessageHeartbeat, model.MessageShutdown} {
 		if r := v.Refusals.NewestIn(group, message); r != nil {
-			text += " In this group, " + r.String() + "."
+			sentences = append(sentences, "In this group, "+r.String()+".")
 		}
 	}
 	if v.Unheard(group) > 0 {
-		text += " The bus is unavailable, so coordsvc cannot hear the workers on it."
+		sentences = append(sentences, "The bus is unavailable, so coordsvc cannot hear the workers on it.")
 	}
-	return text
+	return strings.Join(sentences, " ")
 }

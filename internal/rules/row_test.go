@@ -18,7 +18,8 @@ func TestTally_CountsEachSubscriptionOnce(t *testing.T) {
 	stall := func(c *crew, ids ...string) {
 		require.NoError(t, c.entry(func(d *state.Draft) error {
 			for _, id := range ids {
-				peers.MarkStalled(d, &state.Stall{Group: model.DefaultGroup, InstanceID: id, Subscription: "y", Since: c.now}, 1)
+				s := &state.Stall{Group: model.DefaultGroup, InstanceID: id, Subscription: "y", Since: c.now}
+				peers.MarkStalled(d, s, 1)
 			}
 			return nil
 		}))

@@ -123,7 +123,9 @@ func fillStepRecord(s *service) {
 			"failed": 1, "error": "Zeitüberschreitung", "error_age_seconds": 120,
 		},
 	}
-	jobBeat(s, object{"subscriptions": []string{"nightly"}, "follows": answer["revision"], "checkpoints": []object{save}})
+	jobBeat(s, object{
+		"subscriptions": []string{"nightly"}, "follows": answer["revision"], "checkpoints": []object{save},
+	})
 	require.Subset(s.t, stepRecord(s), object{"duration_seconds": 30.0, "error": "Zeitüberschreitung"})
 }
 
@@ -159,7 +161,8 @@ func TestCompatFormerValuesOfAReleaseCanBeBroughtBack(t *testing.T) {
 		s.terminate()
 
 		s = store.serve(t, binary)
-		assert.Equal(t, []any{"a-1"}, s.post(200, accounts+"/former-checkpoints/undo", object{"pattern": "a-1"})["changed"])
+		undone := s.post(200, accounts+"/former-checkpoints/undo", object{"pattern": "a-1"})
+		assert.Equal(t, []any{"a-1"}, undone["changed"])
 		assert.Equal(t, object{"page": 5000.0}, s.get(accounts + "/checkpoints/a-1")["value"])
 		s.call(200, http.MethodPatch, accounts+"/subscriptions", object{"put": []object{{"subscription": "a-2"}}})
 		assert.Equal(t, "ü", s.get(accounts + "/checkpoints/a-2")["value"])

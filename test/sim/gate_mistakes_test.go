@@ -34,7 +34,10 @@ var gateMistakes = []mistake{
 		"longestOverlap(d, &c) >= r.Timeout(c.Group)", "true",
 	},
 	{"a stale worker has not crashed", "rules/peers/heartbeat.go", "noteCrash(d, old, &p, p.LastSeen)", ""},
-	{"stalled subscriptions count as working", "state/row.go", "t[RowRunning] + t[RowHandingOver]", "t[RowRunning] + t[RowHandingOver] + t[RowStalled]"},
+	{
+		"stalled subscriptions count as working", "state/row.go",
+		"+ t[RowHandingOver]", "+ t[RowHandingOver] + t[RowStalled]",
+	},
 
 	// Checkpoints
 	{"a receipt confirms later saves", "../client/checkpoint_outbox.go", "= receipt.Sequence", "= c.sequence"},

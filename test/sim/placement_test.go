@@ -48,9 +48,9 @@ func (f *fleet) remedy(kind model.RemedyKind, sub string) {
 
 func (f *fleet) leaderView() *state.State { return f.leader().View() }
 
-func (f *fleet) leader() *replica {
-	leads := func(r *replica) bool { return r.term.get() == f.store.leader.get() }
-	return f.replicas[slices.IndexFunc(f.replicas[:], leads)]
+func (w *world) leader() *replica {
+	leads := func(r *replica) bool { return r.term.get() == w.store.leader.get() }
+	return w.replicas[slices.IndexFunc(w.replicas[:], leads)]
 }
 
 // step is one thing that happens to a process or on the network.

@@ -86,7 +86,8 @@ func (f *watchedFleet) compareRow(v *state.State, name string) {
 		state.RowRunning: health.Served, state.RowHandingOver: health.Stopping, state.RowWithoutWorker: health.Waiting,
 		state.RowUnserved: health.Waiting, state.RowCrashLoop: health.Failing,
 	}[row]
-	if got := health.Of(v, time.Now(), model.SubscriptionKey{Group: watchedGroup, Subscription: name}); got.State != want {
+	got := health.Of(v, time.Now(), model.SubscriptionKey{Group: watchedGroup, Subscription: name})
+	if got.State != want {
 		f.failf("%s has the row %v, but the state %s", name, row, got.State)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strconv"
 	"testing"
 	"time"
 
@@ -46,7 +47,9 @@ const watchedGroup = "g"
 
 func newWatchedFleet(t *testing.T, seed uint64, on platform, size int) *watchedFleet {
 	t.Helper()
-	f := &watchedFleet{world: newWorld(t, seed), platform: on, slots: make([]*pod, size), lives: map[string]time.Duration{}}
+	f := &watchedFleet{
+		world: newWorld(t, seed), platform: on, slots: make([]*pod, size), lives: map[string]time.Duration{},
+	}
 	f.settings = func(s *model.GroupSettings) {
 		s.HeartbeatTimeout = on.timeout
 		s.Shared = on.shared
@@ -78,7 +81,7 @@ func (f *watchedFleet) launch(slot int, version string) *pod {
 		p.names = []string{"queue"}
 	}
 	if !f.script {
-		p.incarnation = fmt.Sprint(f.starts)
+		p.incarnation = strconv.Itoa(f.starts)
 	}
 	if slot < len(f.slots) {
 		f.slots[slot] = p
@@ -156,10 +159,6 @@ func (f *watchedFleet) beat(p *pod) {
 		})
 		return err
 	})
-}
-
-func (f *watchedFleet) leader() *replica {
-	return f.replicas[slices.IndexFunc(f.replicas[:], func(r *replica) bool { return r.term.get() == f.store.leader.get() })]
 }
 
 // failOver kills the leading replica, and lets another one lead.

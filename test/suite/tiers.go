@@ -74,7 +74,7 @@ func canRace(t test) bool {
 	return !isRule(t) && t.pkg != "." && t.pkg != "./test/suite"
 }
 
-// growsWithSettings is true for the simulation's tests that SIM_SEEDS or SIM_MINUTES make longer than they are by default.
+// growsWithSettings is true for the simulation's tests that SIM_SEEDS or SIM_MINUTES make longer than by default.
 func growsWithSettings(t test) bool {
 	return isSimulation(t) && !strings.HasPrefix(t.name, "TestScenario")
 }

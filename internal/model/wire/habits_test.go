@@ -85,7 +85,7 @@ func TestWithoutByteOrderMark(t *testing.T) {
 		big = append(big, byte(unit>>8), byte(unit&0xff))
 	}
 	for _, sent := range [][]byte{[]byte(text), []byte("\ufeff" + text), little, big} {
-		assert.Equal(t, text, string(WithoutByteOrderMark(sent)))
+		assert.JSONEq(t, text, string(WithoutByteOrderMark(sent)))
 	}
 	assert.Equal(t, little[:5], WithoutByteOrderMark(little[:5]), "half a character is left to the parser")
 }

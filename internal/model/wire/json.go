@@ -120,7 +120,9 @@ func describe(field string, err error) (pointer, detail string) {
 	case e.Err != nil:
 		return string(e.JSONPointer), e.Err.Error()
 	}
-	kinds := map[reflect.Kind]jsontext.Kind{reflect.String: '"', reflect.Bool: 't', reflect.Float64: '0', reflect.Slice: '['}
+	kinds := map[reflect.Kind]jsontext.Kind{
+		reflect.String: '"', reflect.Bool: 't', reflect.Float64: '0', reflect.Slice: '[',
+	}
 	want := cmp.Or(kinds[e.GoType.Kind()], '{')
 	name := kindName(want)
 	if want == 't' {

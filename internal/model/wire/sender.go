@@ -12,7 +12,8 @@ import (
 // mistake such as NaN does not hide the sender. The group is "" if the message names none, and both are "" if it cannot
 // tell.
 func SenderOf(data []byte) (sender model.PeerKey) {
-	dec := jsontext.NewDecoder(bytes.NewBuffer(data), jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true))
+	dec := jsontext.NewDecoder(bytes.NewBuffer(data),
+		jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true))
 	if dec.PeekKind() != '{' {
 		return sender
 	}

@@ -9,8 +9,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// A worker that restarts within its heartbeat timeout leaves no lasting orphan, and under a new id it leaves no trace on
-// its own record. So crashes count against the subscription. Placed work has its streaks in package failures instead.
+// A worker that restarts within its heartbeat timeout leaves no lasting orphan, and under a new id it leaves no trace
+// on its own record. So crashes count against the subscription. Placed work has its streaks in package failures.
 //
 //	from          to            when
 //	------------  ------------  ------------------------------------------------------------------------------

@@ -27,7 +27,8 @@ func IsNewRefusal(s *state.State, now time.Time, r *model.Refusal) bool {
 	if old := s.Refusals.Of(k, r.Message); old != nil {
 		return now.Sub(old.At) >= refreshRefusalAfter
 	}
-	return s.Peers.Get(state.PeerName(k)) != nil || s.HasGroup(k.Group) && s.Refusals.Unlisted(k.Group).Len < mostUnlisted
+	return s.Peers.Get(state.PeerName(k)) != nil ||
+		s.HasGroup(k.Group) && s.Refusals.Unlisted(k.Group).Len < mostUnlisted
 }
 
 // NoteRefusal remembers why a worker's message was refused.

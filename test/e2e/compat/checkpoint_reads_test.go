@@ -54,11 +54,11 @@ var stepLanguages = map[string]struct {
 }{
 	"Python": {"steps.py", func(t *testing.T, root, file string) []string {
 		t.Helper()
-		return []string{"PYTHONPATH=" + filepath.Join(root, "clients/python/src"), program.ToolsPython(t), file}
+		return []string{"PYTHONPATH=" + root + "/clients/python/src", program.ToolsPython(t), file}
 	}},
 	"TypeScript": {"steps.mjs", func(t *testing.T, root, file string) []string {
 		t.Helper()
-		return []string{"PACKAGE=" + program.TypeScriptPackage(t, filepath.Join(root, "clients/typescript")), "node", file}
+		return []string{"PACKAGE=" + program.TypeScriptPackage(t, root+"/clients/typescript"), "node", file}
 	}},
 	"Java": {"Steps.java", func(t *testing.T, root, file string) []string {
 		t.Helper()
@@ -85,7 +85,8 @@ func writePrograms(t *testing.T, name string, programs []stepProgram) string {
 
 func runProgram(t *testing.T, command []string, index int) (printed, logged string) {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), "env", slices.Concat(command, []string{strconv.Itoa(index), firstCheckpoint})...)
+	args := slices.Concat(command, []string{strconv.Itoa(index), firstCheckpoint})
+	cmd := exec.CommandContext(t.Context(), "env", args...)
 	var stderr strings.Builder
 	cmd.Stderr = &stderr
 	out, err := cmd.Output()
