@@ -1,7 +1,7 @@
 package sim
 
 // gateMistakes are in every layer from the rules to the Go package. The tests of the changed package must catch each,
-// or else those of the rules, or the simulation with the 32 seeds of `make test`.
+// or else those of the rules, or the simulation with the 32 seeds of `go test`.
 var gateMistakes = []mistake{
 	{"a replaced process gets no time to stop", "rules/placement/lost_owner.go", "if timedOut {", "if true {"},
 	{"an old epoch ends the holder's new term", "rules/elections/election.go", ", e.Epoch != epoch:", ":"},

@@ -38,6 +38,10 @@ func core() tier {
 		name: "core", needs: compatNeeds + " pgbouncer rabbitmq-server chromium-headless-shell",
 		stages: []stage{
 			{
+				name: "troubles", packages: "./test/sim", cached: true,
+				takes: func(t test) bool { return isTrouble(t) && !isSlow(t) },
+			},
+			{
 				name: "race", packages: concurrentPackages, race: true, flags: "-p 3", env: "GORACE=atexit_sleep_ms=0",
 				takes: func(t test) bool { return !isSlow(t) },
 			},

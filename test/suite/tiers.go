@@ -50,7 +50,7 @@ func isSlow(t test) bool {
 		"TestPeers_SearchStopsAtItsLimitAndResumes",
 		"TestServeHTTP_AMillionStrangersLeaveMemoryAndMetricsFlat",
 		"TestServeHTTP_NoExtremeValueInAnyFieldBreaksTheService",
-		// The gate has a shorter form of these.
+		// The gate or the core has a shorter form of these.
 		"TestTroubleOfTwoHours",
 		"TestWorkloadWaitEndsWithTheRolloutsVerdict",
 		// These check only this program.
@@ -79,6 +79,9 @@ func growsWithSettings(t test) bool {
 	return isSimulation(t) && !strings.HasPrefix(t.name, "TestScenario")
 }
 
+// isTrouble is true for the simulation's scenarios of lasting faults, which cost as much as all its other tests.
+func isTrouble(t test) bool { return isSimulation(t) && strings.HasPrefix(t.name, "TestTrouble") }
+
 func isSimulation(t test) bool { return t.pkg == "./test/sim" }
 
 func tagged(tag string) func(test) bool {
@@ -104,7 +107,9 @@ func tiers() []tier {
 			{name: "rules", packages: rulePackages, takes: isRule, cached: true},
 			{
 				name: "unit", packages: all, cached: true, flags: "-p 3 -parallel 8",
-				takes: func(t test) bool { return !isRule(t) && !isSlow(t) && !t.startsProcesses },
+				takes: func(t test) bool {
+					return !isRule(t) && !isSlow(t) && !isTrouble(t) && !t.startsProcesses
+				},
 			},
 		}},
 		{name: "processes", stages: []stage{
