@@ -14,13 +14,12 @@ import (
 func (h *handlers) PostShutdown(
 	ctx context.Context, r apigen.PostShutdownRequestObject,
 ) (apigen.PostShutdownResponseObject, error) {
-	n, err := shutdownMessage(r.Body)
+	n, err := shutdownMessage(r.Body, typosOf(ctx))
 	if err != nil {
 		h.noteRefusal(ctx, n.Key(), model.MessageShutdown, err)
 		return nil, err
 	}
 	n.ReceivedAt = cluster.ReceivedAt(ctx)
-	n.Typos = typosOf(ctx)
 	n.Team = auth.TeamOf(ctx)
 	reply, err := h.service.HandleShutdown(ctx, n)
 	if err != nil {
@@ -47,7 +46,7 @@ func (h *handlers) PostShutdown(
 	return out, nil
 }
 
-func shutdownMessage(b *apigen.ShutdownRequest) (model.Shutdown, error) {
+func shutdownMessage(b *apigen.ShutdownRequest, typos []string) (model.Shutdown, error) {
 	var wrong wire.Fields
 	n := model.Shutdown{
 		Group:                wrong.Group(b.Group),
@@ -63,7 +62,9 @@ func shutdownMessage(b *apigen.ShutdownRequest) (model.Shutdown, error) {
 		Incarnation:          wire.Value(b.Incarnation),
 		Finished:             wire.Value(b.Finished),
 		Transient:            wire.Value(b.Transient),
+		Typos:                typos,
 	}
+	wrong.RequireID(n.InstanceID, typos)
 	if b.DrainTimeoutSeconds != nil {
 		n.DrainTimeout = duration(*b.DrainTimeoutSeconds)
 		n.HasDrainTimeout = true

@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"strings"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -36,6 +37,14 @@ func (f *Fields) Group(name *string) string {
 func (f *Fields) Require(pointer string, present bool) {
 	if !present {
 		f.Add(pointer, "is required")
+	}
+}
+
+// RequireID records a missing instance id together with the warnings about mistyped keys, which name its likely cause.
+// Many senders show only the error. Without such warnings, the check of the message's values reports the id.
+func (f *Fields) RequireID(id string, typos []string) {
+	if id == "" && len(typos) > 0 {
+		f.Add("/instance_id", "is required; "+strings.Join(typos, " "))
 	}
 }
 

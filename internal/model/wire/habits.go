@@ -15,7 +15,7 @@ import (
 //	sent                                     read as            who does that
 //	---------------------------------------  -----------------  -----------------------------------------------
 //	[] for an object                         {}                 PHP
-//	{"0": "a", "2": "b"} or {} for a list    ["a", "b"] or []   PHP after array_filter, Lua
+//	{"0": "a", "2": "b"} for a list          ["a", "b"]         PHP after array_filter
 //	"a" for a list of names                  ["a"]              PowerShell, for a pipeline with one result
 //	a number or boolean as an id or a label  its literal text   any language, for a process id or a commit hash
 //	null as a label                          no label           any language, for a variable that is not set
@@ -90,6 +90,9 @@ func listWithoutHabits(value jsontext.Value, element reflect.Type) jsontext.Valu
 	case element.Kind() == reflect.String && isOneName(value):
 		items = []member{{value: value}}
 	default:
+		return value
+	}
+	if len(items) == 0 { // JavaScript writes {} for any Set, so that is no empty list
 		return value
 	}
 	var rewritten [][]byte

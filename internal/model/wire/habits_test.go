@@ -17,8 +17,11 @@ func TestDecodeHeartbeat_ReadsAHabitLikeTheContractsForm(t *testing.T) {
 		{`{"work":{"a":[]}}`, `{"work":{"a":{}}}`},
 		{`{"instance_id":7,"incarnation":1798980000.10,"group":3}`, `{"instance_id":"7","incarnation":"1798980000.10","group":"3"}`},
 		{`{"labels":{"version":12e4567,"canary":true,"zone":null}}`, `{"labels":{"version":"12e4567","canary":"true"}}`},
-		{`{"subscriptions":[0,"a",0],"pending":{}}`, `{"subscriptions":["0","a"],"pending":[]}`},
+		{`{"subscriptions":[0,"a",0],"pending":[]}`, `{"subscriptions":["0","a"],"pending":[]}`},
 		{`{"subscriptions":{"0":"a","2":"b"}}`, `{"subscriptions":["a","b"]}`},
+		{`{"timestamp":"2027-01-03 12:43:05 +0100"}`, `{"timestamp":"2027-01-03T12:43:05+01:00"}`},
+		{`{"timestamp":"2027-01-03 12:43:05 UTC"}`, `{"timestamp":"2027-01-03T12:43:05Z"}`},
+		{`{"timestamp":"2027-01-03T12:43:05.5+01:00[Europe/Berlin]"}`, `{"timestamp":"2027-01-03T12:43:05.5+01:00"}`},
 		{`{"subscriptions":"a","can_serve":3}`, `{"subscriptions":["a"],"can_serve":["3"]}`},
 		{
 			`{"checkpoints":[{"subscription":5,"json":"[]"}],"work":{"a":null},"other":[]}`,
@@ -40,6 +43,8 @@ func TestDecodeHeartbeat_NamesTheChangeToMake(t *testing.T) {
 		`{"subscriptions":""}`:                `as in ["a", "b"]`,
 		`{"subscriptions":{"a":"b"}}`:         "must be an array of strings, not an object",
 		`{"subscriptions":{"3":true}}`:        "must be an array of strings, not an object",
+		`{"subscriptions":{}}`:                "spread a Set",
+		`{"InstanceId":"a"}`:                  "did you mean instance_id?",
 		`{"labels":["a"]}`:                    "must be an object, not an array",
 		`{"labels":{"a":1,"a":2}}`:            "duplicate key",
 		`{"in_flight_count":"3"}`:             "without quotes",
@@ -65,10 +70,10 @@ func TestDecodeHeartbeat_NamesTheChangeToMake(t *testing.T) {
 func TestDecodeHeartbeat_WarnsOfAVersionThatIsNoLabel(t *testing.T) {
 	t.Parallel()
 	for sent, want := range map[string][]string{
-		`{"version":"v2"}`:                           {versionBesideLabels},
-		`{"version":2,"labels":{"zone":"a"}}`:        {versionBesideLabels},
-		`{"version":"v2","labels":{"version":"v2"}}`: nil,
-		`{"version":null}`:                           nil,
+		`{"instance_id":"a","version":"v2"}`:                    {versionBesideLabels},
+		`{"instance_id":"a","version":2,"labels":{"zone":"a"}}`: {versionBesideLabels},
+		`{"version":"v2","labels":{"version":"v2"}}`:            nil,
+		`{"version":null}`:                                      nil,
 	} {
 		var hb model.Heartbeat
 		require.NoError(t, DecodeHeartbeat([]byte(sent), &hb))

@@ -130,5 +130,6 @@ func decodeAny(data []byte, hb *model.Heartbeat) error {
 	typos, err := UnmarshalWithTypos(data, &h)
 	var f Fields
 	*hb = h.Message(&f, typos)
+	f.RequireID(hb.InstanceID, hb.Typos)
 	return cmp.Or(err, f.Err())
 }

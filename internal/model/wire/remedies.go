@@ -41,6 +41,8 @@ func typeRemedy(at jsontext.Pointer, want, got jsontext.Kind) string {
 		return "; send the seconds as in 30, without quotes or a unit"
 	case (want == '0' || want == 't') && got == '"':
 		return "; send it without quotes"
+	case want == '[' && got == '{':
+		return `; send it as in ["a", "b"], and in JavaScript spread a Set into an array`
 	case want == '[' && got == '"':
 		return `; send each item in its own quotes, as in ["a", "b"]`
 	}

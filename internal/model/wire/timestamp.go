@@ -9,12 +9,13 @@ import (
 
 const timestampExample = "2026-07-27T12:00:00.123456+00:00"
 
-// ParseTimestamp reads RFC 3339, and whatever Python's isoformat prints for an aware datetime. It keeps the sender's
+// ParseTimestamp reads RFC 3339, and what Python, Ruby and Java print for a time with a zone. It keeps the sender's
 // offset, and cuts digits below a microsecond. It refuses a time without an offset: a guess would become clock skew.
 func ParseTimestamp(s string) (time.Time, error) {
 	t, err := time.ParseInLocation(time.RFC3339, s, time.UTC)
 	if err != nil {
-		t, err = parseLayouts(strings.ToUpper(strings.Replace(s, " ", "T", 1)))
+		s = withPlainZone(strings.ToUpper(strings.Replace(s, " ", "T", 1)))
+		t, err = parseLayouts(s)
 	}
 	switch _, offset := t.Zone(); {
 	case err != nil:
@@ -28,6 +29,16 @@ func ParseTimestamp(s string) (time.Time, error) {
 	}
 	return time.Time{}, fmt.Errorf("%w, for example %q", err, timestampExample)
 }
+
+// withPlainZone rewrites Ruby's "12:00:00 +0100" and "12:00:00 UTC", and Java's "12:00:00+01:00[Europe/Berlin]".
+func withPlainZone(s string) string {
+	if i := strings.IndexByte(s, '['); i > 0 && strings.HasSuffix(s, "]") {
+		s = s[:i]
+	}
+	return rubyZones.Replace(s)
+}
+
+var rubyZones = strings.NewReplacer(" +", "+", " -", "-", " UTC", "Z") //nolint:gochecknoglobals // constant
 
 var errTimestamp = errors.New("must be an RFC 3339 timestamp with an offset")
 

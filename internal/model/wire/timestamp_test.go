@@ -98,7 +98,7 @@ func TestParseTimestampRefuses(t *testing.T) {
 		{"NUL", "2026-07-27T12:00:00\x00", "RFC 3339"},
 		{"digits of another script", "２０２６-07-27T12:00:00Z", "RFC 3339"},
 		{"basic format", "20260727T120000Z", "RFC 3339"},
-		{"a zone's name", "2026-07-27T12:00:00 UTC", "RFC 3339"},
+		{"a zone's name", "2026-07-27T12:00:00 CEST", "RFC 3339"},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
