@@ -5,8 +5,9 @@ import { decode, warnOnce } from "./checkpoint-value.js";
 const KEPT_AT_EACH_END = 8;
 
 const AMBIGUOUS =
-  "a step changed its checkpoint through one read and then used another, which has the change too. To be unambiguous, " +
-  "read before you change: const old = share.checkpoint, next = share.checkpoint; next.n += 1; return next";
+  "a step changed its checkpoint through one read and then used another, so it may skip or repeat work. To be unambiguous, " +
+  "read before you change, and return the changed read, or undefined to discard the change: " +
+  "const old = share.checkpoint, next = share.checkpoint; next.n += 1; return next";
 
 /**
  * The copies of its checkpoint that a step has read since it began, or since it last saved.
@@ -20,6 +21,9 @@ export class CheckpointReads {
   readonly #changed: unknown[] = [];
   /** The changes of all copies in #changed. */
   #merged: unknown;
+  /** Each copy in #changed but the first, as it was when it was last merged. */
+  readonly #lastMerged: unknown[] = [];
+  #beforeSave: CheckpointReads | undefined;
 
   constructor(private readonly warn: (message: string) => void) {}
 
@@ -38,11 +42,28 @@ export class CheckpointReads {
 
   /** Returns what the step means by saving a value. One of its copies stands for the changes of all. */
   toSave(value: unknown): unknown {
-    if (!this.#unchanged.includes(value) && !this.#changed.includes(value)) return value;
     this.#collectChanges();
+    if (!this.#has(value)) {
+      // It may be built from a read that the step expects to have the change.
+      const mixed = this.#changed.length > 0 && this.#unchanged.length > 0;
+      if (mixed && isDeepStrictEqual(value, this.#saved)) warnOnce(AMBIGUOUS, this.warn);
+      return this.#beforeSave ? this.#beforeSave.toSave(value) : value;
+    }
     if (this.#changed.every((copy) => copy === value)) return value;
     warnOnce(AMBIGUOUS, this.warn);
     return this.#merged;
+  }
+
+  /** Returns the reads that follow a save. The step may go on changing the saved copy, and save it again. */
+  afterSave(value: unknown): CheckpointReads {
+    const following = new CheckpointReads(this.warn);
+    following.#beforeSave = this.#has(value) ? this : this.#beforeSave;
+    this.#beforeSave = undefined;
+    return following;
+  }
+
+  #has(value: unknown): boolean {
+    return this.#unchanged.includes(value) || this.#changed.includes(value);
   }
 
   #collectChanges(): void {
@@ -51,21 +72,32 @@ export class CheckpointReads {
         this.#unchanged.push(copy);
         continue;
       }
-      this.#merged = this.#changed.length > 0 ? merge(this.#saved, this.#merged, copy) : copy;
+      if (this.#changed.length > 0) this.#lastMerged.push(this.#saved);
+      else this.#merged = copy;
       this.#changed.push(copy);
     }
+    this.#changed.slice(1).forEach((copy, i) => {
+      this.#merged = merge(this.#lastMerged[i], this.#merged, copy);
+      this.#lastMerged[i] = snapshot(copy);
+    });
   }
 }
 
 const isPlain = (value: unknown): value is Record<string, unknown> =>
   value instanceof Object && Object.getPrototypeOf(value) === Object.prototype;
 
+function snapshot(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(snapshot);
+  if (!isPlain(value)) return value;
+  return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, snapshot(item)]));
+}
+
 /**
  * Adds the changes from `saved` to `theirs` to `ours`. In a conflict, `theirs` wins. One statement can change two
  * copies: share.checkpoint.done.push(share.checkpoint.todo.pop()).
  */
 function merge(saved: unknown, ours: unknown, theirs: unknown): unknown {
-  if (isDeepStrictEqual(theirs, saved)) return ours;
+  if (ours === theirs || isDeepStrictEqual(theirs, saved)) return ours;
   if (isDeepStrictEqual(ours, saved)) return theirs;
   if (isPlain(saved) && isPlain(ours) && isPlain(theirs)) {
     for (const key of Object.keys({ ...saved, ...theirs })) {

@@ -1,6 +1,6 @@
 import { setImmediate, setTimeout } from "node:timers/promises";
 import { Checkpoint, TOO_OLD } from "./checkpoint.js";
-import { CheckpointReads } from "./checkpoint-reads.js";
+import type { CheckpointReads } from "./checkpoint-reads.js";
 import { decode, encode } from "./checkpoint-value.js";
 import { CoordsvcError, Lost } from "./errors.js";
 import type { Outbox } from "./outbox.js";
@@ -196,7 +196,7 @@ export class Share {
   save(value: unknown): void {
     const checkpoint = this.#checkpoint();
     checkpoint.save(encode(this.reads ? this.reads.toSave(value) : value, checkpoint.text, this.warn));
-    this.reads &&= new CheckpointReads(this.warn);
+    this.reads &&= this.reads.afterSave(value);
     if (this.steps) this.countReport();
   }
 

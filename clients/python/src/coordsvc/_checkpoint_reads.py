@@ -6,6 +6,7 @@ a read returns a new copy until the step has changed one. From then on, it retur
 
 import functools
 import json
+from copy import deepcopy
 from typing import Any
 
 from ._member import log
@@ -23,6 +24,8 @@ class CheckpointReads:
         self._unchanged: list[Any] = []
         self._changed: list[Any] = []
         self._merged: Any = None  # the changes of all copies in _changed
+        self._last_merged: list[Any] = []  # each copy in _changed but the first, as it was when it was last merged
+        self._before_save: CheckpointReads | None = None
 
     def read(self, text: str) -> Any:
         self._collect_changes()
@@ -39,13 +42,25 @@ class CheckpointReads:
 
     def to_save(self, value: Any) -> Any:
         """Return what the step means by saving `value`. One of its copies stands for the changes of all."""
-        if not any(value is copy for copy in self._unchanged + self._changed):
-            return value
         self._collect_changes()
+        if not self._has(value):
+            if self._changed and self._unchanged and _same(value, self._saved):
+                _warn_of_ambiguity()  # it may be built from a read that the step expects to have the change
+            return self._before_save.to_save(value) if self._before_save else value
         if all(value is copy for copy in self._changed):
             return value
         _warn_of_ambiguity()
         return self._merged
+
+    def after_save(self, value: Any) -> "CheckpointReads":
+        """Return the reads that follow a save. The step may go on changing the saved copy, and save it again."""
+        following = CheckpointReads()
+        following._before_save = self if self._has(value) else self._before_save
+        self._before_save = None
+        return following
+
+    def _has(self, value: Any) -> bool:
+        return any(value is copy for copy in self._unchanged + self._changed)
 
     def _collect_changes(self) -> None:
         copies, self._unchanged = self._unchanged, []
@@ -53,8 +68,14 @@ class CheckpointReads:
             if _same(copy, self._saved):
                 self._unchanged.append(copy)
                 continue
-            self._merged = _merge(self._saved, self._merged, copy) if self._changed else copy
+            if self._changed:
+                self._last_merged.append(self._saved)
+            else:
+                self._merged = copy
             self._changed.append(copy)
+        for i, copy in enumerate(self._changed[1:]):
+            self._merged = _merge(self._last_merged[i], self._merged, copy)
+            self._last_merged[i] = deepcopy(copy)
 
 
 def _same(one: Any, other: Any) -> bool:
@@ -67,7 +88,7 @@ def _merge(saved: Any, ours: Any, theirs: Any) -> Any:
 
     One statement can change two copies: share.checkpoint["done"].append(share.checkpoint["todo"].pop()).
     """
-    if _same(theirs, saved):
+    if ours is theirs or _same(theirs, saved):
         return ours
     if _same(ours, saved):
         return theirs
@@ -91,6 +112,7 @@ def _merge(saved: Any, ours: Any, theirs: Any) -> Any:
 @functools.cache
 def _warn_of_ambiguity() -> None:
     log.warning(
-        "a step changed its checkpoint through one read and then used another, which has the change too. To be "
-        'unambiguous, read before you change: old, new = share.checkpoint, share.checkpoint; new["n"] += 1; return new'
+        "a step changed its checkpoint through one read and then used another, so it may skip or repeat work. To be "
+        "unambiguous, read before you change, and return the changed read, or None to discard the change: "
+        'old, new = share.checkpoint, share.checkpoint; new["n"] += 1; return new'
     )

@@ -177,7 +177,7 @@ class Share:
         checkpoint, reads = self._own_checkpoint(), self._reads
         checkpoint.save(encode(reads.to_save(value) if reads else value))
         if reads:
-            self._reads = CheckpointReads()
+            self._reads = reads.after_save(value)
         if self._loop:
             self._count_report()
 

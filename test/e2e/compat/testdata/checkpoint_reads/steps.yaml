@@ -189,6 +189,59 @@
     }
     return read(share);
 
+- name: it goes on changing two reads while a loop reads
+  written_for: 523d3a9
+  changes: {after: 60, todo: [], done: [a, b, c]}
+  warns: true
+  python: |
+    done, state = share.checkpoint["done"], share.checkpoint
+    while share.checkpoint["todo"]:
+        done.append(state["todo"].pop(0))
+        state["after"] += 20
+    return state
+  typescript: |
+    const done = share.checkpoint.done, state = share.checkpoint;
+    while (share.checkpoint.todo.length > 0) {
+      done.push(state.todo.shift());
+      state.after += 20;
+    }
+    return state;
+  java: |
+    List<Object> done = list(read(share), "done");
+    Map<String, Object> state = read(share);
+    while (!list(read(share), "todo").isEmpty()) {
+      done.add(list(state, "todo").remove(0));
+      state.put("after", after(state) + 20);
+    }
+    return state;
+
+- name: it goes on changing two reads between its saves
+  written_for: 523d3a9
+  changes: {after: 60, todo: [], done: [a, b, c]}
+  warns: true
+  python: |
+    done, state = share.checkpoint["done"], share.checkpoint
+    while state["todo"]:
+        done.append(state["todo"].pop(0))
+        state["after"] += 20
+        share.save(state)
+  typescript: |
+    const done = share.checkpoint.done, state = share.checkpoint;
+    while (state.todo.length > 0) {
+      done.push(state.todo.shift());
+      state.after += 20;
+      share.save(state);
+    }
+  java: |
+    List<Object> done = list(read(share), "done");
+    Map<String, Object> state = read(share);
+    while (!list(state, "todo").isEmpty()) {
+      done.add(list(state, "todo").remove(0));
+      state.put("after", after(state) + 20);
+      share.save(state);
+    }
+    return null;
+
 # With c0572bf, this step kept its checkpoint.
 - name: it changes a read, and returns an earlier one
   written_for: 523d3a9

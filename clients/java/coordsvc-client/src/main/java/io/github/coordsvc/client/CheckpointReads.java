@@ -1,6 +1,7 @@
 package io.github.coordsvc.client;
 
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -33,6 +34,11 @@ final class CheckpointReads {
   /** Has the changes of all copies in changed. */
   private Object merged;
 
+  /** Each copy in changed but the first, as it was when it was last merged. */
+  private final List<Object> lastMerged = new ArrayList<>();
+
+  private CheckpointReads beforeSave;
+
   synchronized Object read(String text) {
     collectChanges();
     if (!changed.isEmpty()) {
@@ -52,15 +58,30 @@ final class CheckpointReads {
 
   /** Returns what the step means by saving a value. One of its copies stands for all changes. */
   synchronized Object toSave(Object value) {
-    if (Stream.concat(unchanged.stream(), changed.stream()).noneMatch(copy -> copy == value)) {
-      return value;
-    }
     collectChanges();
+    if (!has(value)) {
+      if (!changed.isEmpty() && !unchanged.isEmpty() && Objects.equals(saved, value)) {
+        warnOfAmbiguity(); // it may be built from a read that the step expects to have the change
+      }
+      return beforeSave == null ? value : beforeSave.toSave(value);
+    }
     if (changed.stream().allMatch(copy -> copy == value)) {
       return value;
     }
     warnOfAmbiguity();
     return merged;
+  }
+
+  /** Returns the reads that follow a save. The step may change the saved copy and save it again. */
+  synchronized CheckpointReads afterSave(Object value) {
+    CheckpointReads following = new CheckpointReads();
+    following.beforeSave = has(value) ? this : beforeSave;
+    beforeSave = null;
+    return following;
+  }
+
+  private boolean has(Object value) {
+    return Stream.concat(unchanged.stream(), changed.stream()).anyMatch(copy -> copy == value);
   }
 
   private void collectChanges() {
@@ -69,11 +90,31 @@ final class CheckpointReads {
     for (Object copy : copies) {
       if (Objects.equals(saved, copy)) {
         unchanged.add(copy);
+      } else if (changed.isEmpty()) {
+        merged = copy;
+        changed.add(copy);
       } else {
-        merged = changed.isEmpty() ? copy : merge(saved, merged, copy);
+        lastMerged.add(saved);
         changed.add(copy);
       }
     }
+    for (int i = 0; i < lastMerged.size(); i++) {
+      Object copy = changed.get(i + 1);
+      merged = merge(lastMerged.get(i), merged, copy);
+      lastMerged.set(i, snapshot(copy));
+    }
+  }
+
+  private static Object snapshot(Object value) {
+    if (value instanceof Map<?, ?> map) {
+      Map<Object, Object> copy = new LinkedHashMap<>();
+      map.forEach((key, item) -> copy.put(key, snapshot(item)));
+      return copy;
+    }
+    if (value instanceof List<?> list) {
+      return list.stream().map(CheckpointReads::snapshot).toList();
+    }
+    return value;
   }
 
   /**
@@ -82,7 +123,7 @@ final class CheckpointReads {
    */
   @SuppressWarnings("unchecked")
   private static Object merge(Object saved, Object ours, Object theirs) {
-    if (Objects.equals(saved, theirs)) {
+    if (ours == theirs || Objects.equals(saved, theirs)) {
       return ours;
     }
     if (Objects.equals(saved, ours)) {
@@ -136,8 +177,9 @@ final class CheckpointReads {
   private static void warnOfAmbiguity() {
     if (!WARNED.getAndSet(true)) {
       Background.warn(
-          "a step changed its checkpoint through one read and then used another, which has the"
-              + " change too. To be unambiguous, read before you change: var old ="
+          "a step changed its checkpoint through one read and then used another, so it may skip"
+              + " or repeat work. To be unambiguous, read before you change, and return the"
+              + " changed read, or null to discard the change: var old ="
               + " share.checkpoint(Map.class).get(); var next = share.checkpoint(Map.class).get();"
               + " next.put(\"n\", 1); return next");
     }

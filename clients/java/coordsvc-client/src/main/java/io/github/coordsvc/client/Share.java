@@ -167,7 +167,7 @@ public final class Share {
     CheckpointReads inStep = reads;
     ownCheckpoint().save(inStep == null ? value : inStep.toSave(value));
     if (inStep != null) {
-      reads = new CheckpointReads();
+      reads = inStep.afterSave(value);
     }
     if (steps != null) {
       countReport();
