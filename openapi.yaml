@@ -587,7 +587,8 @@ paths:
       summary: Judge a rollout
       description: |
         It compares the values of the label `version` among the workers that send `can_serve`. In a group without any,
-        it compares the workers that choose their own work. Their verdict is never `failing`.
+        it compares the workers that choose their own work. Their verdict is never `failing`: a version in a crash loop
+        stays `progressing`, and its `failing` names the subscriptions.
       parameters:
         - name: version
           in: query
@@ -3243,8 +3244,8 @@ paths:
       x-coordsvc-binding: {covers: peers, group: path.group}
       summary: Read any subscription, with its runs
       description: |
-        If workers choose their own work, the service derives the runs from the orphans that it still has. Their starts
-        are estimates, and a move between two healthy workers leaves no run.
+        If workers choose their own work, a run lasts from the first heartbeat that names the subscription until the
+        end of the worker's drain, or until the last heartbeat that names it.
       responses:
         '200':
           description: The subscription, with `runs`.
@@ -5154,7 +5155,7 @@ components:
         steps: {type: integer, description: 'How many subscriptions are steps, apart from the paused ones. Absent for none.'}
         stepped: {type: integer, description: 'How many of them had their last success on the judged version.'}
         waiting_for: {type: string, description: 'If the workers choose their own work: one thing that is lacking, in words for people.'}
-        watched: {type: boolean, description: 'True if the workers choose their own work. A version is then `failing` while a subscription is in a crash loop on it.'}
+        watched: {type: boolean, description: 'True if the workers choose their own work.'}
         counts: {$ref: '#/components/schemas/WorkloadCounts'}
     RolloutVersion:
       type: object
@@ -5198,6 +5199,8 @@ components:
           type: number
           format: double
           description: The longest time for which a subscription did not run, until it started again.
+        crashes: {type: integer, minimum: 0, description: 'If the workers choose their own work: how many processes of the new version crashed.'}
+        reason: {type: string, description: 'If the workers choose their own work: why it ended without being complete, in words for people.'}
     Explanation:
       type: object
       required: [group, subscription, summary, workers, worker_count, next]

@@ -2317,7 +2317,7 @@ type Rollout struct {
 	// WaitingFor If the workers choose their own work: one thing that is lacking, in words for people.
 	WaitingFor *string `json:"waiting_for,omitempty"`
 
-	// Watched True if the workers choose their own work. A version is then `failing` while a subscription is in a crash loop on it.
+	// Watched True if the workers choose their own work.
 	Watched *bool `json:"watched,omitempty"`
 }
 
@@ -2332,6 +2332,9 @@ type RolloutRecord struct {
 	// BeganAt When the first worker of the version joined.
 	BeganAt time.Time `json:"began_at"`
 
+	// Crashes If the workers choose their own work: how many processes of the new version crashed.
+	Crashes *int `json:"crashes,omitempty"`
+
 	// EndedAt Null while it lasts.
 	EndedAt *time.Time `json:"ended_at"`
 
@@ -2343,6 +2346,9 @@ type RolloutRecord struct {
 
 	// Moves How often a subscription was granted again, retries included.
 	Moves int `json:"moves"`
+
+	// Reason If the workers choose their own work: why it ended without being complete, in words for people.
+	Reason *string `json:"reason,omitempty"`
 
 	// Verdict `progressing`, `paused` or `failing` while it lasts. Then `complete`, `failing`, or `abandoned` if it was undone
 	// or replaced without failing. More may be added.
@@ -4034,8 +4040,8 @@ type ClientInterface interface {
 
 	// GetGroupSubscription Read any subscription, with its runs
 	//
-	// If workers choose their own work, the service derives the runs from the orphans that it still has. Their starts
-	// are estimates, and a move between two healthy workers leaves no run.
+	// If workers choose their own work, a run lasts from the first heartbeat that names the subscription until the
+	// end of the worker's drain, or until the last heartbeat that names it.
 	//
 	// Corresponds with GET /v1/groups/{group}/subscriptions/{name} (the `GetGroupSubscription` operationId).
 	GetGroupSubscription(ctx context.Context, group GroupPath, name SubscriptionPath, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -4828,7 +4834,8 @@ type ClientInterface interface {
 	// GetRollout Judge a rollout
 	//
 	// It compares the values of the label `version` among the workers that send `can_serve`. In a group without any,
-	// it compares the workers that choose their own work. Their verdict is never `failing`.
+	// it compares the workers that choose their own work. Their verdict is never `failing`: a version in a crash loop
+	// stays `progressing`, and its `failing` names the subscriptions.
 	//
 	// Corresponds with GET /v1/workloads/{group}/rollout (the `GetRollout` operationId).
 	GetRollout(ctx context.Context, group GroupPath, params *GetRolloutParams, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -5559,8 +5566,8 @@ func (c *Client) ListGroupSubscriptions(ctx context.Context, group GroupPath, pa
 
 // GetGroupSubscription Read any subscription, with its runs
 //
-// If workers choose their own work, the service derives the runs from the orphans that it still has. Their starts
-// are estimates, and a move between two healthy workers leaves no run.
+// If workers choose their own work, a run lasts from the first heartbeat that names the subscription until the
+// end of the worker's drain, or until the last heartbeat that names it.
 //
 // Corresponds with GET /v1/groups/{group}/subscriptions/{name} (the `GetGroupSubscription` operationId).
 func (c *Client) GetGroupSubscription(ctx context.Context, group GroupPath, name SubscriptionPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -7183,7 +7190,8 @@ func (c *Client) RetrySubscriptions(ctx context.Context, group GroupPath, body R
 // GetRollout Judge a rollout
 //
 // It compares the values of the label `version` among the workers that send `can_serve`. In a group without any,
-// it compares the workers that choose their own work. Their verdict is never `failing`.
+// it compares the workers that choose their own work. Their verdict is never `failing`: a version in a crash loop
+// stays `progressing`, and its `failing` names the subscriptions.
 //
 // Corresponds with GET /v1/workloads/{group}/rollout (the `GetRollout` operationId).
 func (c *Client) GetRollout(ctx context.Context, group GroupPath, params *GetRolloutParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -13188,8 +13196,8 @@ type ClientWithResponsesInterface interface {
 
 	// GetGroupSubscriptionWithResponse Read any subscription, with its runs
 	//
-	// If workers choose their own work, the service derives the runs from the orphans that it still has. Their starts
-	// are estimates, and a move between two healthy workers leaves no run.
+	// If workers choose their own work, a run lasts from the first heartbeat that names the subscription until the
+	// end of the worker's drain, or until the last heartbeat that names it.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -14052,7 +14060,8 @@ type ClientWithResponsesInterface interface {
 	// GetRolloutWithResponse Judge a rollout
 	//
 	// It compares the values of the label `version` among the workers that send `can_serve`. In a group without any,
-	// it compares the workers that choose their own work. Their verdict is never `failing`.
+	// it compares the workers that choose their own work. Their verdict is never `failing`: a version in a crash loop
+	// stays `progressing`, and its `failing` names the subscriptions.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -26027,8 +26036,8 @@ func (c *ClientWithResponses) ListGroupSubscriptionsWithResponse(ctx context.Con
 
 // GetGroupSubscriptionWithResponse Read any subscription, with its runs
 //
-// If workers choose their own work, the service derives the runs from the orphans that it still has. Their starts
-// are estimates, and a move between two healthy workers leaves no run.
+// If workers choose their own work, a run lasts from the first heartbeat that names the subscription until the
+// end of the worker's drain, or until the last heartbeat that names it.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -27389,7 +27398,8 @@ func (c *ClientWithResponses) RetrySubscriptionsWithResponse(ctx context.Context
 // GetRolloutWithResponse Judge a rollout
 //
 // It compares the values of the label `version` among the workers that send `can_serve`. In a group without any,
-// it compares the workers that choose their own work. Their verdict is never `failing`.
+// it compares the workers that choose their own work. Their verdict is never `failing`: a version in a crash loop
+// stays `progressing`, and its `failing` names the subscriptions.
 //
 // Returns a wrapper object for the known response body format(s).
 //

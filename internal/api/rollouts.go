@@ -20,6 +20,9 @@ func (h *handlers) GetRollout(
 	}
 	if report.Watched {
 		out.Watched = new(true)
+		if report.Verdict == query.VerdictFailing { // released pipelines were promised that this never is the verdict
+			out.Verdict = string(query.VerdictProgressing)
+		}
 	}
 	if report.Steps > 0 {
 		out.Steps = &report.Steps
@@ -46,8 +49,13 @@ func (h *handlers) ListRollouts(
 }
 
 func rolloutRecord(r query.RolloutRecord) apigen.RolloutRecord {
-	return apigen.RolloutRecord{
+	out := apigen.RolloutRecord{
 		Version: orNull(r.Version), From: orEmpty(r.From), BeganAt: shown(r.BeganAt), EndedAt: timeOrNull(r.EndedAt),
 		Verdict: string(r.Verdict), Moves: r.Moves, LongestGapSeconds: r.LongestGap.Seconds(),
+		Reason: orNull(r.Left),
 	}
+	if r.Watched {
+		out.Crashes = &r.Crashes
+	}
+	return out
 }

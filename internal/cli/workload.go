@@ -196,7 +196,7 @@ func workloadHistoryCommand(s *streams) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "history GROUP SUBSCRIPTION", Short: "List who ran a subscription, and how each run ended",
 		Long: `List a subscription's last 20 runs, the oldest first. GAP is the time for which it did not run before a run.
-If the workers choose their own work, the runs come from its orphans, and FROM is an estimate.`,
+If the workers choose their own work, the times are those of their heartbeats.`,
 		Args: cobra.ExactArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			below := "/subscriptions/" + url.PathEscape(args[1])

@@ -107,10 +107,10 @@ func (w *rolloutWait) look(ctx context.Context) error {
 		}
 		return nil
 	case "failing":
-		if isTrue(r.Watched) {
-			return w.crashLoop(judged)
-		}
 		return &exitError{exitRolloutFails, fmt.Errorf("%s is failing%s", w.version, w.causes(ctx, judged.Failing))}
+	}
+	if isTrue(r.Watched) && len(judged.Failing) > 0 {
+		return w.crashLoop(judged)
 	}
 	return w.progress(r, judged)
 }
@@ -118,11 +118,14 @@ func (w *rolloutWait) look(ctx context.Context) error {
 // crashLoop ends the wait only with --fail-fast, because released scripts expect such a wait to run out.
 func (w *rolloutWait) crashLoop(judged *rest.RolloutVersion) error {
 	names := printable(strings.Join(judged.Failing[:min(len(judged.Failing), 5)], ", "))
+	if len(judged.Failing) > 5 {
+		names += " and more"
+	}
 	err := fmt.Errorf("%s is failing, because the workers of %s keep crashing", w.version, names)
 	if w.failFast {
 		return &exitError{exitRolloutFails, err}
 	}
-	return pending("%v; --fail-fast would not wait for that to end", err)
+	return pending("%v", err)
 }
 
 func (w *rolloutWait) progress(r *rest.Rollout, judged *rest.RolloutVersion) error {

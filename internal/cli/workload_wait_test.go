@@ -32,7 +32,7 @@ func TestWorkloadWait_ExitsWithTheVerdict(t *testing.T) {
 }
 
 func TestWorkloadWait_EndsAtAWatchedCrashLoopOnlyWithFailFast(t *testing.T) {
-	const rollout = `{"verdict": "failing", "watched": true, "versions": [{"version": "v2", "failing": ["s-1"]}]}`
+	const rollout = `{"verdict": "progressing", "watched": true, "versions": [{"version": "v2", "failing": ["s-1"]}]}`
 	for flag, want := range map[string]int{"--wait-timeout=200ms": 5, "--fail-fast": 6} {
 		service := newFakeService(t, answer{status: http.StatusOK, body: rollout})
 		code, _, errOut := execute(t, nil, "workload", "wait", "g", "--version", "v2", flag, "--server", service.URL)

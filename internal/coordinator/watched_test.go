@@ -120,7 +120,7 @@ func TestJudgeRollout_ADroppedSubscriptionCountsUntilItIsDismissed(t *testing.T)
 	})
 }
 
-func TestAnyPlacement_DerivesRunsAndAnExplanationFromOrphans(t *testing.T) {
+func TestAnyPlacement_HasTheRunsAndAnExplanationOfWatchedWork(t *testing.T) {
 	withChoosers(t, func(c *choosers) {
 		k := model.SubscriptionKey{Group: "g", Subscription: "a"}
 		c.finish("old")
@@ -202,9 +202,9 @@ func TestNoteAbsence_ALongDrainIsNoGapForTheNextProcessUnderThatID(t *testing.T)
 		assert.Zero(c.t, alarms.Total)
 		_, runs, err := c.Reader().AnyPlacement(model.SubscriptionKey{Group: "g", Subscription: "a"})
 		require.NoError(c.t, err)
-		require.Len(c.t, runs, 2)
-		assert.Equal(c.t, 8*time.Second, runs[0].ReadyAt.Sub(runs[1].EndedAt))
-		assert.Contains(c.t, runs[0].Detail, "restarted without a shutdown")
-		assert.Equal(c.t, "v1 drained", fmt.Sprint(runs[1].Version, " ", runs[1].End))
+		require.Len(c.t, runs, 3)
+		assert.Equal(c.t, 8*time.Second, runs[1].ReadyAt.Sub(runs[2].EndedAt))
+		assert.Contains(c.t, runs[1].Detail, "restarted without a shutdown")
+		assert.Equal(c.t, "v1 drained", fmt.Sprint(runs[2].Version, " ", runs[2].End))
 	})
 }

@@ -23,6 +23,7 @@ const (
 	ResourceEvents        Resource = "events"
 	ResourceEventBytes    Resource = "event_bytes"
 	ResourceRuns          Resource = "runs"
+	ResourceWatchedRuns   Resource = "watched_runs"
 	ResourceAudit         Resource = "audit"
 	ResourceAuditBytes    Resource = "audit_bytes"
 	ResourceEndedPeers    Resource = "ended_peers"

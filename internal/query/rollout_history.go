@@ -1,6 +1,10 @@
 package query
 
 import (
+	"cmp"
+	"slices"
+	"time"
+
 	"github.com/coordsvc/coordsvc/internal/failures"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -16,18 +20,20 @@ type RolloutRecord struct {
 	state.Rollout
 
 	Verdict Verdict
+	// Watched is true if the workers choose their own work.
+	Watched bool
 }
 
 // Rollouts returns a group's rollouts, the newest first.
 func (rd *Reader) Rollouts(group string) ([]RolloutRecord, error) {
-	records := rolloutRecords(rd.view(), group)
+	records := rolloutRecords(rd.view(), group, rd.now())
 	if err := checkGroup(rd.view(), group); err != nil && (group == "" || len(records) == 0) {
 		return nil, err
 	}
 	return records, nil
 }
 
-func rolloutRecords(v *state.State, group string) (records []RolloutRecord) {
+func rolloutRecords(v *state.State, group string, now time.Time) (records []RolloutRecord) {
 	for r := range v.Rollouts.Of(group) {
 		verdict := VerdictProgressing
 		switch {
@@ -38,7 +44,19 @@ func rolloutRecords(v *state.State, group string) (records []RolloutRecord) {
 		case v.Placements.AnyMarks(r, failures.Pausing):
 			verdict = VerdictPaused
 		}
-		records = append(records, RolloutRecord{*r, verdict})
+		records = append(records, RolloutRecord{Rollout: *r, Verdict: verdict})
 	}
+	for r := range v.WatchedRollouts.Of(group) {
+		record := RolloutRecord{Rollout: *r, Verdict: Verdict(r.End), Watched: true}
+		if r.End == "" {
+			record.LongestGap = v.LongestWatchedGap(group, r.BeganAt, now)
+			record.Verdict = VerdictProgressing
+			if !r.FailingSince.IsZero() {
+				record.Verdict = VerdictFailing
+			}
+		}
+		records = append(records, record)
+	}
+	slices.SortStableFunc(records, func(a, b RolloutRecord) int { return cmp.Compare(b.Number, a.Number) })
 	return records
 }

@@ -86,6 +86,7 @@ func badRunsByVersion(v *state.State, group string, since time.Time) map[string]
 			}
 		}
 	}
+	addWatchedCrashes(v, group, since, counts)
 	return counts
 }
 
@@ -99,8 +100,8 @@ func (rd *Reader) judge(v *state.State, group, version string, now time.Time) Ro
 	watched := isWatched(v, group)
 	report.Watched = watched
 	if watched {
-		report.LongestGap = longestOrphanGap(v, group, report.began(now), now)
-		report.WaitingFor = rd.unsettled(v, group, now, report.Counts)
+		report.LongestGap = v.LongestWatchedGap(group, report.began(now), now)
+		report.WaitingFor = rd.unsettled(v, group, now, &report)
 	} else if current := v.Rollouts.Current(group); current != nil {
 		report.LongestGap = current.LongestGap
 	}

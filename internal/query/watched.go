@@ -71,8 +71,8 @@ func (rd *Reader) AnyPlacement(k model.SubscriptionKey) (Placement, []Run, error
 	}
 	p := rd.describeAny(v, rd.now(), k)
 	runs := runsOf(v, k)
-	if v.UsesClaims(k.Group) && !p.Placed {
-		runs = slices.Concat(runs, watchedRuns(v, k, runs))
+	if !p.Placed {
+		runs = slices.Concat(runs, v.WatchedRunsOf(k.Group, k.Subscription))
 		slices.SortStableFunc(runs, func(a, b state.Run) int { return b.GrantedAt.Compare(a.GrantedAt) })
 	}
 	return p, rd.allWithLogs(v, runs), nil

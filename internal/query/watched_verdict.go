@@ -13,8 +13,8 @@ import (
 
 // unsettled returns a phrase for what a watched group waits for, or "". Each subscription needs an owner whose
 // heartbeats have lasted. A worker that crashes at its start would otherwise pass until its timeout.
-func (rd *Reader) unsettled(v *state.State, group string, now time.Time, counts Counts) string {
-	if counts.Declared == 0 { // a sidecar may have started before the first worker
+func (rd *Reader) unsettled(v *state.State, group string, now time.Time, report *RolloutReport) string {
+	if report.Counts.Declared == 0 { // a sidecar may have started before the first worker
 		return "a worker that reports a subscription"
 	}
 	unresolved := func(o state.OrphanRef) bool { return o.State != model.OrphanResolved }
@@ -25,8 +25,10 @@ func (rd *Reader) unsettled(v *state.State, group string, now time.Time, counts 
 		return "a worker that reports " + x.Subscription
 	}
 	for _, streak := range v.Crashes.All(group) {
-		return fmt.Sprintf("a worker of %s to last for %s, because its workers %s", streak.Subscription,
-			peers.SteadyAfter, health.Crashes(streak))
+		if n := len(report.Versions); n == 0 || streak.Holds(report.Versions[n-1].Name) {
+			return fmt.Sprintf("a worker of %s to last for %s, because its workers %s", streak.Subscription,
+				peers.SteadyAfter, health.Crashes(streak))
+		}
 	}
 	for _, p := range v.Peers.All(group) {
 		switch {
@@ -51,4 +53,25 @@ func (rd *Reader) lasted(p *state.Peer, now time.Time) time.Duration {
 		}
 	}
 	return model.Later(last, p.LastSeen).Sub(model.Later(startOf(p), p.Since))
+}
+
+// firstCause is an orphan's cause. That changes to dropped if its peer returns without it.
+func firstCause(o state.OrphanRef) model.Status {
+	if a := o.Absence(); a != nil {
+		return a.Status
+	}
+	return o.Episode.CauseOf(o.Orphan)
+}
+
+// addWatchedCrashes counts the crashed runs since a time by version. A process that came back was only cut off.
+func addWatchedCrashes(v *state.State, group string, since time.Time, counts map[string]int) {
+	later := map[model.Process]bool{}
+	for _, set := range v.WatchedRuns.Newest(group) {
+		p := v.Peers.LookUp(group, set.ID)
+		returned := later[set.Process] || p != nil && p.Status != model.StatusStale && p.Incarnation == set.Incarnation
+		if set.IsCrash() && set.EndedAt.After(since) && (!returned || set.Incarnation == "") {
+			counts[set.Version] += len(set.Subscriptions)
+		}
+		later[set.Process] = true
+	}
 }

@@ -114,3 +114,48 @@ func TestAnnounceConflicts_NeedsHeartbeatsOfBothForATimeout(t *testing.T) {
 		assert.Equal(t, want, got, "last heartbeat at %v", killedAt)
 	}
 }
+
+func TestAnnounceConflicts_CountsFromWhenEachWorkerTookTheSubscription(t *testing.T) {
+	t.Parallel()
+	w := newHearingWorld(t)
+	// The subscription kills each worker of an old pool after 10 s, and then moves to the next.
+	for at := time.Duration(0); at < 2*time.Minute; at += time.Second {
+		w.at(start.Add(at))
+		holder := int((at - time.Minute + 10*time.Second) / (10 * time.Second))
+		for i := max(holder, 1); i <= 6; i++ {
+			hb := &model.Heartbeat{Group: model.DefaultGroup, InstanceID: fmt.Sprint("w", i), HasSubscriptions: true}
+			if i == holder {
+				hb.Subscriptions = []string{"s"}
+			}
+			w.beat(hb)
+			assert.Empty(t, w.alarms(), "at %v", at)
+		}
+	}
+}
+
+func TestUpdateCrashes_SparesTheWorkThatOnlyTheNextProcessHas(t *testing.T) {
+	t.Parallel()
+	w := newHearingWorld(t)
+	w.task(0, "a")
+	w.at(start.Add(time.Second))
+	w.beat(&model.Heartbeat{
+		Group: model.DefaultGroup, InstanceID: "a", Incarnation: "next", Subscriptions: []string{"s", "other"},
+	})
+	assert.Equal(t, 1, w.crashes())
+	assert.Nil(t, w.draft.Crashes.Of(model.DefaultGroup, "other"))
+}
+
+func TestUpdateCrashes_ContinuesTheLoopOfAReleasedLeader(t *testing.T) {
+	t.Parallel()
+	w := newHearingWorld(t)
+	w.task(0, "a")
+	require.NoError(t, w.entry(func(d *state.Draft) error {
+		p := *w.peer("a")
+		p.Crashes = &state.Crashes{Count: 4, Since: start.Add(-time.Minute)}
+		d.PutPeer(&p)
+		d.EnqueueAll()
+		return nil
+	}))
+	assert.Equal(t, "a", w.draft.Crashes.Of(model.DefaultGroup, "s").AlarmID)
+	assert.Equal(t, 4, w.crashes())
+}

@@ -51,6 +51,7 @@ func (r *Rules) Reconcile(d *state.Draft) {
 		peers.ExpireDirectives,
 		r.Peers().AnnounceConflicts,
 		r.Peers().EndSteadyStreaks,
+		r.Peers().FollowRollouts,
 		peers.RaiseDueAlarms,
 		placement.AnnounceCheckpointAlarms,
 		peers.EndMassStaleness,
@@ -63,6 +64,8 @@ func (r *Rules) Reconcile(d *state.Draft) {
 		peers.ForgetEpisodes,
 		peers.ForgetTransient,
 		peers.ForgetRefusals,
+		peers.ForgetRuns,
+		peers.ForgetRollouts,
 		takeover.ForgetPlans,
 		placement.ForgetRollouts,
 		r.Placement().ForgetFormers,
@@ -83,7 +86,7 @@ func (r *Rules) reconcilePeers(d *state.Draft) {
 			takeover.CompleteAssignments(d, p)
 		}
 		takeover.ExpirePlanned(d, m.Name, p)
-		r.Peers().UpdateCrashes(d, state.GroupOf(m.Name), p, m.Changed)
+		r.Peers().UpdateCrashes(d, m, p)
 		peers.UpdateAlarms(d, m.Name, p)
 		notify.ForgetWithheld(d, m.Name)
 		peers.EndAnsweredDirectives(d, m.Name, p)

@@ -42,6 +42,9 @@
 //	secret/former/      a value that a checkpoint had, for an undo
 //	secret/peer-alarm/  an alarm about a peer's orphans, or about a stuck or overdue peer
 //	secret/crashes/     the successive crashes of a subscription whose workers choose it
+//	secret/watched-runs/      the runs of such workers that ended in one entry
+//	secret/watched-rollout/   a rollout of such workers
+//	secret/watched-versions/  the versions that they run in a group, or ran last
 //	secret/refusal/     why a worker's message was refused
 //	secret/bus-outage/  since when the bus has been unavailable
 //	secret/journal/     the newest entry that has lost events

@@ -23,6 +23,8 @@ type Draft struct {
 	QuietUntil time.Time
 	// Heard returns when a peer's newest heartbeat arrived, which is not stored. Read it with LastHeard.
 	Heard func(peer string) time.Time
+	// PreviousHeartbeat is when the peer whose heartbeat or timeout is being applied was heard before, or zero.
+	PreviousHeartbeat time.Time
 	// Epoch is the epoch of the leader that writes the ledger entry.
 	Epoch uint64
 	// Size is how much the store takes in one ledger entry.
@@ -75,6 +77,8 @@ type sideEffects struct {
 	granted []*Placement
 	// endedRuns become one record of the history when the ledger entry is closed.
 	endedRuns []Run
+	// endedSets do the same for watched runs.
+	endedSets []RunSet
 	// changedUnsent names the changed records of the webhook queue. Each is encoded only once, when the ledger entry is
 	// closed.
 	changedUnsent []string
@@ -142,6 +146,7 @@ func (d *Draft) Close() map[string][]byte {
 		d.recordEvents(d.emitted)
 	}
 	d.recordRuns()
+	d.recordWatchedRuns()
 	d.recordUnsent()
 	d.entry.Checkpoint()
 	if len(d.entry.Writes()) == 0 {

@@ -19,6 +19,11 @@ type dirty struct {
 	dirtyClaims tree.Set
 	// restoredPeers names the peers whose records may be from a backup.
 	restoredPeers tree.Set
+	// dirtyWatched names the groups whose watched rollout may have changed, and runChanges has what happened in each.
+	dirtyWatched tree.Set
+	runChanges   map[string][]RunChange
+	// dirtyRunSets names the records of watched runs that may be superseded.
+	dirtyRunSets tree.Set
 }
 
 // DirtyPeer is a queue element for a changed peer. It lists the subscriptions that the peer has started or stopped
@@ -26,6 +31,8 @@ type dirty struct {
 type DirtyPeer struct {
 	Name    string
 	Changed []string
+	// Crashed is true if the peer's LastCrash counts against those.
+	Crashed bool
 }
 
 // DirtyPeers pops and yields the changed peers. If the caller stops early, the others stay queued for the next ledger
@@ -51,12 +58,17 @@ const maxChangedAtOnce = 20
 
 // EnqueuePeer queues a changed peer, so that the rules update the records that depend on it. Pass in changed the
 // subscriptions that the peer has started or stopped serving.
-func (d *Draft) EnqueuePeer(name string, changed []string) {
+func (d *Draft) EnqueuePeer(name string, changed []string) { d.enqueuePeer(name, changed, false) }
+
+// EnqueueCrash is EnqueuePeer for the subscriptions of a process that has crashed.
+func (d *Draft) EnqueueCrash(name string, subs []string) { d.enqueuePeer(name, subs, true) }
+
+func (d *Draft) enqueuePeer(name string, changed []string, crashed bool) {
 	for len(changed) > maxChangedAtOnce {
-		d.dirtyPeers = append(d.dirtyPeers, DirtyPeer{name, changed[:maxChangedAtOnce]})
+		d.dirtyPeers = append(d.dirtyPeers, DirtyPeer{name, changed[:maxChangedAtOnce], crashed})
 		changed = changed[maxChangedAtOnce:]
 	}
-	d.dirtyPeers = append(d.dirtyPeers, DirtyPeer{name, changed})
+	d.dirtyPeers = append(d.dirtyPeers, DirtyPeer{name, changed, crashed})
 }
 
 // DirtyClaims pops and yields the names of the claims that the rules must evaluate again.
@@ -84,6 +96,11 @@ func (d *Draft) DirtyOrphans() iter.Seq2[string, func(subscription string) bool]
 // queues were only in memory.
 func (d *Draft) EnqueueAll() {
 	d.enqueueAllPlacements()
+	for name, p := range d.Peers.All() {
+		if p.Crashes != nil { // before its alarm is looked at
+			d.EnqueuePeer(name, p.Serves)
+		}
+	}
 	for _, a := range d.Assignments.All() {
 		if a.Open() {
 			d.EnqueuePeer(Name(a.Group, a.Target), nil)
@@ -114,6 +131,7 @@ func (d *Draft) EnqueueAll() {
 		}
 	}
 	d.enqueueAlarmedPeers()
+	d.enqueueWatchedGroups()
 	d.enqueueAlarmedCheckpoints()
 	restored := d.Terms.FollowsRestore()
 	for name, p := range d.Peers.All() {

@@ -42,6 +42,8 @@ type Peer struct {
 	RestartStamp time.Time `json:"began,omitzero"`
 	// StartedAt is when the first heartbeat of the incarnation arrived.
 	StartedAt time.Time `json:"started_at,omitzero"`
+	// RunStarts belongs to OpenRuns. PutPeer sets it.
+	RunStarts RunStarts `json:"run_starts,omitzero"`
 	// LastCrash is the newest process under this id that has crashed soon after its start, or nil.
 	LastCrash *Crash `json:"last_crash,omitempty"`
 	// Crashes is written only by version 523d3a9, which counts crashes for each peer.

@@ -14,6 +14,7 @@ func (d *Draft) ForgetPeer(name string) { d.replacePeer(name, nil) }
 
 func (d *Draft) replacePeer(name string, p *Peer) {
 	old := d.Peers.Get(name)
+	d.followRuns(old, p)
 	put(d, &d.Peers.Table, name, p)
 	d.writtenPeers = append(d.writtenPeers, name)
 	// A process that was replaced, or has begun to drain, may have to stop its work.

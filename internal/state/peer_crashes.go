@@ -41,6 +41,9 @@ func (c *CrashStreak) Name() string { return Name(c.Group, c.Subscription) }
 // Loops is false for nil.
 func (c *CrashStreak) Loops() bool { return c != nil && c.AlarmID != "" }
 
+// Holds reports whether the streak keeps a version's rollout from being complete.
+func (c *CrashStreak) Holds(version string) bool { return c.Loops() || c.Last.Version == version }
+
 // CrashStreaks is the table of those streaks, keyed by group and subscription.
 type CrashStreaks struct {
 	Table[*CrashStreak]
@@ -101,4 +104,7 @@ func (t *CrashStreaks) AlarmedAs(group, id string) iter.Seq[*CrashStreak] {
 func (t *CrashStreaks) Due(now time.Time) iter.Seq[*CrashStreak] { return due(&t.Table, t.byDue, now) }
 
 // PutCrashStreak writes a streak's record; nil removes it.
-func (d *Draft) PutCrashStreak(name string, c *CrashStreak) { put(d, &d.Crashes.Table, name, c) }
+func (d *Draft) PutCrashStreak(name string, c *CrashStreak) {
+	put(d, &d.Crashes.Table, name, c)
+	d.EnqueueWatchedGroup(GroupOf(name))
+}

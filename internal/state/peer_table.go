@@ -23,7 +23,7 @@ type Peers struct {
 	// These indexes serve the lists that operators read.
 	byClass, byUrgency, byEpisode table.Index
 
-	statusCounts, conditionCounts, subscriptionCounts, chosenCounts, workerCounts table.Tally
+	statusCounts, conditionCounts, subscriptionCounts, chosenCounts, workerCounts, watchedVersionCounts table.Tally
 }
 
 func newPeers() Peers {
@@ -50,6 +50,7 @@ func newPeers() Peers {
 	t.subscriptionCounts = addTally(&t.Table, (*Peer).countSubscriptions)
 	t.chosenCounts = addTally(&t.Table, (*Peer).countChosen)
 	t.workerCounts = addTally(&t.Table, (*Peer).countWorkers)
+	t.watchedVersionCounts = addTally(&t.Table, (*Peer).countWatchedVersion)
 
 	afterWrite(&t.Table, (*State).indexPeer)
 	wide := []table.Index{t.byServed, t.byOrphan, t.byLeaving, t.byRun}

@@ -41,7 +41,26 @@ type Rollout struct {
 	Moves int `json:"moves,omitempty"`
 	// LongestGap is the longest time for which a subscription did not run, until a start in this rollout.
 	LongestGap time.Duration `json:"longest_gap_ns,omitempty"`
+
+	// Only a rollout of workers that choose their own work has the rest. Its table is in rules/peers/rollout.go.
+
+	// MovedAt is when a run last began on the new version, or ended on an old one.
+	MovedAt time.Time `json:"moved_at,omitzero"`
+	// Due is when to judge it again.
+	Due time.Time `json:"due,omitzero"`
+	// Crashes counts the crashed processes of the new version.
+	Crashes int `json:"crashes,omitempty"`
+	// Left says why it has ended without being complete.
+	Left string `json:"left,omitempty"`
 }
+
+const (
+	// RolloutsKept limits the rollouts of a group, and RolloutsKeptFor their age.
+	RolloutsKept    = 20
+	RolloutsKeptFor = 90 * 24 * time.Hour
+	// MostFrom limits the versions that a rollout remembers as old.
+	MostFrom = 8
+)
 
 // RolloutEnd says how a rollout has ended.
 type RolloutEnd string
@@ -79,11 +98,16 @@ func (r *Rollout) name() string {
 type Rollouts struct {
 	Table[*Rollout]
 
-	byEnd table.Index
+	byEnd, byDue table.Index
 }
 
-func newRollouts() Rollouts {
-	t := Rollouts{Table: newTable[Rollout](extension + "rollout")}
+func newRollouts(family string) Rollouts {
+	t := Rollouts{Table: newTable[Rollout](extension + family)}
+	t.byDue = addIndex(&t.Table, func(r *Rollout, keys *table.Keys) {
+		if !r.Due.IsZero() {
+			keys.Add(timeKey(r.Due))
+		}
+	})
 	t.byEnd = addIndex(&t.Table, func(r *Rollout, keys *table.Keys) {
 		if r.End != "" {
 			keys.Add(timeKey(r.EndedAt))
@@ -142,6 +166,9 @@ func (r *Rollout) undoes(before *Rollout) bool {
 
 // EndedBy yields the rollouts that had ended by a time.
 func (t *Rollouts) EndedBy(at time.Time) iter.Seq[*Rollout] { return due(&t.Table, t.byEnd, at) }
+
+// Due yields the rollouts whose time to be judged has come.
+func (t *Rollouts) Due(now time.Time) iter.Seq[*Rollout] { return due(&t.Table, t.byDue, now) }
 
 // PutRollout writes a rollout's record. An ended rollout is no longer the current one.
 func (d *Draft) PutRollout(r *Rollout) {

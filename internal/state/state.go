@@ -36,6 +36,7 @@ type State struct {
 	StoreAlarms StoreAlarms
 	Features    FeatureLog
 	PlacementTables
+	WatchedTables
 	Usage Usage
 	// Keys encrypt the records that hold secrets. Set them before Load.
 	Keys seal.Keys
@@ -100,10 +101,10 @@ func New() State {
 		Terms: newTermLog(), Audit: newAudit(), Logouts: newLogoutLog(), PeerAlarms: newPeerAlarms(),
 		StoreAlarms: newStoreAlarms(), Refusals: newRefusals(), BusOutages: newBusOutages(),
 		Credentials: newCredentials(), keysInUse: map[string]bool{}, Features: newFeatureLog(), featuresChanged: true,
-		JournalCuts: newJournalCuts(), Crashes: newCrashStreaks(),
+		JournalCuts: newJournalCuts(), Crashes: newCrashStreaks(), WatchedTables: newWatchedTables(),
 		PlacementTables: PlacementTables{
 			Workloads: newWorkloads(), Offers: newOffers(), Placements: newPlacements(), Fleets: newFleets(),
-			Stalls: newStalls(), Runs: newRuns(), Members: newMembers(), Rollouts: newRollouts(),
+			Stalls: newStalls(), Runs: newRuns(), Members: newMembers(), Rollouts: newRollouts("rollout"),
 			Checkpoints: newCheckpoints(), Formers: newFormers(), CheckpointAlarms: newCheckpointAlarms(),
 		},
 		ClaimTables: ClaimTables{
@@ -132,6 +133,7 @@ func (s *State) tables() []*anyTable {
 		&s.Audit.anyTable, &s.Logouts.anyTable, &s.Credentials.anyTable, &s.Rollouts.anyTable,
 		&s.Features.anyTable, &s.PeerAlarms.anyTable, &s.Checkpoints.anyTable, &s.JournalCuts.anyTable,
 		&s.Formers.anyTable, &s.CheckpointAlarms.anyTable,
+		&s.WatchedRuns.anyTable, &s.WatchedRollouts.anyTable, &s.WatchedVersions.anyTable,
 	}
 }
 

@@ -70,6 +70,10 @@ func (b bill) with(record any) bill {
 			e := &r.Events[i]
 			b = b.plus(e.Group, model.ResourceEvents, 1).plus(e.Group, model.ResourceEventBytes, len(e.JSON))
 		}
+	case *EntryRunSets:
+		for i := range r.Sets {
+			b = b.plus(r.Sets[i].Group, model.ResourceWatchedRuns, len(r.Sets[i].Subscriptions))
+		}
 	case *EntryRuns:
 		for i := range r.Runs {
 			b = b.plus(r.Runs[i].Group, model.ResourceRuns, 1)

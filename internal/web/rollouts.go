@@ -27,7 +27,8 @@ func (p *screen) rolloutHistory(records []query.RolloutRecord) node {
 		func(r *query.RolloutRecord) views.Row {
 			took := pick(r.End == "", p.age(r.BeganAt), nodeOf(length(r.EndedAt.Sub(r.BeganAt))))
 			from := when(len(r.From) > 0, below("after", join(", ", each(r.From, versionName))))
-			return row("rollout-"+decimal(r.Number), all(versionName(r.Version), from),
+			left := when(r.Left != "", below(r.Left))
+			return row("rollout-"+decimal(r.Number), all(versionName(r.Version), from, left),
 				views.Badge(status(keys[r.Verdict], capital(string(r.Verdict)))),
 				p.clock(r.BeganAt), took, r.Moves, fmt.Sprintf("%.1f s", r.LongestGap.Seconds()))
 		}))

@@ -22,12 +22,47 @@ type watchedTruth struct {
 	// alarmed has the instance ids of the subscription.orphaned events that have not ended.
 	alarmed map[string]bool
 	read    uint64
+	// deploys is keyed by version. ranUntil is when any pod last ran a subscription, also in a drain.
+	deploys  map[string]*trueDeploy
+	newest   string
+	ranUntil map[string]time.Time
+}
+
+// trueDeploy lasts from the first start of a version until its last start, or the last end of another version.
+type trueDeploy struct {
+	began, ended time.Time
+	longestGap   time.Duration
+}
+
+// started must be called before the pod runs.
+func (t *watchedTruth) started(p *pod, others []*pod) {
+	if t.deploys[p.version] == nil {
+		t.deploys[p.version] = &trueDeploy{began: p.startedAt}
+		t.newest = p.version
+	}
+	deploy := t.deploys[p.version]
+	deploy.ended = p.startedAt
+	for _, name := range p.names {
+		covered := slices.ContainsFunc(others, func(other *pod) bool { return slices.Contains(other.names, name) })
+		if until := t.ranUntil[name]; !covered && !until.IsZero() {
+			deploy.longestGap = max(deploy.longestGap, p.startedAt.Sub(until))
+		}
+	}
+}
+
+func (t *watchedTruth) stopped(p *pod) {
+	for _, name := range p.names {
+		t.ranUntil[name] = time.Now()
+	}
+	if p.version != t.newest {
+		t.deploys[t.newest].ended = time.Now()
+	}
 }
 
 func newWatchedTruth() watchedTruth {
 	return watchedTruth{
 		heardSince: map[string]time.Time{}, heardUntil: map[string]time.Time{}, crashedAt: map[string]time.Time{},
-		alarmed: map[string]bool{},
+		alarmed: map[string]bool{}, deploys: map[string]*trueDeploy{}, ranUntil: map[string]time.Time{},
 	}
 }
 

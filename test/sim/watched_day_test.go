@@ -39,10 +39,13 @@ func (f *watchedFleet) playDay() {
 	f.expect("the start", "v1", "")
 	f.rollOut("v2")
 	f.expect("a rolling deploy with a failover", "v2", "")
+	f.expectRecord("v1", "v2", query.VerdictComplete)
 	f.recreate("v3")
 	f.expect("a deploy that stops all pods first", "v3", "")
+	f.expectRecord("v2", "v3", query.VerdictComplete)
 	f.replaceWithoutNotice("v4")
 	f.expect("a deploy that kills", "v4", "")
+	f.expectRecord("v3", "v4", query.VerdictComplete)
 	f.cutOff(f.slots[0])
 	f.expect("a network cut", "v4", "")
 	f.loseNode("v4")
@@ -63,6 +66,7 @@ func (f *watchedFleet) playDay() {
 		}
 		f.crashAndRollBack(fmt.Sprint("crashes-after-", lives), lives, bad)
 		f.expect(fmt.Sprintf("crashes after %v on %d pods", lives, bad), "v4", `in a crash loop: .* crashed \d times in `)
+		f.expectRecord("v4", fmt.Sprint("crashes-after-", lives), query.VerdictFailing)
 	}
 }
 
@@ -80,6 +84,28 @@ func (f *watchedFleet) expect(phase, version, page string) {
 		assert.Regexp(f.t, page, f.truth.pages[0], phase)
 	}
 	f.truth.pages = nil
+}
+
+// expectRecord compares the newest rollout's record with what the pods have done since it was deployed.
+func (f *watchedFleet) expectRecord(from, version string, verdict query.Verdict) {
+	records, err := f.leader().Reader().Rollouts(watchedGroup)
+	require.NoError(f.t, err)
+	phase := fmt.Sprintf("seed %d, the record of %s", f.seed, version)
+	require.Len(f.t, records, len(f.truth.deploys)-1, phase)
+	record := records[0]
+	assert.Equal(f.t, fmt.Sprint([]string{from}, version, verdict), fmt.Sprint(record.From, record.Version, record.Verdict),
+		phase)
+	deploy := f.truth.deploys[version]
+	within := f.interval + time.Second
+	assert.WithinDuration(f.t, deploy.began, record.BeganAt, within, phase)
+	if verdict == query.VerdictFailing {
+		assert.GreaterOrEqual(f.t, record.Crashes, 3, phase)
+		return
+	}
+	assert.WithinDuration(f.t, deploy.ended, record.EndedAt, within, phase)
+	assert.InDelta(f.t, deploy.longestGap.Seconds(), record.LongestGap.Seconds(), within.Seconds(), phase)
+	assert.Equal(f.t, len(f.slots)*len(f.slots[0].names), record.Moves, phase)
+	assert.Zero(f.t, record.Crashes, phase)
 }
 
 func (f *watchedFleet) verdictOn(version string) query.RolloutReport {

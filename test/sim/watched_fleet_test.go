@@ -86,11 +86,15 @@ func (f *watchedFleet) launch(slot int, version string) *pod {
 	if slot < len(f.slots) {
 		f.slots[slot] = p
 	}
+	f.truth.started(p, f.pods)
 	f.pods = append(f.pods, p)
 	return p
 }
 
 func (f *watchedFleet) kill(p *pod) {
+	if !p.ended {
+		f.truth.stopped(p)
+	}
 	p.ended = true
 	f.pods = slices.DeleteFunc(f.pods, func(other *pod) bool { return other == p })
 }

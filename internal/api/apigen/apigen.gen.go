@@ -2317,7 +2317,7 @@ type Rollout struct {
 	// WaitingFor If the workers choose their own work: one thing that is lacking, in words for people.
 	WaitingFor *string `json:"waiting_for,omitempty"`
 
-	// Watched True if the workers choose their own work. A version is then `failing` while a subscription is in a crash loop on it.
+	// Watched True if the workers choose their own work.
 	Watched *bool `json:"watched,omitempty"`
 }
 
@@ -2332,6 +2332,9 @@ type RolloutRecord struct {
 	// BeganAt When the first worker of the version joined.
 	BeganAt time.Time `json:"began_at"`
 
+	// Crashes If the workers choose their own work: how many processes of the new version crashed.
+	Crashes *int `json:"crashes,omitempty"`
+
 	// EndedAt Null while it lasts.
 	EndedAt *time.Time `json:"ended_at"`
 
@@ -2343,6 +2346,9 @@ type RolloutRecord struct {
 
 	// Moves How often a subscription was granted again, retries included.
 	Moves int `json:"moves"`
+
+	// Reason If the workers choose their own work: why it ended without being complete, in words for people.
+	Reason *string `json:"reason,omitempty"`
 
 	// Verdict `progressing`, `paused` or `failing` while it lasts. Then `complete`, `failing`, or `abandoned` if it was undone
 	// or replaced without failing. More may be added.

@@ -115,6 +115,7 @@ func (p *Presence) Record(
 	a := Arrival{
 		Seen: model.Seen{
 			Worked: s.work.everWorked, IdleSince: s.work.idleSince, BusyAt: s.work.busyAt, Connected: s.connected,
+			Previous: s.lastSeen,
 		},
 		TimeoutRunning: s.timer.Running(),
 		TooOld:         now.Before(p.bus.backlogUntil) && s.clock.late(now, hb.Timestamp, timeout),
@@ -124,6 +125,9 @@ func (p *Presence) Record(
 	}
 	if offset, known := s.clock.smallest(); known && !hb.Timestamp.IsZero() {
 		a.SentAt = hb.Timestamp.Add(offset)
+	}
+	if a.Previous.IsZero() && a.TimeoutRunning {
+		a.Previous = now.Add(-p.timeouts.Elapsed(&s.timer))
 	}
 	p.timeouts.Restart(&s.timer, now)
 	s.arrive(now, overBus)

@@ -1,6 +1,7 @@
 package peers
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -55,8 +56,14 @@ func (r Rules) AnnounceConflicts(d *state.Draft) {
 
 // longestOverlap returns the longest time in a conflict during which two of its peers have both sent heartbeats.
 func longestOverlap(d *state.Draft, c *state.Conflict) (longest time.Duration) {
-	began := func(p *state.Peer) time.Time { return model.Later(c.Since, p.FirstSeen) }
 	runners := d.Peers.Serving(c.Group, c.Subscription).First(mostRunners)
+	began := func(p *state.Peer) time.Time {
+		if len(p.Earlier) > 0 { // a restart under the same id does not interrupt a conflict
+			return model.Later(c.Since, p.FirstSeen)
+		}
+		runs := p.OpenRuns()
+		return model.Later(c.Since, cmp.Or(runs.Began(c.Subscription), p.FirstSeen))
+	}
 	slices.SortFunc(runners, func(a, b *state.Peer) int { return began(a).Compare(began(b)) })
 	var earlierUntil time.Time
 	for i, p := range runners {

@@ -41,7 +41,7 @@ func noteCrash(d *state.Draft, old, p *state.Peer, ended time.Time) {
 		Process: model.Process{ID: old.ID, Incarnation: old.Incarnation}, Version: old.Version(),
 		BeganAt: old.StartedAt, EndedAt: ended.UTC(),
 	}
-	d.EnqueuePeer(p.Name(), workOf(old))
+	d.EnqueueCrash(p.Name(), workOf(old))
 }
 
 // workOf includes what a peer has dropped, because a new process may report its work only after its start.
@@ -54,17 +54,18 @@ func workOf(p *state.Peer) []string {
 }
 
 // UpdateCrashes updates the streaks of some subscriptions after a change of a peer. p is nil if it was removed.
-func (r Rules) UpdateCrashes(d *state.Draft, group string, p *state.Peer, subs []string) {
-	if d.Crashes.Len() == 0 && (p == nil || p.LastCrash == nil) {
+func (r Rules) UpdateCrashes(d *state.Draft, m state.DirtyPeer, p *state.Peer) {
+	if d.Crashes.Len() == 0 && (p == nil || p.LastCrash == nil && p.Crashes == nil) {
 		return
 	}
-	for _, sub := range subs {
+	group := state.GroupOf(m.Name)
+	for _, sub := range m.Changed {
 		streak := state.CrashStreak{Group: group, Subscription: sub}
 		if old := d.Crashes.Of(group, sub); old != nil {
 			streak = *old
 		}
 		if p != nil {
-			r.countCrash(d, &streak, p)
+			r.countCrash(d, &streak, p, m.Crashed)
 		}
 		r.storeStreak(d, &streak)
 	}
@@ -78,11 +79,17 @@ func (r Rules) EndSteadyStreaks(d *state.Draft) {
 }
 
 // countCrash applies what a peer's record says about its process. Applying it twice changes nothing.
-func (r Rules) countCrash(d *state.Draft, streak *state.CrashStreak, p *state.Peer) {
+func (r Rules) countCrash(d *state.Draft, streak *state.CrashStreak, p *state.Peer, crashed bool) {
 	crash := p.LastCrash
 	last := &streak.Last
 	noticedWithin := r.Timeout(p.Group) + SteadyAfter
 	switch {
+	case p.Crashes != nil && !p.Gone() && streak.Count == 0: // version 523d3a9 has counted them
+		streak.Count = p.Crashes.Count
+		streak.Since = p.Crashes.Since
+		*last = state.Crash{
+			Process: model.Process{ID: p.ID}, Version: p.Version(), BeganAt: p.Crashes.Since, EndedAt: p.StartedAt,
+		}
 	case !p.Gone() && last.Process == model.Process{ID: p.ID, Incarnation: p.Incarnation}:
 		streak.Count--
 		last.Incarnation = "" // so that it is pardoned only once
@@ -90,7 +97,7 @@ func (r Rules) countCrash(d *state.Draft, streak *state.CrashStreak, p *state.Pe
 		if !streak.Loops() || d.Now.Sub(last.EndedAt) >= noticedWithin {
 			streak.Count = 0
 		}
-	case crash == nil, d.Now.Sub(crash.EndedAt) >= noticedWithin:
+	case !crashed, crash == nil:
 	case crash.BeganAt.Before(last.EndedAt), !crash.BeganAt.After(last.BeganAt): // workers that ran together count once
 	default:
 		if streak.Count == 0 {

@@ -1,6 +1,7 @@
 package peers
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"time"
@@ -41,6 +42,8 @@ func servedSubscriptions(p *state.Peer) []string {
 // expired. It returns ErrLimit if there is no room for a new peer.
 func (r Rules) ApplyHeartbeat(d *state.Draft, hb *model.Heartbeat, alive bool, seen model.Seen) (model.Outcome, error) {
 	old := r.CurrentPeer(d, state.Name(hb.Group, hb.InstanceID))
+	d.PreviousHeartbeat = seen.Previous
+	defer func() { d.PreviousHeartbeat = time.Time{} }()
 	if old == nil {
 		if err := r.admit(d, hb.Group); err != nil {
 			return "", err
@@ -131,6 +134,9 @@ func (r Rules) applyReport(d *state.Draft, p *state.Peer, hb *model.Heartbeat, n
 // stopped. The given time is when its last heartbeat arrived.
 func (r Rules) ExpirePeer(d *state.Draft, name string, since time.Time) {
 	old := d.Peers.Get(name)
+	// If this leader has never heard the peer, the record's LastSeen may be hours old.
+	d.PreviousHeartbeat = cmp.Or(since, d.Now.Add(-r.Timeout(state.GroupOf(name))))
+	defer func() { d.PreviousHeartbeat = time.Time{} }()
 	switch {
 	case old == nil:
 	case old.Status == model.StatusHealthy:

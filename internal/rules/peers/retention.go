@@ -2,6 +2,7 @@ package peers
 
 import (
 	"cmp"
+	"math"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -152,4 +153,22 @@ func endAlarmsOf(d *state.Draft, old *state.Peer) {
 	p := *old
 	endStuck(d, &p, nil)
 	closeEpisode(d, &p, model.ResolvedRemoved)
+}
+
+// keptRuns limits the history of all watched subscriptions together.
+const keptRuns = 200_000
+
+// ForgetRuns deletes superseded records of watched runs, and the oldest while there are more than keptRuns runs.
+func ForgetRuns(d *state.Draft) {
+	// The first limit is never reached. It names the resource in the log and the metrics.
+	shown := quota.Limit{Resource: model.ResourceRuns, Most: math.MaxInt}
+	limit := quota.Limit{Resource: model.ResourceWatchedRuns, Most: keptRuns}
+	for cut := range quota.Trim(d, d.WatchedRuns.History(), shown, limit) {
+		d.ForgetWatchedRuns(cut)
+	}
+	for name := range state.WhileRoom(d, d.DirtyWatchedRuns()) {
+		if d.WatchedRuns.Superseded(name) {
+			d.ForgetWatchedRuns(state.Cut{Record: name, Whole: true})
+		}
+	}
 }

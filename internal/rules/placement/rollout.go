@@ -29,11 +29,6 @@ const (
 	restartWithin = 10 * time.Minute
 	// stepWithin is how long a rollout waits for a periodic step. A pipeline cannot wait for a nightly job.
 	stepWithin = 2 * time.Minute
-	// rolloutsKept limits the rollouts of a group, and rolloutsKeptFor their age.
-	rolloutsKept    = 20
-	rolloutsKeptFor = 90 * 24 * time.Hour
-	// maxFrom limits the versions that a rollout remembers as old.
-	maxFrom = 8
 )
 
 // followWorker applies a worker's change to the group's rollout. It must see the Fleet from before that change.
@@ -100,7 +95,7 @@ func otherVersions(d *state.Draft, c state.FleetChange) []string {
 		from = append(from, current.Version) // its crashed workers may yet restart
 	}
 	from = slices.DeleteFunc(from, func(version string) bool { return version == c.After.Version() })
-	return from[:min(len(from), maxFrom)]
+	return from[:min(len(from), state.MostFrom)]
 }
 
 // lastWorker returns the record of the worker that has left last, or that a joining worker had under its id.
@@ -148,7 +143,7 @@ func unrecordedRollout(d *state.Draft, group string) *state.Rollout {
 	}
 	from := slices.Collect(d.Peers.Versions(group))
 	from = slices.DeleteFunc(from, func(v string) bool { return v == f.NewestVersion })
-	from = from[:min(len(from), maxFrom)]
+	from = from[:min(len(from), state.MostFrom)]
 	return &state.Rollout{Group: group, NewVersion: failures.NewVersion{Version: f.NewestVersion}, From: from}
 }
 
@@ -159,8 +154,8 @@ func beginRollout(d *state.Draft, r *state.Rollout) {
 	r.Number = d.Number
 	r.BeganAt = d.Now.UTC()
 	d.PutRollout(r)
-	if all := slices.Collect(d.Rollouts.Of(r.Group)); len(all) > rolloutsKept {
-		d.ForgetRollout(all[rolloutsKept])
+	if all := slices.Collect(d.Rollouts.Of(r.Group)); len(all) > state.RolloutsKept {
+		d.ForgetRollout(all[state.RolloutsKept])
 	}
 }
 
@@ -285,7 +280,7 @@ func (o *ownership) countGap() {
 
 // ForgetRollouts deletes the rollouts that ended long ago.
 func ForgetRollouts(d *state.Draft) {
-	for r := range state.WhileRoom(d, d.Rollouts.EndedBy(d.Now.Add(-rolloutsKeptFor))) {
+	for r := range state.WhileRoom(d, d.Rollouts.EndedBy(d.Now.Add(-state.RolloutsKeptFor))) {
 		d.ForgetRollout(r)
 	}
 }

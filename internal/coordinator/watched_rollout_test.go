@@ -1,0 +1,123 @@
+package coordinator
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+func (c *choosers) rollouts() (lines []string) {
+	records, err := c.Reader().Rollouts("g")
+	require.NoError(c.t, err)
+	for _, r := range records {
+		lines = append(lines, fmt.Sprintf("%v to %s: %s (%s)", r.From, r.Version, r.Verdict, r.Left))
+	}
+	return lines
+}
+
+func (c *choosers) runs(sub string) (lines []string) {
+	_, runs, err := c.Reader().AnyPlacement(model.SubscriptionKey{Group: "g", Subscription: sub})
+	require.NoError(c.t, err)
+	for _, run := range runs {
+		lines = append(lines, fmt.Sprint(run.ID, run.ReadyAt.Format(" 4:05 "), run.EndedAt.Format("4:05 "), run.End))
+	}
+	return lines
+}
+
+func (c *choosers) process(id, incarnation string, subs ...string) {
+	c.start(id, "v1", subs...)
+	hb := c.running[id]
+	hb.Incarnation = incarnation
+	c.running[id] = hb
+}
+
+func TestRollouts_OfWorkersThatChooseTheirWork(t *testing.T) {
+	for name, tt := range map[string]struct {
+		story func(*choosers)
+		want  []string
+	}{
+		"the same version again": {func(c *choosers) {
+			c.finish("old")
+			c.start("new", "v1", "a", "b")
+		}, nil},
+		"a job of another version": {func(c *choosers) {
+			c.running["job"] = model.Heartbeat{
+				Group: "g", InstanceID: "job", Transient: true, Labels: map[string]string{model.VersionLabel: "v9"},
+			}
+		}, nil},
+		"all workers stop first": {func(c *choosers) {
+			c.finish("old")
+			c.live(120)
+			c.start("new", "v2", "a", "b")
+		}, []string{"[v1] to v2: complete ()"}},
+		"a canary is undone": {func(c *choosers) {
+			c.start("new", "v2", "c")
+			c.live(30)
+			c.finish("new")
+			c.start("old", "v1", "a", "b", "c")
+		}, []string{"[v1] to v2: abandoned (it was undone)"}},
+		"a second version stays": {
+			func(c *choosers) { c.start("new", "v2", "c") }, []string{"[v1] to v2: abandoned (workers of v1 are left)"},
+		},
+		"a subscription is renamed": {
+			func(c *choosers) { c.start("old", "v2", "a", "c") },
+			[]string{"[v1] to v2: abandoned (subscriptions without a worker: 1)"},
+		},
+		"a third version overtakes": {func(c *choosers) {
+			c.start("new", "v2", "c")
+			c.live(5)
+			c.start("new", "v3", "c")
+			c.live(5)
+			c.start("old", "v3", "a", "b")
+		}, []string{"[v1] to v3: complete ()", "[v1] to v2: abandoned (it was replaced by v3)"}},
+	} {
+		withChoosers(t, func(c *choosers) {
+			tt.story(c)
+			c.live(11 * 60)
+			assert.Equal(c.t, tt.want, c.rollouts(), name)
+		})
+	}
+}
+
+func TestAnyPlacement_RecordsHowEachWatchedRunEnds(t *testing.T) {
+	withChoosers(t, func(c *choosers) {
+		c.process("second", "1", "a")
+		c.live(2)
+		c.start("old", "v1", "b")
+		c.live(8)
+		delete(c.running, "second")
+		c.live(20)
+		c.process("second", "1", "a", "later")
+		c.live(10)
+		delete(c.running, "second")
+		c.live(5)
+		c.process("second", "2", "later")
+		c.live(1)
+		assert.Equal(c.t,
+			[]string{"second 1:30 1:39 crashed", "second 1:00 1:09 cut_off", "old 0:00 1:01 moved"}, c.runs("a"))
+		assert.Equal(c.t, []string{"old 0:00 0:00 "}, c.runs("b"))
+		assert.Equal(c.t, 6*time.Second, c.View().LongestWatchedGap("g", time.Time{}, time.Now().Add(-time.Second)),
+			"the worker that was cut off has worked on")
+	})
+}
+
+func TestAnyPlacement_KeepsTheNewestWatchedRunsAndNoneOfASuccessfulJob(t *testing.T) {
+	withChoosers(t, func(c *choosers) {
+		for i := range 3 * state.RunsKept {
+			id := fmt.Sprint("job-", i)
+			c.running[id] = model.Heartbeat{Group: "g", InstanceID: id, Transient: true, Subscriptions: []string{"job"}}
+			c.process("restarts", id, "c")
+			c.live(1)
+			c.finish(id)
+		}
+		c.live(1)
+		assert.Len(c.t, c.runs("c"), 1+state.RunsKept)
+		assert.Equal(c.t, state.RunsKept, c.View().Usage.Total(model.ResourceWatchedRuns))
+	})
+}

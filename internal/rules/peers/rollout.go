@@ -1,0 +1,236 @@
+package peers
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/failures"
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// The rollout of workers that choose their own work is a record for people. It steers nothing, and raises no alarm.
+//
+//	when                                                                      the rollout
+//	------------------------------------------------------------------------  -----------------------------------
+//	a version joins a group that runs or ran another                          begins, and ends the current one*
+//	a subscription is in a crash loop on the new version                      is failing, even if just complete
+//	only the new version is left, and each subscription has lasted on it      is complete
+//	the new version has been gone for a minute, and others do all the work    is abandoned, or ends as failing
+//	no new run has begun and no old one has ended for ten minutes             is abandoned, or ends as failing
+//
+//	* except a version that the current one replaces: that is an undo, or an autoscaler
+
+const (
+	// movesWithin is twice the time that Kubernetes may wait before it restarts a container.
+	movesWithin = 10 * time.Minute
+	// mostVersions bounds the cost of a label that differs for each worker.
+	mostVersions = 50
+)
+
+// FollowRollouts begins, updates and ends the rollouts of watched groups.
+func (r Rules) FollowRollouts(d *state.Draft) {
+	for due := range state.WhileRoom(d, d.WatchedRollouts.Due(d.Now)) {
+		r.followRollout(d, due.Group)
+	}
+	if d.Full() {
+		return
+	}
+	for group := range d.DirtyWatchedGroups() {
+		if r.followRollout(d, group); d.Full() {
+			return
+		}
+	}
+}
+
+func (r Rules) followRollout(d *state.Draft, group string) {
+	var versions []string
+	for version := range d.Peers.WatchedVersions(group) {
+		if versions = append(versions, version); len(versions) == mostVersions {
+			break
+		}
+	}
+	changes := d.TakeRunChanges(group)
+	beginRollout(d, group, d.NoteWatchedVersions(group, versions), versions)
+	old := d.WatchedRollouts.Newest(group)
+	if old == nil || old.End != "" && !failsAfterAll(d, old) {
+		return
+	}
+	next := *old
+	next.End = ""
+	next.EndedAt = time.Time{}
+	for i := range changes {
+		countChange(&next, &changes[i])
+	}
+	r.judgeRollout(d, &next, versions)
+	if !reflect.DeepEqual(old, &next) {
+		d.PutWatchedRollout(&next)
+	}
+}
+
+func beginRollout(d *state.Draft, group string, before, versions []string) {
+	current := d.WatchedRollouts.Current(group)
+	known := before
+	if current != nil {
+		known = slices.Concat(before, current.From, []string{current.Version})
+	}
+	added := state.Without(versions, known, []string{""})
+	if len(added) == 0 || d.Peers.Workers(group) > 0 || len(before) == mostVersions {
+		return
+	}
+	version := added[0]
+	from := state.Without(versions, added)
+	if len(from) == 0 {
+		from = before
+	}
+	if len(from) == 0 { // the group's first version
+		return
+	}
+	if current != nil {
+		replaced := *current
+		replaced.Left = "it was replaced by " + version
+		endRollout(d, &replaced, state.RolloutAbandoned)
+		d.PutWatchedRollout(&replaced)
+	}
+	d.PutWatchedRollout(&state.Rollout{
+		Group: group, Number: d.Number, NewVersion: failures.NewVersion{Version: version},
+		From: from[:min(len(from), state.MostFrom)], BeganAt: d.Now.UTC(), MovedAt: d.Now.UTC(),
+	})
+	if all := slices.Collect(d.WatchedRollouts.Of(group)); len(all) > state.RolloutsKept {
+		d.ForgetWatchedRollout(all[state.RolloutsKept])
+	}
+}
+
+func countChange(r *state.Rollout, c *state.RunChange) {
+	switch {
+	case c.Version != r.Version:
+	case c.Returned:
+		r.Crashes = max(r.Crashes-1, 0)
+	case c.Started > 0:
+		r.Moves += c.Started
+		r.MovedAt = model.Later(r.MovedAt, c.At)
+	}
+	switch {
+	case c.Ended == nil:
+	case c.Ended.Version != r.Version:
+		r.MovedAt = model.Later(r.MovedAt, c.Ended.EndedAt)
+	case c.Ended.IsCrash():
+		r.Crashes++
+	}
+}
+
+// loopOn returns a crash loop whose last crash was on the rollout's version, or nil.
+func loopOn(d *state.Draft, r *state.Rollout) *state.CrashStreak {
+	for _, streak := range d.Crashes.Loops(r.Group).First(mostRunners) {
+		if streak.Last.Version == r.Version {
+			return streak
+		}
+	}
+	return nil
+}
+
+// failsAfterAll reports whether the first processes of a complete rollout have begun a crash loop.
+func failsAfterAll(d *state.Draft, r *state.Rollout) bool {
+	loop := loopOn(d, r)
+	return r.End == state.RolloutComplete && loop != nil && !loop.Since.After(r.EndedAt.Add(SteadyAfter))
+}
+
+// judgeRollout ends a rollout, or sets when to look at it again.
+func (r Rules) judgeRollout(d *state.Draft, rollout *state.Rollout, versions []string) {
+	present := slices.Contains(versions, rollout.Version)
+	switch loop := loopOn(d, rollout); {
+	case loop != nil && rollout.FailingSince.IsZero():
+		rollout.FailingSince = d.Now.UTC()
+		rollout.Crashes = max(rollout.Crashes, loop.Count) // it may have been complete meanwhile
+	case loop == nil && present:
+		rollout.FailingSince = time.Time{}
+	}
+	if present {
+		rollout.LostAt = time.Time{}
+	} else if rollout.LostAt.IsZero() {
+		rollout.LostAt = d.Now.UTC()
+	}
+	rollout.Due = time.Time{}
+	passed := func(at time.Time) bool {
+		if at.After(d.Now) && (rollout.Due.IsZero() || at.Before(rollout.Due)) {
+			rollout.Due = at
+		}
+		return !at.After(d.Now)
+	}
+	missing := d.Tally(rollout.Group).Missing()
+	switch {
+	case present && len(versions) == 1 && missing == 0 && !crashedOn(d, rollout) &&
+		passed(rollout.MovedAt.Add(failures.LeastProof)) &&
+		(hasLasted(d, rollout.Group) || passed(r.afterNextHeartbeat(d, rollout.Group))):
+		endRollout(d, rollout, state.RolloutComplete)
+	case !present && len(versions) > 0 && missing == 0 && passed(rollout.LostAt.Add(SteadyAfter)):
+		rollout.Left = "it was undone"
+		endRollout(d, rollout, state.RolloutAbandoned)
+	case passed(rollout.MovedAt.Add(movesWithin)):
+		rollout.Left = whatIsLeft(rollout, versions, missing)
+		endRollout(d, rollout, state.RolloutAbandoned)
+	}
+}
+
+func crashedOn(d *state.Draft, r *state.Rollout) bool {
+	for _, streak := range d.Crashes.All(r.Group) {
+		if streak.Holds(r.Version) {
+			return true
+		}
+	}
+	return false
+}
+
+// hasLasted reports whether the group has work, and each subscription a worker that has been heard with it for long
+// enough.
+func hasLasted(d *state.Draft, group string) bool {
+	lasted := map[string]bool{}
+	for _, p := range d.Peers.All(group) {
+		if runs := p.OpenRuns(); !p.Transient {
+			heard := d.LastHeard(p)
+			for _, sub := range runs.Subscriptions {
+				lasted[sub] = lasted[sub] || heard.Sub(runs.Began(sub)) >= failures.LeastProof
+			}
+		}
+	}
+	for _, has := range lasted {
+		if !has {
+			return false
+		}
+	}
+	return len(lasted) > 0
+}
+
+func whatIsLeft(r *state.Rollout, versions []string, missing int) string {
+	others := state.Without(versions, []string{r.Version})
+	switch {
+	case missing > 0:
+		return fmt.Sprintf("subscriptions without a worker: %d", missing)
+	case len(others) == 0:
+		return "nothing has moved for ten minutes"
+	case others[0] == "":
+		return "workers without a version are left"
+	}
+	return "workers of " + others[0] + " are left"
+}
+
+func endRollout(d *state.Draft, r *state.Rollout, end state.RolloutEnd) {
+	r.End = end
+	r.EndedAt = d.Now.UTC()
+	if end == state.RolloutComplete {
+		r.EndedAt = r.MovedAt
+	} else if !r.FailingSince.IsZero() {
+		r.End = state.RolloutFailing
+	}
+	r.Due = time.Time{}
+	r.LongestGap = d.LongestWatchedGap(r.Group, r.BeganAt)
+}
+
+// ForgetRollouts deletes the watched rollouts that ended long ago.
+func ForgetRollouts(d *state.Draft) {
+	for r := range state.WhileRoom(d, d.WatchedRollouts.EndedBy(d.Now.Add(-state.RolloutsKeptFor))) {
+		d.ForgetWatchedRollout(r)
+	}
+}

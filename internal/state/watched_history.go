@@ -1,0 +1,165 @@
+package state
+
+import (
+	"iter"
+	"slices"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state/table"
+)
+
+// EntryRunSets holds the watched runs that ended in one ledger entry.
+type EntryRunSets struct {
+	Sets []RunSet `json:"sets"`
+}
+
+// Repetitive implements table.Repetitive.
+func (*EntryRunSets) Repetitive() {}
+
+// WatchedRuns is the history of watched runs, keyed by ledger entry number. A subscription's history is its newest
+// RunsKept records. An older record may be left for another subscription's sake, while newer ones are gone.
+type WatchedRuns struct {
+	Table[*EntryRunSets]
+
+	bySubscription, byGroup table.Index
+}
+
+func newWatchedRuns() WatchedRuns {
+	t := WatchedRuns{Table: newTable[EntryRunSets](extension + "watched-runs")}
+	t.bySubscription = addIndex(&t.Table, func(r *EntryRunSets, keys *table.Keys) {
+		for i := range r.Sets {
+			for _, sub := range r.Sets[i].Subscriptions {
+				keys.Add(r.Sets[i].Group, sub)
+			}
+		}
+	})
+	t.byGroup = addIndex(&t.Table, func(r *EntryRunSets, keys *table.Keys) {
+		for i := range r.Sets {
+			keys.Add(r.Sets[i].Group)
+		}
+	})
+	return t
+}
+
+// History returns the records by age and group.
+func (t *WatchedRuns) History() History { return History{rows: &t.Rows, byGroup: t.byGroup} }
+
+// recordsOf yields the names of the records with a run of a subscription, the newest first.
+func (t *WatchedRuns) recordsOf(group, sub string) iter.Seq[string] {
+	return t.Span(t.bySubscription, group, sub).Down("\xff")
+}
+
+// newestSuperseded returns the name of a subscription's newest record that has RunsKept newer ones, or "".
+func (t *WatchedRuns) newestSuperseded(group, sub string) string {
+	newer := 0
+	for name := range t.recordsOf(group, sub) {
+		if newer == RunsKept {
+			return name
+		}
+		newer++
+	}
+	return ""
+}
+
+// Superseded reports whether a record exists, but is in no subscription's history.
+func (t *WatchedRuns) Superseded(name string) bool {
+	r := t.Get(name)
+	return r != nil && !slices.ContainsFunc(r.Sets, func(set RunSet) bool {
+		return slices.ContainsFunc(set.Subscriptions,
+			func(sub string) bool { return name > t.newestSuperseded(set.Group, sub) })
+	})
+}
+
+// Newest yields the sets of a group, each with the name of its record, the newest first.
+func (t *WatchedRuns) Newest(group string) iter.Seq2[string, *RunSet] {
+	return func(yield func(string, *RunSet) bool) {
+		for name := range t.Span(t.byGroup, group).Down("\xff") {
+			sets := t.Get(name).Sets
+			for i := range slices.Backward(sets) {
+				if sets[i].Group == group && !yield(name, &sets[i]) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// WatchedRunsOf returns up to RunsKept open runs of a subscription, and as many ended ones, the newest first.
+func (s *State) WatchedRunsOf(group, sub string) (runs []Run) {
+	add := func(set *RunSet) {
+		if i, found := slices.BinarySearch(set.Subscriptions, sub); found && set.Group == group {
+			runs = append(runs, set.run(i))
+		}
+	}
+	for _, p := range s.Peers.mayRunWatched(group, sub) {
+		open := p.OpenRuns()
+		s.addTokens(&open)
+		add(&open)
+	}
+	most := len(runs) + RunsKept
+	for name := range s.WatchedRuns.recordsOf(group, sub) {
+		for _, set := range slices.Backward(s.WatchedRuns.Get(name).Sets) {
+			add(&set)
+		}
+		if len(runs) >= most {
+			runs = runs[:most]
+			break
+		}
+	}
+	slices.SortStableFunc(runs, func(a, b Run) int { return b.GrantedAt.Compare(a.GrantedAt) })
+	pardon(runs)
+	return runs
+}
+
+func (t *Peers) mayRunWatched(group, sub string) []*Peer {
+	runners := t.Serving(group, sub).First(RunsKept)
+	for p := range t.withOrphanOf(group, sub) {
+		if len(runners) == RunsKept {
+			break
+		}
+		if p.Leaving() {
+			runners = append(runners, p)
+		}
+	}
+	return runners
+}
+
+// pardon corrects each crash whose process has a later run, because it was only cut off.
+func pardon(newestFirst []Run) {
+	later := map[Process]bool{}
+	for i := range newestFirst {
+		run := &newestFirst[i]
+		if run.End == model.RunCrashed && run.Incarnation != "" && later[run.Process] {
+			run.End = model.RunCutOff
+		}
+		later[run.Process] = true
+	}
+}
+
+// recordWatchedRuns writes the ended runs as one record. It queues the older records that they may have superseded.
+func (d *Draft) recordWatchedRuns() {
+	if len(d.endedSets) == 0 {
+		return
+	}
+	put(d, &d.WatchedRuns.Table, SortableUint(d.Number), &EntryRunSets{slices.Clone(d.endedSets)})
+	for i := range d.endedSets {
+		for _, sub := range d.endedSets[i].Subscriptions {
+			if name := d.WatchedRuns.newestSuperseded(d.endedSets[i].Group, sub); name != "" {
+				d.dirtyRunSets.Insert(name)
+			}
+		}
+	}
+}
+
+// DirtyWatchedRuns pops and yields the names of the history's records that may be superseded.
+func (d *Draft) DirtyWatchedRuns() iter.Seq[string] { return popAll(&d.dirtyRunSets) }
+
+// ForgetWatchedRuns deletes runs from the history.
+func (d *Draft) ForgetWatchedRuns(c Cut) {
+	sets := slices.Clone(d.WatchedRuns.Get(c.Record).Sets)
+	rest := &EntryRunSets{slices.DeleteFunc(sets, func(set RunSet) bool { return c.covers(set.Group) })}
+	if len(rest.Sets) == 0 {
+		rest = nil
+	}
+	put(d, &d.WatchedRuns.Table, c.Record, rest)
+}
