@@ -68,7 +68,7 @@ func (d *Draft) noteRunChange(old, p *Peer, c *RunChange) {
 	}
 	sameVersion := old.hasWatchedVersion() == p.hasWatchedVersion() &&
 		(!p.hasWatchedVersion() || old.Version() == p.Version())
-	if !sameVersion || p == nil || d.WatchedRollouts.Current(c.Group) != nil {
+	if !sameVersion || p == nil || c.Ended.IsCrash() || d.WatchedRollouts.Current(c.Group) != nil {
 		c.At = d.Now.UTC()
 		d.enqueueRunChange(*c)
 	}

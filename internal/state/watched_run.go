@@ -126,7 +126,7 @@ func isReplaced(old, p *Peer) bool {
 
 // followRuns records the runs that a change of a peer ends, and sets the starts of those that p has.
 func (d *Draft) followRuns(old, p *Peer) {
-	if !old.choosesItsWork() && !p.choosesItsWork() {
+	if old == p || !old.choosesItsWork() && !p.choosesItsWork() {
 		return
 	}
 	before := old.OpenRuns()

@@ -32,6 +32,7 @@ type watchedTruth struct {
 type trueDeploy struct {
 	began, ended time.Time
 	longestGap   time.Duration
+	crashes      int
 }
 
 // started must be called before the pod runs.
@@ -67,6 +68,7 @@ func newWatchedTruth() watchedTruth {
 }
 
 func (t *watchedTruth) crashed(p *pod) {
+	t.deploys[p.version].crashes++
 	for _, name := range p.names {
 		t.crashedAt[name] = time.Now()
 	}

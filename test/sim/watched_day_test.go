@@ -99,7 +99,7 @@ func (f *watchedFleet) expectRecord(from, version string, verdict query.Verdict)
 	within := f.interval + time.Second
 	assert.WithinDuration(f.t, deploy.began, record.BeganAt, within, phase)
 	if verdict == query.VerdictFailing {
-		assert.GreaterOrEqual(f.t, record.Crashes, 3, phase)
+		assert.Equal(f.t, deploy.crashes, record.Crashes, phase)
 		return
 	}
 	assert.WithinDuration(f.t, deploy.ended, record.EndedAt, within, phase)

@@ -1,6 +1,7 @@
 package peers
 
 import (
+	"cmp"
 	"fmt"
 	"reflect"
 	"slices"
@@ -16,7 +17,8 @@ import (
 //	when                                                                      the rollout
 //	------------------------------------------------------------------------  -----------------------------------
 //	a version joins a group that runs or ran another                          begins, and ends the current one*
-//	a subscription is in a crash loop on the new version                      is failing, even if just complete
+//	a subscription is in a crash loop on the new version                      is failing
+//	one of its processes crashes within a minute after it was complete        goes on
 //	only the new version is left, and each subscription has lasted on it      is complete
 //	the new version has been gone for a minute, and others do all the work    is abandoned, or ends as failing
 //	no new run has begun and no old one has ended for ten minutes             is abandoned, or ends as failing
@@ -55,7 +57,7 @@ func (r Rules) followRollout(d *state.Draft, group string) {
 	changes := d.TakeRunChanges(group)
 	beginRollout(d, group, d.NoteWatchedVersions(group, versions), versions)
 	old := d.WatchedRollouts.Newest(group)
-	if old == nil || old.End != "" && !failsAfterAll(d, old) {
+	if old == nil || old.End != "" && !goesOn(d, old) {
 		return
 	}
 	next := *old
@@ -121,30 +123,32 @@ func countChange(r *state.Rollout, c *state.RunChange) {
 	}
 }
 
-// loopOn returns a crash loop whose last crash was on the rollout's version, or nil.
-func loopOn(d *state.Draft, r *state.Rollout) *state.CrashStreak {
-	for _, streak := range d.Crashes.Loops(r.Group).First(mostRunners) {
-		if streak.Last.Version == r.Version {
-			return streak
-		}
-	}
-	return nil
+// loopsOn reports whether a crash loop has had its last crash on the rollout's version.
+func loopsOn(d *state.Draft, r *state.Rollout) bool {
+	return slices.ContainsFunc(d.Crashes.Loops(r.Group).First(mostRunners),
+		func(streak *state.CrashStreak) bool { return streak.Last.Version == r.Version })
 }
 
-// failsAfterAll reports whether the first processes of a complete rollout have begun a crash loop.
-func failsAfterAll(d *state.Draft, r *state.Rollout) bool {
-	loop := loopOn(d, r)
-	return r.End == state.RolloutComplete && loop != nil && !loop.Since.After(r.EndedAt.Add(SteadyAfter))
+// goesOn reports whether one of the first processes of a complete rollout has crashed.
+func goesOn(d *state.Draft, r *state.Rollout) bool {
+	if r.End != state.RolloutComplete || d.Now.Sub(r.EndedAt) >= movesWithin {
+		return false
+	}
+	for _, streak := range d.Crashes.All(r.Group) {
+		if streak.Last.Version == r.Version && streak.Since.Sub(r.EndedAt) <= SteadyAfter {
+			return true
+		}
+	}
+	return false
 }
 
 // judgeRollout ends a rollout, or sets when to look at it again.
 func (r Rules) judgeRollout(d *state.Draft, rollout *state.Rollout, versions []string) {
 	present := slices.Contains(versions, rollout.Version)
-	switch loop := loopOn(d, rollout); {
-	case loop != nil && rollout.FailingSince.IsZero():
+	switch loops := loopsOn(d, rollout); {
+	case loops && rollout.FailingSince.IsZero():
 		rollout.FailingSince = d.Now.UTC()
-		rollout.Crashes = max(rollout.Crashes, loop.Count) // it may have been complete meanwhile
-	case loop == nil && present:
+	case !loops && present:
 		rollout.FailingSince = time.Time{}
 	}
 	if present {
@@ -218,7 +222,7 @@ func whatIsLeft(r *state.Rollout, versions []string, missing int) string {
 
 func endRollout(d *state.Draft, r *state.Rollout, end state.RolloutEnd) {
 	r.End = end
-	r.EndedAt = d.Now.UTC()
+	r.EndedAt = cmp.Or(r.LostAt, d.Now.UTC())
 	if end == state.RolloutComplete {
 		r.EndedAt = r.MovedAt
 	} else if !r.FailingSince.IsZero() {
