@@ -45,6 +45,14 @@ func (t Tally) Total() (n int) {
 	return n
 }
 
+// Plus adds two tallies.
+func (t Tally) Plus(other Tally) Tally {
+	for row, n := range other {
+		t[row] += n
+	}
+	return t
+}
+
 // Working counts the rows whose work gets done.
 func (t Tally) Working() int { return t[RowRunning] + t[RowHandingOver] }
 
@@ -53,11 +61,7 @@ func (t Tally) Missing() int { return t[RowWithoutWorker] + t[RowUnserved] }
 
 // Tally returns the one count of a group's subscriptions ("" for all groups), in constant time.
 func (s *State) Tally(group string) Tally {
-	t := s.DeclaredTally(group)
-	for row, n := range s.UndeclaredTally(group) {
-		t[row] += n
-	}
-	return t
+	return s.DeclaredTally(group).Plus(s.UndeclaredTally(group))
 }
 
 // DeclaredTally is the part of Tally that has a Placement.

@@ -73,6 +73,7 @@ func (f *groupFolder) fold(groups []query.GroupSummary) []query.GroupSummary {
 		overflow = true
 		rest.Health.Level = max(rest.Health.Level, g.Health.Level)
 		rest.Health.Troubles = append(rest.Health.Troubles, g.Health.Troubles...)
+		rest.Health.Tally = rest.Health.Tally.Plus(g.Health.Tally)
 		rest.AddPeers(&g)
 		rest.Stalled += g.Stalled
 		rest.InCrashLoops += g.InCrashLoops
@@ -173,6 +174,7 @@ func readings() []reading {
 			"coordsvc_orphans_open", "Open orphans, including orderly handovers, by group.",
 			byGroup(func(g *query.GroupSummary) int { return g.OpenOrphans }),
 		},
+		{"coordsvc_subscriptions", "Subscriptions, whoever chooses their workers, by group and condition.", showTally},
 		{
 			"coordsvc_subscriptions_crash_looping", "Subscriptions whose worker has chosen them, and keeps crashing, by group.",
 			byGroup(func(g *query.GroupSummary) int { return g.InCrashLoops }),

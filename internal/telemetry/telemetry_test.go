@@ -16,8 +16,10 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
+	"github.com/coordsvc/coordsvc/internal/health"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/query"
+	"github.com/coordsvc/coordsvc/internal/state"
 	"github.com/coordsvc/coordsvc/internal/telemetry"
 )
 
@@ -136,6 +138,7 @@ func TestFold_GroupsBeyondTheLimitAreSummedAsOther(t *testing.T) {
 		for i := from; i < from+n; i++ {
 			all = append(all, query.GroupSummary{
 				Group: fmt.Sprintf("g%04d", i), Peers: map[model.Status]int{"healthy": 1}, OpenOrphans: 2, Overdue: 1,
+				Health: health.Group{Tally: state.Tally{state.RowStalled: 3}},
 			})
 		}
 		return all
@@ -151,6 +154,7 @@ func TestFold_GroupsBeyondTheLimitAreSummedAsOther(t *testing.T) {
 	assert.Contains(t, text, `coordsvc_peers{group="other",status="healthy"} 30`)
 	assert.Contains(t, text, `coordsvc_orphans_open{group="other"} 60`)
 	assert.Contains(t, text, `coordsvc_peers_overdue{group="other"} 30`)
+	assert.Contains(t, text, `coordsvc_subscriptions{condition="stalled",group="other"} 90`)
 
 	// New groups that sort first do not push out one that has its series; a place that became free is given away.
 	now = append(groups(0, telemetry.MaxGroups-1),

@@ -1,0 +1,22 @@
+package telemetry
+
+import (
+	"go.opentelemetry.io/otel/attribute"
+
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// showTally labels each condition with its name in the API's tally.
+func showTally(s *State, show series) {
+	names := map[state.Row]string{
+		state.RowRunning: "running", state.RowHandingOver: "handing_over", state.RowWithoutWorker: "without_worker",
+		state.RowUnserved: "unserved", state.RowStalled: "stalled", state.RowCrashLoop: "crash_looping",
+		state.RowPaused: "paused",
+	}
+	for i := range s.Groups {
+		g := &s.Groups[i]
+		for row, name := range names {
+			show(int64(g.Health.Tally[row]), attribute.String("group", g.Group), attribute.String("condition", name))
+		}
+	}
+}
