@@ -25,7 +25,8 @@ func newHearingWorld(t *testing.T) *world {
 func (w *world) task(at time.Duration, id string) {
 	w.at(start.Add(at))
 	w.beat(&model.Heartbeat{
-		Group: model.DefaultGroup, InstanceID: id, Incarnation: id, Subscriptions: []string{"s"}, HasSubscriptions: true,
+		Group: model.DefaultGroup, InstanceID: id, Incarnation: id,
+		Subscriptions: []string{"s"}, HasSubscriptions: true,
 	})
 }
 

@@ -54,6 +54,7 @@ type Rollout struct {
 	Left string `json:"left,omitempty"`
 }
 
+// The limits of both kinds of rollout.
 const (
 	// RolloutsKept limits the rollouts of a group, and RolloutsKeptFor their age.
 	RolloutsKept    = 20

@@ -10,8 +10,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state/tree"
 )
 
-// Each subscription of a group has one row, whoever chooses its worker. A subscription that is declared or offered has a
-// Placement. Any other has a row while a worker that chooses its own work runs it, has dropped it, or has orphaned it.
+// Each subscription of a group has one row, whoever chooses its worker. A subscription that is declared or offered has
+// a Placement. Any other has a row while a worker that chooses its work runs it, has dropped it, or has orphaned it.
 // Rows are not stored: they are an index over those records.
 
 // Row is the condition of a subscription.

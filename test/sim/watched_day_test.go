@@ -93,8 +93,8 @@ func (f *watchedFleet) expectRecord(from, version string, verdict query.Verdict)
 	phase := fmt.Sprintf("seed %d, the record of %s", f.seed, version)
 	require.Len(f.t, records, len(f.truth.deploys)-1, phase)
 	record := records[0]
-	assert.Equal(f.t, fmt.Sprint([]string{from}, version, verdict), fmt.Sprint(record.From, record.Version, record.Verdict),
-		phase)
+	assert.Equal(f.t, fmt.Sprint([]string{from}, version, verdict),
+		fmt.Sprint(record.From, record.Version, record.Verdict), phase)
 	deploy := f.truth.deploys[version]
 	within := f.interval + time.Second
 	assert.WithinDuration(f.t, deploy.began, record.BeganAt, within, phase)

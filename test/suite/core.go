@@ -32,7 +32,7 @@ const concurrentPackages = "./client ./internal/agent ./internal/app ./internal/
 	"./internal/monitor/... ./internal/state ./internal/transport/... ./internal/webhook ./internal/api " +
 	"./internal/query ./internal/telemetry"
 
-// core is what CI runs after the gate and the linters, whatever has changed. Each of its tests belongs to another tier too.
+// core is what CI runs after the gate and the linters, whatever has changed. Other tiers have its tests too.
 func core() tier {
 	return tier{
 		name: "core", needs: compatNeeds + " pgbouncer rabbitmq-server chromium-headless-shell",
