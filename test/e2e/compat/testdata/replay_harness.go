@@ -51,7 +51,7 @@ func startCurrent(t *testing.T) (url string) {
 }
 
 func (h *harness) awaitEvent(want model.EventType) model.Event {
-	for deadline := time.Now().Add(patience); time.Now().Before(deadline); time.Sleep(10 * time.Millisecond) {
+	for deadline := time.Now().Add(time.Minute); time.Now().Before(deadline); time.Sleep(10 * time.Millisecond) {
 		var page struct{ Items []model.Event }
 		answer := h.do(http.MethodGet, "/v1/events?order=oldest&type="+string(want), nil)
 		if json.Unmarshal(answer.body, &page) == nil && len(page.Items) > 0 {
