@@ -41,7 +41,8 @@ func (r Rules) FollowRollouts(d *state.Draft) {
 		return
 	}
 	for group := range d.DirtyWatchedGroups() {
-		if r.followRollout(d, group); d.Full() {
+		r.followRollout(d, group)
+		if d.Full() {
 			return
 		}
 	}
@@ -50,7 +51,8 @@ func (r Rules) FollowRollouts(d *state.Draft) {
 func (r Rules) followRollout(d *state.Draft, group string) {
 	var versions []string
 	for version := range d.Peers.WatchedVersions(group) {
-		if versions = append(versions, version); len(versions) == mostVersions {
+		versions = append(versions, version)
+		if len(versions) == mostVersions {
 			break
 		}
 	}
