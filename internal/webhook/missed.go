@@ -2,6 +2,7 @@ package webhook
 
 import (
 	"cmp"
+	"net/http"
 	"slices"
 	"time"
 
@@ -34,6 +35,9 @@ const (
 type catchUp struct {
 	// triedAt is the start of the last attempt, and workedAt that of the last successful one.
 	triedAt, workedAt time.Time
+	// status is that of the last response. changedAt is the start of the last attempt that changed it to a rejection.
+	status    int
+	changedAt time.Time
 	// failedSinceList is true if the lists may lack a delivery.
 	failedSinceList bool
 	// missed has the ids of the deliveries that get an extra attempt, by class.
@@ -45,8 +49,35 @@ type catchUp struct {
 	toProbe []string
 }
 
-// goodAt is the last reason to think that the endpoint works.
-func (c *choice) goodAt() time.Time { return model.Later(c.workedAt, c.w.UpdatedAt) }
+// learn takes note of a call that has ended.
+func (c *catchUp) learn(call ended) {
+	c.triedAt = model.Later(c.triedAt, call.calledAt)
+	if call.success {
+		c.workedAt = model.Later(c.workedAt, call.calledAt)
+		c.toProbe = nil
+	} else {
+		c.failedSinceList = true
+	}
+	if call.status != c.status && isClientError(call.status) {
+		c.changedAt = model.Later(c.changedAt, call.calledAt)
+	}
+	c.status = call.status
+}
+
+func isClientError(status int) bool {
+	return status >= http.StatusBadRequest && status < http.StatusInternalServerError &&
+		status != http.StatusRequestTimeout && status != http.StatusTooManyRequests
+}
+
+// goodAt is the last reason to think that the endpoint works. A receiver that is back may reject the very deliveries
+// that probe it, so a new kind of rejection is such a reason too.
+func (c *choice) goodAt() time.Time {
+	at := model.Later(c.workedAt, c.w.UpdatedAt)
+	if c.probes {
+		return model.Later(at, c.changedAt)
+	}
+	return at
+}
 
 func triedAt(d *state.Delivery) time.Time { return model.Later(d.CreatedAt, d.LastAttempt().At) }
 

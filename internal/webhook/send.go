@@ -41,6 +41,8 @@ type endpoint struct {
 
 	// busy has the ids of the deliveries under way.
 	busy map[string]bool
+	// overtaking has, for a delivery under way, the ids of the earlier ones that it passes.
+	overtaking map[string][]string
 	// pausedUntil is when it may be called again.
 	pausedUntil time.Time
 }
@@ -52,6 +54,8 @@ type ended struct {
 	// calledAt is zero if no call was made.
 	calledAt time.Time
 	success  bool
+	// status is that of the response, or zero.
+	status int
 }
 
 // Run sends while this replica leads, until ctx ends; attempts under way then have a grace period. What is cut off goes
@@ -116,7 +120,7 @@ func (s *sender) choose(v *state.State, w *state.Webhook) *choice {
 	now := s.e.opts.Now()
 	e := s.endpoints[w.ID]
 	if e == nil {
-		e = &endpoint{busy: map[string]bool{}}
+		e = &endpoint{busy: map[string]bool{}, overtaking: map[string][]string{}}
 		if w.FailingSince.IsZero() { // the last leader may not have sent all that it missed
 			e.workedAt = now
 		}
@@ -159,6 +163,9 @@ func (s *sender) begin(webhook, id string) {
 
 func (s *sender) attempt(ctx context.Context, chosenIn *state.State, w *state.Webhook, t *turn) {
 	s.begin(w.ID, t.ID)
+	if len(t.overtaken) > 0 {
+		s.endpoints[w.ID].overtaking[t.ID] = t.overtaken
+	}
 	stored := chosenIn.Deliveries.Get(t.ID)
 	time.AfterFunc(s.pace.Reserve().Delay(), func() {
 		// The term may have ended during the wait, or the delivery or its endpoint changed.
@@ -177,14 +184,11 @@ func (s *sender) attempt(ctx context.Context, chosenIn *state.State, w *state.We
 func (s *sender) end(over ended) {
 	e := s.endpoints[over.webhook]
 	delete(e.busy, over.id)
+	delete(e.overtaking, over.id)
 	*s.pool(len(e.busy))--
 	e.pausedUntil = model.Later(e.pausedUntil, over.pausedUntil)
-	e.triedAt = model.Later(e.triedAt, over.calledAt)
-	if over.success {
-		e.workedAt = model.Later(e.workedAt, over.calledAt)
-		e.toProbe = nil
-	} else if !over.calledAt.IsZero() {
-		e.failedSinceList = true
+	if !over.calledAt.IsZero() {
+		e.learn(over)
 	}
 }
 
@@ -224,6 +228,7 @@ func (e *Webhooks) attempt(ctx context.Context, w *state.Webhook, t *turn) ended
 	if !result.Skipped {
 		end.calledAt = a.At
 		end.success = v.success
+		end.status = a.Status
 	}
 	if v.retryAfter > 0 {
 		end.pausedUntil = e.opts.Now().Add(v.retryAfter)

@@ -132,7 +132,7 @@ func (c *choice) nextOf(unsent iter.Seq[string], ranks ...state.Rank) (next *tur
 // them is under way.
 func (c *choice) inOrder(d *state.Delivery, why reason) *turn {
 	const mostSkipped = 8 // so a long chain of one matter costs little
-	if c.busy[d.ID] || c.skipped[d.Matter] >= mostSkipped {
+	if c.busy[d.ID] || c.isBeingOvertaken(d) || c.skipped[d.Matter] >= mostSkipped {
 		return nil
 	}
 	earlier, complete := notify.Predecessors(c.v, d)
@@ -153,12 +153,22 @@ func (c *choice) inOrder(d *state.Delivery, why reason) *turn {
 		return nil
 	case !first.NextAttemptAt.After(c.now):
 		return c.inOrder(first, scheduled)
-	case !again.After(c.now):
+	case !c.isAhead(again):
 		return c.inOrder(first, extra)
 	case why == scheduled:
 		return &turn{Delivery: d, holdUntil: again}
 	}
 	return nil
+}
+
+// isBeingOvertaken reports whether a later delivery is under way, after which this one must not arrive.
+func (c *choice) isBeingOvertaken(d *state.Delivery) bool {
+	for _, ids := range c.overtaking {
+		if slices.Contains(ids, d.ID) {
+			return true
+		}
+	}
+	return false
 }
 
 // triedAgainAt returns the next attempt of a delivery for which a later one waits.
@@ -195,21 +205,24 @@ func (c *choice) isRejected(d *state.Delivery) bool {
 	return n > 1 && c.workedAt.After(d.Attempts[n-2].At)
 }
 
-// obstacle returns the earlier delivery for which one must wait, or nil. It may pass those that the receiver keeps
-// rejecting. One rejection must be fresh, because an outage can look the same, and may have ended.
+// obstacle returns the earlier delivery for which d must wait, or nil. It may pass those that the receiver keeps
+// rejecting. The last of them must have been rejected just now, because an outage can look the same, and may have
+// ended. The same rule has applied to that attempt, so the freshness carries through the whole chain.
 func (c *choice) obstacle(d *state.Delivery, earlier []*state.Delivery, complete bool) *state.Delivery {
-	fresh := len(earlier) == 0
+	if len(earlier) == 0 {
+		return nil
+	}
 	for _, one := range earlier {
 		last := one.LastAttempt()
 		if !complete || c.busy[one.ID] || !c.isRejected(one) || last.At.Sub(one.Attempts[0].At) < overtakeAfter {
 			return one
 		}
-		fresh = fresh || last.At.After(d.LastAttempt().At) &&
-			c.now.Sub(model.Later(last.At.Add(last.Duration), c.pausedUntil)) < freshFor
 	}
-	if fresh {
+	previous := earlier[len(earlier)-1]
+	last := previous.LastAttempt()
+	endedAt := model.Later(last.At.Add(last.Duration), c.pausedUntil)
+	if last.At.After(d.LastAttempt().At) && c.now.Sub(endedAt) < freshFor {
 		return nil
 	}
-	sooner := func(a, b *state.Delivery) int { return c.triedAgainAt(a).Compare(c.triedAgainAt(b)) }
-	return slices.MinFunc(earlier, sooner)
+	return previous
 }

@@ -136,6 +136,43 @@ func recoversFrom(t *testing.T, outage time.Duration) {
 	})
 }
 
+func TestGoodAt_AReceiverThatRejectsItsProbesStillGetsTheRest(t *testing.T) {
+	t.Parallel()
+	withProgram(t, nil, func(t *testing.T, p *program) {
+		p.answers(http.StatusServiceUnavailable)
+		for n := range 5 {
+			p.orphan(model.EventOrphanDetected, fmt.Sprint("rejected-", n), model.StatusStale)
+		}
+		p.after(10 * time.Second)
+		p.orphan(model.EventOrphanDetected, "a", model.StatusStale)
+		p.after(150 * time.Second)
+		p.answersBy(func(line string) int {
+			return map[bool]int{true: http.StatusOK, false: http.StatusBadRequest}[line == "orphan.detected a"]
+		})
+		assert.Equal(t, []string{"orphan.detected a"}, p.after(time.Minute))
+	})
+}
+
+func TestObstacle_AnEndThatOnlyMetAnOutageIsNotOvertaken(t *testing.T) {
+	t.Parallel()
+	withProgram(t, nil, func(t *testing.T, p *program) {
+		p.answers(http.StatusInternalServerError)
+		about := func(kind model.EventType, subscription string) {
+			p.emit(model.Event{Type: kind, Data: model.EventData{Group: "g", Subscription: subscription}})
+		}
+		about(model.EventSubscriptionUnserved, "s")
+		about(model.EventSubscriptionServed, "s")
+		p.after(10 * time.Minute)
+		rejected := false
+		p.answersBy(func(string) int {
+			defer func() { rejected = true }()
+			return map[bool]int{true: http.StatusOK, false: http.StatusBadRequest}[rejected]
+		})
+		about(model.EventSubscriptionUnserved, "s")
+		assert.Equal(t, []string{"subscription.served", "subscription.unserved"}, p.after(2*time.Minute))
+	})
+}
+
 func TestNextMissed_AUsersScheduleHoldsUntilTheEndpointWorksOrChanges(t *testing.T) {
 	t.Parallel()
 	hourly := func(o *Options) { o.RetrySchedule = []time.Duration{time.Hour} }
