@@ -118,7 +118,7 @@ func (f *watchedFleet) stop(pods ...*pod) {
 		})
 	}
 	for _, p := range pods {
-		p.draining = true
+		p.draining = !f.script // a script sends heartbeats until it ends
 		announce(p, false)
 	}
 	f.live(f.someSeconds(4))
