@@ -20,4 +20,10 @@
 // The bus recreates a closed connection or channel with all declarations, for ever, with backoff and jitter. It uses
 // an existing exchange or queue with other properties, and logs the conflict. Every few seconds it checks the
 // exchange, its bindings and the dead-letter queue, because their deletion is silent.
+//
+// # Reasons
+//
+// Heartbeats go to an exclusive queue, because a shared queue would give the next leader heartbeats of any age.
+// Unreadable messages are published to the dead-letter queue, because rejecting them would lose the reason. The client
+// library's recovery is not used, because it gives up.
 package amqpbus

@@ -32,4 +32,11 @@
 // token expires or is revoked. It also ends after 30 idle minutes, and at the latest 12 hours after the login.
 //
 // The cookie is HttpOnly and SameSite, and has the prefix __Host- over TLS (RFC 6265bis).
+//
+// # Reasons
+//
+// Tokens are in a file, because liveness must not depend on an identity service or on the store. The file is polled,
+// which also notices Kubernetes' swapped links. Tokens don't expire by default, because an expiry stops workers, and
+// their prefix helps secret scanners. A ServiceAccount's token is checked with cached keys, because a TokenReview would
+// need a cluster-wide role, and a request to the API server for each new token.
 package auth

@@ -14,4 +14,11 @@
 //   - No log, error or state of health shows a password.
 //
 // A bus reports outages, and decides nothing about peers.
+//
+// # Reasons
+//
+// On Redis and Kafka, the leader stores its position and joins no consumer group, so a new leader waits for no
+// rebalance. Neither broker reports that writers are stuck, so the leader checks every sixth of a timeout that it has
+// read all that was written. It writes no probe records, because other consumers of the topics could not read them. On
+// Kafka it asks for the log's end, because the usual end offset stands still while a dead follower counts as in sync.
 package bus

@@ -39,4 +39,15 @@
 //	the rollout ends                                    DropMarks     loses its marks
 //
 // When a rollout begins and ends is in rules/placement/rollout.go.
+//
+// # Reasons
+//
+// Only one failed subscription probes the new version, because the others would give the same result. The probe starts
+// after only 10 s on the old version, because a needless pause ends by itself, whereas a replaced worker does not come
+// back. Once a rollout has paused, work that must move prefers any old worker, or it would keep failing until the
+// verdict.
+//
+// A failure on the old version counts against the new version only if that has changed the checkpoint's JSON types or
+// keys. A changed value is not enough, because late in a rollout the new version has written every checkpoint, so any
+// broken tenant would stop the rollout. The price is that a changed format inside a string goes unnoticed.
 package failures

@@ -13,4 +13,14 @@
 // the store does not answer, the writer retries the same entry. Callers may give up, and readers keep the last view.
 //
 // It does not know what a peer is.
+//
+// # Reasons
+//
+// The embedded store, PostgreSQL and Redis take entries of 1,000 records, ten times what fits into Consul's
+// transaction, so that a rollout rewrites each worker's record less often. Larger entries would delay the changes of
+// other groups. A time limit for each entry would only help during a large sync, and would slow down that sync and
+// large rollouts.
+//
+// Encryption happens above the stores, so that all stores behave alike. Only records with secrets are encrypted, so
+// rotating a key rewrites hundreds of records rather than every peer.
 package ledger

@@ -11,4 +11,8 @@
 //     machine neither shortens nor lengthens it.
 //
 // What it does not do: decide what becomes of a worker. That is the agent's.
+//
+// # Reasons
+//
+// Three small clients stand in for the clouds' SDKs, to keep the agent's memory low.
 package preemption

@@ -9,4 +9,9 @@
 // ledger.ErrUnavailable: nothing was written, and the entry is appended again when there is room.
 //
 // A database appears in the directory only when it is complete. A marker keeps a missing one from starting empty.
+//
+// # Reasons
+//
+// The engine is bbolt, because SQLite's queries are not needed, and a log of our own would need new recovery code.
+// bbolt has no checksums on data pages, which is why each record carries one.
 package file

@@ -12,4 +12,9 @@
 //
 // The Lease says who may load. Followers time it on their own clocks. The secret that signs forwarded requests is in a
 // Secret of its own, because more roles may read Leases.
+//
+// # Reasons
+//
+// ConfigMaps would expose the webhooks' secrets, and a custom resource would need a cluster administrator. The client
+// is our own, because client-go would add 30 MB to a binary that is copied into every worker's pod.
 package kubernetes

@@ -3,6 +3,11 @@
 //
 // The head names the newest entry. A commit needs the lock, and the head that its writer saw last. So a late commit
 // does nothing, and neither does one on an engine that has lost entries. A load writes a head of its own first.
+//
+// # Reasons
+//
+// After any failure, the package replaces the engine's client, because the client libraries keep using unresponsive
+// nodes, former primaries and outdated addresses.
 package kv
 
 import (

@@ -7,4 +7,10 @@
 //   - No record has a secret. A changed secret shows as "[redacted]".
 //
 // An audit record has no states: it never changes, and the oldest are deleted first.
+//
+// # Reasons
+//
+// The leader builds an audit record by comparing the stored records before and after a change, so a new operation is
+// audited without further code. Only the fields in fields.go are shown, so a new secret stays out by default. The token
+// file changes outside the service, so it is compared with a stored copy, which admits no caller.
 package audit

@@ -13,4 +13,9 @@
 //	active       (same)     its holder acquires it again, perhaps with another lease
 //	active       released   its holder resigns
 //	active       expired    its lease runs out, or its holder starts anew after a failover
+//
+// # Reasons
+//
+// Leases are timed in the leader's memory, from when it accepted the request, so the holder always stops first.
+// Consul's sessions last at least 10 s, and deadlines by the wall clock would let one wrong clock elect two holders.
 package elections

@@ -25,4 +25,10 @@
 //	pending   delivered   the receiver answers with 2xx
 //	pending   dead        the receiver answers with 410, or the last attempt fails
 //	any       pending     an operator retries it
+//
+// # Reasons
+//
+// A silence applies when an event is written. It copies a withheld event, because the journal may drop the event before
+// the silence ends. An event about several subscriptions is silenced only if all of them match, because an extra call
+// is better than a missed orphan.
 package notify

@@ -60,4 +60,10 @@
 //	retired      its placement is no longer needed
 //
 // replaced.go has the states of a process whose instance id a new one has taken.
+//
+// # Reasons
+//
+// Stuck and flapping are flags, because receivers rely on the closed list of statuses. A stuck peer keeps its work,
+// because a successor would run beside it. Any change of progress counts as progress, because a restarted process may
+// begin at 0.
 package peers
