@@ -16,8 +16,8 @@ type flagRow struct{ Name, Default, Usage string }
 type commandSection struct {
 	Path, Use, Text, Example string
 	Flags                    []flagRow
-	// HasSettings and Calls say that the command also has the settings of serve, or the flags of all callers.
-	HasSettings, Calls bool
+	// HasSettings is true if the command also has the settings of serve.
+	HasSettings bool
 }
 
 // commandsPage lists the flags that many commands share only once.
@@ -40,7 +40,10 @@ func commandsPage(root *cobra.Command) (any, error) {
 			Flags: flagRows(c),
 		}
 		s.Flags, s.HasSettings = without(s.Flags, settings)
-		s.Flags, s.Calls = without(s.Flags, calling)
+		if s.HasSettings {
+			s.Text, _, _ = strings.Cut(s.Text, "\n\n") // the page of settings has the rest
+		}
+		s.Flags, _ = without(s.Flags, calling)
 		s.Flags = slices.DeleteFunc(s.Flags, func(f flagRow) bool { // the page explains it once
 			return strings.Contains(f.Name, "--group") && strings.HasSuffix(f.Usage, "argument")
 		})
@@ -79,7 +82,7 @@ func flagRows(c *cobra.Command) (rows []flagRow) {
 		if f.Shorthand != "" {
 			name = "-" + f.Shorthand + ", " + name
 		}
-		row := flagRow{Name: cell(code(name)), Usage: cell(usage)}
+		row := flagRow{Name: code(name), Usage: usage}
 		if !slices.Contains([]string{"false", "0", "0s", "[]"}, f.DefValue) {
 			row.Default = code(f.DefValue)
 		}

@@ -3,51 +3,27 @@
 package main
 
 import (
-	"fmt"
 	"maps"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
-	"os"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/prometheus/common/expfmt"
 	prommodel "github.com/prometheus/common/model"
-	"go.yaml.in/yaml/v3"
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/telemetry"
 )
 
-type alertRule struct {
-	Alert, Expr, For    string
-	Labels, Annotations map[string]string
-}
-
-// Link leads to the alert's runbook.
-func (a alertRule) Link() string {
-	return fmt.Sprintf("[%s](runbooks.md#%s)", a.Alert, strings.ToLower(a.Alert))
-}
-
-// Summary has an ellipsis for each value that Prometheus fills in.
-func (a alertRule) Summary() string {
-	return cell(regexp.MustCompile(`{{.*?}}`).ReplaceAllString(a.Annotations["summary"], "…"))
-}
-
 type metricRow struct {
 	Name, Type, Help string
 	Labels           []string
-	Alerts           []alertRule
 }
 
 func metricsPage() (any, error) {
-	alerts, err := readAlerts()
-	if err != nil {
-		return nil, err
-	}
 	scraped, err := scrape()
 	if err != nil {
 		return nil, err
@@ -64,28 +40,9 @@ func metricsPage() (any, error) {
 		for _, label := range family.GetMetric()[0].GetLabel() {
 			row.Labels = append(row.Labels, label.GetName())
 		}
-		used := regexp.MustCompile(name + `(_bucket|_count|_sum)?\b`)
-		for _, a := range alerts {
-			if used.MatchString(a.Expr) {
-				row.Alerts = append(row.Alerts, a)
-			}
-		}
 		rows = append(rows, row)
 	}
-	return map[string]any{"Metrics": rows, "Alerts": alerts}, err
-}
-
-func readAlerts() (all []alertRule, _ error) {
-	text, err := os.ReadFile("deploy/observability/prometheus/coordsvc.rules.yaml")
-	if err != nil {
-		return nil, err
-	}
-	var file struct{ Groups []struct{ Rules []alertRule } }
-	err = yaml.Unmarshal(text, &file)
-	for _, g := range file.Groups {
-		all = append(all, g.Rules...)
-	}
-	return all, err
+	return map[string]any{"Metrics": rows}, err
 }
 
 // scrape gives each metric a series first, because only a series has the labels.

@@ -50,41 +50,21 @@ func agentCommand(s *streams) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "agent [flags] -- COMMAND [ARGUMENT...]",
 		Short: "Run a program as a worker: send its heartbeats, and drain before it stops",
-		Long: `Run a program as a worker. The agent sends heartbeats while it runs. On SIGTERM or SIGINT, the agent announces the
-shutdown and then forwards the signal. The program has the drain window to finish, and the exit of its last
-process ends the drain.
-If it exits by itself with a code other than 0, the agent reports a failure. The agent forwards all other signals.
+		Long: `Run a program as a worker. The agent sends heartbeats while the program runs. On SIGTERM, it
+announces the shutdown, forwards the signal, and gives the program --drain-timeout to finish.
 
-The program can report its work to the URL in ` + agent.EnvEndpoint + `:
+  --subscriptions   the program chooses its own work, and the agent reports it
+  --each            run the program once for each subscription that coordsvc assigns
+  --each --every    run it as a periodic step, with a checkpoint
+  --all             run one program for all assigned subscriptions, listed in a file
+  --elect           run the program only while this agent leads an election
 
-  curl -X POST "$` + agent.EnvEndpoint + `/subscriptions" -d 'orders,invoices'
-  curl -X POST "$` + agent.EnvEndpoint + `/in-flight" -d 3
-  curl -X POST "$` + agent.EnvEndpoint + `/progress" -d 17
-  curl "$` + agent.EnvEndpoint + `/status"
+With --each, the program gets COORDSVC_SUBSCRIPTION, COORDSVC_INDEX and COORDSVC_FENCING_TOKEN,
+which also replace {subscription}, {index} and {fencing_token} in its arguments. A step reads
+COORDSVC_CHECKPOINT, and writes its next checkpoint to the file in COORDSVC_CHECKPOINT_FILE. A
+program can report its progress to the URL in COORDSVC_AGENT: see docs/details/agent.md.
 
-It can also write this JSON to a file (--state-file), or a command can print it (--state-command):
-  {"subscriptions": ["orders"], "in_flight_count": 3, "progress": 17}
-
-With --watch-preemption, the agent watches the cloud's metadata service for a preemption notice. It then acts as on
-SIGTERM, with the intent preemption. The program gets the remaining time or --drain-timeout, whichever is shorter.
-
-With --each, the service spreads subscriptions over all agents, and each agent runs the program once for each that it
-gets. With --elect, the program runs only while this agent leads an election. {fencing_token} in its arguments is
-replaced, and with --each also {subscription} and {index}. They are in COORDSVC_FENCING_TOKEN, COORDSVC_SUBSCRIPTION
-and COORDSVC_INDEX too. A program of --each can report that it has started, and its position and lag:
-
-  curl -X POST "$` + agent.EnvEndpoint + `/ready"
-  curl -X POST "$` + agent.EnvEndpoint + `/progress" -d '{"position": 17, "behind_seconds": 2.5}'
-  curl -X POST "$` + agent.EnvEndpoint + `/load" -d 12.5
-
-With --every, the program is a step: it runs to its end once in each period, also across moves. It finds the last
-checkpoint in ` + agent.EnvCheckpoint + `, and may write the next, as JSON, to the file in ` + agent.EnvCheckpointFile + `.
-To choose its next time, it writes the seconds until then to the file in ` + agent.EnvNextInFile + `.
-With --all, one program serves all names of this agent, which keeps them in the file --list.
-
-Without --each, --all or --elect, a slow or unavailable service never delays the program.
-The agent exits with the program's code, or with 128 plus the number of the signal that ended it.
-It exits with 2 for wrong flags, 126 if it cannot run the program, and 127 if it cannot find it.`,
+The agent exits with the program's exit code.`,
 		Example: `  coordsvc agent --server http://a:8080,http://b:8080 --group orders --instance-id "$HOSTNAME" \
     --subscriptions invoices,shipping --drain-timeout 30s -- ./worker --its-own-flag
   coordsvc agent --group bots --each 'bot-{0..7}' -- ./bot --shard {index}
@@ -100,37 +80,37 @@ It exits with 2 for wrong flags, 126 if it cannot run the program, and 127 if it
 		"comma-separated URLs of the replicas [COORDSVC_SERVER] (default "+defaultServer+")")
 	flags.StringVar(&o.Worker.Group, "group", "default", "the worker's group")
 	flags.StringVar(&o.Worker.InstanceID, "instance-id", "",
-		"the worker's id, unique in its group (required; with --each, --all or --elect, default host name and process id)")
+		"the worker's id (required without --each, --all or --elect)")
 	parse.ListVar(flags, &o.Each, "each",
-		"comma-separated names or ranges such as 'bot-{0..7}' and 'tenant-{..}'; run the program once for each that this agent gets")
+		"the names that this agent offers, such as 'bot-{0..7}' or 'tenant-{..}'")
 	f.registerStepsAndList(flags)
 	flags.IntVar(&o.Worker.Capacity, "capacity", 0,
-		"with --each, the most programs that run here; 0: the service's --max-subscriptions")
+		"with --each, the most subscriptions that this agent takes")
 	flags.BoolVar(&o.Prepare, "prepare", false,
-		"like --staged, but start a program while the old owner still serves; it gets its token from /own")
+		"like --staged, but let the program load while the old owner still serves")
 	flags.BoolVar(&o.Worker.Staged, "staged", false,
 		"with --each, count a program as starting until it posts to /ready or /progress")
 	parse.DurationVar(flags, &o.ReadyAfter, "ready-after", 0, "with --each, count a program as starting for at most this time")
 	flags.BoolVar(&o.ReportStderr, "report-stderr", false,
 		"with --each, report the last lines of standard error with a failure; every viewer can read them")
 	flags.StringVar(&o.ProbeListen, "probe-listen", "",
-		"an address such as :8081 for GET /readyz, which answers 503 while this version is failing")
+		"serve a readiness probe at /readyz on this address, such as :8081")
 	flags.StringVar(&o.Elect, "elect", "", "run the program only while this agent leads the election of that name")
-	parse.DurationVar(flags, &o.Lease, "lease", o.Lease, "with --elect, how long after a crash no agent leads")
+	parse.DurationVar(flags, &o.Lease, "lease", o.Lease, "with --elect, the duration of the lease")
 	flags.BoolVar(&o.Once, "once", false, "with --elect, exit with 0 at once if another agent leads; for cron")
 	flags.StringVar(&o.Worker.Incarnation, "incarnation", "",
-		"a string that is new for every start (default made up)")
+		"a value that is new at each start (default random)")
 	parse.ListVar(flags, &o.Worker.Subscriptions, "subscriptions", "the program's subscriptions, comma-separated")
 	flags.StringArrayVar(&f.labels, "label", nil, "a label as KEY=VALUE; repeat for more")
 	flags.StringVar(&o.Worker.TokenFile, "token-file", "",
-		"a file with the bearer token; unset: the token is read from ["+envToken+"]")
+		"a file with the access token, instead of ["+envToken+"]")
 	flags.StringVar(&o.Worker.CAFile, "tls-ca-file", "",
 		"PEM file of the CAs that verify an https:// server ["+envCAFile+"] (default the system's)")
 	parse.DurationVar(flags, &o.Worker.DrainTimeout, "drain-timeout", o.Worker.DrainTimeout,
 		"the time that the program has to finish")
 	flags.StringVar(&f.stopSignal, "stop-signal", "",
-		"the signal that asks the program to stop, such as QUIT (default TERM, or the one that the agent got)")
-	flags.BoolVar(&o.Recycle, "recycle", false, "start the program again in place when it exits with 0")
+		"the signal that stops the program (default TERM, or the signal that the agent got)")
+	flags.BoolVar(&o.Recycle, "recycle", false, "restart the program when it exits with 0")
 	flags.BoolVar(&o.StopOnLost, "stop-on-lost", false,
 		"stop the program when another process has taken over one of its subscriptions")
 	flags.BoolVar(&o.Overstay, "overstay", false,
@@ -142,7 +122,7 @@ It exits with 2 for wrong flags, 126 if it cannot run the program, and 127 if it
 	parse.DurationVar(flags, &o.StateInterval, "state-interval", o.StateInterval,
 		"how often to read the program's state")
 	parse.DurationVar(flags, &o.SignalDelay, "signal-delay", o.SignalDelay,
-		"the longest wait for the service's acknowledgement before a signal is forwarded")
+		"how long a signal may wait for the shutdown to be announced")
 	flags.StringVar(&f.clouds, "watch-preemption", "",
 		"drain on a preemption notice from these comma-separated clouds: aws, gcp, azure ["+envWatchPreemption+"]")
 	flags.BoolVar(&o.Preemption.Rebalance, "drain-on-rebalance", false,

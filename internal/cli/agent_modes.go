@@ -13,17 +13,16 @@ import (
 
 func (f *agentFlags) registerStepsAndList(flags *pflag.FlagSet) {
 	o := &f.options
-	parse.DurationVar(flags, &o.Every, "every", 0, "with --each, run the program to its end once in each such period")
+	parse.DurationVar(flags, &o.Every, "every", 0, "with --each, run the program as a step with this period")
 	parse.DurationVar(flags, &o.StepTimeout, "step-timeout", 0,
-		"with --every, end a step after this time, as a failure")
+		"with --every, fail a step that takes longer than this")
 	parse.DurationVar(flags, &o.Worker.Grace, "grace", 0,
-		"with --each, how long a planned stop waits before it signals the program; without it, balancing and "+
-			"a long --drain-timeout give a step more (default 10s with --every)")
-	flags.IntVar(&o.Worker.AtOnce, "at-once", 0, "with --each, the most steps that run, or programs that start, at a time")
-	parse.ListVar(flags, &f.all, "all", "like --each, but run the program once for all names that this agent gets")
+		"with --each, how long a planned stop waits before it signals the program (default at least 10s with --every)")
+	flags.IntVar(&o.Worker.AtOnce, "at-once", 0, "with --each, how many steps may run, or programs start, at once")
+	parse.ListVar(flags, &f.all, "all", "like --each, but run one program for all of this agent's names")
 	flags.StringVar(&o.List.Path, "list", "", "with --all, the file in which the agent keeps its names")
 	flags.StringVar(&o.List.Format, "list-format", "",
-		"entries: JSON with names, tokens and configs (default); configs: a JSON array of the configs; names: lines")
+		"entries (JSON with names, tokens and configs; the default), configs (JSON) or names (lines)")
 	flags.StringVar(&f.reload, "reload", "", "with --all, the signal that makes the program read --list again, such as HUP")
 }
 

@@ -52,11 +52,11 @@ func (f *clientFlags) register(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.server, "server", "",
 		"comma-separated URLs of the replicas [COORDSVC_SERVER] (default "+defaultServer+")")
 	cmd.Flags().StringVar(&f.tokenFile, "token-file", "",
-		"a file with the bearer token; unset: the token is read from ["+envToken+"]")
+		"a file with the access token, instead of ["+envToken+"]")
 	f.registerTrust(cmd)
-	parse.DurationVar(cmd.Flags(), &f.timeout, "timeout", callTimeout, "timeout of the call, including retries")
-	cmd.Flags().IntVar(&f.retries, "retries", 5, "retries after no answer, 429, 502, 503 or 504")
-	cmd.Flags().BoolVarP(&f.quiet, "quiet", "q", false, "do not print the answer")
+	parse.DurationVar(cmd.Flags(), &f.timeout, "timeout", callTimeout, "timeout of the request, including retries")
+	cmd.Flags().IntVar(&f.retries, "retries", 5, "retries after no response, 429, 502, 503 or 504")
+	cmd.Flags().BoolVarP(&f.quiet, "quiet", "q", false, "do not print the result")
 }
 
 func (f *clientFlags) registerTrust(cmd *cobra.Command) {

@@ -35,11 +35,8 @@ func configCommand(s *streams) *cobra.Command {
 			return nil
 		},
 	}
-	flags.Register(
-		check,
-		`Check the flags, environment and file as serve would. Print the effective settings as YAML, with each value's origin.
-Passwords are redacted. If a setting is wrong, the exit code is 2. -o json prints JSON.`,
-	)
+	flags.Register(check, `Check the settings as serve would, and print each effective value with its origin. Passwords are
+redacted. If a setting is wrong, the exit code is 2. -o json prints JSON.`)
 	output.register(check)
 	parent.AddCommand(check)
 	return parent

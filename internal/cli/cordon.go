@@ -19,8 +19,8 @@ func cordonCommand(s *streams) *cobra.Command {
 	var wait effectWait
 	cmd := &cobra.Command{
 		Use: "cordon ID", Short: "Take a worker's subscriptions away, and leave it running", Args: cobra.ExactArgs(1),
-		Long: `Take a worker's subscriptions away, and give it no others until you uncordon it.
-It keeps each subscription that no other worker can safely take.`,
+		Long: `Move a worker's subscriptions to other workers, and give it no new work until you uncordon it. The
+worker keeps any subscription that no other worker can take.`,
 		Example: "  coordsvc cordon orders-2 --group orders --reason 'heap dump' --wait",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			id := args[0]

@@ -40,12 +40,11 @@ func demoCommand(s *streams, build app.Build) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "demo",
 		Short: "Start the service with a simulated fleet",
-		Long: `Start the service and a fleet of simulated workers. In the first minute, 20 pods are rolled out.
-Then a worker crashes, a bad version is rolled back, and rarer troubles follow. Ctrl-C stops the fleet.
+		Long: `Start the service with a fleet of simulated workers, which go through a rollout, a crash and a bad
+version. Ctrl-C stops the fleet.
 
-With --server or --join the fleet joins a running service, at the pace of that service's heartbeat timeout. It claims
-and leaves orphans in the groups order-events, orders, billing, search, projections and pollers, and triggers webhooks.
-Do not point it at production.`,
+With --server or --join, the fleet joins a running service instead. It creates orphans and triggers
+webhooks, so don't point it at production.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if f.timeout < 500*time.Millisecond || f.timeout > time.Minute {
 				return usageError("--heartbeat-timeout: %s is out of range, it may be 500ms to 1m", f.timeout)
@@ -57,12 +56,12 @@ Do not point it at production.`,
 		"URLs of the replicas of a running service to join, comma-separated, instead of starting one")
 	cmd.Flags().BoolVar(&f.join, "join", false, "if a service already runs at --listen, join it")
 	cmd.Flags().StringVar(&f.tokenFile, "token-file", "",
-		"when joining: a file with an admin's bearer token; unset: read from ["+envToken+"]")
+		"when joining, a file with an admin's token, instead of ["+envToken+"]")
 	cmd.Flags().StringVar(&f.receiveOn, "receive-on", "",
-		"host:port where the service reaches the fleet's webhook receiver; unset: a free port on loopback")
+		"the address of the fleet's webhook receiver (default a free local port)")
 	cmd.Flags().StringVar(&f.listen, "listen", "127.0.0.1:8080", "address of the service that is started")
 	cmd.Flags().StringVar(&f.dataDir, "data-dir", "",
-		"where the started service keeps its store; unset: a temporary directory")
+		"the service's data directory (default a temporary one)")
 	parse.DurationVar(cmd.Flags(), &f.timeout, "heartbeat-timeout", 4*time.Second,
 		"the started service's heartbeat timeout, and the pace of the script")
 	cmd.Flags().Uint64Var(&f.seed, "seed", 1, "seed of the script's random choices")

@@ -25,8 +25,7 @@ func drainCommand(s *streams) *cobra.Command {
 	var wait effectWait
 	cmd := &cobra.Command{
 		Use: "drain ID", Short: "Ask a worker to hand its work over and leave", Args: cobra.ExactArgs(1),
-		Long: `Ask a worker to hand its work over and leave. It receives the request in the answer to a heartbeat.
-With --wait, the command returns when the worker has finished, or has restarted.`,
+		Long:    `Ask a worker to hand its work over and exit. The worker gets the request with its next heartbeat.`,
 		Example: "  coordsvc drain orders-7d9f4-9bbrt --group orders --wait",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx := cmd.Context()

@@ -33,8 +33,7 @@ func eventsCommand(s *streams) *cobra.Command {
 	limit := 20
 	cmd := &cobra.Command{
 		Use: "events", Short: "Print the newest events, and follow further ones",
-		Long: `Print the newest events, the oldest first. With -o json, each line is one event.
-With -f, the command goes on until it is interrupted. It misses no event when the leader changes.`,
+		Long:    `Print recent events, oldest first. With -f, keep printing new events, even across a failover.`,
 		Example: "  coordsvc events -f --group orders --type 'subscription.*,run.failed'",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			from, err := sinceTime(since)
@@ -63,7 +62,7 @@ With -f, the command goes on until it is interrupted. It misses no event when th
 	cmd.Flags().StringVar(&subscription, "subscription", "", "only events that name this subscription")
 	parse.ListVar(cmd.Flags(), &types, "type", "only these types or families, such as 'subscription.*'")
 	cmd.Flags().StringVar(&since, "since", "", "only events of the last 2h, or since a time in RFC 3339")
-	cmd.Flags().IntVar(&limit, "limit", limit, "the most earlier events; with --since, the default is all")
+	cmd.Flags().IntVar(&limit, "limit", limit, "how many past events to print; with --since, the default is all")
 	client.registerReading(cmd)
 	return cmd
 }

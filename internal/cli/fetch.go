@@ -107,7 +107,7 @@ func deleteCommand(s *streams, use, short, collection string) *cobra.Command {
 			return err
 		},
 	}
-	cmd.Flags().Var(&group, "group", "only if it applies to no other groups than these, as in a,b")
+	cmd.Flags().Var(&group, "group", "refuse unless it is limited to these groups")
 	client.register(cmd)
 	return cmd
 }

@@ -73,8 +73,8 @@ func alarmsCommand(s *streams) *cobra.Command {
 	client := &clientFlags{streams: s}
 	cmd := &cobra.Command{
 		Use: "alarms", Short: "List the open alarms, with their causes", SuggestFor: []string{"alerts", "incidents"},
-		Long: `List the open alarms, with their causes. Silenced alarms are listed too.
-Without a group, the list includes the alarms about coordsvc's own store and bus.`,
+		Long: `List the open alarms and their causes, including silenced alarms. Without a group, also list the
+alarms about coordsvc's own store and bus.`,
 	}
 	return client.listByGroup(cmd, func(ctx context.Context, groups []string) error {
 		all, err := fetchAlarms(ctx, client, groups)
@@ -127,8 +127,8 @@ func rolloutsCommand(s *streams) *cobra.Command {
 	client := &clientFlags{streams: s}
 	cmd := &cobra.Command{
 		Use: "rollouts", Short: "List the current and recent rollouts", SuggestFor: []string{"deploys", "deployments"},
-		Long: `List the current and recent rollouts, the newest first. A rollout is a change of the workers' label "version".
-LONGEST GAP is the longest time for which a subscription did not run.`,
+		Long: `List the current and recent rollouts, newest first. A rollout is a change of the workers' label
+"version", and LONGEST GAP is the longest time that a subscription did not run.`,
 	}
 	return client.listByGroup(cmd, func(ctx context.Context, groups []string) error {
 		all, err := fetchRollouts(ctx, client, groups)

@@ -19,10 +19,9 @@ func healthcheckCommand(s *streams) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "healthcheck",
 		Short: "Check that a service is alive, for container health checks",
-		Long: `Exit with 0 if a service is alive. With --ready, check whether it can take traffic.
-It calls --url, or else COORDSVC_LISTEN, or else COORDSVC_SERVER. COORDSVC_TLS_CERT_FILE selects HTTPS.
-You can omit the service's --base-path.
-The default is ` + defaultServer + `.`,
+		Long: `Exit with 0 if the service is alive, or with --ready if it can take traffic. Without --url, the
+command finds the service through COORDSVC_LISTEN or COORDSVC_SERVER, and uses HTTPS if
+COORDSVC_TLS_CERT_FILE is set.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if client.server == "" {
 				listen := s.getenv(settings.EnvPrefix + "LISTEN")
@@ -50,7 +49,7 @@ The default is ` + defaultServer + `.`,
 	client.output.register(cmd) // the answer is JSON either way
 	cmd.Flags().BoolVar(&ready, "ready", false, "check readiness instead of liveness")
 	parse.DurationVar(cmd.Flags(), &client.timeout, "timeout", 3*time.Second, "timeout of the call")
-	cmd.Flags().BoolVarP(&client.quiet, "quiet", "q", false, "do not print the answer")
+	cmd.Flags().BoolVarP(&client.quiet, "quiet", "q", false, "do not print the result")
 	return cmd
 }
 

@@ -26,7 +26,7 @@ func (p *peerFlags) register(cmd *cobra.Command) {
 	cmd.Flags().BoolVar(&p.noSubscriptions, "no-subscriptions", false,
 		"report an empty list of subscriptions, instead of omitting it")
 	cmd.Flags().Int64Var(&p.inFlight, "in-flight-count", 0,
-		"messages that the worker is still handling; unset: not reported")
+		"messages that the worker is still handling")
 	cmd.MarkFlagsMutuallyExclusive("subscription", "no-subscriptions")
 }
 
@@ -120,11 +120,11 @@ func heartbeatCommand(s *streams) *cobra.Command {
 	}
 	peer.register(cmd)
 	cmd.Flags().StringVar(&timestamp, "timestamp", "",
-		"the worker's clock, RFC 3339 with offset; unset: the time of arrival")
-	cmd.Flags().BoolVar(&isLeader, "is-leader", false, "the worker leads its own group")
+		"the worker's time in RFC 3339 (default the time of arrival)")
+	cmd.Flags().BoolVar(&isLeader, "is-leader", false, "report that the worker is its group's leader")
 	cmd.Flags().Float64Var(&loadFactor, "load-factor", 0, "how busy the worker is; 1 is full")
 	cmd.Flags().Int64Var(&progress, "progress", 0,
-		"a count of finished work, such as handled messages; unset: not reported")
+		"a counter of finished work, such as handled messages")
 	cmd.Flags().StringArrayVar(&labels, "label", nil, "a label as KEY=VALUE; repeat for more")
 	client.register(cmd)
 	return cmd

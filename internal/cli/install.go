@@ -14,8 +14,8 @@ func installCommand(s *streams) *cobra.Command {
 	return &cobra.Command{
 		Use:   "install FILE",
 		Short: "Copy this program to a file, for images without a shell",
-		Long: `Copy this program to a file that all users may execute, and replace any existing file. On Kubernetes, an init
-container uses this to put the agent on a volume that it shares with the worker.`,
+		Long: `Copy the coordsvc binary to FILE. On Kubernetes, an init container uses this to put the agent on a
+volume that it shares with the worker.`,
 		Example: `  coordsvc install /agent/coordsvc`,
 		Args:    cobra.ExactArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {

@@ -49,9 +49,9 @@ and calls your webhooks if it does not run.
   coordsvc status                 show how much of each group is running
   coordsvc workload show orders   list a group's subscriptions and their owners
 
-Exit codes: 0 success · 1 failure · 2 wrong flags or configuration · 3 the service refused the request ·
-4 the service is unreachable or unavailable · 5 the wait timed out · 6 the rollout is failing ·
-7 status --check found a problem. The agent exits with its program's code instead.`,
+Exit codes: 0 success · 1 failure · 2 wrong flags or configuration · 3 the service refused the
+request · 4 the service is unreachable or unavailable · 5 the wait timed out · 6 the rollout is
+failing · 7 status --check found a problem. The agent exits with its program's code instead.`,
 		SilenceErrors: true, SilenceUsage: true,
 		Args:             cobra.NoArgs,
 		PersistentPreRun: func(cmd *cobra.Command, _ []string) { s.warnOfIgnoredVariables(cmd) },
@@ -82,6 +82,7 @@ Exit codes: 0 success · 1 failure · 2 wrong flags or configuration · 3 the se
 	root.AddCommand(peers)
 	root.AddCommand(more...)
 	wrapArgs(root)
+	s.fitHelp(root)
 	return root
 }
 

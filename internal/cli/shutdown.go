@@ -21,9 +21,8 @@ func shutdownCommand(s *streams) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "shutdown",
 		Short: "Announce that a worker is leaving",
-		Long: `Announce that a worker is leaving. Exit code 0 means that the announcement is durable.
-With --wait, the command returns when the worker has finished or its drain window has ended.
-With --finished it reports that the worker has stopped, so that the next owner can begin at once.`,
+		Long: `Announce that a worker is leaving, or with --finished that it has stopped. Exit code 0 means that
+coordsvc has stored the notification.`,
 		Example: `  # before the worker is stopped
   coordsvc shutdown --group orders --instance-id "$HOSTNAME" --drain-timeout 45s
   # after it has stopped
@@ -55,7 +54,7 @@ With --finished it reports that the worker has stopped, so that the next owner c
 	note.register(cmd)
 	cmd.Flags().BoolVar(&wait.wait, "wait", false, "return only when the drain has ended")
 	parse.DurationVar(cmd.Flags(), &wait.timeout, "wait-timeout", 0,
-		"longest time for --wait; 0: the drain window plus 10s (exit code 5 when it runs out)")
+		"how long --wait waits before exiting with 5 (default the drain timeout plus 10s)")
 	client.register(cmd)
 	return cmd
 }
@@ -80,12 +79,12 @@ func (n *shutdownFlags) register(cmd *cobra.Command) {
 		"the reason: graceful, maintenance, preemption or health_failure")
 	parse.DurationVar(cmd.Flags(), &n.drain, "drain-timeout", 30*time.Second,
 		"time that the worker has to finish, from now")
-	cmd.Flags().StringVar(&n.completionAt, "expected-completion-at", "", "the end of the drain, RFC 3339 with offset, instead of --drain-timeout")
+	cmd.Flags().StringVar(&n.completionAt, "expected-completion-at", "", "the end of the drain in RFC 3339, instead of --drain-timeout")
 	cmd.Flags().StringVar(&n.initiatedAt, "initiated-at", "",
-		"when the shutdown began, RFC 3339 with offset; unset: now")
+		"when the shutdown began, in RFC 3339 (default now)")
 	cmd.Flags().StringVar(&n.metadata, "metadata", "",
 		`a JSON object to include in the event, such as '{"node": "n7"}'`)
-	cmd.Flags().BoolVar(&n.finished, "finished", false, "the worker has stopped all its work: end its drain now")
+	cmd.Flags().BoolVar(&n.finished, "finished", false, "report that the worker has stopped all its work")
 	cmd.MarkFlagsMutuallyExclusive("drain-timeout", "expected-completion-at")
 }
 

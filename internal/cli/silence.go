@@ -32,8 +32,8 @@ func silenceAddCommand(s *streams) *cobra.Command {
 	var lasts time.Duration
 	cmd := &cobra.Command{
 		Use: "add", Short: "Hold the webhook calls about a group, workers or subscriptions back",
-		Long: `Hold webhook calls back. Give at least one of --group, --instance-id and --subscription.
-At the end, the service sends the alarms that still last.`,
+		Long: `Hold back the webhook calls about a group, a worker or a subscription. When the silence ends,
+coordsvc sends the alarms that are still open.`,
 		Example: "  coordsvc silence add --group orders --instance-id 'worker-eu-*' --for 1h --reason 'new kernel'",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if given(reason) == nil || lasts == 0 {
@@ -68,9 +68,9 @@ At the end, the service sends the alarms that still last.`,
 			return printSilences(client, added)
 		},
 	}
-	cmd.Flags().Var(&group, "group", "only these groups, as in a,b; each gets a silence")
-	cmd.Flags().StringVar(&id, "instance-id", "", "only workers that fit this pattern, such as 'worker-eu-*'")
-	cmd.Flags().StringVar(&subscription, "subscription", "", "only subscriptions that fit this pattern")
+	cmd.Flags().Var(&group, "group", "silence these groups, as in a,b")
+	cmd.Flags().StringVar(&id, "instance-id", "", "only workers that match this pattern, such as 'worker-eu-*'")
+	cmd.Flags().StringVar(&subscription, "subscription", "", "only subscriptions that match this pattern")
 	parse.LengthVar(cmd.Flags(), &lasts, "for", 0, "how long it lasts, such as 1h or 2d (required)")
 	cmd.Flags().StringVar(&reason, "reason", "", "the reason, for other operators (required)")
 	client.registerReading(cmd)

@@ -18,36 +18,30 @@ import (
 
 func statusCommand(s *streams) *cobra.Command {
 	client := &clientFlags{streams: s}
-	var group repeated
 	check := false
 	cmd := &cobra.Command{
 		Use: "status", Short: "Show the health of the service and of each group",
-		Long: `Show the health of the service and of each group. A group is fine, changing, degraded or down.
-It is degraded while it has an open alarm, and down if none of its subscriptions is running either.`,
-		Example: "  coordsvc status --group orders --check",
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			groups := client.groupsIn(cmd.Context(), group)
-			show := printStatus
-			if groups != nil {
-				show = func(ctx context.Context, client *clientFlags) (*rest.Summary, error) {
-					return printGroups(ctx, client, groups)
-				}
-			}
-			sum, err := show(cmd.Context(), client)
-			if err != nil && exitCode(err) == exitUnreachable {
-				return withUnreadyParts(cmd.Context(), *client, err)
-			}
-			if err != nil || !check {
-				return err
-			}
-			return checkStatus(sum, groups)
-		},
+		Long: `Show the health of the service and of each group. A group is fine, changing, degraded if it has an
+open alarm, or down if none of its subscriptions is running either.`,
+		Example: "  coordsvc status orders --check",
 	}
-	cmd.Flags().Var(&group, "group", "only these groups, as in a,b")
 	cmd.Flags().BoolVar(&check, "check", false,
 		"exit with 7 unless each group is fine or changing, each part is ready, and the store has room")
-	client.registerReading(cmd)
-	return cmd
+	return client.listByGroup(cmd, func(ctx context.Context, groups []string) (err error) {
+		var sum *rest.Summary
+		if groups == nil {
+			sum, err = printStatus(ctx, client)
+		} else {
+			sum, err = printGroups(ctx, client, groups)
+		}
+		if err != nil && exitCode(err) == exitUnreachable {
+			return withUnreadyParts(ctx, *client, err)
+		}
+		if err != nil || !check {
+			return err
+		}
+		return checkStatus(sum, groups)
+	})
 }
 
 // withUnreadyParts tells an outage of the store from one of the network. Without a leader, a call waits longer than a

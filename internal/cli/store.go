@@ -56,10 +56,8 @@ func storeCopyCommand(s *streams) *cobra.Command {
 			return nil
 		},
 	}
-	flags.RegisterHidden(cmd, `Copy the data of a stopped service to another store. Fencing tokens, epochs and event ids keep growing.
-The source keeps its data. After an interruption, run the command again.
-
-Set both stores' addresses as for serve: see coordsvc serve --help.`)
+	flags.RegisterHidden(cmd, `Copy the data of a stopped service to another store, and leave the source unchanged. Give both
+stores' settings as for serve. If the command is interrupted, run it again.`)
 	cmd.Flags().StringVar(&copying.From, "from", "", "the source: "+app.StoreNames())
 	cmd.Flags().StringVar(&copying.To, "to", "", "the target: "+app.StoreNames())
 	cmd.Flags().StringVar(&copying.ToCluster, "to-cluster", "", "the target's cluster, if it differs from --cluster")

@@ -21,9 +21,8 @@ func storeBackupCommand(s *streams) *cobra.Command {
 	client := &clientFlags{streams: s}
 	cmd := &cobra.Command{
 		Use: "backup FILE", Short: "Save all data of a running service", Args: cobra.ExactArgs(1),
-		Long: `Save all data of a running service as of one instant, whichever store it uses. The token needs the scope admin.
-Only its owner can read the file: without --secret-key-file, it has the webhooks' secrets in clear.
-An existing file is replaced only by a complete one.`,
+		Long: `Save a consistent snapshot of a running service, with an admin's token. Keep the file private,
+because it has the webhooks' secrets unless the service encrypts them.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			b, err := saveBackup(cmd.Context(), client, args[0])
 			if err == nil {

@@ -21,11 +21,9 @@ func storeCheckCommand(s *streams) *cobra.Command {
 	stopped := settings.NewFlags(s.environ)
 	cmd := &cobra.Command{
 		Use: "check --for COMMIT", Short: "List what an older release would refuse or lose", Args: cobra.NoArgs,
-		Long: `List what an older release would refuse or lose, and how to remove it. Run it before a rollback.
-It exits with 1 if something must be removed.
-
-It reads a backup of the running service, so the token needs the scope admin.
-For a stopped service, give the flags of its store, or --config, as for serve.`,
+		Long: `Before a rollback, list what an older release would refuse or lose, and exit with 1 if you have to
+remove something first. This needs an admin's token, or for a stopped service the same store
+settings as serve.`,
 		Example: `  coordsvc store check --for "$RELEASE"
   coordsvc store check --for "$RELEASE" --data-dir ./coordsvc-data`,
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -41,15 +41,11 @@ func storeRestoreCommand(s *streams) *cobra.Command {
 			return nil
 		},
 	}
-	flags.RegisterHidden(cmd, `Write a file of coordsvc store backup into any store. Stop all replicas first; workers may keep running.
-Changes since the backup are lost, but the checkpoints of a replaced store are kept as former values.
-Fencing tokens, epochs and event ids keep growing.
-After an interruption, run the command again.
-
-Set the store's address and --secret-key-file as for serve: see coordsvc serve --help.`)
+	flags.RegisterHidden(cmd, `Restore a backup into any store, with the same store settings and --secret-key-file as serve. Stop
+all replicas first; workers can keep running. If the command is interrupted, run it again.`)
 	cmd.Flags().BoolVar(&restoring.Replace, "replace", false, "delete what the store holds for this cluster")
 	cmd.Flags().BoolVar(&restoring.SkipEncrypted, "skip-encrypted", false,
-		"leave out the webhooks, and all else that needs a lost key")
+		"if the key is lost, restore everything that is not encrypted")
 	return cmd
 }
 

@@ -53,3 +53,30 @@ func TestTerminalRender_ColoursOnlyStates(t *testing.T) {
 	assert.Equal(t, "GROUP      HEALTH\ndown       \x1b[31mdown\x1b[0m\n\"\\x1b[2J\"  \x1b[32mfine\x1b[0m\n",
 		(&terminal{width: 80, colour: true}).render(rows))
 }
+
+func TestTerminalHelp_WrapsAllButTheExamples(t *testing.T) {
+	const help = `Move a subscription to another worker, and pin it there until it
+loses that worker.
+
+Examples:
+  coordsvc workload move orders stock --to orders-2 --wait --wait-timeout 1m
+  alert_after: 30s   # how long a subscription may go without a worker
+
+Flags:
+      --to string   the id of the next owner, which coordsvc otherwise chooses
+      --wait-timeout duration   how long to wait before exiting with 5
+`
+	assert.Equal(t, `Move a subscription to another worker, and pin it there
+until it loses that worker.
+
+Examples:
+  coordsvc workload move orders stock --to orders-2 --wait --wait-timeout 1m
+  alert_after: 30s   # how long a subscription may go without a worker
+
+Flags:
+      --to string   the id of the next owner, which coordsvc
+                    otherwise chooses
+      --wait-timeout duration
+          how long to wait before exiting with 5
+`, (&terminal{width: 60}).help(help))
+}

@@ -52,12 +52,11 @@ func tokenNewCommand(s *streams) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "new",
 		Short: "Add a token to the token file, and print it once",
-		Long: `Add a token to the token file, and print it. A missing file is created. The file keeps
-only the token's SHA-256, so it cannot be shown again. A running service accepts it within a second.
+		Long: `Add a token to the token file, and print it. The file keeps only a hash, so the token cannot be
+shown again.
 
-To rotate a token, add a second under the same name, distribute it, and run
-"token revoke NAME --keep-newest".
-Tokens of one name must have the same scope, groups and instances.`,
+To rotate a token, add a second token under the same name, distribute it, and run "token revoke NAME
+--keep-newest".`,
 		Example: `  coordsvc token new --auth-file tokens.yaml --name orders-worker --scope worker --group orders --instance 'orders-*'
   coordsvc token new --auth-file tokens.yaml --name alice --scope operator --expires 90d`,
 		RunE: func(*cobra.Command, []string) error {
@@ -102,7 +101,7 @@ Tokens of one name must have the same scope, groups and instances.`,
 	cmd.Flags().StringArrayVar(&instances, "instance", nil,
 		"a pattern of instance ids that it may act as, such as 'orders-*'; repeat for more (default all)")
 	cmd.Flags().StringVar(&expires, "expires", "", "when it stops working, such as 90d or 2027-01-31 (default never)")
-	cmd.Flags().StringVar(&rateLimit, "rate-limit", "", "its requests a second, or off (default the service's limit)")
+	cmd.Flags().StringVar(&rateLimit, "rate-limit", "", "its limit in requests a second, or off (default the service's limit)")
 	return cmd
 }
 
@@ -146,8 +145,8 @@ func tokenRevokeCommand(s *streams) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "revoke NAME",
 		Short: "Remove the tokens of a name from the token file",
-		Long: `Remove the tokens of a name from the token file. A replica that reads this file refuses them
-within a second, and sends their streams no further event. Give the changed file to every replica.`,
+		Long: `Remove a name's tokens from the token file. Each replica refuses them within a second of getting the
+changed file.`,
 		Example: `  coordsvc token revoke --auth-file tokens.yaml alice
   coordsvc token revoke --auth-file tokens.yaml orders-worker --keep-newest`,
 		Args: cobra.ExactArgs(1),

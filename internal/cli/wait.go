@@ -31,7 +31,7 @@ type effectWait struct {
 func (w *effectWait) register(cmd *cobra.Command, until string) {
 	cmd.Flags().BoolVar(&w.wanted, "wait", false, "return only when "+until)
 	parse.LengthVar(cmd.Flags(), &w.limit, "wait-timeout", 10*time.Minute,
-		"longest time to wait; implies --wait (exit code 5 when it runs out)")
+		"how long to wait before exiting with 5; implies --wait")
 }
 
 // await does nothing unless the flags ask for it.

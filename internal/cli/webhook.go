@@ -40,7 +40,8 @@ func webhookAddCommand(s *streams) *cobra.Command {
 	var f webhookFlags
 	cmd := &cobra.Command{
 		Use: "add URL", Short: "Add a webhook; the token needs the scope admin", Args: cobra.ExactArgs(1),
-		Long: "Add a webhook, and print its id. Without --format, it also prints the secret that signs the events, once.",
+		Long: `Add a webhook, and print its id. Without --format, also print its signing secret, which cannot be
+shown again.`,
 		Example: `  coordsvc webhook add https://hooks.slack.com/services/… --format slack --group orders
   coordsvc webhook add https://automation.example/hooks --type 'orphan.*,peer.stale'`,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -93,7 +94,7 @@ func webhookListCommand(s *streams) *cobra.Command {
 	client := &clientFlags{streams: s}
 	var group repeated
 	cmd := &cobra.Command{
-		Use: "list", Short: "List the webhooks, and how their deliveries fare",
+		Use: "list", Short: "List the webhooks, with their pending and dead deliveries",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			all, err := getAll[rest.Webhook](cmd.Context(), client, webhooksPath, url.Values{})
 			if err != nil {

@@ -29,8 +29,8 @@ func webhookListenCommand(s *streams) *cobra.Command {
 	var address, public string
 	cmd := &cobra.Command{
 		Use: "listen", Short: "Receive webhook calls here, and print them; the token needs the scope admin",
-		Long: `Add a webhook that calls this process, and print each call whose signature is right. Ctrl-C removes the webhook.
-With -o json, each line is one call's body. If the service runs on another host, set --receive-on.`,
+		Long: `Add a temporary webhook that calls this process, and print each call until Ctrl-C. If the service
+runs on another host, set --receive-on.`,
 		Example: `  coordsvc webhook listen
   coordsvc webhook listen --type 'orphan.*,peer.stale' --receive-on 10.0.0.7:9000 -o json`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -53,7 +53,7 @@ With -o json, each line is one call's body. If the service runs on another host,
 	cmd.Flags().StringVar(&address, "receive-on", "127.0.0.1:0",
 		"this host's address for the calls; port 0 is any free one")
 	cmd.Flags().StringVar(&public, "url", "",
-		"the URL that the service calls, as through a tunnel (default: of --receive-on)")
+		"the URL that the service calls, if it differs from --receive-on")
 	client.registerReading(cmd)
 	return cmd
 }

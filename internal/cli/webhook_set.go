@@ -56,7 +56,7 @@ func webhookSetCommand(s *streams) *cobra.Command {
 	var to string
 	cmd := &cobra.Command{
 		Use: "set ID", Short: "Change how a webhook is called", Args: cobra.ExactArgs(1),
-		Long:    "Change how a webhook is called. What it has missed is then sent at once. --header replaces all headers.",
+		Long:    `Change a webhook, and send it the events that it has missed. --header replaces all its headers.`,
 		Example: "  coordsvc webhook set wh_06hcnatf90ao53earlc6ml1v2g --concurrency 32",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			body, err := f.given(cmd)

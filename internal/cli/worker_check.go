@@ -21,13 +21,11 @@ func workerCheckCommand(s *streams, build app.Build) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "worker-check [flags] -- COMMAND [ARGUMENT...]",
 		Short: "Test a worker against outages, bad proxies, drains, takeovers and elections",
-		Long: `Test a worker against outages, bad proxies, drains, takeovers and elections.
+		Long: `Test a worker against outages, bad proxies, drains, takeovers and elections, and exit with 1 if it
+breaks a rule of docs/integrate/protocol.md.
 
-Each story starts a service and a process of the program. The program finds the URL in COORDSVC_SERVER, and in place of
-{server} in its arguments. The program really runs, so give it a test database. A check takes about half a minute.
-
-The report goes to standard output, and the program's own output to standard error.
-Exit code: 1 if a story has the result FAIL, else 0. The stories test the rules in docs/integrate/protocol.md.`,
+Each story starts a service and a copy of your program, which finds the URL in COORDSVC_SERVER, or
+in place of {server} in its arguments. The program really runs, so give it a test database.`,
 		Example: `  coordsvc worker-check -- python3 worker.py
   coordsvc worker-check --strict --story 'short cut' -- ./worker --coordsvc {server}`,
 		Args: cobra.ArbitraryArgs,

@@ -72,7 +72,7 @@ func workloadShowCommand(s *streams) *cobra.Command {
 		},
 	}
 	parse.ListVar(cmd.Flags(), &conditions, "condition", "only these: "+conditionWords)
-	cmd.Flags().BoolVar(&withUndeclared, "all", false, "beside the declared ones, list those that workers have chosen")
+	cmd.Flags().BoolVar(&withUndeclared, "all", false, "also list the subscriptions that no workload declares")
 	client.registerInGroup(cmd)
 	return cmd
 }
@@ -197,8 +197,8 @@ func workloadHistoryCommand(s *streams) *cobra.Command {
 	client := &clientFlags{streams: s}
 	cmd := &cobra.Command{
 		Use: "history GROUP SUBSCRIPTION", Short: "List who ran a subscription, and how each run ended",
-		Long: `List a subscription's last 20 runs, the oldest first. GAP is the time for which it did not run before a run.
-If the workers choose their own work, the times are those of their heartbeats.`,
+		Long: `List a subscription's last 20 runs, oldest first. GAP is how long the subscription was down before
+each run.`,
 		Args: cobra.ExactArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			below := "/subscriptions/" + url.PathEscape(args[1])

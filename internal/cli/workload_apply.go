@@ -20,8 +20,8 @@ func workloadApplyCommand(s *streams) *cobra.Command {
 	dryRun := false
 	cmd := &cobra.Command{
 		Use: "apply -f FILE", Short: "Declare the workloads of YAML or JSON files",
-		Long: `Declare the workloads of YAML or JSON files. Separate several in one file with a line ---.
-The service checks all of them before the first is declared.
+		Long: `Declare the workloads in YAML or JSON files, separated by a line with ---. If any workload is
+invalid, none is declared. This example shows the defaults:
 
   group: orders
   subscriptions: ["invoices-{0..15}", stock]
@@ -48,8 +48,8 @@ Only group and subscriptions are required. An omitted setting gets its default.`
 		},
 	}
 	cmd.Flags().VarP(&files, "file", "f", "a file, or - for standard input (required); repeat for more")
-	cmd.Flags().StringVar(&group, "group", "", "only this group; it is also that of a workload that names none")
-	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "change nothing, and list the changed settings and subscriptions")
+	cmd.Flags().StringVar(&group, "group", "", "apply only this group, which is also the default for a workload without a group")
+	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "only show what would change")
 	client.registerReading(cmd)
 	return cmd
 }

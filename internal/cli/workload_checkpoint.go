@@ -22,13 +22,11 @@ func checkpointCommand(s *streams) *cobra.Command {
 	var former formerFlags
 	cmd := &cobra.Command{
 		Use: "checkpoint GROUP [SUBSCRIPTION]", Short: "Show, replace or undo checkpoints", Args: cobra.RangeArgs(1, 2),
-		Long: `Show the checkpoints of a group, or of one subscription. --set and --clear stop its handler, store the value, and
-start the handler again.
+		Long: `Show the checkpoints of a group or a subscription. --set and --clear restart the subscription from
+the new value.
 
-A subscription keeps a former value for 30 days after a removal, an operator's change, a restore and a rollout.
---history lists them, and --undo brings them back. Both also take a range such as 'tenant-{..}'.
-If a mistake was repeated, --undo --earlier --within 2h brings back the oldest value of that time.
-Only --cause undo brings back what an undo has replaced.`,
+coordsvc keeps replaced and lost checkpoints for 30 days. --history lists these former values, and
+--undo restores them, for one subscription or for a range such as 'tenant-{..}'.`,
 		Example: `  coordsvc workload checkpoint pollers tenant-acme --set 1042
   coordsvc workload checkpoint pollers 'tenant-{..}' --undo --cause removal --within 2h`,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -70,7 +68,7 @@ Only --cause undo brings back what an undo has replaced.`,
 		},
 	}
 	cmd.Flags().StringVar(&value, "set", "", "the new value, as JSON of up to 1 KiB")
-	cmd.Flags().BoolVar(&clears, "clear", false, "let the next run start without a value")
+	cmd.Flags().BoolVar(&clears, "clear", false, "remove the checkpoint")
 	former.register(cmd)
 	client.registerInGroup(cmd)
 	return cmd

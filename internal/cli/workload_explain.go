@@ -13,8 +13,8 @@ func workloadExplainCommand(s *streams) *cobra.Command {
 	client := &clientFlags{streams: s}
 	cmd := &cobra.Command{
 		Use: "explain GROUP [SUBSCRIPTION]", Short: "Say why a subscription is where it is, or why balancing waits",
-		Long: `Say why a subscription is where it is, why it is not on each other worker, and what happens next.
-Without a subscription, say why balancing waits, and until when.`,
+		Long: `Explain why a subscription is on its worker, or has no worker, and what happens next. Without a
+subscription, explain what balancing is waiting for.`,
 		Example: "  coordsvc workload explain orders stock",
 		Args:    cobra.RangeArgs(1, 2),
 		RunE: func(cmd *cobra.Command, args []string) error {

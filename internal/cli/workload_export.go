@@ -18,8 +18,7 @@ func workloadExportCommand(s *streams) *cobra.Command {
 	var withFormer bool
 	cmd := &cobra.Command{
 		Use: "export GROUP", Short: "Print a group as a file for import", Args: cobra.ExactArgs(1),
-		Long: `Print a group's workload, members, pauses, checkpoints and schedules as JSON.
-To move the group, stop its workers first. With --from-backup, it needs neither a service nor a key.`,
+		Long: `Print a group's workload, members, pauses, checkpoints and schedules as JSON, for workload import.`,
 		Example: `  coordsvc workload export pollers > pollers.json
   coordsvc workload export pollers --from-backup coordsvc.backup > pollers.json`,
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -13,7 +13,7 @@ func workloadGetCommand(s *streams) *cobra.Command {
 	client := &clientFlags{streams: s}
 	cmd := &cobra.Command{
 		Use: "get GROUP", Short: "Print a group's workload as a file for apply", Args: cobra.ExactArgs(1),
-		Long:    "Print a group's workload with all its settings, but without its members. apply accepts both formats.",
+		Long:    `Print a group's workload as a file for workload apply. The members are not part of it.`,
 		Example: "  coordsvc workload get orders > orders.yaml",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			w, err := get[decoded[rest.Workload]](cmd.Context(), client, workloadPath(args[0]))

@@ -37,10 +37,9 @@ func workloadImportCommand(s *streams) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "import GROUP -f FILE", Short: "Put an exported group back, or into another cluster",
 		Args: cobra.ExactArgs(1),
-		Long: `Store the workload, members, pauses, checkpoints and schedules of an export. Running handlers restart with them.
-It removes no member, and ends no pause. A replaced checkpoint stays as a former value, with the cause operator.
-
-If the export is from another cluster, it first hands leadership over, which raises this cluster's fencing tokens.`,
+		Long: `Import the output of workload export, and restart the group's handlers from its checkpoints. The
+import removes no member and ends no pause. An export from another cluster also triggers a change of
+leader, so that fencing tokens keep growing.`,
 		Example: "  coordsvc workload import pollers -f pollers.json --dry-run",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			in.group = args[0]
@@ -51,7 +50,7 @@ If the export is from another cluster, it first hands leadership over, which rai
 		},
 	}
 	cmd.Flags().StringVarP(&path, "file", "f", "", "a file of workload export, or - for standard input (required)")
-	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "change nothing, and say what would change")
+	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "only show what would change")
 	in.client.registerInGroup(cmd)
 	return cmd
 }

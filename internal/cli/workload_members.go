@@ -19,8 +19,8 @@ func workloadAddCommand(s *streams) *cobra.Command {
 	var config string
 	cmd := &cobra.Command{
 		Use: "add GROUP SUBSCRIPTION...", Short: "Add members, or replace their config", Args: cobra.MinimumNArgs(2),
-		Long: `Add members: subscriptions that come and go at run time. Workers offer them with an open range such as 'tenant-{..}'.
-Another config restarts a member. Without --config, it has none afterwards. With -, the names are the lines of
+		Long: `Add members, which are subscriptions that come and go at run time. Adding a member again replaces
+its config, and restarts it if the config has changed. With - as the name, read the names from
 standard input.`,
 		Example: `  coordsvc workload add pollers tenant-acme --config '{"plan": "gold"}'`,
 		RunE: func(cmd *cobra.Command, args []string) error {

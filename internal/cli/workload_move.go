@@ -17,8 +17,8 @@ func moveCommand(s *streams) *cobra.Command {
 	var wait effectWait
 	cmd := &cobra.Command{
 		Use: "move GROUP SUBSCRIPTION", Short: "Move a subscription to another worker, and keep it there",
-		Long: `Move a subscription to another worker. A staged worker loads it first.
-Balancing then leaves it there, until it next loses its owner or you resume it.`,
+		Long: `Move a subscription to another worker, and pin it there until it loses that worker or you run
+workload resume.`,
 		Example: "  coordsvc workload move orders stock --to orders-2 --wait", Args: cobra.ExactArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			var body rest.MoveRequest

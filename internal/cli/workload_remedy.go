@@ -17,9 +17,9 @@ func remedyCommands(s *streams) []*cobra.Command {
 	return []*cobra.Command{
 		pauseCommand(s),
 		(&remedy{name: "resume", done: "resumed"}).command(s,
-			"Return subscriptions to normal: no pause, pin or past failure counts. --all only ends pauses"),
+			"End the pauses and pins of subscriptions, and forget their failures; --all only ends pauses"),
 		(&remedy{name: "retry", done: "tried now", needs: "waits after a failure or a crash"}).command(s,
-			"Try subscriptions now that wait after a failure or a crash"),
+			"Retry failed subscriptions immediately"),
 		(&remedy{name: "restart", done: "restarting", needs: "has a running owner"}).command(s,
 			"Stop subscriptions, and start them on other workers"),
 		runCommand(s), moveCommand(s), forceCommand(s),
@@ -42,7 +42,7 @@ func (r *remedy) command(s *streams, short string) *cobra.Command {
 	r.client = &clientFlags{streams: s}
 	cmd := &cobra.Command{
 		Use: r.name + " GROUP {SUBSCRIPTION... | --all}", Short: short, Args: cobra.MinimumNArgs(1),
-		Long: short + ".\nA subscription may be a range such as 'invoices-{0..15}'.",
+		Long: short + ". You can give a range such as 'p-{0..7}'.",
 		RunE: func(cmd *cobra.Command, args []string) error { return r.run(cmd.Context(), args[0], args[1:]) },
 	}
 	cmd.Flags().BoolVar(&r.all, "all", false, "every subscription of the group")
@@ -117,14 +117,14 @@ func pauseCommand(s *streams) *cobra.Command {
 	}}
 	cmd := pause.command(s, "Stop subscriptions and their alarms")
 	cmd.Flags().StringVar(&reason, "reason", "", "the reason, for the dashboard and the event (required)")
-	parse.LengthVar(cmd.Flags(), &lasts, "for", 0, "resume by itself after this time, such as 1h or 2d; 0: never")
+	parse.LengthVar(cmd.Flags(), &lasts, "for", 0, "resume automatically after this time, such as 1h or 2d")
 	return cmd
 }
 
 func forceCommand(s *streams) *cobra.Command {
 	client := &clientFlags{streams: s}
 	cmd := &cobra.Command{
-		Use: "force-handover GROUP SUBSCRIPTION", Short: "Start the next owner, although the old one may still run",
+		Use: "force-handover GROUP SUBSCRIPTION", Short: "Start the next owner, even though the old owner may still be running",
 		Args: cobra.ExactArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			p, err := callFor[decoded[rest.Placement]](cmd.Context(), client,

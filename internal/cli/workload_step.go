@@ -49,7 +49,7 @@ func lengthText(seconds float64) string {
 
 func runCommand(s *streams) *cobra.Command {
 	run := &remedy{name: "run", done: "asked to run", needs: "is a step that can run"}
-	cmd := run.command(s, "Run one more step now, and leave the schedule alone")
+	cmd := run.command(s, "Run an extra step now, without changing the schedule")
 	cmd.Example = "  coordsvc workload run reports tenant-acme --wait"
 	var wait effectWait
 	wait.register(cmd, "the steps have succeeded, or one has failed three times in a row")

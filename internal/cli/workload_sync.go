@@ -22,14 +22,14 @@ func workloadSyncCommand(s *streams) *cobra.Command {
 	var o client.SyncOptions
 	cmd := &cobra.Command{
 		Use: "sync GROUP [RANGE] -f FILE", Short: "Make a group's members equal to a file", Args: cobra.RangeArgs(1, 2),
-		Long: `Add, change and remove members, until they equal a file. With an open range such as 'tenant-{..}', other members stay.
+		Long: `Add, change and remove members until they match a file. With an open range such as 'tenant-{..}',
+members outside that range are left alone. The file has one of these formats:
 
   lines   one name on each; # begins a comment
   CSV     a heading with a column name or subscription; the other columns become the config, as strings
   JSON    {"NAME": CONFIG}, ["NAME"], or [{"subscription": "NAME", "config": CONFIG}]
 
-It lists the removed members on standard error.
-An invalid row stays as it was. The other rows take effect, and the exit code is 3.`,
+If a row is invalid, the other rows still take effect, and the exit code is 3.`,
 		Example: "  coordsvc workload sync pollers -f tenants.csv",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			pattern := "{..}"
@@ -55,7 +55,7 @@ An invalid row stays as it was. The other rows take effect, and the exit code is
 	}
 	cmd.Flags().StringVarP(&file, "file", "f", "", "a file, or - for standard input (required)")
 	cmd.Flags().BoolVar(&o.Force, "force", false, "allow the removal of more than half of the members")
-	cmd.Flags().BoolVar(&o.DryRun, "dry-run", false, "change nothing, and say what would change")
+	cmd.Flags().BoolVar(&o.DryRun, "dry-run", false, "only show what would change")
 	flags.registerInGroup(cmd)
 	return cmd
 }
@@ -128,7 +128,7 @@ func syncError(servers []string, err error) error {
 
 func invalidRows(causes map[string]error) error {
 	var text strings.Builder
-	fmt.Fprintf(&text, "%d invalid rows were left as they were:", len(causes))
+	fmt.Fprintf(&text, "skipped %d of the rows as invalid:", len(causes))
 	for _, name := range slices.Sorted(maps.Keys(causes))[:min(len(causes), rowsShown)] {
 		cause := strings.TrimPrefix(causes[name].Error(), "client: ")
 		if refused, is := errors.AsType[*client.RefusedError](causes[name]); is {

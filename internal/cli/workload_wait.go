@@ -22,10 +22,9 @@ func workloadWaitCommand(s *streams) *cobra.Command {
 		Use:   "wait GROUP --version V",
 		Short: "Wait until a rollout is complete, or fails",
 		Args:  cobra.ExactArgs(1),
-		Long: `Wait until only workers with the label version=V have or can get work, and no work moves or is orphaned.
-The exit code is 0 then, 6 as soon as placed work is failing on that version, and 5 when --wait-timeout runs out.
-If the workers choose their own work, a version that keeps crashing ends with 5, or with --fail-fast at once with 6.
-Without --wait-timeout, --timeout limits the wait. With -o json, the command prints the last verdict.`,
+		Long: `Wait until a rollout is complete, which means that only workers with the label version=V have work.
+Exit with 6 if that version is failing, and with 5 if the wait times out. If the workers choose
+their own work, a crash loop gives 6 only with --fail-fast.`,
 		Example: `  coordsvc workload wait orders --version "$TAG" --wait-timeout 15m`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			w.group = args[0]
@@ -49,9 +48,9 @@ Without --wait-timeout, --timeout limits the wait. With -o json, the command pri
 			return err
 		},
 	}
-	cmd.Flags().StringVar(&w.version, "version", "", "the label version of the new workers (required)")
+	cmd.Flags().StringVar(&w.version, "version", "", "the new workers' version label (required)")
 	cmd.Flags().BoolVar(&w.failFast, "fail-fast", false,
-		"exit with 6 as soon as workers that choose their own work are in a crash loop on that version")
+		"exit with 6 as soon as watched workers are in a crash loop")
 	parse.LengthVar(cmd.Flags(), &limit, "wait-timeout", 10*time.Minute, "longest time to wait")
 	w.client.registerInGroup(cmd)
 	return cmd

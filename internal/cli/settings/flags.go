@@ -78,10 +78,9 @@ const configUsage = "YAML file to read. [" + EnvPrefix + "CONFIG]"
 
 // layers tells how settings are given.
 func layers() string {
-	return `Every setting is a flag, an environment variable (COORDSVC_ and the flag's name, as in COORDSVC_DATA_DIR) and a
-key of the YAML file (data_dir). Flags override variables, which override the file.
-Only the file can set values for one group:
-groups: {NAME: {` + strings.Join(slices.Sorted(maps.Keys(groupSettings())), ", ") + `}}.`
+	return `Each setting is a flag (--data-dir), an environment variable (COORDSVC_DATA_DIR) and a key in the
+YAML file (data_dir). Flags override variables, which override the file. Under "groups", the file
+can also set these for one group: ` + strings.Join(slices.Sorted(maps.Keys(groupSettings())), ", ") + "."
 }
 
 // help lists the settings by section, with forms and defaults.
