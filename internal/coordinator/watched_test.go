@@ -120,6 +120,19 @@ func TestJudgeRollout_ADroppedSubscriptionCountsUntilItIsDismissed(t *testing.T)
 	})
 }
 
+func TestExplain_AnOrphansAlarmWaitsForTheGracePeriodAfterAnOutage(t *testing.T) {
+	withChoosers(t, func(c *choosers) {
+		c.finish("old")
+		c.live(20)
+		c.BusDown(assert.AnError)
+		c.live(5)
+		c.BusUp()
+		e, err := c.Reader().Explain(model.SubscriptionKey{Group: "g", Subscription: "a"})
+		require.NoError(c.t, err)
+		assert.WithinDuration(c.t, time.Now().Add(15*time.Second), e.Next[0].At, 0)
+	})
+}
+
 func TestAnyPlacement_HasTheRunsAndAnExplanationOfWatchedWork(t *testing.T) {
 	withChoosers(t, func(c *choosers) {
 		k := model.SubscriptionKey{Group: "g", Subscription: "a"}

@@ -82,6 +82,7 @@ func (o *overload) end() {
 func (o *overload) reset() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
+	o.crowdedFor = 0
 	o.end()
 }
 

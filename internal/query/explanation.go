@@ -36,13 +36,13 @@ func (rd *Reader) Explain(k model.SubscriptionKey) (Explanation, error) {
 	if err := checkGroup(v, k.Group); err != nil {
 		return Explanation{}, err
 	}
+	d := rd.scratch(v)
+	d.QuietUntil = rd.monitor.GraceUntil(d.Now)
 	if choosesNoOwner(v, k) {
-		e := explainWatched(v, rd.now(), k)
+		e := explainWatched(d, k)
 		e.Summary = withUnheard(e.Summary, v, k)
 		return e, nil
 	}
-	d := rd.scratch(v)
-	d.QuietUntil = rd.monitor.GraceUntil(d.Now)
 	var e placement.Explanation
 	var err error
 	if k.Subscription == "" {

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules/health"
@@ -22,7 +21,8 @@ func choosesNoOwner(v *state.State, k model.SubscriptionKey) bool {
 }
 
 // explainWatched says what the service sees. It has made no decision that it could explain.
-func explainWatched(v *state.State, now time.Time, k model.SubscriptionKey) Explanation {
+func explainWatched(d *state.Draft, k model.SubscriptionKey) Explanation {
+	v := &d.State
 	healthy := healthyIn(v, k.Group)
 	e := Explanation{
 		Summary: "The workers of this group choose their own work, so coordsvc moves nothing.", WorkerCount: healthy.Len,
@@ -36,9 +36,9 @@ func explainWatched(v *state.State, now time.Time, k model.SubscriptionKey) Expl
 		e.Workers = append(e.Workers, c)
 	}
 	if k.Subscription != "" {
-		status := health.Of(v, now, k)
+		status := health.Of(v, d.Now, k)
 		e.Summary = watchedSummary(v, k, &status) + crashSummary(v, k) + " " + e.Summary
-		e.Next = watchedSteps(v, k, &status)
+		e.Next = watchedSteps(d, k, &status)
 	}
 	return e
 }
@@ -72,7 +72,8 @@ func crashSummary(v *state.State, k model.SubscriptionKey) string {
 	return " Its workers " + streak.String() + "."
 }
 
-func watchedSteps(v *state.State, k model.SubscriptionKey, status *health.Status) (next []Step) {
+func watchedSteps(d *state.Draft, k model.SubscriptionKey, status *health.Status) (next []Step) {
+	v := &d.State
 	needed := v.Wanted(k.Group, k.Subscription) || isUndeclared(v, k) // a dismissed one is not
 	if !needed || v.Peers.Served(k.Group, k.Subscription, "") {
 		return nil
@@ -81,10 +82,11 @@ func watchedSteps(v *state.State, k model.SubscriptionKey, status *health.Status
 		next = append(next, Step{What: "The drain of " + former.ID + " ends.", At: former.Drain.Deadline})
 	}
 	if status.State == health.Waiting && !status.NeedsPerson && !status.Since.IsZero() {
-		next = append(next, Step{What: "An alarm is raised.", At: status.Since.Add(v.Workloads.Of(k.Group).AlertAfter)})
+		due := status.Since.Add(v.Workloads.Of(k.Group).AlertAfter)
+		next = append(next, Step{What: "An alarm is raised.", At: model.Later(due, d.QuietUntil)})
 	}
 	if former := v.Peers.OrphanOwner(k.Group, k.Subscription); former != nil {
-		if at := peers.DismissalOf(v, former.RefTo(former.Episode.Find(k.Subscription))); !at.IsZero() {
+		if at := peers.DismissalOf(d, former.RefTo(former.Episode.Find(k.Subscription))); !at.IsZero() {
 			next = append(next, Step{What: "It is dismissed, because the workload has dismiss_after.", At: at})
 		}
 	}

@@ -72,7 +72,7 @@ func (a *alarm) findOrphans(p *state.Peer) {
 		if hasOtherAlarm(&a.d.State, p.Group, o.Subscription) {
 			continue
 		}
-		if at := dueDismissal(a.d, p.RefTo(o)); !at.IsZero() {
+		if at := DismissalOf(a.d, p.RefTo(o)); !at.IsZero() {
 			a.checkAgainAt(at)
 		}
 		if !usesClaims && !a.d.InOpenRange(p.Group, o.Subscription) && !a.old.Names(o.Subscription) {

@@ -75,22 +75,14 @@ func DismissOrphan(d *state.Draft, name, id, reason string) error {
 	return nil
 }
 
-// DismissalOf returns when the workload's dismiss_after ends an unresolved orphan, or zero if it does not.
-func DismissalOf(s *state.State, o state.OrphanRef) time.Time {
-	after := s.Workloads.Of(o.Group).DismissAfter
-	if after == 0 || o.Running() || hasOtherAlarm(s, o.Group, o.Subscription) {
+// DismissalOf returns when the workload's dismiss_after ends an unresolved orphan, or zero if it does not. After an
+// outage of the service, the workers first get time to report.
+func DismissalOf(d *state.Draft, o state.OrphanRef) time.Time {
+	after := d.Workloads.Of(o.Group).DismissAfter
+	if after == 0 || o.Running() || hasOtherAlarm(&d.State, o.Group, o.Subscription) {
 		return time.Time{}
 	}
-	return o.StoppedAt().Add(after).UTC()
-}
-
-// dueDismissal is DismissalOf, but gives the workers time to report after an outage of the service.
-func dueDismissal(d *state.Draft, o state.OrphanRef) time.Time {
-	at := DismissalOf(&d.State, o)
-	if at.IsZero() {
-		return at
-	}
-	return model.Later(at, d.QuietUntil).UTC()
+	return model.Later(o.StoppedAt().Add(after), d.QuietUntil).UTC()
 }
 
 // dismissExpired applies dismiss_after to a peer's orphans.
@@ -101,7 +93,7 @@ func dismissExpired(d *state.Draft, name string) {
 	}
 	p := *old
 	expired := func(o *state.Orphan) bool {
-		if at := dueDismissal(d, old.RefTo(o)); at.IsZero() || at.After(d.Now) {
+		if at := DismissalOf(d, old.RefTo(o)); at.IsZero() || at.After(d.Now) {
 			return false
 		}
 		o.Reason = "the workload's dismiss_after has passed"
