@@ -103,7 +103,7 @@ func (d *day) misjudged(truth *truth, alarmed, late bool) string {
 	switch {
 	case alarmed && truth.errors < 3 && hangs < stuckAfter && informed:
 		return "has a false alarm"
-	case !alarmed && truth.errors > 0 && fails > alarmedWithin+4*truth.takes:
+	case !alarmed && truth.errors > 0 && fails-hangs > alarmedWithin+4*truth.takes: // a retry may hang
 		return "fails without an alarm"
 	case !alarmed && hangs > 2*stuckAfter+time.Minute: // balancing may first wait for it
 		return "hangs without an alarm"
