@@ -65,7 +65,8 @@ export COORDSVC_SERVER=http://${address#*=}
 // quickStart is the README's, with the program on the path. It also reads the files that the program embeds.
 func quickStart(t *testing.T) string {
 	t.Helper()
-	return "\nmkdir empty && cd empty" + serves + block(t, "README.md", "sh", 2) + `
+	agents := regexp.MustCompile(`(?m)^coordsvc agent .*`).FindAllString(string(read(t, filepath.Join(root, "README.md"))), -1)
+	return "\nmkdir empty && cd empty" + serves + strings.Join(agents, "\n") + `
 until coordsvc workload show shop | grep 'served *worker-1'; do kill -0 $one; sleep 1; done
 kill -9 $one
 until [ $(coordsvc workload show shop | grep -c 'served *worker-2') = 4 ]; do kill -0 $two; sleep 1; done
