@@ -324,19 +324,22 @@ func fuzzMessage[M any](t *testing.T, data []byte, decode func([]byte) (M, error
 	if again := encode(second); !bytes.Equal(again, text) {
 		t.Fatalf("%q is encoded as %q, then as %q", data, text, again)
 	}
-	if a, b := inUTC(first), inUTC(second); !reflect.DeepEqual(a, b) {
+	if a, b := normalised(first), normalised(second); !reflect.DeepEqual(a, b) {
 		t.Fatalf("%q reads as %+v, its encoding as %+v", data, a, b)
 	}
 }
 
-// inUTC makes messages comparable: equal instants in equal offsets have different location pointers.
-func inUTC(m any) any {
+// normalised makes messages comparable. Equal instants can have different location pointers, and the warnings about
+// mistyped keys are not encoded.
+func normalised(m any) any {
 	switch m := m.(type) {
 	case model.Heartbeat:
 		m.Timestamp = m.Timestamp.UTC()
+		m.Typos = nil
 		return m
 	case model.Shutdown:
 		m.HasInFlight = true // the original form always names a number
+		m.Typos = nil
 		m.InitiatedAt, m.ExpectedCompletionAt = m.InitiatedAt.UTC(), m.ExpectedCompletionAt.UTC()
 		return m
 	case model.Assignment:
@@ -349,6 +352,7 @@ func inUTC(m any) any {
 func FuzzDecodeHeartbeat(f *testing.F) {
 	fuzzSeeds(f, "heartbeat")
 	f.Add([]byte(`{"instance_id":"a","timestamp":"2026-07-27T12:00:00Z","labels":{}}`))
+	f.Add([]byte(`{"instance_id":"a","timestamp":"2026-07-27T12:00:00Z","subscription":["s"]}`))
 	f.Add([]byte(`{"instance_id":"a"}`))
 	f.Add([]byte(`{"timestamp":"2026-07-27T12:00:00Z"}`))
 	f.Fuzz(func(t *testing.T, data []byte) {
