@@ -22,9 +22,9 @@ func workloadWaitCommand(s *streams) *cobra.Command {
 		Use:   "wait GROUP --version V",
 		Short: "Wait until a rollout is complete, or fails",
 		Args:  cobra.ExactArgs(1),
-		Long: `Wait until a rollout is complete, which means that only workers with the label version=V have work.
-Exit with 6 if that version is failing, and with 5 if the wait times out. If the workers choose
-their own work, a crash loop gives 6 only with --fail-fast.`,
+		Long: `Wait until a rollout is complete: only workers with the label version=V have or can get work, and
+nothing is moving or orphaned. Exit with 6 if that version is failing, and with 5 if the wait times
+out. If the workers choose their own work, a crash loop gives 6 only with --fail-fast.`,
 		Example: `  coordsvc workload wait orders --version "$TAG" --wait-timeout 15m`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			w.group = args[0]
