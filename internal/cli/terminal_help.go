@@ -35,7 +35,7 @@ var (
 	entry = regexp.MustCompile(`^(?: {2,6}[^\s:]+(?: \S+){0,2} {2,}| {2}[a-z-]{12,} | {10})`)
 )
 
-// help reflows paragraphs, and wraps descriptions beside their entries. Examples stay whole, so that they can be copied.
+// help reflows paragraphs, and wraps descriptions beside their entries. Examples stay whole, for copying.
 func (t *terminal) help(text string) string {
 	const narrowestDescription, indentBelow = 36, 10
 	for brokenSentence.MatchString(text) {
