@@ -128,7 +128,11 @@ func syncError(servers []string, err error) error {
 
 func invalidRows(causes map[string]error) error {
 	var text strings.Builder
-	fmt.Fprintf(&text, "skipped %d of the rows as invalid:", len(causes))
+	if len(causes) == 1 {
+		text.WriteString("skipped 1 invalid row:")
+	} else {
+		fmt.Fprintf(&text, "skipped %d invalid rows:", len(causes))
+	}
 	for _, name := range slices.Sorted(maps.Keys(causes))[:min(len(causes), rowsShown)] {
 		cause := strings.TrimPrefix(causes[name].Error(), "client: ")
 		if refused, is := errors.AsType[*client.RefusedError](causes[name]); is {
