@@ -3,6 +3,7 @@ package wire
 import (
 	"encoding/json"
 	"errors"
+	"maps"
 	"strconv"
 	"strings"
 	"testing"
@@ -229,6 +230,7 @@ func FuzzDecodeHeartbeat(f *testing.F) {
 		`{"instance_id":"a","subscriptions":["x","y"],"in_flight_count":3,"load_factor":0.5,"is_leader":true,"labels":{"a":"b"}}`,
 		`{"x":[[{"y":[1,-2.5e+7,null]}]],"group":"\u00e9\ud83d\ude00"}`, `{"instance_id":"a",}`, `[1,2]`, `{"a":01}`,
 		"{\"\xff\":1}", `{"timestamp":"x"}`, `{"in_flight_count":3.0,"pending":["a"]}`,
+		`{"instance_id":true}`, `{"labels":{"a":null}}`,
 	} {
 		f.Add([]byte(seed))
 	}
@@ -247,11 +249,11 @@ func FuzzDecodeHeartbeat(f *testing.F) {
 			return
 		}
 		var theirs struct {
-			InstanceID    *string           `json:"instance_id"`
-			Subscriptions *[]string         `json:"subscriptions"`
-			InFlightCount *float64          `json:"in_flight_count"`
-			LoadFactor    *float64          `json:"load_factor"`
-			Labels        map[string]string `json:"labels"`
+			InstanceID    *string            `json:"instance_id"`
+			Subscriptions *[]string          `json:"subscriptions"`
+			InFlightCount *float64           `json:"in_flight_count"`
+			LoadFactor    *float64           `json:"load_factor"`
+			Labels        map[string]*string `json:"labels"`
 		}
 		var keys map[string]json.RawMessage
 		if err := json.Unmarshal(data, &keys); err != nil {
@@ -265,9 +267,10 @@ func FuzzDecodeHeartbeat(f *testing.F) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := json.Unmarshal(exact, &theirs); err != nil {
-			t.Fatalf("encoding/json refuses the types of %q: %v", data, err)
+		if json.Unmarshal(exact, &theirs) != nil {
+			return // the forms of habits.go have no counterpart there, and a table tests them
 		}
+		maps.DeleteFunc(theirs.Labels, func(_ string, value *string) bool { return value == nil })
 		assert.Equal(t, Value(theirs.InstanceID), hb.InstanceID)
 		assert.Equal(t, theirs.InFlightCount != nil, hb.HasInFlight)
 		assert.InDelta(t, Value(theirs.InFlightCount), float64(hb.InFlightCount), 0)
