@@ -99,7 +99,7 @@ The agent exits with the program's exit code.`,
 	parse.DurationVar(flags, &o.Lease, "lease", o.Lease, "with --elect, the duration of the lease")
 	flags.BoolVar(&o.Once, "once", false, "with --elect, exit with 0 at once if another agent leads; for cron")
 	flags.StringVar(&o.Worker.Incarnation, "incarnation", "",
-		"a value that is new at each start (default random)")
+		"a value that is new at each start (default made up)")
 	parse.ListVar(flags, &o.Worker.Subscriptions, "subscriptions", "the program's subscriptions, comma-separated")
 	flags.StringArrayVar(&f.labels, "label", nil, "a label as KEY=VALUE; repeat for more")
 	flags.StringVar(&o.Worker.TokenFile, "token-file", "",
@@ -109,7 +109,7 @@ The agent exits with the program's exit code.`,
 	parse.DurationVar(flags, &o.Worker.DrainTimeout, "drain-timeout", o.Worker.DrainTimeout,
 		"the time that the program has to finish")
 	flags.StringVar(&f.stopSignal, "stop-signal", "",
-		"the signal that stops the program (default TERM, or the signal that the agent got)")
+		"the signal that stops the program (default TERM, or the one that the agent got)")
 	flags.BoolVar(&o.Recycle, "recycle", false, "restart the program when it exits with 0")
 	flags.BoolVar(&o.StopOnLost, "stop-on-lost", false,
 		"stop the program when another process has taken over one of its subscriptions")

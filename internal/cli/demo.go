@@ -58,10 +58,10 @@ webhooks, so don't point it at production.`,
 	cmd.Flags().StringVar(&f.tokenFile, "token-file", "",
 		"when joining, a file with an admin's token, instead of ["+envToken+"]")
 	cmd.Flags().StringVar(&f.receiveOn, "receive-on", "",
-		"the address of the fleet's webhook receiver (default a free local port)")
+		"the address of the fleet's webhook receiver, instead of a free local port")
 	cmd.Flags().StringVar(&f.listen, "listen", "127.0.0.1:8080", "address of the service that is started")
 	cmd.Flags().StringVar(&f.dataDir, "data-dir", "",
-		"the service's data directory (default a temporary one)")
+		"the service's data directory, instead of a temporary one")
 	parse.DurationVar(cmd.Flags(), &f.timeout, "heartbeat-timeout", 4*time.Second,
 		"the started service's heartbeat timeout, and the pace of the script")
 	cmd.Flags().Uint64Var(&f.seed, "seed", 1, "seed of the script's random choices")

@@ -120,7 +120,7 @@ func heartbeatCommand(s *streams) *cobra.Command {
 	}
 	peer.register(cmd)
 	cmd.Flags().StringVar(&timestamp, "timestamp", "",
-		"the worker's time in RFC 3339 (default the time of arrival)")
+		"the worker's time in RFC 3339, instead of the time of arrival")
 	cmd.Flags().BoolVar(&isLeader, "is-leader", false, "report that the worker is its group's leader")
 	cmd.Flags().Float64Var(&loadFactor, "load-factor", 0, "how busy the worker is; 1 is full")
 	cmd.Flags().Int64Var(&progress, "progress", 0,

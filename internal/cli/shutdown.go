@@ -54,7 +54,7 @@ coordsvc has stored the notification.`,
 	note.register(cmd)
 	cmd.Flags().BoolVar(&wait.wait, "wait", false, "return only when the drain has ended")
 	parse.DurationVar(cmd.Flags(), &wait.timeout, "wait-timeout", 0,
-		"how long --wait waits before exiting with 5 (default the drain timeout plus 10s)")
+		"how long --wait waits before exiting with 5, instead of the drain timeout plus 10s")
 	client.register(cmd)
 	return cmd
 }
@@ -81,7 +81,7 @@ func (n *shutdownFlags) register(cmd *cobra.Command) {
 		"time that the worker has to finish, from now")
 	cmd.Flags().StringVar(&n.completionAt, "expected-completion-at", "", "the end of the drain in RFC 3339, instead of --drain-timeout")
 	cmd.Flags().StringVar(&n.initiatedAt, "initiated-at", "",
-		"when the shutdown began, in RFC 3339 (default now)")
+		"when the shutdown began, in RFC 3339, if not now")
 	cmd.Flags().StringVar(&n.metadata, "metadata", "",
 		`a JSON object to include in the event, such as '{"node": "n7"}'`)
 	cmd.Flags().BoolVar(&n.finished, "finished", false, "report that the worker has stopped all its work")
