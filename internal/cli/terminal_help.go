@@ -27,17 +27,14 @@ func (s *streams) fitHelp(c *cobra.Command) {
 	})
 }
 
-var (
-	// brokenSentence is a line break inside a paragraph. A heading is too short to match.
-	brokenSentence = regexp.MustCompile(`(?m)^(\S.{40,})\n(\S)`)
-	// entry is what stands before the description of a command, a flag or a setting. Only one space follows the
-	// longest command, and a key of YAML is no entry.
-	entry = regexp.MustCompile(`^(?: {2,6}[^\s:]+(?: \S+){0,2} {2,}| {2}[a-z-]{12,} | {10})`)
-)
-
 // help reflows paragraphs, and wraps descriptions beside their entries. Examples stay whole, for copying.
 func (t *terminal) help(text string) string {
 	const narrowestDescription, indentBelow = 36, 10
+	// A line break inside a paragraph. A heading is too short to match.
+	brokenSentence := regexp.MustCompile(`(?m)^(\S.{40,})\n(\S)`)
+	// The name of a command, a flag or a setting, before its description. Only one space follows the longest
+	// command, and a YAML key does not count.
+	entry := regexp.MustCompile(`^(?: {2,6}[^\s:]+(?: \S+){0,2} {2,}| {2}[a-z-]{12,} | {10})`)
 	for brokenSentence.MatchString(text) {
 		text = brokenSentence.ReplaceAllString(text, "$1 $2")
 	}

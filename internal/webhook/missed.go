@@ -65,8 +65,12 @@ func (c *catchUp) learn(call ended) {
 }
 
 func isClientError(status int) bool {
-	return status >= http.StatusBadRequest && status < http.StatusInternalServerError &&
-		status != http.StatusRequestTimeout && status != http.StatusTooManyRequests
+	return status >= http.StatusBadRequest && status < http.StatusInternalServerError && !isBusy(status)
+}
+
+// isBusy reports whether a 4xx status is about the receiver's load instead of the event.
+func isBusy(status int) bool {
+	return status == http.StatusRequestTimeout || status == http.StatusTooManyRequests
 }
 
 // goodAt is the last reason to think that the endpoint works. A receiver that is back may reject the very deliveries

@@ -195,8 +195,7 @@ func askedFor(d *state.Delivery) time.Time {
 // isRejected reports whether the receiver seems to refuse this one event, and not to be down or busy.
 func (c *choice) isRejected(d *state.Delivery) bool {
 	switch last := d.LastAttempt(); {
-	case last.Status == 0, last.Status == http.StatusRequestTimeout, last.Status == http.StatusTooManyRequests,
-		last.RetryAfter > 0:
+	case last.Status == 0, isBusy(last.Status), last.RetryAfter > 0:
 		return false
 	case last.Status <= http.StatusInternalServerError:
 		return true

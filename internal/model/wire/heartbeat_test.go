@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"maps"
+	"reflect"
 	"strconv"
 	"strings"
 	"testing"
@@ -267,8 +268,9 @@ func FuzzDecodeHeartbeat(f *testing.F) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if json.Unmarshal(exact, &theirs) != nil {
-			return // the forms of habits.go have no counterpart there, and a table tests them
+		// encoding/json does not know the forms of habits.go, so it gets them rewritten.
+		if err := json.Unmarshal(withoutHabits(exact, reflect.TypeOf(theirs), false), &theirs); err != nil {
+			t.Fatalf("accepted a wrong type: %q: %v", data, err)
 		}
 		maps.DeleteFunc(theirs.Labels, func(_ string, value *string) bool { return value == nil })
 		assert.Equal(t, Value(theirs.InstanceID), hb.InstanceID)
