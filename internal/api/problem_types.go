@@ -38,7 +38,7 @@ func ProblemTypes() []ProblemType { //nolint:funlen // a table
 		{
 			"forbidden", http.StatusForbidden, "The token does not allow it",
 			"The token's scope, groups or instances do not cover the request.",
-			"With another token, or with `group` if the token is bound.",
+			"With another token, or with one of the token's groups as `group`.",
 		},
 		{
 			"cross-site", http.StatusForbidden, "Cross-site requests are refused",
@@ -77,7 +77,7 @@ func ProblemTypes() []ProblemType { //nolint:funlen // a table
 		},
 		{
 			"unmovable", http.StatusConflict, "The subscription cannot be moved",
-			"It is paused, coordsvc does not place it, or the worker cannot take it. `detail` says which.",
+			"The subscription is paused or is not placed work, or the worker cannot take it. `detail` says which.",
 			"After you have removed the cause.",
 		},
 		{
@@ -102,7 +102,7 @@ func ProblemTypes() []ProblemType { //nolint:funlen // a table
 		},
 		{
 			"held", http.StatusConflict, "Claims must wait",
-			"The subscription is paused or resting, its former owner flaps, or its group is in mass staleness.",
+			"The subscription is paused or resting, or its old owner may only have a network problem.",
 			"Yes, after `Retry-After`. A pause lasts until it expires or is resumed.",
 		},
 		{

@@ -93,7 +93,7 @@ func silenceListCommand(s *streams) *cobra.Command {
 			}))
 		},
 	}
-	cmd.Flags().Var(&group, "group", "only those that apply to these groups, as in a,b")
+	cmd.Flags().Var(&group, "group", "only the silences that apply to these groups, as in a,b")
 	client.registerReading(cmd)
 	return cmd
 }

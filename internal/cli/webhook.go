@@ -106,7 +106,7 @@ func webhookListCommand(s *streams) *cobra.Command {
 			return client.printJSON(map[string]any{"items": all})
 		},
 	}
-	cmd.Flags().Var(&group, "group", "only those that get events of these groups, as in a,b")
+	cmd.Flags().Var(&group, "group", "only the webhooks that get events of these groups, as in a,b")
 	client.registerReading(cmd)
 	return cmd
 }

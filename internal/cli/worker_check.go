@@ -36,7 +36,7 @@ in place of {server} in its arguments. The program really runs, so give it a tes
 	}
 	flags := cmd.Flags()
 	flags.BoolVar(&o.Strict, "strict", false, "fail for every broken rule, and not only for the six basic ones")
-	parse.ListVar(flags, &o.Stories, "story", "run only these comma-separated stories, after the story start")
+	parse.ListVar(flags, &o.Stories, "story", "run only these comma-separated stories; the story named start always runs first")
 	flags.StringVar(&o.MemberConfig, "member-config", "{}", "the JSON config of the members that an open range gets")
 	flags.IntVar(&o.Parallel, "parallel", 0, "the most copies of the program that run at once; 0: no limit")
 	parse.DurationVar(flags, &o.Slack, "slack", 0, "add this to every deadline")

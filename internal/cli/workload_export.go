@@ -37,7 +37,7 @@ func workloadExportCommand(s *streams) *cobra.Command {
 			return lines.Encode(json.RawMessage(text))
 		},
 	}
-	cmd.Flags().StringVar(&backup, "from-backup", "", "read a file of store backup instead of the service")
+	cmd.Flags().StringVar(&backup, "from-backup", "", "read from this backup file instead of the service")
 	cmd.Flags().BoolVar(&withFormer, "with-former", false, "add the former values; older versions cannot import them")
 	client.registerInGroup(cmd)
 	return cmd

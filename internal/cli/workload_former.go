@@ -28,7 +28,7 @@ func (f *formerFlags) register(cmd *cobra.Command) {
 	cmd.Flags().BoolVar(&f.history, "history", false, "list the former values")
 	cmd.Flags().BoolVar(&f.undo, "undo", false, "restore the former values")
 	cmd.Flags().BoolVar(&f.accept, "accept", false, "keep the values of a restored store, and end their alarm")
-	cmd.Flags().BoolVar(&f.earlier, "earlier", false, "list all former values, or undo to the oldest")
+	cmd.Flags().BoolVar(&f.earlier, "earlier", false, "with --history, list all former values; with --undo, restore the oldest")
 	cmd.Flags().StringVar(&f.cause, "cause", "", "only one cause: removal, operator, restore, rollout or undo")
 	parse.LengthVar(cmd.Flags(), &f.within, "within", 0, "only values that were lost within this time, such as 2h")
 }

@@ -49,7 +49,7 @@ leader, so that fencing tokens keep growing.`,
 			return in.run(cmd.Context(), dryRun)
 		},
 	}
-	cmd.Flags().StringVarP(&path, "file", "f", "", "a file of workload export, or - for standard input (required)")
+	cmd.Flags().StringVarP(&path, "file", "f", "", "the output of workload export, or - for standard input (required)")
 	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "only show what would change")
 	in.client.registerInGroup(cmd)
 	return cmd

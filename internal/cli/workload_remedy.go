@@ -17,7 +17,7 @@ func remedyCommands(s *streams) []*cobra.Command {
 	return []*cobra.Command{
 		pauseCommand(s),
 		(&remedy{name: "resume", done: "resumed"}).command(s,
-			"End the pauses and pins of subscriptions, and forget their failures; --all only ends pauses"),
+			"Unpause and unpin subscriptions, and forget their failures; with --all, only unpause"),
 		(&remedy{name: "retry", done: "tried now", needs: "waits after a failure or a crash"}).command(s,
 			"Retry failed subscriptions immediately"),
 		(&remedy{name: "restart", done: "restarting", needs: "has a running owner"}).command(s,

@@ -44,7 +44,7 @@ func WorkloadSettings() []WorkloadSetting {
 			OnlyPlaced: true, Of: func(w *Workload) any { return w.ReportWithin },
 		},
 		{
-			Key: "keep_removed", Help: "how long a removed member can return to its checkpoint",
+			Key: "keep_removed", Help: "how long a removed member's checkpoint is kept for its return",
 			OnlyPlaced: true, Recent: true, Of: func(w *Workload) any { return w.KeepRemoved },
 		},
 		{

@@ -36,7 +36,7 @@ func (m *Metrics) instrumentDurations(scheme string) {
 	m.attemptTimes = histogram("coordsvc_webhook_attempt_duration_seconds",
 		"Duration of webhook attempts, including timeouts.").With(nil)
 	m.firstAttempts = histogram("coordsvc_webhook_first_attempt_delay_seconds",
-		"From an event to the first attempt to deliver it.").With(nil)
+		"Time from an event to its first delivery attempt.").With(nil)
 	m.byRequest = map[requestKind]prometheus.Observer{}
 	m.requests = histogram("http_server_request_duration_seconds",
 		"How long answering a request took, by route, method and status.", "http_route", "method", "status",

@@ -137,18 +137,18 @@ func readings() []reading {
 		}
 	}
 	return []reading{
-		{"coordsvc_group_health", "1 for the health that a group has, and 0 for the others.", showHealth},
+		{"coordsvc_group_health", "1 for a group's current health, and 0 for the other values.", showHealth},
 		{"coordsvc_group_usage", "Use of a shared resource by its ten largest groups. Memory is an estimate in bytes.", showShares},
 		{
 			"coordsvc_rollouts_failing", "Rollouts whose version is failing, by group.",
 			byGroup(withAlarm(model.EventRolloutFailing)),
 		},
 		{
-			"coordsvc_checkpoints_rewound", "Checkpoints that have gone back and wait for a decision, by group.",
+			"coordsvc_checkpoints_rewound", "Checkpoints that a restore has set back, until you undo or accept that, by group.",
 			byGroup(withAlarm(model.EventSubscriptionRewound)),
 		},
 		{
-			"coordsvc_checkpoints_unsaved", "Checkpoints whose saves a limit refuses, by group.",
+			"coordsvc_checkpoints_unsaved", "Checkpoints that cannot be saved because of a limit, by group.",
 			byGroup(withAlarm(model.EventSubscriptionUnsaved)),
 		},
 		{"coordsvc_peers", "Peers, by group and status.", func(s *State, show series) {
@@ -174,9 +174,9 @@ func readings() []reading {
 			"coordsvc_orphans_open", "Open orphans, including orderly handovers, by group.",
 			byGroup(func(g *query.GroupSummary) int { return g.OpenOrphans }),
 		},
-		{"coordsvc_subscriptions", "Subscriptions, whoever chooses their workers, by group and condition.", showTally},
+		{"coordsvc_subscriptions", "Placed and watched subscriptions, by group and condition.", showTally},
 		{
-			"coordsvc_subscriptions_crash_looping", "Subscriptions whose worker has chosen them, and keeps crashing, by group.",
+			"coordsvc_subscriptions_crash_looping", "Watched subscriptions whose workers keep crashing, by group.",
 			byGroup(func(g *query.GroupSummary) int { return g.InCrashLoops }),
 		},
 		{
@@ -192,7 +192,7 @@ func readings() []reading {
 			byGroup(func(g *query.GroupSummary) int { return g.Subscriptions.Paused }),
 		},
 		{
-			"coordsvc_subscriptions_stalled", "Subscriptions that are behind and do not move, by group.",
+			"coordsvc_subscriptions_stalled", "Subscriptions that have an owner but make no progress, by group.",
 			byGroup(func(g *query.GroupSummary) int { return g.Stalled }),
 		},
 		{
@@ -200,7 +200,7 @@ func readings() []reading {
 			byGroup(func(g *query.GroupSummary) int { return g.PlacesUsed }),
 		},
 		{
-			"coordsvc_places_offered", "The capacities of the healthy workers that send can_serve, by group.",
+			"coordsvc_places_offered", "Total capacity of the healthy workers for placed work, by group.",
 			byGroup(func(g *query.GroupSummary) int { return g.PlacesOffered }),
 		},
 		{
@@ -241,7 +241,7 @@ func readings() []reading {
 			}),
 		},
 		{
-			"coordsvc_bus_info", "Always 1. Its label kind is rabbitmq, redis, kafka or in-process.",
+			"coordsvc_bus_info", "Always 1. The label kind is rabbitmq, redis, kafka or in-process.",
 			func(s *State, show series) {
 				for _, p := range s.Parts {
 					if p.Name == "bus" {
@@ -256,7 +256,7 @@ func readings() []reading {
 			func(s *State, show series) { show(int64(min(s.Leader.Epoch, math.MaxInt64))) },
 		},
 		{
-			"coordsvc_replicas", "Replicas that are registered, this one too; 0 with the embedded store.",
+			"coordsvc_replicas", "Registered replicas, including this one; 0 with the embedded store.",
 			one(func(s *State) int { return s.ReplicaCount }),
 		},
 		{
@@ -320,7 +320,7 @@ func (g *gauges) instrument(meter metric.Meter) error {
 		metric.WithDescription("Runs of subscriptions that failed or crashed, by group and end."))
 	faults = append(faults, err)
 	behind, err := meter.Float64ObservableGauge("coordsvc_subscription_behind_seconds",
-		metric.WithDescription("How far a declared subscription is behind, for the furthest of each group, and 1,000 in all."))
+		metric.WithDescription("Lag of each group's most delayed declared subscriptions, up to 1,000 series in total."))
 	faults = append(faults, err)
 	limited, err := meter.Int64ObservableCounter("coordsvc_group_limited_total",
 		metric.WithDescription("Times that a group was refused or trimmed at a limit, by resource and action."))

@@ -18,13 +18,13 @@ type stepInstruments struct {
 func newStepInstruments(meter metric.Meter) (s stepInstruments, _ error) {
 	var faults [4]error
 	s.results, faults[0] = meter.Int64ObservableCounter("coordsvc_steps_total",
-		metric.WithDescription("Steps that succeeded, failed or were cut, by group and result."))
+		metric.WithDescription("Steps that succeeded, failed or were interrupted, by group and result."))
 	s.seconds, faults[1] = meter.Float64ObservableCounter("coordsvc_step_seconds_total",
-		metric.WithDescription("Time that successful steps took, by group. Of steps that are reported together, the last stands for all."))
+		metric.WithDescription("Time that successful steps took, by group. It is an estimate if a worker reports steps in batches."))
 	s.late, faults[2] = meter.Int64ObservableGauge("coordsvc_steps_late",
-		metric.WithDescription("Periodic steps that should have ended 5 s ago or earlier, by group, up to 1,000."))
+		metric.WithDescription("Periodic steps that are at least 5 s late, by group. It counts up to 1,000."))
 	s.lateness, faults[3] = meter.Float64ObservableGauge("coordsvc_step_lateness_seconds",
-		metric.WithDescription("The longest lateness among those steps that coordsvc_steps_late counts, by group."))
+		metric.WithDescription("How late the most delayed periodic step is, by group."))
 	return s, errors.Join(faults[:]...)
 }
 

@@ -26,10 +26,10 @@ func busSettings() []*setting {
 	return []*setting{
 		serverURL("bus-url", "amqp://, redis:// or kafka://. Unset: workers use only HTTP.",
 			func(o *app.Options) *string { return &o.Bus.URL }),
-		text("bus-url-file", "<file>", "Holds that URL instead. Each new connection reads its credentials again.",
+		text("bus-url-file", "<file>", "File with that URL. Each new connection rereads its credentials.",
 			func(o *app.Options) *string { return &o.Bus.URLFile }),
 		password,
-		text("bus-prefix", "<name>", "RabbitMQ's exchange, or the beginning of the names of the three topics.",
+		text("bus-prefix", "<name>", "RabbitMQ's exchange, or the prefix of the three topics on Redis and Kafka.",
 			func(o *app.Options) *string { return &o.Bus.Prefix }),
 		typed("bus-bind", "<bindings>",
 			"Exchanges, streams or topics of eventsource-py, as comma-separated SOURCE=GROUP.",

@@ -32,7 +32,7 @@ func groupSettings() map[string]groupSetting {
 			},
 		},
 		"shared_subscriptions": {
-			"", "Lets several healthy peers serve one subscription without a conflict.",
+			"", "Lets several healthy workers serve one subscription without a conflict.",
 			func(g *app.GroupOptions, s string) error {
 				on, err := parseSwitch(s)
 				g.SharedSubscriptions = on
@@ -41,7 +41,7 @@ func groupSettings() map[string]groupSetting {
 		},
 		"auto_assign": {
 			"<strategy>|off",
-			"Strategy for assigning unclaimed orphans: least_loaded, rendezvous or sticky. Frozen: new workers use placement.",
+			"Strategy for assigning unclaimed orphans: least_loaded, rendezvous or sticky. For new workers, prefer placement.",
 			func(g *app.GroupOptions, s string) error {
 				g.AutoAssign = offWord(s)
 				return nil
