@@ -46,7 +46,8 @@ type alarmState struct {
 	firstToldAt time.Time
 	// mayHaveArrived is true if an attempt of the waiting message may have arrived without an answer.
 	mayHaveArrived bool
-	// escalated is true while PagerDuty's second alert is open. With mayHaveEscalated, its record may be lost.
+	// escalated is true while PagerDuty's second alert is open. mayHaveEscalated is true if that alert may be open
+	// without a record, as after a failover during the call that opened it.
 	escalated, mayHaveEscalated bool
 	now                         time.Time
 }
@@ -81,6 +82,11 @@ func (a *alarmState) hasComeUp() bool { return a.escalated && !a.isDown() }
 
 func (a *alarmState) needsSecondIncident() bool {
 	return a.escalated && a.isDown() || a.hasGoneDown() && a.now.Sub(a.firstToldAt) >= sameIncident
+}
+
+// resolvesSecondIncident is also true in doubt, because the doubt is forgotten once the waiting message is done.
+func (a *alarmState) resolvesSecondIncident() bool {
+	return (a.escalated || a.mayHaveEscalated) && !a.needsSecondIncident()
 }
 
 // fillIn notes what a message has said.
@@ -119,7 +125,7 @@ func (a *alarmState) isNeedless(w *state.Webhook) bool {
 	open := a.trouble.Count
 	switch {
 	case w.Format == state.FormatPagerDuty: // a trigger would reopen an alert that a person has resolved
-		return open > 0 && open <= a.told && !d.Manual && !a.hasComeUp()
+		return open > 0 && open <= a.told && !d.Manual && !a.resolvesSecondIncident()
 	case open > 0:
 		return open == a.told && !d.Manual && (!d.Reminder || w.RemindEvery == 0) || !notify.Subscribes(w, a.Raised)
 	}

@@ -81,7 +81,11 @@ func (c *channel) RoundTrip(r *http.Request) (*http.Response, error) {
 		c.actions = append(c.actions, m.Action+regexp.MustCompile(`/down$`).FindString(m.Key))
 	}
 	c.mu.Unlock()
-	time.Sleep(slowness)
+	select {
+	case <-time.After(slowness):
+	case <-r.Context().Done():
+		return nil, r.Context().Err()
+	}
 	return &http.Response{StatusCode: status, Body: io.NopCloser(strings.NewReader(""))}, err
 }
 
@@ -240,6 +244,30 @@ func TestPagerDuty_AGroupThatGoesDownPagesAgain(t *testing.T) {
 			listed := c.c.View().Features.Lists("a second PagerDuty incident for a group that is down")
 			assert.Equal(t, step.want == "trigger/down", listed)
 		}
+	})
+}
+
+func TestPagerDuty_ResolvesASecondIncidentThatAFailoverLeftUnrecorded(t *testing.T) {
+	t.Parallel()
+	withChannel(t, state.FormatPagerDuty, func(t *testing.T, c *channel) {
+		serve := func(turns int, names ...string) {
+			for range turns {
+				c.serves("g", names...)
+				c.after(5 * time.Second)
+			}
+		}
+		c.alarms("g", 4)
+		serve(8, "p-1")
+		c.answer(http.StatusOK, time.Hour)
+		serve(1)
+		c.serves("g", "p-1")
+		c.answer(http.StatusOK, 0)
+		c.restart()
+		serve(24, "p-1")
+		serve(2, "p-1", "p-2", "p-3", "p-4")
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		assert.Equal(t, []string{"trigger", "trigger/down", "resolve/down", "resolve"}, c.actions)
 	})
 }
 

@@ -34,7 +34,7 @@ func pagerDuty(w *state.Webhook, m *message) (events []any) {
 	case alarm.trouble.Count > alarm.told || alarm.delivery.Manual:
 		events = append(events, trigger(w, key, m, alertOf(m)))
 	}
-	if alarm.escalated || alarm.trouble.Count == 0 && alarm.mayHaveEscalated {
+	if alarm.resolvesSecondIncident() {
 		events = append(events, resolve(w, second))
 	}
 	return events
