@@ -325,7 +325,7 @@ paths:
       x-coordsvc-binding: {covers: instance, group: body.group, default: default, instance: body.instance_id}
       x-coordsvc-repeatable: true
       x-coordsvc-audit: none
-      summary: Keep a connection open, so that its close shows a crash
+      summary: Hold a connection open, so that coordsvc detects a crash when it closes
       description: |
         Send this on a new HTTP/1.1 connection with `Connection: close`, if a held heartbeat's answer has `lifeline`.
         Then only read from that connection, without a timeout. Never close it first while the peer runs.
@@ -800,7 +800,7 @@ paths:
       x-coordsvc-binding: {covers: group, group: path.group}
       x-coordsvc-repeatable: true
       x-coordsvc-audit: subscription.retry
-      summary: Try subscriptions now
+      summary: Retry failed subscriptions now
       description: |
         Ends the wait after a failure, a rest after crashes, and the wait for an owner's return. The bad runs still count, so
         an alarm ends only when a run has lasted. Subscriptions that are paused or do not wait are skipped.
@@ -1174,7 +1174,7 @@ paths:
       x-coordsvc-scopes: [operator]
       x-coordsvc-binding: {covers: group, group: path.group}
       x-coordsvc-audit: workload.import
-      summary: Store subscriptions of an export, and restart their handlers
+      summary: Import an export, and restart its handlers
       description: |
         It adds members and pauses, and replaces configs, checkpoints and schedules. It removes no member, and ends no pause.
         A replaced checkpoint becomes a former value, with the cause `operator`. After an error, a part may be stored: repeat the call.
@@ -1294,7 +1294,7 @@ paths:
       x-coordsvc-scopes: [operator]
       x-coordsvc-binding: {covers: group, group: path.group}
       x-coordsvc-audit: checkpoint.accept
-      summary: Accept that checkpoints have gone back
+      summary: Keep the restored checkpoints, and end their alarm
       description: It ends the alarm `subscription.rewound`. No handler restarts, and the former values stay.
       requestBody:
         required: true
@@ -3223,7 +3223,7 @@ paths:
       x-coordsvc-strict: true
       x-coordsvc-scopes: [viewer, worker]
       x-coordsvc-binding: {covers: peers, group: path.group}
-      summary: Read any group's settings, counts and health
+      summary: Read a placed or watched group's settings, counts and health
       description: |
         Unlike `GET /v1/workloads/{group}`, this also finds a group whose workers choose their own work. If nothing is
         declared or offered there, `counts` has the subscriptions that they report or have left.
@@ -3252,7 +3252,7 @@ paths:
       x-coordsvc-strict: true
       x-coordsvc-scopes: [viewer, worker]
       x-coordsvc-binding: {covers: peers, group: path.group}
-      summary: List any group's subscriptions
+      summary: List a placed or watched group's subscriptions
       description: |
         The declared and offered ones come first. Those that workers have chosen follow, orphans included. If a group
         with such workers has over 10,000 subscriptions, `total` may count only a part.
@@ -3285,7 +3285,7 @@ paths:
       x-coordsvc-strict: true
       x-coordsvc-scopes: [viewer, worker]
       x-coordsvc-binding: {covers: peers, group: path.group}
-      summary: Read any subscription, with its runs
+      summary: Read a placed or watched subscription, with its runs
       description: |
         If workers choose their own work, a run lasts from the first heartbeat that names the subscription until the
         end of the worker's drain, or until the last heartbeat that names it.

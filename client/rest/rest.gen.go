@@ -4144,7 +4144,7 @@ type ClientInterface interface {
 	// Corresponds with GET /v1/groups (the `ListGroups` operationId).
 	ListGroups(ctx context.Context, params *ListGroupsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetGroup Read any group's settings, counts and health
+	// GetGroup Read a placed or watched group's settings, counts and health
 	//
 	// Unlike `GET /v1/workloads/{group}`, this also finds a group whose workers choose their own work. If nothing is
 	// declared or offered there, `counts` has the subscriptions that they report or have left.
@@ -4152,7 +4152,7 @@ type ClientInterface interface {
 	// Corresponds with GET /v1/groups/{group} (the `GetGroup` operationId).
 	GetGroup(ctx context.Context, group GroupPath, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// ListGroupSubscriptions List any group's subscriptions
+	// ListGroupSubscriptions List a placed or watched group's subscriptions
 	//
 	// The declared and offered ones come first. Those that workers have chosen follow, orphans included. If a group
 	// with such workers has over 10,000 subscriptions, `total` may count only a part.
@@ -4160,7 +4160,7 @@ type ClientInterface interface {
 	// Corresponds with GET /v1/groups/{group}/subscriptions (the `ListGroupSubscriptions` operationId).
 	ListGroupSubscriptions(ctx context.Context, group GroupPath, params *ListGroupSubscriptionsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetGroupSubscription Read any subscription, with its runs
+	// GetGroupSubscription Read a placed or watched subscription, with its runs
 	//
 	// If workers choose their own work, a run lasts from the first heartbeat that names the subscription until the
 	// end of the worker's drain, or until the last heartbeat that names it.
@@ -4285,7 +4285,7 @@ type ClientInterface interface {
 	// Corresponds with POST /v1/leader/handoff (the `HandOffLeadership` operationId).
 	HandOffLeadership(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// OpenLifelineWithBody Keep a connection open, so that its close shows a crash
+	// OpenLifelineWithBody Hold a connection open, so that coordsvc detects a crash when it closes
 	//
 	// Send this on a new HTTP/1.1 connection with `Connection: close`, if a held heartbeat's answer has `lifeline`.
 	// Then only read from that connection, without a timeout. Never close it first while the peer runs.
@@ -4298,7 +4298,7 @@ type ClientInterface interface {
 	// Corresponds with POST /v1/lifelines (the `OpenLifeline` operationId).
 	OpenLifelineWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// OpenLifeline Keep a connection open, so that its close shows a crash
+	// OpenLifeline Hold a connection open, so that coordsvc detects a crash when it closes
 	//
 	// Send this on a new HTTP/1.1 connection with `Connection: close`, if a held heartbeat's answer has `lifeline`.
 	// Then only read from that connection, without a timeout. Never close it first while the peer runs.
@@ -4809,7 +4809,7 @@ type ClientInterface interface {
 	// Corresponds with GET /v1/workloads/{group}/former-checkpoints (the `ListFormerCheckpoints` operationId).
 	ListFormerCheckpoints(ctx context.Context, group GroupPath, params *ListFormerCheckpointsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// AcceptCheckpointsWithBody Accept that checkpoints have gone back
+	// AcceptCheckpointsWithBody Keep the restored checkpoints, and end their alarm
 	//
 	// It ends the alarm `subscription.rewound`. No handler restarts, and the former values stay.
 	//
@@ -4818,7 +4818,7 @@ type ClientInterface interface {
 	// Corresponds with POST /v1/workloads/{group}/former-checkpoints/accept (the `AcceptCheckpoints` operationId).
 	AcceptCheckpointsWithBody(ctx context.Context, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// AcceptCheckpoints Accept that checkpoints have gone back
+	// AcceptCheckpoints Keep the restored checkpoints, and end their alarm
 	//
 	// It ends the alarm `subscription.rewound`. No handler restarts, and the former values stay.
 	//
@@ -4845,7 +4845,7 @@ type ClientInterface interface {
 	// Corresponds with POST /v1/workloads/{group}/former-checkpoints/undo (the `UndoCheckpoints` operationId).
 	UndoCheckpoints(ctx context.Context, group GroupPath, body UndoCheckpointsJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// ImportGroupWithBody Store subscriptions of an export, and restart their handlers
+	// ImportGroupWithBody Import an export, and restart its handlers
 	//
 	// It adds members and pauses, and replaces configs, checkpoints and schedules. It removes no member, and ends no pause.
 	// A replaced checkpoint becomes a former value, with the cause `operator`. After an error, a part may be stored: repeat the call.
@@ -4856,7 +4856,7 @@ type ClientInterface interface {
 	// Corresponds with POST /v1/workloads/{group}/import (the `ImportGroup` operationId).
 	ImportGroupWithBody(ctx context.Context, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// ImportGroup Store subscriptions of an export, and restart their handlers
+	// ImportGroup Import an export, and restart its handlers
 	//
 	// It adds members and pauses, and replaces configs, checkpoints and schedules. It removes no member, and ends no pause.
 	// A replaced checkpoint becomes a former value, with the cause `operator`. After an error, a part may be stored: repeat the call.
@@ -4940,7 +4940,7 @@ type ClientInterface interface {
 	// Corresponds with POST /v1/workloads/{group}/resume (the `ResumeSubscriptions` operationId).
 	ResumeSubscriptions(ctx context.Context, group GroupPath, body ResumeSubscriptionsJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// RetrySubscriptionsWithBody Try subscriptions now
+	// RetrySubscriptionsWithBody Retry failed subscriptions now
 	//
 	// Ends the wait after a failure, a rest after crashes, and the wait for an owner's return. The bad runs still count, so
 	// an alarm ends only when a run has lasted. Subscriptions that are paused or do not wait are skipped.
@@ -4950,7 +4950,7 @@ type ClientInterface interface {
 	// Corresponds with POST /v1/workloads/{group}/retry (the `RetrySubscriptions` operationId).
 	RetrySubscriptionsWithBody(ctx context.Context, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// RetrySubscriptions Try subscriptions now
+	// RetrySubscriptions Retry failed subscriptions now
 	//
 	// Ends the wait after a failure, a rest after crashes, and the wait for an owner's return. The bad runs still count, so
 	// an alarm ends only when a run has lasted. Subscriptions that are paused or do not wait are skipped.
@@ -5657,7 +5657,7 @@ func (c *Client) ListGroups(ctx context.Context, params *ListGroupsParams, reqEd
 	return c.Client.Do(req)
 }
 
-// GetGroup Read any group's settings, counts and health
+// GetGroup Read a placed or watched group's settings, counts and health
 //
 // Unlike `GET /v1/workloads/{group}`, this also finds a group whose workers choose their own work. If nothing is
 // declared or offered there, `counts` has the subscriptions that they report or have left.
@@ -5675,7 +5675,7 @@ func (c *Client) GetGroup(ctx context.Context, group GroupPath, reqEditors ...Re
 	return c.Client.Do(req)
 }
 
-// ListGroupSubscriptions List any group's subscriptions
+// ListGroupSubscriptions List a placed or watched group's subscriptions
 //
 // The declared and offered ones come first. Those that workers have chosen follow, orphans included. If a group
 // with such workers has over 10,000 subscriptions, `total` may count only a part.
@@ -5693,7 +5693,7 @@ func (c *Client) ListGroupSubscriptions(ctx context.Context, group GroupPath, pa
 	return c.Client.Do(req)
 }
 
-// GetGroupSubscription Read any subscription, with its runs
+// GetGroupSubscription Read a placed or watched subscription, with its runs
 //
 // If workers choose their own work, a run lasts from the first heartbeat that names the subscription until the
 // end of the worker's drain, or until the last heartbeat that names it.
@@ -5928,7 +5928,7 @@ func (c *Client) HandOffLeadership(ctx context.Context, reqEditors ...RequestEdi
 	return c.Client.Do(req)
 }
 
-// OpenLifelineWithBody Keep a connection open, so that its close shows a crash
+// OpenLifelineWithBody Hold a connection open, so that coordsvc detects a crash when it closes
 //
 // Send this on a new HTTP/1.1 connection with `Connection: close`, if a held heartbeat's answer has `lifeline`.
 // Then only read from that connection, without a timeout. Never close it first while the peer runs.
@@ -5951,7 +5951,7 @@ func (c *Client) OpenLifelineWithBody(ctx context.Context, contentType string, b
 	return c.Client.Do(req)
 }
 
-// OpenLifeline Keep a connection open, so that its close shows a crash
+// OpenLifeline Hold a connection open, so that coordsvc detects a crash when it closes
 //
 // Send this on a new HTTP/1.1 connection with `Connection: close`, if a held heartbeat's answer has `lifeline`.
 // Then only read from that connection, without a timeout. Never close it first while the peer runs.
@@ -7022,7 +7022,7 @@ func (c *Client) ListFormerCheckpoints(ctx context.Context, group GroupPath, par
 	return c.Client.Do(req)
 }
 
-// AcceptCheckpointsWithBody Accept that checkpoints have gone back
+// AcceptCheckpointsWithBody Keep the restored checkpoints, and end their alarm
 //
 // It ends the alarm `subscription.rewound`. No handler restarts, and the former values stay.
 //
@@ -7041,7 +7041,7 @@ func (c *Client) AcceptCheckpointsWithBody(ctx context.Context, group GroupPath,
 	return c.Client.Do(req)
 }
 
-// AcceptCheckpoints Accept that checkpoints have gone back
+// AcceptCheckpoints Keep the restored checkpoints, and end their alarm
 //
 // It ends the alarm `subscription.rewound`. No handler restarts, and the former values stay.
 //
@@ -7098,7 +7098,7 @@ func (c *Client) UndoCheckpoints(ctx context.Context, group GroupPath, body Undo
 	return c.Client.Do(req)
 }
 
-// ImportGroupWithBody Store subscriptions of an export, and restart their handlers
+// ImportGroupWithBody Import an export, and restart its handlers
 //
 // It adds members and pauses, and replaces configs, checkpoints and schedules. It removes no member, and ends no pause.
 // A replaced checkpoint becomes a former value, with the cause `operator`. After an error, a part may be stored: repeat the call.
@@ -7119,7 +7119,7 @@ func (c *Client) ImportGroupWithBody(ctx context.Context, group GroupPath, conte
 	return c.Client.Do(req)
 }
 
-// ImportGroup Store subscriptions of an export, and restart their handlers
+// ImportGroup Import an export, and restart its handlers
 //
 // It adds members and pauses, and replaces configs, checkpoints and schedules. It removes no member, and ends no pause.
 // A replaced checkpoint becomes a former value, with the cause `operator`. After an error, a part may be stored: repeat the call.
@@ -7293,7 +7293,7 @@ func (c *Client) ResumeSubscriptions(ctx context.Context, group GroupPath, body 
 	return c.Client.Do(req)
 }
 
-// RetrySubscriptionsWithBody Try subscriptions now
+// RetrySubscriptionsWithBody Retry failed subscriptions now
 //
 // Ends the wait after a failure, a rest after crashes, and the wait for an owner's return. The bad runs still count, so
 // an alarm ends only when a run has lasted. Subscriptions that are paused or do not wait are skipped.
@@ -7313,7 +7313,7 @@ func (c *Client) RetrySubscriptionsWithBody(ctx context.Context, group GroupPath
 	return c.Client.Do(req)
 }
 
-// RetrySubscriptions Try subscriptions now
+// RetrySubscriptions Retry failed subscriptions now
 //
 // Ends the wait after a failure, a rest after crashes, and the wait for an owner's return. The bad runs still count, so
 // an alarm ends only when a run has lasted. Subscriptions that are paused or do not wait are skipped.
@@ -13377,7 +13377,7 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /v1/groups (the `ListGroups` operationId).
 	ListGroupsWithResponse(ctx context.Context, params *ListGroupsParams, reqEditors ...RequestEditorFn) (*ListGroupsResponse, error)
 
-	// GetGroupWithResponse Read any group's settings, counts and health
+	// GetGroupWithResponse Read a placed or watched group's settings, counts and health
 	//
 	// Unlike `GET /v1/workloads/{group}`, this also finds a group whose workers choose their own work. If nothing is
 	// declared or offered there, `counts` has the subscriptions that they report or have left.
@@ -13387,7 +13387,7 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /v1/groups/{group} (the `GetGroup` operationId).
 	GetGroupWithResponse(ctx context.Context, group GroupPath, reqEditors ...RequestEditorFn) (*GetGroupResponse, error)
 
-	// ListGroupSubscriptionsWithResponse List any group's subscriptions
+	// ListGroupSubscriptionsWithResponse List a placed or watched group's subscriptions
 	//
 	// The declared and offered ones come first. Those that workers have chosen follow, orphans included. If a group
 	// with such workers has over 10,000 subscriptions, `total` may count only a part.
@@ -13397,7 +13397,7 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /v1/groups/{group}/subscriptions (the `ListGroupSubscriptions` operationId).
 	ListGroupSubscriptionsWithResponse(ctx context.Context, group GroupPath, params *ListGroupSubscriptionsParams, reqEditors ...RequestEditorFn) (*ListGroupSubscriptionsResponse, error)
 
-	// GetGroupSubscriptionWithResponse Read any subscription, with its runs
+	// GetGroupSubscriptionWithResponse Read a placed or watched subscription, with its runs
 	//
 	// If workers choose their own work, a run lasts from the first heartbeat that names the subscription until the
 	// end of the worker's drain, or until the last heartbeat that names it.
@@ -13528,7 +13528,7 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /v1/leader/handoff (the `HandOffLeadership` operationId).
 	HandOffLeadershipWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*HandOffLeadershipResponse, error)
 
-	// OpenLifelineWithBodyWithResponse Keep a connection open, so that its close shows a crash
+	// OpenLifelineWithBodyWithResponse Hold a connection open, so that coordsvc detects a crash when it closes
 	//
 	// Send this on a new HTTP/1.1 connection with `Connection: close`, if a held heartbeat's answer has `lifeline`.
 	// Then only read from that connection, without a timeout. Never close it first while the peer runs.
@@ -13541,7 +13541,7 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /v1/lifelines (the `OpenLifeline` operationId).
 	OpenLifelineWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*OpenLifelineResponse, error)
 
-	// OpenLifelineWithResponse Keep a connection open, so that its close shows a crash
+	// OpenLifelineWithResponse Hold a connection open, so that coordsvc detects a crash when it closes
 	//
 	// Send this on a new HTTP/1.1 connection with `Connection: close`, if a held heartbeat's answer has `lifeline`.
 	// Then only read from that connection, without a timeout. Never close it first while the peer runs.
@@ -14114,7 +14114,7 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /v1/workloads/{group}/former-checkpoints (the `ListFormerCheckpoints` operationId).
 	ListFormerCheckpointsWithResponse(ctx context.Context, group GroupPath, params *ListFormerCheckpointsParams, reqEditors ...RequestEditorFn) (*ListFormerCheckpointsResponse, error)
 
-	// AcceptCheckpointsWithBodyWithResponse Accept that checkpoints have gone back
+	// AcceptCheckpointsWithBodyWithResponse Keep the restored checkpoints, and end their alarm
 	//
 	// It ends the alarm `subscription.rewound`. No handler restarts, and the former values stay.
 	//
@@ -14123,7 +14123,7 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /v1/workloads/{group}/former-checkpoints/accept (the `AcceptCheckpoints` operationId).
 	AcceptCheckpointsWithBodyWithResponse(ctx context.Context, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*AcceptCheckpointsResponse, error)
 
-	// AcceptCheckpointsWithResponse Accept that checkpoints have gone back
+	// AcceptCheckpointsWithResponse Keep the restored checkpoints, and end their alarm
 	//
 	// It ends the alarm `subscription.rewound`. No handler restarts, and the former values stay.
 	//
@@ -14150,7 +14150,7 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /v1/workloads/{group}/former-checkpoints/undo (the `UndoCheckpoints` operationId).
 	UndoCheckpointsWithResponse(ctx context.Context, group GroupPath, body UndoCheckpointsJSONRequestBody, reqEditors ...RequestEditorFn) (*UndoCheckpointsResponse, error)
 
-	// ImportGroupWithBodyWithResponse Store subscriptions of an export, and restart their handlers
+	// ImportGroupWithBodyWithResponse Import an export, and restart its handlers
 	//
 	// It adds members and pauses, and replaces configs, checkpoints and schedules. It removes no member, and ends no pause.
 	// A replaced checkpoint becomes a former value, with the cause `operator`. After an error, a part may be stored: repeat the call.
@@ -14161,7 +14161,7 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /v1/workloads/{group}/import (the `ImportGroup` operationId).
 	ImportGroupWithBodyWithResponse(ctx context.Context, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*ImportGroupResponse, error)
 
-	// ImportGroupWithResponse Store subscriptions of an export, and restart their handlers
+	// ImportGroupWithResponse Import an export, and restart its handlers
 	//
 	// It adds members and pauses, and replaces configs, checkpoints and schedules. It removes no member, and ends no pause.
 	// A replaced checkpoint becomes a former value, with the cause `operator`. After an error, a part may be stored: repeat the call.
@@ -14249,7 +14249,7 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /v1/workloads/{group}/resume (the `ResumeSubscriptions` operationId).
 	ResumeSubscriptionsWithResponse(ctx context.Context, group GroupPath, body ResumeSubscriptionsJSONRequestBody, reqEditors ...RequestEditorFn) (*ResumeSubscriptionsResponse, error)
 
-	// RetrySubscriptionsWithBodyWithResponse Try subscriptions now
+	// RetrySubscriptionsWithBodyWithResponse Retry failed subscriptions now
 	//
 	// Ends the wait after a failure, a rest after crashes, and the wait for an owner's return. The bad runs still count, so
 	// an alarm ends only when a run has lasted. Subscriptions that are paused or do not wait are skipped.
@@ -14259,7 +14259,7 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /v1/workloads/{group}/retry (the `RetrySubscriptions` operationId).
 	RetrySubscriptionsWithBodyWithResponse(ctx context.Context, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*RetrySubscriptionsResponse, error)
 
-	// RetrySubscriptionsWithResponse Try subscriptions now
+	// RetrySubscriptionsWithResponse Retry failed subscriptions now
 	//
 	// Ends the wait after a failure, a rest after crashes, and the wait for an owner's return. The bad runs still count, so
 	// an alarm ends only when a run has lasted. Subscriptions that are paused or do not wait are skipped.
@@ -26332,7 +26332,7 @@ func (c *ClientWithResponses) ListGroupsWithResponse(ctx context.Context, params
 	return ParseListGroupsResponse(rsp)
 }
 
-// GetGroupWithResponse Read any group's settings, counts and health
+// GetGroupWithResponse Read a placed or watched group's settings, counts and health
 //
 // Unlike `GET /v1/workloads/{group}`, this also finds a group whose workers choose their own work. If nothing is
 // declared or offered there, `counts` has the subscriptions that they report or have left.
@@ -26348,7 +26348,7 @@ func (c *ClientWithResponses) GetGroupWithResponse(ctx context.Context, group Gr
 	return ParseGetGroupResponse(rsp)
 }
 
-// ListGroupSubscriptionsWithResponse List any group's subscriptions
+// ListGroupSubscriptionsWithResponse List a placed or watched group's subscriptions
 //
 // The declared and offered ones come first. Those that workers have chosen follow, orphans included. If a group
 // with such workers has over 10,000 subscriptions, `total` may count only a part.
@@ -26364,7 +26364,7 @@ func (c *ClientWithResponses) ListGroupSubscriptionsWithResponse(ctx context.Con
 	return ParseListGroupSubscriptionsResponse(rsp)
 }
 
-// GetGroupSubscriptionWithResponse Read any subscription, with its runs
+// GetGroupSubscriptionWithResponse Read a placed or watched subscription, with its runs
 //
 // If workers choose their own work, a run lasts from the first heartbeat that names the subscription until the
 // end of the worker's drain, or until the last heartbeat that names it.
@@ -26561,7 +26561,7 @@ func (c *ClientWithResponses) HandOffLeadershipWithResponse(ctx context.Context,
 	return ParseHandOffLeadershipResponse(rsp)
 }
 
-// OpenLifelineWithBodyWithResponse Keep a connection open, so that its close shows a crash
+// OpenLifelineWithBodyWithResponse Hold a connection open, so that coordsvc detects a crash when it closes
 //
 // Send this on a new HTTP/1.1 connection with `Connection: close`, if a held heartbeat's answer has `lifeline`.
 // Then only read from that connection, without a timeout. Never close it first while the peer runs.
@@ -26580,7 +26580,7 @@ func (c *ClientWithResponses) OpenLifelineWithBodyWithResponse(ctx context.Conte
 	return ParseOpenLifelineResponse(rsp)
 }
 
-// OpenLifelineWithResponse Keep a connection open, so that its close shows a crash
+// OpenLifelineWithResponse Hold a connection open, so that coordsvc detects a crash when it closes
 //
 // Send this on a new HTTP/1.1 connection with `Connection: close`, if a held heartbeat's answer has `lifeline`.
 // Then only read from that connection, without a timeout. Never close it first while the peer runs.
@@ -27489,7 +27489,7 @@ func (c *ClientWithResponses) ListFormerCheckpointsWithResponse(ctx context.Cont
 	return ParseListFormerCheckpointsResponse(rsp)
 }
 
-// AcceptCheckpointsWithBodyWithResponse Accept that checkpoints have gone back
+// AcceptCheckpointsWithBodyWithResponse Keep the restored checkpoints, and end their alarm
 //
 // It ends the alarm `subscription.rewound`. No handler restarts, and the former values stay.
 //
@@ -27504,7 +27504,7 @@ func (c *ClientWithResponses) AcceptCheckpointsWithBodyWithResponse(ctx context.
 	return ParseAcceptCheckpointsResponse(rsp)
 }
 
-// AcceptCheckpointsWithResponse Accept that checkpoints have gone back
+// AcceptCheckpointsWithResponse Keep the restored checkpoints, and end their alarm
 //
 // It ends the alarm `subscription.rewound`. No handler restarts, and the former values stay.
 //
@@ -27549,7 +27549,7 @@ func (c *ClientWithResponses) UndoCheckpointsWithResponse(ctx context.Context, g
 	return ParseUndoCheckpointsResponse(rsp)
 }
 
-// ImportGroupWithBodyWithResponse Store subscriptions of an export, and restart their handlers
+// ImportGroupWithBodyWithResponse Import an export, and restart its handlers
 //
 // It adds members and pauses, and replaces configs, checkpoints and schedules. It removes no member, and ends no pause.
 // A replaced checkpoint becomes a former value, with the cause `operator`. After an error, a part may be stored: repeat the call.
@@ -27566,7 +27566,7 @@ func (c *ClientWithResponses) ImportGroupWithBodyWithResponse(ctx context.Contex
 	return ParseImportGroupResponse(rsp)
 }
 
-// ImportGroupWithResponse Store subscriptions of an export, and restart their handlers
+// ImportGroupWithResponse Import an export, and restart its handlers
 //
 // It adds members and pauses, and replaces configs, checkpoints and schedules. It removes no member, and ends no pause.
 // A replaced checkpoint becomes a former value, with the cause `operator`. After an error, a part may be stored: repeat the call.
@@ -27708,7 +27708,7 @@ func (c *ClientWithResponses) ResumeSubscriptionsWithResponse(ctx context.Contex
 	return ParseResumeSubscriptionsResponse(rsp)
 }
 
-// RetrySubscriptionsWithBodyWithResponse Try subscriptions now
+// RetrySubscriptionsWithBodyWithResponse Retry failed subscriptions now
 //
 // Ends the wait after a failure, a rest after crashes, and the wait for an owner's return. The bad runs still count, so
 // an alarm ends only when a run has lasted. Subscriptions that are paused or do not wait are skipped.
@@ -27724,7 +27724,7 @@ func (c *ClientWithResponses) RetrySubscriptionsWithBodyWithResponse(ctx context
 	return ParseRetrySubscriptionsResponse(rsp)
 }
 
-// RetrySubscriptionsWithResponse Try subscriptions now
+// RetrySubscriptionsWithResponse Retry failed subscriptions now
 //
 // Ends the wait after a failure, a rest after crashes, and the wait for an owner's return. The bad runs still count, so
 // an alarm ends only when a run has lasted. Subscriptions that are paused or do not wait are skipped.

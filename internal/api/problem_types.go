@@ -102,12 +102,12 @@ func ProblemTypes() []ProblemType { //nolint:funlen // a table
 		},
 		{
 			"held", http.StatusConflict, "Claims must wait",
-			"The subscription is paused or resting, or its old owner may only have a network problem.",
+			"The subscription is paused or resting, or coordsvc is waiting in case its silent owner comes back.",
 			"Yes, after `Retry-After`. A pause lasts until it expires or is resumed.",
 		},
 		{
 			"ended", http.StatusConflict, "The record has already ended",
-			"The claim, orphan or assignment has ended in another way.",
+			"The claim, orphan or assignment has already ended with a different outcome.",
 			"No.",
 		},
 		{

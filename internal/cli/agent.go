@@ -90,14 +90,14 @@ The agent exits with the program's exit code.`,
 		"like --staged, but let the program load while the old owner still serves")
 	flags.BoolVar(&o.Worker.Staged, "staged", false,
 		"with --each, count a program as starting until it posts to /ready or /progress")
-	parse.DurationVar(flags, &o.ReadyAfter, "ready-after", 0, "with --each, count a program as starting for at most this time")
+	parse.DurationVar(flags, &o.ReadyAfter, "ready-after", 0, "with --each or --all, treat a program as ready after this time")
 	flags.BoolVar(&o.ReportStderr, "report-stderr", false,
 		"with --each, report the last lines of standard error with a failure; every viewer can read them")
 	flags.StringVar(&o.ProbeListen, "probe-listen", "",
 		"serve a readiness probe at /readyz on this address, such as :8081")
 	flags.StringVar(&o.Elect, "elect", "", "run the program only while this agent leads the election of that name")
 	parse.DurationVar(flags, &o.Lease, "lease", o.Lease, "with --elect, the duration of the lease")
-	flags.BoolVar(&o.Once, "once", false, "with --elect, exit with 0 at once if another agent leads; for cron")
+	flags.BoolVar(&o.Once, "once", false, "with --elect, run once, or exit with 0 if another agent leads; for cron")
 	flags.StringVar(&o.Worker.Incarnation, "incarnation", "",
 		"a value that is new at each start (default made up)")
 	parse.ListVar(flags, &o.Worker.Subscriptions, "subscriptions", "the program's subscriptions, comma-separated")
@@ -122,7 +122,7 @@ The agent exits with the program's exit code.`,
 	parse.DurationVar(flags, &o.StateInterval, "state-interval", o.StateInterval,
 		"how often to read the program's state")
 	parse.DurationVar(flags, &o.SignalDelay, "signal-delay", o.SignalDelay,
-		"how long a signal may wait for the shutdown to be announced")
+		"the longest delay of a signal while the shutdown is announced")
 	flags.StringVar(&f.clouds, "watch-preemption", "",
 		"drain on a preemption notice from these comma-separated clouds: aws, gcp, azure ["+envWatchPreemption+"]")
 	flags.BoolVar(&o.Preemption.Rebalance, "drain-on-rebalance", false,

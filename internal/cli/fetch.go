@@ -107,7 +107,7 @@ func deleteCommand(s *streams, use, short, collection string) *cobra.Command {
 			return err
 		},
 	}
-	cmd.Flags().Var(&group, "group", "fail if the silence or webhook also covers other groups")
+	cmd.Flags().Var(&group, "group", "refuse if it affects any other group")
 	client.register(cmd)
 	return cmd
 }

@@ -188,7 +188,7 @@ func (t *memberFile) addCSV(text, firstLine string) error {
 }
 
 var errNoHeading = errors.New(
-	"CSV needs a heading with a column name or subscription; without columns, put one name on each line")
+	`CSV needs a header row with a column "name" or "subscription"; without columns, put one name on each line`)
 
 func (t *memberFile) addRow(place string, heading, row []string) error {
 	if len(row) != len(heading) {

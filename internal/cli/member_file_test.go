@@ -47,7 +47,7 @@ func TestParseMembers_GivesTheSameHoweverTheFileWasSaved(t *testing.T) {
 func TestParseMembers_NamesTheMistake(t *testing.T) {
 	t.Parallel()
 	for saved, want := range map[string]string{
-		"a,gold\nb,free":               "CSV needs a heading",
+		"a,gold\nb,free":               "CSV needs a header row",
 		"name,plan\na":                 `the row ["a"] has 1 columns`,
 		"name,plan\na,1\na,2":          `"a" appears twice`,
 		"name\n\"a":                    "not CSV",

@@ -21,8 +21,8 @@ func statusCommand(s *streams) *cobra.Command {
 	check := false
 	cmd := &cobra.Command{
 		Use: "status", Short: "Show the health of the service and of each group",
-		Long: `Show the health of the service and of each group. A group is fine, changing, degraded if it has an
-open alarm, or down if none of its subscriptions is running either.`,
+		Long: `Show the health of the service and of each group. A group is fine, changing, degraded (it has an
+open alarm) or down (it is degraded, and nothing runs).`,
 		Example: "  coordsvc status orders --check",
 	}
 	cmd.Flags().BoolVar(&check, "check", false,

@@ -22,8 +22,8 @@ func storeCheckCommand(s *streams) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "check --for COMMIT", Short: "List what an older release would refuse or lose", Args: cobra.NoArgs,
 		Long: `Before a rollback, list what an older release would refuse or lose, and exit with 1 if you have to
-remove something first. This needs an admin's token, or for a stopped service the same store
-settings as serve.`,
+remove something first. Pass an admin's token. If the service is stopped, pass serve's store
+settings instead.`,
 		Example: `  coordsvc store check --for "$RELEASE"
   coordsvc store check --for "$RELEASE" --data-dir ./coordsvc-data`,
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -24,8 +24,9 @@ func workerCheckCommand(s *streams, build app.Build) *cobra.Command {
 		Long: `Test a worker against outages, bad proxies, drains, takeovers and elections, and exit with 1 if it
 breaks a rule of docs/integrate/protocol.md.
 
-Each story starts a service and a copy of your program, which finds the URL in COORDSVC_SERVER, or
-in place of {server} in its arguments. The program really runs, so give it a test database.`,
+Each test, or story, starts a service and a copy of your program. The service's URL is in
+COORDSVC_SERVER, and replaces {server} in the arguments. The program really runs, so give it a test
+database.`,
 		Example: `  coordsvc worker-check -- python3 worker.py
   coordsvc worker-check --strict --story 'short cut' -- ./worker --coordsvc {server}`,
 		Args: cobra.ArbitraryArgs,
@@ -37,7 +38,7 @@ in place of {server} in its arguments. The program really runs, so give it a tes
 	flags := cmd.Flags()
 	flags.BoolVar(&o.Strict, "strict", false, "fail for every broken rule, and not only for the six basic ones")
 	parse.ListVar(flags, &o.Stories, "story", "run only these comma-separated stories; the story named start always runs first")
-	flags.StringVar(&o.MemberConfig, "member-config", "{}", "the JSON config of the members that an open range gets")
+	flags.StringVar(&o.MemberConfig, "member-config", "{}", "the JSON config of the test members for a range such as 'tenant-{..}'")
 	flags.IntVar(&o.Parallel, "parallel", 0, "the most copies of the program that run at once; 0: no limit")
 	parse.DurationVar(flags, &o.Slack, "slack", 0, "add this to every deadline")
 	flags.Lookup("slack").Hidden = true // for our own tests on a busy machine; a worker must meet the real deadlines

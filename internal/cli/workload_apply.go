@@ -20,7 +20,7 @@ func workloadApplyCommand(s *streams) *cobra.Command {
 	dryRun := false
 	cmd := &cobra.Command{
 		Use: "apply -f FILE", Short: "Declare the workloads of YAML or JSON files",
-		Long: `Declare the workloads in YAML or JSON files, separated by a line with ---. If any workload is
+		Long: `Declare workloads from YAML or JSON files. Within a file, separate them with ---. If any workload is
 invalid, none is declared. This example shows the defaults:
 
   group: orders

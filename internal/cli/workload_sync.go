@@ -26,7 +26,7 @@ func workloadSyncCommand(s *streams) *cobra.Command {
 members outside that range are left alone. The file has one of these formats:
 
   lines   one name on each; # begins a comment
-  CSV     a heading with a column name or subscription; the other columns become the config, as strings
+  CSV     a header row with a column "name" or "subscription"; the others become the config, as strings
   JSON    {"NAME": CONFIG}, ["NAME"], or [{"subscription": "NAME", "config": CONFIG}]
 
 If a row is invalid, the other rows still take effect, and the exit code is 3.`,

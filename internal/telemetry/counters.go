@@ -47,7 +47,7 @@ func (m *Metrics) instrumentCounters(meter metric.Meter, o *Options) (faults err
 	}
 	m.shutdowns = counter("coordsvc_shutdowns_total", "Shutdown notifications received, by outcome.", "outcome")
 	m.pauses = counter("coordsvc_own_pauses_total",
-		"Pauses of the coordsvc process.", "")
+		"Times that the coordsvc process was frozen, as by a VM pause.", "")
 	m.claims = counter("coordsvc_claims_total", "Claims granted.", "")
 	m.acquires = counter("coordsvc_election_acquires_total", "Requests to acquire an election, by result.", "result",
 		"won", "renewed", "lost", "refused")
@@ -72,7 +72,7 @@ func (m *Metrics) instrumentCounters(meter metric.Meter, o *Options) (faults err
 
 func (m *Metrics) instrumentHeartbeats() error {
 	all := prometheus.NewCounterVec(prometheus.CounterOpts{
-		Name: "coordsvc_heartbeats_total", Help: "Heartbeats received, by outcome and entrance.",
+		Name: "coordsvc_heartbeats_total", Help: "Heartbeats received. The label entrance is http or bus.",
 	}, []string{"outcome", "entrance"})
 	for _, outcome := range []string{"accepted", "ignored_older", "ignored_stale", "rejoined", "rejected"} {
 		all.WithLabelValues(outcome, string(model.EntranceHTTP))

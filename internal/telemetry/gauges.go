@@ -138,13 +138,13 @@ func readings() []reading {
 	}
 	return []reading{
 		{"coordsvc_group_health", "1 for a group's current health, and 0 for the other values.", showHealth},
-		{"coordsvc_group_usage", "Use of a shared resource by its ten largest groups. Memory is an estimate in bytes.", showShares},
+		{"coordsvc_group_usage", "Usage of each shared resource, for the ten groups that use the most. Memory is an estimate in bytes.", showShares},
 		{
 			"coordsvc_rollouts_failing", "Rollouts whose version is failing, by group.",
 			byGroup(withAlarm(model.EventRolloutFailing)),
 		},
 		{
-			"coordsvc_checkpoints_rewound", "Checkpoints that a restore has set back, until you undo or accept that, by group.",
+			"coordsvc_checkpoints_rewound", "Checkpoints that a restore has rewound, and that you have not yet undone or accepted.",
 			byGroup(withAlarm(model.EventSubscriptionRewound)),
 		},
 		{
@@ -261,7 +261,7 @@ func readings() []reading {
 		},
 		{
 			"coordsvc_crash_detection_suspended",
-			"1 while the bus is unavailable, so its peers cannot turn stale.",
+			"1 while the bus is down. Workers on the bus are not marked stale meanwhile.",
 			one(func(s *State) int { return truth(s.CrashDetectionSuspended) }),
 		},
 		{

@@ -3887,13 +3887,13 @@ type ServerInterface interface {
 	// ListGroups List groups with their counts
 	// (GET /v1/groups)
 	ListGroups(ctx echo.Context, params ListGroupsParams) error
-	// GetGroup Read any group's settings, counts and health
+	// GetGroup Read a placed or watched group's settings, counts and health
 	// (GET /v1/groups/{group})
 	GetGroup(ctx echo.Context, group GroupPath) error
-	// ListGroupSubscriptions List any group's subscriptions
+	// ListGroupSubscriptions List a placed or watched group's subscriptions
 	// (GET /v1/groups/{group}/subscriptions)
 	ListGroupSubscriptions(ctx echo.Context, group GroupPath, params ListGroupSubscriptionsParams) error
-	// GetGroupSubscription Read any subscription, with its runs
+	// GetGroupSubscription Read a placed or watched subscription, with its runs
 	// (GET /v1/groups/{group}/subscriptions/{name})
 	GetGroupSubscription(ctx echo.Context, group GroupPath, name SubscriptionPath) error
 	// PostHeartbeat Report that a peer is alive
@@ -3914,7 +3914,7 @@ type ServerInterface interface {
 	// HandOffLeadership Hand leadership over
 	// (POST /v1/leader/handoff)
 	HandOffLeadership(ctx echo.Context) error
-	// OpenLifeline Keep a connection open, so that its close shows a crash
+	// OpenLifeline Hold a connection open, so that coordsvc detects a crash when it closes
 	// (POST /v1/lifelines)
 	OpenLifeline(ctx echo.Context) error
 	// GetOrphanedSubscriptions List orphans in eventsource-py's format
@@ -4046,13 +4046,13 @@ type ServerInterface interface {
 	// ListFormerCheckpoints List the former values of a group's checkpoints
 	// (GET /v1/workloads/{group}/former-checkpoints)
 	ListFormerCheckpoints(ctx echo.Context, group GroupPath, params ListFormerCheckpointsParams) error
-	// AcceptCheckpoints Accept that checkpoints have gone back
+	// AcceptCheckpoints Keep the restored checkpoints, and end their alarm
 	// (POST /v1/workloads/{group}/former-checkpoints/accept)
 	AcceptCheckpoints(ctx echo.Context, group GroupPath) error
 	// UndoCheckpoints Bring former values back, and restart their handlers
 	// (POST /v1/workloads/{group}/former-checkpoints/undo)
 	UndoCheckpoints(ctx echo.Context, group GroupPath) error
-	// ImportGroup Store subscriptions of an export, and restart their handlers
+	// ImportGroup Import an export, and restart its handlers
 	// (POST /v1/workloads/{group}/import)
 	ImportGroup(ctx echo.Context, group GroupPath) error
 	// ListMembers List a group's members, with their configs
@@ -4070,7 +4070,7 @@ type ServerInterface interface {
 	// ResumeSubscriptions Resume a range or a whole group
 	// (POST /v1/workloads/{group}/resume)
 	ResumeSubscriptions(ctx echo.Context, group GroupPath) error
-	// RetrySubscriptions Try subscriptions now
+	// RetrySubscriptions Retry failed subscriptions now
 	// (POST /v1/workloads/{group}/retry)
 	RetrySubscriptions(ctx echo.Context, group GroupPath) error
 	// GetRollout Judge a rollout
@@ -9154,13 +9154,13 @@ type StrictServerInterface interface {
 	// ListGroups List groups with their counts
 	// (GET /v1/groups)
 	ListGroups(ctx context.Context, request ListGroupsRequestObject) (ListGroupsResponseObject, error)
-	// GetGroup Read any group's settings, counts and health
+	// GetGroup Read a placed or watched group's settings, counts and health
 	// (GET /v1/groups/{group})
 	GetGroup(ctx context.Context, request GetGroupRequestObject) (GetGroupResponseObject, error)
-	// ListGroupSubscriptions List any group's subscriptions
+	// ListGroupSubscriptions List a placed or watched group's subscriptions
 	// (GET /v1/groups/{group}/subscriptions)
 	ListGroupSubscriptions(ctx context.Context, request ListGroupSubscriptionsRequestObject) (ListGroupSubscriptionsResponseObject, error)
-	// GetGroupSubscription Read any subscription, with its runs
+	// GetGroupSubscription Read a placed or watched subscription, with its runs
 	// (GET /v1/groups/{group}/subscriptions/{name})
 	GetGroupSubscription(ctx context.Context, request GetGroupSubscriptionRequestObject) (GetGroupSubscriptionResponseObject, error)
 	// PostHeartbeat Report that a peer is alive
@@ -9181,7 +9181,7 @@ type StrictServerInterface interface {
 	// HandOffLeadership Hand leadership over
 	// (POST /v1/leader/handoff)
 	HandOffLeadership(ctx context.Context, request HandOffLeadershipRequestObject) (HandOffLeadershipResponseObject, error)
-	// OpenLifeline Keep a connection open, so that its close shows a crash
+	// OpenLifeline Hold a connection open, so that coordsvc detects a crash when it closes
 	// (POST /v1/lifelines)
 	OpenLifeline(ctx context.Context, request OpenLifelineRequestObject) (OpenLifelineResponseObject, error)
 	// GetOrphanedSubscriptions List orphans in eventsource-py's format
@@ -9313,13 +9313,13 @@ type StrictServerInterface interface {
 	// ListFormerCheckpoints List the former values of a group's checkpoints
 	// (GET /v1/workloads/{group}/former-checkpoints)
 	ListFormerCheckpoints(ctx context.Context, request ListFormerCheckpointsRequestObject) (ListFormerCheckpointsResponseObject, error)
-	// AcceptCheckpoints Accept that checkpoints have gone back
+	// AcceptCheckpoints Keep the restored checkpoints, and end their alarm
 	// (POST /v1/workloads/{group}/former-checkpoints/accept)
 	AcceptCheckpoints(ctx context.Context, request AcceptCheckpointsRequestObject) (AcceptCheckpointsResponseObject, error)
 	// UndoCheckpoints Bring former values back, and restart their handlers
 	// (POST /v1/workloads/{group}/former-checkpoints/undo)
 	UndoCheckpoints(ctx context.Context, request UndoCheckpointsRequestObject) (UndoCheckpointsResponseObject, error)
-	// ImportGroup Store subscriptions of an export, and restart their handlers
+	// ImportGroup Import an export, and restart its handlers
 	// (POST /v1/workloads/{group}/import)
 	ImportGroup(ctx context.Context, request ImportGroupRequestObject) (ImportGroupResponseObject, error)
 	// ListMembers List a group's members, with their configs
@@ -9337,7 +9337,7 @@ type StrictServerInterface interface {
 	// ResumeSubscriptions Resume a range or a whole group
 	// (POST /v1/workloads/{group}/resume)
 	ResumeSubscriptions(ctx context.Context, request ResumeSubscriptionsRequestObject) (ResumeSubscriptionsResponseObject, error)
-	// RetrySubscriptions Try subscriptions now
+	// RetrySubscriptions Retry failed subscriptions now
 	// (POST /v1/workloads/{group}/retry)
 	RetrySubscriptions(ctx context.Context, request RetrySubscriptionsRequestObject) (RetrySubscriptionsResponseObject, error)
 	// GetRollout Judge a rollout

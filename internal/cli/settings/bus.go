@@ -32,7 +32,7 @@ func busSettings() []*setting {
 		text("bus-prefix", "<name>", "RabbitMQ's exchange, or the prefix of the three topics on Redis and Kafka.",
 			func(o *app.Options) *string { return &o.Bus.Prefix }),
 		typed("bus-bind", "<bindings>",
-			"Exchanges, streams or topics of eventsource-py, as comma-separated SOURCE=GROUP.",
+			"eventsource-py exchanges, streams or topics to read, as comma-separated SOURCE=GROUP.",
 			func(o *app.Options) *[]bus.Binding { return &o.Bus.Bindings },
 			parseBindings(true), commaSeparated(bus.Binding.String)),
 		toggle("bus-publish-heartbeats", "Also publishes heartbeats that arrive over HTTP.",
@@ -43,7 +43,7 @@ func busSettings() []*setting {
 			func(o *app.Options) *string { return &o.Bus.TLS.CertFile }),
 		text("bus-key-file", "<file>", "PEM key of that certificate.",
 			func(o *app.Options) *string { return &o.Bus.TLS.KeyFile }),
-		toggle("amqp-require-user-id", "RabbitMQ: a message's user-id must name a token that covers its instance.",
+		toggle("amqp-require-user-id", "RabbitMQ: accept a message only if its user-id names a token for that worker.",
 			func(o *app.Options) *bool { return &o.AMQPRequireUserID }),
 	}
 }
@@ -52,7 +52,7 @@ func amqpSettings() []*setting {
 	return []*setting{
 		serverURL("amqp-url", "As --bus-url.", func(o *app.Options) *string { return &o.AMQP.URL }),
 		text("amqp-exchange", "<name>", "As --bus-prefix.", func(o *app.Options) *string { return &o.AMQP.Prefix }),
-		typed("amqp-bind", "<bindings>", "As --bus-bind, but the service only listens.",
+		typed("amqp-bind", "<bindings>", "As --bus-bind, but coordsvc publishes nothing there.",
 			func(o *app.Options) *[]bus.Binding { return &o.AMQP.Bindings },
 			parseBindings(false), commaSeparated(bus.Binding.String)),
 		toggle("amqp-publish-heartbeats", "As --bus-publish-heartbeats.",

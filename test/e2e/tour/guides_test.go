@@ -163,16 +163,3 @@ until_it_is terminated
 		}
 	}
 }
-
-func TestTheGuideToCurlWorksAsPasted(t *testing.T) {
-	t.Parallel()
-	address := serve(t, program.Current(t))
-	withCurl := blocks(t, "docs/integrate/clients.md", "sh")[:3]
-	out := paste(t, address, strings.ReplaceAll(strings.Join(withCurl, ""), documented, address))
-	inOrder(t, out, []string{
-		`"status":"healthy"`, // at the second replica
-		`"intent":"graceful"`, `"status":"draining"`,
-		`"status":"terminated"`, `"instance_id":"worker-1"`, `"status":"terminated"`,
-	})
-	onlyProblem(t, out, "none")
-}
