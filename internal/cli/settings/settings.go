@@ -90,7 +90,7 @@ func settings() []*setting {
 			"This replica's link on the dashboard. Default: --listen.",
 			func(o *app.Options) *string { return &o.AdvertiseURL }),
 		text("dashboard-url", "<url>",
-			"Dashboard URL for links in alarms and for single sign-on. Default: --advertise-url.",
+			"URL for alarms' links and single sign-on. Default: --advertise-url, or for a login the request's host.",
 			func(o *app.Options) *string { return &o.DashboardURL }),
 		text("replica-url", "<url>",
 			"This replica's URL for other replicas. Default: --listen.",
