@@ -15,7 +15,8 @@ import (
 type watchedTruth struct {
 	// heardUntil is when a pod that the service can hear last ran the subscription. heardSince is since when one has.
 	heardSince, heardUntil map[string]time.Time
-	crashedAt              map[string]time.Time
+	// crashedAt has each subscription's last crash, until a later pod has lasted long enough to end a crash loop.
+	crashedAt map[string]time.Time
 	// pages has the group's reason for each time that it began to need a person.
 	pages       []string
 	needsPerson bool
@@ -81,6 +82,9 @@ func (f *watchedFleet) compare() {
 	for _, p := range f.pods {
 		for _, name := range p.names {
 			running[name] = running[name] || !p.cut && !p.draining
+			if f.hasLasted(p) && !p.startedAt.Before(f.truth.crashedAt[name]) {
+				delete(f.truth.crashedAt, name)
+			}
 		}
 	}
 	for name, runs := range running {
@@ -109,10 +113,16 @@ func (f *watchedFleet) compare() {
 	f.compareEvents(v)
 }
 
+// hasLasted reports whether a pod has run for a minute, and the service has had time to notice. The heartbeat that
+// proves it can take one interval to arrive, and the service checks once in each interval.
+func (f *watchedFleet) hasLasted(p *pod) bool {
+	return time.Since(p.startedAt) > time.Minute+2*f.interval+time.Second
+}
+
 func (f *watchedFleet) compareRow(v *state.State, name string) {
 	row := v.Row(watchedGroup, name)
 	since, heard := f.truth.heardSince[name]
-	steady := time.Since(f.truth.crashedAt[name]) > 2*time.Minute
+	steady := f.truth.crashedAt[name].IsZero()
 	switch silence := time.Since(f.truth.heardUntil[name]); {
 	case heard && steady && time.Since(since) > f.interval && row != state.RowRunning:
 		f.failf("%s has run for %v, but its row is %v", name, time.Since(since), row)
