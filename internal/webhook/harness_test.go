@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"math/rand/v2"
 	"net/http"
 	"net/http/httptest"
 	"net/netip"
@@ -70,6 +71,17 @@ func (b *lockedBuffer) String() string {
 	return b.b.String()
 }
 
+// repeatableJitter gives every run of a test the same retry times, so that a failure can be repeated.
+func repeatableJitter() func() float64 {
+	var mu sync.Mutex
+	source := rand.New(rand.NewPCG(1, 1))
+	return func() float64 {
+		mu.Lock()
+		defer mu.Unlock()
+		return source.Float64()
+	}
+}
+
 // newRig starts a leading replica with short waits.
 func newRig(t *testing.T, adapt func(*Options)) *rig {
 	t.Helper()
@@ -78,6 +90,7 @@ func newRig(t *testing.T, adapt func(*Options)) *rig {
 		RetrySchedule: []time.Duration{20 * time.Millisecond, 20 * time.Millisecond, 20 * time.Millisecond},
 		Timeout:       testTimeout,
 		DashboardURL:  "https://c.example/",
+		Random:        repeatableJitter(),
 		StopGrace:     50 * time.Millisecond,
 		Logger:        slog.New(slog.NewTextHandler(r.logs, &slog.HandlerOptions{Level: slog.LevelDebug})),
 	}

@@ -155,22 +155,32 @@ func TestGoodAt_AReceiverThatRejectsItsProbesStillGetsTheRest(t *testing.T) {
 
 func TestObstacle_AnEndThatOnlyMetAnOutageIsNotOvertaken(t *testing.T) {
 	t.Parallel()
-	withProgram(t, nil, func(t *testing.T, p *program) {
-		p.answers(http.StatusInternalServerError)
-		about := func(kind model.EventType, subscription string) {
-			p.emit(model.Event{Type: kind, Data: model.EventData{Group: "g", Subscription: subscription}})
-		}
-		about(model.EventSubscriptionUnserved, "s")
-		about(model.EventSubscriptionServed, "s")
-		p.after(10 * time.Minute)
-		rejected := false
-		p.answersBy(func(string) int {
-			defer func() { rejected = true }()
-			return map[bool]int{true: http.StatusOK, false: http.StatusBadRequest}[rejected]
+	// The last probe decides what is sent first: the old beginning again, or its end if that probe is still fresh.
+	for _, sinceProbe := range []time.Duration{10 * freshFor, freshFor / 2} {
+		withProgram(t, nil, func(t *testing.T, p *program) {
+			p.answers(http.StatusInternalServerError)
+			about := func(kind model.EventType) {
+				p.emit(model.Event{Type: kind, Data: model.EventData{Group: "g", Subscription: "s"}})
+			}
+			about(model.EventSubscriptionUnserved)
+			about(model.EventSubscriptionServed)
+			p.after(10 * time.Minute)
+			calls := p.callTimes()
+			nextProbe := calls[len(calls)-1].Add(probeEvery)
+			p.after(time.Until(nextProbe) + sinceProbe)
+			rejected := false
+			p.answersBy(func(line string) int {
+				if line == "subscription.unserved" && !rejected {
+					rejected = true
+					return http.StatusBadRequest
+				}
+				return http.StatusOK
+			})
+			about(model.EventSubscriptionUnserved)
+			assert.Equal(t, []string{"subscription.served", "subscription.unserved"}, p.after(2*time.Minute),
+				"%v after a probe", sinceProbe)
 		})
-		about(model.EventSubscriptionUnserved, "s")
-		assert.Equal(t, []string{"subscription.served", "subscription.unserved"}, p.after(2*time.Minute))
-	})
+	}
 }
 
 func TestNextMissed_AUsersScheduleHoldsUntilTheEndpointWorksOrChanges(t *testing.T) {
