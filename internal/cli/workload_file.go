@@ -5,15 +5,12 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
-	"reflect"
 	"regexp"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
 
 	"github.com/coordsvc/coordsvc/client/rest"
-	"github.com/coordsvc/coordsvc/internal/cli/parse"
-	"github.com/coordsvc/coordsvc/internal/model/spelling"
 )
 
 // declaration is one document of a workload file.
@@ -25,17 +22,10 @@ type declaration struct {
 }
 
 type workloadDocument struct {
-	Group         string           `yaml:"group"`
-	Subscriptions []fileName       `yaml:"subscriptions"`
-	AlertAfter    *fileDuration    `yaml:"alert_after"`
-	StartWithin   *fileDuration    `yaml:"start_within"`
-	ReturnWithin  *fileDuration    `yaml:"return_within"`
-	ReportWithin  *fileDuration    `yaml:"report_within"`
-	KeepRemoved   *fileDuration    `yaml:"keep_removed"`
-	DismissAfter  *fileDuration    `yaml:"dismiss_after"`
-	Place         *bool            `yaml:"place"`
-	WhenCutOff    *rest.WhenCutOff `yaml:"when_cut_off"`
-	LogsURL       *string          `yaml:"logs_url"`
+	Group         string     `yaml:"group"`
+	Subscriptions []fileName `yaml:"subscriptions"`
+	// Settings has all other keys.
+	Settings map[string]yaml.Node `yaml:",inline"`
 }
 
 // fileName is an item of subscriptions.
@@ -48,19 +38,6 @@ type fileName struct {
 func (n *fileName) UnmarshalYAML(node *yaml.Node) error {
 	n.quoted = node.Style != 0
 	return node.Decode(&n.text)
-}
-
-// fileDuration is written as in the settings file, and kept in seconds.
-type fileDuration float64
-
-// UnmarshalYAML implements yaml.Unmarshaler.
-func (d *fileDuration) UnmarshalYAML(node *yaml.Node) error {
-	length, err := parse.Length(node.Value)
-	if err != nil {
-		return usageError("line %d: %q is not a duration such as 30s or 5m", node.Line, node.Value)
-	}
-	*d = fileDuration(length.Seconds())
-	return nil
 }
 
 // bareRange finds a range in a list in brackets, where YAML takes its brace for a mapping.
@@ -89,24 +66,12 @@ func readWorkloadFiles(files []string, group string, stdin io.Reader) (all []dec
 	return all, nil
 }
 
-var unknownField = regexp.MustCompile(`field (\S+) not found in type cli.workloadDocument`)
-
 // explainYAML words the decoder's error for the author of the file.
-func explainYAML(err error) string {
-	var keys []string
-	for field := range reflect.TypeFor[workloadDocument]().Fields() {
-		keys = append(keys, field.Tag.Get("yaml"))
-	}
-	text := unknownField.ReplaceAllStringFunc(err.Error(), func(found string) string {
-		key := unknownField.FindStringSubmatch(found)[1]
-		if meant := spelling.NearMiss(key, keys); meant != "" {
-			return "field " + key + " not found (did you mean " + meant + "?)"
-		}
-		return "field " + key + " not found"
-	})
-	return strings.NewReplacer("into []cli.fileName", "into a list: [a, b]",
+func explainYAML(file string, err error) error {
+	text := strings.NewReplacer("into []cli.fileName", "into a list: [a, b]",
 		"cannot unmarshal !!seq into cli.workloadDocument", "this is a list; separate workloads with a line ---",
-		"cli.workloadDocument", "a workload").Replace(text)
+		"cli.workloadDocument", "a workload").Replace(err.Error())
+	return usageError("%s: %s; see `coordsvc workload apply --help`", file, text)
 }
 
 func readWorkloads(file, group string, stdin io.Reader) (all []declaration, err error) {
@@ -118,7 +83,6 @@ func readWorkloads(file, group string, stdin io.Reader) (all []declaration, err 
 		return readAnswer(file, text)
 	}
 	decoder := yaml.NewDecoder(strings.NewReader(text))
-	decoder.KnownFields(true)
 	for {
 		var doc *workloadDocument
 		switch err := decoder.Decode(&doc); {
@@ -129,25 +93,25 @@ func readWorkloads(file, group string, stdin io.Reader) (all []declaration, err 
 		case err != nil && bareRange.MatchString(text):
 			return nil, usageError(`%s: %w. Inside [ ], put a range in quotes: ["a-{0..3}"]`, file, err)
 		case err != nil:
-			return nil, usageError("%s: %s; see `coordsvc workload apply --help`", file, explainYAML(err))
+			return nil, explainYAML(file, err)
 		case doc == nil: // an empty document
 			continue
+		}
+		settings, err := readSettings(doc.Settings)
+		if err != nil {
+			return nil, explainYAML(file, err)
 		}
 		doc.Group = cmp.Or(strings.TrimSpace(doc.Group), group)
 		if doc.Group == "" || doc.Subscriptions == nil {
 			return nil, usageError("%s: each workload needs group and subscriptions", file)
 		}
-		all = append(all, doc.declaration())
+		all = append(all, doc.declaration(settings))
 	}
 }
 
-func (doc *workloadDocument) declaration() declaration {
-	w := declaration{group: doc.Group, request: rest.WorkloadRequest{
-		Subscriptions: []string{}, Place: doc.Place, WhenCutOff: doc.WhenCutOff, LogsURL: doc.LogsURL,
-		AlertAfterSeconds: (*float64)(doc.AlertAfter), StartWithinSeconds: (*float64)(doc.StartWithin),
-		ReturnWithinSeconds: (*float64)(doc.ReturnWithin), ReportWithinSeconds: (*float64)(doc.ReportWithin),
-		KeepRemovedSeconds: (*float64)(doc.KeepRemoved), DismissAfterSeconds: (*float64)(doc.DismissAfter),
-	}}
+func (doc *workloadDocument) declaration(settings rest.WorkloadRequest) declaration {
+	w := declaration{group: doc.Group, request: settings}
+	w.request.Subscriptions = []string{}
 	for _, item := range doc.Subscriptions {
 		name := strings.TrimSpace(item.text)
 		w.request.Subscriptions = append(w.request.Subscriptions, name)

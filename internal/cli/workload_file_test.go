@@ -21,6 +21,8 @@ func TestReadWorkloads_GivesTheSameHoweverTheFileWasSaved(t *testing.T) {
 	}
 	for _, text := range []string{
 		clean, "\ufeff" + clean, strings.ReplaceAll(clean, "\n", " \r\n"), string(wide), "---\n" + clean + "---\n",
+		clean + "start_within:\nlogs_url: null\n",
+		"<<: {alert_after: 1m, place: yes}\ngroup: orders\nsubscriptions: ['p-{0..3}', 007]\nplace: no\n",
 		`{"group": "orders", "subscriptions": [" p-{0..3}", "007"], "alert_after": "60s", "place": false}`,
 	} {
 		got, err := readWorkloads("-", "", strings.NewReader(text))
@@ -31,6 +33,14 @@ func TestReadWorkloads_GivesTheSameHoweverTheFileWasSaved(t *testing.T) {
 	}
 }
 
+func TestReadWorkloads_FollowsAnAlias(t *testing.T) {
+	t.Parallel()
+	const text = "group: g\nsubscriptions: []\nalert_after: &wait 1m\nstart_within: *wait\n"
+	got, err := readWorkloads("-", "", strings.NewReader(text))
+	require.NoError(t, err)
+	assert.Equal(t, new(60.0), got[0].request.StartWithinSeconds)
+}
+
 func TestReadWorkloads_NamesTheMistake(t *testing.T) {
 	t.Parallel()
 	const group = "group: g\nsubscriptions: [s]\n"
@@ -39,7 +49,9 @@ func TestReadWorkloads_NamesTheMistake(t *testing.T) {
 		"group: g\n":                            "needs group and subscriptions",
 		"group: g\nsubscriptions: [p-{0..3}]\n": "put a range in quotes",
 		group + "alert_after: 30\n":             `line 3: "30" is not a duration`,
-		group + "alertafter: 30s\n":             "line 3: field alertafter not found (did you mean alert_after?)",
+		group + "alertafter: 30s\n":             "line 3: there is no setting alertafter (did you mean alert_after?)",
+		group + "place: maybe\n":                "line 3: cannot unmarshal !!str `maybe` into bool",
+		group + "place: no\nplace: no\n":        `"place" already defined`,
 		group + "alert_after_seconds: 30\n":     "did you mean alert_after?",
 		`{"group":"g","counts":{},"alert":1}`:   `unknown field "alert"`,
 		"- group: g\n":                          "separate workloads with a line ---",

@@ -3,13 +3,19 @@ package cli
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"go.yaml.in/yaml/v3"
+
 	"github.com/coordsvc/coordsvc/client/rest"
 	"github.com/coordsvc/coordsvc/internal/app"
+	"github.com/coordsvc/coordsvc/internal/cli/parse"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/model/spelling"
 )
 
 // workloadSetting has its value as it is written in a workload file.
@@ -58,4 +64,52 @@ func exampleSettings() string {
 		fmt.Fprintf(&text, "  %-24s # %s\n", s.Key+": "+s.value, s.Help)
 	}
 	return text.String()
+}
+
+// readSettings converts the settings of a workload file to a request.
+func readSettings(given map[string]yaml.Node) (request rest.WorkloadRequest, err error) {
+	keys := []string{"group", "subscriptions"}
+	byAPIKey := map[string]any{}
+	for _, s := range model.WorkloadSettings() {
+		keys = append(keys, s.Key)
+		if node, found := given[s.Key]; found {
+			if byAPIKey[s.APIKey()], err = readSetting(&s, &node); err != nil {
+				return request, err
+			}
+		}
+	}
+	for _, key := range slices.Sorted(maps.Keys(given)) {
+		if slices.Contains(keys, key) {
+			continue
+		}
+		hint := ""
+		if meant := spelling.NearMiss(key, keys); meant != "" {
+			hint = " (did you mean " + meant + "?)"
+		}
+		return request, fmt.Errorf("line %d: there is no setting %s%s", given[key].Line, key, hint)
+	}
+	text, _ := json.Marshal(byAPIKey) // it has only booleans, strings and finite numbers
+	err = json.Unmarshal(text, &request)
+	return request, err
+}
+
+// readSetting returns a value in the API's form. An empty value becomes nil, so that the setting gets its default.
+func readSetting(s *model.WorkloadSetting, node *yaml.Node) (any, error) {
+	var text *string
+	if err := node.Decode(&text); err != nil || text == nil {
+		return nil, err
+	}
+	switch s.Of(&model.Workload{}).(type) {
+	case time.Duration:
+		length, err := parse.Length(*text)
+		if err != nil {
+			return nil, fmt.Errorf("line %d: %q is not a duration such as 30s or 5m", node.Line, *text)
+		}
+		return length.Seconds(), nil
+	case bool:
+		var on bool
+		err := node.Decode(&on)
+		return on, err
+	}
+	return *text, nil
 }
