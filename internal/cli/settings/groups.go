@@ -1,6 +1,7 @@
 package settings
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -80,10 +81,13 @@ func groupSettings() map[string]groupSetting {
 }
 
 func quotaSetting(resource model.Resource) groupSetting {
-	s := groupSetting{kind: "<count>", usage: "Quota: the most " + string(resource) + " that the group may have."}
+	// The keys have the API's words.
+	noun := map[model.Resource]string{model.ResourcePeers: "workers", model.ResourceNames: "subscriptions"}[resource]
+	s := groupSetting{kind: "<count>", usage: "Maximum number of " + cmp.Or(noun, string(resource)) + "."}
 	read := parseCount
 	if resource == model.ResourceMemory {
 		s.kind = "<size>"
+		s.usage = "Maximum memory that coordsvc uses for the group."
 		read = func(text string) (int, error) {
 			bytes, err := parse.Size(text)
 			return int(bytes), err
