@@ -337,6 +337,13 @@ func tourEnds(h *harness) {
 	h.want(204, "DELETE", "/v1/peers/w-1", nil)
 	h.want(404, "GET", "/v1/peers/w-1", nil)
 	var handoff apigen.HandoffReply
+	nextTerm := h.service.Started()
 	h.want(200, "POST", "/v1/leader/handoff", nil).decode(h.t, &handoff)
 	assert.True(h.t, handoff.Released)
+	// In a real replica, the cluster layer makes requests wait for the next term. This harness has no such layer.
+	select {
+	case <-nextTerm:
+	case <-time.After(testTimeout):
+		require.Fail(h.t, "no term began after the handoff")
+	}
 }
