@@ -34,6 +34,9 @@ type managed struct {
 	campaigned chan struct{}
 	failure    error
 
+	// starting is read-locked from before a child starts until it is in children. The program already runs in that
+	// time, so a signal for all children waits for the lock, or the program would miss it.
+	starting sync.RWMutex
 	mu       sync.Mutex
 	children map[*child]bool
 }
@@ -150,6 +153,8 @@ func (m *managed) forwardSignals(ctx context.Context, leave func()) {
 }
 
 func (m *managed) signalAll(s os.Signal) {
+	m.starting.Lock()
+	defer m.starting.Unlock()
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for c := range m.children {
@@ -176,6 +181,8 @@ func (m *managed) start(values map[string]string, moreEnviron ...string) (*child
 	for i, argument := range o.Command {
 		o.Command[i] = strings.NewReplacer(pairs...).Replace(argument)
 	}
+	m.starting.RLock()
+	defer m.starting.RUnlock()
 	c, err := startChild(&o, environ)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrNotStarted, err)

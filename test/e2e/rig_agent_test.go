@@ -105,7 +105,7 @@ func (w *wrapped) awaitExit() (int, time.Duration) {
 	select {
 	case <-w.exited:
 	case <-time.After(patience):
-		require.Fail(w.t, "the agent is still there")
+		require.Fail(w.t, "the agent is still there", "It logged:\n%s", w.stderr())
 	}
 	return w.code, time.Since(began)
 }
