@@ -115,10 +115,8 @@ type refusal struct {
 func (r *refusal) Error() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "the service answered %d", r.status)
-	for _, part := range []string{r.title, r.detail} {
-		if part != "" {
-			b.WriteString(": " + part)
-		}
+	if cause := cmp.Or(r.detail, r.title); cause != "" { // a detail usually restates its title
+		b.WriteString(": " + cause)
 	}
 	for _, e := range r.errors {
 		fmt.Fprintf(&b, "\n  %s: %s", e.Pointer, e.Detail)

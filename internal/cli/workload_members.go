@@ -86,7 +86,7 @@ func editMembers(
 		got, err := callFor[rest.MemberCounts](ctx, client,
 			request{method: http.MethodPatch, path: workloadPath(group) + "/subscriptions", body: edit(part)})
 		if err != nil {
-			return total, fmt.Errorf("from %s on: %w", printable(part[0]), err)
+			return total, fmt.Errorf("stopped at %s: %w", printable(part[0]), err)
 		}
 		total.Added += got.Added
 		total.Changed += got.Changed

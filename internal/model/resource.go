@@ -1,6 +1,9 @@
 package model
 
-import "fmt"
+import (
+	"cmp"
+	"fmt"
+)
 
 // Resource is something that all groups share. Its text is a label in metrics.
 type Resource string
@@ -43,6 +46,12 @@ func (r Resource) Shown() Resource {
 // ResourceSeries is the lag metric's. Its usage is not kept, because each scrape shares it anew.
 const ResourceSeries Resource = "series"
 
+// Noun is the resource's name in a sentence. Settings and metrics keep the API's older words.
+func (r Resource) Noun() string {
+	nouns := map[Resource]string{ResourcePeers: "workers", ResourceNames: "subscriptions"}
+	return cmp.Or(nouns[r], string(r))
+}
+
 // QuotaResources returns the resources that a group can have a quota for.
 func QuotaResources() []Resource {
 	return []Resource{
@@ -74,9 +83,9 @@ type QuotaError struct {
 
 func (e *QuotaError) Error() string {
 	if e.Group == "" {
-		return fmt.Sprintf("%v: no more %s outside a group: %s", ErrLimit, e.Resource, e.Reason)
+		return fmt.Sprintf("%v: no more %s outside a group: %s", ErrLimit, e.Resource.Noun(), e.Reason)
 	}
-	return fmt.Sprintf("%v: no more %s for the group %s: %s", ErrLimit, e.Resource, e.Group, e.Reason)
+	return fmt.Sprintf("%v: no more %s for the group %s: %s", ErrLimit, e.Resource.Noun(), e.Group, e.Reason)
 }
 
 func (e *QuotaError) Unwrap() error { return ErrLimit }

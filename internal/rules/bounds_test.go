@@ -100,7 +100,7 @@ func TestLimits_ErrorsNameTheExceededLimit(t *testing.T) {
 	assert.Equal(t, []string{
 		"limit reached: a has 1000 active claims; it must serve or release some first",
 		"limit reached: b has 1000 open assignments",
-		"limit reached: no more peers for the group default: --max-peers is 1, and it has used up its share",
+		"limit reached: no more workers for the group default: --max-peers is 1, and it has used up its share",
 	}, refusals)
 }
 

@@ -204,7 +204,7 @@ func readings() []reading {
 			byGroup(func(g *query.GroupSummary) int { return g.PlacesOffered }),
 		},
 		{
-			"coordsvc_held_heartbeats", "Open held heartbeats.",
+			"coordsvc_held_heartbeats", "Heartbeats that are currently open as long polls.",
 			one(func(s *State) int { return s.HeldHeartbeats }),
 		},
 		{"coordsvc_elections", "Elections of workers, by state.", func(s *State, show series) {
@@ -235,7 +235,7 @@ func readings() []reading {
 			},
 		},
 		{
-			"coordsvc_overloaded", "1 while changes wait for over a second, because the leader or its store is too slow.",
+			"coordsvc_overloaded", "1 while writes queue for over a second, because the leader or its store is too slow.",
 			one(func(s *State) int {
 				return truth(slices.ContainsFunc(s.Parts, func(p model.PartHealth) bool { return p.Overload > 0 }))
 			}),
@@ -317,13 +317,13 @@ func (g *gauges) instrument(meter metric.Meter) error {
 		metric.WithDescription("Messages on the bus, by result."))
 	faults := []error{err}
 	badRuns, err := meter.Int64ObservableCounter("coordsvc_bad_runs_total",
-		metric.WithDescription("Runs of subscriptions that failed or crashed, by group and end."))
+		metric.WithDescription("Runs of subscriptions that ended badly. The label end is failed or crashed."))
 	faults = append(faults, err)
 	behind, err := meter.Float64ObservableGauge("coordsvc_subscription_behind_seconds",
 		metric.WithDescription("Lag of each group's most delayed declared subscriptions, up to 1,000 series in total."))
 	faults = append(faults, err)
 	limited, err := meter.Int64ObservableCounter("coordsvc_group_limited_total",
-		metric.WithDescription("Times that a group was refused or trimmed at a limit, by resource and action."))
+		metric.WithDescription("How often a limit made coordsvc refuse a group's request or delete its oldest records."))
 	faults = append(faults, err)
 	steps, err := newStepInstruments(meter)
 	faults = append(faults, err)

@@ -1,7 +1,6 @@
 package settings
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -81,9 +80,7 @@ func groupSettings() map[string]groupSetting {
 }
 
 func quotaSetting(resource model.Resource) groupSetting {
-	// The keys have the API's words.
-	noun := map[model.Resource]string{model.ResourcePeers: "workers", model.ResourceNames: "subscriptions"}[resource]
-	s := groupSetting{kind: "<count>", usage: "Maximum number of " + cmp.Or(noun, string(resource)) + "."}
+	s := groupSetting{kind: "<count>", usage: "Maximum number of " + resource.Noun() + "."}
 	read := parseCount
 	if resource == model.ResourceMemory {
 		s.kind = "<size>"

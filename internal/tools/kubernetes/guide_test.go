@@ -19,7 +19,7 @@ const (
 	workers    = "Workers"
 	badVersion = "A bad version"
 	postgres   = "PostgreSQL"
-	move       = "Move from the volume to the cluster's store"
+	move       = "Move from the embedded store to the store on Kubernetes"
 	ownSecrets = "Your own Secrets"
 	kustomize  = "With Kustomize"
 	gitOps     = "Argo CD and Flux"
