@@ -27,8 +27,6 @@ func TestOperatorCommandsOfTheManualWorkWithAndWithoutATokenFile(t *testing.T) {
 	open, guarded := serve(t, t.TempDir()), serve(t, t.TempDir(), "--auth-file", file).with(tokens["admin"])
 	for _, section := range [][3]string{
 		{"runbooks.md", "# Runbooks", `"peer.joined"`},
-		{"integrate/clients.md", "## Asking a worker to drain", "node pool is replaced"},
-		{"integrate/aws.md", "To try it", `"total":1`},
 		{"integrate/webhooks.md", "## Register", "whsec_"},
 	} {
 		found := quoted(t, "docs/"+section[0], "(?s)"+section[1]+".*?scope.*?`(\\w+)`.*?```sh\n(.*?)```")

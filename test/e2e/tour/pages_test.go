@@ -27,7 +27,9 @@ func TestPageShowsWhatItsCommandsPrint(t *testing.T) {
 	}
 	needEngines := []string{"docs/run/replicas.md", "docs/run/kubernetes.md"}
 	for _, name := range names {
-		if strings.Contains(page(t, name), "\n```console\n") && !slices.Contains(needEngines, name) {
+		text := page(t, name)
+		hasChecks := strings.Contains(text, "\n```console\n") || strings.Contains(text, "\n<!-- test: ")
+		if hasChecks && !slices.Contains(needEngines, name) {
 			t.Run(name, func(t *testing.T) {
 				t.Parallel()
 				play(t, name, "")
