@@ -34,11 +34,10 @@ type managed struct {
 	campaigned chan struct{}
 	failure    error
 
-	// starting is read-locked from before a child starts until it is in children. The program already runs in that
-	// time, so a signal for all children waits for the lock, or the program would miss it.
-	starting sync.RWMutex
 	mu       sync.Mutex
 	children map[*child]bool
+	// forwardedStops are the SIGTERMs and SIGINTs that the children were sent.
+	forwardedStops []os.Signal
 }
 
 // runManaged begins a new incarnation after a crash of the program that serves a list.
@@ -153,10 +152,11 @@ func (m *managed) forwardSignals(ctx context.Context, leave func()) {
 }
 
 func (m *managed) signalAll(s os.Signal) {
-	m.starting.Lock()
-	defer m.starting.Unlock()
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	if stops(s) {
+		m.forwardedStops = append(m.forwardedStops, s)
+	}
 	for c := range m.children {
 		c.signal(s)
 	}
@@ -181,8 +181,9 @@ func (m *managed) start(values map[string]string, moreEnviron ...string) (*child
 	for i, argument := range o.Command {
 		o.Command[i] = strings.NewReplacer(pairs...).Replace(argument)
 	}
-	m.starting.RLock()
-	defer m.starting.RUnlock()
+	m.mu.Lock()
+	stopsBefore := len(m.forwardedStops)
+	m.mu.Unlock()
 	c, err := startChild(&o, environ)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrNotStarted, err)
@@ -190,6 +191,11 @@ func (m *managed) start(values map[string]string, moreEnviron ...string) (*child
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.children[c] = true
+	// The program runs before startChild returns, so it may have missed a request to stop. Other signals are not
+	// repeated, because they would kill a program that has no handler for them yet.
+	for _, s := range m.forwardedStops[stopsBefore:] {
+		c.signal(s)
+	}
 	return c, nil
 }
 
