@@ -21,6 +21,7 @@ func TestReadWorkloads_GivesTheSameHoweverTheFileWasSaved(t *testing.T) {
 	}
 	for _, text := range []string{
 		clean, "\ufeff" + clean, strings.ReplaceAll(clean, "\n", " \r\n"), string(wide), "---\n" + clean + "---\n",
+		strings.Replace(clean, "1m", "!!int 1m", 1),
 		clean + "start_within:\nlogs_url: null\n",
 		"<<: {alert_after: 1m, place: yes}\ngroup: orders\nsubscriptions: ['p-{0..3}', 007]\nplace: no\n",
 		`{"group": "orders", "subscriptions": [" p-{0..3}", "007"], "alert_after": "60s", "place": false}`,
@@ -49,7 +50,9 @@ func TestReadWorkloads_NamesTheMistake(t *testing.T) {
 		"group: g\n":                            "needs group and subscriptions",
 		"group: g\nsubscriptions: [p-{0..3}]\n": "put a range in quotes",
 		group + "alert_after: 30\n":             `line 3: "30" is not a duration`,
-		group + "alertafter: 30s\n":             "line 3: there is no setting alertafter (did you mean alert_after?)",
+		group + "alertafter: 30s\n":             "there is no setting alertafter (did you mean alert_after?)",
+		group + "z: 1\na: 2\n":                  "there is no setting z\nthere is no setting a",
+		group + "alert_after: [1s]\n":           "is not a duration such as 30s",
 		group + "place: maybe\n":                "line 3: cannot unmarshal !!str `maybe` into bool",
 		group + "place: no\nplace: no\n":        `"place" already defined`,
 		group + "alert_after_seconds: 30\n":     "did you mean alert_after?",

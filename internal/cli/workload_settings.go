@@ -1,7 +1,9 @@
 package cli
 
 import (
+	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -66,50 +68,69 @@ func exampleSettings() string {
 	return text.String()
 }
 
-// readSettings converts the settings of a workload file to a request.
-func readSettings(given map[string]yaml.Node) (request rest.WorkloadRequest, err error) {
-	keys := []string{"group", "subscriptions"}
+// readSettings converts the settings of a workload file to a request. Its error lists every wrong setting.
+func readSettings(given map[string]yaml.Node) (request rest.WorkloadRequest, _ error) {
+	inFileOrder := slices.SortedFunc(maps.Keys(given), func(a, b string) int {
+		return cmp.Or(given[a].Line-given[b].Line, given[a].Column-given[b].Column)
+	})
+	all := model.WorkloadSettings()
 	byAPIKey := map[string]any{}
-	for _, s := range model.WorkloadSettings() {
-		keys = append(keys, s.Key)
-		if node, found := given[s.Key]; found {
-			if byAPIKey[s.APIKey()], err = readSetting(&s, &node); err != nil {
-				return request, err
-			}
-		}
-	}
-	for _, key := range slices.Sorted(maps.Keys(given)) {
-		if slices.Contains(keys, key) {
+	var wrong []error
+	for _, key := range inFileOrder {
+		node := given[key]
+		i := slices.IndexFunc(all, func(s model.WorkloadSetting) bool { return s.Key == key })
+		if i < 0 {
+			wrong = append(wrong, unknownSetting(key))
 			continue
 		}
-		hint := ""
-		if meant := spelling.NearMiss(key, keys); meant != "" {
-			hint = " (did you mean " + meant + "?)"
-		}
-		return request, fmt.Errorf("line %d: there is no setting %s%s", given[key].Line, key, hint)
+		value, err := readSetting(&all[i], &node)
+		byAPIKey[all[i].APIKey()] = value
+		wrong = append(wrong, err)
+	}
+	if err := errors.Join(wrong...); err != nil {
+		return request, err
 	}
 	text, _ := json.Marshal(byAPIKey) // it has only booleans, strings and finite numbers
-	err = json.Unmarshal(text, &request)
+	err := json.Unmarshal(text, &request)
 	return request, err
 }
 
-// readSetting returns a value in the API's form. An empty value becomes nil, so that the setting gets its default.
-func readSetting(s *model.WorkloadSetting, node *yaml.Node) (any, error) {
-	var text *string
-	if err := node.Decode(&text); err != nil || text == nil {
-		return nil, err
+func unknownSetting(key string) error {
+	keys := []string{"group", "subscriptions"}
+	for _, s := range model.WorkloadSettings() {
+		keys = append(keys, s.Key)
 	}
+	if meant := spelling.NearMiss(key, keys); meant != "" {
+		return fmt.Errorf("there is no setting %s (did you mean %s?)", key, meant)
+	}
+	return fmt.Errorf("there is no setting %s", key)
+}
+
+// readSetting returns a pointer to the value in the API's form. It is nil for null, which means the default.
+func readSetting(s *model.WorkloadSetting, node *yaml.Node) (any, error) {
 	switch s.Of(&model.Workload{}).(type) {
 	case time.Duration:
-		length, err := parse.Length(*text)
-		if err != nil {
-			return nil, fmt.Errorf("line %d: %q is not a duration such as 30s or 5m", node.Line, *text)
-		}
-		return length.Seconds(), nil
+		return decodeYAML[fileDuration](node)
 	case bool:
-		var on bool
-		err := node.Decode(&on)
-		return on, err
+		return decodeYAML[bool](node)
 	}
-	return *text, nil
+	return decodeYAML[string](node)
+}
+
+func decodeYAML[T any](node *yaml.Node) (value *T, _ error) {
+	err := node.Decode(&value)
+	return value, err
+}
+
+// fileDuration is written as in the settings file, and kept in seconds.
+type fileDuration float64
+
+// UnmarshalYAML implements yaml.Unmarshaler.
+func (d *fileDuration) UnmarshalYAML(node *yaml.Node) error {
+	length, err := parse.Length(node.Value)
+	if err != nil {
+		return fmt.Errorf("line %d: %q is not a duration such as 30s or 5m", node.Line, node.Value)
+	}
+	*d = fileDuration(length.Seconds())
+	return nil
 }
