@@ -4345,7 +4345,7 @@ components:
                 type: urn:coordsvc:problem:limit-reached
                 title: A configured limit is reached
                 status: 429
-                detail: 'group orders: 1000000 peers: limit reached'
+                detail: 'limit reached: no more workers for the group orders: its quota max_peers is 100'
     Internal:
       description: The service failed. Its log has the cause.
       content:

@@ -18,6 +18,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/cli/parse"
 	"github.com/coordsvc/coordsvc/internal/cli/settings"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/transport/certs"
 )
 
@@ -115,8 +116,10 @@ type refusal struct {
 func (r *refusal) Error() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "the service answered %d", r.status)
-	if cause := cmp.Or(r.detail, r.title); cause != "" { // a detail usually restates its title
-		b.WriteString(": " + cause)
+	for _, part := range []string{r.title, r.detail} {
+		if part != "" {
+			b.WriteString(": " + part)
+		}
 	}
 	for _, e := range r.errors {
 		fmt.Fprintf(&b, "\n  %s: %s", e.Pointer, e.Detail)
@@ -171,7 +174,7 @@ func readRefusal(status int, answer []byte) *refusal {
 		r.title = problem.Title
 		r.errors = problem.Errors
 		if len(r.errors) == 0 { // otherwise the detail only repeats them
-			r.detail = problem.Detail
+			r.detail = strings.TrimPrefix(problem.Detail, model.ErrLimit.Error()+": ") // the title says that
 		}
 	}
 	return r
