@@ -80,7 +80,7 @@ func readSettings(given map[string]yaml.Node) (request rest.WorkloadRequest, _ e
 		node := given[key]
 		i := slices.IndexFunc(all, func(s model.WorkloadSetting) bool { return s.Key == key })
 		if i < 0 {
-			wrong = append(wrong, unknownSetting(key))
+			wrong = append(wrong, fmt.Errorf("line %d: %w", node.Line, unknownSetting(key)))
 			continue
 		}
 		value, err := readSetting(&all[i], &node)
