@@ -64,7 +64,7 @@ func lacksIn(ctx context.Context, source ledger.Term, store string, release stat
 	all := storeFeatures(store)
 	if ledger.Respells(source.Store) {
 		all = append(all, Lack{Feature: state.Feature{
-			Name: "the keys for a Consul that validates them", Since: state.Later, Effect: "It cannot lead.",
+			Name: "the keys for a Consul that validates them", Since: state.Format6, Effect: "It cannot lead.",
 			Remedy: "Move to another store, or to a new cluster on an older Consul, with `coordsvc store copy`.",
 		}})
 	}

@@ -16,12 +16,13 @@ const (
 	Format3 Release = "3a8643e"
 	Format4 Release = "c0572bf"
 	Format5 Release = "523d3a9"
+	Format6 Release = "219b78f"
 	// Later stands for the versions after the newest release.
-	Later Release = "after 523d3a9"
+	Later Release = "after 219b78f"
 )
 
 // Releases returns the releases, the oldest first.
-func Releases() []Release { return []Release{Format1, Format2, Format3, Format4, Format5} }
+func Releases() []Release { return []Release{Format1, Format2, Format3, Format4, Format5, Format6} }
 
 // Has reports whether a release has a feature. A feature of an unknown release is newer than all.
 func (r Release) Has(f Feature) bool {
@@ -85,17 +86,17 @@ func (s *State) listFeatures() {
 
 func (s *State) listWebhookFeatures() {
 	addFeature(&s.Webhooks.Table, Feature{
-		"webhooks with a template", Later,
+		"webhooks with a template", Format6,
 		"It sends them nothing, and erases their template. Set that again after the next upgrade.", "",
 	}, func(w *Webhook) bool { return w.Format == FormatTemplate && !w.Deleted })
 	addFeature(&s.Webhooks.Table, Feature{
-		"a dead man's switch", Later, "It sends no pings, so that monitor raises its alarm.", "",
+		"a dead man's switch", Format6, "It sends no pings, so that monitor raises its alarm.", "",
 	}, func(w *Webhook) bool { return w.Format == FormatPing && !w.Deleted })
 	addFeature(&s.Webhooks.Table, Feature{
-		"webhooks with reminders or a concurrency", Later, "It ignores these settings, and may erase them.", "",
+		"webhooks with reminders or a concurrency", Format6, "It ignores these settings, and may erase them.", "",
 	}, func(w *Webhook) bool { return (w.RemindEvery > 0 || w.Concurrency > 0) && !w.Deleted })
 	addFeature(&s.Deliveries.Table, Feature{
-		"a second PagerDuty incident for a group that is down", Later,
+		"a second PagerDuty incident for a group that is down", Format6,
 		"It does not resolve that incident, whose dedup_key ends with /down. Resolve it by hand.", "",
 	}, func(r *Delivery) bool { return r.Escalated })
 }
@@ -139,7 +140,7 @@ func (s *State) listPlacementFeatures() {
 		"keep_removed", Format5, "A member that it removes loses its checkpoint and its pause for good.", "",
 	}, func(w *Workload) bool { return w.KeepRemoved > 0 })
 	addFeature(&s.Workloads.Table, Feature{
-		"dismiss_after", Later, "It dismisses no orphans by itself, and may erase the setting.", "",
+		"dismiss_after", Format6, "It dismisses no orphans by itself, and may erase the setting.", "",
 	}, func(w *Workload) bool { return w.DismissAfter > 0 })
 	addFeature(&s.Peers.Table, Feature{
 		"staged starts", Format3, "Handlers load only after the old owner has stopped.", "",

@@ -129,6 +129,9 @@ func continueHistory(s *service, writer program.Release) {
 	if writer.AtLeast(program.Fifth) {
 		webhooks += 2 // those of the watched group
 	}
+	if writer.AtLeast(program.Sixth) {
+		webhooks += 2 // the template and the dead man's switch
+	}
 	assert.EqualValues(s.t, webhooks, s.get("/v1/audit?action=webhook.create")["total"])
 	receiver := newReceiver(s.t)
 	for _, hook := range items(s.t, s.get("/v1/webhooks")) {
@@ -170,6 +173,9 @@ func contents(s *service, writer program.Release) map[string][]object {
 	}
 	if writer.AtLeast(program.Fifth) {
 		all["step"] = []object{stepRecord(s)}
+	}
+	if writer.AtLeast(program.Sixth) {
+		all["watched"] = watchedContents(s)
 	}
 	for list, fields := range lists {
 		for _, item := range items(s.t, s.get("/v1/"+list)) {

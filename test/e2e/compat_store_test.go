@@ -216,6 +216,10 @@ func fillAll(t *testing.T, store storeCopy, build string) {
 	fillSteps(s)
 	fillStepRecord(s)
 	fillFormerValues(s)
+	fillEarlierValues(s)
+	fillReceivers(s)
+	fillWatchedRollouts(s)
+	fillCrashLoop(s)
 	s.terminate()
 }
 
@@ -251,6 +255,9 @@ func checkReleasedStore(t *testing.T, release program.Release, store storeCopy) 
 	}
 	if release.AtLeast(program.Fifth) {
 		continueWatchedGroup(s)
+	}
+	if release.AtLeast(program.Sixth) {
+		continueWatchedHistory(s)
 	}
 	reopen(s, release.Coordsvc(t))
 }

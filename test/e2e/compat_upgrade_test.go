@@ -49,6 +49,9 @@ func TestCompatRollingUpgradeUnderLoad(t *testing.T) {
 		{program.Fifth, "Consul"},
 		{program.Fifth, "PostgreSQL"},
 		{program.Fifth, "Kubernetes"},
+		{program.Sixth, "Consul"},
+		{program.Sixth, "PostgreSQL"},
+		{program.Sixth, "Kubernetes"},
 	} {
 		t.Run(string(c.release)+" on "+c.store, func(t *testing.T) {
 			t.Parallel()

@@ -20,10 +20,12 @@ const (
 	Fourth Release = "c0572bf"
 	// Fifth wrote store format 5: step records and former values.
 	Fifth Release = "523d3a9"
+	// Sixth wrote store format 6: watched runs and rollouts, crash loops, earlier values, templates and pings.
+	Sixth Release = "219b78f"
 )
 
 // Releases returns all releases, the oldest first.
-func Releases() []Release { return []Release{Oldest, Second, Third, Fourth, Fifth} }
+func Releases() []Release { return []Release{Oldest, Second, Third, Fourth, Fifth, Sixth} }
 
 // AtLeast reports whether r is the other release, or a later one.
 func (r Release) AtLeast(other Release) bool {

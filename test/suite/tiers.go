@@ -92,7 +92,7 @@ func tagged(tag string) func(test) bool {
 
 const compatNeeds = "postgresql redis-server openssl procps curl nodejs npm default-jdk-headless maven consul zookeeper " +
 	"etcd kubernetes kubernetes-tools node python golangci-lint oasdiff apidiff japicmp " +
-	"released/4dae72d released/e4b7771 released/3a8643e released/c0572bf released/523d3a9"
+	"released/4dae72d released/e4b7771 released/3a8643e released/c0572bf released/523d3a9 released/219b78f"
 
 func tiers() []tier {
 	const (
@@ -101,7 +101,7 @@ func tiers() []tier {
 			"haproxy nginx prometheus amqp-tools python3-pika consul kafka zookeeper etcd kubernetes python313"
 		clients = "nodejs npm default-jdk-headless maven libpostgresql-jdbc-java python3-pip openssl curl postgresql " +
 			"haproxy procps consul node python python313 generators/python generators/typescript " +
-			"released/e4b7771 released/3a8643e released/c0572bf released/523d3a9"
+			"released/e4b7771 released/3a8643e released/c0572bf released/523d3a9 released/219b78f"
 		browser = "chromium-headless-shell curl consul nodejs npm issuer"
 	)
 	return []tier{

@@ -101,6 +101,12 @@ func checkRecords(t *testing.T, release program.Release) {
 	encode(t, current, "secret/checkpoint", s.Checkpoints.All())
 	encode(t, current, "secret/rollout", s.Rollouts.All())
 	encode(t, current, "secret/former", s.Formers.All())
+	encode(t, current, "secret/earlier", s.EarlierFormers.All())
+	encode(t, current, "secret/crashes", s.Crashes.All())
+	encode(t, current, "secret/watched-runs", s.WatchedRuns.All())
+	encode(t, current, "secret/watched-rollout", s.WatchedRollouts.All())
+	encode(t, current, "secret/watched-versions", s.WatchedVersions.All())
+	encode(t, current, "secret/rollout-log", s.RolloutLogs.All())
 	require.Greater(t, len(released), 20)
 	assert.Empty(t, missing("", released, current))
 }
