@@ -31,9 +31,13 @@ type forbiddenError struct{ reason, detail string }
 
 func (e *forbiddenError) Error() string { return e.detail }
 
-// admit lets a request in with its principal, or refuses it. Probes and the pages' own login need none.
+// admit lets a request in with its principal, or refuses it. Probes pass without a principal, and so do the pages,
+// which have their own login.
 func (a *API) admit(r *http.Request, path string) (*http.Request, error) {
-	if a.opts.Access == nil || needsNoToken(r, path) || (a.opts.Web != nil && !isAPI(path)) {
+	if a.opts.Access == nil {
+		return r.WithContext(auth.With(r.Context(), auth.Unrestricted())), nil
+	}
+	if needsNoToken(r, path) || (a.opts.Web != nil && !isAPI(path)) {
 		return r, nil
 	}
 	p, err := a.opts.Access.Authenticate(r)
@@ -85,7 +89,7 @@ func (a *API) logIfForbidden(r *http.Request, err error) {
 }
 
 func (a *API) logRefusal(r *http.Request, reason string) {
-	p, _ := auth.From(r.Context())
+	p := auth.From(r.Context())
 	a.log.LogAttrs(r.Context(), slog.LevelWarn, "request refused", slog.String("reason", reason),
 		slog.String("principal", p.Name), slog.String("method", r.Method), slog.String("path", r.URL.Path),
 		slog.String("remote", r.RemoteAddr))
@@ -100,7 +104,7 @@ func (a *API) mayCall(operation string, s auth.Scope) bool {
 func (a *API) enter(c echo.Context, operation string, request any) error {
 	r := c.Request()
 	err := a.may(r, operation, request)
-	p, _ := auth.From(r.Context())
+	p := auth.From(r.Context())
 	if p.Entries == nil {
 		return err
 	}
@@ -116,7 +120,7 @@ func (a *API) enter(c echo.Context, operation string, request any) error {
 
 // withRemedy names the token file's line that would lift a refusal, if there is one.
 func (a *API) withRemedy(r *http.Request, operation, group string, err error) error {
-	p, _ := auth.From(r.Context())
+	p := auth.From(r.Context())
 	if err == nil || p.Entries == nil {
 		return err
 	}
@@ -135,7 +139,7 @@ func (a *API) withRemedy(r *http.Request, operation, group string, err error) er
 	return err
 }
 
-// may returns why the request's principal must not call an operation. Without authentication, it returns nil.
+// may returns why the request's principal must not call an operation, or nil.
 func (a *API) may(r *http.Request, operation string, request any) error {
 	p, err := a.inScope(r, operation)
 	call := a.rules[operation]
@@ -167,15 +171,11 @@ func (a *API) mayBeat(r *http.Request, operation string, hb *model.Heartbeat) er
 	return a.limitInstance(r, operation, s)
 }
 
-// inScope returns the request's principal, if its binding must be checked. That is not so without authentication, or if
-// the principal has no binding.
+// inScope checks the scope of the request's principal. It returns the principal if that has a binding to check as well.
 func (a *API) inScope(r *http.Request, operation string) (*auth.Principal, error) {
-	if a.opts.Access == nil {
+	p := auth.From(r.Context())
+	if !p.Authenticated() && needsNoToken(r, r.URL.Path) {
 		return nil, nil
-	}
-	p, known := auth.From(r.Context())
-	if !known {
-		return nil, nil // admit let it in all the same: it is a probe
 	}
 	p = p.For(a.rules[operation].Scopes...)
 	if !a.mayCall(operation, p.Scope) {
@@ -188,7 +188,7 @@ func (a *API) inScope(r *http.Request, operation string) (*auth.Principal, error
 	if !p.Team().Bound() && len(p.Instances) == 0 {
 		return nil, nil
 	}
-	return &p, nil
+	return new(p), nil // a copy, so that only a bound principal is allocated
 }
 
 // bound reports what keeps a principal from a subject by its binding.
@@ -238,12 +238,11 @@ func scopeNames(scopes []auth.Scope) string {
 
 // sees reports whether who opened a stream may still read it.
 func (a *API) sees(r *http.Request) bool {
-	before, asked := auth.From(r.Context())
-	if !asked {
+	if a.opts.Access == nil {
 		return true
 	}
 	now, err := a.opts.Access.Authenticate(r)
-	return err == nil && now.SameRights(before)
+	return err == nil && now.SameRights(auth.From(r.Context()))
 }
 
 // readerOf narrows the lists to the caller's groups.

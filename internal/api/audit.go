@@ -23,7 +23,7 @@ func (a *API) audited(r *http.Request, operation string) *http.Request {
 		return r
 	}
 	byOperator := !a.mayCall(operation, auth.Worker)
-	if p, known := auth.From(r.Context()); known {
+	if p := auth.From(r.Context()); p.Authenticated() {
 		byOperator = p.Scope != auth.Worker
 	}
 	if !byOperator {

@@ -35,14 +35,14 @@ func (h *handlers) GetReadyz(
 	ready, reasons := h.opts.Ready()
 	out := apigen.Readiness{Ready: ready, Reasons: append([]string{}, reasons...)}
 	parts := h.service.Health()
-	caller, known := auth.From(ctx)
+	caller := auth.From(ctx)
 	if caller.Team().Bound() {
 		parts = model.WithoutReasons(parts)
 	}
 	for _, p := range parts {
 		switch {
 		case p.Ready:
-		case h.opts.Access == nil || known:
+		case caller.Scope.Valid():
 			out.Reasons = append(out.Reasons, p.Name+": "+p.Reason)
 		default:
 			out.Reasons = append(out.Reasons, p.Name+": not ready; ?verbose with a token shows the cause")

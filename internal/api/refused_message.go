@@ -18,11 +18,9 @@ func (a *API) noteRefusal(ctx context.Context, sender model.PeerKey, message mod
 	if !invalid {
 		return
 	}
-	if p, known := auth.From(ctx); known {
-		p = p.For(a.rules[opHeartbeat].Scopes...)
-		if !a.mayCall(opHeartbeat, p.Scope) || !p.Team().Has(sender.Group) || !p.CoversInstance(sender.InstanceID) {
-			return
-		}
+	p := auth.From(ctx).For(a.rules[opHeartbeat].Scopes...)
+	if !a.mayCall(opHeartbeat, p.Scope) || !p.Team().Has(sender.Group) || !p.CoversInstance(sender.InstanceID) {
+		return
 	}
 	a.service.ReceiveRefusal(ctx, refusal)
 }

@@ -92,14 +92,13 @@ func (h *handlers) RotateWebhookSecret(
 }
 
 func (h *handlers) administers(ctx context.Context, webhookID string) bool {
-	p, known := auth.From(ctx)
-	p = p.For(auth.Admin)
+	p := auth.From(ctx).For(auth.Admin)
 	if p.AddsUp { // it may read more webhooks than it may change
 		if _, err := h.opts.Webhooks.For(p.Team()).Get(webhookID); err != nil {
 			return false
 		}
 	}
-	return !known || p.Scope.Allows(auth.Admin)
+	return p.Scope.Allows(auth.Admin)
 }
 
 // endpoint shows a URL's user and query only to a caller who may set them, because receivers take keys there.

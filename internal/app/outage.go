@@ -10,12 +10,13 @@ import (
 
 // causesOfOutage names the parts that are unavailable, to a caller that may read the page System.
 func (p *parts) causesOfOutage(r *http.Request) (causes []string) {
+	reader := auth.Unrestricted()
 	if p.gate != nil {
-		reader, err := p.gate.Authenticate(r)
-		reader = reader.For(auth.Viewer)
-		if err != nil || !reader.Scope.Allows(auth.Viewer) || reader.Team().Bound() || len(reader.Instances) > 0 {
-			return []string{"The command `coordsvc status` names the cause. It needs a viewer's token."}
-		}
+		reader, _ = p.gate.Authenticate(r) // an unknown caller gets the principal without rights
+	}
+	reader = reader.For(auth.Viewer)
+	if !reader.Scope.Allows(auth.Viewer) || reader.Team().Bound() || len(reader.Instances) > 0 {
+		return []string{"The command `coordsvc status` names the cause. It needs a viewer's token."}
 	}
 	told := map[string]bool{} // the store and the elector may be one server
 	for _, part := range p.coordinator.Health() {

@@ -231,7 +231,7 @@ func (p *parts) buildCoordinator() {
 
 // operator names the caller, unless it is a worker: its events name its instance already.
 func operator(ctx context.Context) string {
-	if p, known := auth.From(ctx); known && p.Scope != auth.Worker {
+	if p := auth.From(ctx); p.Scope != auth.Worker {
 		return p.Name
 	}
 	return ""

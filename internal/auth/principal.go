@@ -42,9 +42,11 @@ func (s Scope) Allows(need Scope) bool {
 	return false
 }
 
-// Principal is an authenticated caller: its name, what it may do, and for which peers. Do not change its lists, because
-// other readers of the file share them.
+// Principal is a caller: its name, what it may do, and for which peers. The zero Principal may do nothing and sees no
+// group, so code that forgets to authenticate reveals nothing. Do not change its lists, because other readers of the
+// file share them.
 type Principal struct {
+	// Name is empty unless the caller has authenticated.
 	Name  string
 	Scope Scope
 	// Groups are literal, and GroupPatterns as Instances. Read them with Team.
@@ -58,6 +60,12 @@ type Principal struct {
 	Entries []Principal
 	AddsUp  bool
 }
+
+// Unrestricted returns the principal of every caller of a service that has no token file.
+func Unrestricted() Principal { return Principal{Scope: Admin} }
+
+// Authenticated reports whether the caller has proved who it is.
+func (p Principal) Authenticated() bool { return p.Name != "" }
 
 // Unlimited is the RateLimit of a principal that no limit applies to.
 const Unlimited = -1
@@ -97,8 +105,13 @@ func (p Principal) SameRights(other Principal) bool {
 		sameSet(p.GroupPatterns, other.GroupPatterns)
 }
 
-// Team returns the groups that the principal may speak of.
-func (p Principal) Team() model.Team { return model.Team{Groups: p.Groups, Patterns: p.GroupPatterns} }
+// Team returns the groups that the principal may see. One with a scope but without a list of groups sees all of them.
+func (p Principal) Team() model.Team {
+	if p.Scope == "" {
+		return model.NoGroups()
+	}
+	return model.Team{Groups: p.Groups, Patterns: p.GroupPatterns}
+}
 
 // CoversInstance tells whether the principal may speak for an instance, of whatever group.
 func (p Principal) CoversInstance(instanceID string) bool {
@@ -125,14 +138,11 @@ func With(ctx context.Context, p Principal) context.Context {
 	return context.WithValue(ctx, key{}, p)
 }
 
-// From returns the principal that the context carries, if any.
-func From(ctx context.Context) (Principal, bool) {
-	p, ok := ctx.Value(key{}).(Principal)
-	return p, ok
+// From returns the principal that the context carries, or else the zero Principal, which has no rights.
+func From(ctx context.Context) Principal {
+	p, _ := ctx.Value(key{}).(Principal)
+	return p
 }
 
-// TeamOf returns the groups of the context's principal. Without one, that is all groups.
-func TeamOf(ctx context.Context) model.Team {
-	p, _ := From(ctx)
-	return p.Team()
-}
+// TeamOf returns the groups of the context's principal. A context without a principal has no group.
+func TeamOf(ctx context.Context) model.Team { return From(ctx).Team() }

@@ -54,17 +54,24 @@ func TestCoversGroup_APrincipalCoversItsGroupsAndInstancesOnly(t *testing.T) {
 		},
 		"a malformed pattern is nobody": {Principal{Instances: []string{"[w"}}, "orders", "w", true, false},
 	} {
+		c.principal.Scope = Viewer
 		assert.Equal(t, c.coversGroup, c.principal.Team().Has(c.group), name)
 		assert.Equal(t, c.covers, c.principal.Team().Has(c.group) && c.principal.CoversInstance(c.instance), name)
 	}
 }
 
+func TestTeamOf_AContextWithoutAPrincipalHasNoGroup(t *testing.T) {
+	t.Parallel()
+	for _, group := range []string{"", "default", "orders"} {
+		assert.False(t, TeamOf(t.Context()).Has(group), group)
+		assert.True(t, TeamOf(With(t.Context(), Unrestricted())).Has(group), group)
+	}
+	assert.False(t, From(t.Context()).Scope.Allows(Viewer))
+}
+
 func TestWith_AContextCarriesItsPrincipal(t *testing.T) {
 	t.Parallel()
-	_, ok := From(t.Context())
-	assert.False(t, ok)
 	p := Principal{Name: "alice", Scope: Viewer, Groups: []string{"orders"}}
-	got, ok := From(With(t.Context(), p))
-	assert.True(t, ok)
+	got := From(With(t.Context(), p))
 	assert.Equal(t, p, got)
 }

@@ -13,6 +13,12 @@ type Team struct {
 	Groups, Patterns []string
 }
 
+// NoGroup is not a valid name, so this group never has records.
+const NoGroup = "\x01"
+
+// NoGroups returns the team of a caller who may see nothing.
+func NoGroups() Team { return Team{Groups: []string{NoGroup}} }
+
 // Bound reports whether the team has only some groups.
 func (t Team) Bound() bool { return len(t.Groups)+len(t.Patterns) > 0 }
 

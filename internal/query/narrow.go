@@ -69,14 +69,11 @@ type team struct {
 	groups model.Team
 }
 
-// noGroup is no valid name, so it has no records.
-const noGroup = "\x01"
-
 // own replaces another group by one without records. No group stands for the team's first.
 func (t team) own(group string) string {
 	group = cmp.Or(group, t.groups.Names()[0])
 	if !t.groups.Has(group) {
-		return noGroup
+		return model.NoGroup
 	}
 	return group
 }

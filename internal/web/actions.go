@@ -213,8 +213,7 @@ var errTooSlow = errors.New("it took too long")
 
 // principal returns the caller's name, or "" without authentication.
 func principal(r *http.Request) string {
-	p, _ := auth.From(r.Context())
-	return p.Name
+	return auth.From(r.Context()).Name
 }
 
 // notDone asks again, and says why the action failed.

@@ -47,7 +47,7 @@ func withFleet(t *testing.T, test func(t *testing.T, f *fleet)) {
 			Elector: elector,
 			Rules:   rules.Rules{Config: model.DefaultConfig()},
 			Limits:  model.DefaultLimits(),
-			Actor:   func(ctx context.Context) string { p, _ := auth.From(ctx); return p.Name },
+			Actor:   func(ctx context.Context) string { return auth.From(ctx).Name },
 		})
 		f.must(elector.TryAcquire(t.Context()))
 		go func() { _ = f.Lead(t.Context()); _ = store.Close() }()

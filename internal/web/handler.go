@@ -18,6 +18,7 @@ import (
 	"github.com/a-h/templ"
 	"github.com/klauspost/compress/gzhttp/writer/gzkp"
 
+	"github.com/coordsvc/coordsvc/internal/auth"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/wire"
 	"github.com/coordsvc/coordsvc/internal/web/views"
@@ -33,6 +34,7 @@ const headerNow = "X-Server-Now"
 
 // handler answers every request of the dashboard.
 func (s *site) handler() http.Handler {
+	loginHandlers := s.loginHandlers()
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		s.secure(w.Header())
 		p := r.URL.EscapedPath()
@@ -49,14 +51,8 @@ func (s *site) handler() http.Handler {
 		}
 		action, acts := strings.CutPrefix(p, actionsPrefix)
 		switch {
-		case p == loginPath, s.SignOn == nil && (p == signOnPath || p == callbackPath):
-			s.login(w, r)
-		case p == signOnPath:
-			s.beginSignOn(w, r)
-		case p == callbackPath:
-			s.finishSignOn(w, r)
-		case p == logoutPath:
-			s.logout(w, r)
+		case loginHandlers[p] != nil:
+			loginHandlers[p](w, r)
 		case r.Method != http.MethodGet && r.Method != http.MethodHead && (!acts || r.Method != http.MethodPost):
 			w.Header().Set("Allow", pick(acts, "GET, HEAD, POST", "GET, HEAD"))
 			s.fail(w, r, http.StatusMethodNotAllowed, "This page can only be read",
@@ -159,6 +155,11 @@ func (s *site) fail(w http.ResponseWriter, r *http.Request, status int, title, t
 	// htmx accepts */*, and shows the answer in place of the page.
 	if !readsHTML(r) && r.Header.Get("Hx-Request") == "" {
 		wire.WriteProblem(w, status, "about:blank", title, text)
+		return
+	}
+	if !auth.From(r.Context()).Scope.Allows(auth.Viewer) { // the frame tells about the service
+		page := views.Page{Title: title + " · coordsvc", Theme: theme(r), Base: s.BasePath, Asset: s.assets.url}
+		s.render(w, r, status, views.PublicFailure(page, title, text))
 		return
 	}
 	p := s.screen(r, view{route: "/failure"})

@@ -110,9 +110,8 @@ func (s *site) knows(r *http.Request) bool {
 	if s.Login == nil {
 		return true
 	}
-	before, _ := auth.From(r.Context())
 	now, err := s.Login.Authenticate(r)
-	return err == nil && now.SameRights(before)
+	return err == nil && now.SameRights(auth.From(r.Context()))
 }
 
 func flush(w http.ResponseWriter, message string) error {

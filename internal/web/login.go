@@ -5,7 +5,6 @@ import (
 	"errors"
 	"log/slog"
 	"net/http"
-	"slices"
 	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/auth"
@@ -37,19 +36,15 @@ const (
 	maxLogin = 16 << 10
 )
 
-// public reports whether a path needs no login.
-func public(p string) bool {
-	return slices.Contains([]string{loginPath, logoutPath, signOnPath, callbackPath, "/icon.svg"}, p) ||
-		strings.HasPrefix(p, "/static/")
-}
-
-// admit lets a reader in, whose principal the answered request carries. Otherwise it answers.
+// admit lets a reader in, and returns the request with the reader's principal. Otherwise it responds. With logins, a
+// request for a public path gets no principal.
 func (s *site) admit(w http.ResponseWriter, r *http.Request, p string) (*http.Request, bool) {
+	if s.Login == nil {
+		r = r.WithContext(auth.With(r.Context(), auth.Unrestricted()))
+		return r, public(p) || !tooMany(w, s.Limiter.Request(r))
+	}
 	if public(p) {
 		return r, true
-	}
-	if s.Login == nil {
-		return r, !tooMany(w, s.Limiter.Request(r))
 	}
 	reader, err := s.Login.Authenticate(r)
 	known := err == nil
@@ -193,8 +188,8 @@ func (s *site) loginPageFor(w http.ResponseWriter, r *http.Request, status int, 
 
 // userOf is nil in an update, which readers share. The script keeps the one that it has.
 func userOf(r *http.Request) *views.User {
-	p, known := auth.From(r.Context())
-	return pick(known && !isUpdate(r), &views.User{Name: p.Name, Scope: rightsOf(p)}, nil)
+	p := auth.From(r.Context())
+	return pick(p.Authenticated() && !isUpdate(r), &views.User{Name: p.Name, Scope: rightsOf(p)}, nil)
 }
 
 func rightsOf(p auth.Principal) string {

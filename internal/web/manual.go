@@ -34,7 +34,6 @@ func manualFile(name string) (_ fs.FS, file string) {
 func (s *site) showManual(w http.ResponseWriter, r *http.Request, name string) {
 	files, file := manualFile(name)
 	if _, err := fs.Stat(files, file); err != nil {
-		// The dashboard's own error page names the groups.
 		wire.WriteProblem(w, http.StatusNotFound, "about:blank", "There is no such page", "See /docs/reference.md.")
 		return
 	}

@@ -10,7 +10,7 @@ import (
 
 // reader is what a caller may see and do here.
 type reader struct {
-	// rights are zero without a token file. They have no name, so that readers with equal rights share renderings.
+	// rights have no name, so that readers with equal rights share renderings.
 	rights auth.Principal
 	// groups are those that the token is bound to.
 	groups model.Team
@@ -19,7 +19,7 @@ type reader struct {
 }
 
 func (s *site) readerOf(r *http.Request) reader {
-	p, _ := auth.From(r.Context())
+	p := auth.From(r.Context())
 	p.Name = ""
 	return reader{p, p.Team(), s.ReadOnly(r.Context())}
 }
@@ -56,8 +56,7 @@ func (r reader) refusesPage(page route, group string) bool {
 // mayDo reports whether the reader may do an action; for "", what operators do.
 func (p *screen) mayDo(action string) bool {
 	need := needed(action)
-	return !p.reader.readOnly && (p.Login == nil || p.reader.rights.For(need).Scope.Allows(need)) &&
-		!p.reader.refusesAction(action)
+	return !p.reader.readOnly && p.reader.rights.For(need).Scope.Allows(need) && !p.reader.refusesAction(action)
 }
 
 // mayDoTo is mayDo for the object that a parameter names. A reader whose rights add up sees more than it may change.
@@ -93,7 +92,7 @@ func (p *screen) mayDoTo(action string, pairs ...string) bool {
 
 // actingAs narrows a request to the groups in which its caller may do an action.
 func actingAs(r *http.Request, action string) *http.Request {
-	if p, _ := auth.From(r.Context()); p.AddsUp {
+	if p := auth.From(r.Context()); p.AddsUp {
 		return r.WithContext(auth.With(r.Context(), p.For(needed(action))))
 	}
 	return r

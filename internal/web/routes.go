@@ -3,8 +3,10 @@ package web
 import (
 	"cmp"
 	"context"
+	"maps"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/auth"
@@ -46,6 +48,39 @@ func routes() []route {
 	}
 }
 
+// loginHandlers returns the handlers that begin and end sessions, by path.
+func (s *site) loginHandlers() map[string]http.HandlerFunc {
+	handlers := map[string]http.HandlerFunc{
+		loginPath: s.login, logoutPath: s.logout, signOnPath: s.login, callbackPath: s.login,
+	}
+	if s.SignOn != nil {
+		handlers[signOnPath] = s.beginSignOn
+		handlers[callbackPath] = s.finishSignOn
+	}
+	return handlers
+}
+
+const livePath, iconPath, staticPrefix = "/live", "/icon.svg", "/static/"
+
+// public reports whether a path needs no login.
+func public(p string) bool {
+	return slices.Contains([]string{loginPath, logoutPath, signOnPath, callbackPath, iconPath}, p) ||
+		strings.HasPrefix(p, staticPrefix)
+}
+
+// Paths returns every path that the dashboard serves. A slash at the end of a longer path stands for an id or a file.
+func Paths() []string {
+	paths := []string{livePath, iconPath, staticPrefix}
+	paths = slices.AppendSeq(paths, maps.Keys(new(site).loginHandlers()))
+	for _, page := range routes() {
+		paths = append(paths, page.path)
+	}
+	for name := range actions() {
+		paths = append(paths, actionsPrefix+name)
+	}
+	return paths
+}
+
 // dispatch finds the page by the escaped path, because an id may hold a slash.
 func (s *site) dispatch(w http.ResponseWriter, r *http.Request, path string) {
 	for _, page := range routes() {
@@ -56,11 +91,11 @@ func (s *site) dispatch(w http.ResponseWriter, r *http.Request, path string) {
 		}
 	}
 	switch {
-	case path == "/live":
+	case path == livePath:
 		s.live(w, r)
-	case path == "/icon.svg":
+	case path == iconPath:
 		s.icon(w, r)
-	case strings.HasPrefix(path, "/static/") && s.assets.serve(w, r, strings.TrimPrefix(path, "/static/")):
+	case strings.HasPrefix(path, staticPrefix) && s.assets.serve(w, r, strings.TrimPrefix(path, staticPrefix)):
 	default:
 		s.fail(w, r, http.StatusNotFound, "There is no such page", "Check the address.")
 	}

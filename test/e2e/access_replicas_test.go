@@ -60,6 +60,15 @@ func TestALogoutAndTheAuditHoldAtEveryReplicaAndUnderTheNextLeader(t *testing.T)
 	assert.Equal(t, 1, strings.Count(first.logged()+second.logged(), `"audit_id":"`+records[0]["id"].(string)))
 }
 
+func TestAStandbyBelowABasePathShowsNoRecordToAStrangerOrAnotherTeam(t *testing.T) {
+	t.Parallel()
+	guarded := newGuardedSetup(t)
+	c := newCluster(t, postgresURL(t), append(guarded.flags, "--base-path", "/coord")...)
+	c.replicas = []*service{c.start(0).with(guarded.admin)}
+	c.leader()
+	guarded.assertNoLeaks(c.start(1), "/coord")
+}
+
 func TestOnRabbitMQAWorkerSpeaksOnlyForItself(t *testing.T) {
 	t.Parallel()
 	rabbit := rabbitMQOf(t)

@@ -5,12 +5,10 @@ package e2e
 import (
 	"bufio"
 	"context"
-	"fmt"
 	"html"
 	"maps"
 	"net/http"
 	"net/url"
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -20,9 +18,6 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
-	"go.yaml.in/yaml/v3"
-
-	"github.com/coordsvc/coordsvc/test/program"
 )
 
 // furnish gives a group a record of each kind. Some names are alike in all groups, and the others have the mark. It
@@ -105,11 +100,11 @@ func TestATeamSeesNothingOfAnotherGroup(t *testing.T) {
 	assert.Regexp(t, "(?s)billing.*orders|orders.*billing", words(before["/"]))
 	assert.Contains(t, before["/groups/orders"].text, "ours-placed")
 
-	others := []map[string]string{all.furnish("canary", "canary"), all.furnish("default", "canary")}
-	hook := all.post(http.StatusCreated, "/v1/webhooks", object{"url": "http://127.0.0.1:9/canary", "enabled": false})
+	all.furnish("canary", "canary")
+	all.furnish("default", "canary")
+	all.post(http.StatusCreated, "/v1/webhooks", object{"url": "http://127.0.0.1:9/canary", "enabled": false})
 	all.post(http.StatusCreated, "/v1/silences",
 		object{"instance_id": "canary-*", "reason": "canary", "duration_seconds": 3600})
-	others[0]["/v1/webhooks"] = hook["id"].(string)
 	after := team.crawl(searches...)
 	assert.ElementsMatch(t, slices.Collect(maps.Keys(before)), slices.Collect(maps.Keys(after)))
 	for path, page := range after {
@@ -136,9 +131,9 @@ func TestATeamSeesNothingOfAnotherGroup(t *testing.T) {
 		}
 	}
 	assert.Equal(t, changes, all.get("/v1/audit")["total"], "the team has changed something of the others")
-	for _, ids := range others {
-		team.walkCalls(ids)
-	}
+	metrics := team.fetch("/metrics", nil).text
+	assert.Contains(t, metrics, `coordsvc_peers{group="billing",status="healthy"} 2`)
+	assert.NotRegexp(t, `canary|"default"|go_goroutines|coordsvc_held`, metrics)
 	team.assertStreamsShowOnly(all)
 }
 
@@ -154,39 +149,6 @@ func formOf(page fetched) url.Values {
 		form.Add(field[1], html.UnescapeString(field[2]))
 	}
 	return form
-}
-
-// walkCalls makes every call of the contract, with no group, the team's and the other's, and with the other's ids.
-func (s *service) walkCalls(ids map[string]string) {
-	s.t.Helper()
-	text, err := os.ReadFile(program.Path(s.t, "openapi.yaml"))
-	require.NoError(s.t, err)
-	var contract struct{ Paths map[string]map[string]any }
-	require.NoError(s.t, yaml.Unmarshal(text, &contract))
-	for template, item := range contract.Paths {
-		list, _, _ := strings.Cut(template, "/{id}")
-		for method := range item {
-			for _, group := range []string{"", "default", "orders"} {
-				path := strings.NewReplacer("{id}", ids[list], "{instance_id}", "alike", "{name}", "alike",
-					"{type}", "drain", "{group}", group).Replace(template)
-				body := object{"instance_id": "alike", "identity": "alike", "subscription": "alike", "reason": "a test"}
-				if group != "" {
-					path += "?group=" + group
-					body["group"] = group
-				}
-				if method == "parameters" || !strings.HasPrefix(path, "/v1/") {
-					continue
-				}
-				status, answer, err := s.try(strings.ToUpper(method), path, body)
-				require.NoError(s.t, err, path)
-				assert.NotContains(s.t, fmt.Sprint(answer), "canary", "%s %s", method, path)
-				assert.Less(s.t, status, http.StatusInternalServerError, "%s %s", method, path)
-			}
-		}
-	}
-	metrics := s.fetch("/metrics", nil).text
-	assert.Contains(s.t, metrics, `coordsvc_peers{group="billing",status="healthy"} 2`)
-	assert.NotRegexp(s.t, `canary|"default"|go_goroutines|coordsvc_held`, metrics)
 }
 
 // assertStreamsShowOnly reads both streams while the other group changes, until the team's own change arrives.

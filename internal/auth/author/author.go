@@ -16,11 +16,15 @@ type key struct{}
 
 // Mark returns a request whose changes are audited under an action.
 func Mark(r *http.Request, via model.Via, action string) *http.Request {
-	p, _ := auth.From(r.Context())
+	p := auth.From(r.Context())
+	var scope auth.Scope
+	if p.Authenticated() {
+		scope = p.Scope
+	}
 	agent := r.UserAgent()
 	agent = strings.ToValidUTF8(agent[:min(len(agent), maxUserAgent)], "")
 	return r.WithContext(context.WithValue(r.Context(), key{}, &model.Author{
-		By: p.Name, Scope: string(p.Scope), Address: auth.Address(r).String(), Via: via, UserAgent: agent,
+		By: p.Name, Scope: string(scope), Address: auth.Address(r).String(), Via: via, UserAgent: agent,
 		Action: action, Team: p.Team(),
 	}))
 }

@@ -93,9 +93,9 @@ type key struct {
 
 // callerOf returns a limit of 0 for a caller without one.
 func (l *Limiter) callerOf(r *http.Request) (k key, perSecond int) {
-	p, known := auth.From(r.Context())
+	p := auth.From(r.Context())
 	perSecond = max(cmp.Or(p.RateLimit, l.opts.PerSecond), 0)
-	if !known && perSecond > 0 {
+	if !p.Authenticated() && perSecond > 0 {
 		return key{network: networkOf(r)}, perSecond
 	}
 	return key{name: p.Name, limit: p.RateLimit}, perSecond
@@ -174,7 +174,7 @@ func (l *Limiter) Stranger(r *http.Request) *Error {
 
 func (l *Limiter) refuse(r *http.Request, wait time.Duration, detail string) *Error {
 	l.warnings.Do(func() {
-		p, _ := auth.From(r.Context())
+		p := auth.From(r.Context())
 		l.opts.Logger.Warn("rate limit reached", "principal", p.Name, "remote", r.RemoteAddr, "limit", detail)
 	})
 	return &Error{Detail: detail, Wait: wait}
