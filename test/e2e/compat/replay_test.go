@@ -107,8 +107,10 @@ func TestCompatReleasedTestsOfTheAPIPass(t *testing.T) {
 		r.write("internal/api/current_test.go", read(r.t, "testdata/replay_harness.go"))
 		var names []string
 		function := regexp.MustCompile(`(?s)\nfunc (Test\w+)\(.*?\n}`)
-		const golden = "internal/api/testdata/problems/wrong-type.json"
-		r.write(golden, changed(r.t, read(r.t, filepath.Join(r.dir, golden)), "/instance_id", "/crash_cause"))
+		if !r.release.AtLeast(program.Sixth) { // the response to the last request of stillWrong
+			const golden = "internal/api/testdata/problems/wrong-type.json"
+			r.write(golden, changed(r.t, read(r.t, filepath.Join(r.dir, golden)), "/instance_id", "/crash_cause"))
+		}
 		for _, file := range r.glob("internal/api/*_test.go") {
 			require.NoError(r.t, os.WriteFile(file, []byte(stillWrong.Replace(read(r.t, file))), 0o600))
 			for _, found := range function.FindAllStringSubmatch(read(r.t, file), -1) {
