@@ -25,7 +25,7 @@ type LeftBehind struct {
 // all groups, it leaves out those whose work the service places.
 func (rd *Reader) LeftBehind(group string, workers int) (list []LeftBehind) {
 	v := rd.view()
-	stopped := func(o state.OrphanRef) bool { return o.State != model.OrphanResolved && !o.Running() }
+	stopped := func(o state.OrphanRef) bool { return o.State != model.OrphanResolved && !o.Covered() }
 	orphans := v.OldestOrphans(group, stopped)
 	if group == "" && v.Placements.CountIn("", "") > 0 {
 		orphans = orphansOfChoosers(v, "", stopped)
@@ -48,7 +48,7 @@ func (rd *Reader) LeftBehind(group string, workers int) (list []LeftBehind) {
 func (rd *Reader) leftBehindBy(v *state.State, p *state.Peer) (left LeftBehind) {
 	for o := range p.Episode.Open() {
 		// Of the workers that have shared a subscription, one stands for all.
-		if !p.RefTo(o).Running() && v.LacksWorker(p.Group, o.Subscription) &&
+		if !p.RefTo(o).Covered() && v.LacksWorker(p.Group, o.Subscription) &&
 			v.Peers.OrphanOwner(p.Group, o.Subscription) == p {
 			left.Names = append(left.Names, o.Subscription)
 			if v.IsClaimed(p.RefTo(o)) {

@@ -53,7 +53,7 @@ func watchedSummary(v *state.State, k model.SubscriptionKey, status *health.Stat
 		return fmt.Sprintf("It runs on %s.", strings.Join(ids, ", "))
 	case former == nil:
 		return "No worker reports it."
-	case former.Leaving():
+	case former.WorksInDrain():
 		return fmt.Sprintf("It needs a new owner, because %s is draining.", former.ID)
 	case former.Status == model.StatusStale:
 		return fmt.Sprintf("It is orphaned, because the heartbeats of %s have timed out.", former.ID)

@@ -155,6 +155,9 @@ type Drain struct {
 	Unconfirmed bool `json:"unconfirmed,omitempty"`
 	// AfterTimeout is true if the process was stale when the notification came, as from its supervisor after a crash.
 	AfterTimeout bool `json:"after_timeout,omitempty"`
+	// StoppedAt is when the process stopped working without a final notification, or zero. A later drain inherits it,
+	// because only a heartbeat with work shows that the work runs again.
+	StoppedAt time.Time `json:"stopped_at,omitzero"`
 }
 
 // Stuck records that the progress counter in a peer's heartbeats has stopped growing. It has the counter's value, and
@@ -181,6 +184,12 @@ func (p *Peer) Gone() bool {
 // Leaving reports whether the peer announced its shutdown and may still be working, before or after its deadline.
 func (p *Peer) Leaving() bool {
 	return p.Status == model.StatusDraining || p.Status == model.StatusTerminated && !p.WorkFinished
+}
+
+// WorksInDrain reports whether a leaving peer's work counts as running, for the tally and the alarms. After the deadline,
+// that takes a heartbeat with work. Claims must not double work, so they wait for as long as the peer is Leaving.
+func (p *Peer) WorksInDrain() bool {
+	return (p.Status == model.StatusDraining || p.Overdue) && p.Drain.StoppedAt.IsZero()
 }
 
 // HasTimeout reports whether the service must watch for missing heartbeats from this peer. Stale and stopped peers are

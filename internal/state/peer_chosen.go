@@ -24,7 +24,7 @@ func (p *Peer) chosen(how string) (subs []string) {
 		subs = p.Dropped()
 	}
 	for o := range p.Episode.Open() {
-		if p.RefTo(o).Running() == (how == chosenLeaving) {
+		if p.RefTo(o).Covered() == (how == chosenLeaving) {
 			subs = append(subs, o.Subscription)
 		}
 	}

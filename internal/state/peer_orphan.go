@@ -54,6 +54,9 @@ func (o OrphanRef) withOrphan(i int) OrphanRef {
 // Running reports whether the orphan's former owner is still shutting down, and so may still work on the subscription.
 func (o OrphanRef) Running() bool { return o.Peer != nil && o.Peer.Leaving() && !o.Dropped }
 
+// Covered reports whether the orphan's work still counts as done by its former owner: see Peer.WorksInDrain.
+func (o OrphanRef) Covered() bool { return o.Running() && o.Peer.WorksInDrain() }
+
 // Absence returns the one that has caused the orphan, if its peer has returned since. Otherwise it returns nil.
 func (o OrphanRef) Absence() *Absence {
 	a := o.Episode.Absence
@@ -74,7 +77,7 @@ func (o OrphanRef) StoppedAt() time.Time {
 	}
 	stopped := model.Later(o.OpenedAt, o.Episode.LastSeen)
 	if p := o.Peer; p != nil && p.Drain != nil {
-		return cmp.Or(p.Drain.FinishedAt, model.Later(stopped, model.Later(p.Since, p.LastSeen)))
+		return cmp.Or(p.Drain.StoppedAt, p.Drain.FinishedAt, model.Later(stopped, model.Later(p.Since, p.LastSeen)))
 	}
 	return stopped
 }
@@ -97,21 +100,21 @@ func (s *State) takeoverFlags(o OrphanRef) string { return flags(s.IsClaimed(o),
 // orphanClass has the properties of an orphan that are part of its index key. A list can filter by them without reading
 // records.
 type orphanClass struct {
-	state         model.OrphanState
-	cause         model.Status
-	past, running bool
+	state                  model.OrphanState
+	cause                  model.Status
+	past, running, covered bool
 }
 
 func (o OrphanRef) class() orphanClass {
 	return orphanClass{
-		o.State, o.Episode.CauseOf(o.Orphan), o.Peer == nil, o.Running(),
+		o.State, o.Episode.CauseOf(o.Orphan), o.Peer == nil, o.Running(), o.Covered(),
 	}
 }
 
 // indexKeys generates an orphan's three index keys, for lookups by subscription, by group, and over all groups.
 func (o OrphanRef) indexKeys(name string, i int, taken string, list func(string)) {
 	c := o.class()
-	class := flags(c.past, c.running) + taken + string(c.state) + string(c.cause)
+	class := flags(c.past, c.running, c.covered) + taken + string(c.state) + string(c.cause)
 	key := Name(o.Subscription, o.Group, class, SortKey(o.ID), strconv.Itoa(i), name)
 	anySubscription := key[len(o.Subscription):]
 	anyGroup := sep + anySubscription[len(sep)+len(o.Group):]
@@ -192,7 +195,7 @@ func (s *State) indexTakeover(group, sub string) {
 // Orphans lists a group's orphans for which keep returns true, newest first. An empty group selects all groups.
 //
 // For speed, keep is called for only one sample of each kind of orphan. So keep may test only the state, the cause,
-// Running, IsClaimed and IsPlanned.
+// Running, Covered, IsClaimed and IsPlanned.
 func (s *State) Orphans(group string, keep func(OrphanRef) bool) List[OrphanRef] {
 	return s.selectOrphans(s.orphansIn("", group), keep, listOf)
 }

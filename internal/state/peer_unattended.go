@@ -21,7 +21,7 @@ func (s *State) UnattendedOrphans(group string) List[OrphanRef] {
 // IsUnattended reports whether two things are true: an operator has dismissed this orphan, and its subscription is
 // still not running anywhere. Only the subscription's newest orphan counts.
 func (s *State) IsUnattended(o OrphanRef) bool {
-	return o.Resolution == model.ResolvedDismissed && o.Peer != nil && !o.Running() &&
+	return o.Resolution == model.ResolvedDismissed && o.Peer != nil && !o.Covered() &&
 		s.Peers.OrphanOwner(o.Group, o.Subscription) == o.Peer && !s.Peers.Served(o.Group, o.Subscription, "")
 }
 

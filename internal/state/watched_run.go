@@ -92,10 +92,10 @@ func (s *RunSet) run(i int) Run {
 	return run
 }
 
-// mayHaveRuns is true while a worker that chooses its own work has neither finished nor timed out.
+// mayHaveRuns is true while a worker that chooses its own work has not finished, stopped or timed out.
 func (p *Peer) mayHaveRuns() bool {
 	return p.choosesItsWork() && !p.TimedOut() &&
-		(p.Status == model.StatusHealthy || p.Leaving() && p.Drain.FinishedAt.IsZero())
+		(p.Status == model.StatusHealthy || p.Leaving() && p.Drain.FinishedAt.IsZero() && p.Drain.StoppedAt.IsZero())
 }
 
 // TimedOut reports whether a peer is stale, or was when its shutdown was announced.
@@ -193,6 +193,8 @@ func (d *Draft) endOfRuns(old, p *Peer, subs []string) (model.RunEnd, time.Time)
 		return model.RunCrashed, model.Later(p.LastSeen, d.PreviousHeartbeat)
 	case p.Drain != nil && !p.Drain.FinishedAt.IsZero():
 		return model.RunDrained, p.Drain.FinishedAt
+	case p.Drain != nil && !p.Drain.StoppedAt.IsZero():
+		return model.RunDrained, p.Drain.StoppedAt
 	case p.Drain != nil && p.WorkFinished:
 		return model.RunDrained, model.Later(p.Since, d.LastHeard(p))
 	case old.Drain != nil:

@@ -96,8 +96,7 @@ func changesOf(s *state.State, now time.Time, group string) (changes []string) {
 	} else if r != nil {
 		changes = append(changes, versionOf(r)+" is rolling out")
 	}
-	leaving := s.Peers.CountWithStatus(group, model.StatusDraining) + s.Peers.EndUncertain(group) +
-		s.Peers.Overdue(group)
+	leaving := s.Peers.CountWithStatus(group, model.StatusDraining) + s.Peers.Overdue(group)
 	if leaving > 0 {
 		changes = append(changes, count(leaving, "worker")+" draining")
 	}

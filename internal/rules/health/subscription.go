@@ -156,7 +156,7 @@ func ofOrphan(s *state.State, k model.SubscriptionKey) (_ Status, found bool) {
 	switch o := p.RefTo(p.Episode.Find(k.Subscription)); {
 	case o.State == model.OrphanResolved:
 		return Status{}, false
-	case o.Running():
+	case o.Covered():
 		return Status{State: Stopping, Since: o.OpenedAt, Cause: drains, StopsLate: p.Overdue}, true
 	default:
 		return Status{

@@ -122,7 +122,7 @@ func stoppedOrphans(s *state.State, group string) state.List[state.OrphanRef] {
 	if s.Peers.Orphaned(group) == 0 {
 		return state.Union[state.OrphanRef]()
 	}
-	stopped := func(o state.OrphanRef) bool { return o.State != model.OrphanResolved && !o.Running() }
+	stopped := func(o state.OrphanRef) bool { return o.State != model.OrphanResolved && !o.Covered() }
 	return s.OldestOrphans(group, stopped)
 }
 

@@ -78,7 +78,7 @@ func (a *alarm) findOrphans(p *state.Peer) {
 		if !usesClaims && !a.d.InOpenRange(p.Group, o.Subscription) && !a.old.Names(o.Subscription) {
 			continue // no worker offers it any more; one that is offered is a member that a restore has dropped
 		}
-		if ref := p.RefTo(o); !ref.Running() && a.isLate(ref.StoppedAt(), a.old.Names(o.Subscription)) {
+		if ref := p.RefTo(o); !ref.Covered() && a.isLate(ref.StoppedAt(), a.old.Names(o.Subscription)) {
 			a.raise(ref.StoppedAt(), o.Subscription)
 		}
 	}

@@ -34,6 +34,8 @@
 //	overdue         a heartbeat after the deadline shows that the peer is still working
 //	end uncertain   neither applies, as just after the deadline, or if a finished peer reports work again
 //
+// The tally and the alarms don't share that doubt: after its deadline, only an overdue peer counts as working.
+//
 // # An orphan's state
 //
 // In the API, a delayed orphan has the state "held".

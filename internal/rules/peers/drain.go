@@ -1,6 +1,7 @@
 package peers
 
 import (
+	"cmp"
 	"reflect"
 	"slices"
 	"strings"
@@ -94,12 +95,48 @@ func (r Rules) heartbeatInDrain(d *state.Draft, old, p *state.Peer, hb *model.He
 		p.WorkFinished = !done.IsZero() && (!busy(hb) || p.Drain.Final && d.Now.Sub(done) < inTransit)
 		p.Overdue = done.IsZero() && (finishing(hb) || !hb.HasInFlight && len(hb.Subscriptions) > 0)
 	}
+	if seen.Newest {
+		noteStop(d, old, p, hb)
+	}
 	if begun := begunInDrain(old, p); len(begun) > 0 {
 		reviseEpisode(d, p, begun)
 	} else {
 		putChanged(d, old, p)
 	}
 	r.endDrain(d, p.Name())
+}
+
+// noteStop records since when a peer has reported no work after its deadline. Such a peer may send heartbeats for ever,
+// as after a deploy that has told it to go quiet and has then failed.
+func noteStop(d *state.Draft, old, p *state.Peer, hb *model.Heartbeat) {
+	drain := *p.Drain
+	switch {
+	case busy(hb):
+		drain.StoppedAt = time.Time{}
+	case p.Status == model.StatusDraining || !drain.StoppedAt.IsZero() || !drain.FinishedAt.IsZero():
+		return
+	case old.Overdue:
+		drain.StoppedAt = d.Now.UTC()
+	default:
+		drain.StoppedAt = p.Since
+	}
+	p.Drain = &drain
+}
+
+// stoppedBefore returns when a peer had stopped working before a notification, or zero. A final notification proves
+// that its sender has lived until now, even if its heartbeats had timed out.
+func stoppedBefore(old *state.Peer, n *model.Shutdown) time.Time {
+	switch {
+	case old.Drain != nil && !old.Drain.StoppedAt.IsZero():
+		return old.Drain.StoppedAt
+	case n.Finished || old.LastSeen.IsZero():
+		return time.Time{}
+	case old.Status == model.StatusStale:
+		return old.Since
+	case old.WorkFinished:
+		return cmp.Or(old.Drain.FinishedAt, model.Later(old.Since, old.LastSeen))
+	}
+	return time.Time{}
 }
 
 // begunInDrain returns the subscriptions that a draining peer reports for the first time. The peer may have started

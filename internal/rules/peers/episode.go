@@ -201,8 +201,8 @@ func noteAbsence(d *state.Draft, p *state.Peer) {
 	if p.Leaving() {
 		a.StoppedAt = a.ReturnedAt
 	}
-	if p.Status == model.StatusTerminated {
-		a.StoppedAt = cmp.Or(p.UndoneDrain.FinishedAt, a.StoppedAt)
+	if p.Status != model.StatusStale && p.UndoneDrain != nil {
+		a.StoppedAt = cmp.Or(p.UndoneDrain.StoppedAt, p.UndoneDrain.FinishedAt, a.StoppedAt)
 	}
 	p.Episode = clone(p.Episode)
 	p.Episode.Absence = a

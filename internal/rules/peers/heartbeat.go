@@ -16,7 +16,8 @@ func Unchanged(p *state.Peer, hb *model.Heartbeat) bool {
 	if p == nil || p.Stuck != nil || hb.OverBus && !p.OverBus {
 		return false
 	}
-	keepsDraining := p.Status == model.StatusDraining && busy(hb) && !isFromAnotherProcess(p.Drain, hb)
+	keepsDraining := p.Status == model.StatusDraining && busy(hb) && p.WorksInDrain() &&
+		!isFromAnotherProcess(p.Drain, hb)
 	if p.Status != model.StatusHealthy && !keepsDraining {
 		return false
 	}
@@ -148,6 +149,7 @@ func (r Rules) ExpirePeer(d *state.Draft, name string, since time.Time) {
 		r.markDeparted(d, &p, model.StatusTerminated, model.EventPeerTerminated)
 	case old.Status == model.StatusTerminated && !old.WorkFinished:
 		p := *old
+		p.LastSeen = model.Later(p.LastSeen, since.UTC())
 		p.WorkFinished = true
 		p.Overdue = false
 		d.PutPeer(&p)

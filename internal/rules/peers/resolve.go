@@ -79,7 +79,7 @@ func DismissOrphan(d *state.Draft, name, id, reason string) error {
 // outage of the service, the workers first get time to report.
 func DismissalOf(d *state.Draft, o state.OrphanRef) time.Time {
 	after := d.Workloads.Of(o.Group).DismissAfter
-	if after == 0 || o.Running() || hasOtherAlarm(&d.State, o.Group, o.Subscription) {
+	if after == 0 || o.Covered() || hasOtherAlarm(&d.State, o.Group, o.Subscription) {
 		return time.Time{}
 	}
 	return model.Later(o.StoppedAt().Add(after), d.QuietUntil).UTC()

@@ -79,6 +79,7 @@ func (r Rules) ApplyShutdown(
 		p.Incarnation = n.Incarnation
 	}
 	drain.AfterTimeout = old.TimedOut() && !old.LastSeen.IsZero()
+	drain.StoppedAt = stoppedBefore(old, n)
 	p.Drain = drain
 	if finished {
 		markFinished(d, &p)

@@ -20,6 +20,9 @@ func (o *ownership) updateAlarm(events *batch) {
 	starting := o.Phase == model.PhaseStarting
 	if !o.Owned() {
 		for _, p := range runnersOf(&o.d.State, o.Placement) {
+			if p.Gone() && !p.WorksInDrain() { // it only holds up the next owner
+				continue
+			}
 			served = served || p.Gone() || slices.Contains(p.Serves, o.Subscription)
 			starting = true
 		}
