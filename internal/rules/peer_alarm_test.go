@@ -62,7 +62,7 @@ func TestDismissalOf_EndsOnlyUndeclaredOrphansAndTheirAlarm(t *testing.T) {
 	orphanOf := func(sub string) *state.Orphan {
 		return c.draft.Peers.LookUp(model.DefaultGroup, "a").Episode.Find(sub)
 	}
-	c.status(stopped+time.Hour-1, "a")
+	c.beats(stopped+time.Hour-1, "other", 0)
 	assert.Equal(t, model.OrphanOpen, orphanOf("own").State)
 	c.status(stopped+time.Hour, "a")
 	assert.Equal(t, model.ResolvedDismissed, orphanOf("own").Resolution)

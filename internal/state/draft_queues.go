@@ -158,7 +158,7 @@ func (d *Draft) EnqueueAll() {
 		if p.Episode != nil || len(p.Drops) > 0 {
 			d.dirtyOrphans.Insert(name)
 		}
-		if p.HasOrphans() || p.Overdue || p.Stuck != nil { // a released leader has stored no alarm for it
+		if p.HasOrphans() || p.LastOfGroup || p.Overdue || p.Stuck != nil { // a released leader has stored no alarm for it
 			d.EnqueuePeer(name, nil)
 		}
 	}

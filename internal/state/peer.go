@@ -100,6 +100,10 @@ type Peer struct {
 	// Stuck is set once the peer has had work in flight for the group's StuckAfter without progress.
 	Stuck *Stuck `json:"stuck,omitempty"`
 
+	// LastOfGroup is true if dismiss_after has dismissed the orphans of this crashed peer, and its group has had no
+	// healthy peer since. The alarm about those orphans then stays, and so does this record.
+	LastOfGroup bool `json:"last_of_group,omitempty"`
+
 	// EpisodeCount is the Number of the peer's newest Episode, or 0 if it has had none.
 	EpisodeCount uint64 `json:"episodes,omitempty"`
 	// Episode holds the peer's orphans. It is nil if there are none.

@@ -96,9 +96,20 @@ func (p *Peer) removable() bool {
 }
 
 func (p *Peer) removableKeys(keys *table.Keys) {
-	if p.removable() {
-		keys.Add("", timeKey(p.Since))
-		keys.Add(p.Group, timeKey(p.Since))
+	if !p.removable() {
+		return
+	}
+	age := timeKey(p.Since)
+	if p.LastOfGroup {
+		age = SortableUint(math.MaxUint64)
+	}
+	keys.Add("", age)
+	keys.Add(p.Group, age)
+}
+
+func (p *Peer) lastOfGroupKeys(keys *table.Keys) {
+	if p.LastOfGroup {
+		keys.Add(p.Group)
 	}
 }
 

@@ -20,6 +20,8 @@ type Peers struct {
 	byDeadline, byRemovable, byDelayEnd, byFlappingEnd, byDropDue, byTransientEnd, byLostSetback table.Index
 	// byOpen sorts the workers that can get work by version, and then by their start.
 	byOpen table.Index
+	// byLastOfGroup has the peers with LastOfGroup.
+	byLastOfGroup table.Index
 	// These indexes serve the lists that operators read.
 	byClass, byUrgency, byEpisode table.Index
 
@@ -41,6 +43,7 @@ func newPeers() Peers {
 	t.byTransientEnd = addIndex(&t.Table, (*Peer).transientEndKeys)
 	t.byLostSetback = addIndex(&t.Table, (*Peer).lostSetbackKeys)
 	t.byOpen = addIndex(&t.Table, (*Peer).openKeys)
+	t.byLastOfGroup = addIndex(&t.Table, (*Peer).lastOfGroupKeys)
 	t.byClass = addIndex(&t.Table, (*Peer).classKeys)
 	t.byUrgency = addIndex(&t.Table, (*Peer).urgencyKeys)
 	t.byEpisode = addIndex(&t.Table, (*Peer).episodeKeys)
@@ -138,9 +141,14 @@ func (t *Peers) DrainingBeyond(at time.Time) iter.Seq[*Peer] {
 }
 
 // OldestRemovable returns the peer that left longest ago and may be deleted, or nil. Such a peer has stopped, and has
-// no unresolved orphan. An empty group selects all groups.
+// no unresolved orphan. Peers with LastOfGroup come last. An empty group selects all groups.
 func (t *Peers) OldestRemovable(group string) *Peer {
 	return firstRecord(&t.Table, t.byRemovable, group)
+}
+
+// LastOfGroup lists the peers of a group that have that flag.
+func (t *Peers) LastOfGroup(group string) List[*Peer] {
+	return listOf(t.Span(t.byLastOfGroup, group), t.ReadName)
 }
 
 // TransientFinishedBy yields the transient peers that had finished at the given time, the earliest first.

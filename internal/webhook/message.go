@@ -93,13 +93,17 @@ func (a *alarmState) lines(names string) []string {
 	if a.OfWorkers() {
 		label = "Workers: "
 	}
+	// The alarms of one outage are raised one by one, so the first message may count only a few.
+	var working string
+	if a.health.Total > 0 {
+		working = fmt.Sprintf("Working: %s of %s.", spelling.Grouped(a.health.Working), spelling.Grouped(a.health.Total))
+	}
 	return []string{
 		fmt.Sprintf("%s%s is %s: %s.", reminder, clip(a.group, maxMessageName), a.health.Level,
 			clip(t.What, 2*maxMessageName)),
 		"Cause: " + clip(t.Cause, maxMessageDetail) + ".",
 		label + names + ".",
-		// The alarms of one outage are raised one by one, so the first message may count only a few.
-		fmt.Sprintf("Working: %s of %s.", spelling.Grouped(a.health.Working), spelling.Grouped(a.health.Total)),
+		working,
 	}
 }
 

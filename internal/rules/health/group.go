@@ -56,7 +56,7 @@ func OfGroup(s *state.State, now time.Time, group string) Group {
 	g.Working = g.Tally.Working()
 	g.Total = g.Tally.Total()
 	if len(g.Troubles) > 0 {
-		g.judgeTroubles()
+		g.judgeTroubles(hasLostItsWorkers(s, group))
 		return g
 	}
 	g.Level = Changing
@@ -72,9 +72,9 @@ func OfGroup(s *state.State, now time.Time, group string) Group {
 	return g
 }
 
-func (g *Group) judgeTroubles() {
+func (g *Group) judgeTroubles(lostItsWorkers bool) {
 	g.Level = Degraded
-	if g.Working == 0 && g.Total > 0 {
+	if g.Working == 0 && (g.Total > 0 || lostItsWorkers) {
 		g.Level = Down
 	}
 	g.Since = g.Troubles[0].Since

@@ -84,6 +84,7 @@ func (t *Trouble) findCause(s *state.State, now time.Time, group string) {
 		if OrphansPileUp(s, group) {
 			t.Cause += "; " + PileUpAdvice
 		}
+		t.addLostWorkers(s, group)
 		t.addCrashLoops(s, group)
 	case model.EventRolloutFailing:
 		t.addFailingRun(s, s.Rollouts.Failing(group))

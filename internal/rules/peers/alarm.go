@@ -22,6 +22,7 @@ func UpdateAlarms(d *state.Draft, name string, p *state.Peer) {
 	if d.PeerAlarms.Len()+d.Crashes.Len() == 0 && (p == nil || p.Stuck == nil && !p.Overdue && p.Episode == nil) {
 		return
 	}
+	p = endLastOfGroup(d, p)
 	group, id := state.SplitName(name)
 	for _, kind := range []struct {
 		raised, ended model.EventType
@@ -67,6 +68,7 @@ type alarm struct {
 }
 
 func (a *alarm) findOrphans(p *state.Peer) {
+	a.findLostGroup(p)
 	usesClaims := a.d.UsesClaims(p.Group)
 	for o := range p.Episode.Open() {
 		if hasOtherAlarm(&a.d.State, p.Group, o.Subscription) {

@@ -212,6 +212,8 @@ func noteAbsence(d *state.Draft, p *state.Peer) {
 // subscription again, the orphan is resolved as recovered.
 func (r Rules) makeHealthy(d *state.Draft, p *state.Peer, event model.EventType) {
 	noteAbsence(d, p)
+	enqueueLastOfGroup(d, p.Group)
+	p.LastOfGroup = false
 	from := p.Status
 	p.Status = model.StatusHealthy
 	p.Since = d.Now.UTC()

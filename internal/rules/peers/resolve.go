@@ -3,7 +3,6 @@ package peers
 import (
 	"maps"
 	"slices"
-	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
@@ -73,35 +72,6 @@ func DismissOrphan(d *state.Draft, name, id, reason string) error {
 	}
 	d.PutPeer(&p)
 	return nil
-}
-
-// DismissalOf returns when the workload's dismiss_after ends an unresolved orphan, or zero if it does not. After an
-// outage of the service, the workers first get time to report.
-func DismissalOf(d *state.Draft, o state.OrphanRef) time.Time {
-	after := d.Workloads.Of(o.Group).DismissAfter
-	if after == 0 || o.Covered() || hasOtherAlarm(&d.State, o.Group, o.Subscription) {
-		return time.Time{}
-	}
-	return model.Later(o.StoppedAt().Add(after), d.QuietUntil).UTC()
-}
-
-// dismissExpired applies dismiss_after to a peer's orphans.
-func dismissExpired(d *state.Draft, name string) {
-	old := d.Peers.Get(name)
-	if old == nil || old.Episode == nil {
-		return
-	}
-	p := *old
-	expired := func(o *state.Orphan) bool {
-		if at := DismissalOf(d, old.RefTo(o)); at.IsZero() || at.After(d.Now) {
-			return false
-		}
-		o.Reason = "the workload's dismiss_after has passed"
-		return true
-	}
-	if resolve(d, &p, model.ResolvedDismissed, "", expired) {
-		d.PutPeer(&p)
-	}
 }
 
 // ReconcileOrphans resolves the orphans that have found a new owner, and those that should no longer run. It looks only

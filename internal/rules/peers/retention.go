@@ -12,11 +12,11 @@ import (
 // keptEpisodes and keptOrphans limit the history of ended episodes, and the orphans in it.
 const keptEpisodes, keptOrphans = 1000, 50_000
 
-// ForgetDeparted deletes a departed peer after the retention time, unless it has an unresolved orphan. It does so
-// earlier for lack of memory.
+// ForgetDeparted deletes a departed peer after the retention time, unless it has an unresolved orphan or was the last
+// of its group. It does so earlier for lack of memory.
 func (r Rules) ForgetDeparted(d *state.Draft) {
 	for p := range state.Consume(d, func() *state.Peer { return d.Peers.OldestRemovable("") }) {
-		if d.Now.Sub(p.Since) <= r.PeerRetention {
+		if p.LastOfGroup || d.Now.Sub(p.Since) <= r.PeerRetention {
 			break
 		}
 		Remove(d, p.Name(), "retention")

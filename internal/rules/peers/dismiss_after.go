@@ -1,0 +1,89 @@
+package peers
+
+import (
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// A workload's dismiss_after says that its subscriptions may come and go. It does not say that the whole group may
+// die. So the orphans of a group's last workers are dismissed too, but if those workers have crashed, their alarm stays:
+//
+//	LastOfGroup is  when
+//	--------------  ----------------------------------------------------------------------------------------
+//	set             a crashed peer's orphans are dismissed while its group has no healthy peer
+//	cleared         a peer of the group becomes healthy
+//	gone            an operator forgets the peer, or a limit needs its room; the retention time does not
+
+const dismissedByTimer = "the workload's dismiss_after has passed"
+
+// DismissalOf returns when the workload's dismiss_after ends an unresolved orphan, or zero if it does not. After an
+// outage of the service, the workers first get time to report.
+func DismissalOf(d *state.Draft, o state.OrphanRef) time.Time {
+	after := d.Workloads.Of(o.Group).DismissAfter
+	if after == 0 || o.Covered() || hasOtherAlarm(&d.State, o.Group, o.Subscription) {
+		return time.Time{}
+	}
+	return model.Later(o.StoppedAt().Add(after), d.QuietUntil).UTC()
+}
+
+// dismissExpired applies dismiss_after to a peer's orphans.
+func dismissExpired(d *state.Draft, name string) {
+	old := d.Peers.Get(name)
+	if old == nil || old.Episode == nil {
+		return
+	}
+	p := *old
+	expired := func(o *state.Orphan) bool {
+		if at := DismissalOf(d, old.RefTo(o)); at.IsZero() || at.After(d.Now) {
+			return false
+		}
+		o.Reason = dismissedByTimer
+		return true
+	}
+	if resolve(d, &p, model.ResolvedDismissed, "", expired) {
+		crashed := p.TimedOut() || p.Failed()
+		p.LastOfGroup = crashed && !hasHealthyPeer(d, p.Group)
+		d.PutPeer(&p)
+	}
+}
+
+func hasHealthyPeer(d *state.Draft, group string) bool {
+	return d.Peers.CountWithStatus(group, model.StatusHealthy) > 0
+}
+
+// enqueueLastOfGroup must be called before a peer becomes healthy. A group may have more last workers than fit into
+// one ledger entry.
+func enqueueLastOfGroup(d *state.Draft, group string) {
+	if hasHealthyPeer(d, group) {
+		return
+	}
+	for _, p := range d.Peers.LastOfGroup(group).From("") {
+		d.EnqueueAlarms(p.Name())
+	}
+}
+
+// endLastOfGroup clears a peer's flag once its group has a worker again. It returns the peer's record.
+func endLastOfGroup(d *state.Draft, old *state.Peer) *state.Peer {
+	if old == nil || !old.LastOfGroup || !hasHealthyPeer(d, old.Group) {
+		return old
+	}
+	p := *old
+	p.LastOfGroup = false
+	d.PutPeer(&p)
+	return &p
+}
+
+// findLostGroup keeps the dismissed orphans of a group's last worker in its alarm.
+func (a *alarm) findLostGroup(p *state.Peer) {
+	if !p.LastOfGroup || p.Episode == nil {
+		return
+	}
+	for i := range p.Episode.Orphans {
+		o := p.RefTo(&p.Episode.Orphans[i])
+		if o.Reason == dismissedByTimer && a.isLate(o.StoppedAt(), a.old.Names(o.Subscription)) {
+			a.raise(o.StoppedAt(), o.Subscription)
+		}
+	}
+}
