@@ -105,7 +105,7 @@ func TestExcuse_HeartbeatsThatQueueBehindAMassJoinAreNoCrashes(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := inMemory(t, Options{})
-		slowWrites(t, c, 300*time.Millisecond)
+		slowWrites(t, c, 550*time.Millisecond) // each heartbeat waits for one write or for two
 		_, err := c.Heartbeat(t.Context(), model.Heartbeat{InstanceID: "crashed"})
 		require.NoError(t, err)
 		began := time.Now()
@@ -132,5 +132,79 @@ func TestExcuse_HeartbeatsThatQueueBehindAMassJoinAreNoCrashes(t *testing.T) {
 		for _, p := range c.View().Peers.All() {
 			require.Empty(t, p.RecoveryTimes, p.ID)
 		}
+	})
+}
+
+// keepBeating lets each of some workers send heartbeats without a pause, until the test ends.
+func keepBeating(t *testing.T, c *Coordinator, workers int, heartbeat func(worker, round int) model.Heartbeat) {
+	t.Helper()
+	var running sync.WaitGroup
+	t.Cleanup(running.Wait)
+	for worker := range workers {
+		running.Go(func() {
+			for round := 0; t.Context().Err() == nil; round++ {
+				_, _ = c.Heartbeat(t.Context(), heartbeat(worker, round)) // the test's end cancels the last one
+				time.Sleep(time.Millisecond)
+			}
+		})
+	}
+}
+
+func TestExcuse_ABusyGroupDoesNotDelayTheDetectionOfACrash(t *testing.T) {
+	t.Parallel()
+	relabels := func(worker, round int) model.Heartbeat {
+		return model.Heartbeat{Group: "busy", InstanceID: fmt.Sprint(worker), Labels: map[string]string{"n": fmt.Sprint(round)}}
+	}
+	joins := func(worker, round int) model.Heartbeat {
+		return model.Heartbeat{Group: "busy", InstanceID: fmt.Sprint(worker, "-", round)}
+	}
+	for name, tc := range map[string]struct {
+		neighbour    func(worker, round int) model.Heartbeat
+		group        string
+		hasColleague bool
+		want         model.Status
+	}{
+		"changing labels":                      {relabels, "quiet", false, model.StatusStale},
+		"changing labels in its own group":     {relabels, "busy", false, model.StatusStale},
+		"a mass join, and a colleague is heard": {joins, "quiet", true, model.StatusStale},
+		"a mass join, and its group is silent":  {joins, "quiet", false, model.StatusHealthy},
+		"a mass join in its own group":          {joins, "busy", true, model.StatusHealthy},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				c := inMemory(t, Options{})
+				slowWrites(t, c, 400*time.Millisecond)
+				keepBeating(t, c, 20, tc.neighbour)
+				time.Sleep(2 * time.Second)
+				beat := func(id string) {
+					_, err := c.Heartbeat(t.Context(), model.Heartbeat{Group: tc.group, InstanceID: id})
+					require.NoError(t, err)
+				}
+				beat("victim")
+				for range 4 {
+					if tc.hasColleague {
+						beat("colleague")
+					}
+					time.Sleep(4250 * time.Millisecond)
+				}
+				assert.Equal(t, tc.want, c.View().Peers.LookUp(tc.group, "victim").Status)
+			})
+		})
+	}
+}
+
+func TestHeartbeat_AListInAnotherOrderStoresNothing(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := inMemory(t, Options{})
+		entryAfter := func(subs ...string) uint64 {
+			_, err := c.Heartbeat(t.Context(), model.Heartbeat{InstanceID: "a", Subscriptions: subs})
+			require.NoError(t, err)
+			return c.View().Number
+		}
+		first := entryAfter("x", "y", "z")
+		assert.Equal(t, first, entryAfter("z", "x", "y"))
+		assert.Greater(t, entryAfter("z", "x", "w"), first)
 	})
 }

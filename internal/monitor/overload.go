@@ -2,19 +2,14 @@ package monitor
 
 import (
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/monitor/timers"
-	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// A worker must not be blamed for the service's own delay:
-//
-//	while                                  workers may                         so
-//	-------------------------------------  ----------------------------------  -----------------------------------
-//	a command has waited for LongDelay     time out, and close connections     only lifelines and timeouts count
-//	many heartbeats wait for the writer    queue up behind them, in a proxy    watched workers get that time back
+// A worker must not be blamed for the service's own delay. While a command has waited for LongDelay, workers may time
+// out and close their connections, so only lifelines and heartbeat timeouts count. Heartbeats may also queue up outside
+// the service: see backlog.go.
 const (
 	// LongDelay is how long a command must wait for the writer to count as behind.
 	LongDelay = time.Second
@@ -22,18 +17,11 @@ const (
 	calmAfter = 15 * time.Second
 	// reportedFrom is how long the writer must be behind until operators are told. One slow commit is no overload.
 	reportedFrom = 2 * time.Second
-	// crowd is how many waiting heartbeats can occupy all connections of a proxy or a sidecar.
-	crowd = 16
 )
 
 type overload struct {
-	// waiting counts the heartbeats of watched workers that wait for the writer.
-	waiting atomic.Int64
-
 	mu      sync.Mutex
 	notedAt time.Time
-	// crowdedFor is how long a crowd has been waiting. Heartbeats in a proxy may have waited for all of that time.
-	crowdedFor time.Duration
 	// behindAt is when the writer was last behind, or zero once the overload has ended.
 	behindAt time.Time
 	// behindFor is the total time for which it was behind in this overload, and longest its longest delay.
@@ -48,13 +36,7 @@ func (m *Monitor) NoteDelay(delay time.Duration) {
 	now := m.opts.Now()
 	elapsed := min(now.Sub(o.notedAt), timers.MaxTickGap)
 	o.notedAt = now
-	if o.waiting.Load() >= crowd {
-		m.Presence.NoteBlocked(elapsed)
-		o.crowdedFor += elapsed
-	} else {
-		o.crowdedFor = 0
-	}
-	delay = max(delay, o.crowdedFor)
+	delay = max(delay, m.noteBacklog(now, elapsed))
 	reported := o.behindFor >= reportedFrom
 	switch {
 	case delay > LongDelay:
@@ -82,7 +64,6 @@ func (o *overload) end() {
 func (o *overload) reset() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.crowdedFor = 0
 	o.end()
 }
 
@@ -101,12 +82,4 @@ func (m *Monitor) Overload() time.Duration {
 		return 0
 	}
 	return m.overload.longest
-}
-
-// CountWaiting is called with 1 before a watched worker's heartbeat waits for the writer, and with -1 afterwards.
-func (m *Monitor) CountWaiting(change int64) { m.overload.waiting.Add(change) }
-
-// isExcused extends an expired timeout if that is due. A placed worker has connections of its own.
-func (m *Monitor) isExcused(d *state.Draft, name string) bool {
-	return !d.Peers.Get(name).Placed() && m.Presence.Excuse(name)
 }

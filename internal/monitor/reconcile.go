@@ -128,8 +128,9 @@ type timeoutBatch struct {
 // expirePeers applies the expired heartbeat timeouts, group by group, until the ledger entry is full.
 func (m *Monitor) expirePeers(d *state.Draft) {
 	byGroup := map[string][]string{}
+	excuses := excuses{Monitor: m, d: d}
 	for name := range m.Presence.PopExpired() {
-		if m.isExcused(d, name) {
+		if excuses.extend(name) {
 			continue
 		}
 		group := state.GroupOf(name)

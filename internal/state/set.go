@@ -44,6 +44,9 @@ func difference(a, b []string) (only []string) {
 	return only
 }
 
+// SameNames reports whether two lists have the same names, in any order.
+func SameNames(a, b []string) bool { return len(a) == len(b) && len(difference(a, b)) == 0 }
+
 // Without returns the names that are in none of the other lists.
 func Without(names []string, others ...[]string) []string {
 	if len(names) == 0 {

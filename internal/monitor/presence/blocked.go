@@ -9,8 +9,15 @@ func (p *Presence) NoteBlocked(length time.Duration) {
 	p.blocked += length
 }
 
-// longestExcuse keeps a service that is always overloaded from overlooking a crash for ever.
-const longestExcuse = 3 * time.Minute
+// LongestExcuse keeps a service that is always overloaded from overlooking a crash for ever.
+const LongestExcuse = 3 * time.Minute
+
+// MayBeBlocked reports whether Excuse would extend a peer's timeout.
+func (p *Presence) MayBeBlocked(name string) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.owedTo(p.peers[name]) > 0
+}
 
 // Excuse extends a peer's expired timeout by the time for which its heartbeats may have been blocked. It returns false
 // if the timeout stands.
@@ -18,12 +25,7 @@ func (p *Presence) Excuse(name string) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	s := p.peers[name]
-	if s == nil || s.overBus || s.timer.Running() {
-		return false
-	}
-	// The queue has a list for each duration, so extensions are whole seconds.
-	owed := (p.blocked - s.blockedBefore).Round(time.Second)
-	owed = min(owed, s.timer.Timeout(), (longestExcuse - s.excused).Truncate(time.Second))
+	owed := p.owedTo(s)
 	if owed <= 0 {
 		return false
 	}
@@ -31,4 +33,25 @@ func (p *Presence) Excuse(name string) bool {
 	s.excused += owed
 	p.timeouts.Extend(&s.timer, owed)
 	return true
+}
+
+func (p *Presence) owedTo(s *sighting) time.Duration {
+	if s == nil || s.overBus || s.timer.Running() {
+		return 0
+	}
+	// The queue has a list for each duration, so extensions are whole seconds.
+	owed := (p.blocked - s.blockedBefore).Round(time.Second)
+	return min(owed, s.timer.Timeout(), (LongestExcuse - s.excused).Truncate(time.Second))
+}
+
+// LastTwo returns when a peer's last two heartbeats arrived. Both times are zero unless there were two, over HTTP.
+func (p *Presence) LastTwo(name string) (previous, last time.Time) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	s := p.peers[name]
+	if s == nil || s.overBus || s.intervals.added == 0 {
+		return previous, last
+	}
+	intervals := s.intervals.list()
+	return s.lastSeen.Add(-intervals[len(intervals)-1]), s.lastSeen
 }

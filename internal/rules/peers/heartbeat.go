@@ -11,7 +11,7 @@ import (
 )
 
 // Unchanged reports whether a heartbeat would change nothing in the peer's record. The coordinator then answers it from
-// memory.
+// memory. The order of its lists means nothing, because a worker may build them from a hash map.
 func Unchanged(p *state.Peer, hb *model.Heartbeat) bool {
 	if p == nil || p.Stuck != nil || hb.OverBus && !p.OverBus {
 		return false
@@ -21,8 +21,8 @@ func Unchanged(p *state.Peer, hb *model.Heartbeat) bool {
 	if p.Status != model.StatusHealthy && !keepsDraining {
 		return false
 	}
-	return (hb.Incarnation == "" || hb.Incarnation == p.Incarnation) && slices.Equal(p.Reported, hb.Subscriptions) &&
-		maps.Equal(p.Labels, hb.Labels) && slices.Equal(p.Pending, hb.Pending) && p.HandsOver == handsOver(p, hb)
+	return (hb.Incarnation == "" || hb.Incarnation == p.Incarnation) && state.SameNames(p.Reported, hb.Subscriptions) &&
+		maps.Equal(p.Labels, hb.Labels) && state.SameNames(p.Pending, hb.Pending) && p.HandsOver == handsOver(p, hb)
 }
 
 func handsOver(p *state.Peer, hb *model.Heartbeat) bool {
