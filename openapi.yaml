@@ -6383,8 +6383,17 @@ components:
         leader: {$ref: '#/components/schemas/Leader'}
         alarms:
           type: array
-          description: The open alarms about the store and the bus. Absent if there are none, or if the token is bound to groups.
+          description: >-
+            The open alarms about coordsvc itself. Absent if there are none. A token that is bound to groups gets only
+            `detection.suspended`, and `webhook.broken` for its own webhooks.
           items: {$ref: '#/components/schemas/Alarm'}
+        reaches_nobody:
+          type: boolean
+          description: True while every webhook for people that covers all groups is broken. Otherwise absent.
+        failing_webhooks:
+          type: integer
+          minimum: 0
+          description: How many webhooks are failing or were disabled by the service, apart from the broken ones. Absent if none.
         parts:
           type: array
           description: The store, the bus, the elector, and if configured the token file and the certificate.
@@ -6422,7 +6431,9 @@ components:
         `subscription.rollout_failing_ended`, `subscription.rewound`, `subscription.rewound_ended`,
         `subscription.unsaved`, `subscription.unsaved_ended`, `run.failed`,
         `assignment.created`, `assignment.delivered`, `assignment.acknowledged`, `assignment.expired`,
-        `group.mass_staleness`, `group.mass_staleness_ended`, `leader.changed`, `store.rolled_back`, `store.filling`, `store.filling_ended`, `bus.unavailable`, `bus.unavailable_ended`, `webhook.disabled`, and in a test send
+        `group.mass_staleness`, `group.mass_staleness_ended`, `leader.changed`, `store.rolled_back`, `store.filling`, `store.filling_ended`,
+        `bus.unavailable`, `bus.unavailable_ended`, `detection.suspended`, `detection.suspended_ended`, `webhook.broken`,
+        `webhook.broken_ended`, `webhook.disabled`, and in a test send
         `webhook.test`. More may be added.
     EventData:
       type: object
@@ -6580,7 +6591,7 @@ components:
           description: >-
             `slack`, `teams` or `pagerduty` sends a sentence, the cause and a link in place of the event. The URL is then a
             secret, and `event_types` defaults to `subscription.*`. `template` does the same with your own body. `ping` gets
-            no events, but a GET each minute while the service can store changes and detect crashes.
+            no events, but a GET each minute while the service can store changes, detect crashes and reach people.
         routing_key: {type: string, nullable: true, maxLength: 32, description: 'With `pagerduty`, the integration key. It is never shown again.'}
         template: {type: string, nullable: true, maxLength: 8192, description: 'A JSON body with placeholders such as `{{text}}` in its strings. It implies the format `template`.'}
         remind_every_seconds:
@@ -6677,6 +6688,8 @@ components:
         template: {type: string, description: 'The body of the format `template`. Only an admin sees it.'}
         remind_every_seconds: {type: number, format: double, description: 'The time between reminders, if it has any.'}
         concurrency: {type: integer, description: 'How many calls may run at once, if it has chosen that.'}
+        broken_since: {type: string, format: date-time, description: 'Set while it has the alarm `webhook.broken`.'}
+        paused_until: {type: string, format: date-time, description: 'Set while it is not called, because its receiver has sent `Retry-After`.'}
         pinged_at: {type: string, format: date-time, description: 'With the format `ping`, the time of the last call.'}
         event_types:
           type: array

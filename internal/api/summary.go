@@ -27,6 +27,8 @@ func (h *handlers) GetSummary(
 		Parts:       each(s.Parts, part),
 		Replicas:    each(s.Replicas, replica),
 
+		ReachesNobody:           orNull(s.ReachesNobody),
+		FailingWebhooks:         orNull(h.webhooks(ctx).Failing()),
 		CrashDetectionSuspended: s.CrashDetectionSuspended,
 	}, nil
 }

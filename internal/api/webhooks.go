@@ -116,6 +116,8 @@ func (h *handlers) endpoint(ctx context.Context, w webhook.Webhook) apigen.Webho
 		RemindEverySeconds: orNull(w.RemindEvery.Seconds()),
 		Concurrency:        orNull(w.Concurrency),
 		PingedAt:           timeOrNull(w.PingedAt),
+		BrokenSince:        timeOrNull(w.BrokenSince),
+		PausedUntil:        timeOrNull(w.PausedUntil),
 		EventTypes:         orEmpty(w.EventTypes),
 		Groups:             orEmpty(w.Groups),
 		Headers:            orEmptyMap(w.Headers),

@@ -55,6 +55,7 @@ func (p *parts) stateOf(team model.Team) telemetry.State {
 	s := telemetry.State{Summary: reader.SummaryOf(team)}
 	if !p.replica.Active() {
 		s.Groups = nil // only the leader reports on workers
+		s.ServiceAlarms = nil
 		return s
 	}
 	s.Lags = reader.DeclaredLags(team, telemetry.MaxLags)

@@ -211,7 +211,8 @@ func (p *parts) buildCoordinator() {
 	config.Memory = p.memory.Use
 	c := coordinator.Options{
 		Store: p.ledger, StoreKind: p.storeKind, Keys: p.keys, Elector: p.elector, Bus: p.bus,
-		Origin: p.options.Origin(), PublishHeartbeats: p.options.bus().PublishHeartbeats,
+		LeaseSettings: storeNamed(p.options.store()).lease,
+		Origin:        p.options.Origin(), PublishHeartbeats: p.options.bus().PublishHeartbeats,
 		Rules:  rules.Rules{Config: config, Sending: p.webhookOptions().Sending()},
 		Limits: messageLimits(&p.options), JournalSize: p.options.JournalSize, AuditSize: p.options.AuditSize,
 		AutoAssign: autoAssign(&p.options),

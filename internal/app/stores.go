@@ -39,6 +39,8 @@ type storeKind struct {
 	// settings returns the store's own settings, which choose it without that URL. needs names them.
 	settings func(*Options) []*string
 	needs    string
+	// lease names the settings that let a leader outlast a slow store.
+	lease string
 	// since is the first release that has the store, or "" if all have it.
 	since state.Release
 	// Either open or newKV is set.
@@ -51,22 +53,24 @@ func storeKinds() []storeKind {
 		{name: StoreEmbedded, open: (*engines).openEmbedded},
 		{
 			name: StoreConsul, open: (*engines).openConsul, needs: "consul-addr",
+			lease:    "--consul-renew-interval, --consul-trust-window and --consul-lock-delay",
 			settings: func(o *Options) []*string { return []*string{&o.Consul.Addr} },
 		},
 		{
 			name: StorePostgres, schemes: "postgres postgresql postgres+* postgresql+*", since: state.Format2,
-			open: (*engines).openPostgres, needs: "postgres-url or postgres-url-file",
+			open: (*engines).openPostgres, needs: "postgres-url or postgres-url-file", lease: "--postgres-lease",
 			settings: func(o *Options) []*string { return []*string{&o.Postgres.URL, &o.Postgres.URLFile} },
 		},
 		{
 			name: StoreKubernetes, since: state.Format3, open: (*engines).openKubernetes, needs: "kubernetes-namespace",
+			lease:    "--kubernetes-lease",
 			settings: func(o *Options) []*string { return []*string{&o.Kubernetes.Namespace} },
 		},
-		{name: StoreEtcd, schemes: "etcd etcds", since: state.Format4, newKV: etcd.New},
-		{name: StoreZooKeeper, schemes: "zk zks", since: state.Format4, newKV: zookeeper.New},
+		{name: StoreEtcd, schemes: "etcd etcds", since: state.Format4, newKV: etcd.New, lease: "--store-lease"},
+		{name: StoreZooKeeper, schemes: "zk zks", since: state.Format4, newKV: zookeeper.New, lease: "--store-lease"},
 		{
 			name: StoreRedis, schemes: "redis rediss valkey valkeys redis+* rediss+* valkey+* valkeys+*",
-			since: state.Format4, newKV: redis.New,
+			since: state.Format4, newKV: redis.New, lease: "--store-lease",
 		},
 	}
 }

@@ -74,7 +74,7 @@ func alarmsCommand(s *streams) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "alarms", Short: "List the open alarms, with their causes", SuggestFor: []string{"alerts", "incidents"},
 		Long: `List the open alarms and their causes, including silenced alarms. Without a group, also list the
-alarms about coordsvc's own store and bus.`,
+alarms about coordsvc itself, such as a broken webhook.`,
 	}
 	return client.listByGroup(cmd, func(ctx context.Context, groups []string) error {
 		all, err := fetchAlarms(ctx, client, groups)

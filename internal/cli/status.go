@@ -14,6 +14,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/coordsvc/coordsvc/client/rest"
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/model/wire"
 )
 
 func statusCommand(s *streams) *cobra.Command {
@@ -26,7 +28,7 @@ open alarm) or down (it is degraded, and nothing runs).`,
 		Example: "  coordsvc status orders --check",
 	}
 	cmd.Flags().BoolVar(&check, "check", false,
-		"exit with 7 unless each group is fine or changing, each part is ready, and the store has room")
+		"exit with 7 unless each group is fine or changing, and coordsvc can store changes, notice crashes and reach people")
 	return client.listByGroup(cmd, func(ctx context.Context, groups []string) (err error) {
 		var sum *rest.Summary
 		if groups == nil {
@@ -40,8 +42,25 @@ open alarm) or down (it is degraded, and nothing runs).`,
 		if err != nil || !check {
 			return err
 		}
+		if groups != nil {
+			if sum.Alarms, err = fetchSuspension(ctx, client); err != nil {
+				return err
+			}
+		}
 		return checkStatus(sum, groups)
 	})
+}
+
+// fetchSuspension returns the alarm detection.suspended if it is open, because a group's health is then unknown. An
+// older service refuses the summary to a team's token.
+func fetchSuspension(ctx context.Context, client *clientFlags) (*[]rest.Alarm, error) {
+	sum, err := get[rest.Summary](ctx, client, "/v1/summary")
+	if err != nil && exitCode(err) != exitRefused {
+		return nil, err
+	}
+	return new(slices.DeleteFunc(wire.Value(sum.Alarms), func(a rest.Alarm) bool {
+		return a.Type != string(model.EventDetectionSuspended)
+	})), nil
 }
 
 // withUnreadyParts tells an outage of the store from one of the network. Without a leader, a call waits longer than a
@@ -76,6 +95,15 @@ func checkStatus(sum *rest.Summary, wanted []string) error {
 		if part.Filling != nil {
 			findings = append(findings, "the "+part.Name+" is filling up")
 		}
+	}
+	for _, alarm := range wire.Value(sum.Alarms) {
+		busIsBack := alarm.Type == string(model.EventBusUnavailable) && !sum.CrashDetectionSuspended
+		if busIsBack || alarm.Type == string(model.EventDetectionSuspended) {
+			findings = append(findings, "crashes may go unnoticed")
+		}
+	}
+	if isTrue(sum.ReachesNobody) {
+		findings = append(findings, "alarms reach nobody")
 	}
 	for i := range sum.Groups {
 		g := &sum.Groups[i]
@@ -118,7 +146,22 @@ func printStatus(ctx context.Context, client *clientFlags) (*rest.Summary, error
 			}
 		}
 	}
+	warnOfService(client.streams, sum)
 	return sum, client.printJSON(answer)
+}
+
+// warnOfService prints the problems of coordsvc itself that no part shows.
+func warnOfService(s *streams, sum *rest.Summary) {
+	for _, alarm := range wire.Value(sum.Alarms) {
+		if t := model.EventType(alarm.Type); t == model.EventDetectionSuspended || t == model.EventWebhookBroken {
+			s.warnf("%s", printableReason(alarm.Reason))
+		}
+	}
+	if n := wire.Value(sum.FailingWebhooks); n == 1 {
+		s.warnf("1 webhook is failing; see `coordsvc webhook list`")
+	} else if n > 1 {
+		s.warnf("%d webhooks are failing; see `coordsvc webhook list`", n)
+	}
 }
 
 // printGroups leaves out the service's own health, which an older service refuses to a team's token.

@@ -124,6 +124,12 @@ func webhookTable(all ...decoded[rest.Webhook]) table {
 		case w.Counts.Dropped != nil:
 			note = droppedNote(w)
 		}
+		if w.Enabled && w.PausedUntil != nil {
+			note = strings.TrimPrefix(note+"; paused by Retry-After until "+timestamp(w.PausedUntil), "; ")
+		}
+		if w.BrokenSince != nil {
+			note += "; broken, so alarms don't arrive"
+		}
 		rows = append(rows, []any{
 			w.ID, w.URL, textOr(w.Format, ""), strings.Join(w.EventTypes, ","), orAll(w.Groups), w.Counts.Pending,
 			w.Counts.Dead, note,

@@ -6,6 +6,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/ledger"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/monitor"
 )
 
 // Health returns the readiness of the store, followed by that of the elector and the bus.
@@ -76,4 +77,4 @@ func (c *Coordinator) stepDownOnFailingWrites(ctx context.Context) {
 
 // CallerRefused records that a replica has refused a caller at one of its own limits. The caller may have been a worker
 // sending a heartbeat, so the monitor restarts all heartbeat timeouts.
-func (c *Coordinator) CallerRefused() { c.monitor.NoteRefusal() }
+func (c *Coordinator) CallerRefused() { c.monitor.NoteRefusal(monitor.RefusedCallers) }

@@ -22,6 +22,8 @@ type Options struct {
 	Store ledger.Store
 	// StoreKind is the name of the store's engine in health reports.
 	StoreKind string
+	// LeaseSettings is as in monitor.Options.
+	LeaseSettings string
 	// Origin names this service in its backups.
 	Origin ledger.Origin
 	// Keys returns the keys that encrypt the stored secrets; default: none.

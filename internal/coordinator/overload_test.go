@@ -164,8 +164,8 @@ func TestExcuse_ABusyGroupDoesNotDelayTheDetectionOfACrash(t *testing.T) {
 		hasColleague bool
 		want         model.Status
 	}{
-		"changing labels":                      {relabels, "quiet", false, model.StatusStale},
-		"changing labels in its own group":     {relabels, "busy", false, model.StatusStale},
+		"changing labels":                       {relabels, "quiet", false, model.StatusStale},
+		"changing labels in its own group":      {relabels, "busy", false, model.StatusStale},
 		"a mass join, and a colleague is heard": {joins, "quiet", true, model.StatusStale},
 		"a mass join, and its group is silent":  {joins, "quiet", false, model.StatusHealthy},
 		"a mass join in its own group":          {joins, "busy", true, model.StatusHealthy},

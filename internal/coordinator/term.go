@@ -60,12 +60,24 @@ func (c *Coordinator) Begin(ctx context.Context, session string) (epoch uint64, 
 
 // Run leads whenever this replica is elected. It returns when ctx ends, or with an error if the store is corrupt.
 func (c *Coordinator) Run(ctx context.Context) error {
+	// leaderless is since when this replica has known no leader that serves, or zero.
+	var leaderless time.Time
 	for {
 		elected := c.opts.Elector.Changed()
 		fence, leads := c.opts.Elector.Fence()
 		var again <-chan time.Time
+		if leader := c.opts.Elector.CurrentLeader(); leader != "" && leader != c.opts.Elector.Identity() {
+			leaderless = time.Time{}
+		} else if leaderless.IsZero() {
+			leaderless = c.opts.Now()
+		}
 		if leads {
-			if err := c.serve(ctx, fence.Session); ctx.Err() == nil {
+			err := c.load(ctx, fence.Session)
+			if err == nil {
+				err = c.serve(ctx, leaderless)
+				leaderless = c.opts.Now()
+			}
+			if ctx.Err() == nil {
 				c.opts.Logger.Warn("the term ended", "error", err)
 			}
 			again = time.After(beginAgain)
@@ -84,15 +96,20 @@ func (c *Coordinator) Run(ctx context.Context) error {
 // beginAgain is how long the leader waits after a store error, before it reloads the store and serves again.
 const beginAgain = 100 * time.Millisecond
 
-func (c *Coordinator) serve(ctx context.Context, session string) error {
+// load loads the store, unless that has just been done for this session. After a failed write, it must be loaded again.
+func (c *Coordinator) load(ctx context.Context, session string) (err error) {
 	c.term.writing.Lock()
 	begun := c.term.loadedSession == session
 	c.term.writing.Unlock()
-	// Load the store, unless that has just been done for this session. After a failed write, it must be loaded again.
 	if !begun {
-		if _, err := c.Begin(ctx, session); err != nil {
-			return err
-		}
+		_, err = c.Begin(ctx, session)
+	}
+	return err
+}
+
+func (c *Coordinator) serve(ctx context.Context, leaderlessSince time.Time) error {
+	if c.View().Groups().Len > 0 {
+		c.monitor.NoteLeaderless(leaderlessSince)
 	}
 	c.opts.Logger.Info("leading", "identity", c.opts.Elector.Identity(), "epoch", c.term.epoch.Load())
 	return c.Lead(ctx)
@@ -158,7 +175,7 @@ func (c *Coordinator) Tick() {
 	// A term outlasts an outage of the store if a write is being retried. Until the leader has renewed its lock, it
 	// refuses all heartbeats, so that time must not count against the workers.
 	if !c.opts.Elector.IsLeader() {
-		c.monitor.NoteRefusal()
+		c.monitor.NoteRefusal(monitor.NoLeader)
 	}
 	c.monitor.Tick()
 	c.monitor.NoteDelay(c.writerDelay())

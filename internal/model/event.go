@@ -85,7 +85,13 @@ const (
 	// EventBusUnavailable: an outage of the bus has suspended crash detection.
 	EventBusUnavailable      EventType = "bus.unavailable"
 	EventBusUnavailableEnded EventType = "bus.unavailable_ended"
+	// EventDetectionSuspended: crash detection has been suspended for a minute, for any other cause.
+	EventDetectionSuspended      EventType = "detection.suspended"
+	EventDetectionSuspendedEnded EventType = "detection.suspended_ended"
 
+	// EventWebhookBroken: a webhook for people cannot deliver alarms.
+	EventWebhookBroken      EventType = "webhook.broken"
+	EventWebhookBrokenEnded EventType = "webhook.broken_ended"
 	// EventWebhookDisabled: an endpoint was disabled by the service (410, or five days of failures).
 	EventWebhookDisabled EventType = "webhook.disabled"
 	// EventWebhookTest is sent by a test send only; it is never in the journal.
@@ -108,6 +114,7 @@ func EventTypes() []EventType {
 		EventAssignmentCreated, EventAssignmentDelivered, EventAssignmentAcknowledged, EventAssignmentExpired,
 		EventGroupMassStaleness, EventGroupMassStalenessEnded, EventLeaderChanged, EventStoreRolledBack,
 		EventStoreFilling, EventStoreFillingEnded, EventBusUnavailable, EventBusUnavailableEnded,
+		EventDetectionSuspended, EventDetectionSuspendedEnded, EventWebhookBroken, EventWebhookBrokenEnded,
 		EventWebhookDisabled,
 	}
 }

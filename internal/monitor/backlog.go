@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/monitor/presence"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -95,6 +96,9 @@ func (m *Monitor) noteBacklog(now time.Time, elapsed time.Duration) time.Duratio
 		b.shares[group] = crowdShare{b.shares[group].length + elapsed, now}
 	}
 	m.Presence.NoteBlocked(elapsed)
+	if b.sustained > presence.LongestExcuse { // no mass join takes that long
+		m.interrupt(endlessCrowd, now)
+	}
 	return b.unbroken
 }
 

@@ -38,6 +38,7 @@ func (m *Monitor) Reconcile(d *state.Draft) {
 	notify.NoteFill(d, m.storeFill())
 	peers.NoteBus(d, m.IsBusDown())
 	notify.NoteBusTrouble(d, m.busFault())
+	m.reportInterruption(d)
 	d.QuietUntil = m.GraceUntil(d.Now)
 	d.Heard = m.Presence.LastSeen
 	m.scales.weigh(d)
@@ -127,6 +128,7 @@ type timeoutBatch struct {
 
 // expirePeers applies the expired heartbeat timeouts, group by group, until the ledger entry is full.
 func (m *Monitor) expirePeers(d *state.Draft) {
+	m.interruptions.noteExpiry(d.Now)
 	byGroup := map[string][]string{}
 	excuses := excuses{Monitor: m, d: d}
 	for name := range m.Presence.PopExpired() {

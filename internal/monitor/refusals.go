@@ -7,7 +7,8 @@ import (
 
 // refusals tracks the callers that a replica could not let in. Only Tick uses excusedAt.
 type refusals struct {
-	pending   atomic.Bool
+	// pending is the Cause of a refusal that is not excused yet, or 0.
+	pending   atomic.Int32
 	excusedAt time.Time
 }
 
@@ -15,16 +16,21 @@ type refusals struct {
 const excuseEvery = 300 * time.Millisecond
 
 // NoteRefusal records that a replica could not let a caller in.
-func (m *Monitor) NoteRefusal() { m.refusals.pending.Store(true) }
+func (m *Monitor) NoteRefusal(cause Cause) { m.refusals.pending.Store(int32(cause)) }
 
 // excuseRefused restarts all heartbeat timeouts after a refusal, because the service cannot know whose it was.
 func (m *Monitor) excuseRefused(now time.Time) {
 	r := &m.refusals
-	if now.Sub(r.excusedAt) < excuseEvery || !r.pending.Swap(false) {
+	if now.Sub(r.excusedAt) < excuseEvery {
+		return
+	}
+	cause := Cause(r.pending.Swap(0))
+	if cause == 0 {
 		return
 	}
 	r.excusedAt = now
 	m.Presence.RestartAll()
 	m.disconnects.Reset()
 	m.beginGrace()
+	m.interrupt(cause, now)
 }

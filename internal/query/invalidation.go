@@ -88,7 +88,8 @@ func (rd *Reader) progress() (*state.State, progress) {
 // changed returns the scopes that differ between two snapshots of progress.
 func changed(v *state.State, known, now *progress) (scopes []string) {
 	alarms := max(v.Stalls.Changed(), v.PeerAlarms.Changed(), v.CheckpointAlarms.Changed(), v.BusOutages.Changed(),
-		v.Crashes.Changed(), v.Rollouts.Changed(), v.WatchedRollouts.Changed(), v.RolloutLogs.Changed())
+		v.Crashes.Changed(), v.Rollouts.Changed(), v.WatchedRollouts.Changed(), v.RolloutLogs.Changed(),
+		v.Suspensions.Changed(), v.BusTroubles.Changed())
 	for _, s := range []struct {
 		name    string
 		changed bool

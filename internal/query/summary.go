@@ -7,6 +7,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/monitor"
 	"github.com/coordsvc/coordsvc/internal/rules/health"
+	"github.com/coordsvc/coordsvc/internal/rules/notify"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -73,8 +74,10 @@ type Summary struct {
 	TotalGroups, TotalPeers int
 	Leader                  Leader
 	Parts                   []model.PartHealth
-	// ServiceAlarms are those about the store and the bus.
+	// ServiceAlarms are those about coordsvc itself.
 	ServiceAlarms []health.Trouble
+	// ReachesNobody is true while every webhook for people that covers all groups is broken.
+	ReachesNobody bool
 	// Replicas are the registered replicas, including this one. It is empty if the store allows only one.
 	Replicas []model.ReplicaView
 	// CrashDetectionSuspended is true while the bus is down. Peers that send heartbeats over it do not turn stale then.
@@ -87,9 +90,7 @@ type Summary struct {
 // Summary returns the counts of every group, and the health of the service.
 func (rd *Reader) Summary() Summary {
 	v := rd.view()
-	sum := rd.summary(v, slices.Collect(groupNames(v)))
-	sum.ServiceAlarms = health.OfService(v, sum.Now)
-	return sum
+	return rd.summary(v, model.Team{}, slices.Collect(groupNames(v)))
 }
 
 // GroupQuery selects groups. An empty field matches all.
@@ -127,7 +128,7 @@ func (rd *Reader) Glance(group string) Summary {
 	}
 	groups = slices.DeleteFunc(groups, func(g string) bool { return !v.HasGroup(g) })
 	slices.Sort(groups)
-	return rd.summary(v, slices.Compact(groups))
+	return rd.summary(v, model.Team{}, slices.Compact(groups))
 }
 
 // SummaryOf is a Summary for a team. If that is bound, it has no replicas and no reasons, because those name addresses.
@@ -138,7 +139,7 @@ func (rd *Reader) SummaryOf(team model.Team) Summary {
 	}
 	v := rd.view()
 	groups := slices.DeleteFunc(selectedGroups(v, team, ""), func(g string) bool { return !v.HasGroup(g) })
-	sum := rd.summary(v, groups)
+	sum := rd.summary(v, team, groups)
 	sum.Replicas = nil
 	sum.Parts = model.WithoutReasons(sum.Parts)
 	sum.GroupSummary = GroupSummary{Peers: map[model.Status]int{}}
@@ -163,13 +164,14 @@ func (g *GroupSummary) AddPeers(other *GroupSummary) {
 	g.OpenClaims += other.OpenClaims
 }
 
-func (rd *Reader) summary(v *state.State, groups []string) Summary {
+func (rd *Reader) summary(v *state.State, team model.Team, groups []string) Summary {
 	now := rd.now()
 	all := rd.groupSummary(v, "")
 	sum := Summary{
 		Now: now, GraceUntil: rd.monitor.GraceUntil(now), CrashDetectionSuspended: rd.monitor.IsBusDown(),
 		Leader: rd.replica.Leader(), Parts: rd.replica.Health(), Replicas: rd.replica.Replicas(), GroupSummary: all,
 		TotalGroups: v.Groups().Len, TotalPeers: v.Peers.Len(),
+		ServiceAlarms: health.OfService(v, now, team), ReachesNobody: !team.Bound() && notify.ReachesNobody(v),
 	}
 	for _, group := range groups {
 		sum.Groups = append(sum.Groups, rd.groupSummary(v, group))

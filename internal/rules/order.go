@@ -54,6 +54,7 @@ func (r *Rules) Reconcile(d *state.Draft) {
 		r.Peers().FollowRollouts,
 		peers.RaiseDueAlarms,
 		placement.AnnounceCheckpointAlarms,
+		notify.AnnounceBrokenWebhooks,
 		peers.EndMassStaleness,
 		peers.OpenDelayed,
 		peers.EndFlapping,

@@ -48,6 +48,7 @@
 //	secret/watched-versions/  the versions that they run in a group, or ran last
 //	secret/refusal/     why a worker's message was refused
 //	secret/bus-outage/  since when the bus has been unavailable
+//	secret/suspension/  for how long crash detection has been suspended
 //	secret/journal/     the newest entry that has lost events
 //	secret/features/    the features in use: see feature_list.go
 //

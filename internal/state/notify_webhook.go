@@ -45,6 +45,12 @@ type Webhook struct {
 	// hour, to save writes.
 	FailingSince  time.Time `json:"failing_since,omitzero"`
 	LastFailureAt time.Time `json:"last_failure_at,omitzero"`
+	// PausedUntil is the end of the pause that the receiver has asked for with Retry-After. It may be in the past.
+	PausedUntil time.Time `json:"paused_until,omitzero"`
+	// AlarmWaitsSince is since when a message about an alarm has failed to reach the receiver, or zero.
+	AlarmWaitsSince time.Time `json:"alarm_waits_since,omitzero"`
+	// BrokenSince is set from the event webhook.broken to its end.
+	BrokenSince time.Time `json:"broken_since,omitzero"`
 	// Deleted is true after an operator deleted the webhook. The record stays until the rules have removed its
 	// deliveries.
 	Deleted bool `json:"deleted,omitempty"`
@@ -77,7 +83,7 @@ const (
 type Webhooks struct {
 	Table[*Webhook]
 
-	deleted table.Index
+	deleted, byAlarmChange, broken table.Index
 }
 
 func newWebhooks() Webhooks {
@@ -88,6 +94,8 @@ func newWebhooks() Webhooks {
 			keys.Add()
 		}
 	})
+	t.byAlarmChange = addIndex(&t.Table, (*Webhook).alarmChangeKeys)
+	t.broken = addIndex(&t.Table, (*Webhook).brokenKeys)
 	return t
 }
 

@@ -25,6 +25,7 @@ type State struct {
 	Refusals    Refusals
 	BusOutages  BusOutages
 	BusTroubles BusTroubles
+	Suspensions Suspensions
 	ClaimTables
 	Events      Events
 	JournalCuts JournalCuts
@@ -104,7 +105,7 @@ func New() State {
 		Secrets: newSecrets(), codec: table.NewCodec(),
 		Terms: newTermLog(), Audit: newAudit(), Logouts: newLogoutLog(), PeerAlarms: newPeerAlarms(),
 		StoreAlarms: newStoreAlarms(), Refusals: newRefusals(), BusOutages: newBusOutages(),
-		BusTroubles: newBusTroubles(),
+		BusTroubles: newBusTroubles(), Suspensions: newSuspensions(),
 		Credentials: newCredentials(), keysInUse: map[string]bool{}, Features: newFeatureLog(), featuresChanged: true,
 		JournalCuts: newJournalCuts(), Crashes: newCrashStreaks(), WatchedTables: newWatchedTables(),
 		RolloutLogs: newTable[RolloutLog](extension + "rollout-log"),
@@ -137,7 +138,7 @@ func (s *State) tables() []*anyTable {
 		&s.Workloads.anyTable, &s.Offers.anyTable, &s.Placements.anyTable, &s.Fleets.anyTable,
 		&s.Stalls.anyTable, &s.Runs.anyTable, &s.Terms.anyTable, &s.Members.anyTable,
 		&s.StoreAlarms.anyTable, &s.Refusals.anyTable, &s.BusOutages.anyTable, &s.Crashes.anyTable,
-		&s.BusTroubles.anyTable,
+		&s.BusTroubles.anyTable, &s.Suspensions.anyTable,
 		&s.Audit.anyTable, &s.Logouts.anyTable, &s.Credentials.anyTable, &s.Rollouts.anyTable,
 		&s.Features.anyTable, &s.PeerAlarms.anyTable, &s.Checkpoints.anyTable, &s.JournalCuts.anyTable,
 		&s.Formers.anyTable, &s.EarlierFormers.anyTable, &s.CheckpointAlarms.anyTable,

@@ -14,6 +14,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/rules/health"
+	"github.com/coordsvc/coordsvc/internal/rules/notify"
 )
 
 // State is what the gauges show, read at every scrape.
@@ -265,6 +266,10 @@ func readings() []reading {
 			one(func(s *State) int { return truth(s.CrashDetectionSuspended) }),
 		},
 		{
+			"coordsvc_service_alarms", "Open alarms about coordsvc itself, by the type of event that raises them.",
+			showServiceAlarms,
+		},
+		{
 			"coordsvc_webhook_queue_depth", "Webhook deliveries that wait for an attempt.",
 			one(func(s *State) int { return s.WebhookQueueDepth }),
 		},
@@ -372,5 +377,17 @@ func observeBadRuns(o metric.Observer, counter metric.Int64Observable, g *query.
 	for end, n := range map[model.RunEnd]int{model.RunFailed: g.BadRuns.Failed, model.RunCrashed: g.BadRuns.Crashed} {
 		o.ObserveInt64(counter, int64(n),
 			metric.WithAttributes(attribute.String("group", g.Group), attribute.String("end", string(end))))
+	}
+}
+
+func showServiceAlarms(s *State, show series) {
+	open := map[model.EventType]int{}
+	for _, t := range s.ServiceAlarms {
+		open[t.Event] += t.Count
+	}
+	for _, alarm := range notify.Alarms() {
+		if alarm.OfService() {
+			show(int64(open[alarm.Raised]), attribute.String("type", string(alarm.Raised)))
+		}
 	}
 }

@@ -85,7 +85,7 @@ func (f *form) askDisable() (*question, error) {
 func (f *form) switchWebhook(q *question, w *webhook.Webhook, on bool) *question {
 	result := pick(on, "The webhook is enabled", "The webhook is disabled")
 	q.Danger = !on
-	q.already = pick(w.Enabled == on, result, "")
+	q.already = pick(on && w.Enabled || !on && !mayDisable(w), result, "")
 	q.do = func(ctx context.Context) (outcome, error) {
 		_, err := f.Webhooks.Patch(ctx, w.ID, webhook.Patch{Enabled: &on})
 		return successOutcome(result), err

@@ -35,7 +35,8 @@ func (p *screen) alarms() []node {
 		return row(elementID("al", a.group, string(a.Event)), what, views.Badge(levelStatus(a.level)), name(a.Cause),
 			p.age(a.Since))
 	})
-	return columns([]node{t.or("Nothing needs attention.").note(p.unheard()), p.silences()}, p.events(eventsOf{
+	none := pick(len(p.sum.ServiceAlarms) == 0, "Nothing needs attention.", "No group has an alarm.")
+	return columns([]node{t.or(none).note(p.unheard()), p.silences()}, p.events(eventsOf{
 		types: "subscription.* group.*", none: "No alarm was raised recently.",
 	}))
 }

@@ -2,7 +2,9 @@ package web
 
 import (
 	"cmp"
+	"strconv"
 
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
@@ -40,6 +42,7 @@ func (p *screen) banners() (list []node) {
 			add("filling", say("The store is filling up"), name(warning))
 		}
 	}
+	list = append(list, p.serviceAlarms()...)
 	if !p.isOverview { // the overview has it beside the orphans
 		list = append(list, p.massStaleness())
 	}
@@ -56,6 +59,23 @@ func (p *screen) banners() (list []node) {
 			say("Workers that could not reach it do not turn stale before {}.", p.clock(p.sum.GraceUntil))))
 	}
 	return list
+}
+
+// serviceAlarms leaves out the alarms about the store and the bus, whose parts have banners of their own.
+func (p *screen) serviceAlarms() (list []node) {
+	for i, t := range p.sum.ServiceAlarms {
+		id := elementID("service", strconv.Itoa(i))
+		switch t.Event { //nolint:exhaustive // see above
+		case model.EventDetectionSuspended:
+			list = append(list, banner(id, views.ToneWarn, say("Crash detection is suspended"),
+				all("Workers that are shown as healthy may be down.", dim(name(t.Cause)))))
+		case model.EventWebhookBroken:
+			list = append(list, banner(id, views.ToneWarn,
+				say(pick(p.sum.ReachesNobody, "Alarms reach nobody", "A webhook for people is broken")),
+				all(name(t.Cause), p.linkTo(p.at("/webhooks"), "Show the webhooks"))))
+		}
+	}
+	return list[:min(len(list), namesShown)]
 }
 
 func (p *screen) massStaleness() node {

@@ -69,6 +69,10 @@ var wordings = map[model.EventType]wording{ //nolint:gochecknoglobals // constan
 	model.EventBusUnavailable:          {red, "Alarm: the bus is unavailable, so crashes go unnoticed."},
 	model.EventBusUnavailableEnded:     {green, "The bus is available again."},
 	model.EventStoreRolledBack:         {amber, "The store lost {changes}."},
+	model.EventDetectionSuspended:      {red, "Alarm: crash detection is suspended."},
+	model.EventDetectionSuspendedEnded: {green, "Crash detection works again."},
+	model.EventWebhookBroken:           {red, "Alarm: a webhook for people is broken."},
+	model.EventWebhookBrokenEnded:      {green, "A webhook is no longer broken."},
 	model.EventWebhookDisabled:         {amber, "The webhook {url} was disabled."},
 }
 

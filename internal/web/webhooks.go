@@ -68,6 +68,8 @@ func (m moment) nextAttempt(at time.Time) node { return say("next attempt {}", m
 
 func (m moment) endpointState(w *webhook.Webhook) node {
 	switch {
+	case !w.BrokenSince.IsZero():
+		return all(views.Badge(status(red, "Broken")), below(name(w.DisabledReason)), below(m.ago(w.BrokenSince)))
 	case !w.Enabled:
 		return all(views.Badge(status(grey, "Disabled")), below(name(w.DisabledReason)), below(m.ago(w.DisabledAt)))
 	case !w.Counts.FailingSince.IsZero():
@@ -75,6 +77,9 @@ func (m moment) endpointState(w *webhook.Webhook) node {
 	}
 	return views.Badge(status(green, "Enabled"))
 }
+
+// mayDisable is also true for a webhook that the service has disabled, if doing so by hand would end its alarm.
+func mayDisable(w *webhook.Webhook) bool { return w.Enabled || !w.BrokenSince.IsZero() }
 
 func (p *screen) retryAllAction(w *webhook.Webhook) []views.Link {
 	return pick(w.Enabled && w.Counts.Dead > 0, p.action("Retry all dead", "retry-all", paramWebhook, w.ID), nil)
@@ -101,7 +106,7 @@ func (p *screen) endpoint() []node {
 			block("state", p.endpointState(&w)),
 			views.Buttons(
 				slices.Concat(p.retryAllAction(&w), on("Send a test", "test"), on("Rotate the secret", "rotate-secret"),
-					pick(w.Enabled, on("Disable", "disable"), on("Enable", "enable"))),
+					pick(w.Enabled, nil, on("Enable", "enable")), pick(mayDisable(&w), on("Disable", "disable"), nil)),
 			),
 			views.Facts(
 				fact("Id", name(w.ID)),

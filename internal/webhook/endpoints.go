@@ -16,11 +16,9 @@ import (
 const (
 	defaultEventTypes = "orphan.*"
 	// peoplesEventTypes is the default of a webhook with a format.
-	peoplesEventTypes = notify.AllAlarms
+	peoplesEventTypes = state.AllAlarms
 	// redacted stands for a header value in views; sent back, it leaves the value as it is.
 	redacted = "[redacted]"
-
-	reasonRequest = "disabled by request"
 )
 
 // Ledger is where endpoints, silences and deliveries are kept; a coordinator is one.
@@ -101,7 +99,7 @@ func (e *Webhooks) Create(ctx context.Context, req Registration) (Webhook, error
 	checkFormat(w, &f)
 	checkDescription(req.Description, &f)
 	if req.Disabled {
-		w.DisabledReason = reasonRequest
+		w.DisabledReason = state.DisabledByRequest
 		w.DisabledAt = now
 	}
 	if err := cmp.Or(f.err(), e.bind(w)); err != nil {
@@ -125,10 +123,11 @@ func (e *Webhooks) Get(id string) (Webhook, error) {
 	return e.view(w), nil
 }
 
-// Failing counts the enabled endpoints whose newest attempt failed.
+// Failing counts the endpoints whose newest attempt failed, or that the service has disabled. It leaves out the broken
+// ones, which have an alarm.
 func (e *Webhooks) Failing() (n int) {
 	for _, w := range e.ledger.View().Webhooks.All() {
-		if w.Enabled && !w.Deleted && !w.FailingSince.IsZero() && e.owns(w) {
+		if w.InUse() && (!w.Enabled || !w.FailingSince.IsZero()) && !w.Broken() && e.owns(w) {
 			n++
 		}
 	}
@@ -211,6 +210,7 @@ func (e *Webhooks) Patch(ctx context.Context, id string, req Patch) (Webhook, er
 func patch(w *state.Webhook, req *Patch, now time.Time, f *fields) {
 	if changesURL(w, req) {
 		w.URL = *req.URL
+		w.PausedUntil = time.Time{} // the old receiver has asked for it
 	}
 	if req.EventTypes != nil {
 		w.EventTypes = checkEventTypes(*req.EventTypes, f)
@@ -245,9 +245,10 @@ func patch(w *state.Webhook, req *Patch, now time.Time, f *fields) {
 		w.DisabledAt = time.Time{}
 		w.FailingSince = time.Time{}
 		w.LastFailureAt = time.Time{}
-	case w.Enabled:
+		w.AlarmWaitsSince = time.Time{}
+	case w.InUse(): // also if the service has disabled it, because a person may not want it back
 		w.Enabled = false
-		w.DisabledReason = reasonRequest
+		w.DisabledReason = state.DisabledByRequest
 		w.DisabledAt = now
 	}
 }
@@ -312,6 +313,7 @@ func (e *Webhooks) view(w *state.Webhook) Webhook {
 		Description: w.Description, Enabled: w.Enabled, DisabledReason: w.DisabledReason, DisabledAt: w.DisabledAt,
 		CreatedAt: w.CreatedAt, UpdatedAt: w.UpdatedAt, Format: string(w.Format),
 		Template: w.Template, RemindEvery: w.RemindEvery, Concurrency: w.Concurrency, PingedAt: w.PingedAt,
+		BrokenSince: w.BrokenSince,
 		Counts: Counts{
 			Pending: notify.CountPending(s, w.ID), Delivered: s.Deliveries.Count(w.ID, "delivered"),
 			Dead: s.Deliveries.Count(w.ID, "dead"), FailingSince: w.FailingSince,
@@ -319,6 +321,9 @@ func (e *Webhooks) view(w *state.Webhook) Webhook {
 	}
 	if w.OldSecret != "" && e.opts.Now().Before(w.OldSecretUntil) {
 		v.OldSecretExpiresAt = w.OldSecretUntil
+	}
+	if w.PausedUntil.After(e.opts.Now()) {
+		v.PausedUntil = w.PausedUntil
 	}
 	if e.opts.Now().Sub(w.DroppedAt) < notify.DropsShownFor {
 		v.Counts.Dropped = w.Dropped

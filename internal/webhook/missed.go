@@ -124,7 +124,7 @@ func (c *choice) listMissed() {
 		if !c.hasMissed(d) {
 			continue
 		}
-		if allowed := model.Later(extraAllowedAt(d), c.notBefore(d)); !c.isAhead(allowed) {
+		if allowed := model.Later(c.extraAllowedAt(d), c.notBefore(d)); !c.isAhead(allowed) {
 			all = append(all, d)
 		} else if c.listAgainAt.IsZero() || allowed.Before(c.listAgainAt) {
 			c.listAgainAt = allowed
@@ -147,7 +147,7 @@ func (c *choice) nextMissed(class int) *turn {
 	underWay := 0
 	for ids := &c.missed[class]; underWay < min(len(*ids), mostPassed); {
 		d := c.v.Deliveries.Get((*ids)[underWay])
-		if c.hasMissed(d) && !extraAllowedAt(d).After(c.now) {
+		if c.hasMissed(d) && !c.extraAllowedAt(d).After(c.now) {
 			skipped := c.skipped[d.Matter]
 			if t := c.inOrder(d, extra); t != nil {
 				return t
@@ -189,7 +189,7 @@ func (c *choice) nextProbe() *turn {
 func (c *choice) chooseProbes() []string {
 	var failed []*state.Delivery
 	for d := range c.v.Deliveries.Waiting(c.w.ID) {
-		if d.AttemptCount > 0 && !askedFor(d).After(c.now) && !c.notBefore(d).After(c.now) {
+		if d.AttemptCount > 0 && !c.askedFor(d).After(c.now) && !c.notBefore(d).After(c.now) {
 			failed = append(failed, d)
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/rules/notify"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -13,10 +14,9 @@ const (
 	pingID = "ping"
 )
 
-// isPingDue is false during an outage of the bus, because crashes then go unnoticed.
 func (c *choice) isPingDue() bool {
 	stepsBack := c.w.PingedAt.After(c.now) // the clock, or the last leader's was ahead
-	return c.w.Format == state.FormatPing && c.w.Enabled && c.v.BusOutages.Current() == nil &&
+	return c.w.Format == state.FormatPing && c.w.Enabled && notify.CanWarnPeople(c.v) &&
 		!c.isAhead(c.pausedUntil) && (stepsBack || !c.isAhead(c.w.PingedAt.Add(pingEvery)))
 }
 
@@ -25,7 +25,7 @@ func (e *Webhooks) ping(ctx context.Context, id string) ended {
 	const retryAfter = 5 * time.Second
 	end := ended{webhook: id, id: pingID}
 	if err := e.note(ctx, id, func(w *state.Webhook, now time.Time) { w.PingedAt = now }); err != nil {
-		end.pausedUntil = e.opts.Now().Add(retryAfter)
+		end.pacedUntil = e.opts.Now().Add(retryAfter)
 		return end
 	}
 	w := e.ledger.View().Webhooks.Get(id)

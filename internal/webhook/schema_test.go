@@ -179,6 +179,15 @@ func exampleEvents() []model.Event {
 		model.EventBusUnavailable:      {Epoch: 90, Reason: "RabbitMQ blocks publishers: low on memory"},
 		model.EventBusUnavailableEnded: {Epoch: 90},
 		model.EventStoreRolledBack:     {Epoch: 90, LostSince: mass.DelayedUntil, LastKept: 41, LastLost: 57},
+		model.EventDetectionSuspended: {
+			Epoch: 90, Reason: "No replica has stayed the leader for a whole heartbeat timeout.",
+		},
+		model.EventDetectionSuspendedEnded: {Epoch: 90},
+		model.EventWebhookBroken: {
+			Epoch: 3, WebhookID: "wh_06f1q9",
+			Reason: "The slack webhook wh_06f1q9 was disabled, because the receiver answered 410 Gone.",
+		},
+		model.EventWebhookBrokenEnded: {Epoch: 3, WebhookID: "wh_06f1q9"},
 		model.EventWebhookDisabled: {
 			Epoch: 3, WebhookID: "wh_06f1q9", URL: "https://hooks.example.com/coordsvc",
 			Reason: "the receiver answered 410 Gone",

@@ -43,14 +43,14 @@ type endpoint struct {
 	busy map[string]bool
 	// overtaking has, for a delivery under way, the ids of the earlier ones that it passes.
 	overtaking map[string][]string
-	// pausedUntil is when it may be called again.
-	pausedUntil time.Time
+	// pacedUntil is when its format's rate limit allows the next call. A Retry-After is in the webhook's record.
+	pacedUntil time.Time
 }
 
 // ended tells that a turn is over and recorded.
 type ended struct {
 	webhook, id string
-	pausedUntil time.Time
+	pacedUntil  time.Time
 	// calledAt is zero if no call was made.
 	calledAt time.Time
 	success  bool
@@ -126,7 +126,10 @@ func (s *sender) choose(v *state.State, w *state.Webhook) *choice {
 		}
 		s.endpoints[w.ID] = e
 	}
-	return &choice{endpoint: e, v: v, w: w, now: now, probes: s.e.probes, wait: longestNap}
+	return &choice{
+		endpoint: e, v: v, w: w, now: now, probes: s.e.probes, wait: longestNap,
+		pausedUntil: model.Later(e.pacedUntil, w.PausedUntil),
+	}
 }
 
 // room reports whether another attempt may start. An endpoint's first needs no room, so that none holds another up.
@@ -186,7 +189,7 @@ func (s *sender) end(over ended) {
 	delete(e.busy, over.id)
 	delete(e.overtaking, over.id)
 	*s.pool(len(e.busy))--
-	e.pausedUntil = model.Later(e.pausedUntil, over.pausedUntil)
+	e.pacedUntil = model.Later(e.pacedUntil, over.pacedUntil)
 	if !over.calledAt.IsZero() {
 		e.learn(over)
 	}
@@ -197,7 +200,7 @@ func (e *Webhooks) attempt(ctx context.Context, w *state.Webhook, t *turn) ended
 	d := t.Delivery
 	end := ended{webhook: w.ID, id: d.ID}
 	result := &notify.AttemptResult{
-		Webhook: w.ID, ID: d.ID, EventKey: d.At, Due: d.NextAttemptAt,
+		Webhook: w.ID, URL: w.URL, ID: d.ID, EventKey: d.At, Due: d.NextAttemptAt,
 		Extra: t.reason == extra, HoldUntil: t.holdUntil, Overtaken: t.overtaken,
 	}
 	if !t.holdUntil.IsZero() {
@@ -230,8 +233,8 @@ func (e *Webhooks) attempt(ctx context.Context, w *state.Webhook, t *turn) ended
 		end.success = v.success
 		end.status = a.Status
 	}
-	if v.retryAfter > 0 {
-		end.pausedUntil = e.opts.Now().Add(v.retryAfter)
+	if pause := pauseAfter(w.Format, a.Status); pause > 0 && len(c.bodies) > 0 && a.RetryAfter == 0 {
+		end.pacedUntil = e.opts.Now().Add(pause)
 	}
 	return end
 }
@@ -248,7 +251,6 @@ func (e *Webhooks) send(
 	v = verdict{outcome: OutcomeSuccess, success: true}
 	for _, body := range c.bodies {
 		a, v, err = e.client.send(ctx, w, d, body)
-		v.retryAfter = cmp.Or(v.retryAfter, pauseAfter(w.Format, a.Status))
 		if !v.success {
 			break
 		}

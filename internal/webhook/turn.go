@@ -51,6 +51,8 @@ type choice struct {
 	v   *state.State
 	w   *state.Webhook
 	now time.Time
+	// pausedUntil is when the endpoint may be called again.
+	pausedUntil time.Time
 	// probes is true with the default schedule.
 	probes bool
 	// wait is the time after which there may be a turn, if there is none now.
@@ -175,21 +177,22 @@ func (c *choice) isBeingOvertaken(d *state.Delivery) bool {
 func (c *choice) triedAgainAt(d *state.Delivery) time.Time {
 	switch {
 	case c.hasMissed(d):
-		return model.Earlier(d.NextAttemptAt, extraAllowedAt(d))
+		return model.Earlier(d.NextAttemptAt, c.extraAllowedAt(d))
 	case c.isRejected(d): // to learn whether that is still so
-		return model.Earlier(d.NextAttemptAt, model.Later(extraAllowedAt(d), d.Attempts[0].At.Add(overtakeAfter)))
+		return model.Earlier(d.NextAttemptAt, model.Later(c.extraAllowedAt(d), d.Attempts[0].At.Add(overtakeAfter)))
 	}
 	return d.NextAttemptAt
 }
 
-func extraAllowedAt(d *state.Delivery) time.Time {
-	return model.Later(d.ExtraAt.Add(extraEvery), askedFor(d))
+func (c *choice) extraAllowedAt(d *state.Delivery) time.Time {
+	return model.Later(d.ExtraAt.Add(extraEvery), c.askedFor(d))
 }
 
-// askedFor returns the time that the receiver's Retry-After has set for a delivery, or an earlier one.
-func askedFor(d *state.Delivery) time.Time {
+// askedFor returns the time that the receiver's Retry-After has set for a delivery, or an earlier one. A new URL ends
+// the webhook's pause, and with it each delivery's.
+func (c *choice) askedFor(d *state.Delivery) time.Time {
 	last := d.LastAttempt()
-	return last.At.Add(last.RetryAfter)
+	return model.Earlier(last.At.Add(last.RetryAfter), model.Later(last.At, c.w.PausedUntil))
 }
 
 // isRejected reports whether the receiver seems to refuse this one event, and not to be down or busy.

@@ -84,6 +84,8 @@ type Webhook struct {
 	DisabledAt     time.Time
 	CreatedAt      time.Time
 	UpdatedAt      time.Time
+	// BrokenSince is set while it has the alarm webhook.broken, and PausedUntil during a Retry-After.
+	BrokenSince, PausedUntil time.Time
 	// Secret is present in the answers of Create and RotateSecret only.
 	Secret string
 	// OldSecretExpiresAt is set while two secrets sign.

@@ -165,6 +165,15 @@ groups:
             so its workers do not turn stale until it is back.
           runbook_url: "{{ with $externalLabels.coordsvc_url }}{{ . }}/{{ end }}docs/runbooks.md#coordsvccrashdetectionsuspended"
 
+      # No `for`: the service has waited for a minute already. While leaders keep changing, a scrape may find none.
+      - alert: CoordsvcCrashesGoUnnoticed
+        expr: max by (job, namespace) (max_over_time(coordsvc_service_alarms{type="detection.suspended"}[1m])) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: coordsvc notices no crashes.
+          description: "Crash detection of {{ $labels.job }} is suspended. `coordsvc status` names the cause."
+          runbook_url: "{{ with $externalLabels.coordsvc_url }}{{ . }}/{{ end }}docs/runbooks.md#coordsvccrashesgounnoticed"
+
       # A worker's mistake, or foreign messages.
       - alert: CoordsvcPoison
         expr: sum by (job, namespace, result) (increase(coordsvc_bus_messages_total{result=~"poison|poison_lost"}[10m])) > 0
@@ -207,6 +216,19 @@ groups:
           summary: At least half of a group timed out at once.
           description: At least half of a group's four or more healthy peers turned stale within one heartbeat timeout at {{ $labels.job }}. Their orphans are held for one timeout.
           runbook_url: "{{ with $externalLabels.coordsvc_url }}{{ . }}/{{ end }}docs/runbooks.md#coordsvcmassstaleness"
+
+      # With dismiss_after, such a group has neither orphans nor subscriptions.
+      - alert: CoordsvcGroupLost
+        expr: >-
+          max by (job, namespace, group) (coordsvc_group_health{health="down"}) == 1
+          and max by (job, namespace, group) (coordsvc_peers{status="healthy"}) == 0
+          unless max by (job, namespace, group) (coordsvc_orphans_open > 0 or coordsvc_subscriptions_unserved > 0)
+        labels: { severity: critical }
+        annotations:
+          summary: The last workers of {{ $labels.group }} have crashed.
+          description: The group {{ $labels.group }} has no healthy worker, and none has taken the place of those that crashed.
+          runbook_url: "{{ with $externalLabels.coordsvc_url }}{{ . }}/{{ end }}docs/runbooks.md#coordsvcgrouplost"
+          dashboard_path: /groups?group={{ $labels.group | urlquery }}
 
       # No `for`: the service has waited for the workload's alert_after already.
       - alert: CoordsvcSubscriptionsUnserved
@@ -394,6 +416,14 @@ groups:
           summary: Webhook deliveries of coordsvc were given up.
           description: "{{ $labels.job }} gave up {{ printf \"%.0f\" $value }} deliveries within ten minutes, reason {{ $labels.reason }}."
           runbook_url: "{{ with $externalLabels.coordsvc_url }}{{ . }}/{{ end }}docs/runbooks.md#coordsvcwebhookdeliveriesdead"
+
+      - alert: CoordsvcWebhookBroken
+        expr: max by (job, namespace) (coordsvc_service_alarms{type="webhook.broken"}) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: Alarms of coordsvc don't reach a chat or a pager.
+          description: "{{ $value }} webhooks for people of {{ $labels.job }} are broken. `coordsvc webhook list` shows them."
+          runbook_url: "{{ with $externalLabels.coordsvc_url }}{{ . }}/{{ end }}docs/runbooks.md#coordsvcwebhookbroken"
 
       - alert: CoordsvcWebhookDisabled
         expr: max by (job, namespace) (increase(coordsvc_events_total{type="webhook.disabled"}[10m])) > 0

@@ -439,6 +439,75 @@ tests:
           - { labels: '{alertname="CoordsvcCrashDetectionSuspended"}', value: 1 }
       - { expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 80m, exp_samples: [] }
 
+  - name: Crash detection is suspended.
+    interval: 15s
+    input_series:
+      - { series: 'up{job="coordsvc", instance="coordsvc-1:8080"}', values: '1x320' }
+      - { series: 'coordsvc_service_alarms{job="coordsvc", instance="coordsvc-1:8080", type="detection.suspended"}', values: '0x80 1x120 0x120' }
+    alert_rule_test:
+      - alertname: CoordsvcCrashesGoUnnoticed
+        eval_time: 22m
+        exp_alerts:
+          - exp_labels: { job: coordsvc, severity: critical }
+            exp_annotations:
+              summary: coordsvc notices no crashes.
+              description: Crash detection of coordsvc is suspended. `coordsvc status` names the cause.
+              runbook_url: docs/runbooks.md#coordsvccrashesgounnoticed
+    promql_expr_test:
+      - { expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 19m, exp_samples: [] }
+      - expr: 'count by (alertname) (ALERTS{alertstate="firing"})'
+        eval_time: 22m
+        exp_samples:
+          - { labels: '{alertname="CoordsvcCrashesGoUnnoticed"}', value: 1 }
+      - { expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 80m, exp_samples: [] }
+
+  - name: A chat is broken.
+    interval: 15s
+    input_series:
+      - { series: 'up{job="coordsvc", instance="coordsvc-1:8080"}', values: '1x320' }
+      - { series: 'coordsvc_service_alarms{job="coordsvc", instance="coordsvc-1:8080", type="webhook.broken"}', values: '0x80 1x120 0x120' }
+    alert_rule_test:
+      - alertname: CoordsvcWebhookBroken
+        eval_time: 22m
+        exp_alerts:
+          - exp_labels: { job: coordsvc, severity: critical }
+            exp_annotations:
+              summary: Alarms of coordsvc don't reach a chat or a pager.
+              description: 1 webhooks for people of coordsvc are broken. `coordsvc webhook list` shows them.
+              runbook_url: docs/runbooks.md#coordsvcwebhookbroken
+    promql_expr_test:
+      - { expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 19m, exp_samples: [] }
+      - expr: 'count by (alertname) (ALERTS{alertstate="firing"})'
+        eval_time: 22m
+        exp_samples:
+          - { labels: '{alertname="CoordsvcWebhookBroken"}', value: 1 }
+      - { expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 80m, exp_samples: [] }
+
+  - name: A group with dismiss_after loses all its workers.
+    interval: 15s
+    input_series:
+      - { series: 'up{job="coordsvc", instance="coordsvc-1:8080"}', values: '1x320' }
+      - { series: 'coordsvc_group_health{job="coordsvc", instance="coordsvc-1:8080", group="orders", health="down"}', values: '0x80 1x120 0x120' }
+      - { series: 'coordsvc_peers{job="coordsvc", instance="coordsvc-1:8080", group="orders", status="healthy"}', values: '2x77 0x123 2x120' }
+      - { series: 'coordsvc_orphans_open{job="coordsvc", instance="coordsvc-1:8080", group="orders"}', values: '0x77 2x2 0x240' }
+    alert_rule_test:
+      - alertname: CoordsvcGroupLost
+        eval_time: 22m
+        exp_alerts:
+          - exp_labels: { group: orders, job: coordsvc, severity: critical }
+            exp_annotations:
+              summary: The last workers of orders have crashed.
+              description: The group orders has no healthy worker, and none has taken the place of those that crashed.
+              dashboard_path: /groups?group=orders
+              runbook_url: docs/runbooks.md#coordsvcgrouplost
+    promql_expr_test:
+      - { expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 19m, exp_samples: [] }
+      - expr: 'count by (alertname) (ALERTS{alertstate="firing"})'
+        eval_time: 22m
+        exp_samples:
+          - { labels: '{alertname="CoordsvcGroupLost"}', value: 1 }
+      - { expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 80m, exp_samples: [] }
+
   - name: Three messages that nobody can read. What is consumed and refused beside is none of its business.
     interval: 15s
     input_series:

@@ -1129,7 +1129,9 @@ type EventList struct {
 // `subscription.rollout_failing_ended`, `subscription.rewound`, `subscription.rewound_ended`,
 // `subscription.unsaved`, `subscription.unsaved_ended`, `run.failed`,
 // `assignment.created`, `assignment.delivered`, `assignment.acknowledged`, `assignment.expired`,
-// `group.mass_staleness`, `group.mass_staleness_ended`, `leader.changed`, `store.rolled_back`, `store.filling`, `store.filling_ended`, `bus.unavailable`, `bus.unavailable_ended`, `webhook.disabled`, and in a test send
+// `group.mass_staleness`, `group.mass_staleness_ended`, `leader.changed`, `store.rolled_back`, `store.filling`, `store.filling_ended`,
+// `bus.unavailable`, `bus.unavailable_ended`, `detection.suspended`, `detection.suspended_ended`, `webhook.broken`,
+// `webhook.broken_ended`, `webhook.disabled`, and in a test send
 // `webhook.test`. More may be added.
 type EventType = string
 
@@ -2741,11 +2743,14 @@ type Stop struct {
 
 // Summary defines model for Summary.
 type Summary struct {
-	// Alarms The open alarms about the store and the bus. Absent if there are none, or if the token is bound to groups.
+	// Alarms The open alarms about coordsvc itself. Absent if there are none. A token that is bound to groups gets only `detection.suspended`, and `webhook.broken` for its own webhooks.
 	Alarms *[]Alarm `json:"alarms,omitempty"`
 
 	// CrashDetectionSuspended The bus is unavailable. Peers that use it do not turn stale until it is back; peers on HTTP do.
 	CrashDetectionSuspended bool `json:"crash_detection_suspended"`
+
+	// FailingWebhooks How many webhooks are failing or were disabled by the service, apart from the broken ones. Absent if none.
+	FailingWebhooks *int `json:"failing_webhooks,omitempty"`
 
 	// GraceUntil After a restart, a change of leader or a pause, no known peer turns stale before this. After an outage of
 	// the bus, that holds for the peers that publish there. Otherwise null.
@@ -2767,6 +2772,9 @@ type Summary struct {
 	// Parts The store, the bus, the elector, and if configured the token file and the certificate.
 	Parts []Part     `json:"parts"`
 	Peers PeerCounts `json:"peers"`
+
+	// ReachesNobody True while every webhook for people that covers all groups is broken. Otherwise absent.
+	ReachesNobody *bool `json:"reaches_nobody,omitempty"`
 
 	// Replicas The registered replicas, ordered by identity. Empty with the embedded store.
 	Replicas []Replica `json:"replicas"`
@@ -2831,6 +2839,9 @@ type Undone struct {
 
 // Webhook defines model for Webhook.
 type Webhook struct {
+	// BrokenSince Set while it has the alarm `webhook.broken`.
+	BrokenSince *time.Time `json:"broken_since,omitempty"`
+
 	// Concurrency How many calls may run at once, if it has chosen that.
 	Concurrency *int `json:"concurrency,omitempty"`
 
@@ -2869,6 +2880,9 @@ type Webhook struct {
 
 	// OldSecretExpiresAt Until then each attempt is signed with the old secret too; null with one secret.
 	OldSecretExpiresAt *time.Time `json:"old_secret_expires_at"`
+
+	// PausedUntil Set while it is not called, because its receiver has sent `Retry-After`.
+	PausedUntil *time.Time `json:"paused_until,omitempty"`
 
 	// PingedAt With the format `ping`, the time of the last call.
 	PingedAt *time.Time `json:"pinged_at,omitempty"`
@@ -2972,7 +2986,7 @@ type WebhookRequest struct {
 	// EventTypes Patterns such as `orphan.*` (the default). `*` matches every type.
 	EventTypes *[]string `json:"event_types,omitempty"`
 
-	// Format `slack`, `teams` or `pagerduty` sends a sentence, the cause and a link in place of the event. The URL is then a secret, and `event_types` defaults to `subscription.*`. `template` does the same with your own body. `ping` gets no events, but a GET each minute while the service can store changes and detect crashes.
+	// Format `slack`, `teams` or `pagerduty` sends a sentence, the cause and a link in place of the event. The URL is then a secret, and `event_types` defaults to `subscription.*`. `template` does the same with your own body. `ping` gets no events, but a GET each minute while the service can store changes, detect crashes and reach people.
 	Format *string `json:"format,omitempty"`
 
 	// Groups Only events of these groups. Events without a group always match. The default is all groups.

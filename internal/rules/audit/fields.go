@@ -153,6 +153,9 @@ func webhookFields(w *state.Webhook) fields {
 		"event_types": w.EventTypes, "groups": w.Groups, "description": w.Description, "enabled": w.Enabled,
 		"secret": hide(w.Secret), "routing_key": hide(w.RoutingKey), "old_secret_expires_at": w.OldSecretUntil,
 	}
+	if !w.Enabled && w.InUse() {
+		f["disabled_by_service"] = true
+	}
 	if w.Template != "" {
 		f["template"] = hide(w.Template)
 	}

@@ -2,6 +2,8 @@ package health
 
 import (
 	"cmp"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/failures"
@@ -27,8 +29,11 @@ type Trouble struct {
 }
 
 func (t *Trouble) String() string {
-	if t.Cause == "" {
+	switch {
+	case t.Cause == "":
 		return t.What
+	case strings.HasSuffix(t.What, "."): // an alarm of the service has whole sentences
+		return t.What + " " + t.Cause
 	}
 	return t.What + ": " + t.Cause
 }
@@ -36,8 +41,25 @@ func (t *Trouble) String() string {
 // sampled limits the records that are read for one trouble. With more, its Cause is an estimate.
 const sampled = 200
 
-// OfService returns the open alarms about the store and the bus.
-func OfService(s *state.State, now time.Time) []Trouble { return troublesOf(s, now, "") }
+// OfService returns the open alarms about coordsvc itself that a team may see. A team that is bound to groups sees
+// its own broken webhooks, and that crash detection is suspended, but not why.
+func OfService(s *state.State, now time.Time, team model.Team) []Trouble {
+	all := troublesOf(s, now, "")
+	if team.Bound() {
+		all = slices.DeleteFunc(all, func(t Trouble) bool { return t.Event != model.EventDetectionSuspended })
+		for i := range all {
+			all[i].Cause = ""
+		}
+	}
+	previous := ""
+	for w := range s.Webhooks.Broken() {
+		if owner := w.Owner(); owner != previous && team.Has(owner) {
+			all = append(all, OfAlarm(s, now, notify.AlarmOf(model.EventWebhookBroken), owner))
+			previous = owner
+		}
+	}
+	return all
+}
 
 // troublesOf returns the troubles of a group, or for "" of the service. The most urgent comes first.
 func troublesOf(s *state.State, now time.Time, group string) (all []Trouble) {

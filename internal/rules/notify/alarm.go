@@ -74,6 +74,16 @@ var alarms = []Alarm{ //nolint:gochecknoglobals // a constant table, which is re
 		"The message bus is unavailable, so coordsvc notices no crashes of the workers that use it.", "",
 		"coordsvc hears the workers on the message bus again", serviceRecords(unavailableBus),
 	},
+	{
+		model.EventDetectionSuspended, model.EventDetectionSuspendedEnded, "",
+		"Crash detection has been suspended for over a minute, so workers may be down without an alarm.", "",
+		"coordsvc notices crashes again", serviceRecords(suspendedDetection),
+	},
+	{
+		model.EventWebhookBroken, model.EventWebhookBrokenEnded, "",
+		"A webhook is broken, so the people behind it get no alarms.", "",
+		"no alarm is held up by a broken webhook", brokenWebhookRecords(),
+	},
 }
 
 // Alarms returns all kinds of alarms, the most urgent first. The caller must not change them.
@@ -89,7 +99,8 @@ func AlarmOf(t model.EventType) *Alarm {
 	return nil
 }
 
-// OfService reports whether the alarm is about coordsvc itself, and so has no group.
+// OfService reports whether the alarm is about coordsvc itself. Such an alarm has no group, unless it is about a
+// team's webhook.
 func (a *Alarm) OfService() bool { return a.Noun == "" }
 
 // OfWorkers reports whether the alarm counts and names workers.

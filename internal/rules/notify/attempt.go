@@ -10,7 +10,8 @@ import (
 
 // AttemptResult is the outcome of one attempt to deliver an event.
 type AttemptResult struct {
-	Webhook string
+	// Webhook is the id of the webhook, and URL the address that was called.
+	Webhook, URL string
 	// ID identifies the delivery. EventKey identifies its event in the journal, and is needed only for the first
 	// attempt.
 	ID, EventKey string
@@ -77,11 +78,26 @@ func (r Rules) RecordAttempt(d *state.Draft, s *AttemptResult) *state.Delivery {
 		followUp(d, one)
 		giveUp(d, s.Overtaken)
 	}
+	w = noteWaits(d, w, one, s)
 	if !s.Skipped {
 		r.updateEndpoint(d, w, one, s)
 	}
 	r.trimLog(d, w.ID)
 	return one
+}
+
+// noteWaits stores the pause that a receiver asks for, and since when an alarm waits for it. It returns the webhook.
+func noteWaits(d *state.Draft, old *state.Webhook, one *state.Delivery, s *AttemptResult) *state.Webhook {
+	w := *old
+	w.AlarmWaitsSince = alarmWaitsSince(d, old, one, s)
+	if s.Attempt.RetryAfter > 0 && s.URL == w.URL {
+		w.PausedUntil = model.Later(w.PausedUntil, d.Now.Add(s.Attempt.RetryAfter).UTC())
+	}
+	if w.AlarmWaitsSince.Equal(old.AlarmWaitsSince) && w.PausedUntil.Equal(old.PausedUntil) {
+		return old
+	}
+	d.PutWebhook(&w)
+	return &w
 }
 
 // addAttempt keeps the first attempt, and only the last of a series of early ones. An outage has one a minute.

@@ -40,7 +40,7 @@ const (
 // entry has room, the latter is recorded as a dead delivery.
 func (r Rules) Recipients(d *state.Draft, e *model.Event, text json.RawMessage, eventKey string) (to []string) {
 	for id, w := range d.Webhooks.All() {
-		if wants(w, e) {
+		if wants(&d.State, w, e) {
 			to = append(to, id)
 		}
 	}
@@ -68,6 +68,7 @@ func (r Rules) Recipients(d *state.Draft, e *model.Event, text json.RawMessage, 
 		}
 		if !topic.IsZero() {
 			d.SetTopic(topic)
+			noteWaitForPause(d, d.Webhooks.Get(id))
 		}
 		full := !r.hasRoom(d, id, order.Rank)
 		if full && !d.Full() {
@@ -94,9 +95,12 @@ func CountPending(s *state.State, webhook string) int {
 
 // wants reports whether a webhook subscribes to an event. An event without a group passes the group filter,
 // except a team's.
-func wants(w *state.Webhook, e *model.Event) bool {
+func wants(s *state.State, w *state.Webhook, e *model.Event) bool {
 	filtered := len(w.Groups) > 0 && (e.Data.Group != "" || w.OfTeam)
 	if w.Deleted || filtered && !slices.Contains(w.Groups, e.Data.Group) {
+		return false
+	}
+	if isAboutBroken(e.Type) && !hearsOfBroken(s, w, e) {
 		return false
 	}
 	kind := e.Type
@@ -114,14 +118,11 @@ func wants(w *state.Webhook, e *model.Event) bool {
 	return Subscribes(w, kind)
 }
 
-// AllAlarms is the default filter of a webhook for people. For all groups, it includes the alarms about coordsvc
-// itself, because they concern every subscription.
-const AllAlarms = "subscription.*"
-
-// Subscribes reports whether a type of event passes a webhook's filter.
+// Subscribes reports whether a type of event passes a webhook's filter. With the default filter, a webhook for all
+// groups also gets the alarms about coordsvc itself, and a team's webhook hears of the team's broken webhooks.
 func Subscribes(w *state.Webhook, t model.EventType) bool {
-	if w.Format != "" && len(w.Groups) == 0 && slices.Contains(w.EventTypes, AllAlarms) {
-		if alarm := AlarmOf(t); alarm != nil && alarm.OfService() {
+	if w.Format != "" && slices.Contains(w.EventTypes, state.AllAlarms) {
+		if alarm := AlarmOf(t); alarm != nil && alarm.OfService() && (len(w.Groups) == 0 || isAboutBroken(t)) {
 			return true
 		}
 	}

@@ -63,3 +63,11 @@ func unavailableBus(s *state.State) *state.ServiceAlarm {
 	}
 	return nil
 }
+
+// IsBusAlarmOpen reports whether bus.unavailable is raised.
+func IsBusAlarmOpen(s *state.State) bool { return unavailableBus(s) != nil }
+
+// CanWarnPeople reports whether a crash would be noticed, and people told of it. A dead man's switch says exactly that.
+func CanWarnPeople(s *state.State) bool {
+	return s.BusOutages.Current() == nil && !IsBusAlarmOpen(s) && suspendedDetection(s) == nil && !ReachesNobody(s)
+}

@@ -179,7 +179,7 @@ func sendWithheld(d *state.Draft, w *state.Withheld) {
 			return
 		}
 		for id, asks := range d.Webhooks.All() {
-			if wants(asks, &e) {
+			if wants(&d.State, asks, &e) {
 				to = append(to, id)
 			}
 		}

@@ -1,0 +1,134 @@
+package notify
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// A webhook for people is broken while the service has disabled it, or once its AlarmWaitsSince is two minutes old.
+//
+//	AlarmWaitsSince is  when
+//	------------------  --------------------------------------------------------------------------------
+//	set                 a message about an alarm fails, or must wait for the receiver's Retry-After
+//	cleared             a delivery succeeds or is no longer needed, and no failed message is left waiting
+//	cleared             a test succeeds, or a person enables the webhook
+//
+// A message that is given up does not clear it, because nobody has been told.
+
+// AnnounceBrokenWebhooks raises and ends the alarm webhook.broken.
+func AnnounceBrokenWebhooks(d *state.Draft) {
+	for old := range state.WhileRoom(d, d.Webhooks.AlarmChanges(d.Now)) {
+		w := *old
+		data := model.EventData{Group: w.Owner(), WebhookID: w.ID}
+		event := model.EventWebhookBrokenEnded
+		w.BrokenSince = time.Time{}
+		if !old.Broken() {
+			event = model.EventWebhookBroken
+			data.Reason = whyBroken(&w)
+			w.BrokenSince = d.Now.UTC()
+		}
+		d.PutWebhook(&w)
+		d.Emit(event, data)
+	}
+}
+
+// whyBroken names no URL, and quotes no error, because an error may contain the URL.
+func whyBroken(w *state.Webhook) string {
+	if !w.Enabled {
+		return fmt.Sprintf("The %s webhook %s was disabled, because %s. Repair and enable it, or remove it.",
+			w.Format, w.ID, w.DisabledReason)
+	}
+	return fmt.Sprintf("The %s webhook %s has not accepted an alarm since %s. `coordsvc webhook test %[2]s` shows why.",
+		w.Format, w.ID, w.AlarmWaitsSince.Format(time.RFC3339))
+}
+
+// alarmWaitsSince returns that field of a webhook after an attempt.
+func alarmWaitsSince(d *state.Draft, w *state.Webhook, one *state.Delivery, s *AttemptResult) time.Time {
+	switch {
+	case !s.Success && !one.Topic.IsZero():
+		return cmp.Or(w.AlarmWaitsSince, d.Now.UTC())
+	case !s.Success || w.AlarmWaitsSince.IsZero():
+		return w.AlarmWaitsSince
+	case one.Test:
+		return time.Time{}
+	}
+	for message := range d.Deliveries.WithTopic(w.ID) {
+		if message.AttemptCount > 0 {
+			return w.AlarmWaitsSince
+		}
+	}
+	return time.Time{}
+}
+
+// noteWaitForPause is called for a new message about an alarm. It gets no attempt while the receiver's pause lasts.
+func noteWaitForPause(d *state.Draft, old *state.Webhook) {
+	if old.PausedUntil.After(d.Now) && old.AlarmWaitsSince.IsZero() {
+		w := *old
+		w.AlarmWaitsSince = d.Now.UTC()
+		d.PutWebhook(&w)
+	}
+}
+
+// hearsOfBroken decides who gets an event about a broken webhook, among those whose filters pass it.
+func hearsOfBroken(s *state.State, w *state.Webhook, e *model.Event) bool {
+	switch {
+	case w.Format != "" && len(w.Groups) > 0 && e.Data.Group == "": // a team's chat, which the admin may have added
+		return false
+	case w.ID != e.Data.WebhookID:
+		return true
+	}
+	// A webhook hears of its own repair only if it must catch up on the others.
+	topic := state.Topic{Alarm: model.EventWebhookBroken, Group: e.Data.Group}
+	return !w.Broken() && (knowsOf(s, w.ID, topic) || s.Webhooks.BrokenOf(e.Data.Group).Len > 0)
+}
+
+func isAboutBroken(t model.EventType) bool {
+	return t == model.EventWebhookBroken || t == model.EventWebhookBrokenEnded
+}
+
+// ReachesNobody reports whether a webhook for people that covers all groups is broken, and no other such webhook gets
+// the alarms.
+func ReachesNobody(s *state.State) (broken bool) {
+	if s.Webhooks.BrokenOf("").Len == 0 {
+		return false
+	}
+	for _, w := range s.Webhooks.All() {
+		getsAlarm := func(a Alarm) bool { return !a.OfService() && Subscribes(w, a.Raised) }
+		switch {
+		case !w.ForPeople() || !w.InUse() || len(w.Groups) > 0:
+		case w.Broken():
+			broken = true
+		case slices.ContainsFunc(alarms, getsAlarm):
+			return false
+		}
+	}
+	return broken
+}
+
+func brokenWebhookRecords() Records {
+	return Records{
+		Open: func(s *state.State, group string) int { return s.Webhooks.BrokenOf(group).Len },
+		Oldest: func(s *state.State, group string) (time.Time, string) {
+			broken := s.Webhooks.BrokenOf(group)
+			oldest := broken.First(1)[0]
+			reason := whyBroken(oldest)
+			if broken.Len > 1 {
+				reason += fmt.Sprintf(" `coordsvc webhook list` shows all %d broken webhooks.", broken.Len)
+			}
+			return oldest.BrokenSince, reason
+		},
+		Names: func(*state.State, string) []string { return nil },
+		since: func(s *state.State, about *model.EventData, _ string) (time.Time, bool) {
+			if w := s.Webhooks.Get(about.WebhookID); w.Broken() {
+				return w.BrokenSince, true
+			}
+			return time.Time{}, false
+		},
+		endsAsWhole: true,
+	}
+}

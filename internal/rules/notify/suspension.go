@@ -1,0 +1,76 @@
+package notify
+
+import (
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// Whatever keeps the service from judging its workers adds to one measure, the record state.Suspension:
+//
+//	when                                                       the measure
+//	---------------------------------------------------------  -------------------------------------------------
+//	an interruption lasts                                      grows by that time
+//	an interruption follows another before detection works     grows by the time between them, up to maxGap
+//	it reaches a minute                                        raises detection.suspended
+//	bus.unavailable is raised first                            is dropped, because that alarm has told people
+//	detection has worked again                                 is dropped, which ends the alarm
+//
+// So one failover or restart counts next to nothing, however long no replica ran.
+
+const (
+	// SuspendedAfter is the measure at which the alarm is raised.
+	SuspendedAfter = time.Minute
+	// maxGap keeps the few failovers of an upgrade from adding up to the alarm, if a group's timeout is long.
+	maxGap = 15 * time.Second
+	// recordEvery limits the writes during an interruption.
+	recordEvery = 5 * time.Second
+)
+
+// Interruption is the newest period in which this replica could not tell a crashed worker from a living one.
+type Interruption struct {
+	From, To time.Time
+	// WorksAt is when detection will have worked again, unless another interruption comes first.
+	WorksAt time.Time
+	// Reason names the cause and its remedy, in sentences.
+	Reason string
+}
+
+// NoteSuspension adds an interruption to the measure, and raises or ends its alarm.
+func NoteSuspension(d *state.Draft, i Interruption) {
+	old := d.Suspensions.Current()
+	wasRaised := suspendedDetection(&d.State) != nil
+	if !d.Now.Before(i.WorksAt) || !wasRaised && IsBusAlarmOpen(&d.State) {
+		if old != nil {
+			d.PutSuspension(nil)
+		}
+		if wasRaised {
+			d.Emit(model.EventDetectionSuspendedEnded, model.EventData{})
+		}
+		return
+	}
+	r := state.Suspension{ServiceAlarm: state.ServiceAlarm{Since: i.From.UTC()}, Until: i.From}
+	if old != nil {
+		if i.To.Sub(old.Until) < recordEvery {
+			return
+		}
+		r = *old
+	}
+	gap := min(max(i.From.Sub(r.Until), 0), maxGap)
+	r.Length += gap + i.To.Sub(model.Later(i.From, r.Until))
+	r.Until = i.To.UTC()
+	r.Reason = i.Reason
+	r.Raised = r.Length >= SuspendedAfter
+	d.PutSuspension(&r)
+	if r.Raised && !wasRaised {
+		d.Emit(model.EventDetectionSuspended, model.EventData{Reason: r.Reason})
+	}
+}
+
+func suspendedDetection(s *state.State) *state.ServiceAlarm {
+	if r := s.Suspensions.Current(); r != nil && r.Raised {
+		return &r.ServiceAlarm
+	}
+	return nil
+}

@@ -1,0 +1,82 @@
+package state
+
+import (
+	"iter"
+	"slices"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/state/table"
+)
+
+const (
+	// AllAlarms is the default filter of a webhook with a format.
+	AllAlarms = "subscription.*"
+	// DisabledByRequest is the DisabledReason of a webhook that a person has disabled.
+	DisabledByRequest = "disabled by request"
+	// BrokenAfter is how long a message about an alarm may fail.
+	BrokenAfter = 2 * time.Minute
+)
+
+// ForPeople reports whether a webhook is a chat, a pager, or a template with the default filter. A template with
+// other types probably starts a program.
+func (w *Webhook) ForPeople() bool {
+	if w.Format == FormatTemplate {
+		return slices.Equal(w.EventTypes, []string{AllAlarms})
+	}
+	return w.Format != "" && w.Format != FormatPing
+}
+
+// InUse is false for a webhook that a person has deleted or disabled.
+func (w *Webhook) InUse() bool { return !w.Deleted && w.DisabledReason != DisabledByRequest }
+
+// BreaksAt returns from when a webhook for people counts as broken, or zero if nothing is wrong with it.
+func (w *Webhook) BreaksAt() time.Time {
+	switch {
+	case !w.ForPeople() || !w.InUse():
+		return time.Time{}
+	case !w.Enabled:
+		return w.DisabledAt
+	case w.AlarmWaitsSince.IsZero():
+		return time.Time{}
+	}
+	return w.AlarmWaitsSince.Add(BrokenAfter)
+}
+
+// Broken reports whether the webhook has the alarm webhook.broken.
+func (w *Webhook) Broken() bool { return w != nil && !w.BrokenSince.IsZero() }
+
+func (w *Webhook) alarmChangeKeys(keys *table.Keys) {
+	switch at := w.BreaksAt(); {
+	case w.Broken() && at.IsZero():
+		keys.Add(SortableUint(0))
+	case !w.Broken() && !at.IsZero():
+		keys.Add(timeKey(at))
+	}
+}
+
+func (w *Webhook) brokenKeys(keys *table.Keys) {
+	if w.Broken() {
+		keys.Add(w.Owner(), timeKey(w.BrokenSince))
+	}
+}
+
+// AlarmChanges yields the webhooks whose alarm webhook.broken must begin or end now.
+func (t *Webhooks) AlarmChanges(now time.Time) iter.Seq[*Webhook] {
+	return due(&t.Table, t.byAlarmChange, now)
+}
+
+// BrokenOf lists the broken webhooks that have an Owner, the oldest first. The owner "" is the service's admin.
+func (t *Webhooks) BrokenOf(owner string) List[*Webhook] {
+	return listOf(t.Span(t.broken, owner), t.ReadSortKey)
+}
+
+// Broken yields all broken webhooks, by owner.
+func (t *Webhooks) Broken() iter.Seq[*Webhook] {
+	return func(yield func(*Webhook) bool) {
+		for key := range t.KeysUnder(t.broken) {
+			if !yield(t.Get(LastPart(key))) {
+				return
+			}
+		}
+	}
+}
