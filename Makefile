@@ -142,6 +142,10 @@ sim: # The simulation from 10,000 seeds; SIM_START=N SIM_SEEDS=1 for one again
 	export SIM_START=$${SIM_START:-1} SIM_SEEDS=$${SIM_SEEDS:-10000}; echo "SIM_START=$$SIM_START SIM_SEEDS=$$SIM_SEEDS"; \
 	  SIM_MINUTES=$${SIM_MINUTES:-60} $(GO) test -count=1 -timeout 0 ./test/sim
 
+.PHONY: teams
+teams: # 500 random teams in virtual time; TEAM_START=N TEAM_SEEDS=1 for one again
+	TEAM_SEEDS=$${TEAM_SEEDS:-500} $(GO) test -count=1 -timeout 0 ./test/sim/teams
+
 .PHONY: crash
 crash: # kill -9 at 200 random instants under load, and of 100 leaders each on Consul and PostgreSQL
 	scripts/services install consul postgres

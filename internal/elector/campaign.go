@@ -229,7 +229,7 @@ func (e *Elector) enter(ctx context.Context, fence *model.Fence, h Holder) error
 	h.Epoch = epoch
 	ctx, cancel := Within(ctx, max(e.acquireTimeout(), e.options.TrustWindow))
 	defer cancel()
-	seen := Elapsed()
+	seen := e.options.Elapsed()
 	if err := e.options.Lock.Announce(ctx, fence.Session, h); err != nil {
 		return err
 	}

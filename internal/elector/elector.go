@@ -59,6 +59,9 @@ func New(o Options) *Elector {
 	if o.URL == nil {
 		o.URL = func(context.Context) string { return "" }
 	}
+	if o.Elapsed == nil {
+		o.Elapsed = Elapsed
+	}
 	if o.Keys != nil {
 		o.Lock = &sealedLock{Lock: o.Lock, keys: o.Keys}
 	}

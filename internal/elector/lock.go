@@ -70,7 +70,9 @@ type Options struct {
 	Abstain time.Duration
 	// RequestTimeout, if set, replaces the timeouts for taking the lock (10 s) and for freeing it (2 s).
 	RequestTimeout time.Duration
-	Logger         *slog.Logger
+	// Elapsed is the clock of the trust window. The default is the function Elapsed.
+	Elapsed func() time.Duration
+	Logger  *slog.Logger
 }
 
 // DefaultAbstain is the time that the API documents for a handoff.

@@ -12,8 +12,9 @@ import (
 // term is one tenure of the lock. Its fields are guarded by the elector's lock.
 type term struct {
 	fence model.Fence
-	// until is when trust ends, on the clock of Elapsed.
-	until time.Duration
+	// until is when trust ends, on the clock elapsed.
+	until   time.Duration
+	elapsed func() time.Duration
 	// announced says whether the log last called this replica the leader.
 	announced bool
 	// doubt fires when trust ends.
@@ -23,7 +24,7 @@ type term struct {
 	done   chan struct{}
 }
 
-func (t *term) trusted() bool { return Elapsed() < t.until }
+func (t *term) trusted() bool { return t.elapsed() < t.until }
 
 // stop ends the renewals and waits for them.
 func (t *term) stop() {
@@ -34,7 +35,7 @@ func (t *term) stop() {
 // begin starts a term whose lock was last seen held at the given moment.
 func (e *Elector) begin(fence model.Fence, address ports.Address, seen time.Duration) {
 	ctx, cancel := context.WithCancel(context.Background())
-	t := &term{fence: fence, cancel: cancel, done: make(chan struct{})}
+	t := &term{fence: fence, elapsed: e.options.Elapsed, cancel: cancel, done: make(chan struct{})}
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.term = t
@@ -65,7 +66,7 @@ func (e *Elector) keep(ctx context.Context, t *term) {
 
 // renew extends the trust from the moment before it asked. A lost term is ended, and no error but for keep.
 func (e *Elector) renew(ctx context.Context, t *term) error {
-	seen := Elapsed()
+	seen := t.elapsed()
 	ctx, cancel := Within(ctx, e.options.TrustWindow)
 	defer cancel()
 	err := e.options.Lock.Renew(ctx, t.fence.Session)
@@ -94,7 +95,7 @@ func (e *Elector) trust(t *term, seen time.Duration) {
 		defer e.Notify()
 	}
 	t.until = max(t.until, seen+e.options.TrustWindow)
-	t.doubt.Reset(t.until - Elapsed())
+	t.doubt.Reset(t.until - t.elapsed())
 	e.announce(t)
 }
 

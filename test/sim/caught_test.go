@@ -33,6 +33,8 @@ func suitesFor(m mistake) []suite {
 	case slices.Contains(gateMistakes, m):
 		own := path.Join("../../internal", path.Dir(m.file))
 		return []suite{{own, ".", gateSeeds}, {rules, ".", gateSeeds}, {".", ".", gateSeeds}}
+	case slices.Contains(teamMistakes, m):
+		return []suite{{"./teams", "WhenWorkStops", "TEAM_SEEDS=500"}}
 	case slices.Contains(runMistakes, m):
 		return []suite{{"../../internal/rules/choice", ".", seeds}, {rules, ".", seeds}, {".", "Trouble", gateSeeds}}
 	case slices.Contains(placementMistakes, m):
@@ -53,7 +55,7 @@ var failedTest = regexp.MustCompile(`^ *--- FAIL: (Test\w+)`)
 // make them loop. A timeout or a failed build shows nothing about a mistake, so it ends the calling test.
 func (s suite) run(t *testing.T, flags ...string) (failed string) {
 	t.Helper()
-	args := slices.Concat([]string{"test", "-v", "-vet=off", "-timeout=20m", "-ldflags=-s"}, flags,
+	args := slices.Concat([]string{"test", "-v", "-failfast", "-vet=off", "-timeout=20m", "-ldflags=-s"}, flags,
 		[]string{"-run", s.tests, "-skip", "AMillion|NoExtremeValue|CanBePlanted", s.dir})
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
@@ -92,7 +94,7 @@ func lines(r io.Reader) iter.Seq[string] {
 }
 
 func TestMistakesAreCaught(t *testing.T) {
-	all := slices.Concat(mistakes, placementMistakes, runMistakes, gateMistakes)
+	all := slices.Concat(mistakes, placementMistakes, runMistakes, gateMistakes, teamMistakes)
 	// A test that fails anyway would catch everything.
 	passes := t.Run("control", func(t *testing.T) {
 		tried := map[suite]bool{}

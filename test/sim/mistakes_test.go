@@ -135,7 +135,7 @@ func (m mistake) plant(t *testing.T) (path, text string) {
 
 func TestMistakesCanBePlanted(t *testing.T) {
 	t.Parallel()
-	for _, m := range slices.Concat(mistakes, placementMistakes, runMistakes, gateMistakes) {
+	for _, m := range slices.Concat(mistakes, placementMistakes, runMistakes, gateMistakes, teamMistakes) {
 		t.Run(m.name, func(t *testing.T) {
 			t.Parallel()
 			path, text := m.plant(t)

@@ -258,7 +258,7 @@ func (w *world) sleep(d time.Duration) {
 		w.fleet.checkCutOff()
 	}
 	for _, r := range w.replicas {
-		if !r.stopped {
+		if !r.stopped && r.term.get() != "" { // a real replica's clock runs only in its term
 			r.Tick()
 		}
 	}

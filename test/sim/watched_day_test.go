@@ -48,14 +48,6 @@ func (f *watchedFleet) playDay() {
 	f.expectRecord("v3", "v4", query.VerdictComplete)
 	f.cutOff(f.slots[0])
 	f.expect("a network cut", "v4", "")
-	f.loseNode("v4")
-	if f.shared {
-		f.expect("a lost node", "v4", "")
-		f.autoscale("v4")
-		f.expect("an autoscaler", "v4", "")
-	} else {
-		f.expect("a lost node", "v4", "2 subscriptions are orphaned: no worker has taken over")
-	}
 	if f.script { // without an incarnation, a crash is only a missing heartbeat
 		return
 	}
@@ -156,24 +148,6 @@ func (f *watchedFleet) cutOff(p *pod) {
 	p.cut = true
 	f.live(time.Until(p.nextBeat.Add(f.timeout-f.interval)) + f.someSeconds(20))
 	p.cut = false
-}
-
-func (f *watchedFleet) loseNode(version string) {
-	slot := f.rnd.IntN(len(f.slots))
-	f.kill(f.slots[slot])
-	f.live(f.timeout + time.Minute)
-	f.launch(slot, version)
-}
-
-// autoscale adds pods that are killed again within their first minute.
-func (f *watchedFleet) autoscale(version string) {
-	for range 6 {
-		extra := []*pod{f.launch(len(f.slots), version), f.launch(len(f.slots)+1, version)}
-		for _, p := range extra {
-			f.live(f.someSeconds(20))
-			f.kill(p)
-		}
-	}
 }
 
 // crashAndRollBack deploys a version that crashes in the first slots. Its wait must not pass while the alarm is open.

@@ -76,9 +76,9 @@ func canRace(t test) bool {
 	return !isRule(t) && t.pkg != "." && t.pkg != "./test/suite"
 }
 
-// growsWithSettings is true for the simulation's tests that SIM_SEEDS or SIM_MINUTES make longer than by default.
+// growsWithSettings is true for the simulation's tests that SIM_SEEDS, SIM_MINUTES or TEAM_SEEDS make longer.
 func growsWithSettings(t test) bool {
-	return isSimulation(t) && !strings.HasPrefix(t.name, "TestScenario")
+	return t.pkg == "./test/sim/teams" || isSimulation(t) && !strings.HasPrefix(t.name, "TestScenario")
 }
 
 // isTrouble is true for the simulation's scenarios of lasting faults, which cost as much as all its other tests.
@@ -167,7 +167,7 @@ func tiers() []tier {
 					takes: func(t test) bool { return canRace(t) && !isSlow(t) },
 				},
 				{
-					name: "slow", packages: all, tags: "e2e", env: "SIM_SEEDS=500 SIM_MINUTES=15",
+					name: "slow", packages: all, tags: "e2e", env: "SIM_SEEDS=500 SIM_MINUTES=15 TEAM_SEEDS=500",
 					takes: func(t test) bool { return isSlow(t) || growsWithSettings(t) },
 				},
 			},

@@ -1,0 +1,93 @@
+package teams
+
+import (
+	"slices"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+)
+
+const (
+	// onTime is how long after its due time a page may come, if coordsvc and its receivers are well.
+	onTime = 15 * time.Second
+	// whileUnwell is how long it may take otherwise, until the chat knows of some problem or the pings have stopped.
+	whileUnwell = 4 * time.Minute
+	// monitorGrace is the silence after which the manual's ping monitor alerts.
+	monitorGrace = 3 * time.Minute
+	// catchUp is how long a chat that is back may wait for its message.
+	catchUp = time.Minute
+)
+
+// check compares what ran with what the receivers got.
+func (d *day) check() {
+	for _, o := range d.outages() {
+		if !d.cannotKnow(&o) {
+			d.checkNeverSilent(&o)
+			d.checkNoFalseEnd(&o)
+		}
+	}
+	for i := range d.episodes {
+		if e := &d.episodes[i]; e.action.clean && e.surrounding.routine && !d.mustPage(e) {
+			d.checkNoFalsePage(e)
+		}
+	}
+}
+
+func (d *day) checkNeverSilent(o *outage) {
+	knownFrom := o.due.Add(onTime)
+	for _, e := range d.episodes {
+		if !e.surrounding.well && e.disturbed.overlaps(period{o.from.Add(-d.Timeout), knownFrom}) {
+			d.checkSomeSign(o)
+			knownFrom = model.Later(knownFrom, e.disturbed.to.Add(d.longestDelay()+catchUp))
+			if e.surrounding.name == "a failing chat" { // a disabled webhook does not get what it has missed
+				return
+			}
+		}
+	}
+	for t := knownFrom; t.Before(o.to); t = t.Add(time.Second) {
+		if !d.receivers.knowsWorkIsDown(t) {
+			d.t.Errorf("silent: %s is down from %s to %s, and due at %s, but at %s the chat shows no such alarm",
+				o.what, d.clock(o.from), d.clock(o.to), d.clock(o.due), d.clock(t))
+			return
+		}
+	}
+}
+
+// checkSomeSign is for an outage during which coordsvc or its receivers were not well.
+func (d *day) checkSomeSign(o *outage) {
+	limit := o.due.Add(whileUnwell)
+	if o.to.Before(limit.Add(monitorGrace)) {
+		return
+	}
+	for t := o.from; !t.After(limit); t = t.Add(time.Second) {
+		if len(d.receivers.openAt(t)) > 0 {
+			return
+		}
+	}
+	if d.receivers.longestSilence(period{o.from, limit.Add(monitorGrace)}) < monitorGrace {
+		d.t.Errorf("silent: %s is down from %s and due at %s, but by %s the chat knows nothing, and the pings go on",
+			o.what, d.clock(o.from), d.clock(o.due), d.clock(limit))
+	}
+}
+
+// checkNoFalseEnd ignores an outage's last moments, because its workers return one by one.
+func (d *day) checkNoFalseEnd(o *outage) {
+	for _, m := range d.receivers.all() {
+		ends := !m.fires() && saysWorkIsDown(m.alarm()) && !d.receivers.knowsWorkIsDown(m.at)
+		if ends && (period{o.due, o.to.Add(-onTime)}).contains(m.at) {
+			d.t.Errorf("false end: %s is down from %s to %s, but at %s the chat says %q",
+				o.what, d.clock(o.from), d.clock(o.to), d.clock(m.at), m.Text)
+		}
+	}
+}
+
+func (d *day) checkNoFalsePage(e *episode) {
+	messages := d.receivers.all()
+	if i := slices.IndexFunc(messages, func(m message) bool { return m.fires() && e.contains(m.at) }); i >= 0 {
+		d.t.Errorf("false page for %s with %s, at %s: %q",
+			e.action.name, e.surrounding.name, d.clock(messages[i].at), messages[i].Text)
+	}
+	if silence := d.receivers.longestSilence(e.period); silence >= monitorGrace {
+		d.t.Errorf("false page for %s with %s: no ping for %v", e.action.name, e.surrounding.name, silence)
+	}
+}

@@ -1,0 +1,236 @@
+package teams
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"runtime"
+	"slices"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/webhook"
+)
+
+const episodesPerDay = 3
+
+func fromEnv(name string, otherwise uint64) uint64 {
+	if n, err := strconv.ParseUint(os.Getenv(name), 10, 64); err == nil {
+		return n
+	}
+	return otherwise
+}
+
+func TestWhenWorkStopsAPersonFindsOut(t *testing.T) {
+	t.Parallel()
+	first := fromEnv("TEAM_START", 1)
+	end := first + fromEnv("TEAM_SEEDS", 8)
+	var taken atomic.Uint64
+	next := func() uint64 { return first + taken.Add(1) - 1 }
+	var cores sync.WaitGroup
+	for range runtime.GOMAXPROCS(0) {
+		cores.Go(func() {
+			for seed := next(); seed < end; seed = next() {
+				t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
+					synctest.Test(t, func(t *testing.T) { playDay(t, seed) })
+				})
+			}
+		})
+	}
+	cores.Wait()
+}
+
+func playDay(t *testing.T, seed uint64) {
+	t.Helper()
+	d := beginDay(t, seed)
+	for range episodesPerDay {
+		d.play(oneOf(d.dice, actions()...), oneOf(d.dice, surroundings()...))
+	}
+	d.check()
+	if t.Failed() {
+		t.Logf("%+v\n%s", d.team, d.story())
+	}
+}
+
+// period includes from, and excludes to.
+type period struct{ from, to time.Time }
+
+func (p period) contains(t time.Time) bool { return !t.Before(p.from) && t.Before(p.to) }
+func (p period) overlaps(q period) bool    { return p.from.Before(q.to) && q.from.Before(p.to) }
+
+// episode is one action of the scheduler in some surroundings, with the calm after it.
+type episode struct {
+	period
+
+	action      action
+	surrounding surrounding
+	// disturbed is when the surroundings were at work.
+	disturbed period
+}
+
+// day is the life of one team. Only the test's own goroutine changes it, apart from the log.
+type day struct {
+	team
+
+	t         *testing.T
+	dice      dice
+	began     time.Time
+	service   *service
+	receivers *receivers
+	chatID    string
+	running   sync.WaitGroup
+
+	version int
+	slots   map[int]*worker
+	// workers has all that ever ran. unwanted has the periods in which the team wanted none.
+	workers  []*worker
+	unwanted []period
+	episodes []episode
+
+	logging sync.Mutex
+	log     bytes.Buffer
+}
+
+func beginDay(t *testing.T, seed uint64) *day {
+	t.Helper()
+	d := &day{t: t, dice: dice{rand.New(rand.NewPCG(seed, 0))}, began: time.Now(), slots: map[int]*worker{}}
+	d.team = drawTeam(d.dice)
+	d.receivers = &receivers{log: d.logf}
+	d.service = &service{store: &store{records: map[string][]byte{}}, config: model.DefaultConfig(), receivers: d.receivers}
+	d.service.config.Default.HeartbeatTimeout = d.Timeout
+	d.service.config.Default.Shared = d.Shared
+	d.service.store.delay.Store(int64(oneOf(d.dice, 0, 5*time.Millisecond, 100*time.Millisecond)))
+	t.Cleanup(func() {
+		d.running.Wait()
+		d.service.running.Wait()
+	})
+	for i := range d.service.replicas {
+		d.service.start(t.Context(), i)
+	}
+	d.fillSlots()
+	time.Sleep(20 * time.Second)
+	d.setUp()
+	time.Sleep(time.Minute)
+	return d
+}
+
+func (d *day) setUp() {
+	w := model.DefaultWorkload(group)
+	w.AlertAfter = d.AlertAfter
+	w.DismissAfter = d.DismissAfter
+	for slot := range d.Size {
+		if d.Declared {
+			w.Subscriptions = append(w.Subscriptions, d.namesOf(slot, "")...)
+		}
+	}
+	d.operate(func(ctx context.Context, r *replica) error {
+		_, err := r.Declare(ctx, w, false)
+		return err
+	})
+	d.operate(func(ctx context.Context, r *replica) error {
+		chat, err := r.hooks.Create(ctx, webhook.Registration{URL: chatURL, Template: chatTemplate})
+		d.chatID = chat.ID
+		return err
+	})
+	d.operate(func(ctx context.Context, r *replica) error {
+		_, err := r.hooks.Create(ctx, webhook.Registration{URL: monitorURL, Format: "ping"})
+		return err
+	})
+}
+
+// operate sends a person's request.
+func (d *day) operate(request func(context.Context, *replica) error) {
+	assert.NoError(d.t, d.service.insist(d.t.Context(), false, request))
+}
+
+func (d *day) play(a action, s surrounding) {
+	d.logf("--- %s, with %s", a.name, s.name)
+	e := episode{period: period{from: time.Now()}, action: a, surrounding: s}
+	disturbing, endDisturbance := context.WithCancel(d.t.Context())
+	defer endDisturbance()
+	// Either may come first, and most disturbances that can last do so until the repair.
+	headStart, dice := d.dice.seconds(0, 40)-20*time.Second, d.dice.fork()
+	if d.dice.chance(25) {
+		time.AfterFunc(d.dice.seconds(25, 150), endDisturbance)
+	}
+	var disturbance sync.WaitGroup
+	disturbance.Go(func() {
+		time.Sleep(headStart)
+		e.disturbed.from = time.Now()
+		s.play(d, disturbing, dice)
+		e.disturbed.to = time.Now()
+		d.logf("%s is over", s.name)
+	})
+	time.Sleep(-headStart)
+	a.play(d)
+	switch {
+	case a.clean:
+		time.Sleep(20 * time.Second)
+	case s.well:
+		time.Sleep(d.longestDelay() + 2*onTime + d.dice.seconds(0, 60))
+	default:
+		time.Sleep(d.longestDelay() + whileUnwell + monitorGrace)
+	}
+	endDisturbance()
+	disturbance.Wait()
+	d.repair()
+	time.Sleep(d.longestDelay() + 2*onTime)
+	e.to = time.Now()
+	d.episodes = append(d.episodes, e)
+	d.tidyUp()
+}
+
+// tidyUp lets a person forget the workers that will not return. Every alarm must then end.
+func (d *day) tidyUp() {
+	gone := map[string]bool{}
+	for _, w := range d.workers {
+		gone[w.id] = w.hasEnded()
+	}
+	for id, forget := range gone {
+		d.operate(func(ctx context.Context, r *replica) (err error) {
+			if forget {
+				err = r.RemovePeer(ctx, model.PeerKey{Group: group, InstanceID: id})
+			}
+			if errors.Is(err, model.ErrNotFound) {
+				return nil
+			}
+			return err
+		})
+	}
+	time.Sleep(onTime)
+	for limit := time.Now().Add(3 * time.Minute); len(d.receivers.openAt(time.Now())) > 0; time.Sleep(time.Second) {
+		if time.Now().After(limit) {
+			d.t.Errorf("all work runs, but at %s the chat still shows %v", d.clock(limit), d.receivers.openAt(limit))
+			return
+		}
+	}
+}
+
+// workersIn returns the workers that were alive in a period.
+func (d *day) workersIn(p period) []*worker {
+	return slices.DeleteFunc(slices.Clone(d.workers), func(w *worker) bool { return !w.alive.overlaps(p) })
+}
+
+func (d *day) clock(t time.Time) string { return fmt.Sprintf("%.1f", t.Sub(d.began).Seconds()) }
+
+func (d *day) logf(format string, args ...any) {
+	d.logging.Lock()
+	defer d.logging.Unlock()
+	fmt.Fprintf(&d.log, "%7s %s\n", d.clock(time.Now()), fmt.Sprintf(format, args...))
+}
+
+func (d *day) story() string {
+	d.logging.Lock()
+	defer d.logging.Unlock()
+	return d.log.String()
+}

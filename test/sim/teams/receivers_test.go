@@ -1,0 +1,137 @@
+package teams
+
+import (
+	"cmp"
+	"encoding/json"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+)
+
+const (
+	chatURL      = "http://127.0.0.1/chat"
+	monitorURL   = "http://127.0.0.1/ping"
+	chatTemplate = `{"type": "{{type}}", "status": "{{status}}", "text": "{{text}}"}`
+	// hangs stands for the status of a chat that never responds.
+	hangs = -1
+)
+
+// message is what the chat shows.
+type message struct {
+	at                 time.Time
+	Type, Status, Text string
+}
+
+func (m *message) fires() bool { return m.Status == "firing" }
+
+// alarm is the same for the beginning and the end of an alarm.
+func (m *message) alarm() string {
+	if m.Type == string(model.EventSubscriptionServed) {
+		return string(model.EventSubscriptionUnserved)
+	}
+	return strings.TrimSuffix(strings.TrimSuffix(m.Type, "_ended"), "_resolved")
+}
+
+// saysWorkIsDown is true for the alarms that a person would read that way.
+func saysWorkIsDown(alarm string) bool {
+	return alarm == string(model.EventSubscriptionUnserved) || alarm == string(model.EventSubscriptionOrphaned)
+}
+
+// receivers are a chat and a ping monitor.
+type receivers struct {
+	log func(format string, args ...any)
+
+	mu sync.Mutex
+	// chatStatus is the chat's response, or 0 while it works.
+	chatStatus int
+	messages   []message
+	pings      []time.Time
+}
+
+func (r *receivers) setChatStatus(status int) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.chatStatus = status
+}
+
+// RoundTrip implements http.RoundTripper.
+func (r *receivers) RoundTrip(req *http.Request) (*http.Response, error) {
+	status, err := r.take(req)
+	if status == hangs {
+		<-req.Context().Done()
+		return nil, req.Context().Err()
+	}
+	response := &http.Response{StatusCode: cmp.Or(status, http.StatusOK), Body: http.NoBody}
+	if status == http.StatusServiceUnavailable {
+		response.Header = http.Header{"Retry-After": {"3600"}}
+	}
+	return response, err
+}
+
+func (r *receivers) take(req *http.Request) (status int, err error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if req.URL.String() == monitorURL {
+		r.pings = append(r.pings, time.Now())
+		r.log("ping")
+		return 0, nil
+	}
+	if r.chatStatus == 0 {
+		m := message{at: time.Now()}
+		err = json.NewDecoder(req.Body).Decode(&m)
+		r.messages = append(r.messages, m)
+		r.log("CHAT %s %q", m.Type, m.Text)
+	}
+	return r.chatStatus, err
+}
+
+// openAt returns the alarms whose last message up to a time has said that they are open.
+func (r *receivers) openAt(t time.Time) map[string]bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	open := map[string]bool{}
+	for _, m := range r.messages {
+		switch {
+		case m.at.After(t):
+		case m.fires():
+			open[m.alarm()] = true
+		default:
+			delete(open, m.alarm())
+		}
+	}
+	return open
+}
+
+// knowsWorkIsDown reports whether the chat shows such an alarm at a time.
+func (r *receivers) knowsWorkIsDown(t time.Time) bool {
+	for alarm := range r.openAt(t) {
+		if saysWorkIsDown(alarm) {
+			return true
+		}
+	}
+	return false
+}
+
+// longestSilence returns the longest time without a ping in a period.
+func (r *receivers) longestSilence(p period) (longest time.Duration) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	last := p.from
+	for _, at := range r.pings {
+		if p.contains(at) {
+			longest = max(longest, at.Sub(last))
+			last = at
+		}
+	}
+	return max(longest, p.to.Sub(last))
+}
+
+func (r *receivers) all() []message {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return slices.Clone(r.messages)
+}

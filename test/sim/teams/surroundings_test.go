@@ -1,0 +1,138 @@
+package teams
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"sync"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/elector"
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/webhook"
+)
+
+// surrounding is what happens to coordsvc and its receivers during an episode.
+type surrounding struct {
+	name string
+	// routine surroundings must page nobody. In those that are well, a page must come on time.
+	routine, well bool
+	// lasts is true if play goes on until its context ends. The others end by themselves.
+	lasts bool
+	play  func(*day, context.Context, dice)
+}
+
+func surroundings() []surrounding {
+	calm := surrounding{name: "calm", routine: true, well: true, play: func(*day, context.Context, dice) {}}
+	return []surrounding{
+		calm, calm, calm,
+		{name: "a failover", routine: true, play: (*day).failOver},
+		{name: "a restart", routine: true, play: (*day).restartAll},
+		{name: "an upgrade", routine: true, play: (*day).upgrade},
+		{name: "a busy neighbour", routine: true, well: true, lasts: true, play: (*day).busyNeighbour},
+		{name: "leaders that keep changing", lasts: true, play: (*day).keepFailingOver},
+		{name: "a slow store", lasts: true, play: (*day).slowStore},
+		{name: "a limit of open files", lasts: true, play: (*day).refuseCallers},
+		{name: "an outage of the bus", lasts: true, play: (*day).breakBus},
+		{name: "a failing chat", lasts: true, play: (*day).breakChat},
+	}
+}
+
+func (d *day) restartReplica(i int, kill bool, after time.Duration) {
+	d.logf("replica %d stops; killed: %t", i, kill)
+	d.service.stop(i, kill)
+	time.Sleep(after)
+	d.service.start(d.t.Context(), i)
+}
+
+func (d *day) failOver(_ context.Context, dice dice) {
+	_, leader := d.service.leader(false)
+	d.restartReplica(leader, dice.chance(50), time.Second)
+	time.Sleep(sessionEnds)
+}
+
+func (d *day) restartAll(_ context.Context, dice dice) {
+	kill, after := dice.chance(50), dice.seconds(1, 100)
+	var all sync.WaitGroup
+	for i := range d.service.replicas {
+		all.Go(func() { d.restartReplica(i, kill, after) })
+	}
+	all.Wait()
+	time.Sleep(sessionEnds)
+}
+
+func (d *day) upgrade(_ context.Context, dice dice) {
+	for i := range d.service.replicas {
+		d.restartReplica(i, false, dice.seconds(1, 5))
+		time.Sleep(dice.seconds(1, 15))
+	}
+}
+
+func (d *day) keepFailingOver(ctx context.Context, dice dice) {
+	for every := dice.seconds(1, 25); ctx.Err() == nil; elector.Pause(ctx, every) {
+		d.failOver(ctx, dice)
+	}
+}
+
+// slowDown delays the store until ctx ends.
+func (d *day) slowDown(ctx context.Context, delay time.Duration) {
+	d.logf("the store takes %v", delay)
+	before := d.service.store.delay.Swap(int64(delay))
+	<-ctx.Done()
+	d.service.store.delay.Store(before)
+}
+
+func (d *day) slowStore(ctx context.Context, dice dice) {
+	d.slowDown(ctx, time.Duration(200+dice.IntN(401))*time.Millisecond)
+}
+
+// busyNeighbour keeps a crowd of another group's heartbeats waiting for the store, because each changes a label.
+func (d *day) busyNeighbour(ctx context.Context, _ dice) {
+	var crowd sync.WaitGroup
+	defer crowd.Wait()
+	for i := range 20 {
+		crowd.Go(func() {
+			for round := 0; ctx.Err() == nil; round++ {
+				_ = d.service.request(ctx, false, func(ctx context.Context, r *replica) error {
+					_, err := r.Heartbeat(ctx, model.Heartbeat{
+						Group: "busy", InstanceID: fmt.Sprint(i), Labels: map[string]string{"round": fmt.Sprint(round)},
+					})
+					return err
+				})
+			}
+		})
+	}
+	d.slowDown(ctx, 200*time.Millisecond)
+}
+
+func (d *day) refuseCallers(ctx context.Context, dice dice) {
+	for every := dice.seconds(1, 20); ctx.Err() == nil; elector.Pause(ctx, every) {
+		if r, _ := d.service.leader(false); r != nil {
+			r.CallerRefused()
+		}
+	}
+}
+
+// breakBus keeps the bus down, or lets it come back for moments.
+func (d *day) breakBus(ctx context.Context, dice dice) {
+	for down := oneOf(dice, time.Hour, dice.seconds(2, 40)); ctx.Err() == nil; elector.Pause(ctx, dice.seconds(1, 5)) {
+		d.service.setBusDown(true)
+		elector.Pause(ctx, down)
+		d.service.setBusDown(false)
+	}
+}
+
+// breakChat ends with a person who gives the webhook a new URL, and enables it.
+func (d *day) breakChat(ctx context.Context, dice dice) {
+	status := oneOf(dice, http.StatusGone, http.StatusNotFound, http.StatusInternalServerError,
+		http.StatusServiceUnavailable, hangs)
+	d.logf("the chat responds with %d", status)
+	d.receivers.setChatStatus(status)
+	<-ctx.Done()
+	d.receivers.setChatStatus(0)
+	repaired := webhook.Patch{URL: new(fmt.Sprint(chatURL, dice.Uint64())), Enabled: new(true)}
+	d.operate(func(ctx context.Context, r *replica) error {
+		_, err := r.hooks.Patch(ctx, d.chatID, repaired)
+		return err
+	})
+}

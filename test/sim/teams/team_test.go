@@ -1,0 +1,89 @@
+package teams
+
+import (
+	"math/rand/v2"
+	"time"
+)
+
+// naming is how workers name their subscriptions.
+type naming string
+
+const (
+	fixedNames  naming = "fixed"
+	namesOfPods naming = "per pod"
+	oneQueue    naming = "shared"
+)
+
+// drainHabit is what a worker sends after it was told to stop.
+type drainHabit string
+
+const (
+	sendsNothing   drainHabit = "silence"
+	sendsFullList  drainHabit = "the full list"
+	sendsEmptyList drainHabit = "an empty list"
+)
+
+// team is what a seed has drawn. It stays the same in all episodes.
+type team struct {
+	// The optional fields that its workers send.
+	Incarnation, InFlight, Progress, Timestamp, Version, ChangingLabel bool
+
+	Naming naming
+	// Shuffled lists come in a new order each time. Boot is how long a new worker sends an empty list.
+	Shuffled bool
+	Boot     time.Duration
+	Drain    drainHabit
+	// Announces sends a notification when a worker is told to stop, and Finishes when it has stopped. DrainTimeout may be 0.
+	Announces, Finishes, AnnouncesCrashes bool
+	DrainTimeout                          time.Duration
+	OverBus                               bool
+
+	// The scheduler keeps Size workers running. With NewIDs, each start has another instance id.
+	Size             int
+	NewIDs           bool
+	RestartDelay     time.Duration
+	DoublesThatDelay bool
+
+	Declared, Shared                  bool
+	Timeout, AlertAfter, DismissAfter time.Duration
+}
+
+// dice draws the choices of one seed.
+type dice struct{ *rand.Rand }
+
+func (d dice) chance(percent int) bool { return d.IntN(100) < percent }
+
+func (d dice) seconds(least, most int) time.Duration {
+	return time.Duration(least*1000+d.IntN((most-least)*1000+1)) * time.Millisecond
+}
+
+// fork returns dice for another goroutine.
+func (d dice) fork() dice { return dice{rand.New(rand.NewPCG(d.Uint64(), 0))} }
+
+func oneOf[T any](d dice, choices ...T) T { return choices[d.IntN(len(choices))] }
+
+func drawTeam(d dice) team {
+	t := team{
+		Incarnation: d.chance(70), InFlight: d.chance(40), Progress: d.chance(30), Timestamp: d.chance(50),
+		Version: d.chance(70), ChangingLabel: d.chance(15),
+		Naming: oneOf(d, fixedNames, namesOfPods, oneQueue), Shuffled: d.chance(50),
+		Boot:      oneOf(d, 0, d.seconds(1, 5)),
+		Drain:     oneOf(d, sendsNothing, sendsFullList, sendsEmptyList),
+		Announces: d.chance(75), Finishes: d.chance(50), AnnouncesCrashes: d.chance(30),
+		DrainTimeout: oneOf(d, 0, 10*time.Second, time.Minute), OverBus: d.chance(30),
+		Size: 1 + d.IntN(5), NewIDs: d.chance(50), RestartDelay: d.seconds(1, 10), DoublesThatDelay: d.chance(50),
+		Timeout:    oneOf(d, 6*time.Second, 15*time.Second, 15*time.Second, 30*time.Second),
+		AlertAfter: oneOf(d, 30*time.Second, 30*time.Second, time.Minute),
+	}
+	t.Shared = t.Naming == oneQueue || d.chance(10)
+	t.Declared = t.Naming != namesOfPods && d.chance(40)
+	t.DismissAfter = oneOf(d, 0, 0, t.AlertAfter, 4*t.AlertAfter)
+	if t.Naming == namesOfPods {
+		t.NewIDs = true
+		t.DismissAfter = oneOf(d, t.AlertAfter, t.DismissAfter)
+	}
+	return t
+}
+
+// longestDelay is the most that the documented delays of a page add up to.
+func (t *team) longestDelay() time.Duration { return t.DrainTimeout + t.Timeout + t.AlertAfter }
