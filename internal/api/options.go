@@ -21,7 +21,7 @@ type Options struct {
 	Webhooks *webhook.Webhooks
 	// Spec is openapi.yaml, served as it is (but for the base path) and rendered as the reference page.
 	Spec *contract.Contract
-	// Calls are the access rules of Spec. Access needs them, and near misses are refused only with them.
+	// Calls are the access rules. The default is those of Spec.
 	Calls  map[string]*contract.Call
 	Logger *slog.Logger
 	// Now is the clock that times requests; default time.Now.
@@ -70,6 +70,9 @@ type Options struct {
 }
 
 func (o Options) withDefaults() Options {
+	if o.Calls == nil && o.Spec != nil {
+		o.Calls = o.Spec.Calls
+	}
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}

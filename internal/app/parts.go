@@ -350,7 +350,7 @@ func (p *parts) buildHTTP() error {
 		return fmt.Errorf("build the pages: %w", err)
 	}
 	p.api = api.New(api.Options{
-		Service: p.coordinator, Webhooks: p.webhooks, Calls: p.contract.Calls, Spec: p.contract, Logger: p.log,
+		Service: p.coordinator, Webhooks: p.webhooks, Spec: p.contract, Logger: p.log,
 		Ready: p.replica.Ready, Term: p.replica.Term, Metrics: p.metricsHandler(), Web: pages,
 		Access: access, Limiter: limiter, Refused: p.metrics.Refusals.Inc,
 		Observe:  p.observe,

@@ -117,7 +117,8 @@ func (c *connection) Read(ctx context.Context, index uint64, wait time.Duration)
 
 func (c *connection) Take(ctx context.Context, h elector.Holder) (session string, taken bool, err error) {
 	err = c.call(ctx, func() error {
-		if taken = c.lock.Session == ""; taken {
+		taken = c.lock.Session == ""
+		if taken {
 			session = fmt.Sprint("session-", c.lock.Index)
 			c.renewedAt = time.Now()
 			c.setLock(session, h)
