@@ -78,7 +78,8 @@ linters:
             - {pkg: testing}
         end-to-end-tests-stay-outside:
           list-mode: lax
-          files: ["**/test/e2e/**", "!**/test/e2e/compat/**"]
+          # The test for leaks takes its routes from the routers.
+          files: ["**/test/e2e/**", "!**/test/e2e/compat/**", "!**/test/e2e/access_leaks_test.go"]
           deny: [{pkg: github.com/coordsvc/coordsvc/internal}]
         # Six layers, from the bottom. Each may import itself and those below. The sixth is the rest: api, web, app, agent and cli.
         layer-1-data:

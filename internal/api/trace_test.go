@@ -63,7 +63,8 @@ func allocations(t *testing.T, tracer trace.Tracer) float64 {
 	t.Helper()
 	a := &API{
 		opts: Options{Tracer: tracer}.withDefaults(), service: start(t).service, bodies: newBodies(1<<20, 8<<20),
-		jsonType: []string{"application/json"}, kinds: kinds(), origins: http.NewCrossOriginProtection(), rules: calls(t),
+		jsonType: []string{"application/json"}, kinds: kinds(), origins: http.NewCrossOriginProtection(),
+		rules: calls(t),
 	}
 	body := strings.NewReader(benchBody)
 	r := httptest.NewRequestWithContext(t.Context(), http.MethodPost, heartbeatPath, io.NopCloser(body))

@@ -153,7 +153,9 @@ func keepBeating(t *testing.T, c *Coordinator, workers int, heartbeat func(worke
 func TestExcuse_ABusyGroupDoesNotDelayTheDetectionOfACrash(t *testing.T) {
 	t.Parallel()
 	relabels := func(worker, round int) model.Heartbeat {
-		return model.Heartbeat{Group: "busy", InstanceID: fmt.Sprint(worker), Labels: map[string]string{"n": fmt.Sprint(round)}}
+		return model.Heartbeat{
+			Group: "busy", InstanceID: fmt.Sprint("w", worker), Labels: map[string]string{"n": fmt.Sprint("n", round)},
+		}
 	}
 	joins := func(worker, round int) model.Heartbeat {
 		return model.Heartbeat{Group: "busy", InstanceID: fmt.Sprint(worker, "-", round)}

@@ -62,7 +62,7 @@ type OrphanQuery struct {
 	Claimable bool
 	// Claimed keeps only the unresolved orphans with an active claim.
 	Claimed bool
-	// Running keeps only the orphans on which a draining peer may still work. Stopped keeps only the others.
+	// Running keeps only the orphans whose work a draining peer still does. Stopped keeps only the others.
 	Running, Stopped bool
 	// Unattended keeps only the dismissed orphans whose subscriptions no peer serves. It can be combined only with
 	// filters by name.
@@ -249,7 +249,7 @@ func matchesOrphanClass(q *OrphanQuery, v *state.State, o state.OrphanRef) bool 
 		q.Cause != "" && q.Cause != o.Episode.CauseOf(o.Orphan),
 		q.Claimable && (o.State != model.OrphanOpen || v.IsClaimed(o)),
 		q.Claimed && !v.IsClaimed(o),
-		q.Running && !o.Running(), q.Stopped && o.Running():
+		q.Running && !o.Covered(), q.Stopped && o.Covered():
 		return false
 	}
 	return true

@@ -35,7 +35,8 @@ func (w *world) goesQuiet(until time.Duration) {
 func TestWorksInDrain_AQuietWorkerRaisesTheAlarmAfterItsDeadline(t *testing.T) {
 	t.Parallel()
 	orphaned := []string{"subscription.orphaned a [s]"}
-	around(t, quietDeadline+alertAfter, [3][]string{nil, orphaned, orphaned}, func(w *world, at time.Duration) []string {
+	want := [3][]string{nil, orphaned, orphaned}
+	around(t, quietDeadline+alertAfter, want, func(w *world, at time.Duration) []string {
 		w.goesQuiet(min(at, quietDeadline+alertAfter))
 		return w.alarms()
 	})
@@ -55,8 +56,8 @@ func TestWorksInDrain_AnOverdueWorkerWorksUntilItGoesQuiet(t *testing.T) {
 	w.leaves(0, "a", time.Second)
 	w.beats(10*time.Second, "a", 1, "s")
 	assert.Equal(t, state.RowHandingOver, row())
-	for _, after := range []time.Duration{20, 30, 40, 49} {
-		w.lists(after * time.Second)
+	for _, after := range []int{20, 30, 40, 49} {
+		w.lists(time.Duration(after) * time.Second)
 		assert.Equal(t, state.RowWithoutWorker, row())
 	}
 	w.lists(50 * time.Second)
@@ -80,8 +81,8 @@ func TestStoppedBefore_ANotificationEndsNoAlarm(t *testing.T) {
 	} {
 		w := newWorld(t, start, timeout)
 		stop(w)
-		for _, after := range []time.Duration{60, 80, 120} {
-			w.status(after*time.Second, "a")
+		for _, after := range []time.Duration{time.Minute, 80 * time.Second, 2 * time.Minute} {
+			w.status(after, "a")
 		}
 		w.leaves(2*time.Minute, "a", time.Hour)
 		assert.Equal(t, state.RowUnserved, w.draft.Row(model.DefaultGroup, "s"), name)

@@ -158,7 +158,8 @@ func (d *Draft) EnqueueAll() {
 		if p.Episode != nil || len(p.Drops) > 0 {
 			d.dirtyOrphans.Insert(name)
 		}
-		if p.HasOrphans() || p.LastOfGroup || p.Overdue || p.Stuck != nil { // a released leader has stored no alarm for it
+		// A released leader has stored no alarm for such a peer.
+		if p.HasOrphans() || p.LastOfGroup || p.Overdue || p.Stuck != nil {
 			d.EnqueuePeer(name, nil)
 		}
 	}

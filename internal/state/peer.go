@@ -190,8 +190,8 @@ func (p *Peer) Leaving() bool {
 	return p.Status == model.StatusDraining || p.Status == model.StatusTerminated && !p.WorkFinished
 }
 
-// WorksInDrain reports whether a leaving peer's work counts as running, for the tally and the alarms. After the deadline,
-// that takes a heartbeat with work. Claims must not double work, so they wait for as long as the peer is Leaving.
+// WorksInDrain reports whether a leaving peer's work counts as running, for the tally and the alarms. After the
+// deadline, that takes a heartbeat with work. Claims must not double work, so they wait while the peer is Leaving.
 func (p *Peer) WorksInDrain() bool {
 	return (p.Status == model.StatusDraining || p.Overdue) && p.Drain.StoppedAt.IsZero()
 }

@@ -116,20 +116,26 @@ func TestCanWarnPeople_ThePingsStopIfEveryWebhookForPeopleIsBroken(t *testing.T)
 		working *Registration
 		pings   bool
 	}{
-		"an archived channel":    {slack, http.StatusGone, nil, false},
-		"a deleted channel":      {slack, http.StatusNotFound, nil, false},
-		"a long Retry-After":     {slack, http.StatusServiceUnavailable, nil, false},
-		"a template":             {Registration{Template: template}, http.StatusGone, nil, false},
-		"beside a team's chat":   {slack, http.StatusGone, &Registration{Format: "slack", Groups: []string{"g"}}, false},
+		"an archived channel": {slack, http.StatusGone, nil, false},
+		"a deleted channel":   {slack, http.StatusNotFound, nil, false},
+		"a long Retry-After":  {slack, http.StatusServiceUnavailable, nil, false},
+		"a template":          {Registration{Template: template}, http.StatusGone, nil, false},
+		"beside a team's chat": {
+			slack, http.StatusGone, &Registration{Format: "slack", Groups: []string{"g"}}, false,
+		},
 		"beside a program":       {slack, http.StatusGone, &Registration{EventTypes: []string{"*"}}, false},
 		"beside a disabled chat": {slack, http.StatusGone, &Registration{Format: "slack", Disabled: true}, false},
 		"beside a chat of no alarms": {
 			slack, http.StatusGone, &Registration{Format: "slack", EventTypes: []string{"orphan.*"}}, false,
 		},
-		"beside a pager":           {slack, http.StatusGone, &Registration{Format: "pagerduty", RoutingKey: routingKey}, true},
-		"only a team's chat":       {Registration{Format: "slack", Groups: []string{"g"}}, http.StatusGone, nil, true},
-		"only a program":           {Registration{EventTypes: []string{"*"}}, http.StatusGone, nil, true},
-		"a template for a program": {Registration{Template: template, EventTypes: []string{"*"}}, http.StatusGone, nil, true},
+		"beside a pager": {
+			slack, http.StatusGone, &Registration{Format: "pagerduty", RoutingKey: routingKey}, true,
+		},
+		"only a team's chat": {Registration{Format: "slack", Groups: []string{"g"}}, http.StatusGone, nil, true},
+		"only a program":     {Registration{EventTypes: []string{"*"}}, http.StatusGone, nil, true},
+		"a template for a program": {
+			Registration{Template: template, EventTypes: []string{"*"}}, http.StatusGone, nil, true,
+		},
 	} {
 		withOffice(t, func(t *testing.T, o *office) {
 			o.add("switch", 0, Registration{Format: "ping"})

@@ -96,7 +96,8 @@ func (a *alarmState) lines(names string) []string {
 	// The alarms of one outage are raised one by one, so the first message may count only a few.
 	var working string
 	if a.health.Total > 0 {
-		working = fmt.Sprintf("Working: %s of %s.", spelling.Grouped(a.health.Working), spelling.Grouped(a.health.Total))
+		working = fmt.Sprintf("Working: %s of %s.",
+			spelling.Grouped(a.health.Working), spelling.Grouped(a.health.Total))
 	}
 	return []string{
 		fmt.Sprintf("%s%s is %s: %s.", reminder, clip(a.group, maxMessageName), a.health.Level,

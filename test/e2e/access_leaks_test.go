@@ -181,7 +181,9 @@ func probesOf(path string, ids map[string]string) []leakProbe {
 		probes = append(probes, leakProbe{method: method, target: path})
 	}
 	const fields = `"instance_id": "alike", "identity": "alike", "subscription": "alike", "reason": "a test"`
-	for _, method := range []string{http.MethodGet, http.MethodPost, http.MethodPut, http.MethodPatch, http.MethodDelete} {
+	for _, method := range []string{
+		http.MethodGet, http.MethodPost, http.MethodPut, http.MethodPatch, http.MethodDelete,
+	} {
 		probes = append(probes,
 			leakProbe{method, path, jsonType, "{" + fields + "}"},
 			leakProbe{method, path, jsonType, `{"group": [`},

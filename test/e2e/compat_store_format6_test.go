@@ -46,7 +46,8 @@ func fillWatchedRollouts(s *service) {
 	stopBiller(s, "2")
 	biller(s, "3")
 	// This worker keeps the rollout from completing.
-	s.beat("straggler", object{"group": "billing", "subscriptions": []string{"refunds"}, "labels": object{"version": "2"}})
+	s.beat("straggler",
+		object{"group": "billing", "subscriptions": []string{"refunds"}, "labels": object{"version": "2"}})
 	require.Len(s.t, s.get(billing + "/rollouts")["rollouts"], 2)
 	require.Len(s.t, s.get(invoices)["runs"], 3)
 }
@@ -57,7 +58,8 @@ func fillCrashLoop(s *service) {
 	starts := 0
 	eventually(s.t, "the crash loop has raised an alarm", func() bool {
 		starts++
-		s.beat("looper", object{"group": "looping", "incarnation": fmt.Sprint(starts), "subscriptions": []string{"loop"}})
+		s.beat("looper",
+			object{"group": "looping", "incarnation": fmt.Sprint(starts), "subscriptions": []string{"loop"}})
 		return len(items(s.t, s.get("/v1/events?type=subscription.orphaned&group=looping"))) > 0
 	})
 }

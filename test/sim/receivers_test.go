@@ -90,7 +90,7 @@ func (r *receivers) register() {
 		case "pagerduty":
 			req.RoutingKey = strings.Repeat("k", 32)
 		case "template":
-			req.Template = `{"status": "{{status}}"}`
+			req.Template = `{"type": "{{type}}", "status": "{{status}}"}`
 			req.RemindEvery = time.Minute
 		}
 		r.send(func(ctx context.Context, leader *replica) error {
@@ -184,6 +184,9 @@ func (r *receivers) take(host string, body []byte) (status int) {
 	assert.NoError(r.t, json.Unmarshal(body, &m))
 	if host == program {
 		return r.takeEvent(&m.Event)
+	}
+	if strings.Contains(string(body), "webhook") { // the alarm about another receiver
+		return http.StatusOK
 	}
 	r.open[host][m.Key] = m.Action == "trigger" || m.Status == "firing" ||
 		m.Text != "" && !strings.HasPrefix(m.Text, "Resolved")

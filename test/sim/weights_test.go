@@ -245,7 +245,12 @@ func withWeights(t *testing.T, play func(*testing.T, *market)) {
 
 func TestScenarioWeightsStayWhenAllAreBusier(t *testing.T) {
 	withWeights(t, func(t *testing.T, m *market) {
-		before := m.store.newest
+		stored := func() map[string][]byte {
+			records := maps.Clone(m.store.records)
+			delete(records, "secret/suspension/current") // the leader takes this test's long sleeps for pauses
+			return records
+		}
+		before := stored()
 		for sub := range m.cost {
 			m.cost[sub] *= 50
 		}
@@ -254,7 +259,7 @@ func TestScenarioWeightsStayWhenAllAreBusier(t *testing.T) {
 			m.cost[sub] = 0
 		}
 		m.live(30 * time.Minute)
-		assert.Equal(t, before, m.store.newest)
+		assert.Equal(t, before, stored())
 	})
 }
 

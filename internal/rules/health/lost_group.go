@@ -14,7 +14,8 @@ func (t *Trouble) addLostWorkers(s *state.State, group string) {
 	switch {
 	case lost.Len == 1:
 		t.What = "its last worker has crashed"
-		t.Cause = "no worker has taken the place of " + lost.First(1)[0].ID + "; start one, or forget it on the dashboard"
+		t.Cause = "no worker has taken the place of " + lost.First(1)[0].ID +
+			"; start one, or forget it on the dashboard"
 	case lost.Len > 1:
 		t.What = "its last " + spelling.Grouped(lost.Len) + " workers have crashed"
 		t.Cause = "no worker has taken their place; start one, or forget them on the dashboard"

@@ -26,10 +26,12 @@ func TestNoteSuspension_AddsUpInterruptionsUntilDetectionHasWorked(t *testing.T)
 		"one failover":        {interrupted: every(1000, 0), steady: 17},
 		"just under a minute": {interrupted: every(1, 59), steady: 17},
 		"a minute": {
-			interrupted: every(1, 60), steady: 17, want: []string{"60 detection.suspended", "77 detection.suspended_ended"},
+			interrupted: every(1, 60), steady: 17,
+			want: []string{"60 detection.suspended", "77 detection.suspended_ended"},
 		},
 		"a term every ten seconds": {
-			interrupted: every(10, 100), steady: 17, want: []string{"60 detection.suspended", "117 detection.suspended_ended"},
+			interrupted: every(10, 100), steady: 17,
+			want: []string{"60 detection.suspended", "117 detection.suspended_ended"},
 		},
 		"terms in which timeouts expire": {interrupted: every(20, 300), steady: 17},
 		"an upgrade, with long timeouts": {interrupted: every(40, 120), steady: 180},
@@ -37,7 +39,9 @@ func TestNoteSuspension_AddsUpInterruptionsUntilDetectionHasWorked(t *testing.T)
 			interrupted: every(40, 400), steady: 180, want: []string{"160 detection.suspended"},
 		},
 		"a day without a replica": {interrupted: func(s int) bool { return s == 0 || s == 6 }, steady: 17, skipAt: 5},
-		"the bus":                 {interrupted: every(1, 400), steady: 15, busIsDown: true, want: []string{"30 bus.unavailable"}},
+		"the bus": {
+			interrupted: every(1, 400), steady: 15, busIsDown: true, want: []string{"30 bus.unavailable"},
+		},
 	} {
 		d := &state.Draft{State: state.New()}
 		var newest Interruption

@@ -8,7 +8,7 @@ import (
 )
 
 // A workload's dismiss_after says that its subscriptions may come and go. It does not say that the whole group may
-// die. So the orphans of a group's last workers are dismissed too, but if those workers have crashed, their alarm stays:
+// die. So the orphans of a group's last workers are dismissed too, but their alarm stays if they have crashed:
 //
 //	LastOfGroup is  when
 //	--------------  ----------------------------------------------------------------------------------------

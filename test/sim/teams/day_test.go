@@ -106,7 +106,9 @@ func beginDay(t *testing.T, seed uint64) *day {
 	d := &day{t: t, dice: dice{rand.New(rand.NewPCG(seed, 0))}, began: time.Now(), slots: map[int]*worker{}}
 	d.team = drawTeam(d.dice)
 	d.receivers = &receivers{log: d.logf}
-	d.service = &service{store: &store{records: map[string][]byte{}}, config: model.DefaultConfig(), receivers: d.receivers}
+	d.service = &service{
+		store: &store{records: map[string][]byte{}}, config: model.DefaultConfig(), receivers: d.receivers,
+	}
 	d.service.config.Default.HeartbeatTimeout = d.Timeout
 	d.service.config.Default.Shared = d.Shared
 	d.service.store.delay.Store(int64(oneOf(d.dice, 0, 5*time.Millisecond, 100*time.Millisecond)))

@@ -37,7 +37,7 @@ func excuses() []excuse {
 			result: "Undeclared work is missed only if the group's last workers crash.",
 			remedy: "Declare the subscriptions that must always run.",
 			hides: func(d *day, o *outage) bool {
-				return d.DismissAfter > 0 && !d.Declared && !(o.ofGroup && allCrashed(o.left))
+				return d.DismissAfter > 0 && !d.Declared && (!o.ofGroup || !allCrashed(o.left))
 			},
 		},
 		{
@@ -50,12 +50,14 @@ func excuses() []excuse {
 			},
 		},
 		{
-			when:   "A worker stops, and no shutdown notification arrives.",
-			result: "It counts as a crash, which raises an alarm in a crash loop, or if it was the group's last worker.",
+			when: "A worker stops, and no shutdown notification arrives.",
+			result: "It counts as a crash, which raises an alarm in a crash loop, " +
+				"or if it was the group's last worker.",
 			remedy: "Send the notification, and retry it.",
 			pages: func(d *day, e *episode) bool {
 				return e.action.shrinks && slices.ContainsFunc(d.workersIn(e.period), func(w *worker) bool {
-					return e.contains(w.alive.to) && !w.noticeArrived && (e.action.emptiesGroup || d.Naming == fixedNames)
+					return e.contains(w.alive.to) && !w.noticeArrived &&
+						(e.action.emptiesGroup || d.Naming == fixedNames)
 				})
 			},
 		},
@@ -103,9 +105,9 @@ func TestTheManualListsTheSameExcuses(t *testing.T) {
 	t.Parallel()
 	page, err := os.ReadFile("../../../docs/run/alarms.md")
 	require.NoError(t, err)
-	table := "| --- | --- | --- |\n"
+	rows := []string{"| --- | --- | --- |"}
 	for _, x := range excuses() {
-		table += "| " + strings.Join([]string{x.when, x.result, x.remedy}, " | ") + " |\n"
+		rows = append(rows, "| "+strings.Join([]string{x.when, x.result, x.remedy}, " | ")+" |")
 	}
-	assert.Contains(t, string(page), table+"\n")
+	assert.Contains(t, string(page), strings.Join(rows, "\n")+"\n\n")
 }

@@ -98,7 +98,7 @@ func (s *service) leader(overBus bool) (*replica, int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for i, r := range s.replicas {
-		if r != nil && r.Serves() && !(overBus && s.busIsDown) {
+		if r != nil && r.Serves() && (!overBus || !s.busIsDown) {
 			return r, i
 		}
 	}

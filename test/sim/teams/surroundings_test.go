@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"strconv"
 	"sync"
 	"time"
 
@@ -95,7 +96,8 @@ func (d *day) busyNeighbour(ctx context.Context, _ dice) {
 			for round := 0; ctx.Err() == nil; round++ {
 				_ = d.service.request(ctx, false, func(ctx context.Context, r *replica) error {
 					_, err := r.Heartbeat(ctx, model.Heartbeat{
-						Group: "busy", InstanceID: fmt.Sprint(i), Labels: map[string]string{"round": fmt.Sprint(round)},
+						Group: "busy", InstanceID: strconv.Itoa(i),
+						Labels: map[string]string{"round": strconv.Itoa(round)},
 					})
 					return err
 				})

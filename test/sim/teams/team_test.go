@@ -33,7 +33,7 @@ type team struct {
 	Shuffled bool
 	Boot     time.Duration
 	Drain    drainHabit
-	// Announces sends a notification when a worker is told to stop, and Finishes when it has stopped. DrainTimeout may be 0.
+	// Announces sends a notification when a worker is told to stop, and Finishes when it has stopped.
 	Announces, Finishes, AnnouncesCrashes bool
 	DrainTimeout                          time.Duration
 	OverBus                               bool

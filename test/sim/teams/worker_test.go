@@ -29,7 +29,7 @@ type worker struct {
 	worksFrom, workedUntil time.Time
 	// toldAt is when it was first told to stop, or zero. deadline is the one that it has announced then.
 	toldAt, deadline time.Time
-	// noticeArrived is true once the service has taken a notification of an orderly shutdown, and finished after a final one.
+	// noticeArrived is true once the service knows of an orderly shutdown, and finished after a final notification.
 	noticeArrived, finished bool
 	crashed                 bool
 }
