@@ -594,8 +594,8 @@ paths:
       summary: Judge a rollout
       description: |
         It compares the values of the label `version` among the workers that send `can_serve`. In a group without any,
-        it compares the workers that choose their own work. Their verdict is never `failing`: a version in a crash loop
-        stays `progressing`, and its `failing` names the subscriptions.
+        it compares the workers that choose their own work. Their `verdict` is never `failing`, and it is `complete` only
+        when no old worker is left. `judgement` has the verdict without those two restrictions.
       parameters:
         - name: version
           in: query
@@ -5250,6 +5250,21 @@ components:
         watched: {type: boolean, description: 'True if the workers choose their own work.'}
         dashboard_url: {type: string, description: "The page of the judged version's rollout. Absent without a rollout, or without `--dashboard-url`."}
         counts: {$ref: '#/components/schemas/WorkloadCounts'}
+        judgement: {$ref: '#/components/schemas/RolloutJudgement'}
+        uncertain: {type: boolean, description: 'True if the store or the bus was down during the rollout, so that the longest gap may be wrong.'}
+    RolloutJudgement:
+      type: object
+      description: Present if the workers choose their own work. The dashboard and the group's health show the same result.
+      required: [verdict, summary, old_workers]
+      properties:
+        verdict:
+          type: string
+          description: |
+            `failing` if the version is in a crash loop, or was rolled back after one. `complete` once all work has lasted on
+            the version, even if idle workers of other versions are left. Otherwise `progressing`. More values may be added.
+        summary: {type: string, description: 'The verdict as a sentence for people.'}
+        old_workers: {type: integer, minimum: 0, description: 'The workers of other versions that are left, with or without work.'}
+        newest_worker_seconds: {type: number, format: double, description: "How long ago the version's newest worker started. Absent if it has no worker."}
     RolloutVersion:
       type: object
       required: [version, workers, subscriptions, bad_runs, stalled, failing]
@@ -5294,6 +5309,14 @@ components:
           description: The longest time for which a subscription did not run, until it started again.
         crashes: {type: integer, minimum: 0, description: 'How many processes of the new version crashed. Absent for a rollout from before coordsvc counted them.'}
         reason: {type: string, description: 'If the workers choose their own work: why it ended without being complete, in words for people.'}
+        summary: {type: string, description: 'The verdict as a sentence for people.'}
+        first_drain_at:
+          type: string
+          format: date-time
+          description: |
+            If an old worker that chooses its own work drained before `began_at`, and the new version took over that work:
+            when the first such drain began. The rollout's duration then counts from this time.
+        uncertain: {type: boolean, description: 'True if the store or the bus was down during the rollout, so that its times may be wrong.'}
     Explanation:
       type: object
       required: [group, subscription, summary, workers, worker_count, next]

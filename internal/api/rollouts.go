@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/wire"
 	"github.com/coordsvc/coordsvc/internal/query"
 )
@@ -16,14 +17,17 @@ func (h *handlers) GetRollout(
 ) (apigen.GetRolloutResponseObject, error) {
 	report, err := h.reader.JudgeRollout(r.Group, strings.TrimSpace(wire.Value(r.Params.Version)))
 	out := apigen.GetRollout200JSONResponse{
-		Group: r.Group, Verdict: string(report.Verdict), LongestGapSeconds: report.LongestGap.Seconds(),
+		Group: r.Group, Verdict: string(releasedVerdict(&report)), LongestGapSeconds: report.LongestGap.Seconds(),
 		Versions: each(report.Versions, rolloutVersion), Counts: workloadCounts(report.Counts),
-		WaitingFor: orNull(report.WaitingFor),
+		WaitingFor: orNull(report.WaitingFor), Uncertain: orNull(report.Uncertain),
 	}
 	if report.Watched {
 		out.Watched = new(true)
-		if report.Verdict == query.VerdictFailing { // released pipelines were promised that this never is the verdict
-			out.Verdict = string(query.VerdictProgressing)
+		out.Judgement = &apigen.RolloutJudgement{
+			Verdict: string(report.Verdict), Summary: report.String(), OldWorkers: report.OldWorkers,
+		}
+		if n := len(report.Versions); n > 0 && report.Versions[n-1].Workers > 0 {
+			out.Judgement.NewestWorkerSeconds = new(report.Now.Sub(report.Versions[n-1].LastStart).Seconds())
 		}
 	}
 	if report.Number > 0 && h.opts.DashboardURL != "" {
@@ -38,6 +42,15 @@ func (h *handlers) GetRollout(
 		out.Version = out.Versions[n-1].Version
 	}
 	return out, err
+}
+
+// releasedVerdict is the field on which released commands exit. For watched work, they were promised that it is never
+// failing, and complete only when no old worker is left.
+func releasedVerdict(r *query.RolloutReport) model.Verdict {
+	if r.Watched && (r.Verdict != model.VerdictComplete || r.OldWorkers > 0) {
+		return model.VerdictProgressing
+	}
+	return r.Verdict
 }
 
 func rolloutVersion(v query.VersionReport) apigen.RolloutVersion {
@@ -58,7 +71,8 @@ func rolloutRecord(r query.RolloutRecord) apigen.RolloutRecord {
 	out := apigen.RolloutRecord{
 		Version: orNull(r.Version), From: orEmpty(r.From), BeganAt: shown(r.BeganAt), EndedAt: timeOrNull(r.EndedAt),
 		Verdict: string(r.Verdict), Moves: r.Moves, LongestGapSeconds: r.LongestGap.Seconds(),
-		Reason: orNull(r.Left),
+		Reason: orNull(r.Left), Summary: orNull(r.Judgement.String()), FirstDrainAt: timeOrNull(r.FirstDrainAt),
+		Uncertain: orNull(r.Uncertain),
 	}
 	if len(r.Log.Samples) > 0 { // a released leader keeps no log
 		out.Crashes = &r.Log.CrashCount

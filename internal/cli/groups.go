@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -166,15 +167,29 @@ func rolloutTable(all []groupRollout) table {
 		r := &all[i]
 		var took, crashes string
 		if r.EndedAt != nil {
-			took = lengthText(r.EndedAt.Sub(r.BeganAt).Seconds())
+			took = lengthText(r.EndedAt.Sub(*cmp.Or(r.FirstDrainAt, &r.BeganAt)).Seconds())
 		}
 		if r.Crashes != nil {
 			crashes = strconv.Itoa(*r.Crashes)
 		}
 		rows = append(rows, []any{
 			r.Group, textOr(r.Version, ""), strings.Join(r.From, ","), r.Verdict, timestamp(&r.BeganAt), took,
-			lengthText(r.LongestGapSeconds), crashes, textOr(r.Reason, ""),
+			lengthText(r.LongestGapSeconds), crashes, rolloutNote(&r.RolloutRecord),
 		})
 	}
 	return rows
+}
+
+// rolloutNote leaves out a summary that only repeats the verdict.
+func rolloutNote(r *rest.RolloutRecord) string {
+	var notes []string
+	if r.EndedAt == nil && r.Summary != nil {
+		notes = append(notes, *r.Summary)
+	} else if r.Reason != nil {
+		notes = append(notes, *r.Reason)
+	}
+	if isTrue(r.Uncertain) {
+		notes = append(notes, "the times are uncertain, because the store or the bus was down")
+	}
+	return strings.Join(notes, "; ")
 }

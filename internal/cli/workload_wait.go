@@ -24,7 +24,8 @@ func workloadWaitCommand(s *streams) *cobra.Command {
 		Args:  cobra.ExactArgs(1),
 		Long: `Wait until a rollout is complete: only workers with the label version=V have or can get work, and
 nothing is moving or orphaned. Exit with 6 if that version is failing, and with 5 if the wait times
-out. If the workers choose their own work, a crash loop gives 6 only with --fail-fast.`,
+out. If the workers choose their own work, a crash loop gives 6 only with --fail-fast, and
+--allow-idle accepts old workers that stay up without work, as in a blue/green deploy.`,
 		Example: `  coordsvc workload wait orders --version "$TAG" --wait-timeout 15m`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			w.group = args[0]
@@ -51,6 +52,8 @@ out. If the workers choose their own work, a crash loop gives 6 only with --fail
 	cmd.Flags().StringVar(&w.version, "version", "", "the new workers' version label (required)")
 	cmd.Flags().BoolVar(&w.failFast, "fail-fast", false,
 		"exit with 6 as soon as watched workers are in a crash loop")
+	cmd.Flags().BoolVar(&w.allowIdle, "allow-idle", false,
+		"don't wait for watched workers of other versions that have no work")
 	parse.LengthVar(cmd.Flags(), &limit, "wait-timeout", 10*time.Minute, "longest time to wait")
 	w.client.registerInGroup(cmd)
 	return cmd
@@ -58,10 +61,12 @@ out. If the workers choose their own work, a crash loop gives 6 only with --fail
 
 // rolloutWait waits for the verdict on one version.
 type rolloutWait struct {
-	client         *clientFlags
-	group, version string
-	failFast       bool
-	last           decoded[rest.Rollout]
+	client              *clientFlags
+	group, version      string
+	failFast, allowIdle bool
+	// hasWaited is true once a response has not been final.
+	hasWaited bool
+	last      decoded[rest.Rollout]
 }
 
 // hintAtOldUses helps a script for version 3a8643e, whose wait would not have run out.
@@ -78,6 +83,8 @@ func (w *rolloutWait) hintAtOldUses(byTimeout bool) {
 func (w *rolloutWait) look(ctx context.Context) error {
 	path := workloadPath(w.group) + "/rollout?version=" + url.QueryEscape(w.version)
 	got, err := get[decoded[rest.Rollout]](ctx, w.client, path)
+	hasWaited := w.hasWaited
+	w.hasWaited = hasWaited || err == nil || notFound(err)
 	if notFound(err) { // its first rollout creates a group
 		return pending("the group %q has no workload and no worker", w.group)
 	} else if err != nil {
@@ -92,61 +99,71 @@ func (w *rolloutWait) look(ctx context.Context) error {
 		return errors.New("the answer has no versions")
 	}
 	judged := &r.Versions[len(r.Versions)-1]
-	switch r.Verdict {
-	case "complete":
-		serve := "workers serve"
-		if judged.Workers == 1 {
-			serve = "worker serves"
-		}
-		w.client.printf(
-			"%s is complete: %d %s %d of %d subscriptions; the longest gap was %.1fs\n",
-			w.version,
-			judged.Workers,
-			serve,
-			r.Counts.Served,
-			r.Counts.Declared,
-			r.LongestGapSeconds,
-		)
-		if r.Steps != nil && r.Stepped != nil {
-			w.client.streams.warnf("a step has run on %s for %d of %d subscriptions", w.version, *r.Stepped, *r.Steps)
-		}
-		if judged.Stalled > 0 {
-			w.client.streams.warnf("runs that are stalled: %d; see `coordsvc workload show`", judged.Stalled)
-		}
-		if r.Counts.Missing > 0 {
-			w.client.streams.warnf("subscriptions that are not served: %d; see `coordsvc workload show`", r.Counts.Missing)
+	switch j := r.Judgement; {
+	case r.Verdict == "complete", j != nil && j.Verdict == "complete" && w.allowIdle:
+		w.printComplete(r, judged)
+		if !hasWaited && j != nil && j.NewestWorkerSeconds != nil {
+			w.client.streams.warnf("%s was complete before the wait began, and its newest worker started %s ago; "+
+				"if you have deployed the same version again, this says nothing about that deploy",
+				w.version, lengthText(*j.NewestWorkerSeconds))
 		}
 		return nil
-	case "failing":
+	case r.Verdict == "failing":
 		return &exitError{exitRolloutFails, fmt.Errorf("%s is failing%s", w.version, w.causes(ctx, judged.Failing))}
-	}
-	if isTrue(r.Watched) && len(judged.Failing) > 0 {
-		return w.crashLoop(judged)
+	case j != nil && j.Verdict == "complete":
+		return pending("%s, but the wait also needs the idle workers of other versions to stop (%d left); "+
+			"pass --allow-idle if they stay", printable(j.Summary), j.OldWorkers)
+	case j != nil && j.Verdict == "failing":
+		return w.crashLoop(errors.New(printable(j.Summary)))
+	case j != nil:
+		return pending("%s%s", printable(j.Summary), waitingFor(r))
+	case isTrue(r.Watched) && len(judged.Failing) > 0: // the leader is of an earlier release
+		return w.crashLoop(fmt.Errorf("%s is failing, because the workers of %s keep crashing", w.version,
+			printable(judged.Failing[0])))
 	}
 	return w.progress(r, judged)
 }
 
-// crashLoop ends the wait only with --fail-fast, because released scripts expect such a wait to run out.
-func (w *rolloutWait) crashLoop(judged *rest.RolloutVersion) error {
-	names := printable(strings.Join(judged.Failing[:min(len(judged.Failing), 5)], ", "))
-	if len(judged.Failing) > 5 {
-		names += " and more"
+func (w *rolloutWait) printComplete(r *rest.Rollout, judged *rest.RolloutVersion) {
+	serve := "workers serve"
+	if judged.Workers == 1 {
+		serve = "worker serves"
 	}
-	err := fmt.Errorf("%s is failing, because the workers of %s keep crashing", w.version, names)
+	w.client.printf("%s is complete: %d %s %d of %d subscriptions; the longest gap was %.1fs\n",
+		w.version, judged.Workers, serve, r.Counts.Served, r.Counts.Declared, r.LongestGapSeconds)
+	if isTrue(r.Uncertain) {
+		w.client.streams.warnf("the longest gap is uncertain, because the store or the bus was down")
+	}
+	if r.Steps != nil && r.Stepped != nil {
+		w.client.streams.warnf("a step has run on %s for %d of %d subscriptions", w.version, *r.Stepped, *r.Steps)
+	}
+	if judged.Stalled > 0 {
+		w.client.streams.warnf("runs that are stalled: %d; see `coordsvc workload show`", judged.Stalled)
+	}
+	if r.Counts.Missing > 0 {
+		w.client.streams.warnf("subscriptions that are not served: %d; see `coordsvc workload show`", r.Counts.Missing)
+	}
+}
+
+// crashLoop ends the wait only with --fail-fast, because released scripts expect such a wait to run out.
+func (w *rolloutWait) crashLoop(err error) error {
 	if w.failFast {
 		return &exitError{exitRolloutFails, err}
 	}
 	return pending("%v", err)
 }
 
+func waitingFor(r *rest.Rollout) string {
+	if r.WaitingFor == nil {
+		return ""
+	}
+	return "; still waiting for " + printable(*r.WaitingFor)
+}
+
 func (w *rolloutWait) progress(r *rest.Rollout, judged *rest.RolloutVersion) error {
 	var others []string
 	for _, v := range r.Versions[:len(r.Versions)-1] {
 		others = append(others, fmt.Sprintf("%d on %s", v.Workers, printable(textOr(v.Version, "no version"))))
-	}
-	reason := ""
-	if r.WaitingFor != nil {
-		reason = "; still waiting for " + printable(*r.WaitingFor)
 	}
 	return pending(
 		"%s has %d workers (others: %s) and %d of %d subscriptions; %d are missing%s",
@@ -156,7 +173,7 @@ func (w *rolloutWait) progress(r *rest.Rollout, judged *rest.RolloutVersion) err
 		judged.Subscriptions,
 		r.Counts.Declared,
 		r.Counts.Missing,
-		reason,
+		waitingFor(r),
 	)
 }
 

@@ -53,3 +53,24 @@ func TestHintAtOldUses_SaysWhatToWrite(t *testing.T) {
 	w.hintAtOldUses(true)
 	assert.Regexp(t, "(?s)add --wait-timeout.*treat the exit code 5", said.String())
 }
+
+func TestWorkloadWait_PrintsTheJudgementOfWatchedWork(t *testing.T) {
+	const rollout = `{"verdict": %q, "watched": true, "versions": [{"version": "v2"}],
+		"judgement": {"verdict": %q, "summary": "SUMMARY", "old_workers": 3, "newest_worker_seconds": 7200}}`
+	for _, tt := range []struct {
+		released, verdict, flag string
+		code                    int
+		says                    string
+	}{
+		{"progressing", "failing", "--fail-fast", 6, "SUMMARY"},
+		{"progressing", "complete", "--wait-timeout=1s", 5, "SUMMARY.*idle workers.*3 left.*--allow-idle"},
+		{"progressing", "complete", "--allow-idle", 0, "v2 is complete"},
+		{"complete", "complete", "--fail-fast", 0, "complete before the wait began.* started 2h ago"},
+	} {
+		service := newFakeService(t, answer{status: http.StatusOK, body: fmt.Sprintf(rollout, tt.released, tt.verdict)})
+		code, out, errOut := execute(t, nil, "workload", "wait", "g", "--version", "v2", tt.flag,
+			"--server", service.URL)
+		assert.Equal(t, tt.code, code, tt)
+		assert.Regexp(t, tt.says, out+errOut)
+	}
+}

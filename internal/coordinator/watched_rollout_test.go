@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/peers"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -93,7 +94,7 @@ func TestRollouts_OfWorkersThatChooseTheirWork(t *testing.T) {
 				delete(c.running, "new")
 				c.live(300)
 			}
-		}, []string{"[v1] to v2: abandoned (it was undone)"}},
+		}, []string{"[v1] to v2: failing (it was undone)"}},
 		"a canary is undone": {func(c *choosers) {
 			c.start("new", "v2", "c")
 			c.live(30)
@@ -101,11 +102,11 @@ func TestRollouts_OfWorkersThatChooseTheirWork(t *testing.T) {
 			c.start("old", "v1", "a", "b", "c")
 		}, []string{"[v1] to v2: abandoned (it was undone)"}},
 		"a second version stays": {
-			func(c *choosers) { c.start("new", "v2", "c") }, []string{"[v1] to v2: abandoned (workers of v1 are left)"},
+			func(c *choosers) { c.start("new", "v2", "c") }, []string{"[v1] to v2: progressing ()"},
 		},
 		"a subscription is renamed": {
 			func(c *choosers) { c.start("old", "v2", "a", "c") },
-			[]string{"[v1] to v2: abandoned (subscriptions without a worker: 1)"},
+			[]string{"[v1] to v2: progressing ()"},
 		},
 		"a third version overtakes": {func(c *choosers) {
 			c.start("new", "v2", "c")
@@ -140,7 +141,7 @@ func TestAnyPlacement_RecordsHowEachWatchedRunEnds(t *testing.T) {
 		assert.Equal(c.t,
 			[]string{"second 1:30 1:39 crashed", "second 1:00 1:09 cut_off", "old 0:00 1:01 moved"}, c.runs("a"))
 		assert.Equal(c.t, []string{"old 0:00 0:00 "}, c.runs("b"))
-		gaps := c.View().WatchedGaps("g", time.Time{}, time.Now().Add(-time.Second))
+		gaps := peers.Gaps(c.View(), "g", time.Time{}, time.Now().Add(-time.Second))
 		assert.Equal(c.t, 6*time.Second, state.Longest(gaps), "the worker that was cut off has worked on")
 	})
 }
@@ -186,7 +187,7 @@ func TestRollouts_LogTheirSegmentsCrashesAndGaps(t *testing.T) {
 			segments = append(segments, sample.Segments)
 		}
 		assert.Equal(c.t, []state.Segments{
-			{New: 2, Old: 2}, {WithoutWorker: 2, Old: 2}, {New: 2, Old: 2}, {New: 4},
+			{WithoutWorker: 2, Old: 2}, {New: 2, Old: 2}, {WithoutWorker: 2, Old: 2}, {New: 2, Old: 2}, {New: 4},
 		}, slices.Compact(segments))
 		require.Len(c.t, records[0].Log.Gaps, 4)
 		assert.Equal(c.t, "c", records[0].Log.Gaps[0].Subscription)

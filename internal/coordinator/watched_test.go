@@ -62,7 +62,7 @@ func (c *choosers) completes() bool {
 		c.live(1)
 		report, err := c.Reader().JudgeRollout("g", "v2")
 		require.NoError(c.t, err)
-		if report.Verdict == query.VerdictComplete {
+		if report.Verdict == model.VerdictComplete && report.OldWorkers == 0 {
 			return true
 		}
 	}

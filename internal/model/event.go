@@ -237,6 +237,14 @@ type orphanData struct {
 	OrphanIDs     []string            `json:"orphan_ids"`
 }
 
+// versionLoopData is the data of the alarm about a version's crash loop. It names no subscription, but the schema
+// requires the key.
+type versionLoopData struct {
+	EventData
+
+	Subscriptions []string `json:"subscriptions"`
+}
+
 // MarshalJSON writes the one public form of an event.
 func (e Event) MarshalJSON() ([]byte, error) {
 	type plain Event
@@ -247,10 +255,16 @@ func (e Event) MarshalJSON() ([]byte, error) {
 			*at = new((*at).Truncate(time.Microsecond))
 		}
 	}
+	d := &e.Data
+	if (e.Type == EventSubscriptionOrphaned || e.Type == EventSubscriptionOrphanedEnded) && len(d.Subscriptions) == 0 {
+		return json.Marshal(struct {
+			plain
+			Data versionLoopData `json:"data"`
+		}{plain(e), versionLoopData{*d, []string{}}})
+	}
 	if !strings.HasPrefix(string(e.Type), "orphan.") {
 		return json.Marshal(plain(e))
 	}
-	d := &e.Data
 	return json.Marshal(struct {
 		plain
 		Data orphanData `json:"data"`

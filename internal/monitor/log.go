@@ -62,6 +62,15 @@ func (m *Monitor) logAudit(r *state.AuditRecord) {
 		"address", r.Address, "via", r.Via, "group", r.Group, "changes", json.RawMessage(changes))
 }
 
+func (m *Monitor) logRollout(r *state.Rollout) {
+	if r.End == "" {
+		m.opts.Logger.Info("rollout began", "group", r.Group, "version", r.Version, "from", r.From)
+		return
+	}
+	m.opts.Logger.Info("rollout ended", "group", r.Group, "version", r.Version, "verdict", r.End, "reason", r.Left,
+		"duration_seconds", r.EndedAt.Sub(r.Start()).Seconds(), "longest_gap_seconds", r.LongestGap.Seconds())
+}
+
 // logEntry writes the log lines and metrics for a stored ledger entry.
 func (m *Monitor) logEntry(d *state.Draft) {
 	for _, r := range d.Audited {
@@ -76,6 +85,9 @@ func (m *Monitor) logEntry(d *state.Draft) {
 	for _, x := range d.Granted() {
 		m.opts.Logger.Info("subscription placed", "group", x.Group, "subscription", x.Subscription,
 			"instance_id", x.Owner.ID, "fencing_token", x.Token)
+	}
+	for _, r := range d.BegunOrEnded {
+		m.logRollout(r)
 	}
 	for _, s := range d.ExpiredSilences {
 		m.opts.Logger.Info("silence ended", "silence_id", s.ID, "silenced_deliveries", s.Silenced)

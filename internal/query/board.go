@@ -159,7 +159,7 @@ func (s *seating) add(x *state.Placement, is health.State) {
 
 func (rd *Reader) seats(v *state.State, group string, now time.Time, work *seating) (seats []Seat) {
 	watchOnly := v.Workloads.Of(group).WatchOnly
-	rollout := v.CurrentRollout(group)
+	rollout := activeRollout(v, group, now)
 	mean := meanWeight(v, group)
 	troubled := troubledStates(v, group, now)
 	seats = slices.Grow(seats, v.Peers.CountWithStatus(group, model.StatusHealthy))

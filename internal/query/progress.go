@@ -5,37 +5,12 @@ import (
 	"slices"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/failures"
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/rules/health"
+	"github.com/coordsvc/coordsvc/internal/rules/peers"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// Outlook says how a current rollout is going.
-type Outlook int
-
-// The outlooks, the worst first. An ended rollout has none.
 const (
-	NoOutlook Outlook = iota
-	// OutlookRolledBack is a watched rollout that was failing, and whose work is back on the other versions.
-	OutlookRolledBack
-	OutlookFailing
-	OutlookPaused
-	// OutlookCrashing has had a crash within the last minute.
-	OutlookCrashing
-	// OutlookErring has a subscription that has failed on the new version, and has yet to try it again.
-	OutlookErring
-	// OutlookUndone has no worker of its version left.
-	OutlookUndone
-	// OutlookTroubled is in a group that needs attention for another reason.
-	OutlookTroubled
-	// OutlookIdle has not moved for stillAfter.
-	OutlookIdle
-	OutlookWell
-)
-
-const (
-	stillAfter = 2 * time.Minute
 	// rolloutShownFor keeps an ended rollout in its place, so that an operator sees the end and no row jumps.
 	rolloutShownFor = 10 * time.Minute
 	// versionsNamed bounds the versions of a group in which each worker has its own.
@@ -47,9 +22,9 @@ type Progress struct {
 	Segments state.Segments
 	// Versions has the first values of the label among the workers that may still work.
 	Versions []string
-	// Rollout is the current one, or one that has just ended, or nil. Only a Board has its open gaps.
+	// Rollout is the current one unless that is parked, or one that has just ended, or nil. Only a Board has
+	// its open gaps.
 	Rollout *RolloutRecord
-	Outlook Outlook
 	// MovedAt is when the Segments of a current rollout last changed.
 	MovedAt time.Time
 	// Rest is a rough estimate of how long the rollout will still take, or 0 without a basis for one.
@@ -57,12 +32,15 @@ type Progress struct {
 }
 
 // Current returns the rollout if it has not ended, and otherwise nil.
-func (p *Progress) Current() *RolloutRecord {
-	if p.Outlook == NoOutlook {
+func (p Progress) Current() *RolloutRecord {
+	if p.Rollout == nil || p.Rollout.End != "" {
 		return nil
 	}
 	return p.Rollout
 }
+
+// Outlook is that of the current rollout, or NoOutlook.
+func (p Progress) Outlook() model.Outlook { return cmp.Or(p.Rollout, &RolloutRecord{}).Outlook }
 
 // Progress reads only counters, except in a rollout without versions. For "", it has the Segments of all groups.
 func (rd *Reader) Progress(group string) Progress { return progressOf(rd.view(), group, rd.now()) }
@@ -71,7 +49,7 @@ func progressOf(v *state.State, group string, now time.Time) Progress {
 	if group == "" {
 		return Progress{Segments: v.Segments("", nil)}
 	}
-	p := Progress{Segments: v.Segments(group, v.CurrentRollout(group))}
+	p := Progress{Segments: v.Segments(group, activeRollout(v, group, now))}
 	p.Versions = slices.Concat(take(v.Peers.Versions(group), versionsNamed),
 		take(v.Peers.WatchedVersions(group), versionsNamed))
 	p.Versions = slices.Compact(slices.Sorted(slices.Values(p.Versions)))
@@ -79,23 +57,25 @@ func progressOf(v *state.State, group string, now time.Time) Progress {
 	if r == nil {
 		return p
 	}
-	p.Rollout = new(recordOf(v, r))
-	if r.End != "" {
-		return p
-	}
-	p.MovedAt = r.BeganAt
-	if samples := p.Rollout.Log.Samples; len(samples) > 0 {
-		p.MovedAt = samples[len(samples)-1].Time()
-	}
-	p.Outlook = p.outlook(v, now)
-	if p.Outlook == OutlookWell {
+	p.Rollout = new(recordOf(v, r, now))
+	p.MovedAt = lastChange(r, &p.Rollout.Log)
+	if p.Outlook() == model.OutlookWell {
 		running := float64(p.Segments.New+p.Segments.Old) / float64(max(p.Segments.Total(), 1))
-		p.Rest = estimateRest(now.Sub(r.BeganAt), v.NewShare(r)*running)
+		p.Rest = estimateRest(now.Sub(r.Start()), v.NewShare(r)*running)
 	}
 	return p
 }
 
-// shownRollout returns a group's current rollout, or one that has just ended, or nil.
+// activeRollout returns a group's current rollout, unless that is parked.
+func activeRollout(v *state.State, group string, now time.Time) *state.Rollout {
+	r := v.CurrentRollout(group)
+	if r != nil && v.WatchedRollouts.Holds(r) && peers.JudgeRollout(v, r, now).Parked {
+		return nil
+	}
+	return r
+}
+
+// shownRollout returns a group's active rollout, or one that has just ended, or nil.
 func shownRollout(v *state.State, group string, now time.Time) *state.Rollout {
 	var ended *state.Rollout
 	for _, r := range []*state.Rollout{v.Rollouts.Newest(group), v.WatchedRollouts.Newest(group)} {
@@ -103,35 +83,7 @@ func shownRollout(v *state.State, group string, now time.Time) *state.Rollout {
 			ended = r
 		}
 	}
-	return cmp.Or(v.CurrentRollout(group), ended)
-}
-
-func (p *Progress) outlook(v *state.State, now time.Time) Outlook {
-	r := p.Rollout
-	hasWorkers := v.Peers.AnyNew(&r.Rollout) || slices.Contains(p.Versions, r.Version) && !r.Unlabelled()
-	var crashedAt time.Time
-	for _, crash := range r.Log.Crashes {
-		crashedAt = model.Later(crashedAt, crash.EndedAt)
-	}
-	switch {
-	case r.Verdict == VerdictFailing && r.Watched && !hasWorkers && p.Segments.WithoutWorker == 0:
-		return OutlookRolledBack
-	case r.Verdict == VerdictFailing:
-		return OutlookFailing
-	case r.Verdict == VerdictPaused:
-		return OutlookPaused
-	case now.Sub(crashedAt) < state.SteadyAfter:
-		return OutlookCrashing
-	case hasWorkers && !r.Watched && v.Placements.AnyMarks(&r.Rollout, failures.Marked):
-		return OutlookErring
-	case !hasWorkers:
-		return OutlookUndone
-	case health.OfGroup(v, now, r.Group).Level.NeedsPerson():
-		return OutlookTroubled
-	case now.Sub(p.MovedAt) > stillAfter && v.Peers.CountWithStatus(r.Group, model.StatusDraining) == 0:
-		return OutlookIdle
-	}
-	return OutlookWell
+	return cmp.Or(activeRollout(v, group, now), ended)
 }
 
 // estimateRest assumes that the rest moves as fast as the part that is done. The first workers say too little.

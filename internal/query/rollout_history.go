@@ -8,21 +8,18 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/failures"
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/notify"
+	"github.com/coordsvc/coordsvc/internal/rules/peers"
 	"github.com/coordsvc/coordsvc/internal/state"
-)
-
-// The verdicts that only a RolloutRecord can have.
-const (
-	VerdictPaused    Verdict = "paused"
-	VerdictAbandoned Verdict = Verdict(state.RolloutAbandoned)
 )
 
 // RolloutRecord is a current or ended rollout.
 type RolloutRecord struct {
 	state.Rollout
+	model.Judgement
 
-	Verdict Verdict
-	Log     state.RolloutLog
+	Log state.RolloutLog
 	// Watched is true if the workers choose their own work.
 	Watched bool
 	// FailedRuns has a few of those that made a placed rollout fail. Only Reader.Rollouts sets it.
@@ -36,7 +33,7 @@ func (rd *Reader) Rollouts(group string) ([]RolloutRecord, error) {
 		return nil, err
 	}
 	for i := range records {
-		if r := &records[i]; r.Verdict == VerdictFailing && !r.Watched {
+		if r := &records[i]; r.Verdict == model.VerdictFailing && !r.Watched {
 			var names []string
 			for _, gap := range r.Log.Gaps {
 				names = append(names, gap.Subscription)
@@ -50,7 +47,7 @@ func (rd *Reader) Rollouts(group string) ([]RolloutRecord, error) {
 func (rd *Reader) rolloutRecords(v *state.State, group string, now time.Time) (records []RolloutRecord) {
 	for _, t := range []*state.Rollouts{&v.Rollouts, &v.WatchedRollouts} {
 		for r := range t.Of(group) {
-			record := recordOf(v, r)
+			record := recordOf(v, r, now)
 			if record.Watched && r.End == "" { // its gaps are stored at its end
 				record.Log.Gaps = rd.gaps.of(v, r, now)
 				record.LongestGap = state.Longest(record.Log.Gaps)
@@ -62,20 +59,56 @@ func (rd *Reader) rolloutRecords(v *state.State, group string, now time.Time) (r
 	return records
 }
 
-func recordOf(v *state.State, r *state.Rollout) RolloutRecord {
-	record := RolloutRecord{Rollout: *r, Verdict: VerdictProgressing, Log: v.LogOf(r), Watched: !r.MovedAt.IsZero()}
-	switch {
-	case r.End != "":
-		record.Verdict = Verdict(r.End)
-	case record.Watched && !r.FailingSince.IsZero():
-		record.Verdict = VerdictFailing
-	case record.Watched:
-	case v.Placements.AnyMarks(r, failures.Failing):
-		record.Verdict = VerdictFailing
-	case v.Placements.AnyMarks(r, failures.Pausing):
-		record.Verdict = VerdictPaused
+func recordOf(v *state.State, r *state.Rollout, now time.Time) RolloutRecord {
+	record := RolloutRecord{Rollout: *r, Log: v.LogOf(r), Watched: v.WatchedRollouts.Holds(r)}
+	if record.Watched {
+		record.Judgement = peers.JudgeRollout(v, r, now)
+	} else {
+		record.Judgement = judgePlaced(v, r, &record.Log, now)
+	}
+	// The log may begin with orphans that the rollout has not taken over.
+	for samples := &record.Log.Samples; len(*samples) > 1 && !(*samples)[1].Time().After(r.Start()); {
+		*samples = (*samples)[1:]
 	}
 	return record
+}
+
+// judgePlaced describes a rollout of placed work. Package placement has made the decisions.
+func judgePlaced(v *state.State, r *state.Rollout, log *state.RolloutLog, now time.Time) model.Judgement {
+	if r.End != "" {
+		return peers.JudgeEnded(r)
+	}
+	is := func(verdict model.Verdict, outlook model.Outlook, phrase string) model.Judgement {
+		return model.Judgement{Verdict: verdict, Outlook: outlook, Subject: peers.SubjectOf(r), Phrase: phrase}
+	}
+	hasWorkers := v.Peers.AnyNew(r) ||
+		!r.Unlabelled() && slices.Contains(take(v.Peers.Versions(r.Group), sampled), r.Version)
+	isRecent := func(crash state.Crash) bool { return now.Sub(crash.EndedAt) < state.SteadyAfter }
+	switch {
+	case v.Placements.AnyMarks(r, failures.Failing):
+		return is(model.VerdictFailing, model.OutlookFailing, "is failing")
+	case v.Placements.AnyMarks(r, failures.Pausing):
+		return is(model.VerdictPaused, model.OutlookPaused, "is paused, because runs fail on the new version")
+	case slices.ContainsFunc(log.Crashes, isRecent):
+		return is(model.VerdictProgressing, model.OutlookCrashing, "has had a crash within the last minute")
+	case !hasWorkers:
+		return is(model.VerdictProgressing, model.OutlookUndone, "has no new worker left")
+	case v.Placements.AnyMarks(r, failures.Marked):
+		return is(model.VerdictProgressing, model.OutlookErring, "has failed runs, which will be tried again")
+	case notify.HasAlarm(v, r.Group):
+		return is(model.VerdictProgressing, model.OutlookTroubled, "goes on, but the group needs attention")
+	case now.Sub(lastChange(r, log)) > peers.OnHoldAfter && v.Peers.CountWithStatus(r.Group, model.StatusDraining) == 0:
+		return is(model.VerdictProgressing, model.OutlookOnHold, "is on hold")
+	}
+	return is(model.VerdictProgressing, model.OutlookWell, "is going well")
+}
+
+// lastChange returns when a rollout's Segments last changed.
+func lastChange(r *state.Rollout, log *state.RolloutLog) time.Time {
+	if n := len(log.Samples); n > 0 {
+		return log.Samples[n-1].Time()
+	}
+	return r.BeganAt
 }
 
 // gapCache spares an open page of a large group from reading the group's whole history each second.
@@ -93,7 +126,7 @@ type cachedGaps struct {
 func (c *gapCache) of(v *state.State, r *state.Rollout, now time.Time) []state.WorkGap {
 	const largeGroup, keptFor = 2000, 10 * time.Second
 	if v.Tally(r.Group).Total()+v.Peers.CountIn(r.Group) < largeGroup {
-		return v.WatchedGaps(r.Group, r.BeganAt, now)
+		return peers.Gaps(v, r.Group, r.BeganAt, now)
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -102,7 +135,7 @@ func (c *gapCache) of(v *state.State, r *state.Rollout, now time.Time) []state.W
 	}
 	maps.DeleteFunc(c.byGroup, func(_ string, kept cachedGaps) bool { return !now.Before(kept.until) })
 	if kept, found := c.byGroup[r.Group]; !found || kept.rollout != r.Number {
-		c.byGroup[r.Group] = cachedGaps{r.Number, now.Add(keptFor), v.WatchedGaps(r.Group, r.BeganAt, now)}
+		c.byGroup[r.Group] = cachedGaps{r.Number, now.Add(keptFor), peers.Gaps(v, r.Group, r.BeganAt, now)}
 	}
 	return c.byGroup[r.Group].gaps
 }

@@ -56,7 +56,8 @@ type GroupSummary struct {
 	PlacesUsed, PlacesOffered int
 	// CanLose is as in Capacity.
 	CanLose *int
-	// InCrashLoops counts the subscriptions whose workers have chosen them, and keep crashing.
+	// InCrashLoops counts the subscriptions whose workers have chosen them, and keep crashing. It is 1 if workers
+	// keep crashing without any subscription in common.
 	InCrashLoops int
 	// BadRuns and Steps are those that this replica has recorded.
 	BadRuns monitor.BadRuns
@@ -191,10 +192,13 @@ func (rd *Reader) groupSummary(v *state.State, group string) GroupSummary {
 	}
 	g.BadRuns, g.Steps = rd.monitor.Results(group)
 	g.InCrashLoops = v.Crashes.Loops(group).Len
+	if g.InCrashLoops == 0 && v.Crashes.Of(group, state.AnyWork).Loops() {
+		g.InCrashLoops = 1
+	}
 	g.UsesClaims = v.UsesClaims(group)
 	if group != "" {
 		g.Health = health.OfGroup(v, rd.now(), group)
-		g.RollsOut = v.CurrentRollout(group) != nil
+		g.RollsOut = activeRollout(v, group, rd.now()) != nil
 		g.ShowsRollout = shownRollout(v, group, rd.now()) != nil
 		scope := state.NarrowestScope(group, "", "")
 		g.HadClaims = g.UsesClaims && v.Claims.Newest(scope).Len+v.Assignments.Newest(scope).Len > 0

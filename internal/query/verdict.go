@@ -2,7 +2,6 @@ package query
 
 import (
 	"cmp"
-	"slices"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -11,30 +10,27 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// Verdict says whether a rollout may go on.
-type Verdict string
-
-// The verdicts.
-const (
-	VerdictFailing     Verdict = "failing"
-	VerdictProgressing Verdict = "progressing"
-	VerdictComplete    Verdict = "complete"
-)
-
 // RolloutReport judges the newest version of a group's workers.
 type RolloutReport struct {
-	Verdict Verdict
+	// Judgement has only a Verdict for placed work.
+	model.Judgement
+
+	Now time.Time
 	// Versions are sorted by when they began. The last one is judged.
 	Versions []VersionReport
 	// LongestGap is the longest time for which a subscription did not run since that version began, open gaps included.
 	LongestGap time.Duration
-	Counts     Counts
+	// Uncertain is as in the record of the rollout.
+	Uncertain bool
+	Counts    Counts
 	// Steps counts the unpaused subscriptions that are steps, and Stepped those whose last success was on that version.
 	Steps, Stepped int
 	// WaitingFor names one thing that keeps a watched group from being complete, apart from other versions, or is "".
 	WaitingFor string
 	// Watched is true if the workers choose their own work.
 	Watched bool
+	// OldWorkers counts those of other versions that have work, could get some, or have yet to end their shutdown.
+	OldWorkers int
 	// Number is that of the newest rollout of the judged version, or 0.
 	Number uint64
 }
@@ -49,7 +45,7 @@ func (rd *Reader) JudgeRollout(group, version string) (RolloutReport, error) {
 	now := rd.now()
 	report := rd.judge(v, group, version, now)
 	if report.Watched {
-		report.LongestGap = state.Longest(v.WatchedGaps(group, report.began(now), now))
+		report.LongestGap = state.Longest(peers.Gaps(v, group, report.began(now), now))
 	}
 	for _, x := range v.Placements.All(group) {
 		report.LongestGap = max(report.LongestGap, longestGap(v, x, report.began(now), now))
@@ -59,6 +55,7 @@ func (rd *Reader) JudgeRollout(group, version string) (RolloutReport, error) {
 		if r != nil && r.Version == report.judged().Name {
 			report.Number = max(report.Number, r.Number)
 			report.LongestGap = max(report.LongestGap, r.LongestGap) // its first workers may have been replaced since
+			report.Uncertain = r.Uncertain
 		}
 	}
 	counts := badRunsByVersion(v, group, now.Add(-time.Hour))
@@ -95,29 +92,32 @@ func badRunsByVersion(v *state.State, group string, since time.Time) map[string]
 			}
 		}
 	}
-	addWatchedCrashes(v, group, since, counts)
+	peers.CountCrashedRuns(v, group, since, counts)
 	return counts
 }
 
 // judge returns a report without the figures from the history of runs, which take most of the time.
 func (rd *Reader) judge(v *state.State, group, version string, now time.Time) RolloutReport {
 	report := RolloutReport{
-		Verdict: VerdictProgressing, Versions: versionReports(v, group, version, now),
-		Counts: countsOf(v.Tally(group)),
+		Versions: versionReports(v, group, version, now), Counts: countsOf(v.Tally(group)),
+		Watched: isWatched(v, group), Now: now,
 	}
-	watched := isWatched(v, group)
-	report.Watched = watched
-	if watched {
-		report.WaitingFor = peers.Unsettled(v, group, report.judged().Name, rd.heardBefore(now))
+	judged := report.judged()
+	for i := range report.Versions {
+		if other := &report.Versions[i]; other != judged {
+			report.OldWorkers += other.active
+		}
 	}
-	n := len(report.Versions)
 	switch {
-	case n == 0:
-	case len(report.Versions[n-1].Failing) > 0:
-		report.Verdict = VerdictFailing
-	case !report.hasReplacedAll(v, group):
-	case watched && report.WaitingFor == "", !watched && isSettled(v, group, &report.Versions[n-1], now):
-		report.Verdict = VerdictComplete
+	case report.Watched:
+		report.Judgement = peers.JudgeVersion(v, group, judged.Name, now, rd.heardBefore(now))
+		report.WaitingFor = peers.Unsettled(v, group, judged.Name, rd.heardBefore(now))
+	case len(judged.Failing) > 0:
+		report.Verdict = model.VerdictFailing
+	case report.hasReplacedAll(v, group) && isSettled(v, group, judged, now):
+		report.Verdict = model.VerdictComplete
+	default:
+		report.Verdict = model.VerdictProgressing
 	}
 	return report
 }
@@ -135,7 +135,7 @@ func (r *RolloutReport) began(now time.Time) time.Time { return cmp.Or(r.judged(
 
 // hasReplacedAll reports whether only the judged version has work, or can get any. Cordoned workers may stand by.
 func (r *RolloutReport) hasReplacedAll(v *state.State, group string) bool {
-	others, judged := r.Versions[:len(r.Versions)-1], r.Versions[len(r.Versions)-1]
+	judged := r.judged()
 	current := v.Rollouts.Current(group)
 	switch {
 	case judged.Workers == 0, v.Peers.CountWithStatus(group, model.StatusDraining) > 0:
@@ -145,7 +145,7 @@ func (r *RolloutReport) hasReplacedAll(v *state.State, group string) bool {
 	case current != nil && current.Version == judged.Name && !current.Unlabelled():
 		return false
 	}
-	return !slices.ContainsFunc(others, func(other VersionReport) bool { return other.open || other.Subscriptions > 0 })
+	return r.OldWorkers == 0
 }
 
 // isSettled reports whether each subscription works, or is excused.

@@ -24,6 +24,8 @@ type VersionReport struct {
 	Began, LastStart time.Time
 	// open is true if one of its workers can get work.
 	open bool
+	// active counts its workers that have work or can get some. Of watched ones, it also counts those that are leaving.
+	active int
 	// crashedAt is the last heartbeat of its stale workers.
 	crashedAt time.Time
 	// ended has its workers that have shut down.
@@ -54,9 +56,10 @@ func versionReports(v *state.State, group, judged string, now time.Time) []Versi
 	var lastStart time.Time
 	for _, r := range byName {
 		lastStart = model.Later(lastStart, r.LastStart)
-		if watched {
-			r.Failing = v.Crashes.LoopsOn(group, r.Name)
-			r.Failing = r.Failing[:min(len(r.Failing), maxNamed)]
+		for _, loop := range v.Crashes.LoopsOn(group, r.Name).First(maxNamed) {
+			if watched {
+				r.Failing = append(r.Failing, loop.Subscription)
+			}
 		}
 	}
 	rank := func(r *VersionReport) int {
@@ -113,13 +116,16 @@ func tallyVersions(v *state.State, group string, watched bool, now time.Time) ma
 func (r *VersionReport) addWorker(v *state.State, p *state.Peer, choosesItsWork bool) {
 	r.addStart(p)
 	r.Workers++
+	subs, _ := v.Placements.ListSize(p.Group, p.ID)
+	open := p.Open()
 	if choosesItsWork {
-		r.Subscriptions += len(p.Reported)
-		r.open = r.open || !p.Gone() && !p.Cordoned()
-	} else {
-		owned, _ := v.Placements.ListSize(p.Group, p.ID)
-		r.Subscriptions += owned
-		r.open = r.open || p.Open()
+		subs = len(p.Reported)
+		open = !p.Gone() && !p.Cordoned()
+	}
+	r.Subscriptions += subs
+	r.open = r.open || open
+	if open || subs > 0 || choosesItsWork && p.Leaving() {
+		r.active++
 	}
 	for range v.Stalls.All(p.Group, p.ID) {
 		r.Stalled++

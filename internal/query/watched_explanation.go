@@ -66,7 +66,7 @@ func watchedSummary(v *state.State, k model.SubscriptionKey, status *health.Stat
 // crashSummary returns a sentence that begins with a space, or "".
 func crashSummary(v *state.State, k model.SubscriptionKey) string {
 	streak := v.Crashes.Of(k.Group, k.Subscription)
-	if streak == nil {
+	if !streak.IsOpen() {
 		return ""
 	}
 	return " Its workers " + streak.String() + "."

@@ -133,7 +133,7 @@ func TestUpdateCrashes_AFirstCrashCountsOnceItHasASuccessor(t *testing.T) {
 		w := newHearingWorld(t)
 		w.task(0, "a")
 		w.status(timeout+1, "a")
-		require.Zero(t, w.draft.Crashes.Len(), "a mass staleness must write no streaks")
+		require.Zero(t, w.crashes(), "a mass staleness must write no streak for each subscription")
 		w.at(start.Add(time.Minute))
 		w.beat(&model.Heartbeat{
 			Group: model.DefaultGroup, InstanceID: c.id, Incarnation: c.incarnation, Subscriptions: []string{"s"},
@@ -159,7 +159,7 @@ func TestUpdateCrashes_AStreakEndsWithItsLastOrphan(t *testing.T) {
 		w.status(3*timeout+1, "b")
 		require.Equal(t, 2, w.crashes())
 		require.NoError(t, w.entry(func(d *state.Draft) error { return end(d, w.peer("b")) }))
-		assert.Zero(t, w.draft.Crashes.Len(), name)
+		assert.Zero(t, w.crashes(), name)
 	}
 }
 

@@ -47,5 +47,8 @@ func (s *State) Unheard(group string) int {
 	if s.BusOutages.Current() == nil {
 		return 0
 	}
-	return s.Peers.Counted(s.Peers.conditionCounts, group, overBus)
+	return s.Peers.OverBus(group)
 }
+
+// OverBus counts a group's healthy peers that send their heartbeats over the bus.
+func (t *Peers) OverBus(group string) int { return t.Counted(t.conditionCounts, group, overBus) }

@@ -97,6 +97,8 @@ type sideEffects struct {
 	// TimeoutsOfRemoved says when the processes time out whose records an operator has removed in this entry, by the
 	// peer's name. For any other removed process, the rules wait a whole timeout.
 	TimeoutsOfRemoved map[string]time.Time
+	// BegunOrEnded are the rollouts that began, began again or ended in this ledger entry.
+	BegunOrEnded []*Rollout
 	// StepResults are those that this ledger entry stores.
 	StepResults []StepResults
 	// Trimmed has a key for each time that a group lost history to make room.

@@ -33,9 +33,9 @@ type dirty struct {
 type DirtyPeer struct {
 	Name    string
 	Changed []string
-	// OnlyStreaks is true if only the streaks of those need an update. Crash counts against them, unless it is nil.
+	// OnlyStreaks is true if only the streaks of those need an update. End counts for them, unless it is nil.
 	OnlyStreaks bool
-	Crash       *Crash
+	End         *ProcessEnd
 }
 
 // DirtyPeers pops and yields the changed peers. If the caller stops early, the others stay queued for the next ledger
@@ -65,10 +65,10 @@ func (d *Draft) EnqueuePeer(name string, changed []string) {
 	d.enqueuePeer(DirtyPeer{Name: name, Changed: changed})
 }
 
-// EnqueueStreaks queues the crash streaks of some subscriptions of a peer. Pass the crash to count, or nil.
-func (d *Draft) EnqueueStreaks(name string, subs []string, crash *Crash) {
+// EnqueueStreaks queues the crash streaks of some subscriptions of a peer. Pass the end to count, or nil.
+func (d *Draft) EnqueueStreaks(name string, subs []string, end *ProcessEnd) {
 	if len(subs) > 0 {
-		d.enqueuePeer(DirtyPeer{Name: name, Changed: subs, OnlyStreaks: true, Crash: crash})
+		d.enqueuePeer(DirtyPeer{Name: name, Changed: subs, OnlyStreaks: true, End: end})
 	}
 }
 

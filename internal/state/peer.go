@@ -42,7 +42,7 @@ type Peer struct {
 	RestartStamp time.Time `json:"began,omitzero"`
 	// StartedAt is when the first heartbeat of the incarnation arrived.
 	StartedAt time.Time `json:"started_at,omitzero"`
-	// RunStarts belongs to OpenRuns. PutPeer sets it.
+	// RunStarts belongs to OpenRuns.
 	RunStarts RunStarts `json:"run_starts,omitzero"`
 	// Crashes is written only by version 523d3a9, which counts crashes for each peer.
 	Crashes *Crashes `json:"crashes,omitempty"`

@@ -20,6 +20,8 @@ type PeerAlarm struct {
 	Since time.Time `json:"since,omitzero"`
 	// Subscriptions are sorted. A stuck or overdue peer may have none.
 	Subscriptions []string `json:"subscriptions,omitempty"`
+	// OfVersion is true if the alarm includes the crash loop of AnyWork.
+	OfVersion bool `json:"of_version,omitempty"`
 	// Restarts is written only by version 523d3a9, for a crash loop.
 	Restarts bool `json:"restarts,omitempty"`
 	// Due is when time alone changes the alarm, or zero.
@@ -38,10 +40,13 @@ func (a *PeerAlarm) Name() string { return Name(a.Group, a.InstanceID, string(a.
 // Raised is false for nil.
 func (a *PeerAlarm) Raised() bool { return a != nil && !a.Since.IsZero() }
 
-// Names reports whether the alarm is raised for a subscription.
+// Names reports whether the alarm is raised for a subscription. An empty name stands for OfVersion.
 func (a *PeerAlarm) Names(sub string) bool {
 	if !a.Raised() {
 		return false
+	}
+	if sub == "" {
+		return a.OfVersion
 	}
 	_, found := slices.BinarySearch(a.Subscriptions, sub)
 	return found
@@ -71,7 +76,12 @@ func newPeerAlarms() PeerAlarms {
 		switch {
 		case !a.Raised():
 		case a.Kind == model.EventSubscriptionOrphaned:
-			keys.Count(len(a.Subscriptions), a.Group, string(a.Kind))
+			if len(a.Subscriptions) > 0 {
+				keys.Count(len(a.Subscriptions), a.Group, string(a.Kind))
+			}
+			if a.OfVersion {
+				keys.Count(1, a.Group, string(a.Kind), AnyWork)
+			}
 			for _, sub := range a.Subscriptions {
 				keys.Count(1, a.Group, string(a.Kind), sub)
 			}
@@ -90,9 +100,10 @@ func (t *PeerAlarms) Of(group, id string, kind model.EventType) *PeerAlarm {
 	return t.Get(Name(group, id, string(kind)))
 }
 
-// CountIn counts a group's orphaned subscriptions, or its peers that have another kind of alarm.
+// CountIn counts a group's orphaned subscriptions, or its peers that have another kind of alarm. A version's crash
+// loop counts only if there is nothing else, because its workers' subscriptions may be among the orphans.
 func (t *PeerAlarms) CountIn(group string, kind model.EventType) int {
-	return t.Counted(t.counts, group, string(kind))
+	return cmp.Or(t.Counted(t.counts, group, string(kind)), t.Counted(t.counts, group, string(kind), AnyWork))
 }
 
 // orphans returns the subscriptions of a raised subscription.orphaned.

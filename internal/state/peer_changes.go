@@ -6,7 +6,8 @@ import (
 	"slices"
 )
 
-// PutPeer writes a peer's record. The caller must not modify p afterwards, because readers share it.
+// PutPeer writes a peer's record. The caller must not modify p afterwards, because readers share it. A change of
+// its process or its work must go through package peers, which keeps the runs and the crashes.
 func (d *Draft) PutPeer(p *Peer) { d.replacePeer(p.Name(), p) }
 
 // ForgetPeer removes a peer's record.
@@ -14,8 +15,6 @@ func (d *Draft) ForgetPeer(name string) { d.replacePeer(name, nil) }
 
 func (d *Draft) replacePeer(name string, p *Peer) {
 	old := d.Peers.Get(name)
-	d.followRuns(old, p)
-	d.logCrash(old, p)
 	put(d, &d.Peers.Table, name, p)
 	d.writtenPeers = append(d.writtenPeers, name)
 	// A process that was replaced, or has begun to drain, may have to stop its work.

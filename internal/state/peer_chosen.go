@@ -11,12 +11,13 @@ const (
 	chosenLeft = "l"
 )
 
-func (p *Peer) choosesItsWork() bool { return p != nil && p.Worker == nil }
+// ChoosesItsWork reports whether a peer, which may be nil, is a watched worker.
+func (p *Peer) ChoosesItsWork() bool { return p != nil && p.Worker == nil }
 
 // chosen returns the subscriptions to which a peer stands in one of those ways.
 func (p *Peer) chosen(how string) (subs []string) {
 	switch {
-	case !p.choosesItsWork():
+	case !p.ChoosesItsWork():
 		return nil
 	case how == chosenServed:
 		return p.served()

@@ -7,28 +7,42 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/model/spelling"
 	"github.com/coordsvc/coordsvc/internal/state/table"
 )
 
 // SteadyAfter is how long a process that chooses its own work must send heartbeats to end a streak of crashes.
 const SteadyAfter = time.Minute
 
-// Crash is the end of a process that sent no shutdown notification.
+// Crash is the end of a process that sent no shutdown notification, or that announced a failure.
 type Crash struct {
 	model.Process
 
 	Version string `json:"version,omitempty"`
-	// BeganAt is the process's first heartbeat. EndedAt is its last one, or the first of the process that replaced it.
+	// BeganAt is the process's first heartbeat. EndedAt is its last one, or its notification.
 	BeganAt time.Time `json:"began_at"`
 	EndedAt time.Time `json:"ended_at"`
 }
 
-// CrashAt describes the end of the peer's process.
-func (p *Peer) CrashAt(ended time.Time) *Crash {
-	return &Crash{
-		Process: model.Process{ID: p.ID, Incarnation: p.Incarnation}, Version: p.Version(),
-		BeganAt: p.Start().UTC(), EndedAt: ended.UTC(),
-	}
+// Ending is one of the ways in which a process ends. The zero value means that it runs.
+type Ending int
+
+// The endings.
+const (
+	EndedInOrder Ending = iota + 1
+	Crashed
+	// CameBack corrects an earlier Crashed: the process was only cut off.
+	CameBack
+)
+
+// ProcessEnd says how a process has ended. rules/peers/process_end.go decides that.
+type ProcessEnd struct {
+	// Crash identifies the process, also if it has ended in another way.
+	Crash
+
+	How Ending
+	// ShortLived is true for a crash within SteadyAfter of the start.
+	ShortLived bool
 }
 
 // Failed reports whether a worker has announced that it leaves because of a failure.
@@ -36,26 +50,40 @@ func (p *Peer) Failed() bool {
 	return p.Drain != nil && p.Drain.Intent == model.IntentHealthFailure && !p.Transient
 }
 
+// AnyWork is the Subscription of the streak that counts a group's crashes by version. No real subscription has that
+// name, because it has a control character.
+const AnyWork = "\tany"
+
 // CrashStreak counts the successive crashes of a subscription's short-lived workers, under any ids. The table of its
 // transitions is in rules/peers/crash_loop.go.
 type CrashStreak struct {
 	Group        string `json:"group"`
 	Subscription string `json:"subscription"`
-	Count        int    `json:"count"`
+	// Count is 0 while the streak is dormant.
+	Count int `json:"count"`
 	// Since is the end of the first crashed process.
 	Since time.Time `json:"since"`
 	Last  Crash     `json:"last"`
 	// AlarmID is the instance id in the streak's alarm, or "" until the streak is a crash loop. It does not change,
 	// because receivers pair the beginning and the end of an alarm by it.
 	AlarmID string `json:"alarm_id,omitempty"`
-	// Covered is true while a lasting worker of another version does the work, beside the ones that crash.
+	// Covered is true while a worker of another version does the work.
 	Covered bool `json:"covered,omitempty"`
-	// Due is when a running worker may have lasted, or zero while none runs.
+	// LongestPause is the longest time from one of its crashes to the start of the next process that crashed.
+	LongestPause time.Duration `json:"longest_pause_ns,omitempty"`
+	// DormantSince is when other versions took over for good, or zero. DormantCount was the Count then. It has a field
+	// of its own, because a released leader would raise the alarm again for a Count.
+	DormantSince time.Time `json:"dormant_since,omitzero"`
+	DormantCount int       `json:"dormant_count,omitempty"`
+	// Due is when time alone may end the streak, or zero.
 	Due time.Time `json:"due,omitzero"`
 }
 
 // Name returns the key of the record in its table.
 func (c *CrashStreak) Name() string { return Name(c.Group, c.Subscription) }
+
+// IsOpen reports whether the streak exists, and is not dormant.
+func (c *CrashStreak) IsOpen() bool { return c != nil && c.Count > 0 }
 
 // Loops is false for nil.
 func (c *CrashStreak) Loops() bool { return c != nil && c.AlarmID != "" }
@@ -65,22 +93,32 @@ func (c *CrashStreak) Interrupts() bool { return c.Loops() && !c.Covered }
 
 // String says how often the workers have crashed, as in "crashed 5 times in 4 min, last on task-7".
 func (c *CrashStreak) String() string {
-	if c.Count == 1 {
+	count := c.Count + c.DormantCount
+	if count == 1 {
 		return "crashed on " + c.Last.ID
 	}
-	span := c.Last.EndedAt.Sub(c.Since)
-	within := fmt.Sprintf("%.0f s", span.Seconds())
-	if span >= 2*time.Minute {
-		within = fmt.Sprintf("%.0f min", span.Minutes())
+	span := spelling.Age(c.Last.EndedAt.Sub(c.Since))
+	return fmt.Sprintf("crashed %d times in %s, last on %s", count, span, c.Last.ID)
+}
+
+// Sentence is String with a subject, as in "the workers of orders crashed on task-7".
+func (c *CrashStreak) Sentence() string {
+	if c.Subscription == AnyWork {
+		return "its workers " + c.String()
 	}
-	return fmt.Sprintf("crashed %d times in %s, last on %s", c.Count, within, c.Last.ID)
+	return "the workers of " + c.Subscription + " " + c.String()
+}
+
+// versionKeys sorts a version's streaks: the loops, then the other open ones, and in each class AnyWork last.
+func (c *CrashStreak) versionKeys(keys *table.Keys) {
+	keys.Add(c.Group, c.Last.Version, flags(!c.Loops(), !c.IsOpen(), c.Subscription == AnyWork))
 }
 
 // CrashStreaks is the table of those streaks, keyed by group and subscription.
 type CrashStreaks struct {
 	Table[*CrashStreak]
 
-	byDue, byAlarm, loops table.Index
+	byDue, byAlarm, byVersion, loops table.Index
 }
 
 func newCrashStreaks() CrashStreaks {
@@ -95,8 +133,9 @@ func newCrashStreaks() CrashStreaks {
 			keys.Add(c.Group, c.AlarmID)
 		}
 	})
+	t.byVersion = addIndex(&t.Table, (*CrashStreak).versionKeys)
 	t.loops = addIndex(&t.Table, func(c *CrashStreak, keys *table.Keys) {
-		if c.Loops() {
+		if c.Loops() && c.Subscription != AnyWork {
 			keys.Add()
 		}
 	})
@@ -116,20 +155,24 @@ func (t *CrashStreaks) Of(group, sub string) *CrashStreak {
 	return t.Get(Name(group, sub))
 }
 
-// Loops lists the crash loops of a group ("" for all), sorted by name.
+// Loops lists the crash loops of the subscriptions in a group ("" for all), sorted by name.
 func (t *CrashStreaks) Loops(group string) List[*CrashStreak] {
 	return listOf(t.Span(t.loops).InGroup(group), t.ReadName)
 }
 
-// LoopsOn names the first of a group's crash loops that have had their last crash on a version.
-func (t *CrashStreaks) LoopsOn(group, version string) (subs []string) {
-	const searched = 200
-	for _, streak := range t.Loops(group).First(searched) {
-		if streak.Last.Version == version {
-			subs = append(subs, streak.Subscription)
-		}
+// LoopsOn lists the subscriptions' crash loops that have had their last crash on a version.
+func (t *CrashStreaks) LoopsOn(group, version string) List[*CrashStreak] {
+	return listOf(t.Span(t.byVersion, group, version, flags(false, false, false)), t.ReadName)
+}
+
+// WorstOn returns a crash loop that has had its last crash on a version, or else another such streak, or nil.
+func (t *CrashStreaks) WorstOn(group, version string) *CrashStreak {
+	key, found := t.Span(t.byVersion, group, version).First("")
+	if !found {
+		return nil
 	}
-	return subs
+	_, streak := t.ReadSortKey(key)
+	return streak
 }
 
 // AlarmedAs yields the crash loops whose alarm has an instance id.

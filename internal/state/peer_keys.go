@@ -168,7 +168,7 @@ func (p *Peer) countConditions(keys *table.Keys) {
 	if p.OverBus && p.Status == model.StatusHealthy {
 		keys.Count(1, p.Group, overBus)
 	}
-	if n := len(p.served()); n > 0 && p.choosesItsWork() {
+	if n := len(p.served()); n > 0 && p.ChoosesItsWork() {
 		keys.Count(n, p.Group, openRuns)
 		keys.Count(n, p.Group, openRuns, p.Version())
 	}

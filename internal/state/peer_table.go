@@ -20,12 +20,14 @@ type Peers struct {
 	byDeadline, byRemovable, byDelayEnd, byFlappingEnd, byDropDue, byTransientEnd, byLostSetback table.Index
 	// byOpen sorts the workers that can get work by version, and then by their start.
 	byOpen table.Index
+	// byVersion does the same for the workers that choose their own work, and separates those without any.
+	byVersion table.Index
 	// byLastOfGroup has the peers with LastOfGroup.
 	byLastOfGroup table.Index
 	// These indexes serve the lists that operators read.
 	byClass, byUrgency, byEpisode table.Index
 
-	statusCounts, conditionCounts, subscriptionCounts, chosenCounts, workerCounts, watchedVersionCounts table.Tally
+	statusCounts, conditionCounts, subscriptionCounts, chosenCounts, workerCounts table.Tally
 }
 
 func newPeers() Peers {
@@ -43,6 +45,7 @@ func newPeers() Peers {
 	t.byTransientEnd = addIndex(&t.Table, (*Peer).transientEndKeys)
 	t.byLostSetback = addIndex(&t.Table, (*Peer).lostSetbackKeys)
 	t.byOpen = addIndex(&t.Table, (*Peer).openKeys)
+	t.byVersion = addIndex(&t.Table, (*Peer).watchedVersionKeys)
 	t.byLastOfGroup = addIndex(&t.Table, (*Peer).lastOfGroupKeys)
 	t.byClass = addIndex(&t.Table, (*Peer).classKeys)
 	t.byUrgency = addIndex(&t.Table, (*Peer).urgencyKeys)
@@ -53,7 +56,6 @@ func newPeers() Peers {
 	t.subscriptionCounts = addTally(&t.Table, (*Peer).countSubscriptions)
 	t.chosenCounts = addTally(&t.Table, (*Peer).countChosen)
 	t.workerCounts = addTally(&t.Table, (*Peer).countWorkers)
-	t.watchedVersionCounts = addTally(&t.Table, (*Peer).countWatchedVersion)
 
 	afterWrite(&t.Table, (*State).indexPeer)
 	wide := []table.Index{t.byServed, t.byOrphan, t.byLeaving, t.byRun}

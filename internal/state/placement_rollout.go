@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"iter"
 	"slices"
 	"time"
@@ -46,7 +47,13 @@ type Rollout struct {
 
 	// MovedAt is when a run last began on the new version, or ended on an old one.
 	MovedAt time.Time `json:"moved_at,omitzero"`
-	// Due is when to judge it again.
+	// ReplacedAt is when a run last ended on an old version, or zero.
+	ReplacedAt time.Time `json:"replaced_at,omitzero"`
+	// FirstDrainAt is the first drain whose work the new version took over, if that began before BeganAt.
+	FirstDrainAt time.Time `json:"first_drain_at,omitzero"`
+	// Uncertain is true if heartbeats could not arrive for a part of the rollout, so that its times may be wrong.
+	Uncertain bool `json:"uncertain,omitempty"`
+	// Due is written only by version 219b78f.
 	Due time.Time `json:"due,omitzero"`
 	// Left says why it has ended without being complete.
 	Left string `json:"left,omitempty"`
@@ -70,6 +77,9 @@ const (
 	RolloutFailing   RolloutEnd = "failing"
 	RolloutAbandoned RolloutEnd = "abandoned"
 )
+
+// Start returns the time from which the rollout's duration and its chart count.
+func (r *Rollout) Start() time.Time { return cmp.Or(r.FirstDrainAt, r.BeganAt) }
 
 // ForJudgement returns the zero value if r is nil.
 func (r *Rollout) ForJudgement() failures.Rollout {
@@ -97,16 +107,11 @@ func (r *Rollout) name() string {
 type Rollouts struct {
 	Table[*Rollout]
 
-	byEnd, byDue, current table.Index
+	byEnd, current table.Index
 }
 
 func newRollouts(family string) Rollouts {
 	t := Rollouts{Table: newTable[Rollout](extension + family)}
-	t.byDue = addIndex(&t.Table, func(r *Rollout, keys *table.Keys) {
-		if !r.Due.IsZero() {
-			keys.Add(timeKey(r.Due))
-		}
-	})
 	t.current = addIndex(&t.Table, func(r *Rollout, keys *table.Keys) {
 		if r.End == "" {
 			keys.Add()
@@ -171,11 +176,26 @@ func (r *Rollout) undoes(before *Rollout) bool {
 // EndedBy yields the rollouts that had ended by a time.
 func (t *Rollouts) EndedBy(at time.Time) iter.Seq[*Rollout] { return due(&t.Table, t.byEnd, at) }
 
-// Due yields the rollouts whose time to be judged has come.
-func (t *Rollouts) Due(now time.Time) iter.Seq[*Rollout] { return due(&t.Table, t.byDue, now) }
+// Holds reports whether a rollout is of this table, and so of its kind of work.
+func (t *Rollouts) Holds(r *Rollout) bool {
+	stored := t.Get(r.name())
+	return stored != nil && stored.Number == r.Number && stored.Version == r.Version
+}
+
+// AllCurrent yields the rollouts that have not ended.
+func (t *Rollouts) AllCurrent() iter.Seq[*Rollout] {
+	return func(yield func(*Rollout) bool) {
+		for name := range t.Span(t.current).From("") {
+			if !yield(t.Get(name)) {
+				return
+			}
+		}
+	}
+}
 
 // PutRollout writes a rollout's record. An ended rollout is no longer the current one.
 func (d *Draft) PutRollout(r *Rollout) {
+	d.noteBeginningOrEnd(&d.Rollouts, r)
 	if r.End != "" {
 		put(d, &d.Rollouts.Table, r.Group, nil)
 		d.NoteSample(r)

@@ -17,8 +17,8 @@ const (
 	MostGapsKept = 10
 )
 
-// RolloutLog is what people read about a rollout of either kind. No rule depends on it. It is a record of its own,
-// because the Rollout is written at each move.
+// RolloutLog is the history of a rollout of either kind. It is a record of its own, because the Rollout is written at
+// each move.
 type RolloutLog struct {
 	Group  string `json:"group"`
 	Number uint64 `json:"number"`
@@ -81,8 +81,8 @@ func AddSample(samples []Sample, next Sample) []Sample {
 	return slices.Delete(samples, shortest+1, shortest+2)
 }
 
-// withGap returns the longest gaps, with at most one for each subscription. It does not change the given slice.
-func withGap(gaps []WorkGap, gap WorkGap) (_ []WorkGap, changed bool) {
+// WithGap returns the longest gaps, with at most one for each subscription. It does not change the given slice.
+func WithGap(gaps []WorkGap, gap WorkGap) (_ []WorkGap, changed bool) {
 	same := func(g WorkGap) bool { return g.Subscription == gap.Subscription }
 	if i := slices.IndexFunc(gaps, same); gap.Length <= 0 || i >= 0 && gaps[i].Length >= gap.Length ||
 		len(gaps) == MostGapsKept && compareGaps(gap, gaps[len(gaps)-1]) > 0 {
@@ -91,6 +91,14 @@ func withGap(gaps []WorkGap, gap WorkGap) (_ []WorkGap, changed bool) {
 	gaps = append(slices.DeleteFunc(slices.Clone(gaps), same), gap)
 	slices.SortFunc(gaps, compareGaps)
 	return gaps[:min(len(gaps), MostGapsKept)], true
+}
+
+// Longest returns the length of the first gap, or 0.
+func Longest(gaps []WorkGap) time.Duration {
+	if len(gaps) == 0 {
+		return 0
+	}
+	return gaps[0].Length
 }
 
 func compareGaps(a, b WorkGap) int {
@@ -112,11 +120,15 @@ func (s *State) CurrentRollout(group string) *Rollout {
 // logEdits has the logs with changes that are not stored yet. A mass crash thus writes a log once in each entry.
 type logEdits struct {
 	editedLogs map[string]*RolloutLog
-	// SampledAt is when the current rollouts were last compared with their logs.
-	SampledAt, LogsStoredAt time.Time
+	// preludes has the samples of the groups that have orphans, but no rollout yet.
+	preludes map[string][]Sample
+	// SampledAt is when the current rollouts were last compared with their logs, and JudgedAt when the watched ones
+	// were last judged.
+	SampledAt, JudgedAt, LogsStoredAt time.Time
 }
 
-func (d *Draft) newestLog(r *Rollout) RolloutLog {
+// NewestLog is LogOf with the changes that are not stored yet.
+func (d *Draft) NewestLog(r *Rollout) RolloutLog {
 	if edited := d.editedLogs[r.logName()]; edited != nil {
 		return *edited
 	}
@@ -132,7 +144,7 @@ func (d *Draft) editLog(r *Rollout, l *RolloutLog) {
 
 // NoteSample adds the group's present Segments to a rollout's log, if they have changed.
 func (d *Draft) NoteSample(r *Rollout) {
-	l := d.newestLog(r)
+	l := d.NewestLog(r)
 	next := Sample{Segments: d.Segments(r.Group, r), At: d.Now.UnixMilli(), Crashes: count32(l.CrashCount)}
 	if next.repeats(l.Samples) {
 		return
@@ -143,41 +155,52 @@ func (d *Draft) NoteSample(r *Rollout) {
 
 // NoteGap adds a gap to a rollout's log, if it is among the longest.
 func (d *Draft) NoteGap(r *Rollout, gap WorkGap) {
-	l := d.newestLog(r)
-	if gaps, changed := withGap(l.Gaps, gap); changed {
+	l := d.NewestLog(r)
+	if gaps, changed := WithGap(l.Gaps, gap); changed {
 		l.Gaps = gaps
 		d.editLog(r, &l)
 	}
 }
 
-// logCrash notes in the log of a rollout that a process of its version has crashed, or was only cut off.
-func (d *Draft) logCrash(old, p *Peer) {
-	if old == nil || p == nil || old.Transient {
+// NotePrelude samples a group without a rollout while it has orphans, because a deploy may stop the old workers first.
+func (d *Draft) NotePrelude(group string) {
+	if d.Peers.Orphaned(group) == 0 {
+		delete(d.preludes, group)
 		return
 	}
-	crashed := old.Status == model.StatusHealthy && (p.Status == model.StatusStale || isReplaced(old, p)) ||
-		!old.Gone() && !old.Failed() && p.Failed()
-	returned := old.Status == model.StatusStale && p.Status == model.StatusHealthy && !isReplaced(old, p)
-	if !crashed && !returned {
-		return
+	if d.preludes == nil {
+		d.preludes = map[string][]Sample{}
 	}
-	crash := old.CrashAt(model.Later(old.LastSeen, d.PreviousHeartbeat))
-	if p.Failed() {
-		crash.EndedAt = d.Now.UTC()
-	}
-	r := cmp.Or(d.CurrentRollout(old.Group), d.WatchedRollouts.Newest(old.Group))
-	if !r.Has(old) || r.End != "" && (!crashed || !r.GoesOnAfter(crash.BeganAt, crash.EndedAt)) {
-		return
-	}
-	l := d.newestLog(r)
-	if crashed {
-		l.CrashCount++
-		l.Crashes = slices.Concat(l.Crashes[max(len(l.Crashes)+1-mostCrashes, 0):], []Crash{*crash})
-	} else if old.Since.After(r.BeganAt) {
-		l.CrashCount = max(l.CrashCount-1, 0)
-		l.Crashes = slices.DeleteFunc(slices.Clone(l.Crashes), func(c Crash) bool { return c.Process == crash.Process })
-	}
+	d.preludes[group] = AddSample(d.preludes[group], Sample{Segments: d.Segments(group, nil), At: d.Now.UnixMilli()})
+}
+
+// AdoptPrelude begins the log of a new rollout with its group's prelude.
+func (d *Draft) AdoptPrelude(r *Rollout) {
+	d.editLog(r, &RolloutLog{Group: r.Group, Number: r.Number, Samples: d.preludes[r.Group]})
+	delete(d.preludes, r.Group)
+}
+
+// NoteCrash adds a crash of the new version to a rollout's log.
+func (d *Draft) NoteCrash(r *Rollout, crash *Crash) {
+	l := d.NewestLog(r)
+	l.CrashCount++
+	l.Crashes = slices.Concat(l.Crashes[max(len(l.Crashes)+1-mostCrashes, 0):], []Crash{*crash})
 	d.editLog(r, &l)
+}
+
+// WithdrawCrash undoes NoteCrash.
+func (d *Draft) WithdrawCrash(r *Rollout, of model.Process) {
+	l := d.NewestLog(r)
+	l.CrashCount = max(l.CrashCount-1, 0)
+	l.Crashes = slices.DeleteFunc(slices.Clone(l.Crashes), func(c Crash) bool { return c.Process == of })
+	d.editLog(r, &l)
+}
+
+// noteBeginningOrEnd must be called before a rollout is written to its table.
+func (d *Draft) noteBeginningOrEnd(t *Rollouts, r *Rollout) {
+	if r.End != "" || !t.Holds(r) {
+		d.BegunOrEnded = append(d.BegunOrEnded, r)
+	}
 }
 
 // StoreLogs writes the edited logs, as long as the ledger entry has room.
@@ -202,8 +225,8 @@ func (d *Draft) IsEmpty() bool { return len(d.entry.Writes())+len(d.emitted) == 
 func (s *State) CurrentRollouts() iter.Seq[*Rollout] {
 	return func(yield func(*Rollout) bool) {
 		for _, t := range []*Rollouts{&s.Rollouts, &s.WatchedRollouts} {
-			for name := range t.Span(t.current).From("") {
-				if !yield(t.Get(name)) {
+			for r := range t.AllCurrent() {
+				if !yield(r) {
 					return
 				}
 			}

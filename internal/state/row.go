@@ -235,7 +235,7 @@ func (s *State) indexRowOfPlacement(old, x *Placement) {
 }
 
 func (s *State) indexRowsOfPeer(old, p *Peer) {
-	if !old.choosesItsWork() && !p.choosesItsWork() {
+	if !old.ChoosesItsWork() && !p.ChoosesItsWork() {
 		return
 	}
 	old, p = narrowToChanged(old, p)

@@ -4,7 +4,6 @@ import (
 	"iter"
 	"slices"
 
-	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state/table"
 )
 
@@ -84,31 +83,28 @@ func (t *WatchedRuns) Newest(group string) iter.Seq2[string, *RunSet] {
 	}
 }
 
-// WatchedRunsOf returns up to RunsKept open runs of a subscription, and as many ended ones, the newest first.
-func (s *State) WatchedRunsOf(group, sub string) (runs []Run) {
-	add := func(set *RunSet) {
-		if i, found := slices.BinarySearch(set.Subscriptions, sub); found && set.Group == group {
-			runs = append(runs, set.run(i))
+// WatchedSetsOf returns up to RunsKept open sets with a subscription, and then as many ended ones, the newest first.
+func (s *State) WatchedSetsOf(group, sub string) (sets []RunSet) {
+	add := func(set RunSet) {
+		if _, found := slices.BinarySearch(set.Subscriptions, sub); found && set.Group == group {
+			sets = append(sets, set)
 		}
 	}
 	for _, p := range s.Peers.mayRunWatched(group, sub) {
 		open := p.OpenRuns()
 		s.addTokens(&open)
-		add(&open)
+		add(open)
 	}
-	most := len(runs) + RunsKept
+	most := len(sets) + RunsKept
 	for name := range s.WatchedRuns.recordsOf(group, sub) {
 		for _, set := range slices.Backward(s.WatchedRuns.Get(name).Sets) {
-			add(&set)
+			add(set)
 		}
-		if len(runs) >= most {
-			runs = runs[:most]
-			break
+		if len(sets) >= most {
+			return sets[:most]
 		}
 	}
-	slices.SortStableFunc(runs, func(a, b Run) int { return b.GrantedAt.Compare(a.GrantedAt) })
-	pardon(runs)
-	return runs
+	return sets
 }
 
 func (t *Peers) mayRunWatched(group, sub string) []*Peer {
@@ -122,18 +118,6 @@ func (t *Peers) mayRunWatched(group, sub string) []*Peer {
 		}
 	}
 	return runners
-}
-
-// pardon corrects each crash whose process has a later run, because it was only cut off.
-func pardon(newestFirst []Run) {
-	later := map[Process]bool{}
-	for i := range newestFirst {
-		run := &newestFirst[i]
-		if run.End == model.RunCrashed && run.Incarnation != "" && later[run.Process] {
-			run.End = model.RunCutOff
-		}
-		later[run.Process] = true
-	}
 }
 
 // recordWatchedRuns writes the ended runs as one record. It queues the older records that they may have superseded.

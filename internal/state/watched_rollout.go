@@ -31,20 +31,47 @@ func newWatchedTables() WatchedTables {
 	}
 }
 
-// hasWatchedVersion is false for a job, and for a worker with neither a version nor work.
-func (p *Peer) hasWatchedVersion() bool {
-	return p.mayHaveRuns() && !p.Transient && (p.Version() != "" || len(p.Serves) > 0)
+// HasWatchedVersion reports whether a peer counts in a watched rollout. That is false for a job, and for a worker with
+// neither a version nor work.
+func (p *Peer) HasWatchedVersion() bool {
+	return p.MayHaveRuns() && !p.Transient && (p.Version() != "" || len(p.Serves) > 0)
 }
 
-func (p *Peer) countWatchedVersion(keys *table.Keys) {
-	if p.hasWatchedVersion() {
-		keys.Count(1, p.Group, p.Version(), "")
+// WorksSince returns when the oldest of a peer's watched runs began, or else when its process started.
+func (p *Peer) WorksSince() time.Time { return model.Later(p.Start(), p.RunStarts.First) }
+
+func (p *Peer) watchedVersionKeys(keys *table.Keys) {
+	if p.HasWatchedVersion() {
+		keys.Add(p.Group, p.Version(), flags(len(p.Serves) > 0), timeKey(p.WorksSince()))
 	}
 }
 
 // WatchedVersions yields the versions of a group's workers that choose their own work, and may still do it.
 func (t *Peers) WatchedVersions(group string) iter.Seq[string] {
-	return t.CountedKeys(t.watchedVersionCounts).Under(group).Parts()
+	return t.Span(t.byVersion, group).Parts()
+}
+
+// CountWatched counts those workers: in the whole group, or with a further part, on one version.
+func (t *Peers) CountWatched(groupAndVersion ...string) int {
+	return t.Span(t.byVersion, groupAndVersion...).Count()
+}
+
+// OldestWatched returns the first n of a version's workers, with work or without, whose WorksSince is not before a
+// time.
+func (t *Peers) OldestWatched(group, version string, withWork bool, since time.Time, n int) (oldest []*Peer) {
+	for key := range t.Span(t.byVersion, group, version, flags(withWork)).From(timeKey(since)) {
+		if len(oldest) == n {
+			break
+		}
+		_, p := t.ReadSortKey(key)
+		oldest = append(oldest, p)
+	}
+	return oldest
+}
+
+// RunsOn counts the subscriptions that a version's healthy workers and jobs have chosen.
+func (t *Peers) RunsOn(group, version string) int {
+	return t.Counted(t.conditionCounts, group, openRuns, version)
 }
 
 // RunChange is what one write of a peer's record has done to its watched runs.
@@ -55,35 +82,24 @@ type RunChange struct {
 	Version string
 	// Returned is true if they are those of a stale process that is back.
 	Returned bool
+	// DrainedAt is the earliest drain of another version whose work they take over, or zero.
+	DrainedAt time.Time
 	// Ended is nil if no run has.
 	Ended *RunSet
 	At    time.Time
 }
 
-// noteRunChange queues a change that can matter to a rollout.
-func (d *Draft) noteRunChange(old, p *Peer, c *RunChange) {
-	if old != nil && old.Transient || p != nil && p.Transient {
-		c.Started = 0
-		c.Ended = nil
-	}
-	sameVersion := old.hasWatchedVersion() == p.hasWatchedVersion() &&
-		(!p.hasWatchedVersion() || old.Version() == p.Version())
-	if !sameVersion || p == nil || c.Ended.IsCrash() || d.WatchedRollouts.Current(c.Group) != nil {
-		c.At = d.Now.UTC()
-		d.enqueueRunChange(*c)
-	}
-}
-
 // EnqueueWatchedGroup has the rules look at a group's watched rollout.
-func (d *Draft) EnqueueWatchedGroup(group string) { d.enqueueRunChange(RunChange{Group: group}) }
+func (d *Draft) EnqueueWatchedGroup(group string) { d.EnqueueRunChange(&RunChange{Group: group}) }
 
-func (d *Draft) enqueueRunChange(c RunChange) {
+// EnqueueRunChange is EnqueueWatchedGroup with a change to count.
+func (d *Draft) EnqueueRunChange(c *RunChange) {
 	if d.runChanges == nil {
 		d.runChanges = map[string][]RunChange{}
 	}
 	d.dirtyWatched.Insert(c.Group)
 	if c.Started > 0 || c.Ended != nil {
-		d.runChanges[c.Group] = append(d.runChanges[c.Group], c)
+		d.runChanges[c.Group] = append(d.runChanges[c.Group], *c)
 	}
 }
 
@@ -98,7 +114,7 @@ func (d *Draft) TakeRunChanges(group string) []RunChange {
 }
 
 func (d *Draft) enqueueWatchedGroups() {
-	for group := range d.Peers.CountedKeys(d.Peers.watchedVersionCounts).Parts() {
+	for group := range d.Peers.Span(d.Peers.byVersion).Parts() {
 		d.EnqueueWatchedGroup(group)
 	}
 	for group := range d.WatchedVersions.All() {
@@ -124,6 +140,7 @@ func (d *Draft) NoteWatchedVersions(group string, versions []string) (before []s
 
 // PutWatchedRollout writes a rollout's record. An ended rollout is no longer the current one, and the reverse.
 func (d *Draft) PutWatchedRollout(r *Rollout) {
+	d.noteBeginningOrEnd(&d.WatchedRollouts, r)
 	other := Name(r.Group, descending(r.Number))
 	if r.End != "" {
 		other = r.Group
@@ -132,12 +149,3 @@ func (d *Draft) PutWatchedRollout(r *Rollout) {
 	put(d, &d.WatchedRollouts.Table, other, nil)
 	put(d, &d.WatchedRollouts.Table, r.name(), r)
 }
-
-// GoesOnAfter reports whether a crash on its version reopens a complete watched rollout: that of a short-lived process,
-// within a minute after the end.
-func (r *Rollout) GoesOnAfter(began, crashed time.Time) bool {
-	return r.End == RolloutComplete && crashed.Sub(began) < SteadyAfter && crashed.Sub(r.EndedAt) <= SteadyAfter
-}
-
-// IsCrash reports whether the set counts as a crash of its version.
-func (s *RunSet) IsCrash() bool { return s != nil && s.End == model.RunCrashed }

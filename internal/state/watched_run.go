@@ -8,18 +8,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// A watched run is one process's time with one subscription that it has chosen itself. It begins with the first
-// heartbeat that names the subscription. Each write of a peer's record ends the runs that the new record lacks.
-//
-//	the process                                      the run ends                           as
-//	-----------------------------------------------  -------------------------------------  -------------------
-//	finishes its drain                               then                                   drained
-//	falls silent in its drain                        at the deadline or its last heartbeat  drained
-//	is replaced in its drain, or hands the run over  when it was last heard with it         drained
-//	turns stale, or is replaced without a drain      at its last heartbeat                  crashed
-//	reports another version                          at its previous heartbeat              restarted
-//	stops naming the subscription                    at its previous heartbeat              moved, or removed
-//	loses its record                                 then                                   removed
+// A watched run is one process's time with one subscription that it has chosen itself. The table of its ends is in
+// rules/peers/runs.go.
 
 // RunStarts says when the runs of one process began.
 type RunStarts struct {
@@ -33,7 +23,8 @@ func (s RunStarts) at(i int) time.Time {
 	return s.First.Add(time.Duration(s.Later[i]) * time.Millisecond)
 }
 
-func startsOf(subs []string, began func(sub string) time.Time) (s RunStarts) {
+// StartsOf encodes the starts of the runs of some sorted subscriptions.
+func StartsOf(subs []string, began func(sub string) time.Time) (s RunStarts) {
 	for _, sub := range subs {
 		s.First = model.Earlier(cmp.Or(s.First, began(sub)), began(sub))
 	}
@@ -61,6 +52,8 @@ type RunSet struct {
 	End           model.RunEnd `json:"end,omitempty"`
 	// Replaced is true if another process has taken the instance id.
 	Replaced bool `json:"replaced,omitempty"`
+	// Announced is true if the process has reported its own crash, with the intent health_failure.
+	Announced bool `json:"announced,omitempty"`
 	// Tokens has the fencing tokens that claims have given, keyed like Starts.Later.
 	Tokens map[int]uint64 `json:"tokens,omitempty"`
 }
@@ -73,7 +66,11 @@ func (s *RunSet) Began(sub string) time.Time {
 	return time.Time{}
 }
 
-func (s *RunSet) run(i int) Run {
+// IsCrash reports whether the set counts as a crash of its version.
+func (s *RunSet) IsCrash() bool { return s != nil && s.End == model.RunCrashed }
+
+// Run returns the run of the subscription at an index.
+func (s *RunSet) Run(i int) Run {
 	began := s.Starts.at(i)
 	run := Run{
 		Group: s.Group, Subscription: s.Subscriptions[i], Token: s.Tokens[i],
@@ -83,18 +80,21 @@ func (s *RunSet) run(i int) Run {
 	if s.End != "" {
 		run.EndedAt = model.Later(s.EndedAt, began)
 	}
-	if s.End == model.RunCrashed {
+	switch {
+	case s.End != model.RunCrashed && s.End != model.RunCutOff:
+	case s.Announced:
+		run.Detail = "it announced a health_failure"
+	case s.Replaced:
+		run.Detail = "it restarted without a shutdown notification"
+	default:
 		run.Detail = "its heartbeats timed out"
-		if s.Replaced {
-			run.Detail = "it restarted without a shutdown notification"
-		}
 	}
 	return run
 }
 
-// mayHaveRuns is true while a worker that chooses its own work has not finished, stopped or timed out.
-func (p *Peer) mayHaveRuns() bool {
-	return p.choosesItsWork() && !p.TimedOut() &&
+// MayHaveRuns is true while a worker that chooses its own work has not finished, stopped or timed out.
+func (p *Peer) MayHaveRuns() bool {
+	return p.ChoosesItsWork() && !p.TimedOut() &&
 		(p.Status == model.StatusHealthy || p.Leaving() && p.Drain.FinishedAt.IsZero() && p.Drain.StoppedAt.IsZero())
 }
 
@@ -105,7 +105,7 @@ func (p *Peer) TimedOut() bool {
 
 // OpenRuns returns the watched runs of a peer, which may be nil.
 func (p *Peer) OpenRuns() RunSet {
-	if !p.mayHaveRuns() {
+	if !p.MayHaveRuns() {
 		return RunSet{}
 	}
 	subs := p.Serves
@@ -126,87 +126,16 @@ func (p *Peer) OpenRuns() RunSet {
 	}
 }
 
-func isReplaced(old, p *Peer) bool {
-	return old != nil && p != nil && old.Incarnation != p.Incarnation && (old.Incarnation != "" || old.Drain != nil)
-}
-
-// followRuns records the runs that a change of a peer ends, and sets the starts of those that p has.
-func (d *Draft) followRuns(old, p *Peer) {
-	if old == p || !old.choosesItsWork() && !p.choosesItsWork() {
-		return
-	}
-	before := old.OpenRuns()
-	after := p.OpenRuns()
-	var kept RunSet
-	if !isReplaced(old, p) && before.Version == after.Version {
-		kept = before
-	}
-	change := RunChange{Group: cmp.Or(p, old).Group, Version: after.Version}
-	ended := before.Subscriptions
-	switch {
-	case p == nil:
-	case slices.Equal(kept.Subscriptions, after.Subscriptions):
-		p.RunStarts = kept.Starts
-	default:
-		change.Started = len(Without(after.Subscriptions, kept.Subscriptions))
-		p.RunStarts = startsOf(after.Subscriptions,
-			func(sub string) time.Time { return cmp.Or(kept.Began(sub), d.Now.UTC()) })
-	}
-	if len(kept.Subscriptions) > 0 {
-		ended = slices.DeleteFunc(slices.Clone(ended), func(sub string) bool { return !after.Began(sub).IsZero() })
-	}
-	if len(ended) > 0 {
-		change.Ended = d.endRuns(old, p, &before, ended)
-	}
-	change.Returned = old != nil && old.Status == model.StatusStale && p.mayHaveRuns() && !isReplaced(old, p) &&
-		old.Version() == p.Version() && len(old.Serves) > 0
-	d.noteRunChange(old, p, &change)
-}
-
-func (d *Draft) endRuns(old, p *Peer, open *RunSet, subs []string) *RunSet {
-	set := *open
-	set.Subscriptions = subs
-	set.Starts = startsOf(subs, open.Began)
-	set.Replaced = isReplaced(old, p)
-	set.End, set.EndedAt = d.endOfRuns(old, p, subs)
-	set.EndedAt = set.EndedAt.UTC()
-	if old.Transient && set.End == model.RunDrained {
-		return nil
-	}
-	d.addTokens(&set)
-	const fixedBytes, bytesOfEach = 220, 4
+// RecordRunSet adds ended runs to the history.
+func (d *Draft) RecordRunSet(set *RunSet) {
+	d.addTokens(set)
+	const fixedBytes, bytesOfEach = 240, 4
 	d.runBytes += fixedBytes + len(set.Group) + len(set.ID) + len(set.Incarnation) + len(set.Version) +
 		24*(len(set.Starts.Later)+len(set.Tokens))
-	for _, sub := range subs {
+	for _, sub := range set.Subscriptions {
 		d.runBytes += bytesOfEach + len(sub)
 	}
-	d.endedSets = append(d.endedSets, set)
-	return &set
-}
-
-func (d *Draft) endOfRuns(old, p *Peer, subs []string) (model.RunEnd, time.Time) {
-	named := cmp.Or(d.PreviousHeartbeat, d.Now)
-	switch {
-	case p == nil:
-		return model.RunRemoved, d.Now
-	case p.Status == model.StatusStale:
-		return model.RunCrashed, model.Later(p.LastSeen, d.PreviousHeartbeat)
-	case p.Drain != nil && !p.Drain.FinishedAt.IsZero():
-		return model.RunDrained, p.Drain.FinishedAt
-	case p.Drain != nil && !p.Drain.StoppedAt.IsZero():
-		return model.RunDrained, p.Drain.StoppedAt
-	case p.Drain != nil && p.WorkFinished:
-		return model.RunDrained, model.Later(p.Since, d.LastHeard(p))
-	case old.Drain != nil:
-		return model.RunDrained, model.Later(named, old.Drain.ReceivedAt)
-	case isReplaced(old, p):
-		return model.RunCrashed, named
-	case old.Version() != p.Version():
-		return model.RunRestarted, named
-	case d.Peers.Served(old.Group, subs[0], old.Name()):
-		return model.RunMoved, named
-	}
-	return model.RunRemoved, named
+	d.endedSets = append(d.endedSets, *set)
 }
 
 func (s *State) addTokens(set *RunSet) {

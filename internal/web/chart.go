@@ -43,7 +43,7 @@ func (p *screen) groupChart(b *query.Board, drains []query.Peer) node {
 func (h history) upTo(now time.Time, present state.Segments) *history {
 	began := now
 	if h.rollout != nil {
-		began = h.rollout.BeganAt
+		began = h.rollout.Start()
 	} else if len(h.samples) > 0 {
 		began = model.Later(h.samples[0].Time(), now.Add(-time.Hour))
 	}
@@ -82,8 +82,8 @@ func endedHistory(r *query.RolloutRecord) *history {
 	if n := len(r.Log.Samples); n > 0 {
 		end = model.Later(end, r.Log.Samples[n-1].Time())
 	}
-	end = end.Add(max(end.Sub(r.BeganAt)/20, time.Second))
-	return &history{rollout: r, samples: r.Log.Samples, from: r.BeganAt, to: end, until: end}
+	end = end.Add(max(end.Sub(r.Start())/20, time.Second))
+	return &history{rollout: r, samples: r.Log.Samples, from: r.Start(), to: end, until: end}
 }
 
 // x returns a moment's place on the axis, from 0 to 1.

@@ -98,11 +98,11 @@ func failingCanary() *stage {
 	b.Seats[3].New, b.Failing = true, []string{"stock"}
 	failed := runOn("orders-3", "2.15.0", model.RunFailed, `column "tax_region" does not exist`)
 	b.Rollouts = []query.RolloutRecord{
-		{Verdict: query.VerdictFailing, Rollout: state.Rollout{
+		{Judgement: judged(model.VerdictFailing, model.OutlookFailing, "is failing"), Rollout: state.Rollout{
 			Group: "orders", Number: 2, NewVersion: failures.NewVersion{Version: "2.15.0"}, From: []string{"2.14.3"},
 			BeganAt: ago(10 * time.Minute), Moves: 19, LongestGap: 4200 * time.Millisecond,
 		}},
-		{Verdict: query.VerdictComplete, Rollout: state.Rollout{
+		{Judgement: judged(model.VerdictComplete, model.NoOutlook, "is complete"), Rollout: state.Rollout{
 			Group: "orders", Number: 1, NewVersion: failures.NewVersion{Version: "2.14.3"}, From: []string{"2.14.2"},
 			BeganAt: ago(26 * time.Hour), EndedAt: ago(26*time.Hour - 134*time.Second), End: state.RolloutComplete,
 			Moves: 48, LongestGap: time.Second / 5,
@@ -113,7 +113,7 @@ func failingCanary() *stage {
 		sample(9*time.Minute, state.Segments{New: 11, Old: 42, WithoutWorker: 2}),
 	}
 	b.Progress = query.Progress{
-		Rollout: &b.Rollouts[0], Outlook: query.OutlookFailing,
+		Rollout:  &b.Rollouts[0],
 		Segments: state.Segments{New: 11, Old: 34, HandingOver: 2, WithoutWorker: 7, Faulty: 1},
 	}
 	b.FailedRuns = []query.Run{{Run: failed, LogsURL: "https://logs.example/?q=stock"}}

@@ -82,7 +82,7 @@ func midRollout() *stage {
 	}
 	earlier := &b.Rollouts[1]
 	earlier.End = state.RolloutComplete
-	earlier.Verdict = query.VerdictComplete
+	earlier.Judgement = judged(model.VerdictComplete, model.NoOutlook, "is complete")
 	earlier.EndedAt = ago(26*time.Hour - 3*time.Minute)
 	earlier.Log.Samples = append(earlier.Log.Samples, sample(26*time.Hour-3*time.Minute, state.Segments{New: 120}))
 	b.Rollouts[0].Log.CrashCount = 1
@@ -96,7 +96,7 @@ func midRollout() *stage {
 		},
 	}
 	b.Progress = query.Progress{
-		Rollout: &b.Rollouts[0], Outlook: query.OutlookWell, Rest: 3 * time.Minute,
+		Rollout: &b.Rollouts[0], Rest: 3 * time.Minute,
 		Segments: state.Segments{New: 45, WithoutWorker: 3, HandingOver: 30, Old: 42},
 	}
 	s.summary.Groups[0].RollsOut = true
@@ -106,7 +106,8 @@ func midRollout() *stage {
 }
 
 func watchedRollout(number uint64, from, to string, age time.Duration) query.RolloutRecord {
-	r := query.RolloutRecord{Watched: true, Verdict: query.VerdictProgressing, Rollout: state.Rollout{
+	well := judged(model.VerdictProgressing, model.OutlookWell, "is going well")
+	r := query.RolloutRecord{Watched: true, Judgement: well, Rollout: state.Rollout{
 		Group: "orders", Number: number, NewVersion: failures.NewVersion{Version: to}, From: []string{from},
 		BeganAt: ago(age), Moves: 45, LongestGap: 4100 * time.Millisecond,
 	}}
@@ -116,4 +117,38 @@ func watchedRollout(number uint64, from, to string, age time.Duration) query.Rol
 	}
 	r.Log.Gaps = []state.WorkGap{{Subscription: "invoices-7", Length: r.LongestGap}}
 	return r
+}
+
+func judged(verdict model.Verdict, outlook model.Outlook, phrase string) model.Judgement {
+	return model.Judgement{Verdict: verdict, Outlook: outlook, Phrase: phrase}
+}
+
+// heldRollout has stood still since an outage of the store.
+func heldRollout() *stage {
+	s := midRollout()
+	r := s.board.Rollout
+	r.Judgement = judged(model.VerdictProgressing, model.OutlookOnHold, "is on hold")
+	r.Detail = "15 of 39 workers on this version"
+	r.Uncertain = true
+	s.board.Rest = 0
+	s.board.MovedAt = ago(3 * time.Minute)
+	return s
+}
+
+// stoppedFirst is a deploy whose new version has yet to appear.
+func stoppedFirst() *stage {
+	s := midRollout()
+	s.board.Progress = query.Progress{Segments: state.Segments{WithoutWorker: 90, HandingOver: 30}}
+	return s
+}
+
+// blindService can neither notice crashes nor reach people.
+func blindService() *stage {
+	s := calmGroup(10, 2)()
+	s.summary.ReachesNobody = true
+	s.summary.ServiceAlarms = []health.Trouble{
+		{Event: model.EventDetectionSuspended, Count: 1, Cause: "The last write to the store took 350 ms."},
+		{Event: model.EventWebhookBroken, Count: 1, Cause: "The service has disabled wh_7 after the status 410."},
+	}
+	return s
 }

@@ -129,8 +129,8 @@ func TestFleet_AnOrderlyRolloutOfTwelvePodsIsNeverRed(t *testing.T) {
 			}
 			if i == 9 { // the newer version is the one that began later, whatever its name
 				f.shows("/#fleet", "2.0 → 1.9 9 of 12")
-				f.shows("/groups/orders", "2.0 → 1.9 is going well started 1 min ago · under a minute left · "+
-					"longest gap 2.0 s · no new worker has crashed",
+				f.shows("/groups/orders", "2.0 → 1.9 is going well 9 of 12 workers on this version · started 1 min ago · "+
+					"under a minute left · longest gap 2.0 s · no new worker has crashed",
 					"details 9 on 1.9 0 without a worker 1 handing over 2 on 2.0",
 					"2.0 3 workers, 1 draining", "Draining 1 all drains old9 until 00:03:40 3 in flight p9")
 				assert.NotRegexp(t, "unclaimed|Assign|start_within", f.reads("/groups/orders"))
@@ -139,13 +139,13 @@ func TestFleet_AnOrderlyRolloutOfTwelvePodsIsNeverRed(t *testing.T) {
 			f.live(pick(i == 3, 2*time.Second, time.Second))
 			f.start("orders", fmt.Sprint("new", i), "1.9", sub)
 		}
+		f.live(12 * time.Second)
 		f.shows("/", "orders is fine.", "12 Workers +12 ended", "12 ended workers")
-		f.live(time.Minute)
 		f.shows("/groups/orders", "2.0 → 1.9 is complete", "12 running", "Earlier rollouts 1")
 		page := f.link("/groups/orders", "details")
 		f.live(10 * time.Minute)
 		assert.NotContains(t, f.reads("/"), "→")
-		f.shows("/groups/orders", "No rollout is under way The workers run 1.9.")
+		f.shows("/groups/orders", "12 subscriptions are running The workers run 1.9.")
 		f.shows(page, "2.0 → 1.9 is complete", "12 on 1.9",
 			"Longest gaps Subscription Did not run for p3 2.0 s p0 1.0 s")
 		f.shows(
@@ -164,10 +164,10 @@ func TestFleet_ARolloutThatDoesNotFinishNamesWhatItWaitsFor(t *testing.T) {
 		f.live(time.Second)
 		f.start("default", "b", "2", "u") // a StatefulSet keeps its names
 		f.live(150 * time.Second)
-		f.shows("/groups/default#rollout", "1 → 2 is not moving", "last change 2 min ago", "1 on 2", "1 on 1")
+		f.shows("/groups/default#rollout", "1 → 2 is on hold", "last change 2 min ago", "1 on 2", "1 on 1")
 		f.leave("a", 5*time.Second)
 		f.live(6 * time.Second)
-		f.shows("/", "default is changing. 1 worker is draining", "1 overdue")
+		f.shows("/", "default is changing. The rollout of 2 is going well", "1 worker is draining", "1 overdue")
 		f.shows("/groups/default#rollout", "1 worker is past its deadline")
 		assert.Zero(t, f.red("/"))
 	})
@@ -185,8 +185,8 @@ func TestGroupPage_FollowsABadVersionUntilItIsRolledBack(t *testing.T) {
 			f.start("default", fmt.Sprint("bad", start), "2", "a-1", "a-2")
 			f.live(10 * time.Second)
 			if start == 2 {
-				f.shows(page, "1 → 2 has had a crash within")
-				f.shows("/", "The rollout of default has had a crash within the last minute.")
+				f.shows(page, "1 → 2 has had a crash, and")
+				f.shows("/", "The rollout of default has had a crash, and its workers have yet to run for a minute.")
 			}
 			delete(f.running, fmt.Sprint("bad", start))
 		}

@@ -28,7 +28,7 @@ func (p *screen) groupPage() []node {
 	p.search = &views.Search{Action: p.BasePath + "/peers", Placeholder: searchPeers, Keep: p.beside("").hidden()}
 	drains := p.drainsOf(group)
 	// Work waits for a moment in any rollout. That must not push the rollout down.
-	urgent := b.Health.Level.NeedsPerson() || b.Current() == nil || b.Outlook == query.OutlookFailing
+	urgent := b.Health.Level.NeedsPerson() || b.Current() == nil || b.Outlook() == model.OutlookFailing
 	attention := p.verdict(&b)
 	return []node{
 		when(urgent, attention),
@@ -51,8 +51,7 @@ const leaversInGroup = 4
 // groupStatus is a group's health, or else how its rollout is going.
 func groupStatus(h *health.Group, progress *query.Progress) views.Status {
 	if r := progress.Current(); r != nil && !h.Level.NeedsPerson() {
-		_, badge := verdictOf(r, progress.Outlook)
-		return badge
+		return rolloutBadge(r)
 	}
 	return levelStatus(h.Level)
 }

@@ -192,7 +192,7 @@ func TestGroupPage_DoesNotPraiseARolloutWhoseRunsHaveFailed(t *testing.T) {
 
 func TestJudgeRollout_WorkThatWentDownInTheRolloutKeepsItFromCompleting(t *testing.T) {
 	withCrew(t, func(t *testing.T, c *crew) {
-		verdict := func() query.Verdict {
+		verdict := func() model.Verdict {
 			report, err := c.Reader().JudgeRollout("default", "")
 			require.NoError(t, err)
 			return report.Verdict
@@ -201,11 +201,11 @@ func TestJudgeRollout_WorkThatWentDownInTheRolloutKeepsItFromCompleting(t *testi
 		c.work(time.Minute)
 		c.join("old", "p-{1..2}")
 		c.work(time.Minute)
-		assert.Equal(t, query.VerdictComplete, verdict(), "one was down before")
+		assert.Equal(t, model.VerdictComplete, verdict(), "one was down before")
 		c.join("small", "p-{1..2}").Capacity = 1
 		c.work(5 * time.Second)
 		c.workers = c.workers[1:]
 		c.work(15 * time.Minute)
-		assert.Equal(t, query.VerdictProgressing, verdict())
+		assert.Equal(t, model.VerdictProgressing, verdict())
 	})
 }

@@ -74,7 +74,7 @@ func (p *screen) versionCell(progress *query.Progress) node {
 		return few(versions, len(versions), 2, name)
 	}
 	g := progress.Segments
-	_, badge := verdictOf(r, progress.Outlook)
+	badge := rolloutBadge(r)
 	parts := segmentsOf(g, progress.Current())
 	share := all(parts[0].amount(parts), when(g.RoundedOff == 0, say("of {}", int(g.Total()))))
 	moved := pick(r.End == "", share, mark(badge.Key, badge.Label))

@@ -64,9 +64,8 @@ func (p *screen) strugglingRollout(worstFirst []query.GroupSummary) node {
 		if !g.RollsOut {
 			continue
 		}
-		if progress := p.Reader.Progress(g.Group); hasBadRuns(progress.Outlook) {
-			sentence, _ := verdictOf(progress.Rollout, progress.Outlook)
-			return mark(warning, say("The rollout of {} {}.", p.groupLink(g.Group), sentence))
+		if progress := p.Reader.Progress(g.Group); progress.Outlook().HasBadRuns() {
+			return mark(warning, say("The rollout of {} {}.", p.groupLink(g.Group), progress.Rollout.Phrase))
 		}
 	}
 	return nil

@@ -13,43 +13,36 @@ import (
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
-// verdictOf returns what follows a rollout's name in a sentence, and its badge.
-func verdictOf(r *query.RolloutRecord, outlook query.Outlook) (sentence string, badge views.Status) {
-	switch outlook {
-	case query.OutlookRolledBack:
-		return "failed, and has been rolled back", status(amber, "Rolled back")
-	case query.OutlookFailing:
-		return "is failing", status(red, "Failing")
-	case query.OutlookPaused:
-		return "is paused, because runs fail on the new version", status(warning, "Runs failing")
-	case query.OutlookCrashing:
-		return "has had a crash within the last minute", status(warning, "Crashing")
-	case query.OutlookErring:
-		return "has failed runs, which will be tried again", status(warning, "Failed runs")
-	case query.OutlookUndone:
-		return "has no new worker left", status(amber, "No new worker")
-	case query.OutlookTroubled:
-		return "goes on, but the group needs attention", status(warning, "Rolling out")
-	case query.OutlookIdle:
-		return "is not moving", status(amber, "Not moving")
-	case query.OutlookWell:
-		return "is going well", status("moving", "Rolling out")
-	case query.NoOutlook:
+// rolloutBadge is a rollout's judgement in a word or two.
+func rolloutBadge(r *query.RolloutRecord) views.Status {
+	switch r.Outlook {
+	case model.OutlookRolledBack:
+		return status(amber, "Rolled back")
+	case model.OutlookFailing:
+		return status(red, "Failing")
+	case model.OutlookPaused:
+		return status(warning, "Runs failing")
+	case model.OutlookCrashing:
+		return status(warning, "Crashing")
+	case model.OutlookErring:
+		return status(warning, "Failed runs")
+	case model.OutlookUndone:
+		return status(amber, "No new worker")
+	case model.OutlookTroubled:
+		return status(warning, "Rolling out")
+	case model.OutlookOnHold:
+		return status(grey, "On hold")
+	case model.OutlookWell, model.NoOutlook:
 	}
 	switch r.End {
 	case state.RolloutComplete:
-		return "is complete", status(green, "Complete")
+		return status(green, "Complete")
 	case state.RolloutFailing:
-		return "failed", status(amber, "Failed")
+		return status(amber, "Failed")
 	case state.RolloutAbandoned:
-		return "was abandoned", status(grey, "Abandoned")
+		return status(grey, "Abandoned")
 	}
-	return "is under way", status("moving", "Rolling out")
-}
-
-func hasBadRuns(o query.Outlook) bool {
-	return o == query.OutlookFailing || o == query.OutlookPaused ||
-		o == query.OutlookCrashing || o == query.OutlookErring
+	return status("moving", "Rolling out")
 }
 
 func (v view) rolloutView(r *query.RolloutRecord) view {
@@ -63,7 +56,8 @@ func (p *screen) progress(b *query.Board) node {
 		ID: "rollout", Title: p.withoutRollout(b),
 		Form: block("progress", segmentBar(parts), segmentLegend(parts, b.Health.Tally[state.RowPaused])),
 	}}
-	if b.Rollout != nil {
+	// A rollout that has ended must not hide that work has stopped since.
+	if b.Current() != nil || b.Rollout != nil && b.Segments.WithoutWorker+b.Segments.HandingOver == 0 {
 		t.Title = p.rolloutSentence(b.Rollout, &b.Progress)
 		t.links(p.to("details", p.rolloutView(b.Rollout)))
 	}
@@ -75,25 +69,41 @@ func (p *screen) withoutRollout(b *query.Board) node {
 	if slices.Equal(b.Versions, []string{""}) {
 		about = when(b.Watched, say("To see rollouts here, send the label {} in each heartbeat.", model.VersionLabel))
 	}
-	return all(span("big", "No rollout is under way"), span("sub", about))
+	return all(span("big", worstSegment(b.Segments)), span("sub", about))
+}
+
+// worstSegment states the most urgent fact about a group's subscriptions.
+func worstSegment(g state.Segments) node {
+	return cmp.Or(
+		plural(int(g.WithoutWorker), "1 subscription has no worker", "{} subscriptions have no worker"),
+		plural(int(g.Faulty), "1 subscription is stalled or in a crash loop",
+			"{} subscriptions are stalled or in a crash loop"),
+		plural(int(g.HandingOver), "1 subscription is handing over", "{} subscriptions are handing over"),
+		plural(int(g.Total()), "1 subscription is running", "{} subscriptions are running"),
+		say("No subscription is running"))
 }
 
 // rolloutSentence gives the verdict with its figures. Pass the group's Progress only for the rollout that it has.
 func (p *screen) rolloutSentence(r *query.RolloutRecord, now *query.Progress) node {
-	sentence, badge := verdictOf(r, now.Outlook)
 	g, _ := p.counts(r.Group)
 	overdue := plural(g.Overdue, "1 worker is past its deadline", "{} workers are past their deadline")
-	times := say("started {}", p.ago(r.BeganAt))
+	times := say("started {}", p.ago(r.Start()))
 	if r.End != "" {
-		times = say("ended {}, after {}", p.ago(r.EndedAt), length(r.EndedAt.Sub(r.BeganAt)))
+		times = say("ended {}, after {}", p.ago(r.EndedAt), roughly(r, r.EndedAt.Sub(r.Start())))
 	}
-	return all(span("big", direction(r), mark(badge.Key, sentence)), span("sub", join(" · ", nodes(
-		name(r.Left), times, restOf(now.Rest),
-		when(now.Outlook == query.OutlookIdle, say("last change {}", p.ago(now.MovedAt))),
-		pick(r.LongestGap > 0, say("longest gap {}", length(r.LongestGap)), say("no gap")),
-		when(r.Log.CrashCount > 0 || !hasBadRuns(now.Outlook), crashesOf(r, "no new worker has crashed")),
+	return all(span("big", direction(r), mark(rolloutBadge(r).Key, r.Phrase)), span("sub", join(" · ", nodes(
+		name(r.Detail), times, restOf(now.Rest),
+		when(r.Outlook == model.OutlookOnHold, say("last change {}", p.ago(now.MovedAt))),
+		pick(r.LongestGap > 0, say("longest gap {}", roughly(r, r.LongestGap)), when(!r.Uncertain, "no gap")),
+		when(r.Uncertain, "times are uncertain, because the store or the bus was down"),
+		when(r.Log.CrashCount > 0 || !r.Outlook.HasBadRuns(), crashesOf(r, "no new worker has crashed")),
 		when(r.End == "", span("late", overdue)),
 	))))
+}
+
+// roughly writes one of a rollout's figures, with a question mark if it is uncertain.
+func roughly(r *query.RolloutRecord, d time.Duration) string {
+	return length(d) + pick(r.Uncertain, "?", "")
 }
 
 func restOf(rest time.Duration) node {
@@ -112,9 +122,10 @@ func crashesOf(r *query.RolloutRecord, none string) node {
 		when(len(r.Log.Samples) > 0, none))
 }
 
-// earlierRollouts lists a group's ended rollouts.
+// earlierRollouts lists a group's ended rollouts, and one that is parked.
 func (p *screen) earlierRollouts(records []query.RolloutRecord) node {
-	records = slices.DeleteFunc(slices.Clone(records), func(r query.RolloutRecord) bool { return r.End == "" })
+	records = slices.DeleteFunc(slices.Clone(records),
+		func(r query.RolloutRecord) bool { return r.End == "" && !r.Parked })
 	columns := []views.Column{
 		{Name: "Rollout"},
 		{Name: "Verdict", Width: views.WidthState},
@@ -126,10 +137,11 @@ func (p *screen) earlierRollouts(records []query.RolloutRecord) node {
 	}
 	return when(len(records) > 0, extract(p, "rollouts", "Earlier rollouts", columns, listOf(records, len(records)),
 		func(r *query.RolloutRecord) views.Row {
-			_, badge := verdictOf(r, query.NoOutlook)
-			return row("rollout-"+decimal(r.Number), all(p.linkTo(p.rolloutView(r), direction(r)), below(name(r.Left))),
-				views.Badge(badge), p.clock(r.BeganAt), length(r.EndedAt.Sub(r.BeganAt)), r.Moves,
-				length(r.LongestGap), crashesOf(r, "none"))
+			return row("rollout-"+decimal(r.Number),
+				all(p.linkTo(p.rolloutView(r), direction(r)), below(name(r.Detail))),
+				views.Badge(rolloutBadge(r)), p.clock(r.Start()),
+				when(r.End != "", roughly(r, r.EndedAt.Sub(r.Start()))),
+				r.Moves, roughly(r, r.LongestGap), crashesOf(r, "none"))
 		}))
 }
 
@@ -151,8 +163,10 @@ func (p *screen) rolloutPage() []node {
 		progress = query.Progress{}
 		if n := len(r.Log.Samples); n > 0 {
 			progress.Segments = r.Log.Samples[n-1].Segments
+			progress.MovedAt = r.Log.Samples[n-1].Time()
 		}
-	} else {
+	}
+	if r.End == "" {
 		past := history{rollout: r, samples: r.Log.Samples, drains: p.drainsOf(group).Items}
 		drawn = past.upTo(p.now, progress.Segments)
 	}
@@ -163,7 +177,7 @@ func (p *screen) rolloutPage() []node {
 		&panel{views.Panel{
 			ID: "rollout", Title: p.rolloutSentence(r, &progress),
 			Form: when(logged, block("progress", segmentBar(parts), segmentLegend(parts, 0))),
-			Links: []views.Link{p.to("events", p.beside("/events", paramFrom, moment8601(r.BeganAt.Add(-time.Minute)),
+			Links: []views.Link{p.to("events", p.beside("/events", paramFrom, moment8601(r.Start().Add(-time.Minute)),
 				paramTo, pick(r.End == "", "", moment8601(drawn.to.Add(time.Minute)))))},
 			Notes: append(each(r.FailedRuns, func(run query.Run) node { return p.failedRun(&run) }), nodes(
 				when(!logged, "An older version of coordsvc has recorded this rollout, so it has no chart."),
@@ -194,7 +208,8 @@ func (p *screen) rolloutGaps(r *query.RolloutRecord) node {
 	columns := []views.Column{{Name: "Subscription"}, {Name: "Did not run for", Width: views.WidthFate}}
 	t := extract(p, "gaps", "Longest gaps", columns, listOf(r.Log.Gaps, state.MostGapsKept),
 		func(g *state.WorkGap) views.Row {
-			return row(elementID("gap", g.Subscription), p.subscriptionLink(r.Group, g.Subscription), length(g.Length))
+			return row(elementID("gap", g.Subscription), p.subscriptionLink(r.Group, g.Subscription),
+				roughly(r, g.Length))
 		})
 	t.Count = ""
 	return t.or("No subscription has had a gap.")

@@ -108,9 +108,9 @@ func (p *screen) orphanTroubles(group string, h *health.Group) (rows []views.Row
 		remedies := p.action("Dismiss", "dismiss", paramGroup, group, paramWork, workStill, paramAll, "1")
 		if g.InCrashLoops > 0 {
 			label = "Crash loop"
-			advice = pick(p.Reader.Progress(group).Outlook == query.OutlookRolledBack, "That version is gone.",
-				"Read that worker's log. If its version is new, roll it back.") +
-				" The alarm ends about a minute after the last crash."
+			advice = pick(p.Reader.Progress(group).Outlook() == model.OutlookRolledBack,
+				"The alarm ends when the old workers have run for a minute.",
+				"Read that worker's log. If its version is new, roll it back.")
 			remedies = nil
 		}
 		subject := counted(t.Count, "subscription", "subscriptions")

@@ -21,8 +21,6 @@ const (
 	workerDraining
 	workerFaulty
 	workerRestarted
-	// workerRecovering has taken work back from a version that kept crashing, and must last before the alarm ends.
-	workerRecovering
 	workerCordoned
 	workerStale
 	workerBusy
@@ -35,19 +33,18 @@ type tileLook struct{ kind, sign, word string }
 
 func (s workerState) look() tileLook {
 	return [workerStates]tileLook{
-		workerOverdue:    {"warned", "+", "overdue"},
-		workerDraining:   {"draining", "", "draining"},
-		workerFaulty:     {"warned", "!", "in trouble"},
-		workerRestarted:  {"warned", "↻", "restarted"},
-		workerRecovering: {"idle", "…", "recovering"},
-		workerCordoned:   {"idle", "–", "cordoned"},
-		workerStale:      {"stale", "×", "stale"},
-		workerBusy:       {"busy", "", ""},
-		workerIdle:       {"idle", "", "idle"},
+		workerOverdue:   {"warned", "+", "overdue"},
+		workerDraining:  {"draining", "", "draining"},
+		workerFaulty:    {"warned", "!", "in trouble"},
+		workerRestarted: {"warned", "↻", "restarted"},
+		workerCordoned:  {"idle", "–", "cordoned"},
+		workerStale:     {"stale", "×", "stale"},
+		workerBusy:      {"busy", "", ""},
+		workerIdle:      {"idle", "", "idle"},
 	}[s]
 }
 
-func stateOfSeat(b *query.Board, s *query.Seat, crashed map[string]bool) workerState {
+func stateOfSeat(s *query.Seat, crashed map[string]bool) workerState {
 	faulty := func(q query.Square) bool {
 		return q.State == health.Failing || q.State == health.Stalled || q.State == health.Conflict
 	}
@@ -58,8 +55,6 @@ func stateOfSeat(b *query.Board, s *query.Seat, crashed map[string]bool) workerS
 		return workerDraining
 	case s.Status != model.StatusHealthy:
 		return workerStale
-	case b.Outlook == query.OutlookRolledBack && slices.ContainsFunc(s.Squares, faulty):
-		return workerRecovering
 	case slices.ContainsFunc(s.Squares, faulty), s.FailedHere != nil:
 		return workerFaulty
 	case crashed[s.ID]:
@@ -92,7 +87,7 @@ func (p *screen) tileSection(
 ) views.WorkerSection {
 	var byState [workerStates][]*query.Seat
 	for i := range seats {
-		is := stateOfSeat(b, &seats[i], crashed)
+		is := stateOfSeat(&seats[i], crashed)
 		byState[is] = append(byState[is], &seats[i])
 	}
 	slices.SortStableFunc(byState[workerDraining], func(x, y *query.Seat) int { return x.Deadline.Compare(y.Deadline) })
@@ -117,7 +112,7 @@ func (p *screen) tileSection(
 	}
 	for i := range seats { // by name, so that a tile keeps its place when its state changes
 		if s := &seats[i]; shown[s] {
-			section.Tiles = append(section.Tiles, p.workerTile(b, s, stateOfSeat(b, s, crashed)))
+			section.Tiles = append(section.Tiles, p.workerTile(b, s, stateOfSeat(s, crashed)))
 		}
 	}
 	return section

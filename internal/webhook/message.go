@@ -26,8 +26,8 @@ type message struct {
 	group, subscriptions, worker, status string
 }
 
-func newMessage(v *state.State, e *model.Event, a *alarmState, link string) *message {
-	m := &message{link: link, event: e, alarm: a, group: e.Data.Group}
+func newMessage(v *state.State, e *model.Event, a *alarmState, dashboard string) *message {
+	m := &message{link: linkTo(dashboard, e.Data.Group, a), event: e, alarm: a, group: e.Data.Group}
 	switch {
 	case a == nil:
 		names := e.Data.About()
@@ -39,12 +39,15 @@ func newMessage(v *state.State, e *model.Event, a *alarmState, link string) *mes
 		m.kind, m.status = a.Ended, "resolved"
 	default:
 		names := a.Names(v, a.group)
-		named := some(ranges.First(names, namesInMessage), max(a.trouble.Count, len(names)))
+		var named string
+		if len(names) > 0 {
+			named = some(ranges.First(names, namesInMessage), max(a.trouble.Count, len(names)))
+		}
 		m.lines = a.lines(named)
 		m.kind, m.status = a.Raised, "firing"
 		if a.OfWorkers() {
 			m.worker = named
-		} else if len(names) > 0 {
+		} else {
 			m.subscriptions = named
 		}
 	}
@@ -59,11 +62,15 @@ const (
 	namesInMessage   = 3
 )
 
-func linkTo(dashboard, group string) string {
+// linkTo returns the page that tells most about a message. a may be nil.
+func linkTo(dashboard, group string, a *alarmState) string {
 	base, _, _ := strings.Cut(dashboard, "?") // people copy the URL from a browser
 	link := strings.TrimSuffix(base, "/") + "/"
-	if group == "" {
+	switch {
+	case group == "":
 		return link
+	case a != nil && a.trouble.Rollout > 0:
+		return fmt.Sprintf("%srollouts/%d?group=%s", link, a.trouble.Rollout, url.QueryEscape(group))
 	}
 	return link + "groups?group=" + url.QueryEscape(group)
 }
@@ -89,9 +96,12 @@ func (a *alarmState) lines(names string) []string {
 	if a.OfService() {
 		return []string{reminder + t.What, clip(t.Cause, 2*maxMessageDetail)}
 	}
-	label := "Subscriptions: "
-	if a.OfWorkers() {
-		label = "Workers: "
+	switch {
+	case names == "":
+	case a.OfWorkers():
+		names = "Workers: " + names + "."
+	default:
+		names = "Subscriptions: " + names + "."
 	}
 	// The alarms of one outage are raised one by one, so the first message may count only a few.
 	var working string
@@ -102,8 +112,8 @@ func (a *alarmState) lines(names string) []string {
 	return []string{
 		fmt.Sprintf("%s%s is %s: %s.", reminder, clip(a.group, maxMessageName), a.health.Level,
 			clip(t.What, 2*maxMessageName)),
-		"Cause: " + clip(t.Cause, maxMessageDetail) + ".",
-		label + names + ".",
+		"Cause: " + clip(t.Cause, 2*maxMessageDetail) + ".",
+		names,
 		working,
 	}
 }

@@ -354,7 +354,8 @@ func TestPing_IsSentEachMinuteUnlessTheBusIsDownAndIsNeverQueued(t *testing.T) {
 		assert.Equal(t, []string{"bus.unavailable"}, p.after(5*time.Minute))
 		assert.Equal(t, assert.AnError.Error(), p.events(model.EventBusUnavailable)[0].Data.Reason)
 		p.c.BusUp()
-		assert.Equal(t, []string{"bus.unavailable_ended", "ping"}, slices.Sorted(slices.Values(p.after(30*time.Second))))
+		assert.Equal(t, []string{"bus.unavailable_ended", "ping"},
+			slices.Sorted(slices.Values(p.after(30*time.Second))))
 		p.answers(http.StatusBadGateway)
 		before := len(p.callTimes())
 		p.after(3 * time.Minute)

@@ -3,8 +3,8 @@
 package e2e
 
 import (
-	"fmt"
 	"net/http"
+	"strconv"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -59,7 +59,7 @@ func fillCrashLoop(s *service) {
 	eventually(s.t, "the crash loop has raised an alarm", func() bool {
 		starts++
 		s.beat("looper",
-			object{"group": "looping", "incarnation": fmt.Sprint(starts), "subscriptions": []string{"loop"}})
+			object{"group": "looping", "incarnation": strconv.Itoa(starts), "subscriptions": []string{"loop"}})
 		return len(items(s.t, s.get("/v1/events?type=subscription.orphaned&group=looping"))) > 0
 	})
 }

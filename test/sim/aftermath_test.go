@@ -8,7 +8,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -41,7 +40,7 @@ func TestTroubleOneBadMachineFailsNoGoodVersion(t *testing.T) {
 		f.announce(w.on("old")[0], false)
 		w.play(time.Minute)
 		assert.Zero(t, w.failingAt)
-		assert.Equal(t, query.VerdictComplete, f.rollout("new").Verdict)
+		assert.Equal(t, model.VerdictComplete, f.rollout("new").Verdict)
 	})
 }
 
@@ -73,7 +72,7 @@ func TestTroubleARolloutCompletesWhileANameStillLacksRoom(t *testing.T) {
 			f.spawn(old.ID, "new")
 			f.pass(15 * time.Second)
 		}
-		assert.Equal(t, query.VerdictComplete, f.rollout("new").Verdict)
+		assert.Equal(t, model.VerdictComplete, f.rollout("new").Verdict)
 	})
 }
 

@@ -35,6 +35,8 @@ func suitesFor(m mistake) []suite {
 		return []suite{{own, ".", gateSeeds}, {rules, ".", gateSeeds}, {".", ".", gateSeeds}}
 	case slices.Contains(teamMistakes, m):
 		return []suite{{"./teams", "WhenWorkStops", "TEAM_SEEDS=500"}}
+	case slices.Contains(rolloutMistakes, m):
+		return []suite{{"../../internal/coordinator", "Rollout", ""}}
 	case slices.Contains(runMistakes, m):
 		return []suite{{"../../internal/rules/choice", ".", seeds}, {rules, ".", seeds}, {".", "Trouble", gateSeeds}}
 	case slices.Contains(placementMistakes, m):
@@ -94,7 +96,7 @@ func lines(r io.Reader) iter.Seq[string] {
 }
 
 func TestMistakesAreCaught(t *testing.T) {
-	all := slices.Concat(mistakes, placementMistakes, runMistakes, gateMistakes, teamMistakes)
+	all := slices.Concat(mistakes, placementMistakes, runMistakes, gateMistakes, teamMistakes, rolloutMistakes)
 	// A test that fails anyway would catch everything.
 	passes := t.Run("control", func(t *testing.T) {
 		tried := map[suite]bool{}

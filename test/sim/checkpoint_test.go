@@ -15,7 +15,6 @@ import (
 
 	"github.com/coordsvc/coordsvc/client"
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -274,12 +273,12 @@ func TestScenarioARolloutWaitsForAPeriodicStep(t *testing.T) {
 		version        string
 		every, decided time.Duration
 		onNew          error
-		verdict        query.Verdict
+		verdict        model.Verdict
 	}{
-		"it works":        {"new", time.Minute, 70 * time.Second, nil, query.VerdictComplete},
-		"it fails":        {"new", time.Minute, 130 * time.Second, assert.AnError, query.VerdictFailing},
-		"it is due later": {"new", 4 * time.Minute, 130 * time.Second, nil, query.VerdictComplete},
-		"no new label":    {"old", time.Minute, 70 * time.Second, nil, query.VerdictComplete},
+		"it works":        {"new", time.Minute, 70 * time.Second, nil, model.VerdictComplete},
+		"it fails":        {"new", time.Minute, 130 * time.Second, assert.AnError, model.VerdictFailing},
+		"it is due later": {"new", 4 * time.Minute, 130 * time.Second, nil, model.VerdictComplete},
+		"no new label":    {"old", time.Minute, 70 * time.Second, nil, model.VerdictComplete},
 	} {
 		var steps notes[bool]
 		job := func(_ context.Context, _ *client.Share, last int) (int, error) {
@@ -299,7 +298,7 @@ func TestScenarioARolloutWaitsForAPeriodicStep(t *testing.T) {
 			f.passFinely(time.Second)
 			f.announce(old, false)
 			f.pass(50 * time.Second)
-			assert.Equal(t, query.VerdictProgressing, f.rollout(c.version).Verdict, name)
+			assert.Equal(t, model.VerdictProgressing, f.rollout(c.version).Verdict, name)
 			f.pass(time.Until(began.Add(c.decided)))
 			assert.Equal(t, c.verdict, f.rollout(c.version).Verdict, name)
 		})

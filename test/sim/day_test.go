@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"github.com/coordsvc/coordsvc/client"
-	"github.com/coordsvc/coordsvc/internal/query"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules/health"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -124,7 +124,7 @@ func (d *day) deploy() {
 		d.live(10 * time.Second)
 		d.announce(old, false)
 	}
-	for began := time.Now(); d.rollout(d.version).Verdict != query.VerdictComplete; d.live(time.Second) {
+	for began := time.Now(); d.rollout(d.version).Verdict != model.VerdictComplete; d.live(time.Second) {
 		if time.Since(began) > 5*time.Minute+3*d.tenants.longestStep() {
 			d.failf("the rollout does not complete")
 		}

@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
-	"github.com/coordsvc/coordsvc/internal/query"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // figures are seconds. They come from a model of the rules in which no request takes time, so each has a tolerance.
@@ -65,7 +65,7 @@ func (e expectation) play(t *testing.T, f *fleet) {
 	}
 	if e.failing > 0 {
 		assert.Positive(t, w.failingAt, "failing")
-		assert.Equal(t, e.ends == 0, f.rollout("").Verdict == query.VerdictFailing, "the verdict at the end")
+		assert.Equal(t, e.ends == 0, f.rollout("").Verdict == model.VerdictFailing, "the verdict at the end")
 		assert.LessOrEqual(t, w.failingAt, tolerated(e.failing), "failing")
 		assert.GreaterOrEqual(t, len(w.on("old")), e.oldLeft, "old workers")
 	} else {
@@ -78,6 +78,6 @@ func (e expectation) play(t *testing.T, f *fleet) {
 	assert.LessOrEqual(t, w.lastUneven-e.ends, tolerated(e.even), "even")
 	if len(w.on("new")) == e.workers {
 		w.play(2 * time.Minute) // for the last proofs
-		assert.Equal(t, query.VerdictComplete, f.rollout("new").Verdict)
+		assert.Equal(t, model.VerdictComplete, f.rollout("new").Verdict)
 	}
 }

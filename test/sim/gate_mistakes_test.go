@@ -33,7 +33,7 @@ var gateMistakes = []mistake{
 		"a killed worker conflicts with its successor", "rules/peers/conflict.go",
 		"longestOverlap(d, &c) >= r.Timeout(c.Group)", "true",
 	},
-	{"a stale worker has not crashed", "rules/peers/heartbeat.go", "r.noteStale(d, &p)", ""},
+	{"a stale worker has not crashed", "rules/peers/crash_loop.go", "countedAtTimeout(d, p)\n", "nil\n"},
 	{
 		"stalled subscriptions count as working", "state/row.go",
 		"+ t[RowHandingOver]", "+ t[RowHandingOver] + t[RowStalled]",

@@ -135,7 +135,8 @@ func (m mistake) plant(t *testing.T) (path, text string) {
 
 func TestMistakesCanBePlanted(t *testing.T) {
 	t.Parallel()
-	for _, m := range slices.Concat(mistakes, placementMistakes, runMistakes, gateMistakes, teamMistakes) {
+	for _, m := range slices.Concat(mistakes,
+		placementMistakes, runMistakes, gateMistakes, teamMistakes, rolloutMistakes) {
 		t.Run(m.name, func(t *testing.T) {
 			t.Parallel()
 			path, text := m.plant(t)

@@ -11,7 +11,6 @@ import (
 
 	"github.com/coordsvc/coordsvc/client"
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/query"
 )
 
 func TestScenarioAStepThatFailsEveryFifthTimeKeepsItsRun(t *testing.T) {
@@ -47,8 +46,8 @@ func TestScenarioARolloutIsNotCompleteWhileANewStepIsRetried(t *testing.T) {
 			f.spawn("second", "new")
 			f.pass(time.Second)
 			f.announce(f.living()[0], false)
-			for began := time.Now(); f.rollout("new").Verdict != query.VerdictFailing; f.pass(time.Second) {
-				require.NotEqual(t, query.VerdictComplete, f.rollout("new").Verdict, every)
+			for began := time.Now(); f.rollout("new").Verdict != model.VerdictFailing; f.pass(time.Second) {
+				require.NotEqual(t, model.VerdictComplete, f.rollout("new").Verdict, every)
 				require.Less(t, time.Since(began), 10*time.Minute, every)
 			}
 		})

@@ -13,7 +13,6 @@ import (
 
 	"github.com/coordsvc/coordsvc/client"
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/query"
 )
 
 // replaceWhileReady replaces the workers as Kubernetes does, with a minReadySeconds.
@@ -60,7 +59,7 @@ func rollOutAnotherForm(t *testing.T, every time.Duration, minReady int) {
 		f.pass(30 * time.Second)
 		assert.LessOrEqual(t, f.replaceWhileReady(minReady), 1)
 		f.pass(time.Minute + 3*every)
-		assert.Equal(t, query.VerdictFailing, f.rollout("new").Verdict)
+		assert.Equal(t, model.VerdictFailing, f.rollout("new").Verdict)
 		assert.GreaterOrEqual(t, f.healthNow().Working, 6)
 	})
 }
@@ -86,7 +85,7 @@ func TestScenarioARareErrorOnTheOldVersionDoesNotExcuseABadOne(t *testing.T) {
 		assert.Equal(t, 1, f.replaceWhileReady(62))
 		f.pass(time.Minute)
 		for range 300 {
-			require.Equal(t, query.VerdictFailing, f.rollout("new").Verdict)
+			require.Equal(t, model.VerdictFailing, f.rollout("new").Verdict)
 			f.pass(time.Second)
 		}
 	})
@@ -114,7 +113,7 @@ func TestScenarioATenantWhoseRunsFailAfterSomeStepsFailsNoVersion(t *testing.T) 
 		broken.Store(true)
 		for range 200 {
 			f.pass(time.Second)
-			assert.NotEqual(t, query.VerdictFailing, f.rollout("new").Verdict)
+			assert.NotEqual(t, model.VerdictFailing, f.rollout("new").Verdict)
 		}
 	})
 }
@@ -143,12 +142,12 @@ func TestScenarioAGoodRolloutOfStepsOutlastsAnOutageNearItsEnd(t *testing.T) {
 				for !f.leaderView().Rollouts.Current("g").HasStepped {
 					f.passFinely(100 * time.Millisecond)
 				}
-				for second := 0; second < 100 || f.rollout("new").Verdict != query.VerdictComplete; second++ {
+				for second := 0; second < 100 || f.rollout("new").Verdict != model.VerdictComplete; second++ {
 					down.Store(second < 90)
 					if second == 120 && c.oldWorkersLeft > 0 {
 						f.announce(old[0], false)
 					}
-					require.NotEqual(t, query.VerdictFailing, f.rollout("new").Verdict, second)
+					require.NotEqual(t, model.VerdictFailing, f.rollout("new").Verdict, second)
 					require.Less(t, second, 600)
 					f.pass(time.Second)
 				}

@@ -22,5 +22,23 @@ var teamMistakes = []mistake{
 		"suspended detection raises no alarm", "rules/notify/suspension.go",
 		"r.Raised = r.Length >= SuspendedAfter", "",
 	},
+	{"a crash loop ends after a fixed time", "rules/peers/crash_loop_end.go", "2*streak.LongestPause+", ""},
+	{
+		"only a subscription has a crash loop", "rules/peers/crash_loop.go",
+		"if continuesNone &&", "if continuesNone && false &&",
+	},
+	{
+		"an idle old worker holds up a rollout", "rules/peers/verdict.go",
+		"since, 1) != nil", "since, 1) != nil || version != j.Version",
+	},
 	{"a broken chat raises no alarm", "rules/order.go", "		notify.AnnounceBrokenWebhooks,\n", ""},
+}
+
+// rolloutMistakes end a watched rollout without evidence. The coordinator's stories must catch them.
+var rolloutMistakes = []mistake{
+	{
+		"a rollout is undone although work is missing", "rules/peers/verdict.go",
+		" && j.s.Tally(j.Group).Missing() == 0", "",
+	},
+	{"a rollout is abandoned in a grace period", "rules/peers/rollout.go", " || d.Now.Before(d.QuietUntil)", ""},
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/query"
 )
 
@@ -25,19 +26,19 @@ func (f *fleet) rollout(version string) query.RolloutReport {
 func TestScenarioAGoodRolloutProgressesAndCompletes(t *testing.T) {
 	scenario(t, 2, 4, defaults, func(t *testing.T, f *fleet) {
 		f.pass(10 * time.Second)
-		assert.Equal(t, query.VerdictComplete, f.rollout("").Verdict)
-		assert.Equal(t, query.VerdictProgressing, f.rollout("new").Verdict)
+		assert.Equal(t, model.VerdictComplete, f.rollout("").Verdict)
+		assert.Equal(t, model.VerdictProgressing, f.rollout("new").Verdict)
 		for _, old := range f.living() {
 			f.spawn(old.ID+"-new", "new")
 			f.pass(time.Second)
-			assert.Equal(t, query.VerdictProgressing, f.rollout("").Verdict)
+			assert.Equal(t, model.VerdictProgressing, f.rollout("").Verdict)
 			f.announce(old, false)
 			f.pass(3 * time.Second)
 		}
-		assert.Equal(t, query.VerdictProgressing, f.rollout("new").Verdict, "the last runs are young")
+		assert.Equal(t, model.VerdictProgressing, f.rollout("new").Verdict, "the last runs are young")
 		f.pass(10 * time.Second)
 		report := f.rollout("new")
-		assert.Equal(t, query.VerdictComplete, report.Verdict)
+		assert.Equal(t, model.VerdictComplete, report.Verdict)
 		require.Len(t, report.Versions, 1)
 		assert.Equal(t, 4, report.Versions[0].Subscriptions)
 		assert.InDelta(t, 0.6, report.LongestGap.Seconds(), 0.3)
@@ -50,7 +51,7 @@ func TestScenarioACanaryFailsItsRolloutUntilItIsUndone(t *testing.T) {
 		w.play(50 * time.Second)
 		f.checkServed()
 		report := f.rollout("")
-		assert.Equal(t, query.VerdictFailing, report.Verdict)
+		assert.Equal(t, model.VerdictFailing, report.Verdict)
 		assert.Equal(t, []string{"s1", "s4"}, report.Versions[1].Failing)
 		assert.Equal(t, 4, report.Versions[1].BadRuns, "three of the probe, and one of the other")
 		assert.InDelta(t, w.down["s1"]/3, report.LongestGap.Seconds(), 1)
@@ -58,11 +59,11 @@ func TestScenarioACanaryFailsItsRolloutUntilItIsUndone(t *testing.T) {
 		canary := f.living()[2]
 		f.kill(canary)
 		f.pass(time.Minute)
-		assert.Equal(t, query.VerdictFailing, f.rollout("").Verdict, "its supervisor may restart it")
-		assert.Equal(t, query.VerdictComplete, f.rollout("old").Verdict)
+		assert.Equal(t, model.VerdictFailing, f.rollout("").Verdict, "its supervisor may restart it")
+		assert.Equal(t, model.VerdictComplete, f.rollout("old").Verdict)
 		f.spawn("undone", "old")
 		f.pass(time.Second)
-		assert.Equal(t, query.VerdictComplete, f.rollout("").Verdict)
+		assert.Equal(t, model.VerdictComplete, f.rollout("").Verdict)
 	})
 }
 
@@ -75,7 +76,7 @@ func TestScenarioALostNodeFailsNoVersionAndRaisesNoAlarm(t *testing.T) {
 		}
 		for range 60 {
 			w.play(time.Second)
-			require.NotEqual(t, query.VerdictFailing, f.rollout("").Verdict)
+			require.NotEqual(t, model.VerdictFailing, f.rollout("").Verdict)
 		}
 		f.checkServed()
 		assert.Empty(t, w.alarms)

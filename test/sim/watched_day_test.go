@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/rules/health"
 )
@@ -39,13 +40,13 @@ func (f *watchedFleet) playDay() {
 	f.expect("the start", "v1", "")
 	f.rollOut("v2")
 	f.expect("a rolling deploy with a failover", "v2", "")
-	f.expectRecord("v1", "v2", query.VerdictComplete)
+	f.expectRecord("v1", "v2", model.VerdictComplete)
 	f.recreate("v3")
 	f.expect("a deploy that stops all pods first", "v3", "")
-	f.expectRecord("v2", "v3", query.VerdictComplete)
+	f.expectRecord("v2", "v3", model.VerdictComplete)
 	f.replaceWithoutNotice("v4")
 	f.expect("a deploy that kills", "v4", "")
-	f.expectRecord("v3", "v4", query.VerdictComplete)
+	f.expectRecord("v3", "v4", model.VerdictComplete)
 	f.cutOff(f.slots[0])
 	f.expect("a network cut", "v4", "")
 	if f.script { // without an incarnation, a crash is only a missing heartbeat
@@ -57,8 +58,9 @@ func (f *watchedFleet) playDay() {
 			bad = 1
 		}
 		f.crashAndRollBack(fmt.Sprint("crashes-after-", lives), lives, bad)
-		f.expect(fmt.Sprintf("crashes after %v on %d pods", lives, bad), "v4", `in a crash loop: .* crashed \d times in `)
-		f.expectRecord("v4", fmt.Sprint("crashes-after-", lives), query.VerdictFailing)
+		f.expect(fmt.Sprintf("crashes after %v on %d pods", lives, bad), "v4",
+			`in a crash loop: .* crashed \d times in `)
+		f.expectRecord("v4", fmt.Sprint("crashes-after-", lives), model.VerdictFailing)
 	}
 }
 
@@ -69,7 +71,7 @@ func (f *watchedFleet) expect(phase, version, page string) {
 	group := health.OfGroup(f.leader().View(), time.Now(), watchedGroup)
 	require.Equal(f.t, health.Fine, group.Level, "%s: %s", phase, group.Reason)
 	report := f.verdictOn(version)
-	assert.Equal(f.t, query.VerdictComplete, report.Verdict, "%s: %s", phase, report.WaitingFor)
+	assert.Equal(f.t, model.VerdictComplete, report.Verdict, "%s: %s", phase, report.WaitingFor)
 	if page == "" {
 		assert.Empty(f.t, f.truth.pages, phase)
 	} else if assert.Len(f.t, f.truth.pages, 1, phase) {
@@ -79,7 +81,7 @@ func (f *watchedFleet) expect(phase, version, page string) {
 }
 
 // expectRecord compares the newest rollout's record with what the pods have done since it was deployed.
-func (f *watchedFleet) expectRecord(from, version string, verdict query.Verdict) {
+func (f *watchedFleet) expectRecord(from, version string, verdict model.Verdict) {
 	records, err := f.leader().Reader().Rollouts(watchedGroup)
 	require.NoError(f.t, err)
 	phase := fmt.Sprintf("seed %d, the record of %s", f.seed, version)
@@ -90,7 +92,7 @@ func (f *watchedFleet) expectRecord(from, version string, verdict query.Verdict)
 	deploy := f.truth.deploys[version]
 	within := f.interval + time.Second
 	assert.WithinDuration(f.t, deploy.began, record.BeganAt, within, phase)
-	if verdict == query.VerdictFailing {
+	if verdict == model.VerdictFailing {
 		assert.Equal(f.t, deploy.crashes, record.Log.CrashCount, phase)
 		return
 	}
@@ -117,7 +119,7 @@ func (f *watchedFleet) rollOut(version string) {
 	for slot := range f.slots {
 		if slot == len(f.slots)/2 {
 			f.failOver()
-			assert.Equal(f.t, query.VerdictProgressing, f.verdictOn(version).Verdict)
+			assert.Equal(f.t, model.VerdictProgressing, f.verdictOn(version).Verdict)
 		}
 		f.replace(slot, version)
 	}
@@ -162,7 +164,7 @@ func (f *watchedFleet) crashAndRollBack(version string, lives time.Duration, slo
 	for range 12 {
 		f.live(5 * time.Second)
 		require.True(f.t, f.truth.needsPerson, "seed %d: %s has no alarm", f.seed, version)
-		require.Equal(f.t, query.VerdictFailing, f.verdictOn(version).Verdict, "seed %d", f.seed)
+		require.Equal(f.t, model.VerdictFailing, f.verdictOn(version).Verdict, "seed %d", f.seed)
 	}
 	for slot := range slots {
 		f.replace(slot, good)

@@ -2367,6 +2367,9 @@ type Rollout struct {
 	DashboardURL *string `json:"dashboard_url,omitempty"`
 	Group        string  `json:"group"`
 
+	// Judgement Present if the workers choose their own work. The dashboard and the group's health show the same result.
+	Judgement *RolloutJudgement `json:"judgement,omitempty"`
+
 	// LongestGapSeconds The longest time for which a subscription did not run since the judged version began. Open gaps count.
 	LongestGapSeconds float64 `json:"longest_gap_seconds"`
 
@@ -2375,6 +2378,9 @@ type Rollout struct {
 
 	// Steps How many subscriptions are steps, apart from the paused ones. Absent for none.
 	Steps *int `json:"steps,omitempty"`
+
+	// Uncertain True if the store or the bus was down during the rollout, so that the longest gap may be wrong.
+	Uncertain *bool `json:"uncertain,omitempty"`
 
 	// Verdict It is `failing` while the judged version fails in a rollout. Otherwise it is `progressing` while that version
 	// has no worker, another version has work or can get some, or work moves. Otherwise it is `complete`. More may be added.
@@ -2399,6 +2405,22 @@ type RolloutHistory struct {
 	Rollouts []RolloutRecord `json:"rollouts"`
 }
 
+// RolloutJudgement Present if the workers choose their own work. The dashboard and the group's health show the same result.
+type RolloutJudgement struct {
+	// NewestWorkerSeconds How long ago the version's newest worker started. Absent if it has no worker.
+	NewestWorkerSeconds *float64 `json:"newest_worker_seconds,omitempty"`
+
+	// OldWorkers The workers of other versions that are left, with or without work.
+	OldWorkers int `json:"old_workers"`
+
+	// Summary The verdict as a sentence for people.
+	Summary string `json:"summary"`
+
+	// Verdict `failing` if the version is in a crash loop, or was rolled back after one. `complete` once all work has lasted on
+	// the version, even if idle workers of other versions are left. Otherwise `progressing`. More values may be added.
+	Verdict string `json:"verdict"`
+}
+
 // RolloutRecord defines model for RolloutRecord.
 type RolloutRecord struct {
 	// BeganAt When the first worker of the version joined.
@@ -2409,6 +2431,10 @@ type RolloutRecord struct {
 
 	// EndedAt Null while it lasts.
 	EndedAt *time.Time `json:"ended_at"`
+
+	// FirstDrainAt If an old worker that chooses its own work drained before `began_at`, and the new version took over that work:
+	// when the first such drain began. The rollout's duration then counts from this time.
+	FirstDrainAt *time.Time `json:"first_drain_at,omitempty"`
 
 	// From The versions that it replaces. Workers without the label have an empty one.
 	From []string `json:"from"`
@@ -2421,6 +2447,12 @@ type RolloutRecord struct {
 
 	// Reason If the workers choose their own work: why it ended without being complete, in words for people.
 	Reason *string `json:"reason,omitempty"`
+
+	// Summary The verdict as a sentence for people.
+	Summary *string `json:"summary,omitempty"`
+
+	// Uncertain True if the store or the bus was down during the rollout, so that its times may be wrong.
+	Uncertain *bool `json:"uncertain,omitempty"`
 
 	// Verdict `progressing`, `paused` or `failing` while it lasts. Then `complete`, `failing`, or `abandoned` if it was undone
 	// or replaced without failing. More may be added.

@@ -1,19 +1,61 @@
 package health
 
 import (
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/model/spelling"
+	"github.com/coordsvc/coordsvc/internal/rules/peers"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 // addCrashLoops words the part of the orphans' alarm that is about crash loops. That work runs between its crashes, so
 // it is not called orphaned.
-func (t *Trouble) addCrashLoops(s *state.State, group string) {
+func (t *Trouble) addCrashLoops(s *state.State, now time.Time, group string) {
 	loops := s.Crashes.Loops(group)
-	for _, first := range loops.First(1) {
+	loop := s.Crashes.Of(group, state.AnyWork)
+	switch {
+	case loops.Len >= t.Count:
+		loop = loops.First(1)[0]
 		t.What = count(t.Count, "subscription") + " in a crash loop"
-		t.NoticedSlowly = loops.Len >= t.Count
-		if loops.Len < t.Count {
-			t.What = count(t.Count, "subscription") + " orphaned or in a crash loop"
-		}
-		t.Cause = "the workers of " + first.Subscription + " " + first.String()
+		t.NoticedSlowly = true
+	case loops.Len > 0:
+		loop = loops.First(1)[0]
+		t.What = count(t.Count, "subscription") + " orphaned or in a crash loop"
+	case loop.Loops():
+		t.What = "new workers are in a crash loop"
+		t.NoticedSlowly = true
+	default:
+		t.addBadRollout(s, now, group)
+		return
 	}
+	t.Cause = loop.Sentence()
+	version := loop.Last.Version
+	r := s.WatchedRollouts.Newest(group)
+	switch {
+	case r != nil && r.Version == version && r.End == "":
+		t.Cause = peers.JudgeRollout(s, r, now).String() + "; " + deployed(r, now)
+		t.Rollout = r.Number
+	case r != nil && r.Version == version:
+		t.Cause += "; " + deployed(r, now)
+		t.Rollout = r.Number
+	case version != "":
+		t.Cause += ", with version " + version
+	}
+}
+
+// addBadRollout names a rollout whose workers crash or have vanished, because that is why no worker takes over.
+func (t *Trouble) addBadRollout(s *state.State, now time.Time, group string) {
+	r := s.WatchedRollouts.Current(group)
+	if r == nil {
+		return
+	}
+	if j := peers.JudgeRollout(s, r, now); j.Outlook.HasBadRuns() || j.Outlook == model.OutlookUndone {
+		t.Cause += "; " + j.String()
+		t.Rollout = r.Number
+	}
+}
+
+func deployed(r *state.Rollout, now time.Time) string {
+	return versionOf(r) + " was deployed " + spelling.Age(now.Sub(r.BeganAt)) + " ago"
 }

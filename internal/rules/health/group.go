@@ -7,6 +7,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/failures"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/peers"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -56,7 +57,7 @@ func OfGroup(s *state.State, now time.Time, group string) Group {
 	g.Working = g.Tally.Working()
 	g.Total = g.Tally.Total()
 	if len(g.Troubles) > 0 {
-		g.judgeTroubles(hasLostItsWorkers(s, group))
+		g.judgeTroubles(hasLostItsWorkers(s, group) || s.Crashes.Of(group, state.AnyWork).Loops())
 		return g
 	}
 	g.Level = Changing
@@ -95,6 +96,11 @@ func changesOf(s *state.State, now time.Time, group string) (changes []string) {
 		changes = append(changes, "runs fail on "+versionOf(r)+", so its rollout is paused")
 	} else if r != nil {
 		changes = append(changes, versionOf(r)+" is rolling out")
+	}
+	if r := s.WatchedRollouts.Current(group); r != nil {
+		if j := peers.JudgeRollout(s, r, now); j.Active {
+			changes = append(changes, j.String())
+		}
 	}
 	leaving := s.Peers.CountWithStatus(group, model.StatusDraining) + s.Peers.Overdue(group)
 	if leaving > 0 {

@@ -24,6 +24,8 @@ type Trouble struct {
 	What, Cause string
 	// Refusal is the end of Cause if that names a refused heartbeat.
 	Refusal string
+	// Rollout is the Number of the rollout that Cause names, or 0.
+	Rollout uint64
 	// NoticedSlowly is true if Count rises for a while although nothing gets worse: each loop needs its third crash.
 	NoticedSlowly bool
 }
@@ -107,7 +109,7 @@ func (t *Trouble) findCause(s *state.State, now time.Time, group string) {
 			t.Cause += "; " + PileUpAdvice
 		}
 		t.addLostWorkers(s, group)
-		t.addCrashLoops(s, group)
+		t.addCrashLoops(s, now, group)
 	case model.EventRolloutFailing:
 		t.addFailingRun(s, s.Rollouts.Failing(group))
 	case model.EventSubscriptionStalled:

@@ -99,6 +99,11 @@ func AlarmOf(t model.EventType) *Alarm {
 	return nil
 }
 
+// HasAlarm reports whether any alarm of a group is open.
+func HasAlarm(s *state.State, group string) bool {
+	return slices.ContainsFunc(alarms, func(a Alarm) bool { return !a.OfService() && a.Open(s, group) > 0 })
+}
+
 // OfService reports whether the alarm is about coordsvc itself. Such an alarm has no group, unless it is about a
 // team's webhook.
 func (a *Alarm) OfService() bool { return a.Noun == "" }

@@ -151,7 +151,7 @@ func (a *alarm) store(ended model.EventType) {
 	}
 	data := model.EventData{Group: a.Group, InstanceID: a.InstanceID}
 	isNew := func(sub string) bool { return !a.old.Names(sub) }
-	if a.Raised() && (!a.old.Raised() || slices.ContainsFunc(a.Subscriptions, isNew)) {
+	if a.Raised() && (!a.old.Raised() || slices.ContainsFunc(a.Subscriptions, isNew) || a.OfVersion && isNew("")) {
 		data.Subscriptions = a.Subscriptions
 		data.Detail = a.detail()
 		a.d.Emit(a.Kind, data) // before the record, from which a silence learns whether the event is a repeat

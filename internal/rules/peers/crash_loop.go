@@ -10,68 +10,50 @@ import (
 
 // A worker that restarts within its heartbeat timeout leaves no lasting orphan, and under a new id it leaves no trace
 // on its own record. So crashes count against the subscription. Placed work has its streaks in package failures.
-// A shutdown with the intent health_failure counts as a crash, because the agent reports its program's crash that way.
+//
+// A process may also crash before it reports work, or name its subscriptions after itself. So a crash that continues no
+// subscription's streak counts against state.AnyWork too, whose workers are all those of the group.
 //
 //	from          to            when
 //	------------  ------------  ------------------------------------------------------------------------------
-//	(no record)   streak        a process with an incarnation crashes within its first minute, and gets a successor
+//	(no record)   streak        a process with an incarnation crashes within its first minute
 //	streak, loop  (one more)    another does, which started after the last one had ended
-//	streak, loop  (one less)    the last crashed process returns, so it was only cut off
+//	streak, loop  (one less)    the last crashed process comes back
 //	streak        loop          three crashes span alert_after; that raises subscription.orphaned
+//	streak, loop  dormant       other versions do the work, and this one is gone: see crash_loop_end.go
+//	dormant       streak, loop  the same version crashes again
+//	any           (no record)   a worker of that version has lasted a minute, or the work is paused or has no row
 //	streak        (no record)   a later process shuts down in order, as a job does
 //	loop          (no record)   the same, if no crash has been noticed for a minute
-//	streak, loop  (no record)   a worker has lasted a minute*, or the subscription is paused or has no row
-//
-//	* An older worker of another version counts only a minute after the last crash, as it may share the queue.
+//	dormant       (no record)   15 minutes pass
 
-const (
-	loopCrashes = 3
-	// mostRunners bounds the search for a lasting worker among those that share a subscription.
-	mostRunners = 200
-)
+const loopCrashes = 3
 
-// noteCrash queues a crash, which may be nil, for UpdateCrashes. A worker may have more subscriptions than fit into one
-// ledger entry.
-func noteCrash(d *state.Draft, p *state.Peer, crash *state.Crash, subs []string) {
-	if crash != nil {
-		d.EnqueueStreaks(p.Name(), subs, crash)
-	}
-}
-
-// shortLived returns the crash of a peer's process, or nil unless that counts. The process may have lived until then.
-func shortLived(p *state.Peer, ended, until time.Time) *state.Crash {
-	if p.Worker != nil || p.Incarnation == "" || p.StartedAt.IsZero() || until.Sub(p.StartedAt) >= state.SteadyAfter {
-		return nil
-	}
-	return p.CrashAt(ended)
-}
-
-// crashOfStale is shortLived for a stale peer, and nil for any other. Its LastSeen may be hours too early if it has
-// crashed during a failover.
-func (r Rules) crashOfStale(p *state.Peer) *state.Crash {
-	if p.Status != model.StatusStale {
-		return nil
-	}
-	return shortLived(p, p.LastSeen, model.Later(p.LastSeen, p.Since.Add(-r.Timeout(p.Group))))
-}
-
-// noteRestart counts the crash of a process that another has replaced under its id. Its work includes what it has
-// dropped, because a new process may report its work only after its start.
-func (r Rules) noteRestart(d *state.Draft, old *state.Peer) {
-	crash := r.crashOfStale(old)
-	if old.Status == model.StatusHealthy {
-		crash = shortLived(old, d.Now, d.Now)
-	}
-	noteCrash(d, old, crash, slices.Concat(old.Serves, old.Dropped()))
-}
-
-// noteStale counts the crash of a peer that has turned stale. A first crash waits until another process has the work,
-// so a mass staleness writes no streaks: until then, the orphan and its peer's record say the same.
-func (r Rules) noteStale(d *state.Draft, p *state.Peer) {
-	crash := r.crashOfStale(p)
-	if crash == nil {
+// noteEndInStreaks queues a process's end for UpdateCrashes.
+func noteEndInStreaks(d *state.Draft, old, p *state.Peer, end *state.ProcessEnd) {
+	if !old.ChoosesItsWork() || d.Crashes.Len() == 0 && end.How != state.Crashed {
 		return
 	}
+	// A new process may report its work only after its start, so what it has dropped is its work too.
+	work := slices.Concat(old.Serves, old.Dropped())
+	hasNoStreak := func(sub string) bool { return d.Crashes.Of(old.Group, sub) == nil }
+	if end.How != state.Crashed {
+		d.EnqueueStreaks(old.Name(), slices.DeleteFunc(append(work, state.AnyWork), hasNoStreak), end)
+		return
+	}
+	continuesNone := len(slices.DeleteFunc(slices.Clone(work), hasNoStreak)) == 0
+	if p.Status == model.StatusStale {
+		work = countedAtTimeout(d, p)
+	}
+	if continuesNone && old.HasWatchedVersion() {
+		work = append(work, state.AnyWork)
+	}
+	noteCrash(d, old, end, work)
+}
+
+// countedAtTimeout returns the subscriptions against which a stale peer's crash counts at once. A first crash waits
+// until another process has the work, so a mass staleness writes no streak for each subscription.
+func countedAtTimeout(d *state.Draft, p *state.Peer) []string {
 	subs := p.Dropped()
 	for i := range p.Episode.Orphans {
 		o := &p.Episode.Orphans[i]
@@ -79,12 +61,20 @@ func (r Rules) noteStale(d *state.Draft, p *state.Peer) {
 			subs = append(subs, o.Subscription)
 		}
 	}
-	noteCrash(d, p, crash, subs)
+	return subs
+}
+
+// noteCrash queues an end, which may be nil, if it counts as a crash in a streak. A worker may have more subscriptions
+// than fit into one ledger entry.
+func noteCrash(d *state.Draft, p *state.Peer, end *state.ProcessEnd, subs []string) {
+	if end != nil && end.ShortLived && p.ChoosesItsWork() && p.Incarnation != "" && !p.StartedAt.IsZero() {
+		d.EnqueueStreaks(p.Name(), subs, end)
+	}
 }
 
 // UpdateCrashes updates the streaks of some subscriptions after a change of a peer. p is nil if it was removed.
 func (r Rules) UpdateCrashes(d *state.Draft, m state.DirtyPeer, p *state.Peer) {
-	if d.Crashes.Len() == 0 && m.Crash == nil && (p == nil || p.Crashes == nil) {
+	if d.Crashes.Len() == 0 && m.End == nil && (p == nil || p.Crashes == nil) {
 		return
 	}
 	group := state.GroupOf(m.Name)
@@ -92,51 +82,74 @@ func (r Rules) UpdateCrashes(d *state.Draft, m state.DirtyPeer, p *state.Peer) {
 		streak := state.CrashStreak{Group: group, Subscription: sub}
 		if old := d.Crashes.Of(group, sub); old != nil {
 			streak = *old
+		} else if p != nil && p.Crashes != nil && !p.Gone() {
+			adoptCrashes(&streak, p)
 		}
-		if p != nil {
-			r.countCrash(d, &streak, p, m.Crash)
+		if m.End != nil {
+			r.countEnd(d, &streak, m.End)
 		}
-		if streak.Covered || p != nil && !p.Gone() && p.Start().Add(state.SteadyAfter).Before(streak.Due) {
-			streak.Due = time.Time{} // the cover may have gone, or p may last sooner than the workers that were there
+		// A peer that only leaves changes nothing in a streak without cover. That spares a mass staleness the search.
+		if streak.Covered || m.End != nil || p == nil || !p.Gone() || sub == state.AnyWork {
+			streak.Due = time.Time{}
 		}
 		r.storeStreak(d, &streak)
 	}
 }
 
-// EndSteadyStreaks checks the streaks whose worker may have lasted by now.
+// adoptCrashes continues the count of version 523d3a9, which kept it in the peer's record.
+func adoptCrashes(streak *state.CrashStreak, p *state.Peer) {
+	streak.Count = p.Crashes.Count
+	streak.Since = p.Crashes.Since
+	streak.Last = state.Crash{
+		Process: model.Process{ID: p.ID}, Version: p.Version(), BeganAt: p.Crashes.Since, EndedAt: p.StartedAt,
+	}
+}
+
+// EndSteadyStreaks checks the streaks that may have ended by now.
 func (r Rules) EndSteadyStreaks(d *state.Draft) {
 	for old := range state.WhileRoom(d, d.Crashes.Due(d.Now)) {
 		r.storeStreak(d, new(*old))
 	}
 }
 
-// countCrash applies what a peer's record says about its process. Applying it twice changes nothing.
-func (r Rules) countCrash(d *state.Draft, streak *state.CrashStreak, p *state.Peer, crash *state.Crash) {
+// countEnd applies the end of a process to a streak. Applying it twice changes nothing.
+func (r Rules) countEnd(d *state.Draft, streak *state.CrashStreak, end *state.ProcessEnd) {
 	last := &streak.Last
-	noticedWithin := r.Timeout(p.Group) + state.SteadyAfter
-	switch {
-	case p.Crashes != nil && !p.Gone() && streak.Count == 0: // version 523d3a9 has counted them
-		streak.Count = p.Crashes.Count
-		streak.Since = p.Crashes.Since
-		*last = state.Crash{
-			Process: model.Process{ID: p.ID}, Version: p.Version(), BeganAt: p.Crashes.Since, EndedAt: p.StartedAt,
+	isLater := end.BeganAt.After(last.BeganAt)
+	switch end.How {
+	case state.CameBack:
+		if streak.IsOpen() && last.Process == end.Process {
+			streak.Count--
+			last.Incarnation = "" // so that it is subtracted only once
 		}
-	case !p.Gone() && !p.Failed() && last.Process == model.Process{ID: p.ID, Incarnation: p.Incarnation}:
-		streak.Count--
-		last.Incarnation = "" // so that it is pardoned only once
-	case p.Drain != nil && !p.Failed() && p.StartedAt.After(last.BeganAt):
-		if !streak.Loops() || d.Now.Sub(last.EndedAt) >= noticedWithin {
-			streak.Count = 0
+	case state.EndedInOrder:
+		stillLoops := streak.Loops() && d.Now.Sub(last.EndedAt) < r.Timeout(streak.Group)+state.SteadyAfter
+		// An old version that scales down says nothing about the new one, unless that was the last worker.
+		if isLater && !stillLoops && (end.Version == last.Version || len(workersOf(d, streak)) == 0) {
+			*streak = state.CrashStreak{Group: streak.Group, Subscription: streak.Subscription}
 		}
-	case crash == nil:
-	case crash.BeganAt.Before(last.EndedAt), !crash.BeganAt.After(last.BeganAt): // workers that ran together count once
-	default:
-		if streak.Count == 0 {
-			streak.Since = crash.EndedAt
+	case state.Crashed:
+		ranTogether := !isLater || end.BeganAt.Before(last.EndedAt)
+		if !ranTogether && (end.Version == last.Version || !anyHasLasted(d, workersOf(d, streak), end.Version)) {
+			countCrash(streak, &end.Crash)
 		}
-		streak.Count++
-		streak.Last = *crash
 	}
+}
+
+func countCrash(streak *state.CrashStreak, crash *state.Crash) {
+	if crash.Version == streak.Last.Version {
+		streak.Count += streak.DormantCount
+	}
+	streak.DormantCount = 0
+	streak.DormantSince = time.Time{}
+	if streak.IsOpen() {
+		streak.LongestPause = max(streak.LongestPause, crash.BeganAt.Sub(streak.Last.EndedAt))
+	} else {
+		streak.Since = crash.EndedAt
+		streak.LongestPause = 0
+	}
+	streak.Count++
+	streak.Last = *crash
 }
 
 // storeStreak ends a streak or makes it a loop, and updates the alarms that this changes.
@@ -144,8 +157,7 @@ func (r Rules) storeStreak(d *state.Draft, streak *state.CrashStreak) {
 	group := streak.Group
 	name := streak.Name()
 	old := d.Crashes.Get(name)
-	if streak.Count <= 0 || !d.Peers.HasChosen(group, streak.Subscription) ||
-		d.Row(group, streak.Subscription) == state.RowPaused || r.hasLastingWorker(d, streak) {
+	if streak.Count+streak.DormantCount <= 0 || !isStillNeeded(d, streak) || r.reviewStreak(d, streak) {
 		streak = nil
 	} else if !streak.Loops() && streak.Count >= loopCrashes &&
 		streak.Last.EndedAt.Sub(streak.Since) >= d.Workloads.Of(group).AlertAfter {
@@ -166,43 +178,14 @@ func (r Rules) storeStreak(d *state.Draft, streak *state.CrashStreak) {
 	}
 }
 
-// hasLastingWorker reports whether a worker of the subscription has sent heartbeats for SteadyAfter. If not, it sets
-// when to look again. A dead process stays healthy for a timeout, so the time since its start proves nothing.
-func (r Rules) hasLastingWorker(d *state.Draft, streak *state.CrashStreak) bool {
-	if streak.Due.After(d.Now) {
-		return false
-	}
-	streak.Due = time.Time{}
-	streak.Covered = false
-	quiet := streak.Last.EndedAt.Add(r.Timeout(streak.Group) + state.SteadyAfter)
-	for _, p := range d.Peers.Serving(streak.Group, streak.Subscription).First(mostRunners) {
-		due := p.Start().Add(state.SteadyAfter)
-		older := p.Version() != streak.Last.Version && p.Start().Before(streak.Since)
-		switch {
-		case older && quiet.After(d.Now) && !d.LastHeard(p).Before(model.Earlier(due, streak.Since)):
-			streak.Covered = true
-			due = quiet
-		case due.After(d.Now):
-		case d.LastHeard(p).Before(due):
-			due = r.afterNextHeartbeat(d, streak.Group)
-		default:
-			return true
-		}
-		if streak.Due.IsZero() || due.Before(streak.Due) {
-			streak.Due = due.UTC()
-		}
-	}
-	return false
-}
-
-// afterNextHeartbeat returns a time by which a living worker of a group has sent another heartbeat.
-func (r Rules) afterNextHeartbeat(d *state.Draft, group string) time.Time {
-	return d.Now.Add(r.Timeout(group)/3 + 1).UTC()
-}
-
 // findCrashLoops adds the crash loops that are reported under the alarm's instance id. Its peer may be gone.
 func (a *alarm) findCrashLoops() {
 	for streak := range a.d.Crashes.AlarmedAs(a.Group, a.InstanceID) {
-		a.raise(streak.Since, streak.Subscription)
+		if streak.Subscription == state.AnyWork {
+			a.OfVersion = true
+			a.raise(streak.Since)
+		} else {
+			a.raise(streak.Since, streak.Subscription)
+		}
 	}
 }

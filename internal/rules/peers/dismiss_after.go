@@ -45,7 +45,7 @@ func dismissExpired(d *state.Draft, name string) {
 	if resolve(d, &p, model.ResolvedDismissed, "", expired) {
 		crashed := p.TimedOut() || p.Failed()
 		p.LastOfGroup = crashed && !hasHealthyPeer(d, p.Group)
-		d.PutPeer(&p)
+		putPeer(d, &p)
 	}
 }
 
@@ -71,7 +71,7 @@ func endLastOfGroup(d *state.Draft, old *state.Peer) *state.Peer {
 	}
 	p := *old
 	p.LastOfGroup = false
-	d.PutPeer(&p)
+	putPeer(d, &p)
 	return &p
 }
 

@@ -156,7 +156,7 @@ func putChanged(d *state.Draft, old, p *state.Peer) {
 	before := *old
 	before.LastSeen = p.LastSeen
 	if !reflect.DeepEqual(&before, p) {
-		d.PutPeer(p)
+		putPeer(d, p)
 	}
 }
 

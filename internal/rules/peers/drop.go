@@ -56,7 +56,7 @@ func addDrops(d *state.Draft, p *state.Peer, subs []string, due time.Time) {
 func (r Rules) RecordDrop(d *state.Draft, old *state.Peer, sub string) {
 	p := *old
 	addDrops(d, &p, []string{sub}, d.Now.Add(r.Timeout(p.Group)))
-	d.PutPeer(&p)
+	putPeer(d, &p)
 }
 
 // dropUnreported records the subscriptions that a healthy peer has stopped reporting. They become orphans if no other
@@ -107,7 +107,7 @@ func OpenDrops(d *state.Draft) {
 		if len(subs) > 0 {
 			orphanDropped(d, &p, subs)
 		}
-		d.PutPeer(&p)
+		putPeer(d, &p)
 	}
 }
 

@@ -59,7 +59,7 @@ func (r Rules) markDeparted(d *state.Draft, p *state.Peer, as model.Status, even
 			}
 		}
 	}
-	d.PutPeer(p)
+	putPeer(d, p)
 	open := orphanedSubscriptions(a, model.OrphanOpen)
 	if found {
 		d.Emit(model.EventOrphanDetected, orphanData(d, p, orphanedSubscriptions(a, "")))
@@ -75,7 +75,7 @@ func reviseEpisode(d *state.Draft, p *state.Peer, subs []string) {
 	p.Episode.Intent = p.Drain.Intent
 	p.Episode.Deadline = p.Drain.Deadline
 	found := addOrphans(d, p, subs)
-	d.PutPeer(p)
+	putPeer(d, p)
 	if found {
 		d.Emit(model.EventOrphanDetected, orphanData(d, p, orphanedSubscriptions(p.Episode, "")))
 	}
@@ -228,5 +228,5 @@ func (r Rules) makeHealthy(d *state.Draft, p *state.Peer, event model.EventType)
 	if from == model.StatusStale {
 		countRecovery(d, p)
 	}
-	d.PutPeer(p)
+	putPeer(d, p)
 }

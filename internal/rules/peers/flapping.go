@@ -47,7 +47,7 @@ func EndFlapping(d *state.Draft) {
 		p.Flapping = false
 		p.RecoveryTimes = nil
 		p.DelayCount = 0
-		d.PutPeer(&p)
+		putPeer(d, &p)
 		d.Emit(model.EventPeerFlappingEnded, model.EventData{
 			Group: p.Group, InstanceID: p.ID, Status: p.Status, Incarnation: p.Incarnation,
 		})

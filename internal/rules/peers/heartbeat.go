@@ -67,7 +67,7 @@ func (r Rules) ApplyHeartbeat(d *state.Draft, hb *model.Heartbeat, alive bool, s
 		endStuck(d, &p, nil)
 		supersede(&p, hb.Incarnation, hb.Timestamp)
 		p.Crashes = nil
-		r.noteRestart(d, old)
+		noteCrash(d, old, r.endOfStale(old), slices.Concat(old.Serves, old.Dropped())) // it has a successor now
 		p.StartedAt = d.Now.UTC()
 		p.Transient = hb.Transient && departsInOrder(old) // after trouble, events must show the recovery
 		if seen.Connected {
@@ -95,7 +95,7 @@ func (r Rules) ApplyHeartbeat(d *state.Draft, hb *model.Heartbeat, alive bool, s
 		p.Serves = servedSubscriptions(&p)
 		r.updateYieldRanks(d, &p, old.Serves)
 		r.dropUnreported(d, old, &p)
-		d.PutPeer(&p)
+		putPeer(d, &p)
 	case p.Drain == nil:
 		r.makeHealthy(d, &p, model.EventPeerRecovered)
 	case seen.Newest && r.shouldRejoin(d, &p, hb, &seen):
@@ -141,7 +141,6 @@ func (r Rules) ExpirePeer(d *state.Draft, name string, since time.Time) {
 		p := *old
 		p.LastSeen = model.Later(p.LastSeen, since.UTC())
 		r.markDeparted(d, &p, model.StatusStale, model.EventPeerStale)
-		r.noteStale(d, &p)
 	case old.Status == model.StatusDraining && old.Placed():
 		p := *old
 		p.LastSeen = model.Later(p.LastSeen, since.UTC())
@@ -152,7 +151,7 @@ func (r Rules) ExpirePeer(d *state.Draft, name string, since time.Time) {
 		p.LastSeen = model.Later(p.LastSeen, since.UTC())
 		p.WorkFinished = true
 		p.Overdue = false
-		d.PutPeer(&p)
+		putPeer(d, &p)
 	}
 }
 
@@ -175,14 +174,14 @@ func NoteLifeline(d *state.Draft, name, incarnation string, direct bool) {
 	if direct {
 		p.DirectIncarnation = incarnation
 	}
-	d.PutPeer(&p)
+	putPeer(d, &p)
 }
 
 // NoteDisconnect records when a peer's connection closed, before its timeout is applied. Its runs end then.
 func NoteDisconnect(d *state.Draft, old *state.Peer, at time.Time) {
 	p := *old
 	p.DisconnectedAt = at.UTC()
-	d.PutPeer(&p)
+	putPeer(d, &p)
 }
 
 // WorkerOf extracts the subscriptions that a worker can serve, and its capacity, from a heartbeat. It returns nil if

@@ -36,7 +36,7 @@ func (r Rules) noteIDConflict(d *state.Draft, old *state.Peer, hb *model.Heartbe
 	late := hb.Timestamp.IsZero() || !p.RestartStamp.IsZero() && hb.Timestamp.After(p.RestartStamp)
 	confirmed := again && old.IDConflict.Confirmed
 	p.IDConflict = &state.IDConflict{Incarnation: hb.Incarnation, LastSeen: now, Confirmed: confirmed || late || again}
-	d.PutPeer(&p)
+	putPeer(d, &p)
 	if p.IDConflict.Confirmed && !confirmed {
 		d.Emit(model.EventPeerIDConflict, model.EventData{
 			Group: p.Group, InstanceID: p.ID, Status: p.Status, Incarnation: p.Incarnation,

@@ -76,7 +76,7 @@ func OpenDelayed(d *state.Draft) {
 				o.Dropped = !p.Gone()
 			}
 		}
-		d.PutPeer(&p)
+		putPeer(d, &p)
 		d.Emit(model.EventOrphanDetected, orphanData(d, &p, orphanedSubscriptions(p.Episode, "")))
 	}
 }

@@ -91,5 +91,5 @@ func editReplaced(d *state.Draft, old *state.Peer, incarnation string, change fu
 	p := *old
 	p.Replaced = slices.Clone(old.Replaced)
 	change(p.FindReplaced(incarnation))
-	d.PutPeer(&p)
+	putPeer(d, &p)
 }

@@ -70,7 +70,7 @@ func DismissOrphan(d *state.Draft, name, id, reason string) error {
 	if !found {
 		return model.ErrEnded
 	}
-	d.PutPeer(&p)
+	putPeer(d, &p)
 	return nil
 }
 
@@ -90,7 +90,7 @@ func (r Rules) ReconcileOrphans(d *state.Draft) {
 				reduced = tidyOrphans(d, &p)
 			}
 			if len(served) > 0 || taken || withdrawn || reduced {
-				d.PutPeer(&p)
+				putPeer(d, &p)
 			}
 		}
 		if d.Full() {
@@ -108,7 +108,7 @@ func (r Rules) resolveTakenOver(d *state.Draft, p *state.Peer, dirty func(string
 			by[o.Subscription] = claimant(d, model.SubscriptionKey{Group: p.Group, Subscription: o.Subscription})
 		}
 	}
-	noteCrash(d, p, r.crashOfStale(p), slices.Sorted(maps.Keys(by)))
+	noteCrash(d, p, r.endOfStale(p), slices.Sorted(maps.Keys(by)))
 	claimants := slices.Compact(slices.Sorted(maps.Values(by)))
 	for _, who := range claimants {
 		takenByThem := func(o *state.Orphan) bool {

@@ -16,9 +16,9 @@ func ForgetRestoredPeers(d *state.Draft) {
 		}
 		endAlarmsOf(d, old)
 		if old.Cordon == nil {
-			d.ForgetPeer(name)
+			forgetPeer(d, name)
 		} else {
-			d.PutPeer(onlyCordon(old, d.Now.UTC()))
+			putPeer(d, onlyCordon(old, d.Now.UTC()))
 		}
 		if d.Full() {
 			return

@@ -143,7 +143,7 @@ func Remove(d *state.Draft, name, reason string) bool {
 	d.Emit(model.EventPeerRemoved, model.EventData{
 		Group: old.Group, InstanceID: old.ID, PreviousStatus: old.Status, Reason: reason,
 	})
-	d.ForgetPeer(name)
+	forgetPeer(d, name)
 	return true
 }
 

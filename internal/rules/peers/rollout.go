@@ -13,33 +13,39 @@ import (
 )
 
 // The rollout of workers that choose their own work is a record for people. It steers nothing, and raises no alarm.
+// This file keeps the record's facts, and verdict.go judges them. No time ends a rollout whose version has a worker.
 //
 //	when                                                                      the rollout
 //	------------------------------------------------------------------------  -----------------------------------
 //	a version joins a group that runs or ran another                          begins, and ends the current one*
-//	a subscription is in a crash loop on the new version                      is failing
+//	an idle old version gets work back after a complete rollout               begins
+//	its verdict is complete                                                   ends
+//	its version has been gone for a minute, and others do all the work        is abandoned, or ends as failing**
+//	its version has been gone for ten minutes                                 is abandoned, or ends as failing**
 //	one of its processes crashes within a minute after it was complete        goes on
-//	its crashed worker restarts within ten minutes after it was abandoned     goes on
-//	only the new version is left, and each subscription has lasted on it      is complete
-//	the new version has been gone for a minute, and others do all the work    is abandoned, or ends as failing
-//	no new run has begun and no old one has ended for ten minutes             is abandoned, or ends as failing
+//	its version is back after it had crashed, or had been gone                goes on
 //
-//	* except a version that the current one replaces: that is an undo, or an autoscaler
+//	*  except a version that the current one replaces: that is an undo, or an autoscaler
+//	** not during a crash loop of its version
 
 const (
-	// movesWithin is twice the time that Kubernetes may wait before it restarts a container.
-	movesWithin = 10 * time.Minute
+	// givenUpAfter is twice the time that Kubernetes may wait before it restarts a container.
+	givenUpAfter = 10 * time.Minute
+	// longestRecreate keeps a group that was scaled to zero overnight from having a rollout of many hours.
+	longestRecreate = time.Hour
+	// judgeEvery is how often the current rollouts are judged, because an unchanged heartbeat can complete one.
+	judgeEvery = time.Second
 	// mostVersions bounds the cost of a label that differs for each worker.
 	mostVersions = 50
 )
 
 // FollowRollouts begins, updates and ends the rollouts of watched groups.
 func (r Rules) FollowRollouts(d *state.Draft) {
-	for due := range state.WhileRoom(d, d.WatchedRollouts.Due(d.Now)) {
-		r.followRollout(d, due.Group)
-	}
-	if d.Full() {
-		return
+	if d.Now.Sub(d.JudgedAt).Abs() >= judgeEvery {
+		d.JudgedAt = d.Now
+		for current := range d.WatchedRollouts.AllCurrent() {
+			d.EnqueueWatchedGroup(current.Group)
+		}
 	}
 	for group := range d.DirtyWatchedGroups() {
 		r.followRollout(d, group)
@@ -49,37 +55,85 @@ func (r Rules) FollowRollouts(d *state.Draft) {
 	}
 }
 
-func (r Rules) followRollout(d *state.Draft, group string) {
-	var versions []string
-	for version := range d.Peers.WatchedVersions(group) {
+func versionsOf(s *state.State, group string) (versions []string) {
+	for version := range s.Peers.WatchedVersions(group) {
 		versions = append(versions, version)
 		if len(versions) == mostVersions {
 			break
 		}
 	}
+	return versions
+}
+
+func (r Rules) followRollout(d *state.Draft, group string) {
+	versions := versionsOf(&d.State, group)
 	changes := d.TakeRunChanges(group)
 	beginRollout(d, group, d.NoteWatchedVersions(group, versions), versions, changes)
-	old := d.WatchedRollouts.Newest(group)
-	if old == nil || old.End != "" && !goesOn(old, changes) {
+	old := d.WatchedRollouts.Current(group)
+	if old == nil {
+		d.NotePrelude(group)
 		return
 	}
 	next := *old
-	next.End = ""
-	next.EndedAt = time.Time{}
 	for i := range changes {
 		countChange(&next, &changes[i])
 	}
-	r.judgeRollout(d, &next, versions)
+	next.Uncertain = next.Uncertain || r.missesHeartbeats(d, group)
+	applyVerdict(d, &next)
 	if !reflect.DeepEqual(old, &next) {
 		d.PutWatchedRollout(&next)
 	}
 }
 
+// beginRollout is given the group's versions before and after some changes.
 func beginRollout(d *state.Draft, group string, before, versions []string, changes []state.RunChange) {
-	current := d.WatchedRollouts.Current(group)
+	if d.Peers.Workers(group) > 0 || len(before) == mostVersions {
+		return
+	}
+	last := d.WatchedRollouts.Newest(group)
+	if comesBack(d, last, before, versions, changes) {
+		reopenRollout(d, last, d.Now.UTC())
+	}
+	added := addedVersions(d.WatchedRollouts.Newest(group), before, versions, changes)
+	from := state.Without(versions, added)
+	if len(from) == 0 {
+		from = before
+	}
+	if len(added) == 0 || len(from) == 0 { // a group's first version has no rollout
+		return
+	}
+	version := added[0]
+	began := d.Now.UTC()
+	for i := range changes { // a full ledger entry may have put this off
+		if changes[i].Version == version {
+			began = model.Earlier(began, changes[i].At)
+		}
+	}
+	if current := d.WatchedRollouts.Current(group); current != nil {
+		replaced := *current
+		abandonRollout(d, &replaced, "it was replaced by "+version)
+		d.PutWatchedRollout(&replaced)
+	}
+	rollout := &state.Rollout{
+		Group: group, Number: d.Number, NewVersion: failures.NewVersion{Version: version},
+		From: from[:min(len(from), state.MostFrom)], BeganAt: began, MovedAt: d.Now.UTC(),
+	}
+	d.PutWatchedRollout(rollout)
+	d.AdoptPrelude(rollout)
+	d.ForgetExcessRollouts(&d.WatchedRollouts, group)
+}
+
+// addedVersions returns the versions for which a rollout should begin. last may be nil.
+func addedVersions(last *state.Rollout, before, versions []string, changes []state.RunChange) []string {
 	known := before
-	if current != nil {
-		known = slices.Concat(before, current.From, []string{current.Version})
+	switch {
+	case last == nil:
+	case last.End == "":
+		known = slices.Concat(before, last.From, []string{last.Version})
+	case last.End == state.RolloutComplete: // blue may have stayed up, and now gets the work back
+		known = slices.DeleteFunc(slices.Clone(before), func(version string) bool {
+			return len(before) > 1 && slices.Contains(last.From, version) && startsRuns(changes, version)
+		})
 	}
 	var returned []string // a worker that was cut off during the last rollout brings no new version
 	for i := range changes {
@@ -87,128 +141,131 @@ func beginRollout(d *state.Draft, group string, before, versions []string, chang
 			returned = append(returned, changes[i].Version)
 		}
 	}
-	added := state.Without(versions, known, returned, []string{""})
-	if len(added) == 0 || d.Peers.Workers(group) > 0 || len(before) == mostVersions {
-		return
-	}
-	version := added[0]
-	from := state.Without(versions, added)
-	if len(from) == 0 {
-		from = before
-	}
-	if len(from) == 0 { // the group's first version
-		return
-	}
-	if last := d.WatchedRollouts.Newest(group); restartsIn(d, last, version) {
-		again := *last
-		again.End = ""
-		again.EndedAt = time.Time{}
-		again.Left = ""
-		again.MovedAt = d.Now.UTC()
-		d.PutWatchedRollout(&again)
-		return
-	}
-	began := d.Now.UTC()
-	for i := range changes { // a full ledger entry may have put this off
-		if changes[i].Version == version {
-			began = model.Earlier(began, changes[i].At)
-		}
-	}
-	if current != nil {
-		replaced := *current
-		replaced.Left = "it was replaced by " + version
-		endRollout(d, &replaced, state.RolloutAbandoned)
-		d.PutWatchedRollout(&replaced)
-	}
-	d.PutWatchedRollout(&state.Rollout{
-		Group: group, Number: d.Number, NewVersion: failures.NewVersion{Version: version},
-		From: from[:min(len(from), state.MostFrom)], BeganAt: began, MovedAt: d.Now.UTC(),
-	})
-	d.ForgetExcessRollouts(&d.WatchedRollouts, group)
+	return state.Without(versions, known, returned, []string{""})
 }
 
-// restartsIn reports whether a version's worker is back after its supervisor's delay, which looked like an undo.
-func restartsIn(d *state.Draft, last *state.Rollout, version string) bool {
-	return last != nil && last.Version == version && last.End != "" && last.End != state.RolloutComplete &&
-		d.Now.Sub(last.EndedAt) < movesWithin && d.LogOf(last).CrashCount > 0
+func startsRuns(changes []state.RunChange, version string) bool {
+	return slices.ContainsFunc(changes,
+		func(c state.RunChange) bool { return c.Version == version && c.Started > 0 && !c.Returned })
+}
+
+// comesBack reports whether the version of a rollout that was given up is at work again. last may be nil.
+func comesBack(d *state.Draft, last *state.Rollout, before, versions []string, changes []state.RunChange) bool {
+	if last == nil || last.End == "" || last.End == state.RolloutComplete || !slices.Contains(versions, last.Version) {
+		return false
+	}
+	if slices.Contains(before, last.Version) {
+		// The whole group was down, or version 219b78f has abandoned a canary after ten minutes.
+		return startsRuns(changes, last.Version) && (!last.LostAt.IsZero() || len(before) > 1)
+	}
+	// A scheduler's delay before a restart has looked like an undo.
+	return d.Crashes.WorstOn(last.Group, last.Version) != nil ||
+		d.Now.Sub(last.EndedAt) < longestPause && d.NewestLog(last).CrashCount > 0
+}
+
+func reopenRollout(d *state.Draft, ended *state.Rollout, movedAt time.Time) *state.Rollout {
+	again := *ended
+	again.End = ""
+	again.EndedAt = time.Time{}
+	again.Left = ""
+	again.MovedAt = movedAt
+	d.PutWatchedRollout(&again)
+	return &again
+}
+
+// noteEndInRollout keeps the crashes of a rollout of either kind.
+func noteEndInRollout(d *state.Draft, old *state.Peer, end *state.ProcessEnd) {
+	r := cmp.Or(d.CurrentRollout(old.Group), d.WatchedRollouts.Newest(old.Group))
+	if old.Transient || !r.Has(old) {
+		return
+	}
+	if r.End == state.RolloutComplete && end.ShortLived && end.EndedAt.Sub(r.EndedAt) <= state.SteadyAfter {
+		r = reopenRollout(d, r, r.MovedAt)
+	}
+	switch {
+	case r.End != "":
+	case end.How == state.Crashed:
+		d.NoteCrash(r, &end.Crash)
+	case end.How == state.CameBack && old.Since.After(r.BeganAt):
+		d.WithdrawCrash(r, end.Process)
+	}
 }
 
 func countChange(r *state.Rollout, c *state.RunChange) {
 	if c.Version == r.Version && c.Started > 0 && !c.Returned {
 		r.Moves += c.Started
 		r.MovedAt = model.Later(r.MovedAt, c.At)
+		if !c.DrainedAt.IsZero() && c.DrainedAt.Before(r.Start()) {
+			r.FirstDrainAt = c.DrainedAt
+		}
 	}
 	if c.Ended != nil && c.Ended.Version != r.Version {
 		r.MovedAt = model.Later(r.MovedAt, c.Ended.EndedAt)
+		r.ReplacedAt = model.Later(model.Later(r.ReplacedAt, r.BeganAt), c.Ended.EndedAt)
 	}
 }
 
-// goesOn reports whether one of the first processes of a complete rollout has crashed.
-func goesOn(r *state.Rollout, changes []state.RunChange) bool {
-	return slices.ContainsFunc(changes, func(c state.RunChange) bool {
-		return c.Ended.IsCrash() && c.Ended.Version == r.Version && r.GoesOnAfter(c.Ended.Starts.First, c.Ended.EndedAt)
-	})
+// missesHeartbeats reports whether an outage of the store or the bus has just cost a group more than one heartbeat.
+func (r Rules) missesHeartbeats(d *state.Draft, group string) bool {
+	interval := r.Timeout(group) / 3
+	if bus := d.BusTroubles.Current(); bus != nil {
+		return d.Peers.OverBus(group) > 0 && cmp.Or(bus.BackAt, d.Now).Sub(bus.Since) > interval
+	}
+	suspension := d.Suspensions.Current()
+	return suspension != nil && suspension.Length > interval
 }
 
-// judgeRollout ends a rollout, or sets when to look at it again.
-func (r Rules) judgeRollout(d *state.Draft, rollout *state.Rollout, versions []string) {
-	present := slices.Contains(versions, rollout.Version)
-	switch loops := d.Crashes.LoopsOn(rollout.Group, rollout.Version) != nil; {
-	case loops && rollout.FailingSince.IsZero():
-		rollout.FailingSince = d.Now.UTC()
-	case !loops && present:
-		rollout.FailingSince = time.Time{}
-	}
-	if present {
-		rollout.LostAt = time.Time{}
-	} else if rollout.LostAt.IsZero() {
-		rollout.LostAt = d.Now.UTC()
-	}
-	rollout.Due = time.Time{}
-	passed := func(at time.Time) bool {
-		if at.After(d.Now) && (rollout.Due.IsZero() || at.Before(rollout.Due)) {
-			rollout.Due = at
-		}
-		return !at.After(d.Now)
-	}
-	missing := d.Tally(rollout.Group).Missing()
+// applyVerdict stores what the judge needs to remember, and ends the rollout if its verdict is final.
+func applyVerdict(d *state.Draft, r *state.Rollout) {
+	j := newJudge(&d.State, r, d.NewestLog(r), d.Now)
+	j.heard = d.LastHeard
 	switch {
-	case present && len(versions) == 1 && missing == 0 && passed(rollout.MovedAt.Add(failures.LeastProof)) &&
-		(Unsettled(&d.State, rollout.Group, rollout.Version, d.LastHeard) == "" ||
-			passed(r.afterNextHeartbeat(d, rollout.Group))):
-		endRollout(d, rollout, state.RolloutComplete)
-	case !present && len(versions) > 0 && missing == 0 && passed(rollout.LostAt.Add(state.SteadyAfter)):
-		rollout.Left = "it was undone"
-		endRollout(d, rollout, state.RolloutAbandoned)
-	case passed(model.Later(rollout.MovedAt.Add(movesWithin), d.QuietUntil)): // a new leader has heard nobody yet
-		rollout.Left = whatIsLeft(rollout, versions, missing)
-		endRollout(d, rollout, state.RolloutAbandoned)
+	case j.streak.Loops():
+		r.FailingSince = cmp.Or(r.FailingSince, d.Now.UTC())
+	case !r.FailingSince.IsZero() && anyHasLasted(d, oldestWorkers(&d.State, r.Group, r.Version), r.Version):
+		r.FailingSince = time.Time{}
+	}
+	if j.hasWorkers() {
+		r.LostAt = time.Time{}
+	} else {
+		r.LostAt = cmp.Or(r.LostAt, d.Now.UTC())
+	}
+	if j.judge().Verdict == model.VerdictComplete {
+		r.FailingSince = time.Time{}
+		endRollout(d, r, state.RolloutComplete, r.MovedAt)
+		return
+	}
+	if j.hasWorkers() || j.streak.Loops() || d.Now.Before(d.QuietUntil) { // a new leader has heard nobody yet
+		return
+	}
+	switch gone := d.Now.Sub(r.LostAt); {
+	case gone >= state.SteadyAfter && j.isTakenBack():
+		abandonRollout(d, r, "it was undone")
+	case gone >= givenUpAfter:
+		abandonRollout(d, r, whatIsLeft(d, r))
 	}
 }
 
-func whatIsLeft(r *state.Rollout, versions []string, missing int) string {
-	others := state.Without(versions, []string{r.Version})
-	switch {
-	case missing > 0:
+func whatIsLeft(d *state.Draft, r *state.Rollout) string {
+	if missing := d.Tally(r.Group).Missing(); missing > 0 {
 		return fmt.Sprintf("subscriptions without a worker: %d", missing)
-	case len(others) == 0:
-		return "nothing has moved for ten minutes"
-	case others[0] == "":
-		return "workers without a version are left"
 	}
-	return "workers of " + others[0] + " are left"
+	return "none of its workers is left"
 }
 
-func endRollout(d *state.Draft, r *state.Rollout, end state.RolloutEnd) {
-	r.End = end
-	r.EndedAt = cmp.Or(r.LostAt, d.Now.UTC())
-	if end == state.RolloutComplete {
-		r.EndedAt = r.MovedAt
-	} else if !r.FailingSince.IsZero() {
-		r.End = state.RolloutFailing
+func abandonRollout(d *state.Draft, r *state.Rollout, reason string) {
+	r.Left = reason
+	end := state.RolloutAbandoned
+	if !r.FailingSince.IsZero() {
+		end = state.RolloutFailing
 	}
-	r.Due = time.Time{}
-	gaps := d.WatchedGaps(r.Group, r.BeganAt)
+	endRollout(d, r, end, cmp.Or(r.LostAt, d.Now.UTC()))
+}
+
+func endRollout(d *state.Draft, r *state.Rollout, end state.RolloutEnd, at time.Time) {
+	r.End = end
+	r.EndedAt = at
+	gaps := longestGaps(&d.State, r.Group, d.EndedSets(), r.BeganAt, d.Now)
 	r.LongestGap = state.Longest(gaps)
 	for _, gap := range gaps {
 		d.NoteGap(r, gap)

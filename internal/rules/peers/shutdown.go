@@ -94,9 +94,6 @@ func (r Rules) ApplyShutdown(
 	} else {
 		r.markDeparted(d, &p, model.StatusDraining, model.EventPeerDraining)
 	}
-	if p.Failed() && !old.Failed() && !old.Gone() {
-		noteCrash(d, &p, shortLived(&p, d.Now, d.Now), old.Serves)
-	}
 	r.endDrain(d, p.Name())
 	return outcome, nil
 }

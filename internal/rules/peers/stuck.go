@@ -17,7 +17,7 @@ func MarkStuck(d *state.Draft, name string, progress, inFlight int64, since time
 	}
 	p := *old
 	p.Stuck = &state.Stuck{Progress: progress, Since: since.UTC()}
-	d.PutPeer(&p)
+	putPeer(d, &p)
 	d.Emit(model.EventPeerStuck, model.EventData{
 		Group: p.Group, InstanceID: p.ID, Status: p.Status, Incarnation: p.Incarnation, Progress: &progress,
 		InFlightCount: &inFlight, ProgressAt: model.OptionalTime(since),

@@ -26,6 +26,6 @@ func departsInOrder(p *state.Peer) bool {
 // ForgetTransient deletes the records of the transient peers that have finished.
 func ForgetTransient(d *state.Draft) {
 	for p := range state.WhileRoom(d, d.Peers.TransientFinishedBy(d.Now.Add(-transientRetention))) {
-		d.ForgetPeer(p.Name())
+		forgetPeer(d, p.Name())
 	}
 }

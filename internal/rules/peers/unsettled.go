@@ -23,21 +23,20 @@ func Unsettled(s *state.State, group, version string, heard func(*state.Peer) ti
 	for _, x := range s.Placements.Select(group, state.Unserved, state.Missing).First(1) {
 		return "a worker that reports " + x.Subscription
 	}
-	for _, streak := range s.Crashes.All(group) {
-		if streak.Loops() || streak.Last.Version == version {
-			return fmt.Sprintf("a worker of %s to last for %s, because its workers %s", streak.Subscription,
-				state.SteadyAfter, streak)
+	for _, streak := range append(s.Crashes.Loops(group).First(1), s.Crashes.WorstOn(group, version)) {
+		if streak != nil {
+			return fmt.Sprintf("a worker to last for %s, because %s", state.SteadyAfter, streak.Sentence())
 		}
 	}
 	for _, p := range s.Peers.All(group) {
 		switch {
 		case p.Transient: // jobs that overlap would never let it end
-		case p.Leaving():
+		case p.Leaving() && p.MayHaveRuns():
 			return "the end of " + p.ID
 		case len(p.Drops) > 0: // it becomes an orphan after a timeout
 			return "a worker that reports " + p.Drops[0].Subscription
 		case p.Gone(), len(p.Serves) == 0:
-		case heard(p).Sub(model.Later(p.Start(), p.Since)) < failures.LeastProof:
+		case heard(p).Sub(model.Later(p.WorksSince(), p.Since)) < failures.LeastProof:
 			return fmt.Sprintf("%s to send heartbeats for %s without a restart", p.ID, failures.LeastProof)
 		}
 	}

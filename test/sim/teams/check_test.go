@@ -26,6 +26,10 @@ func (d *day) check() {
 			d.checkNoFalseEnd(&o)
 		}
 	}
+	d.checkVerdicts()
+	for _, loop := range d.crashLoops {
+		d.checkCrashLoop(loop)
+	}
 	for i := range d.episodes {
 		if e := &d.episodes[i]; e.action.clean && e.surrounding.routine && !d.mustPage(e) {
 			d.checkNoFalsePage(e)

@@ -56,7 +56,9 @@ func playDay(t *testing.T, seed uint64) {
 	for range episodesPerDay {
 		d.play(oneOf(d.dice, actions()...), oneOf(d.dice, surroundings()...))
 	}
+	d.logging.Lock()
 	d.check()
+	d.logging.Unlock()
 	if t.Failed() {
 		t.Logf("%+v\n%s", d.team, d.story())
 	}
@@ -76,9 +78,11 @@ type episode struct {
 	surrounding surrounding
 	// disturbed is when the surroundings were at work.
 	disturbed period
+	// version is the one that ran at its end.
+	version, versionBefore string
 }
 
-// day is the life of one team. Only the test's own goroutine changes it, apart from the log.
+// day is the life of one team. Only the test's own goroutine changes it, apart from what logging guards.
 type day struct {
 	team
 
@@ -96,9 +100,12 @@ type day struct {
 	workers  []*worker
 	unwanted []period
 	episodes []episode
+	// In these periods, a version must be failing, or complete beside idle workers.
+	crashLoops, idleBlue []deploy
 
 	logging sync.Mutex
 	log     bytes.Buffer
+	glances []glance
 }
 
 func beginDay(t *testing.T, seed uint64) *day {
@@ -119,6 +126,7 @@ func beginDay(t *testing.T, seed uint64) *day {
 	for i := range d.service.replicas {
 		d.service.start(t.Context(), i)
 	}
+	d.running.Go(func() { d.watchRollouts(t.Context()) })
 	d.fillSlots()
 	time.Sleep(20 * time.Second)
 	d.setUp()
@@ -157,7 +165,7 @@ func (d *day) operate(request func(context.Context, *replica) error) {
 
 func (d *day) play(a action, s surrounding) {
 	d.logf("--- %s, with %s", a.name, s.name)
-	e := episode{period: period{from: time.Now()}, action: a, surrounding: s}
+	e := episode{period: period{from: time.Now()}, action: a, surrounding: s, versionBefore: d.versionName()}
 	disturbing, endDisturbance := context.WithCancel(d.t.Context())
 	defer endDisturbance()
 	// Either may come first, and most disturbances that can last do so until the repair.
@@ -188,6 +196,7 @@ func (d *day) play(a action, s surrounding) {
 	d.repair()
 	time.Sleep(d.longestDelay() + 2*onTime)
 	e.to = time.Now()
+	e.version = d.versionName()
 	d.episodes = append(d.episodes, e)
 	d.tidyUp()
 }

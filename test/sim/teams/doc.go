@@ -4,8 +4,9 @@
 // episodes in virtual time, each with something that the scheduler does and something that happens to coordsvc. Three
 // replicas run with the real elector, writer and webhook sender, on a store whose delay can be set.
 //
-// The checker never reads the service's state. It compares what really ran with what a chat and a ping monitor have
-// received: see check_test.go. What coordsvc cannot know is in one table, in excuses_test.go.
+// The checker compares what really ran with what a chat and a ping monitor have received: see check_test.go. What
+// coordsvc cannot know is in one table, in excuses_test.go. Only verdicts_test.go reads from the service, to compare
+// the verdicts on rollouts with each other and with what was deployed.
 //
 // TEAM_SEEDS and TEAM_START choose how many seeds run, and the first. A failure prints its seed and what happened. A
 // seed fixes the team and its episodes, but not the order in which goroutines run.

@@ -23,6 +23,10 @@ func actions() []action {
 		{name: "a deploy that surges", clean: true, overlaps: true, play: (*day).surge},
 		{name: "a deploy that recreates", clean: true, play: (*day).recreate},
 		{name: "a deploy that kills", clean: true, play: (*day).killAndReplace},
+		{name: "the same version again", clean: true, play: (*day).redeploy},
+		{name: "a canary", clean: true, play: (*day).promoteCanary},
+		{name: "a blue/green deploy", clean: true, play: (*day).switchToGreen},
+		{name: "a version that keeps crashing", play: (*day).deployBadVersion},
 		{name: "an autoscaler", clean: true, shrinks: true, play: (*day).autoscale},
 		{name: "scaling to zero", clean: true, shrinks: true, emptiesGroup: true, play: (*day).scaleToZero},
 		{name: "a deploy that fails after quieting", play: (*day).quietAndFail},
@@ -144,9 +148,7 @@ func (d *day) crashRepeatedly() {
 	for range d.dice.IntN(5) {
 		together(crashing, (*worker).crash)
 		time.Sleep(delay)
-		if d.DoublesThatDelay {
-			delay *= 2
-		}
+		delay = d.nextDelay(delay)
 		for i, w := range crashing {
 			crashing[i] = d.launch(w.slot, d.Boot)
 		}
@@ -157,7 +159,8 @@ func (d *day) crashRepeatedly() {
 
 // repair replaces every worker that does not work.
 func (d *day) repair() {
-	idle := slices.DeleteFunc(d.inSlots(), func(w *worker) bool { return w.toldAt.IsZero() && w.worksFrom.Before(never) })
+	idle := slices.DeleteFunc(d.inSlots(),
+		func(w *worker) bool { return w.toldAt.IsZero() && w.worksFrom.Before(never) })
 	together(idle, oneOf(d.dice, (*worker).terminate, (*worker).kill))
 	time.Sleep(d.dice.seconds(1, 2))
 	d.fillSlots()

@@ -31,7 +31,7 @@ type worker struct {
 	toldAt, deadline time.Time
 	// noticeArrived is true once the service knows of an orderly shutdown, and finished after a final notification.
 	noticeArrived, finished bool
-	crashed                 bool
+	crashed, standsBy       bool
 }
 
 func (d *day) namesOf(slot int, id string) []string {
@@ -45,10 +45,12 @@ func (d *day) namesOf(slot int, id string) []string {
 	return []string{fmt.Sprint("invoices-", slot), fmt.Sprint("ledger-", slot)}
 }
 
+func (d *day) versionName() string { return fmt.Sprint("v", d.version) }
+
 // launch starts a worker in a slot. The slot's former worker runs on, unless it has ended.
 func (d *day) launch(slot int, boot time.Duration) *worker {
 	w := &worker{
-		day: d, slot: slot, id: fmt.Sprint("pod-", slot), version: fmt.Sprint("v", d.version), dice: d.dice.fork(),
+		day: d, slot: slot, id: fmt.Sprint("pod-", slot), version: d.versionName(), dice: d.dice.fork(),
 		alive: period{time.Now(), never}, worksFrom: time.Now().Add(boot), workedUntil: never,
 	}
 	if d.NewIDs {
@@ -95,7 +97,7 @@ func (w *worker) heartbeat() (hb model.Heartbeat, sends bool) {
 		Group: group, InstanceID: w.id, Incarnation: w.incarnation, HasSubscriptions: true,
 		HasInFlight: w.InFlight, HasProgress: w.Progress, Labels: map[string]string{},
 	}
-	if !now.Before(w.worksFrom) && (!drains || w.Drain == sendsFullList) {
+	if !now.Before(w.worksFrom) && !w.standsBy && (!drains || w.Drain == sendsFullList) {
 		hb.Subscriptions = slices.Clone(w.names)
 	}
 	if w.Shuffled && w.dice.chance(50) {
@@ -158,7 +160,7 @@ func (w *worker) goQuiet() {
 	if w.toldAt.IsZero() {
 		w.toldAt = time.Now()
 		w.deadline = w.toldAt.Add(w.DrainTimeout)
-		w.workedUntil = w.toldAt.Add(w.dice.seconds(1, 5))
+		w.workedUntil = model.Earlier(w.workedUntil, w.toldAt.Add(w.dice.seconds(1, 5)))
 	}
 	busyUntil := w.workedUntil
 	w.mu.Unlock()
@@ -166,6 +168,15 @@ func (w *worker) goQuiet() {
 		w.notify(model.IntentGraceful, false)
 	}
 	time.Sleep(time.Until(busyUntil))
+}
+
+// standBy takes a worker's work away. It keeps sending heartbeats.
+func (w *worker) standBy() {
+	w.logf("%s stands by", w.id)
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.standsBy = true
+	w.workedUntil = time.Now()
 }
 
 // terminate stops a worker in order.

@@ -20,16 +20,3 @@ func (rd *Reader) heardBefore(now time.Time) func(*state.Peer) time.Time {
 		return model.Later(last, p.LastSeen)
 	}
 }
-
-// addWatchedCrashes counts the crashed runs since a time by version. A process that came back was only cut off.
-func addWatchedCrashes(v *state.State, group string, since time.Time, counts map[string]int) {
-	later := map[model.Process]bool{}
-	for _, set := range v.WatchedRuns.Newest(group) {
-		p := v.Peers.LookUp(group, set.ID)
-		returned := later[set.Process] || p != nil && !p.TimedOut() && p.Incarnation == set.Incarnation
-		if set.IsCrash() && set.EndedAt.After(since) && (!returned || set.Incarnation == "") {
-			counts[set.Version] += len(set.Subscriptions)
-		}
-		later[set.Process] = true
-	}
-}

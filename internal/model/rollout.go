@@ -1,0 +1,61 @@
+package model
+
+// Verdict says whether a rollout may go on, or how it has ended. The API has these values.
+type Verdict string
+
+// The verdicts. Only a rollout of placed work can be paused.
+const (
+	VerdictProgressing Verdict = "progressing"
+	VerdictPaused      Verdict = "paused"
+	VerdictFailing     Verdict = "failing"
+	VerdictComplete    Verdict = "complete"
+	VerdictAbandoned   Verdict = "abandoned"
+)
+
+// Outlook says how a rollout is going, in more detail than its Verdict.
+type Outlook int
+
+// The outlooks of a current rollout, the worst first. An ended rollout has NoOutlook.
+const (
+	NoOutlook Outlook = iota
+	// OutlookRolledBack was failing, and its work is back on the other versions.
+	OutlookRolledBack
+	OutlookFailing
+	OutlookPaused
+	// OutlookCrashing has had a crash from which it has yet to recover.
+	OutlookCrashing
+	// OutlookErring has a subscription that has failed on the new version, and has yet to try it again.
+	OutlookErring
+	// OutlookUndone has no worker of its version left.
+	OutlookUndone
+	// OutlookTroubled is in a group that needs attention for another reason.
+	OutlookTroubled
+	// OutlookOnHold has not moved for two minutes.
+	OutlookOnHold
+	OutlookWell
+)
+
+// HasBadRuns reports whether the new version crashes or fails.
+func (o Outlook) HasBadRuns() bool {
+	return o == OutlookFailing || o == OutlookPaused || o == OutlookCrashing || o == OutlookErring
+}
+
+// Judgement is the state of a rollout, for programs and for people.
+type Judgement struct {
+	Verdict Verdict
+	Outlook Outlook
+	// Subject and Phrase make a sentence, such as "the rollout of v2" and "is on hold". Detail may be "".
+	Subject, Phrase, Detail string
+	// Active is true while the rollout makes its group's health "changing".
+	Active bool
+	// Parked is true once the rollout has been on hold for so long that it is no longer news.
+	Parked bool
+}
+
+// String returns the whole sentence, without a capital letter and a full stop.
+func (j Judgement) String() string {
+	if j.Detail == "" {
+		return j.Subject + " " + j.Phrase
+	}
+	return j.Subject + " " + j.Phrase + ": " + j.Detail
+}

@@ -1,0 +1,116 @@
+package peers
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// This file alone decides how a process has ended. Its runs, the crash loops and the rollout all use that result.
+//
+//	the process                                                       has
+//	----------------------------------------------------------------  --------------
+//	announces its shutdown                                            ended in order
+//	announces it with the intent health_failure, as the agent does    crashed
+//	times out, even if a notification about it follows                crashed
+//	is replaced under its id without a notification                   crashed
+//	is heard again after its timeout                                  come back
+
+// putPeer writes a peer's record, and records what the change means for its process.
+func putPeer(d *state.Draft, p *state.Peer) {
+	followProcess(d, d.Peers.Get(p.Name()), p)
+	d.PutPeer(p)
+}
+
+// forgetPeer is putPeer for a record that is removed.
+func forgetPeer(d *state.Draft, name string) {
+	followProcess(d, d.Peers.Get(name), nil)
+	d.ForgetPeer(name)
+}
+
+func followProcess(d *state.Draft, old, p *state.Peer) {
+	if old == p {
+		return
+	}
+	end := endOf(d, old, p)
+	followRuns(d, old, p, &end)
+	if end.How != 0 && end.How != endingOf(old) { // a drain has many writes, and only the first is news
+		noteEndInStreaks(d, old, p, new(end))
+		noteEndInRollout(d, old, &end)
+	}
+}
+
+// endOf says how the process in a peer's old record has ended, once p replaces that record. Either may be nil.
+func endOf(d *state.Draft, old, p *state.Peer) state.ProcessEnd {
+	if old == nil || p == nil {
+		return state.ProcessEnd{}
+	}
+	replaced := isReplaced(old, p)
+	lastHeard := cmp.Or(d.PreviousHeartbeat, d.Now)
+	switch {
+	case old.Status == model.StatusStale && p.Status == model.StatusHealthy && !replaced:
+		return processEnd(old, state.CameBack, old.LastSeen, d.Now)
+	case replaced:
+		return processEnd(old, cmp.Or(endingOf(old), state.Crashed), lastHeard, d.Now)
+	case p.Status == model.StatusStale:
+		lastHeard = model.Later(p.LastSeen, d.PreviousHeartbeat)
+		return processEnd(old, state.Crashed, lastHeard, lastHeard)
+	case p.Drain != nil:
+		return processEnd(old, endingOf(p), d.Now, d.Now)
+	}
+	return state.ProcessEnd{How: endingOf(old)} // it runs, or has restarted without an incarnation
+}
+
+// endingOf says what one record knows about the end of its process.
+func endingOf(p *state.Peer) state.Ending {
+	switch {
+	case p.TimedOut(), p.Failed():
+		return state.Crashed
+	case p.Drain != nil:
+		return state.EndedInOrder
+	}
+	return 0
+}
+
+// endOfStale repeats the end of a peer that is stale, and returns nil for any other. Its LastSeen may be hours too
+// early if it has crashed during a failover.
+func (r Rules) endOfStale(p *state.Peer) *state.ProcessEnd {
+	if p.Status != model.StatusStale {
+		return nil
+	}
+	return new(processEnd(p, endingOf(p), p.LastSeen, model.Later(p.LastSeen, p.Since.Add(-r.Timeout(p.Group)))))
+}
+
+// processEnd describes the end of a peer's process, which may have lived until some time after it was last heard.
+func processEnd(p *state.Peer, how state.Ending, lastHeard, livedUntil time.Time) state.ProcessEnd {
+	return state.ProcessEnd{
+		Crash: state.Crash{
+			Process: model.Process{ID: p.ID, Incarnation: p.Incarnation}, Version: p.Version(),
+			BeganAt: p.Start().UTC(), EndedAt: model.Later(p.Start(), lastHeard).UTC(),
+		},
+		How: how, ShortLived: how == state.Crashed && livedUntil.Sub(p.Start()) < state.SteadyAfter,
+	}
+}
+
+func isReplaced(old, p *state.Peer) bool {
+	return old != nil && p != nil && old.Incarnation != p.Incarnation && (old.Incarnation != "" || old.Drain != nil)
+}
+
+// comebacks applies CameBack to the history of runs, whose records are never changed. It has the processes of the sets
+// that it has been shown.
+type comebacks map[model.Process]bool
+
+// correct returns a set with its true end. Pass the sets of a group with the newest first.
+func (later comebacks) correct(s *state.State, stored *state.RunSet) state.RunSet {
+	set := *stored
+	if set.IsCrash() && !set.Announced && set.Incarnation != "" {
+		p := s.Peers.LookUp(set.Group, set.ID)
+		if later[set.Process] || p != nil && p.Incarnation == set.Incarnation && !p.TimedOut() {
+			set.End = model.RunCutOff
+		}
+	}
+	later[set.Process] = true
+	return set
+}

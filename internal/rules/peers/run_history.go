@@ -1,0 +1,122 @@
+package peers
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// RunsOf returns the open and the ended watched runs of a subscription, the newest first.
+func RunsOf(s *state.State, group, sub string) (runs []state.Run) {
+	later := comebacks{}
+	sets := s.WatchedSetsOf(group, sub)
+	for i := range sets {
+		set := later.correct(s, &sets[i])
+		at, _ := slices.BinarySearch(set.Subscriptions, sub)
+		runs = append(runs, set.Run(at))
+	}
+	slices.SortStableFunc(runs, func(a, b state.Run) int { return b.GrantedAt.Compare(a.GrantedAt) })
+	return runs
+}
+
+// CountCrashedRuns adds a group's watched runs that have crashed since a time to the counts of their versions.
+func CountCrashedRuns(s *state.State, group string, since time.Time, byVersion map[string]int) {
+	later := comebacks{}
+	for _, stored := range s.WatchedRuns.Newest(group) {
+		if set := later.correct(s, stored); set.IsCrash() && set.EndedAt.After(since) {
+			byVersion[set.Version] += len(set.Subscriptions)
+		}
+	}
+}
+
+// Gaps returns the watched subscriptions of a group with the longest gaps, among those that are open now or have ended
+// since a time. Its cost grows with the group's workers and history.
+func Gaps(s *state.State, group string, since, now time.Time) []state.WorkGap {
+	return longestGaps(s, group, nil, since, now)
+}
+
+// recentRuns are a subscription's runs, from the open ones back to the first that ended before a time.
+type recentRuns struct {
+	runs    []state.Run
+	records int
+	record  string
+	// complete is true once older records are of no interest.
+	complete bool
+}
+
+// longestGaps is Gaps with the runs that end in the present ledger entry.
+func longestGaps(
+	s *state.State, group string, unstored []state.RunSet, since, now time.Time,
+) (longest []state.WorkGap) {
+	later := comebacks{}
+	open := slices.DeleteFunc(slices.Clone(unstored), func(set state.RunSet) bool { return set.Group != group })
+	for i := range open {
+		later[open[i].Process] = true
+	}
+	bySub := map[string]*recentRuns{}
+	for record, stored := range s.WatchedRuns.Newest(group) {
+		set := later.correct(s, stored)
+		for i, sub := range set.Subscriptions {
+			bySub[sub] = cmp.Or(bySub[sub], &recentRuns{})
+			bySub[sub].add(record, &set, i, since)
+		}
+	}
+	for _, p := range s.Peers.All(group) {
+		if p.MayHaveRuns() && !p.Transient {
+			open = append(open, p.OpenRuns())
+		}
+	}
+	for _, set := range open {
+		for i, sub := range set.Subscriptions {
+			if set.End != "" || bySub[sub] != nil {
+				bySub[sub] = cmp.Or(bySub[sub], &recentRuns{})
+				bySub[sub].runs = append(bySub[sub].runs, set.Run(i))
+			}
+		}
+	}
+	for sub, recent := range bySub {
+		gap, stopped := longestGapBetween(recent.runs, since, now)
+		if row := s.Row(group, sub); row == state.RowWithoutWorker || row == state.RowUnserved {
+			gap = max(gap, now.Sub(stopped))
+		}
+		longest, _ = state.WithGap(longest, state.WorkGap{Subscription: sub, Length: gap})
+	}
+	return longest
+}
+
+func (r *recentRuns) add(record string, set *state.RunSet, i int, since time.Time) {
+	if record != r.record {
+		if r.complete || r.records == state.RunsKept {
+			return
+		}
+		r.record = record
+		r.records++
+	}
+	r.runs = append(r.runs, set.Run(i))
+	// A timeout is recorded well after the run's end, so an older record can have a run that ended later.
+	timedOut := set.End == model.RunCrashed || set.End == model.RunCutOff
+	r.complete = r.complete || set.EndedAt.Before(since) && !timedOut
+}
+
+// longestGapBetween also returns when the last of the runs stopped.
+func longestGapBetween(runs []state.Run, since, now time.Time) (longest time.Duration, stopped time.Time) {
+	slices.SortFunc(runs, func(a, b state.Run) int { return b.ReadyAt.Compare(a.ReadyAt) })
+	resumed := map[state.Process]time.Time{}
+	for i := range runs {
+		run := &runs[i]
+		if run.End == model.RunCutOff { // it has worked on
+			run.EndedAt = cmp.Or(resumed[run.Process], run.EndedAt)
+		}
+		resumed[run.Process] = run.ReadyAt
+	}
+	for _, run := range slices.Backward(runs) {
+		if !stopped.IsZero() && !run.ReadyAt.Before(since) {
+			longest = max(longest, run.ReadyAt.Sub(stopped))
+		}
+		stopped = model.Later(stopped, cmp.Or(run.EndedAt, now))
+	}
+	return longest, stopped
+}

@@ -1,0 +1,150 @@
+package peers
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// A watched run begins with the first heartbeat that names its subscription. Each write of a peer's record ends the
+// runs that the new record lacks.
+//
+//	the process                                      the run ends                           as
+//	-----------------------------------------------  -------------------------------------  -------------------
+//	finishes its drain                               then                                   drained*
+//	falls silent in its drain                        at the deadline or its last heartbeat  drained*
+//	is replaced in its drain, or hands the run over  when it was last heard with it         drained*
+//	turns stale, or is replaced without a drain      at its last heartbeat                  crashed
+//	reports another version                          at its previous heartbeat              restarted
+//	stops naming the subscription                    at its previous heartbeat              moved, or removed
+//	loses its record                                 then                                   removed
+//
+//	* or as crashed, if the drain's intent is health_failure
+
+// followRuns records the runs that a change of a peer ends, and sets the starts of those that p has.
+func followRuns(d *state.Draft, old, p *state.Peer, end *state.ProcessEnd) {
+	if !old.ChoosesItsWork() && !p.ChoosesItsWork() {
+		return
+	}
+	before := old.OpenRuns()
+	after := p.OpenRuns()
+	var kept state.RunSet
+	if !isReplaced(old, p) && before.Version == after.Version {
+		kept = before
+	}
+	change := state.RunChange{Group: cmp.Or(p, old).Group, Version: after.Version, At: d.Now.UTC()}
+	switch {
+	case p == nil:
+	case slices.Equal(kept.Subscriptions, after.Subscriptions):
+		p.RunStarts = kept.Starts
+	default:
+		started := state.Without(after.Subscriptions, kept.Subscriptions)
+		change.Started = len(started)
+		change.DrainedAt = firstDrainOf(d, p, started)
+		p.RunStarts = state.StartsOf(after.Subscriptions,
+			func(sub string) time.Time { return cmp.Or(kept.Began(sub), change.At) })
+	}
+	ended := before.Subscriptions
+	if len(kept.Subscriptions) > 0 {
+		ended = slices.DeleteFunc(slices.Clone(ended), func(sub string) bool { return !after.Began(sub).IsZero() })
+	}
+	if len(ended) > 0 {
+		change.Ended = endRuns(d, old, p, &before, ended, end)
+	}
+	change.Returned = end.How == state.CameBack && old.Version() == p.Version() && len(old.Serves) > 0
+	noteRunChange(d, old, p, &change)
+}
+
+func endRuns(
+	d *state.Draft, old, p *state.Peer, open *state.RunSet, subs []string, end *state.ProcessEnd,
+) *state.RunSet {
+	set := *open
+	set.Subscriptions = subs
+	set.Starts = state.StartsOf(subs, open.Began)
+	set.Replaced = isReplaced(old, p)
+	set.EndedAt = cmp.Or(d.PreviousHeartbeat, d.Now)
+	switch {
+	case p == nil:
+		set.End = model.RunRemoved
+		set.EndedAt = d.Now
+	case end.How == state.EndedInOrder:
+		set.End = model.RunDrained
+		set.EndedAt = endOfDrain(d, old, p)
+	case end.How == state.Crashed && (old.Failed() || p.Failed()):
+		set.End = model.RunCrashed
+		set.EndedAt = endOfDrain(d, old, p)
+		set.Announced = true
+	case end.How == state.Crashed:
+		set.End = model.RunCrashed
+		set.EndedAt = end.EndedAt
+	case old.Version() != p.Version():
+		set.End = model.RunRestarted
+	case d.Peers.Served(old.Group, subs[0], old.Name()):
+		set.End = model.RunMoved
+	default:
+		set.End = model.RunRemoved
+	}
+	if old.Transient && set.End == model.RunDrained {
+		return nil
+	}
+	set.EndedAt = set.EndedAt.UTC()
+	d.RecordRunSet(&set)
+	return &set
+}
+
+// endOfDrain returns when a draining process has stopped the runs that its new record lacks.
+func endOfDrain(d *state.Draft, old, p *state.Peer) time.Time {
+	lastNamed := cmp.Or(d.PreviousHeartbeat, d.Now)
+	switch {
+	case p.Drain != nil && !p.Drain.FinishedAt.IsZero():
+		return p.Drain.FinishedAt
+	case p.Drain != nil && !p.Drain.StoppedAt.IsZero():
+		return p.Drain.StoppedAt
+	case p.Drain != nil && p.WorkFinished:
+		return model.Later(p.Since, d.LastHeard(p))
+	case old.Drain != nil:
+		return model.Later(lastNamed, old.Drain.ReceivedAt)
+	}
+	return lastNamed
+}
+
+// firstDrainOf returns the earliest drain of another version that has left one of the subscriptions that p starts. It
+// returns zero if there is none.
+func firstDrainOf(d *state.Draft, p *state.Peer, started []string) (first time.Time) {
+	const sampled = 20
+	for _, sub := range started[:min(len(started), sampled)] {
+		former := d.Peers.OrphanOwner(p.Group, sub)
+		if former == nil || former.Episode.Version == p.Version() {
+			continue
+		}
+		o := former.RefTo(former.Episode.Find(sub))
+		leftAt := o.Episode.OpenedAt
+		if a := o.Absence(); a != nil {
+			leftAt = a.LeftAt
+		}
+		drained := firstCause(o) == model.StatusDraining || firstCause(o) == model.StatusTerminated
+		if drained && o.Resolution != model.ResolvedTakenOver && d.Now.Sub(leftAt) <= longestRecreate {
+			first = model.Earlier(cmp.Or(first, leftAt), leftAt)
+		}
+	}
+	return first
+}
+
+// noteRunChange queues a change for the group's rollout, and for its streak of crashes by version.
+func noteRunChange(d *state.Draft, old, p *state.Peer, c *state.RunChange) {
+	if old != nil && old.Transient || p != nil && p.Transient {
+		c.Started = 0
+		c.Ended = nil
+	}
+	changed := p == nil || c.Started > 0 || c.Ended != nil || old.HasWatchedVersion() != p.HasWatchedVersion() ||
+		p.HasWatchedVersion() && (old.Version() != p.Version() || isReplaced(old, p))
+	if changed || p.Gone() {
+		d.EnqueueRunChange(c)
+	}
+	if changed && d.Crashes.Of(c.Group, state.AnyWork) != nil {
+		d.EnqueueStreaks(cmp.Or(p, old).Name(), []string{state.AnyWork}, nil)
+	}
+}

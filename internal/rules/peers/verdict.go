@@ -1,0 +1,187 @@
+package peers
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/failures"
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/model/spelling"
+	"github.com/coordsvc/coordsvc/internal/rules/notify"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// This file alone judges a rollout of workers that choose their own work. The record, the API, the dashboard, the
+// group's health and the messages all use its result. The first row that applies wins:
+//
+//	when                                                                     verdict      outlook
+//	-----------------------------------------------------------------------  -----------  -----------
+//	it was failing, and old workers have taken its work back                 failing      rolled back
+//	its version is in a crash loop                                           failing      failing
+//	its version has no worker, and no crashed one is expected back           progressing  undone
+//	all work has lasted on its version, although idle old workers may stay   complete
+//	its version has yet to recover from a crash                              progressing  crashing
+//	its group has an alarm                                                   progressing  troubled
+//	nothing has moved or crashed for two minutes                             progressing  on hold
+//	otherwise                                                                progressing  well
+
+const (
+	// OnHoldAfter is the time without a move after which a rollout of either kind is on hold.
+	OnHoldAfter = 2 * time.Minute
+	// parkedAfter is the time on hold after which a rollout is no longer news.
+	parkedAfter = time.Hour
+)
+
+// JudgeRollout returns the state of a stored rollout. A current one is never complete, because the rules end it then.
+func JudgeRollout(s *state.State, r *state.Rollout, now time.Time) model.Judgement {
+	return newJudge(s, r, s.LogOf(r), now).judge()
+}
+
+// JudgeVersion is JudgeRollout for a version's current rollout. Without one, it judges the workers as they are now, so
+// that a version can be deployed again. heard returns when a worker's newest heartbeat arrived.
+func JudgeVersion(
+	s *state.State, group, version string, now time.Time, heard func(*state.Peer) time.Time,
+) model.Judgement {
+	if r := s.WatchedRollouts.Current(group); r != nil && r.Version == version {
+		return JudgeRollout(s, r, now)
+	}
+	unrecorded := &state.Rollout{Group: group, NewVersion: failures.NewVersion{Version: version}}
+	j := newJudge(s, unrecorded, state.RolloutLog{}, now)
+	j.heard = heard
+	return j.judge()
+}
+
+// judge has the evidence about a rollout. Its Number is 0 if the version has no record of one.
+type judge struct {
+	*state.Rollout
+
+	s   *state.State
+	now time.Time
+	// heard is nil if there is no evidence that workers have lasted.
+	heard func(*state.Peer) time.Time
+	// streak is the version's worst, or nil.
+	streak *state.CrashStreak
+	// crashedAt is the version's last crash, and failedStartAt the last one of a short-lived process.
+	crashedAt, failedStartAt time.Time
+}
+
+func newJudge(s *state.State, r *state.Rollout, log state.RolloutLog, now time.Time) *judge {
+	j := &judge{Rollout: r, s: s, now: now, streak: s.Crashes.WorstOn(r.Group, r.Version)}
+	for _, crash := range log.Crashes {
+		j.crashedAt = model.Later(j.crashedAt, crash.EndedAt)
+		if crash.EndedAt.Sub(crash.BeganAt) < state.SteadyAfter {
+			j.failedStartAt = model.Later(j.failedStartAt, crash.EndedAt)
+		}
+	}
+	return j
+}
+
+func (j *judge) judge() model.Judgement {
+	if j.End != "" {
+		return JudgeEnded(j.Rollout)
+	}
+	still := j.now.Sub(model.Later(j.MovedAt, j.crashedAt))
+	leaving := j.s.Peers.CountWithStatus(j.Group, model.StatusDraining) + j.s.Peers.Overdue(j.Group)
+	result := model.Judgement{
+		Verdict: model.VerdictProgressing, Subject: SubjectOf(j.Rollout),
+		Active: still < OnHoldAfter || leaving > 0,
+	}
+	is := func(outlook model.Outlook, phrase, detail string) {
+		result.Outlook = outlook
+		result.Phrase = phrase
+		result.Detail = detail
+	}
+	switch hasFailed := j.streak.Loops() || !j.FailingSince.IsZero(); {
+	case hasFailed && j.isTakenBack():
+		result.Verdict = model.VerdictFailing
+		is(model.OutlookRolledBack, "failed, and has been rolled back", "")
+	case j.streak.Loops():
+		result.Verdict = model.VerdictFailing
+		is(model.OutlookFailing, "is failing", j.streak.Sentence())
+	case !j.hasWorkers() && (!j.streak.IsOpen() || j.isTakenBack()):
+		is(model.OutlookUndone, "has no worker", "")
+	case j.isComplete():
+		result.Verdict = model.VerdictComplete
+		is(model.NoOutlook, "is complete", "")
+	case j.streak != nil:
+		is(model.OutlookCrashing, "has had a crash, and its workers have yet to run for a minute", j.streak.Sentence())
+	case j.now.Sub(j.crashedAt) < state.SteadyAfter:
+		is(model.OutlookCrashing, "has had a crash within the last minute", j.progress())
+	case j.Number == 0:
+		is(model.OutlookWell, "is not complete yet", j.progress())
+	case notify.HasAlarm(j.s, j.Group):
+		is(model.OutlookTroubled, "goes on, but the group needs attention", j.progress())
+	case !result.Active:
+		is(model.OutlookOnHold, "is on hold", j.progress())
+		result.Parked = still >= parkedAfter
+	default:
+		is(model.OutlookWell, "is going well", j.progress())
+	}
+	return result
+}
+
+// JudgeEnded returns the state of an ended rollout of either kind.
+func JudgeEnded(r *state.Rollout) model.Judgement {
+	phrase := map[state.RolloutEnd]string{
+		state.RolloutComplete: "is complete", state.RolloutFailing: "failed", state.RolloutAbandoned: "was abandoned",
+	}[r.End]
+	return model.Judgement{Verdict: model.Verdict(r.End), Subject: SubjectOf(r), Phrase: phrase, Detail: r.Left}
+}
+
+// SubjectOf names a rollout of either kind at the beginning of a sentence.
+func SubjectOf(r *state.Rollout) string {
+	switch {
+	case r.Version == "":
+		return "the rollout"
+	case r.Number == 0:
+		return "version " + r.Version
+	}
+	return "the rollout of " + r.Version
+}
+
+// hasWorkers includes jobs, because a group may have nothing else.
+func (j *judge) hasWorkers() bool {
+	return j.s.Peers.CountWatched(j.Group, j.Version) > 0 || j.s.Peers.RunsOn(j.Group, j.Version) > 0
+}
+
+// othersWork reports whether another version has a worker that has begun to work since a time.
+func (j *judge) othersWork(since time.Time) bool {
+	return slices.ContainsFunc(versionsOf(j.s, j.Group), func(version string) bool {
+		return version != j.Version && j.s.Peers.OldestWatched(j.Group, version, true, since, 1) != nil
+	})
+}
+
+// isTakenBack reports whether other versions do all work for good. While a crashed worker may be waiting for its
+// restart, only a worker that has begun to work since the crash shows that.
+func (j *judge) isTakenBack() bool {
+	var since time.Time
+	if j.streak.IsOpen() {
+		since = j.streak.Last.EndedAt
+	}
+	return !j.hasWorkers() && j.s.Tally(j.Group).Missing() == 0 && j.othersWork(since)
+}
+
+// isComplete waits after the last old worker, because its successor may not have started yet.
+func (j *judge) isComplete() bool {
+	return j.heard != nil && j.now.Sub(cmp.Or(j.ReplacedAt, j.BeganAt)) >= failures.LeastProof &&
+		j.now.Sub(j.failedStartAt) >= state.SteadyAfter && !j.othersWork(time.Time{}) &&
+		Unsettled(j.s, j.Group, j.Version, j.heard) == ""
+}
+
+func (j *judge) progress() string {
+	onVersion, all := j.s.Peers.CountWatched(j.Group, j.Version), j.s.Peers.CountWatched(j.Group)
+	workers := "workers"
+	if all == 1 {
+		workers = "worker"
+	}
+	text := fmt.Sprintf("%s of %s %s on this version", spelling.Grouped(onVersion), spelling.Grouped(all), workers)
+	switch missing := j.s.Tally(j.Group).Missing(); {
+	case missing == 1:
+		return text + ", and 1 subscription without a worker"
+	case missing > 1:
+		return text + ", and " + spelling.Grouped(missing) + " subscriptions without a worker"
+	}
+	return text
+}

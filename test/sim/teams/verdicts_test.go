@@ -1,0 +1,125 @@
+package teams
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"testing/synctest"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/elector"
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
+)
+
+// glance is what an operator saw of the newest rollout.
+type glance struct {
+	at      time.Time
+	version string
+	model.Judgement
+}
+
+// watchRollouts looks at each surface every few seconds, and checks that they agree.
+func (d *day) watchRollouts(ctx context.Context) {
+	for ; ctx.Err() == nil; elector.Pause(ctx, 4*time.Second) {
+		synctest.Wait() // so that all reads see the same state
+		leader, _ := d.service.leader(false)
+		if leader == nil {
+			continue
+		}
+		records, _ := leader.Reader().Rollouts(group) // the group may be unknown
+		if len(records) == 0 {
+			continue
+		}
+		d.compareSurfaces(leader.Reader(), &records[0])
+		d.logging.Lock()
+		if n := len(d.glances); n == 0 || d.glances[n-1].Outlook != records[0].Outlook {
+			d.log.WriteString(d.clock(time.Now()) + " VERDICT " + records[0].String() + "\n")
+		}
+		d.glances = append(d.glances, glance{time.Now(), records[0].Version, records[0].Judgement})
+		d.logging.Unlock()
+	}
+}
+
+func (d *day) compareSurfaces(reader *query.Reader, record *query.RolloutRecord) {
+	board, err := reader.Board(group, query.Period{})
+	if err != nil || record.End != "" {
+		return
+	}
+	waited, _ := reader.JudgeRollout(group, record.Version)
+	sentence := record.String()
+	disagrees := func(surface, says string) {
+		d.t.Errorf("at %s, the record says %q, but %s says %q", d.clock(time.Now()), sentence, surface, says)
+	}
+	if waited.Judgement != record.Judgement {
+		disagrees("the wait", waited.String())
+	}
+	if shown := board.Current(); shown != nil && shown.Judgement != record.Judgement {
+		disagrees("the page", shown.String())
+	}
+	mustSayIt := record.Outlook == model.OutlookFailing || record.Active && !board.Health.Level.NeedsPerson()
+	says := []string{board.Health.Reason}
+	for _, trouble := range board.Health.Troubles {
+		says = append(says, trouble.Cause)
+	}
+	if mustSayIt && !strings.Contains(strings.Join(says, "\n"), sentence) {
+		disagrees("the health", board.Health.Reason)
+	}
+}
+
+// checkVerdicts compares what operators saw with what was deployed.
+func (d *day) checkVerdicts() {
+	if !d.Version {
+		return
+	}
+	for i := range d.episodes {
+		e := &d.episodes[i]
+		d.checkNotAbandoned(e)
+		if !e.surrounding.routine || d.mustPage(e) || !e.action.clean || e.version == e.versionBefore {
+			continue
+		}
+		d.expectVerdict(deploy{e.version, period{e.to.Add(-5 * time.Second), e.to}}, model.VerdictComplete)
+		for _, blue := range d.idleBlue {
+			if blue.overlaps(e.period) && e.surrounding.well {
+				d.expectVerdict(blue, model.VerdictComplete)
+			}
+		}
+	}
+}
+
+func (d *day) expectVerdict(want deploy, verdict model.Verdict) {
+	for _, g := range d.glances {
+		if want.contains(g.at) && (g.version != want.version || g.Verdict != verdict) {
+			d.t.Errorf("at %s, %s should be %s, but %s", d.clock(g.at), want.version, verdict, g.Judgement)
+			return
+		}
+	}
+}
+
+func (d *day) checkNotAbandoned(e *episode) {
+	for _, g := range d.glances {
+		works := func(w *worker) bool {
+			return w.version == g.version && (period{w.worksFrom.Add(d.Timeout), w.workedUntil}).contains(g.at)
+		}
+		if e.surrounding.well && e.contains(g.at) && g.Verdict == model.VerdictAbandoned &&
+			slices.ContainsFunc(d.workers, works) {
+			d.t.Errorf("at %s, a worker of %s works, but %s", d.clock(g.at), g.version, g.Judgement)
+			return
+		}
+	}
+}
+
+// checkCrashLoop demands one page that stays open and names the version, and the verdict failing.
+func (d *day) checkCrashLoop(loop deploy) {
+	disturbed := func(e episode) bool { return e.overlaps(loop.period) && !e.surrounding.well }
+	if !d.Incarnation || !d.Version || slices.ContainsFunc(d.episodes, disturbed) {
+		return
+	}
+	d.expectVerdict(loop, model.VerdictFailing)
+	for t := loop.from; t.Before(loop.to); t = t.Add(time.Second) {
+		if !d.receivers.openAt(t)[string(model.EventSubscriptionOrphaned)] {
+			d.t.Errorf("silent: %s keeps crashing, but at %s the chat shows no such alarm", loop.version, d.clock(t))
+			return
+		}
+	}
+}
