@@ -49,6 +49,7 @@ nav:
       - docs/run/teams.md
       - docs/run/sign-on.md
       - docs/run/replicas.md
+      - docs/run/consul-and-rabbitmq.md
       - docs/run/rollouts.md
       - docs/run/alarms.md
       - docs/run/backup.md

@@ -5117,7 +5117,7 @@ components:
           type: number
           format: double
           minimum: 1
-          maximum: 86400
+          maximum: 3456000
           description: How long a subscription may be free or stopping before `subscription.unserved`. The default is 30.
         start_within_seconds:
           type: number
@@ -5146,6 +5146,24 @@ components:
           description: >-
             An orphan that is not declared is dismissed once it has had no worker for this long. The default is 0, which
             dismisses none.
+        shared_subscriptions:
+          type: boolean
+          description: Whether several healthy workers may report one subscription without a conflict. The default is false.
+        heartbeat_timeout_seconds:
+          type: number
+          format: double
+          minimum: 5
+          maximum: 86400
+          description: >-
+            How long a worker may send no heartbeat before it is stale. The default is the service's setting. A shorter
+            timeout applies to each worker from its next heartbeat on.
+        stuck_after_seconds:
+          type: number
+          format: double
+          minimum: 0
+          maximum: 604800
+          description: >-
+            How long work may be in flight without progress. 0 turns the check off. The default is the service's setting.
         report_within_seconds:
           type: number
           format: double
@@ -5179,6 +5197,13 @@ components:
         report_within_seconds: {type: number, format: double}
         keep_removed_seconds: {type: number, format: double, description: 'Absent if it is 0.'}
         dismiss_after_seconds: {type: number, format: double, description: 'Absent if it is 0.'}
+        shared_subscriptions: {type: boolean, description: 'Absent if it is false.'}
+        heartbeat_timeout_seconds: {type: number, format: double, description: 'Absent unless the workload sets it.'}
+        stuck_after_seconds: {type: number, format: double, description: 'Absent unless the workload sets it.'}
+        warnings:
+          type: array
+          description: The settings that have no effect, because the service's file sets them for this group. Absent for none.
+          items: {type: string}
         place: {type: boolean}
         when_cut_off: {$ref: '#/components/schemas/WhenCutOff'}
         logs_url: {type: string}
@@ -5213,6 +5238,7 @@ components:
         count: {type: integer, minimum: 0, description: 'How many subscriptions or workers it is about.'}
         since: {type: string, format: date-time, nullable: true, description: 'When the problem began.'}
         reason: {type: string, description: 'The problem and its most common cause, in words for people.'}
+        advice: {type: string, description: 'What to do next, in words for people.'}
     Tally:
       type: object
       description: A group's subscriptions by condition. Each is counted once, so the numbers add up to the total.

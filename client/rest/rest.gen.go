@@ -458,6 +458,9 @@ type AcquireRequest struct {
 
 // Alarm defines model for Alarm.
 type Alarm struct {
+	// Advice What to do next, in words for people.
+	Advice *string `json:"advice,omitempty"`
+
 	// Count How many subscriptions or workers it is about.
 	Count int `json:"count"`
 
@@ -3081,17 +3084,29 @@ type Workload struct {
 	Group               string       `json:"group"`
 	Health              *GroupHealth `json:"health,omitempty"`
 
+	// HeartbeatTimeoutSeconds Absent unless the workload sets it.
+	HeartbeatTimeoutSeconds *float64 `json:"heartbeat_timeout_seconds,omitempty"`
+
 	// KeepRemovedSeconds Absent if it is 0.
 	KeepRemovedSeconds  *float64 `json:"keep_removed_seconds,omitempty"`
 	LogsURL             *string  `json:"logs_url,omitempty"`
 	Place               bool     `json:"place"`
 	ReportWithinSeconds *float64 `json:"report_within_seconds,omitempty"`
 	ReturnWithinSeconds float64  `json:"return_within_seconds"`
-	StartWithinSeconds  float64  `json:"start_within_seconds"`
-	Subscriptions       []string `json:"subscriptions"`
+
+	// SharedSubscriptions Absent if it is false.
+	SharedSubscriptions *bool   `json:"shared_subscriptions,omitempty"`
+	StartWithinSeconds  float64 `json:"start_within_seconds"`
+
+	// StuckAfterSeconds Absent unless the workload sets it.
+	StuckAfterSeconds *float64 `json:"stuck_after_seconds,omitempty"`
+	Subscriptions     []string `json:"subscriptions"`
 
 	// UpdatedAt Null if the group declares nothing.
 	UpdatedAt *time.Time `json:"updated_at"`
+
+	// Warnings The settings that have no effect, because the service's file sets them for this group. Absent for none.
+	Warnings *[]string `json:"warnings,omitempty"`
 
 	// WhenCutOff A worker's behaviour while its heartbeats get no answer. With `continue` (the default), it keeps working, and
 	// the fencing token protects the data. With `stop`, it stops everything one heartbeat timeout after it sent the
@@ -3137,6 +3152,9 @@ type WorkloadRequest struct {
 	// DismissAfterSeconds An orphan that is not declared is dismissed once it has had no worker for this long. The default is 0, which dismisses none.
 	DismissAfterSeconds *float64 `json:"dismiss_after_seconds,omitempty"`
 
+	// HeartbeatTimeoutSeconds How long a worker may send no heartbeat before it is stale. The default is the service's setting. A shorter timeout applies to each worker from its next heartbeat on.
+	HeartbeatTimeoutSeconds *float64 `json:"heartbeat_timeout_seconds,omitempty"`
+
 	// KeepRemovedSeconds A member that is added again within this time gets its checkpoint and its pause back. The default is 0.
 	KeepRemovedSeconds *float64 `json:"keep_removed_seconds,omitempty"`
 
@@ -3152,8 +3170,14 @@ type WorkloadRequest struct {
 	// ReturnWithinSeconds How long work waits for the same `instance_id` to return. The default is 0.
 	ReturnWithinSeconds *float64 `json:"return_within_seconds,omitempty"`
 
+	// SharedSubscriptions Whether several healthy workers may report one subscription without a conflict. The default is false.
+	SharedSubscriptions *bool `json:"shared_subscriptions,omitempty"`
+
 	// StartWithinSeconds How long a start may take. The service then tries another worker, and raises the alarm. The default is 300.
 	StartWithinSeconds *float64 `json:"start_within_seconds,omitempty"`
+
+	// StuckAfterSeconds How long work may be in flight without progress. 0 turns the check off. The default is the service's setting.
+	StuckAfterSeconds *float64 `json:"stuck_after_seconds,omitempty"`
 
 	// Subscriptions Names, or ranges such as `invoices-{0..15}`, for up to 10,000 names in 32 KiB. It may be empty.
 	Subscriptions []string `json:"subscriptions"`

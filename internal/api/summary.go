@@ -85,7 +85,10 @@ func alarms(open []health.Trouble) *[]apigen.Alarm {
 		return nil
 	}
 	return new(each(open, func(t health.Trouble) apigen.Alarm {
-		return apigen.Alarm{Type: string(t.Event), Count: t.Count, Since: timeOrNull(t.Since), Reason: t.String()}
+		return apigen.Alarm{
+			Type: string(t.Event), Count: t.Count, Since: timeOrNull(t.Since), Reason: t.String(),
+			Advice: orNull(t.Advice),
+		}
 	}))
 }
 

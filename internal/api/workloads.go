@@ -38,6 +38,9 @@ func (h *handlers) PutWorkload(
 	w.ReportWithin = given(b.ReportWithinSeconds, 0)
 	w.KeepRemoved = given(b.KeepRemovedSeconds, 0)
 	w.DismissAfter = given(b.DismissAfterSeconds, 0)
+	w.Shared = wire.Value(b.SharedSubscriptions)
+	w.HeartbeatTimeout = optional(b.HeartbeatTimeoutSeconds, duration)
+	w.StuckAfter = optional(b.StuckAfterSeconds, duration)
 	w.StopWhenCutOff = wire.Value(b.WhenCutOff) == apigen.CutOffStop
 	w.LogsURL = strings.TrimSpace(wire.Value(b.LogsURL))
 	change, err := h.service.Declare(ctx, w, wire.Value(r.Params.DryRun))
@@ -88,14 +91,22 @@ func (h *handlers) GetPlacement(
 }
 
 func workload(w *query.Workload) apigen.Workload {
+	var warnings *[]string
+	if len(w.Warnings) > 0 {
+		warnings = &w.Warnings
+	}
 	return apigen.Workload{
-		Group: w.Group, Subscriptions: orEmpty(w.Subscriptions), Place: !w.WatchOnly,
+		Warnings: warnings,
+		Group:    w.Group, Subscriptions: orEmpty(w.Subscriptions), Place: !w.WatchOnly,
 		AlertAfterSeconds: w.AlertAfter.Seconds(), StartWithinSeconds: w.StartWithin.Seconds(),
 		ReturnWithinSeconds: w.ReturnWithin.Seconds(), ReportWithinSeconds: new(w.ReportWithin.Seconds()),
-		KeepRemovedSeconds:  unlessZero(w.KeepRemoved.Seconds()),
-		DismissAfterSeconds: unlessZero(w.DismissAfter.Seconds()),
-		WhenCutOff:          apigen.WhenCutOff(model.WhenCutOff(w.StopWhenCutOff)),
-		UpdatedAt:           timeOrNull(w.UpdatedAt), Counts: workloadCounts(w.Counts),
+		KeepRemovedSeconds:      unlessZero(w.KeepRemoved.Seconds()),
+		DismissAfterSeconds:     unlessZero(w.DismissAfter.Seconds()),
+		SharedSubscriptions:     orNull(w.Shared),
+		HeartbeatTimeoutSeconds: optional(w.HeartbeatTimeout, time.Duration.Seconds),
+		StuckAfterSeconds:       optional(w.StuckAfter, time.Duration.Seconds),
+		WhenCutOff:              apigen.WhenCutOff(model.WhenCutOff(w.StopWhenCutOff)),
+		UpdatedAt:               timeOrNull(w.UpdatedAt), Counts: workloadCounts(w.Counts),
 		Capacity: capacity(w.Capacity), Health: groupHealth(&w.Health), LogsURL: orNull(w.LogsURL),
 	}
 }

@@ -175,7 +175,7 @@ func TestRun_MetricsShowWhatTheServiceDoes(t *testing.T) {
 func TestRun_GroupsHaveTheirOwnTimeout(t *testing.T) {
 	o := options(t)
 	o.Groups = map[string]app.GroupOptions{
-		"fast": {HeartbeatTimeout: time.Second}, "shared": {SharedSubscriptions: true},
+		"fast": {HeartbeatTimeout: time.Second}, "shared": {SharedSubscriptions: new(true)},
 	}
 	s := start(t, o)
 	_, fast := s.call(http.MethodPost, "/v1/heartbeats", map[string]any{"instance_id": "w1", "group": "fast"})

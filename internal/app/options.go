@@ -172,8 +172,9 @@ type Build struct {
 // GroupOptions overrides settings for one group; zero values leave the service's own.
 type GroupOptions struct {
 	HeartbeatTimeout time.Duration
-	// SharedSubscriptions: several healthy peers may serve one subscription; that is no conflict.
-	SharedSubscriptions bool
+	// SharedSubscriptions: several healthy peers may serve one subscription; that is no conflict. With nil, the
+	// workload decides.
+	SharedSubscriptions *bool
 	// AutoAssign is the strategy that assigns unclaimed orphans, or "" or "off" for none. AutoAssignAfter is how long
 	// peers may claim them first. Its default is 30 s.
 	AutoAssign      string

@@ -281,7 +281,11 @@ func coreConfig(o *Options) model.Config {
 			settings.DisconnectTimeout = *g.DisconnectTimeout
 			settings.LifelineTimeout = *g.DisconnectTimeout
 		}
-		settings.Shared = g.SharedSubscriptions
+		settings.Shared = g.SharedSubscriptions != nil && *g.SharedSubscriptions
+		settings.Fixed = model.FixedSettings{
+			HeartbeatTimeout: g.HeartbeatTimeout > 0, Shared: g.SharedSubscriptions != nil,
+			StuckAfter: g.StuckAfter != nil,
+		}
 		c.Groups[name] = settings
 	}
 	return c

@@ -280,7 +280,7 @@ func (v *validator) disconnectTimeout(name string, d time.Duration) {
 }
 
 // minStuckAfter and maxStuckAfter bound how long work may be in flight without progress.
-const minStuckAfter, maxStuckAfter = time.Second, 7 * 24 * time.Hour
+const minStuckAfter, maxStuckAfter = time.Second, model.MaxStuckAfter
 
 // stuckAfter: 0 is off.
 func (v *validator) stuckAfter(name string, d time.Duration) {

@@ -87,6 +87,11 @@ alarms about coordsvc itself, such as a broken webhook.`,
 			rows = append(rows, []any{textOr(a.Group, ""), a.Type, timestamp(a.Since), a.Reason})
 		}
 		client.printf("%s", rows)
+		for _, a := range all {
+			if a.Advice != nil && s.terminal() != nil {
+				client.printf("\n%s: %s\n", printable(textOr(a.Group, "")), printable(*a.Advice))
+			}
+		}
 		return client.printJSON(map[string]any{"items": all})
 	})
 }

@@ -29,7 +29,8 @@ func workloadCommand(s *streams) *cobra.Command {
 	}
 	addSection(cmd, "Inspect", workloadShowCommand(s), workloadExplainCommand(s), workloadHistoryCommand(s),
 		workloadWaitCommand(s))
-	addSection(cmd, "Declare what should run", workloadApplyCommand(s), workloadGetCommand(s), workloadDeleteCommand(s))
+	addSection(cmd, "Declare what should run", workloadApplyCommand(s), workloadSetCommand(s),
+		workloadGetCommand(s), workloadDeleteCommand(s))
 	addSection(cmd, "Change the members, such as tenants", workloadAddCommand(s), workloadRemoveCommand(s),
 		workloadSyncCommand(s))
 	addSection(cmd, "Intervene", remedyCommands(s)...)

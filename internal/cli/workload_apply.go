@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/coordsvc/coordsvc/client/rest"
+	"github.com/coordsvc/coordsvc/internal/model/wire"
 )
 
 func workloadApplyCommand(s *streams) *cobra.Command {
@@ -119,6 +120,7 @@ func apply(ctx context.Context, client *clientFlags, declared []declaration, dry
 			changed = append(changed, c)
 		}
 		printChanges(client, &results[i].value)
+		warnOfSettings(client.streams, &declared[i].request, &results[i].value)
 	}
 	return client.printJSON(map[string]any{"items": results, "changed_settings": changed})
 }
@@ -158,5 +160,18 @@ func printChanges(client *clientFlags, after *rest.Workload) {
 	for _, m := range changes.Moves {
 		client.printf("  %s moves from %s to %s\n", m.Subscription,
 			textOr(m.From, "no worker"), textOr(m.To, "no worker"))
+	}
+}
+
+// warnOfSettings says which of a request's settings have no effect.
+func warnOfSettings(s *streams, sent *rest.WorkloadRequest, got *rest.Workload) {
+	for _, warning := range wire.Value(got.Warnings) {
+		s.warnf("%s: %s", printable(got.Group), printable(warning))
+	}
+	if isTrue(sent.SharedSubscriptions) && !isTrue(got.SharedSubscriptions) ||
+		sent.HeartbeatTimeoutSeconds != nil && got.HeartbeatTimeoutSeconds == nil ||
+		sent.StuckAfterSeconds != nil && got.StuckAfterSeconds == nil {
+		s.warnf("%s: the service is too old for shared_subscriptions, heartbeat_timeout and stuck_after in a workload",
+			printable(got.Group))
 	}
 }

@@ -51,6 +51,8 @@ func written(value any) string {
 		return app.ShortDuration(time.Duration(v * float64(time.Second)))
 	case time.Duration:
 		return app.ShortDuration(v)
+	case *time.Duration: // only a default has this type
+		return "null"
 	case string:
 		if !rest.WhenCutOff(v).Valid() {
 			return strconv.Quote(v)
@@ -63,7 +65,7 @@ func written(value any) string {
 func exampleSettings() string {
 	var text strings.Builder
 	for _, s := range settingsOf(nil) {
-		fmt.Fprintf(&text, "  %-24s # %s\n", s.Key+": "+s.value, s.Help)
+		fmt.Fprintf(&text, "  %-28s # %s\n", s.Key+": "+s.value, s.Help)
 	}
 	return text.String()
 }
@@ -110,6 +112,11 @@ func unknownSetting(key string) error {
 func readSetting(s *model.WorkloadSetting, node *yaml.Node) (any, error) {
 	switch s.Of(&model.Workload{}).(type) {
 	case time.Duration:
+		return decodeYAML[fileDuration](node)
+	case *time.Duration:
+		if node.Value == "off" && s.Key == "stuck_after" {
+			return new(fileDuration), nil
+		}
 		return decodeYAML[fileDuration](node)
 	case bool:
 		return decodeYAML[bool](node)

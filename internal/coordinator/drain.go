@@ -82,7 +82,7 @@ func (c *Coordinator) announce(ctx context.Context, n *model.Shutdown) (reply Sh
 		if !notice.HasInFlight {
 			notice.InFlightCount = c.monitor.Presence.Newest(name).InFlightCount
 		}
-		alive, clock := c.monitor.Presence.SenderClock(name, c.rules.Timeout(n.Group))
+		alive, clock := c.monitor.Presence.SenderClock(name, c.monitor.TimeoutOf(name))
 		outcome, refused := c.rules.Peers().ApplyShutdown(d, &notice, alive, clock)
 		peers.EndRefusal(d, n.Key(), model.MessageShutdown)
 		return result{outcome, d.Peers.Get(name)}, refused

@@ -1,6 +1,9 @@
 package model
 
-import "time"
+import (
+	"fmt"
+	"time"
+)
 
 // GroupSettings are the settings of one group.
 type GroupSettings struct {
@@ -15,6 +18,19 @@ type GroupSettings struct {
 	DisconnectTimeout time.Duration
 	// LifelineTimeout is the same after its lifeline has closed.
 	LifelineTimeout time.Duration
+	// Fixed has what the group's own entry in the service's file sets. That wins over the group's workload.
+	Fixed FixedSettings
+}
+
+// FixedSettings says which of TeamSettings a workload cannot change.
+type FixedSettings struct{ HeartbeatTimeout, Shared, StuckAfter bool }
+
+// TeamSettings are the GroupSettings that a workload can set. The zero value leaves those of the service.
+type TeamSettings struct {
+	Shared           bool           `json:"shared_subscriptions,omitempty"`
+	HeartbeatTimeout *time.Duration `json:"heartbeat_timeout_ns,omitempty"`
+	// StuckAfter points to 0 to turn the check off.
+	StuckAfter *time.Duration `json:"stuck_after_ns,omitempty"`
 }
 
 // Config has the settings that the rules read.
@@ -22,6 +38,8 @@ type Config struct {
 	// Default applies to every group that Groups does not name.
 	Default GroupSettings
 	Groups  map[string]GroupSettings
+	// OfTeam returns the settings in a group's stored workload. It may be nil.
+	OfTeam func(group string) TeamSettings
 	// PeerRetention is how long a stale or terminated peer without an open orphan stays known.
 	PeerRetention time.Duration
 	// MaxPeers and MaxPeersPerGroup bound what heartbeats can create.
@@ -68,7 +86,7 @@ const (
 	MaxFlappingDelay = 8
 )
 
-// ShortestTimeout returns the shortest heartbeat timeout of all groups.
+// ShortestTimeout returns the shortest heartbeat timeout that the service sets. A workload cannot affect other groups.
 func (c *Config) ShortestTimeout() time.Duration {
 	shortest := c.Default.HeartbeatTimeout
 	for _, g := range c.Groups {
@@ -77,7 +95,7 @@ func (c *Config) ShortestTimeout() time.Duration {
 	return shortest
 }
 
-// LongestTimeout returns the longest heartbeat timeout of all groups.
+// LongestTimeout is like ShortestTimeout.
 func (c *Config) LongestTimeout() time.Duration {
 	longest := c.Default.HeartbeatTimeout
 	for _, g := range c.Groups {
@@ -94,11 +112,44 @@ func (c *Config) MemoryUse() MemoryUse {
 	return c.Memory()
 }
 
-func (c *Config) settings(group string) *GroupSettings {
-	if s, ok := c.Groups[group]; ok {
-		return &s
+// With returns a group's settings if its workload has the given ones.
+func (c *Config) With(group string, team TeamSettings) GroupSettings {
+	s, own := c.Groups[group]
+	if !own {
+		s = c.Default
 	}
-	return &c.Default
+	if team.HeartbeatTimeout != nil && !s.Fixed.HeartbeatTimeout {
+		s.HeartbeatTimeout = *team.HeartbeatTimeout
+	}
+	if team.StuckAfter != nil && !s.Fixed.StuckAfter {
+		s.StuckAfter = *team.StuckAfter
+	}
+	s.Shared = s.Shared || team.Shared && !s.Fixed.Shared
+	return s
+}
+
+// Overridden returns a warning for each of a workload's settings that has no effect.
+func (c *Config) Overridden(group string, team TeamSettings) (warnings []string) {
+	const warning = "%s has no effect, because the service's configuration file sets it to %v for this group"
+	s := c.With(group, team)
+	if team.Shared && !s.Shared {
+		warnings = append(warnings, fmt.Sprintf(warning, "shared_subscriptions", s.Shared))
+	}
+	if team.HeartbeatTimeout != nil && *team.HeartbeatTimeout != s.HeartbeatTimeout {
+		warnings = append(warnings, fmt.Sprintf(warning, "heartbeat_timeout", s.HeartbeatTimeout))
+	}
+	if team.StuckAfter != nil && *team.StuckAfter != s.StuckAfter {
+		warnings = append(warnings, fmt.Sprintf(warning, "stuck_after", s.StuckAfter))
+	}
+	return warnings
+}
+
+func (c *Config) settings(group string) GroupSettings {
+	var team TeamSettings
+	if c.OfTeam != nil {
+		team = c.OfTeam(group)
+	}
+	return c.With(group, team)
 }
 
 // Timeout returns the time without a heartbeat after which a peer of the group is stale.

@@ -21,6 +21,8 @@ type Seen struct {
 	Waited time.Duration
 	// Previous is when its previous heartbeat arrived, or when this leader began to wait for one. It may be zero.
 	Previous time.Time
+	// Timeout is the heartbeat timeout that the reply gives. It is 0 if there is none yet.
+	Timeout time.Duration
 	// Worked: this process reported work or subscriptions.
 	Worked bool
 	// After the drain deadline, IdleSince is when it first reported no work, and BusyAt when it last reported work.

@@ -12,6 +12,8 @@ import (
 
 // Workload declares what should run in a group.
 type Workload struct {
+	TeamSettings
+
 	Group string `json:"group"`
 	// Subscriptions are names and ranges, as they were given.
 	Subscriptions []string `json:"subscriptions"`
@@ -124,24 +126,38 @@ const (
 	maxPatterns, maxPatternBytes = 1000, 32 << 10
 	maxRefusalBytes              = 16 << 10
 	maxWorkloadTime              = 24 * time.Hour
-	maxDismissAfter              = 30 * 24 * time.Hour
-	maxBehindSeconds             = 1e10
+	// maxPeriod lets alert_after exceed the period of a monthly job.
+	maxPeriod        = 40 * 24 * time.Hour
+	maxDismissAfter  = 30 * 24 * time.Hour
+	maxBehindSeconds = 1e10
 )
+
+// MinTeamTimeout keeps a team from flooding the service with heartbeats.
+const MinTeamTimeout = 5 * time.Second
+
+// MaxStuckAfter is the longest stuck_after.
+const MaxStuckAfter = 7 * 24 * time.Hour
 
 // CheckWorkload reports all fields that are out of range in one *InvalidError.
 func (l Limits) CheckWorkload(w *Workload) error {
 	var wrong FieldErrors
 	l.id(&wrong, "/group", w.Group)
 	l.patterns(&wrong, "/subscriptions", w.Subscriptions)
-	between := func(pointer string, d, least time.Duration) {
-		if d < least || d > maxWorkloadTime {
-			wrong.Add(pointer, fmt.Sprintf("must be from %v to %v seconds", least.Seconds(), maxWorkloadTime.Seconds()))
+	between := func(pointer string, d, least, most time.Duration) {
+		if d < least || d > most {
+			wrong.Add(pointer, fmt.Sprintf("must be from %.0f to %.0f seconds", least.Seconds(), most.Seconds()))
 		}
 	}
-	between("/alert_after_seconds", w.AlertAfter, time.Second)
-	between("/start_within_seconds", w.StartWithin, time.Second)
-	between("/return_within_seconds", w.ReturnWithin, 0)
-	between("/report_within_seconds", w.ReportWithin, 0)
+	between("/alert_after_seconds", w.AlertAfter, time.Second, maxPeriod)
+	between("/start_within_seconds", w.StartWithin, time.Second, maxWorkloadTime)
+	between("/return_within_seconds", w.ReturnWithin, 0, maxWorkloadTime)
+	between("/report_within_seconds", w.ReportWithin, 0, maxWorkloadTime)
+	if w.HeartbeatTimeout != nil {
+		between("/heartbeat_timeout_seconds", *w.HeartbeatTimeout, MinTeamTimeout, maxWorkloadTime)
+	}
+	if w.StuckAfter != nil && *w.StuckAfter != 0 {
+		between("/stuck_after_seconds", *w.StuckAfter, time.Second, MaxStuckAfter)
+	}
 	if w.KeepRemoved < 0 || w.KeepRemoved > FormerKeptFor {
 		wrong.Add("/keep_removed_seconds", "must be from 0 seconds to 30 days")
 	}

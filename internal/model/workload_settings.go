@@ -8,7 +8,7 @@ type WorkloadSetting struct {
 	Key string
 	// Help is the comment in an example file.
 	Help string
-	// Of returns a time.Duration, a bool or a string.
+	// Of returns a time.Duration, a bool or a string, or a *time.Duration that is nil for the service's own setting.
 	Of func(*Workload) any
 	// OnlyPlaced is true if the setting means nothing to workers that choose their own work.
 	OnlyPlaced bool
@@ -18,7 +18,8 @@ type WorkloadSetting struct {
 
 // APIKey returns the setting's name in the API and in the audit.
 func (s *WorkloadSetting) APIKey() string {
-	if _, isDuration := s.Of(&Workload{}).(time.Duration); isDuration {
+	switch s.Of(&Workload{}).(type) {
+	case time.Duration, *time.Duration:
 		return s.Key + "_seconds"
 	}
 	return s.Key
@@ -50,6 +51,18 @@ func WorkloadSettings() []WorkloadSetting {
 		{
 			Key: "dismiss_after", Help: "how long an undeclared orphan stays open; 0s: until it is resolved",
 			Recent: true, Of: func(w *Workload) any { return w.DismissAfter },
+		},
+		{
+			Key: "shared_subscriptions", Help: "true: several workers may report one subscription, as of one queue",
+			Recent: true, Of: func(w *Workload) any { return w.Shared },
+		},
+		{
+			Key: "heartbeat_timeout", Help: "how long until a silent worker is stale; null: the service's setting",
+			Recent: true, Of: func(w *Workload) any { return w.HeartbeatTimeout },
+		},
+		{
+			Key: "stuck_after", Help: "how long work may make no progress, or off; null: the service's setting",
+			Recent: true, Of: func(w *Workload) any { return w.StuckAfter },
 		},
 		{
 			Key: "place", Help: "false: only watch the workers", OnlyPlaced: true,

@@ -15,7 +15,7 @@ type Detection struct {
 
 // DetectionOf returns the zero value for a peer that is stale, or whose crash would change nothing.
 func (m *Monitor) DetectionOf(s *state.State, p *state.Peer, connected bool) Detection {
-	timeout := m.rules.Timeout(p.Group)
+	timeout := m.rules.Peers().TimeoutOf(p)
 	byTimeout := func(reason string) Detection { return Detection{timeout, "timeout", reason} }
 	disconnect := m.rules.DisconnectTimeout(p.Group)
 	switch {

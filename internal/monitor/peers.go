@@ -12,7 +12,7 @@ import (
 func (m *Monitor) track(name string, p *state.Peer) {
 	m.peers.put(name, p)
 	if p.HasTimeout() {
-		m.Presence.Expect(name, m.rules.Timeout(p.Group))
+		m.Presence.Expect(name, m.rules.Peers().TimeoutOf(p))
 	}
 	if p.HasTimeout() && p.OverBus {
 		m.Presence.ExpectOverBus(name)
@@ -41,6 +41,8 @@ func (m *Monitor) timeProgress(name string, hb *model.Heartbeat, progressed bool
 		m.Progress.Remove(name)
 	case progressed:
 		m.Progress.Replace(name, after)
+	default:
+		m.Progress.Start(name, after)
 	}
 }
 

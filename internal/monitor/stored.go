@@ -12,6 +12,9 @@ import (
 func (m *Monitor) Stored(d *state.Draft) {
 	changed := slices.Concat(d.WrittenPeers(), d.ChangedReplies())
 	m.peers.advance(&d.State, changed, slices.Concat(d.Redeclared(), d.Restored))
+	for _, group := range d.Redeclared() {
+		m.followWorkload(&d.State, group)
+	}
 	for _, name := range d.WrittenPeers() {
 		m.updatePeer(d, name)
 	}

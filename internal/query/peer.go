@@ -123,7 +123,7 @@ func (rd *Reader) describePeer(v *state.State, r *state.Peer) Peer {
 		Placed: r.Worker != nil && !v.Workloads.Of(r.Group).WatchOnly, Cordon: DescribeCordon(v, r),
 		Capacity: rd.limitOf(r), EndUncertain: r.EndUncertain(),
 		Assigned:         v.Assignments.CountFor(r.Group, r.ID),
-		HeartbeatTimeout: rd.rules.Timeout(r.Group), Directives: rd.Directives(v, r.Group, r.ID),
+		HeartbeatTimeout: rd.rules.Peers().TimeoutOf(r), Directives: rd.Directives(v, r.Group, r.ID),
 		IDConflict: peers.HasIDConflict(r, now, rd.rules.Timeout(r.Group)) && r.IDConflict.Confirmed,
 	}
 	if !seen.ReceivedAt.IsZero() {

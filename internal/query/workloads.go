@@ -21,6 +21,8 @@ type Workload struct {
 
 	Capacity Capacity
 	Health   health.Group
+	// Warnings name the settings that have no effect.
+	Warnings []string
 }
 
 // Counts is a tally in the API's released terms. Served includes the stalled subscriptions. Missing includes Unserved,
@@ -76,6 +78,7 @@ func (rd *Reader) DescribeWorkload(v *state.State, group string) Workload {
 	return Workload{
 		*cmp.Or(v.Workloads.Get(group), &state.Workload{Workload: model.DefaultWorkload(group)}),
 		countsOf(v.DeclaredTally(group)), rd.capacityOf(v, group), health.OfGroup(v, rd.now(), group),
+		rd.rules.Overridden(group, v.Workloads.Of(group).TeamSettings),
 	}
 }
 

@@ -116,7 +116,7 @@ func TestMarkStuck_LastsUntilProgressOrDeparture(t *testing.T) {
 	}
 	stick := func(w *world) {
 		require.NoError(t, w.entry(func(d *state.Draft) error {
-			peers.MarkStuck(d, w.peer("a").Name(), 7, 2, start)
+			peers.MarkStuck(d, w.peer("a").Name(), 7, 2, start.Add(-time.Minute))
 			return nil
 		}))
 	}
@@ -127,6 +127,7 @@ func TestMarkStuck_LastsUntilProgressOrDeparture(t *testing.T) {
 		"its silence": func(w *world) { w.status(time.Second+timeout+1, "a") },
 	} {
 		w := newWorld(t, start, timeout)
+		w.rules.Default.StuckAfter = time.Minute
 		beat(w, 0, 7, 2)
 		stick(w)
 		assert.Equal(t, []string{"peer.stuck a", "subscription.stuck a"}, w.says())

@@ -13,7 +13,8 @@ import (
 
 // ChangesNothing reports whether a heartbeat needs no write. The coordinator then answers it from memory.
 func (r *Rules) ChangesNothing(s *state.State, now time.Time, p *state.Peer, hb *model.Heartbeat) bool {
-	return peers.Unchanged(p, hb) && r.Placement().OfferUnchanged(s, now, p, hb) &&
+	return peers.Unchanged(p, hb) && !r.Peers().LearnsTimeout(p, hb) &&
+		r.Placement().OfferUnchanged(s, now, p, hb) &&
 		s.Refusals.Of(hb.Key(), model.MessageHeartbeat) == nil
 }
 
@@ -71,6 +72,7 @@ func (r *Rules) Reconcile(d *state.Draft) {
 		forgetRollouts,
 		r.Placement().ForgetFormers,
 		notify.EndSilences,
+		r.Notify().CatchUpWebhooks,
 		notify.ForgetWebhooks,
 	} {
 		if !d.Full() {

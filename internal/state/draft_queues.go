@@ -109,6 +109,15 @@ func (d *Draft) DirtyOrphans() iter.Seq2[string, func(subscription string) bool]
 	}
 }
 
+// enqueueSharedWork queues the subscriptions that may be in conflict, in one group or for "" in all.
+func (d *Draft) enqueueSharedWork(group string) {
+	for _, k := range d.Peers.Subscriptions(group).From("") {
+		if d.Peers.Counted(d.Peers.subscriptionCounts, k.Group, k.Subscription) > 1 {
+			d.EnqueuePeer(Name(k.Group, ""), []string{k.Subscription})
+		}
+	}
+}
+
 // EnqueueAll queues every record that may need evaluating. A new leader calls it, because the previous leader's
 // queues were only in memory.
 func (d *Draft) EnqueueAll() {
@@ -131,11 +140,7 @@ func (d *Draft) EnqueueAll() {
 			d.EnqueuePeer(w.Peer(), nil)
 		}
 	}
-	for name, peers := range d.Peers.Counters(d.Peers.subscriptionCounts) {
-		if group, sub, _ := strings.Cut(name, sep); peers > 1 {
-			d.EnqueuePeer(Name(group, ""), []string{sub})
-		}
-	}
+	d.enqueueSharedWork("")
 	for _, c := range d.Conflicts.All() {
 		d.EnqueuePeer(Name(c.Group, ""), []string{c.Subscription})
 	}

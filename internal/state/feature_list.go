@@ -142,6 +142,10 @@ func (s *State) listPlacementFeatures() {
 	addFeature(&s.Workloads.Table, Feature{
 		"dismiss_after", Format6, "It dismisses no orphans by itself, and may erase the setting.", "",
 	}, func(w *Workload) bool { return w.DismissAfter > 0 })
+	addFeature(&s.Workloads.Table, Feature{
+		"shared_subscriptions, heartbeat_timeout or stuck_after in a workload", Later,
+		"It ignores these settings, and may erase them. Put them into the service's file, under groups.", "",
+	}, func(w *Workload) bool { return w.TeamSettings != model.TeamSettings{} })
 	addFeature(&s.Peers.Table, Feature{
 		"staged starts", Format3, "Handlers load only after the old owner has stopped.", "",
 	}, func(p *Peer) bool { return p.Placed() && p.Worker.Prepares })

@@ -110,6 +110,16 @@ func (t *Deliveries) About(webhook string, topic Topic, status string) *Delivery
 	return firstRecord(&t.Table, t.byTopic, webhook, status, topic.Group, string(topic.Alarm))
 }
 
+// ToldOpen returns the topics whose last message to a webhook has said that their alarm is open.
+func (t *Deliveries) ToldOpen(webhook string) (topics []Topic) {
+	for key := range t.KeysUnder(t.byTopic, webhook, DeliveryDelivered) {
+		if r := t.Get(LastPart(key)); r.Told > 0 && t.About(webhook, r.Topic, DeliveryDelivered) == r {
+			topics = append(topics, r.Topic)
+		}
+	}
+	return topics
+}
+
 // OldestUnneeded returns a webhook's oldest finished delivery, or nil. It leaves out the last message about an open
 // alarm, from which the service knows that the receiver must be told of its end.
 func (t *Deliveries) OldestUnneeded(webhook string) *Delivery {

@@ -51,6 +51,10 @@ type Webhook struct {
 	AlarmWaitsSince time.Time `json:"alarm_waits_since,omitzero"`
 	// BrokenSince is set from the event webhook.broken to its end.
 	BrokenSince time.Time `json:"broken_since,omitzero"`
+	// Behind is true from a change of a webhook with a format, until it has a message for each alarm that it may have
+	// missed. NewReceiver is true meanwhile if the earlier messages went elsewhere.
+	Behind      bool `json:"behind,omitempty"`
+	NewReceiver bool `json:"new_receiver,omitempty"`
 	// Deleted is true after an operator deleted the webhook. The record stays until the rules have removed its
 	// deliveries.
 	Deleted bool `json:"deleted,omitempty"`
@@ -83,7 +87,7 @@ const (
 type Webhooks struct {
 	Table[*Webhook]
 
-	deleted, byAlarmChange, broken table.Index
+	deleted, behind, byAlarmChange, broken table.Index
 }
 
 func newWebhooks() Webhooks {
@@ -94,6 +98,11 @@ func newWebhooks() Webhooks {
 			keys.Add()
 		}
 	})
+	t.behind = addIndex(&t.Table, func(w *Webhook, keys *table.Keys) {
+		if w.Behind {
+			keys.Add("")
+		}
+	})
 	t.byAlarmChange = addIndex(&t.Table, (*Webhook).alarmChangeKeys)
 	t.broken = addIndex(&t.Table, (*Webhook).brokenKeys)
 	return t
@@ -101,6 +110,9 @@ func newWebhooks() Webhooks {
 
 // Deleted yields the ids of the deleted webhooks whose records still exist.
 func (t *Webhooks) Deleted() iter.Seq[string] { return t.KeysUnder(t.deleted) }
+
+// FirstBehind returns a webhook that is Behind, or nil.
+func (t *Webhooks) FirstBehind() *Webhook { return firstRecord(&t.Table, t.behind) }
 
 // PutWebhook writes an endpoint's record.
 func (d *Draft) PutWebhook(w *Webhook) { put(d, &d.Webhooks.Table, w.ID, w) }
@@ -138,6 +150,8 @@ type Delivery struct {
 	ExtraAt time.Time `json:"extra_at,omitzero"`
 	// Reminder is true if it only repeats the last message about its Topic.
 	Reminder bool `json:"reminder,omitempty"`
+	// CatchesUp is true if no event has caused it, but a change of its webhook.
+	CatchesUp bool `json:"catches_up,omitempty"`
 	// Degraded is true if the message said that the group still worked in part. Escalated is true while the second
 	// PagerDuty incident, for a group that has gone down since, may be open.
 	Degraded  bool `json:"degraded,omitempty"`
@@ -146,6 +160,8 @@ type Delivery struct {
 	// many alarms were open then.
 	Topic Topic `json:"topic,omitzero"`
 	Told  int   `json:"told,omitempty"`
+	// ToldThrough is the newest ledger entry at that time, or 0 if that is unknown.
+	ToldThrough uint64 `json:"told_through,omitempty"`
 	// FirstToldAt is when the first message about the open alarm was sent, or zero if that is unknown.
 	FirstToldAt time.Time `json:"first_told_at,omitzero"`
 	// Event is the request body. It is compact JSON, so storing it again does not change the bytes that are signed.

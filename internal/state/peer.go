@@ -26,6 +26,10 @@ type Peer struct {
 	// OverBus tells the next leader that the peer cannot be heard while the bus is down. A heartbeat over HTTP clears
 	// it only when something else in the record changes.
 	OverBus bool `json:"over_bus,omitempty"`
+	// KnownTimeout is the longest heartbeat timeout that the process may still go by. It is 0 for the one that the
+	// service sets without the workload. NextTimeout is a shorter one that the process has yet to confirm.
+	KnownTimeout time.Duration `json:"known_timeout_ns,omitempty"`
+	NextTimeout  *NextTimeout  `json:"next_timeout,omitempty"`
 	// DisconnectedAt is when the connection of its held heartbeat closed, before it last timed out. It may be zero.
 	DisconnectedAt time.Time `json:"disconnected_at,omitzero"`
 	// DirectIncarnation is the process whose newest lifeline was direct. A lifeline outlasts a leader.
@@ -108,6 +112,12 @@ type Peer struct {
 	EpisodeCount uint64 `json:"episodes,omitempty"`
 	// Episode holds the peer's orphans. It is nil if there are none.
 	Episode *Episode `json:"episode,omitempty"`
+}
+
+// NextTimeout is a heartbeat timeout that all replies have from a revision of the subscription list on.
+type NextTimeout struct {
+	Timeout  time.Duration `json:"timeout_ns"`
+	Revision uint64        `json:"revision"`
 }
 
 // Drop is a subscription that a peer stopped serving while no other peer served it. It becomes an orphan after a delay.

@@ -124,6 +124,18 @@ func (t *PeerAlarms) RaisedIn(group string, kind model.EventType) List[*PeerAlar
 	return listOf(t.Span(t.bySince, group, string(kind)), t.ReadSortKey)
 }
 
+// NewestRaised returns the last n of RaisedIn, the newest first.
+func (t *PeerAlarms) NewestRaised(group string, kind model.EventType, n int) (newest []*PeerAlarm) {
+	for key := range t.Span(t.bySince, group, string(kind)).Down("\xff") {
+		if len(newest) == n {
+			break
+		}
+		_, a := t.ReadSortKey(key)
+		newest = append(newest, a)
+	}
+	return newest
+}
+
 // Due yields the alarms whose time has come.
 func (t *PeerAlarms) Due(now time.Time) iter.Seq[*PeerAlarm] { return due(&t.Table, t.byDue, now) }
 

@@ -60,7 +60,11 @@ func (t *Workloads) Declares(group, sub string) bool {
 // PutWorkload writes a group's workload, and queues its subscriptions for placement. If w is nil, it deletes the
 // workload.
 func (d *Draft) PutWorkload(group string, w *Workload) {
+	wasShared := d.Workloads.Of(group).Shared
 	put(d, &d.Workloads.Table, group, w)
+	if d.Workloads.Of(group).Shared != wasShared {
+		d.enqueueSharedWork(group)
+	}
 	for name := range d.Placements.All(group) { // any setting may have changed
 		d.dirtyPlacements.Insert(name)
 	}

@@ -100,7 +100,8 @@ func TestFleet_ACrashAmong340WorkersIsNotHiddenByARollout(t *testing.T) {
 			f.leave(fmt.Sprint("orders", i), 5*time.Minute+time.Duration(i)*time.Second)
 		}
 		for _, path := range everyList() {
-			f.shows(path, "billing is degraded. 15 subscriptions are orphaned: no worker has taken over (for 1 min")
+			f.shows(path, "billing is degraded. 15 subscriptions are orphaned: billing5 (version 1) stopped sending "+
+				"heartbeats 80 s ago, like 5 more workers, and no worker has taken over (for 1 min")
 			assert.Contains(t, get(t, f.site, path).Body.String(), `href="/icon.svg?n=15"`, path)
 		}
 		f.shows("/", "(15) coordsvc", "340 Workers 250 Healthy 84 Draining 6 Stale")

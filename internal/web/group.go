@@ -113,17 +113,23 @@ func (p *screen) verdict(b *query.Board) node {
 	for i := range b.Causes {
 		rows = append(rows, p.troubleRow(&b.Causes[i], shortage(b.Capacity, &b.Causes[i])))
 	}
-	var refusal string
+	var notes []any
 	for _, t := range b.Health.Troubles {
-		if t.Event == model.EventSubscriptionUnserved {
-			refusal = t.Refusal
+		switch {
+		case t.Event == model.EventSubscriptionConflict:
+			notes = append(notes, name(t.Advice))
+		case t.Event == model.EventSubscriptionUnserved && b.Watched:
+			notes = append(notes, name(t.Cause+". "+t.Advice))
+		case t.Event == model.EventSubscriptionUnserved:
+			notes = append(notes, name(capital(t.Refusal)))
 		}
 		if flag := workerFlag(&t); flag != "" {
 			rows = append(rows, row("t-"+flag, p.linkTo(p.troubleView(b.Group, &t), counted(t.Count, "worker", "workers")),
-				all(views.Badge(status(red, capital(flag))), below(say("for {}", p.age(t.Since)))), t.Cause, nil))
+				all(views.Badge(status(red, capital(flag))), below(say("for {}", p.age(t.Since)))),
+				all(name(t.Cause), below(name(t.Advice))), views.Help(p.BasePath, flag)))
 		}
 	}
-	return attention(append(rows, p.checkpointTroubles(b.Group, &b.Health)...), nodes(name(capital(refusal)))...)
+	return attention(append(rows, p.checkpointTroubles(b.Group, &b.Health)...), nodes(notes...)...)
 }
 
 func (p *screen) versionRow(b *query.Board) views.Row {
@@ -178,6 +184,9 @@ func (p *screen) groupSettings(w *query.Board) node {
 	defaults := model.DefaultWorkload(w.Group)
 	for _, setting := range model.WorkloadSettings() {
 		value := setting.Of(&declared)
+		if own, optional := value.(*time.Duration); optional && own == nil || setting.Key == "shared_subscriptions" && value == false {
+			continue
+		}
 		if !w.Watched || !setting.OnlyPlaced || value != setting.Of(&defaults) {
 			facts = append(facts, fact(setting.Key, settingValue(value)))
 		}
@@ -186,6 +195,7 @@ func (p *screen) groupSettings(w *query.Board) node {
 		fact("Changed", p.clock(w.UpdatedAt)))
 	return block("panel detail", section("Settings",
 		when(w.UpdatedAt.IsZero(), block("text dim", "No workload is declared, so these are the defaults.")),
+		join("", each(w.Warnings, func(text string) node { return block("text late", name(capital(text))) })),
 		views.Facts(facts...)))
 }
 
@@ -193,6 +203,8 @@ func settingValue(value any) any {
 	switch v := value.(type) {
 	case time.Duration:
 		return pick(v == 0, "off", length(v))
+	case *time.Duration:
+		return settingValue(*v)
 	case string:
 		return span("long", name(v))
 	}

@@ -103,20 +103,17 @@ func (p *screen) orphanTroubles(group string, h *health.Group) (rows []views.Row
 		if t.Event != model.EventSubscriptionOrphaned {
 			continue
 		}
-		label := "Orphaned"
-		advice := "Start a worker for them, or dismiss those that are no longer needed."
+		label, section := "Orphaned", "orphaned"
 		remedies := p.action("Dismiss", "dismiss", paramGroup, group, paramWork, workStill, paramAll, "1")
 		if g.InCrashLoops > 0 {
-			label = "Crash loop"
-			advice = pick(p.Reader.Progress(group).Outlook() == model.OutlookRolledBack,
-				"The alarm ends when the old workers have run for a minute.",
-				"Read that worker's log. If its version is new, roll it back.")
+			label, section = "Crash loop", "crash-loop"
 			remedies = nil
 		}
 		subject := counted(t.Count, "subscription", "subscriptions")
 		r := row(elementID("t", group, "orphaned"), p.linkTo(p.at("/subscriptions", paramGroup, group), subject),
 			all(views.Badge(status(red, label)), below(say("for {}", p.age(t.Since)))),
-			all(name(capital(t.Cause)), below(advice)), rowActions(remedies, subject))
+			all(name(t.Cause), below(name(t.Advice))),
+			all(rowActions(remedies, subject), below(views.Help(p.BasePath, section))))
 		r.Key = red
 		r.Urgent = true
 		rows = append(rows, r)

@@ -1,6 +1,8 @@
 package webhook
 
 import (
+	"crypto/sha256"
+	"fmt"
 	"slices"
 	"time"
 
@@ -17,7 +19,7 @@ import (
 //	has begun, or has ended                    is news, and goes before all others
 //	has at least doubled, and is no crash loop is sent at once
 //	has grown, and the group has gone down     is sent at once
-//	has changed otherwise                      waits for updateAfter, or for the group's silence
+//	has another count, or a new part           waits for updateAfter, or for the group's silence
 //	is as it was, or has ended before a word   is dropped
 
 // updateAfter lets an outage spread or heal before the next message.
@@ -44,6 +46,9 @@ type alarmState struct {
 	told        int
 	wasDegraded bool
 	firstToldAt time.Time
+	// view is the state that the message describes, and toldThrough the ledger entry of the last message, or 0.
+	view        *state.State
+	toldThrough uint64
 	// mayHaveArrived is true if an attempt of the waiting message may have arrived without an answer.
 	mayHaveArrived bool
 	// escalated is true while PagerDuty's second alert is open. mayHaveEscalated is true if that alert may be open
@@ -53,7 +58,7 @@ type alarmState struct {
 }
 
 func alarmStateOf(v *state.State, d *state.Delivery, topic state.Topic, now time.Time) *alarmState {
-	a := &alarmState{Alarm: notify.AlarmOf(topic.Alarm), group: topic.Group, delivery: d, now: now}
+	a := &alarmState{Alarm: notify.AlarmOf(topic.Alarm), group: topic.Group, delivery: d, view: v, now: now}
 	a.health = health.OfGroup(v, now, topic.Group)
 	a.trouble = health.OfAlarm(v, now, a.Alarm, topic.Group)
 	cutOff := d.CreatedAt.Before(v.Terms.BeganAt())
@@ -64,6 +69,7 @@ func alarmStateOf(v *state.State, d *state.Delivery, topic state.Topic, now time
 	// The end of an earlier alarm may not have been sent.
 	if last != nil && a.trouble.Since.Before(last.FinishedAt) {
 		a.told = last.Told
+		a.toldThrough = last.ToldThrough
 		a.firstToldAt = last.FirstToldAt
 		a.wasDegraded = last.Degraded
 	}
@@ -71,6 +77,22 @@ func alarmStateOf(v *state.State, d *state.Delivery, topic state.Topic, now time
 }
 
 func (a *alarmState) isUpdate() bool { return a != nil && a.trouble.Count > 0 && a.told > 0 }
+
+// news returns a few of the parts that were raised after the last message. It is empty for a first message.
+func (a *alarmState) news() []string {
+	if !a.isUpdate() || a.toldThrough == 0 {
+		return nil
+	}
+	return a.RaisedAfter(a.view, a.group, a.toldThrough, namesInMessage+1)
+}
+
+// hasGrown is also true if a new failure has replaced a repaired one.
+func (a *alarmState) hasGrown() bool { return a.trouble.Count > a.told || len(a.news()) > 0 }
+
+// key is the same from an alarm's first message to its last.
+func (a *alarmState) key(w *state.Webhook) string {
+	return fmt.Sprintf("coordsvc/%s/%s/%x", w.ID, a.Raised, sha256.Sum256([]byte(a.group)))
+}
 
 func (a *alarmState) isDown() bool { return a.trouble.Count > 0 && a.health.Level == health.Down }
 
@@ -92,6 +114,7 @@ func (a *alarmState) resolvesSecondIncident() bool {
 // fillIn notes what a message has said.
 func (a *alarmState) fillIn(r *notify.AttemptResult, w *state.Webhook) {
 	r.Told = a.trouble.Count
+	r.ToldThrough = a.view.Number
 	r.FirstToldAt = a.firstToldAt
 	if a.told == 0 {
 		r.FirstToldAt = a.now.UTC()
@@ -106,7 +129,7 @@ func (a *alarmState) notBefore(v *state.State) (due time.Time) {
 	if v.Terms.FollowsRestore() {
 		due = v.Terms.BeganAt().Add(afterRestore)
 	}
-	if d := a.delivery; d.Reminder && v.Silences.Len() > 0 {
+	if d := a.delivery; (d.Reminder || d.CatchesUp) && v.Silences.Len() > 0 {
 		e, _ := notify.EventOf(d) // compose reports an error
 		due = model.Later(due, notify.SilencedUntil(v, &e))
 	}
@@ -125,11 +148,14 @@ func (a *alarmState) isNeedless(w *state.Webhook) bool {
 	open := a.trouble.Count
 	switch {
 	case w.Format == state.FormatPagerDuty: // a trigger would reopen an alert that a person has resolved
-		return open > 0 && open <= a.told && !d.Manual && !a.resolvesSecondIncident()
+		return open > 0 && !a.hasGrown() && !d.Manual && !a.resolvesSecondIncident()
 	case open > 0:
-		return open == a.told && !d.Manual && (!d.Reminder || w.RemindEvery == 0) || !notify.Subscribes(w, a.Raised)
+		isSame := open == a.told && !a.hasGrown()
+		return isSame && !d.Manual && (!d.Reminder || w.RemindEvery == 0) || !notify.Subscribes(w, a.Raised)
 	}
-	return a.told == 0 && d.EventType == a.Raised && !a.mayHaveArrived && !d.Reminder || !notify.Subscribes(w, a.Ended)
+	mayKnow := a.told > 0 || d.EventType == a.Raised && a.mayHaveArrived || d.Reminder ||
+		!notify.Subscribes(w, a.Raised)
+	return !mayKnow || !notify.Subscribes(w, a.Ended)
 }
 
 // notBefore is zero unless a delivery is a message about an alarm.

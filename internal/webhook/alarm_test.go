@@ -30,9 +30,9 @@ type channel struct {
 
 	mu sync.Mutex
 	// status is the answer, 200 unless set. It takes slowness to arrive.
-	status   int
-	slowness time.Duration
-	lines    []string
+	status       int
+	slowness     time.Duration
+	lines, texts []string
 	// actions are PagerDuty's, each with the suffix of its key.
 	actions []string
 }
@@ -73,11 +73,13 @@ func (c *channel) RoundTrip(r *http.Request) (*http.Response, error) {
 		m.Text = card.Content.Body[0].Inlines[0].Text
 	}
 	sentence, _, _ := strings.Cut(cmp.Or(m.Text, m.Payload.Summary, m.Action), " Cause:")
+	sentence, _, _ = strings.Cut(sentence, " New:")
 	sentence, _, _ = strings.Cut(sentence, "\n")
 	c.mu.Lock()
 	status, slowness := cmp.Or(c.status, http.StatusOK), c.slowness
 	if status == http.StatusOK {
 		c.lines = append(c.lines, fmt.Sprintf("%ds %s", time.Since(c.began)/time.Second, sentence))
+		c.texts = append(c.texts, cmp.Or(m.Text, m.Payload.Summary))
 		c.actions = append(c.actions, m.Action+regexp.MustCompile(`/down$`).FindString(m.Key))
 	}
 	c.mu.Unlock()

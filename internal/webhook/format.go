@@ -84,7 +84,7 @@ func compose(v *state.State, w *state.Webhook, d *state.Delivery, dashboard stri
 			return c
 		}
 	}
-	for _, payload := range encode(w, newMessage(v, &e, c.alarm, dashboard)) {
+	for _, payload := range encode(w, newMessage(w, &e, c.alarm, dashboard)) {
 		var body []byte
 		if payload != nil {
 			body, err = json.Marshal(payload)

@@ -62,7 +62,7 @@ func TestCompose_EveryEventFitsEachServiceAndUsersTextStaysText(t *testing.T) {
 				e := model.Event{ID: "evt_1", Type: kind, Timestamp: time.Now(), Data: model.EventData{
 					Group: text, InstanceID: text, Subscriptions: all, Peers: all, Reason: text, Detail: text,
 				}}
-				d := &state.Delivery{}
+				d := &state.Delivery{Manual: true} // so that no message is dropped as needless
 				var err error
 				d.Event, err = json.Marshal(e)
 				require.NoError(t, err)
@@ -113,6 +113,7 @@ func TestLines_AnAlarmHasItsCountItsCauseAndALink(t *testing.T) {
 		"eu/orders is down: 5 subscriptions are not served.",
 		"Cause: no healthy worker offers this work.",
 		"Subscriptions: p-1, p-2, p-3 and 2 more.", "Working: 0 of 5.",
+		"`coordsvc workload show eu/orders` gives the reason for each subscription.",
 
 		"<https://c.example/base/groups?group=eu%2Forders|Open the dashboard>",
 	}, slackLines(t, rc.next(t).body))

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/model/ranges"
 	"github.com/coordsvc/coordsvc/internal/model/spelling"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -22,12 +21,18 @@ type message struct {
 	// alarm is nil unless the message is about one.
 	alarm *alarmState
 	// The rest is for a template. status is firing or resolved for an alarm, and otherwise info.
-	kind                                 model.EventType
-	group, subscriptions, worker, status string
+	kind                                      model.EventType
+	group, subscriptions, worker, status, key string
 }
 
-func newMessage(v *state.State, e *model.Event, a *alarmState, dashboard string) *message {
+const statusFiring, statusResolved = "firing", "resolved"
+
+func newMessage(w *state.Webhook, e *model.Event, a *alarmState, dashboard string) *message {
 	m := &message{link: linkTo(dashboard, e.Data.Group, a), event: e, alarm: a, group: e.Data.Group}
+	m.key = "coordsvc/" + e.ID
+	if a != nil {
+		m.key = a.key(w)
+	}
 	switch {
 	case a == nil:
 		names := e.Data.About()
@@ -36,15 +41,15 @@ func newMessage(v *state.State, e *model.Event, a *alarmState, dashboard string)
 		m.subscriptions, m.worker = some(names, len(names)), e.Data.InstanceID
 	case a.trouble.Count == 0:
 		m.lines = a.resolvedLines()
-		m.kind, m.status = a.Ended, "resolved"
+		m.kind, m.status = a.Ended, statusResolved
 	default:
-		names := a.Names(v, a.group)
+		names := a.NewestNames(a.view, a.group, namesInMessage)
 		var named string
 		if len(names) > 0 {
-			named = some(ranges.First(names, namesInMessage), max(a.trouble.Count, len(names)))
+			named = some(names, max(a.trouble.Count, len(names)))
 		}
 		m.lines = a.lines(named)
-		m.kind, m.status = a.Raised, "firing"
+		m.kind, m.status = a.Raised, statusFiring
 		if a.OfWorkers() {
 			m.worker = named
 		} else {
@@ -80,7 +85,7 @@ func (a *alarmState) resolvedLines() []string {
 		return []string{"Resolved: " + a.Resolved + "."}
 	}
 	return []string{
-		fmt.Sprintf("Resolved in %s: %s.", clip(a.group, maxMessageName), a.Resolved),
+		fmt.Sprintf("Resolved in %s: %s.", clipName(a.group), a.Resolved),
 		fmt.Sprintf("The group is %s: %s.", a.health.Level, clip(a.health.Reason, maxMessageDetail)),
 	}
 }
@@ -94,7 +99,7 @@ func (a *alarmState) lines(names string) []string {
 		reminder = "Reminder after " + lasted + ": "
 	}
 	if a.OfService() {
-		return []string{reminder + t.What, clip(t.Cause, 2*maxMessageDetail)}
+		return []string{reminder + t.What, clip(t.Cause, 2*maxMessageDetail), t.Advice}
 	}
 	switch {
 	case names == "":
@@ -110,12 +115,26 @@ func (a *alarmState) lines(names string) []string {
 			spelling.Grouped(a.health.Working), spelling.Grouped(a.health.Total))
 	}
 	return []string{
-		fmt.Sprintf("%s%s is %s: %s.", reminder, clip(a.group, maxMessageName), a.health.Level,
+		fmt.Sprintf("%s%s is %s: %s.", reminder, clipName(a.group), a.health.Level,
 			clip(t.What, 2*maxMessageName)),
+		a.newsLine(),
 		"Cause: " + clip(t.Cause, 2*maxMessageDetail) + ".",
 		names,
 		working,
+		clip(t.Advice, 2*maxMessageDetail),
 	}
+}
+
+// newsLine names what has failed since the last message, or is "".
+func (a *alarmState) newsLine() string {
+	news := state.Without(a.news(), []string{""})
+	if len(news) == 0 {
+		return ""
+	}
+	if len(news) > namesInMessage {
+		return "New: " + some(news[:namesInMessage], namesInMessage) + " and more."
+	}
+	return "New: " + some(news, len(news)) + "."
 }
 
 // eventLines words an event that neither raises nor ends an alarm. The second line may be empty.
@@ -126,7 +145,7 @@ func eventLines(e *model.Event) []string {
 
 func words(e *model.Event) (sentence, cause string) {
 	d := &e.Data
-	peer := clip(d.InstanceID, maxMessageName)
+	peer := clipName(d.InstanceID)
 	switch e.Type { //nolint:exhaustive // the others are named by their type
 	case model.EventSubscriptionPaused:
 		return subject(d, "is paused.", "are paused."), clip(d.Reason, maxMessageDetail)
@@ -157,13 +176,13 @@ func inGroup(d *model.EventData) string {
 	if d.Group == "" {
 		return ""
 	}
-	return "in " + clip(d.Group, maxMessageName)
+	return "in " + clipName(d.Group)
 }
 
 func some(names []string, total int) string {
 	var shown []string
 	for _, name := range names[:min(len(names), namesInMessage)] {
-		shown = append(shown, clip(name, maxMessageName))
+		shown = append(shown, clipName(name))
 	}
 	if more := total - len(shown); more > 0 {
 		return fmt.Sprintf("%s and %d more", strings.Join(shown, ", "), more)
@@ -179,3 +198,6 @@ func clip(text string, most int) string {
 	}
 	return cutText(text, most-len("…")) + "…"
 }
+
+// clipName is clip for a name, which keeps its end.
+func clipName(name string) string { return spelling.Shorten(escape(name, len(name)+1), maxMessageName) }

@@ -1,8 +1,6 @@
 package webhook
 
 import (
-	"crypto/sha256"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -24,14 +22,14 @@ func pagerDuty(w *state.Webhook, m *message) (events []any) {
 		payload := object{"severity": "info", "class": e.Type, "custom_details": e.Data}
 		return []any{trigger(w, key, m, payload), resolve(w, key)}
 	}
-	key := fmt.Sprintf("coordsvc/%s/%s/%x", w.ID, alarm.Raised, sha256.Sum256([]byte(alarm.group)))
+	key := alarm.key(w)
 	second := key + "/down"
 	switch {
 	case alarm.trouble.Count == 0:
 		events = append(events, resolve(w, key))
 	case alarm.needsSecondIncident():
 		return []any{trigger(w, second, m, alertOf(m))}
-	case alarm.trouble.Count > alarm.told || alarm.delivery.Manual:
+	case alarm.hasGrown() || alarm.delivery.Manual:
 		events = append(events, trigger(w, key, m, alertOf(m)))
 	}
 	if alarm.resolvesSecondIncident() {
@@ -45,8 +43,9 @@ func alertOf(m *message) object {
 	details := struct {
 		model.EventData
 
-		Count int `json:"count"`
-	}{m.event.Data, alarm.trouble.Count}
+		Count  int    `json:"count"`
+		Advice string `json:"advice,omitempty"`
+	}{m.event.Data, alarm.trouble.Count, alarm.trouble.Advice}
 	if m.event.Type != alarm.Raised {
 		details.EventData = model.EventData{Group: alarm.group, Epoch: m.event.Data.Epoch}
 	}
@@ -54,7 +53,8 @@ func alertOf(m *message) object {
 }
 
 func trigger(w *state.Webhook, key string, m *message, payload object) object {
-	payload["summary"] = strings.Join(m.lines, " ")
+	const summaryBytes = 1024
+	payload["summary"] = clip(strings.Join(m.lines, " "), summaryBytes)
 	payload["source"] = "coordsvc"
 	payload["timestamp"] = m.event.Timestamp.UTC().Format(time.RFC3339)
 	return object{

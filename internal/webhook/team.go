@@ -54,11 +54,18 @@ func (e *Webhooks) find(s *state.State, id string) (*state.Webhook, error) {
 
 // put stores a webhook. If it is new to its owner, that must have room for it.
 func (e *Webhooks) put(d *state.Draft, w *state.Webhook) error {
-	if old := d.Webhooks.Get(w.ID); old == nil || old.Owner() != w.Owner() {
+	old := d.Webhooks.Get(w.ID)
+	if old == nil || old.Owner() != w.Owner() {
 		limit := quota.Limit{Resource: model.ResourceWebhooks, Most: e.opts.MaxWebhooks}
 		if err := limit.Admit(&d.State, e.opts.Quotas, w.Owner(), 1); err != nil {
 			return err
 		}
+	}
+	if w.Format != "" && w.Format != state.FormatPing && w.Enabled && !w.Deleted {
+		moved := old != nil && (old.URL != w.URL || old.RoutingKey != w.RoutingKey)
+		w.NewReceiver = w.NewReceiver || moved
+		w.Behind = w.Behind || moved || old == nil || !old.Enabled || !slices.Equal(old.Groups, w.Groups) ||
+			!slices.Equal(old.EventTypes, w.EventTypes)
 	}
 	d.PutWebhook(w)
 	return nil

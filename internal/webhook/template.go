@@ -9,6 +9,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -22,7 +23,7 @@ func placeholders(m *message) map[string]string {
 	return map[string]string{
 		"title": defuse(m.lines[0]), "text": defuse(strings.Join(m.lines, "\n")), "link": m.link,
 		"group": defuse(m.group), "subscriptions": defuse(m.subscriptions), "worker": defuse(m.worker),
-		"type": string(m.kind), "status": m.status,
+		"type": string(m.kind), "status": m.status, "key": m.key,
 	}
 }
 
@@ -32,11 +33,19 @@ func defuse(text string) string {
 }
 
 func fillTemplate(w *state.Webhook, m *message) []any {
-	values := placeholders(m)
-	return []any{json.RawMessage(placeholder.ReplaceAllStringFunc(w.Template, func(found string) string {
-		quoted, _ := json.Marshal(values[nameIn(found)]) //nolint:errchkjson // a string has an encoding
-		return string(quoted[1 : len(quoted)-1])
-	}))}
+	fill := func(status string) any {
+		values := placeholders(m)
+		values["status"] = status
+		return json.RawMessage(placeholder.ReplaceAllStringFunc(w.Template, func(found string) string {
+			quoted, _ := json.Marshal(values[nameIn(found)]) //nolint:errchkjson // a string has an encoding
+			return string(quoted[1 : len(quoted)-1])
+		}))
+	}
+	isKey := func(found string) bool { return nameIn(found) == "key" }
+	if m.kind == model.EventWebhookTest && slices.ContainsFunc(placeholder.FindAllString(w.Template, -1), isKey) {
+		return []any{fill(statusFiring), fill(statusResolved)} // a paging service knows no other status
+	}
+	return []any{fill(m.status)}
 }
 
 func nameIn(found string) string { return strings.Trim(found, "{} ") }

@@ -25,7 +25,7 @@ func TestCheckTemplate_NamesTheMistake(t *testing.T) {
 		"\ufeff{\"a\": {\"b\": \"{{ text }}\"}}\r\n": "",
 		"":                             "is required",
 		"{\n\"a\": {{text}}}":          "not JSON in line 2",
-		`{"a": "{{.Text}}"}`:           "the placeholders are group, link, status,",
+		`{"a": "{{.Text}}"}`:           "the placeholders are group, key, link, status,",
 		`{"a": "{{text}"}`:             "without its }}",
 		strings.Repeat("1", (8<<10)+1): "at most 8192",
 	} {
@@ -42,7 +42,7 @@ func TestCheckTemplate_AcceptsThoseOfTheManual(t *testing.T) {
 	page, err := os.ReadFile("../../docs/details/receivers.md")
 	require.NoError(t, err)
 	found := regexp.MustCompile("(?s)```json\n(.*?)```").FindAllStringSubmatch(string(page), -1)
-	require.Len(t, found, 4)
+	require.Len(t, found, 5)
 	for _, block := range found {
 		assert.NoError(t, faultOfTemplate(block[1]))
 	}

@@ -35,7 +35,7 @@ func groupSettings() map[string]groupSetting {
 			"", "Lets several healthy workers serve one subscription without a conflict.",
 			func(g *app.GroupOptions, s string) error {
 				on, err := parseSwitch(s)
-				g.SharedSubscriptions = on
+				g.SharedSubscriptions = &on
 				return err
 			},
 		},

@@ -120,7 +120,7 @@ groups:
 	assert.Equal(t, slog.LevelWarn, o.LogLevel)
 	assert.Equal(t, map[string]app.GroupOptions{
 		"orders": {
-			HeartbeatTimeout: 5 * time.Second, SharedSubscriptions: true, AutoAssign: "off",
+			HeartbeatTimeout: 5 * time.Second, SharedSubscriptions: new(true), AutoAssign: "off",
 			StuckAfter: new(time.Duration(0)),
 		},
 		"slow": {StuckAfter: new(20 * time.Minute)}, "empty": {},

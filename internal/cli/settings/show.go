@@ -79,7 +79,8 @@ func groupValues(g app.GroupOptions) [][2]string {
 	if g.HeartbeatTimeout != 0 {
 		values = append(values, [2]string{"heartbeat_timeout", app.ShortDuration(g.HeartbeatTimeout)})
 	}
-	values = append(values, [2]string{"shared_subscriptions", strconv.FormatBool(g.SharedSubscriptions)})
+	shared := g.SharedSubscriptions != nil && *g.SharedSubscriptions
+	values = append(values, [2]string{"shared_subscriptions", strconv.FormatBool(shared)})
 	if g.AutoAssign != "" {
 		values = append(values, [2]string{"auto_assign", scalar(g.AutoAssign)})
 	}

@@ -72,11 +72,15 @@ func (p *Presence) RestartAll() {
 	})
 }
 
-// Expect starts a peer's heartbeat timeout. If it is already running, Expect does nothing.
+// Expect starts a peer's heartbeat timeout. If it is already running with that length, Expect does nothing.
 func (p *Presence) Expect(name string, timeout time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.timeouts.Start(&p.ensure(name).timer, timeout)
+	timer := &p.ensure(name).timer
+	if timer.Timeout() != timeout {
+		p.timeouts.Stop(timer)
+	}
+	p.timeouts.Start(timer, timeout)
 }
 
 func (p *Presence) ensure(name string) *sighting {

@@ -95,8 +95,14 @@ func workloadFields(w *state.Workload) fields {
 	f := fields{"subscriptions": w.Subscriptions}
 	for _, setting := range model.WorkloadSettings() {
 		value := setting.Of(&w.Workload)
-		if d, isDuration := value.(time.Duration); isDuration {
+		switch d := value.(type) {
+		case time.Duration:
 			value = d.Seconds()
+		case *time.Duration:
+			value = ""
+			if d != nil {
+				value = d.String() // as text, because the audit leaves out a 0, which turns the check off
+			}
 		}
 		f[setting.APIKey()] = value
 	}

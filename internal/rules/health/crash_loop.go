@@ -30,11 +30,16 @@ func (t *Trouble) addCrashLoops(s *state.State, now time.Time, group string) {
 		return
 	}
 	t.Cause = loop.Sentence()
+	t.Advice = "Read the log of " + short(loop.Last.ID) + ". If its version is new, roll it back."
 	version := loop.Last.Version
 	r := s.WatchedRollouts.Newest(group)
 	switch {
 	case r != nil && r.Version == version && r.End == "":
-		t.Cause = peers.JudgeRollout(s, r, now).String() + "; " + deployed(r, now)
+		j := peers.JudgeRollout(s, r, now)
+		t.Cause = j.String() + "; " + deployed(r, now)
+		if j.Outlook == model.OutlookRolledBack {
+			t.Advice = "The alarm ends when the old workers have run for a minute."
+		}
 		t.Rollout = r.Number
 	case r != nil && r.Version == version:
 		t.Cause += "; " + deployed(r, now)
@@ -52,6 +57,7 @@ func (t *Trouble) addBadRollout(s *state.State, now time.Time, group string) {
 	}
 	if j := peers.JudgeRollout(s, r, now); j.Outlook.HasBadRuns() || j.Outlook == model.OutlookUndone {
 		t.Cause += "; " + j.String()
+		t.Advice = "Read the logs of the new workers, and roll their version back if it is the cause."
 		t.Rollout = r.Number
 	}
 }

@@ -10,14 +10,13 @@ func hasLostItsWorkers(s *state.State, group string) bool { return s.Peers.LastO
 
 // addLostWorkers words the orphans' alarm for such a group. Its list of orphans is empty, so the words name workers.
 func (t *Trouble) addLostWorkers(s *state.State, group string) {
-	lost := s.Peers.LastOfGroup(group)
-	switch {
-	case lost.Len == 1:
-		t.What = "its last worker has crashed"
-		t.Cause = "no worker has taken the place of " + lost.First(1)[0].ID +
-			"; start one, or forget it on the dashboard"
-	case lost.Len > 1:
-		t.What = "its last " + spelling.Grouped(lost.Len) + " workers have crashed"
-		t.Cause = "no worker has taken their place; start one, or forget them on the dashboard"
+	lost := s.Peers.LastOfGroup(group).Len
+	if lost == 0 {
+		return
 	}
+	t.What = "its last worker has crashed"
+	if lost > 1 {
+		t.What = "its last " + spelling.Grouped(lost) + " workers have crashed"
+	}
+	t.Advice = "Start a worker. If the group is no longer needed, forget its workers on the dashboard."
 }

@@ -22,6 +22,8 @@ type Trouble struct {
 	Since time.Time
 	// What has the count in words. Cause is the commonest one, or "".
 	What, Cause string
+	// Advice has sentences on what to do next, or is "".
+	Advice string
 	// Refusal is the end of Cause if that names a refused heartbeat.
 	Refusal string
 	// Rollout is the Number of the rollout that Cause names, or 0.
@@ -85,6 +87,7 @@ func OfAlarm(s *state.State, now time.Time, a *notify.Alarm, group string) Troub
 	}
 	since, reason := a.Oldest(s, group)
 	t := Trouble{Event: a.Raised, Count: n, Since: since, What: a.State, Cause: cmp.Or(reason, a.Cause)}
+	t.Advice = usualAdvice(a.Raised, group)
 	if !a.OfService() {
 		t.What = count(n, a.Noun) + " " + a.State
 		t.findCause(s, now, group)
@@ -101,7 +104,9 @@ func (t *Trouble) findCause(s *state.State, now time.Time, group string) {
 	case model.EventSubscriptionUnserved:
 		example, alike := s.Placements.CommonestUnserved(group)
 		t.Cause = partly(OfPlacement(s, now, example).Cause, alike, t.Count)
+		t.addDepartures(s, now, group)
 	case model.EventSubscriptionOrphaned:
+		t.addDepartures(s, now, group)
 		if !s.UsesClaims(group) {
 			t.Cause = "the store has lost these members; add them again"
 		}
@@ -114,6 +119,10 @@ func (t *Trouble) findCause(s *state.State, now time.Time, group string) {
 		t.addFailingRun(s, s.Rollouts.Failing(group))
 	case model.EventSubscriptionStalled:
 		t.Cause = commonestStall(s, group)
+	case model.EventSubscriptionConflict:
+		t.addRivals(s, group)
+	case model.EventSubscriptionStuck, model.EventSubscriptionOverdue:
+		t.addHeldUpWorker(s, now, group)
 	case model.EventSubscriptionRewound:
 		t.Cause = causeOfRewind(group)
 	}

@@ -33,6 +33,7 @@ type AttemptResult struct {
 	Overtaken []string
 	// These are as in state.Delivery.
 	Told                int
+	ToldThrough         uint64
 	FirstToldAt         time.Time
 	Degraded, Escalated bool
 	// Jitter is a random number in [0, 1). The caller supplies it, because the rules are pure.
@@ -60,6 +61,7 @@ func (r Rules) RecordAttempt(d *state.Draft, s *AttemptResult) *state.Delivery {
 	switch {
 	case s.Success:
 		one.Told = s.Told
+		one.ToldThrough = s.ToldThrough
 		one.FirstToldAt = s.FirstToldAt
 		one.Degraded = s.Degraded
 		replaceMessage(d, one)

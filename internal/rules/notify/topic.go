@@ -68,7 +68,7 @@ func followUp(d *state.Draft, sent *state.Delivery) {
 		Order: sent.Order, CreatedAt: d.Now.UTC(), NextAttemptAt: d.Now.UTC(),
 	}
 	switch every := d.Webhooks.Get(sent.WebhookID).RemindEvery; {
-	case AlarmOf(topic.Alarm).Open(&d.State, topic.Group) != sent.Told:
+	case AlarmOf(topic.Alarm).Open(&d.State, topic.Group) != sent.Told, sent.Told > 0 && hasNews(d, sent):
 		if !joinWaiting(d, sent.WebhookID, topic) {
 			d.PutDelivery(next)
 		}

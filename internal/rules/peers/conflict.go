@@ -11,7 +11,7 @@ import (
 // UpdateConflicts records a conflict for each subscription that several healthy peers serve, and ends it once only one
 // does. A group with shared subscriptions has no conflicts.
 func (r Rules) UpdateConflicts(d *state.Draft, group string, subs []string) {
-	shared := r.Shared(group)
+	shared := r.With(group, d.Workloads.Of(group).TeamSettings).Shared // this entry may have changed the workload
 	for _, sub := range subs {
 		var by []string
 		if !shared {

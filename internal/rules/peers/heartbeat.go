@@ -50,6 +50,7 @@ func (r Rules) ApplyHeartbeat(d *state.Draft, hb *model.Heartbeat, alive bool, s
 			return "", err
 		}
 		p := &state.Peer{Group: hb.Group, ID: hb.InstanceID, FirstSeen: d.Now, Transient: hb.Transient}
+		r.noteTimeout(d, p, hb, seen.Timeout)
 		r.applyReport(d, p, hb, true)
 		r.makeHealthy(d, p, model.EventPeerJoined)
 		return model.OutcomeAccepted, nil
@@ -62,6 +63,7 @@ func (r Rules) ApplyHeartbeat(d *state.Draft, hb *model.Heartbeat, alive bool, s
 		return model.OutcomeIgnoredStale, nil
 	}
 	p := *old
+	r.noteTimeout(d, &p, hb, seen.Timeout)
 	restarted := hb.Incarnation != "" && p.Incarnation != "" && hb.Incarnation != p.Incarnation
 	if restarted {
 		endStuck(d, &p, nil)
@@ -83,7 +85,7 @@ func (r Rules) ApplyHeartbeat(d *state.Draft, hb *model.Heartbeat, alive bool, s
 		seen.Newest = false
 	}
 	r.applyReport(d, &p, hb, seen.Newest)
-	if seen.Newest {
+	if seen.Newest && !r.isStillStuck(d, &p, hb) {
 		endStuck(d, &p, hb)
 	}
 	outcome := model.OutcomeAccepted

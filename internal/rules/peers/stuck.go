@@ -24,10 +24,16 @@ func MarkStuck(d *state.Draft, name string, progress, inFlight int64, since time
 	})
 }
 
-// endStuck clears p.Stuck, unless the heartbeat shows that the peer still makes no progress. The heartbeat is nil after
-// a timeout or a restart.
+// isStillStuck reports whether a stuck peer's heartbeat shows no progress. The workload may have raised stuck_after.
+func (r Rules) isStillStuck(d *state.Draft, p *state.Peer, hb *model.Heartbeat) bool {
+	after := r.StuckAfter(p.Group)
+	return p.Stuck != nil && hb.HasProgress && hb.InFlightCount > 0 && hb.Progress == p.Stuck.Progress &&
+		after > 0 && d.Now.Sub(p.Stuck.Since) >= after
+}
+
+// endStuck clears p.Stuck. The heartbeat is nil after a timeout or a restart.
 func endStuck(d *state.Draft, p *state.Peer, hb *model.Heartbeat) {
-	if p.Stuck == nil || hb != nil && hb.HasProgress && hb.InFlightCount > 0 && hb.Progress == p.Stuck.Progress {
+	if p.Stuck == nil {
 		return
 	}
 	p.Stuck = nil

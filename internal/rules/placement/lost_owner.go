@@ -88,7 +88,11 @@ func (o *ownership) lostOwnerStopsBy(timedOut bool) time.Time {
 	timesOut, known := o.d.TimeoutsOfRemoved[state.Name(o.Group, o.Owner.ID)]
 	switch {
 	case !known:
-		return o.d.Now.Add(o.r.silenceBeforeStop(o.d, o.Group))
+		silence := o.r.silenceBeforeStop(o.d, o.Group)
+		if p := o.peer(o.Owner.ID); p != nil { // the old process may not know that the timeout is shorter now
+			silence += peers.Rules{Config: o.r.Config}.TimeoutOf(p) - o.r.Timeout(o.Group)
+		}
+		return o.d.Now.Add(silence)
 	case o.workload.StopWhenCutOff:
 		return timesOut.Add(cutOffMargin)
 	}

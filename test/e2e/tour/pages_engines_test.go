@@ -32,6 +32,6 @@ func TestPageOfHeartbeatsEndsOnConsulAndRabbitMQ(t *testing.T) {
 		out, err := down.CombinedOutput()
 		assert.NoError(t, err, "%s", out)
 	})
-	playScenes(t, "docs/watch.md", "export '"+services+"'\ncat >worker.sh <<'END'\n"+
+	playScenes(t, "docs/run/consul-and-rabbitmq.md", "export '"+services+"'\ncat >worker.sh <<'END'\n"+
 		blocks(t, "docs/watch.md", "bash")[0]+"END", needsCluster)
 }

@@ -25,7 +25,7 @@ func TestPageShowsWhatItsCommandsPrint(t *testing.T) {
 		require.NoError(t, err)
 		names = append(names, found...)
 	}
-	needEngines := []string{"docs/run/replicas.md", "docs/run/kubernetes.md"}
+	needEngines := []string{"docs/run/replicas.md", "docs/run/kubernetes.md", "docs/run/consul-and-rabbitmq.md"}
 	for _, name := range names {
 		text := page(t, name)
 		hasChecks := strings.Contains(text, "\n```console\n") || strings.Contains(text, "\n<!-- test: ")

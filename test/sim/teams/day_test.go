@@ -52,14 +52,15 @@ func TestWhenWorkStopsAPersonFindsOut(t *testing.T) {
 
 func playDay(t *testing.T, seed uint64) {
 	t.Helper()
-	d := beginDay(t, seed)
+	d := newDay(t, seed)
+	d.begin()
 	for range episodesPerDay {
 		d.play(oneOf(d.dice, actions()...), oneOf(d.dice, surroundings()...))
 	}
 	d.logging.Lock()
 	d.check()
 	d.logging.Unlock()
-	if t.Failed() {
+	if t.Failed() || os.Getenv("TEAM_STORY") != "" {
 		t.Logf("%+v\n%s", d.team, d.story())
 	}
 }
@@ -108,16 +109,23 @@ type day struct {
 	glances []glance
 }
 
-func beginDay(t *testing.T, seed uint64) *day {
+func newDay(t *testing.T, seed uint64) *day {
 	t.Helper()
 	d := &day{t: t, dice: dice{rand.New(rand.NewPCG(seed, 0))}, began: time.Now(), slots: map[int]*worker{}}
 	d.team = drawTeam(d.dice)
+	return d
+}
+
+func (d *day) begin() {
+	t := d.t
 	d.receivers = &receivers{log: d.logf}
 	d.service = &service{
 		store: &store{records: map[string][]byte{}}, config: model.DefaultConfig(), receivers: d.receivers,
 	}
-	d.service.config.Default.HeartbeatTimeout = d.Timeout
-	d.service.config.Default.Shared = d.Shared
+	if !d.SetsUpItself {
+		d.service.config.Default.HeartbeatTimeout = d.Timeout
+		d.service.config.Default.Shared = d.Shared
+	}
 	d.service.store.delay.Store(int64(oneOf(d.dice, 0, 5*time.Millisecond, 100*time.Millisecond)))
 	t.Cleanup(func() {
 		d.running.Wait()
@@ -131,13 +139,15 @@ func beginDay(t *testing.T, seed uint64) *day {
 	time.Sleep(20 * time.Second)
 	d.setUp()
 	time.Sleep(time.Minute)
-	return d
 }
 
 func (d *day) setUp() {
 	w := model.DefaultWorkload(group)
 	w.AlertAfter = d.AlertAfter
 	w.DismissAfter = d.DismissAfter
+	if d.SetsUpItself {
+		w.TeamSettings = model.TeamSettings{Shared: d.Shared, HeartbeatTimeout: &d.Timeout}
+	}
 	for slot := range d.Size {
 		if d.Declared {
 			w.Subscriptions = append(w.Subscriptions, d.namesOf(slot, "")...)

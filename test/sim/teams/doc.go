@@ -8,6 +8,7 @@
 // coordsvc cannot know is in one table, in excuses_test.go. Only verdicts_test.go reads from the service, to compare
 // the verdicts on rollouts with each other and with what was deployed.
 //
-// TEAM_SEEDS and TEAM_START choose how many seeds run, and the first. A failure prints its seed and what happened. A
-// seed fixes the team and its episodes, but not the order in which goroutines run.
+// TEAM_SEEDS and TEAM_START choose how many seeds run, and the first. A failure prints its seed and what happened, and
+// with TEAM_STORY=yes and -v, each seed does. A seed fixes the team and its episodes, but not the order in which
+// goroutines run.
 package teams

@@ -44,7 +44,8 @@ type team struct {
 	RestartDelay     time.Duration
 	DoublesThatDelay bool
 
-	Declared, Shared                  bool
+	// With SetsUpItself, Shared and Timeout are in the workload instead of the service's file.
+	Declared, Shared, SetsUpItself    bool
 	Timeout, AlertAfter, DismissAfter time.Duration
 }
 
@@ -77,6 +78,7 @@ func drawTeam(d dice) team {
 	}
 	t.Shared = t.Naming == oneQueue || d.chance(10)
 	t.Declared = t.Naming != namesOfPods && d.chance(40)
+	t.SetsUpItself = d.chance(50)
 	t.DismissAfter = oneOf(d, 0, 0, t.AlertAfter, 4*t.AlertAfter)
 	if t.Naming == namesOfPods {
 		t.NewIDs = true

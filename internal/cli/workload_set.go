@@ -1,0 +1,79 @@
+package cli
+
+import (
+	"encoding/json"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"go.yaml.in/yaml/v3"
+
+	"github.com/coordsvc/coordsvc/client/rest"
+	"github.com/coordsvc/coordsvc/internal/model"
+)
+
+func workloadSetCommand(s *streams) *cobra.Command {
+	client := &clientFlags{streams: s}
+	dryRun := false
+	cmd := &cobra.Command{
+		Use: "set GROUP KEY=VALUE...", Short: "Change some settings of a group's workload, and keep the rest",
+		Args: cobra.MinimumNArgs(2),
+		Long: `Change some settings of a group's workload, and keep the others and its subscriptions. A group without a
+workload gets one. KEY= restores a setting's default, and workload apply --help lists the settings.
+If you keep the workload in a file, add the setting there too, because apply replaces all settings.`,
+		Example: "  coordsvc workload set images shared_subscriptions=true heartbeat_timeout=1m",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			group := args[0]
+			changes, err := readAssignments(args[1:])
+			if err != nil {
+				return err
+			}
+			client.warnOfUnknownGroups(cmd.Context(), group)
+			settings, err := get[map[string]any](cmd.Context(), client, workloadPath(group))
+			if notFound(err) {
+				settings = map[string]any{"subscriptions": []string{}}
+			} else if err != nil {
+				return err
+			}
+			maps.Copy(settings, changes)
+			var request rest.WorkloadRequest
+			text, _ := json.Marshal(settings) // it was decoded, or has only booleans, strings and finite numbers
+			if err := json.Unmarshal(text, &request); err != nil {
+				return err
+			}
+			return apply(cmd.Context(), client, []declaration{{group: group, request: request}}, dryRun)
+		},
+	}
+	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "only show what would change")
+	client.registerInGroup(cmd)
+	return cmd
+}
+
+// readAssignments returns the values by their keys in the API. A default is nil.
+func readAssignments(args []string) (map[string]any, error) {
+	all := model.WorkloadSettings()
+	changes := map[string]any{}
+	for _, arg := range args {
+		key, text, found := strings.Cut(arg, "=")
+		if !found {
+			return nil, usageError("%q is not KEY=VALUE, such as alert_after=2m", arg)
+		}
+		key = strings.ReplaceAll(strings.ToLower(strings.TrimSpace(key)), "-", "_")
+		i := slices.IndexFunc(all, func(s model.WorkloadSetting) bool { return s.Key == key })
+		if key == "group" || key == "subscriptions" {
+			return nil, usageError("change %s with `coordsvc workload apply`", key)
+		} else if i < 0 {
+			return nil, usageError("%w; see `coordsvc workload apply --help`", unknownSetting(key))
+		}
+		value, err := readSetting(&all[i], &yaml.Node{Kind: yaml.ScalarNode, Value: strings.TrimSpace(text)})
+		if _, wrongType := errors.AsType[*yaml.TypeError](err); wrongType {
+			return nil, usageError("%s: %q is not true or false", key, text)
+		} else if err != nil {
+			return nil, usageError("%s: %q is not a duration such as 30s or 5m", key, text)
+		}
+		changes[all[i].APIKey()] = value
+	}
+	return changes, nil
+}

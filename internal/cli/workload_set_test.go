@@ -1,0 +1,36 @@
+package cli
+
+import (
+	"net/http"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+func TestWorkloadSet_KeepsTheOtherSettings(t *testing.T) {
+	service := newFakeService(t, answer{status: http.StatusOK, body: `{"group": "g", "subscriptions": ["a"],
+		"alert_after_seconds": 60, "dismiss_after_seconds": 30, "place": true, "when_cut_off": "stop"}`})
+	code, _, errOut := execute(t, nil, "workload", "set", "g", "Shared-Subscriptions=true", "stuck_after=off",
+		"dismiss_after=", "heartbeat_timeout= 1m", "--server", service.URL)
+	require.Equal(t, exitOK, code, errOut)
+	assert.Subset(t, service.bodies[len(service.bodies)-1], map[string]any{
+		"subscriptions": []any{"a"}, "alert_after_seconds": 60.0, "when_cut_off": "stop",
+		"shared_subscriptions": true, "stuck_after_seconds": 0.0, "heartbeat_timeout_seconds": 60.0,
+	})
+	assert.NotContains(t, service.bodies[len(service.bodies)-1], "dismiss_after_seconds")
+	assert.Contains(t, errOut, "the service is too old", "its response lacks the new settings")
+}
+
+func TestReadAssignments_NamesTheMistake(t *testing.T) {
+	for arg, want := range map[string]string{
+		"alert_after":                "is not KEY=VALUE",
+		"alert_afer=1m":              "did you mean alert_after?",
+		"alert_after=soon":           "is not a duration",
+		"shared_subscriptions=maybe": "is not true or false",
+		"subscriptions=a":            "workload apply",
+	} {
+		_, err := readAssignments([]string{arg})
+		assert.ErrorContains(t, err, want, arg)
+	}
+}

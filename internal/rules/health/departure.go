@@ -1,0 +1,173 @@
+package health
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/model/spelling"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// nameBytes limits a user's name in a sentence.
+const nameBytes = 80
+
+func short(name string) string { return spelling.Shorten(name, nameBytes) }
+
+// departure is a worker that has left watched work behind.
+type departure struct {
+	state.OrphanRef
+
+	// at is when it was last heard, or when it stopped the work.
+	at time.Time
+}
+
+func departureOf(p *state.Peer, sub string) (_ departure, found bool) {
+	if !p.ChoosesItsWork() || p.Episode.Find(sub) == nil {
+		return departure{}, false
+	}
+	d := departure{OrphanRef: p.RefTo(p.Episode.Find(sub))}
+	d.at = d.StoppedAt()
+	if p.TimedOut() && !d.Dropped && !p.LastSeen.IsZero() {
+		d.at = p.LastSeen
+	}
+	return d, true
+}
+
+// departuresOf returns the workers behind an alarm about missing work, the newest first.
+func departuresOf(s *state.State, group string, alarm model.EventType) (all []departure) {
+	seen := map[*state.Peer]bool{}
+	add := func(p *state.Peer, sub string) {
+		if d, found := departureOf(p, sub); found && !seen[p] {
+			seen[p] = true
+			all = append(all, d)
+		}
+	}
+	if alarm == model.EventSubscriptionUnserved {
+		for _, x := range s.Placements.Select(group, state.Unserved).First(sampled) {
+			add(s.Peers.OrphanOwner(group, x.Subscription), x.Subscription)
+		}
+	}
+	for _, a := range s.PeerAlarms.NewestRaised(group, alarm, sampled) {
+		if len(a.Subscriptions) > 0 {
+			add(s.Peers.LookUp(group, a.InstanceID), a.Subscriptions[0])
+		}
+	}
+	slices.SortStableFunc(all, func(a, b departure) int { return b.at.Compare(a.at) })
+	return all
+}
+
+// hasFinished reports whether the worker has done its work and left, as a job or a scale-down does.
+func (d *departure) hasFinished() bool {
+	p := d.Peer
+	return !d.Dropped && p.Drain != nil && p.Drain.Intent == model.IntentGraceful && p.WorkFinished && !p.TimedOut()
+}
+
+// how is the verb of a sentence about the departure.
+func (d *departure) how() string {
+	switch p := d.Peer; {
+	case d.Absence() != nil:
+		return "restarted without resuming its work"
+	case d.Dropped:
+		return "stopped reporting its work"
+	case p.TimedOut():
+		return "stopped sending heartbeats"
+	case p.Failed():
+		return "announced a failure"
+	case p.Drain == nil || !p.WorkFinished:
+		return "announced its shutdown and stopped working"
+	case p.Drain.Intent == model.IntentPreemption:
+		return "was preempted"
+	}
+	return "shut down in order"
+}
+
+// describeDepartures says who left last, how and when, and what the lost workers have in common. The list must not be
+// empty.
+func describeDepartures(s *state.State, now time.Time, all []departure) string {
+	newest := &all[0]
+	text := short(newest.InstanceID)
+	if version := cmp.Or(newest.Episode.Version, newest.Peer.Version()); version != "" {
+		text += " (version " + short(version) + ")"
+	}
+	text += " " + newest.how() + " " + spelling.Age(now.Sub(newest.at)) + " ago"
+	others := all[1:]
+	if len(others) == 0 {
+		return text
+	}
+	more := spelling.Grouped(len(others)) + " more workers"
+	switch {
+	case len(others) == 1:
+		more = short(others[0].InstanceID)
+	case len(all) == sampled:
+		more = "at least " + more
+	}
+	if slices.ContainsFunc(others, func(d departure) bool { return d.how() != newest.how() }) {
+		text += ", after " + more + " had left"
+	} else {
+		text += ", like " + more
+	}
+	if labels := commonLabels(s, all); len(labels) > 0 {
+		text += " (all with " + strings.Join(labels, " and ") + ")"
+	}
+	return text
+}
+
+// commonLabels returns up to two labels whose value all lost workers share, but not all of the group's healthy workers.
+// The rarest among those come first.
+func commonLabels(s *state.State, lost []departure) (labels []string) {
+	first := lost[0].Peer
+	healthy := s.Peers.CountWithStatus(first.Group, model.StatusHealthy)
+	isHealthy := func(p *state.Peer) bool { return p.Status == model.StatusHealthy }
+	alike := map[string]int{}
+	for _, key := range slices.Sorted(maps.Keys(first.Labels)) {
+		value := first.Labels[key]
+		if value == "" || slices.ContainsFunc(lost, func(d departure) bool { return d.Peer.Labels[key] != value }) {
+			continue
+		}
+		if n := s.Peers.Select(first.Group, key, value, isHealthy).Len; n < healthy {
+			label := short(key + "=" + value)
+			alike[label] = n
+			labels = append(labels, label)
+		}
+	}
+	slices.SortStableFunc(labels, func(a, b string) int { return alike[a] - alike[b] })
+	return labels[:min(len(labels), 2)]
+}
+
+// addDepartures words the cause of watched work that has no worker.
+func (t *Trouble) addDepartures(s *state.State, now time.Time, group string) {
+	all := departuresOf(s, group, t.Event)
+	if len(all) == 0 {
+		return
+	}
+	t.Cause = describeDepartures(s, now, all) + ", and no worker has taken over"
+	declared := t.Event == model.EventSubscriptionUnserved
+	switch {
+	case !slices.ContainsFunc(all, func(d departure) bool { return !d.hasFinished() }):
+		t.Advice = adviceAfterFinish(s.Workloads.Of(group).AlertAfter, group, declared)
+	case declared:
+		t.Advice = "Start a worker for this work, or remove the work from the workload."
+	default:
+		t.Advice = "Start a worker for this work. If the work is no longer needed, run " +
+			command("orphans dismiss --group", group, all[0].Subscription) + "."
+	}
+}
+
+// adviceAfterFinish is for work whose workers have finished in order, which may be what the team wants.
+func adviceAfterFinish(alertAfter time.Duration, group string, declared bool) string {
+	if alertAfter > 10*time.Minute { // the team has already allowed for a job's period
+		return "If this is a job, its next run is overdue, so check its scheduler. Otherwise, start a worker."
+	}
+	advice := "Start a worker, unless this is intended. For a job, set alert_after above its period, such as " +
+		command("workload set", group, "alert_after=90m") + " for an hourly one."
+	if declared {
+		return advice + " If the work is no longer needed, remove it from the workload."
+	}
+	return advice + " If work may go away at any time, as in a scale-down, run " +
+		command("workload set", group, fmt.Sprintf("dismiss_after=%.0fs", alertAfter.Seconds())) + "."
+}

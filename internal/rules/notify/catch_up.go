@@ -1,0 +1,76 @@
+package notify
+
+import (
+	"strconv"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// A webhook for people that is added, enabled or changed has missed the events of the open alarms, and perhaps the ends
+// of those that it knows. It gets one message for each, which is dropped if it would tell nothing.
+
+// CatchUpWebhooks queues those messages. If the ledger entry fills up, the next one continues.
+func (r Rules) CatchUpWebhooks(d *state.Draft) {
+	for w := range state.Consume(d, d.Webhooks.FirstBehind) {
+		for _, topic := range missedTopics(&d.State, w) {
+			r.catchUp(d, w, topic)
+			if d.Full() {
+				return
+			}
+		}
+		done := *d.Webhooks.Get(w.ID)
+		done.Behind = false
+		done.NewReceiver = false
+		d.PutWebhook(&done)
+	}
+}
+
+func missedTopics(s *state.State, w *state.Webhook) []state.Topic {
+	topics := s.Deliveries.ToldOpen(w.ID)
+	addOpen := func(group string) {
+		for i := range alarms {
+			if a := &alarms[i]; (a.OfService() == (group == "") || isAboutBroken(a.Raised)) && a.Open(s, group) > 0 {
+				topics = append(topics, state.Topic{Alarm: a.Raised, Group: group})
+			}
+		}
+	}
+	addOpen("")
+	for _, group := range s.Groups().From("") {
+		addOpen(group)
+	}
+	return topics
+}
+
+func (r Rules) catchUp(d *state.Draft, w *state.Webhook, topic state.Topic) {
+	alarm := AlarmOf(topic.Alarm)
+	open := alarm.Open(&d.State, topic.Group) > 0
+	kind := alarm.Ended
+	if open {
+		kind = alarm.Raised
+	}
+	e := newestEvent(d, kind, topic.Group)
+	waits := d.HasUnsent(w.ID, topic) || d.Deliveries.About(w.ID, topic, state.DeliveryPending) != nil
+	if waits || !wants(&d.State, w, &e) || !r.hasRoom(d, w.ID, state.RankAlarm) {
+		return
+	}
+	message := NewDelivery(d.Now, w.ID, &e, encode(&e), "")
+	message.ID = DeliveryID(e.ID+"/"+strconv.FormatUint(d.Number, 10), w.ID)
+	message.CreatedAt = d.Now.UTC()
+	message.Topic = topic
+	message.CatchesUp = true
+	message.Manual = open && w.NewReceiver
+	d.PutDelivery(message)
+}
+
+// newestEvent returns an event without details if the journal has lost the real one.
+func newestEvent(d *state.Draft, t model.EventType, group string) model.Event {
+	for events := range eventsOf(&d.State, t, group, 0) {
+		if len(events) > 0 {
+			return events[0].Decode()
+		}
+	}
+	return model.Event{
+		ID: d.ID("evt"), Type: t, Timestamp: d.Now.UTC(), Data: model.EventData{Group: group, Epoch: d.Epoch},
+	}
+}

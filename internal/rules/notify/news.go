@@ -1,0 +1,70 @@
+package notify
+
+import (
+	"iter"
+	"math"
+	"slices"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/model/ranges"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// An alarm's count does not show that a new failure has replaced a repaired one. So the journal says what is news: the
+// parts of the alarm that were raised after some ledger entry, and are still open.
+
+// eventsOf yields the newest events of a type in a group, from the ledger entries after the given one.
+func eventsOf(s *state.State, t model.EventType, group string, after uint64) iter.Seq[[]*state.Event] {
+	selection := s.Events.Select([]string{group}, "", func(other model.EventType) bool { return other == t })
+	return func(yield func([]*state.Event) bool) {
+		read := 0
+		for number, all := range selection.Entries(math.MaxUint64, false) {
+			var events []*state.Event
+			for i := range all {
+				if all[i].Type == t && all[i].Group == group {
+					events = append(events, &all[i])
+				}
+			}
+			if number <= after || read >= sampled || !yield(events) {
+				return
+			}
+			read += max(len(events), 1)
+		}
+	}
+}
+
+// RaisedAfter returns up to n of an alarm's subscriptions or workers that were raised after a ledger entry, the newest
+// first. A part without a name, such as an alarm of the service, is "".
+func (a *Alarm) RaisedAfter(s *state.State, group string, entry uint64, n int) (names []string) {
+	for events := range eventsOf(s, a.Raised, group, entry) {
+		var together []string
+		for _, stored := range events[:min(len(events), sampled)] {
+			e := stored.Decode()
+			open := stillAlarmed(s, &e)
+			if a.OfWorkers() && len(open) > 0 {
+				open = []string{e.Data.InstanceID}
+			}
+			together = append(together, open...)
+		}
+		names = append(names, ranges.First(state.Without(model.FoldDuplicates(together), names), n-len(names))...)
+		if len(names) >= n {
+			break
+		}
+	}
+	return names
+}
+
+// NewestNames returns up to n of an open alarm's subscriptions or workers, the newest first.
+func (a *Alarm) NewestNames(s *state.State, group string, n int) []string {
+	names := state.Without(a.RaisedAfter(s, group, 0, n), []string{""})
+	// The journal may have lost the events of an old alarm.
+	return append(names, ranges.First(state.Without(a.Names(s, group), names), n-len(names))...)
+}
+
+// hasNews reports whether a part of an alarm was raised after a message had been worded.
+func hasNews(d *state.Draft, sent *state.Delivery) bool {
+	topic := sent.Topic
+	raises := func(e state.Event) bool { return e.Type == topic.Alarm && e.Group == topic.Group }
+	return slices.ContainsFunc(d.Emitted(), raises) ||
+		sent.ToldThrough > 0 && len(AlarmOf(topic.Alarm).RaisedAfter(&d.State, topic.Group, sent.ToldThrough, 1)) > 0
+}

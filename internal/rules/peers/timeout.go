@@ -1,0 +1,52 @@
+package peers
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// A workload can change its group's heartbeat timeout while the workers run. A longer timeout applies at once. A
+// shorter one applies to a worker only once that worker has been told, because the worker paces its heartbeats by the
+// timeout that it knows. With when_cut_off: stop, it also keeps working for that long, so a placed worker must confirm
+// the reply.
+
+// TimeoutOf returns the heartbeat timeout that applies to a peer.
+func (r Rules) TimeoutOf(p *state.Peer) time.Duration {
+	return max(r.Timeout(p.Group), r.knownTimeout(p))
+}
+
+func (r Rules) knownTimeout(p *state.Peer) time.Duration {
+	return cmp.Or(p.KnownTimeout, r.With(p.Group, model.TeamSettings{}).HeartbeatTimeout)
+}
+
+// LearnsTimeout reports whether a heartbeat would change what the peer is known to know of its timeout.
+func (r Rules) LearnsTimeout(p *state.Peer, hb *model.Heartbeat) bool {
+	timeout := r.Timeout(p.Group)
+	if next := p.NextTimeout; next != nil {
+		return next.Timeout != timeout || uint64(hb.Follows) >= next.Revision
+	}
+	return r.knownTimeout(p) != timeout
+}
+
+// noteTimeout records the timeout that the reply to a heartbeat gives. A new peer knows no earlier one.
+func (r Rules) noteTimeout(d *state.Draft, p *state.Peer, hb *model.Heartbeat, told time.Duration) {
+	next := p.NextTimeout
+	switch {
+	case told == 0:
+		return
+	case told >= r.knownTimeout(p), hb.CanServe == nil, p.Status == "":
+	case next == nil || next.Timeout != told:
+		p.NextTimeout = &state.NextTimeout{Timeout: told, Revision: d.Number}
+		return
+	case uint64(hb.Follows) < next.Revision:
+		return
+	}
+	p.NextTimeout = nil
+	p.KnownTimeout = 0
+	if told != r.knownTimeout(p) {
+		p.KnownTimeout = told
+	}
+}
