@@ -71,7 +71,7 @@ func rolloutRecord(r query.RolloutRecord) apigen.RolloutRecord {
 	out := apigen.RolloutRecord{
 		Version: orNull(r.Version), From: orEmpty(r.From), BeganAt: shown(r.BeganAt), EndedAt: timeOrNull(r.EndedAt),
 		Verdict: string(r.Verdict), Moves: r.Moves, LongestGapSeconds: r.LongestGap.Seconds(),
-		Reason: orNull(r.Left), Summary: orNull(r.Judgement.String()), FirstDrainAt: timeOrNull(r.FirstDrainAt),
+		Reason: orNull(r.Left), Summary: orNull(r.String()), FirstDrainAt: timeOrNull(r.FirstDrainAt),
 		Uncertain: orNull(r.Uncertain),
 	}
 	if len(r.Log.Samples) > 0 { // a released leader keeps no log

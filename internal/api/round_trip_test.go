@@ -57,7 +57,7 @@ func TestPut_EveryFieldOfTheContractMakesARoundTrip(t *testing.T) {
 				h.want(http.StatusOK, http.MethodPut, path, sent)
 				stored := h.readBack(path, item.Get != nil)
 				for name, value := range sent {
-					if name == "shared_subscriptions" && value == false { // responses omit it unless it is set
+					if name == "shared_subscriptions" && value == any(false) { // responses omit it unless it is set
 						value = nil
 					}
 					assert.Equal(t, value, stored[name], name)

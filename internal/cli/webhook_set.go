@@ -54,6 +54,7 @@ func webhookSetCommand(s *streams) *cobra.Command {
 	client := &clientFlags{streams: s}
 	var f sendingFlags
 	var to string
+	var enabled bool
 	cmd := &cobra.Command{
 		Use: "set ID", Short: "Change how a webhook is called", Args: cobra.ExactArgs(1),
 		Long:    `Change a webhook, and send it the events that it has missed. --header replaces all its headers.`,
@@ -64,6 +65,9 @@ func webhookSetCommand(s *streams) *cobra.Command {
 				return err
 			}
 			body.URL = given(strings.TrimSpace(to))
+			if cmd.Flags().Changed("enabled") {
+				body.Enabled = &enabled
+			}
 			if body == (rest.WebhookPatch{}) {
 				return usageError("nothing to change; give a flag such as --url or --concurrency")
 			}
@@ -80,6 +84,7 @@ func webhookSetCommand(s *streams) *cobra.Command {
 		},
 	}
 	cmd.Flags().StringVar(&to, "url", "", "the new URL")
+	cmd.Flags().BoolVar(&enabled, "enabled", false, "enable the webhook; --enabled=false disables it")
 	f.register(cmd)
 	client.registerReading(cmd)
 	return cmd

@@ -120,7 +120,7 @@ func apply(ctx context.Context, client *clientFlags, declared []declaration, dry
 			changed = append(changed, c)
 		}
 		printChanges(client, &results[i].value)
-		warnOfSettings(client.streams, &declared[i].request, &results[i].value)
+		warnOfSettings(client.streams, &declared[i].request, &results[i].value) //nolint:gosec // G602: equally long
 	}
 	return client.printJSON(map[string]any{"items": results, "changed_settings": changed})
 }

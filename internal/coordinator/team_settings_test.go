@@ -111,7 +111,7 @@ func TestDeclare_TheGroupsEntryInTheFileWins(t *testing.T) {
 		change := c.set(model.TeamSettings{HeartbeatTimeout: new(time.Minute), Shared: true})
 		assert.Equal(t, []string{
 			"heartbeat_timeout has no effect, because the service's configuration file sets it to 15s for this group",
-		}, change.Workload.Warnings)
+		}, change.Warnings)
 		c.start("a", "v1", "queue")
 		c.start("b", "v1", "queue")
 		c.live(20)

@@ -200,6 +200,12 @@ func TestJudgeRollout_IsCompleteWhileBlueStandsBy(t *testing.T) {
 		assert.Equal(c.t, model.VerdictComplete, report.Verdict)
 		assert.Equal(c.t, 1, report.OldWorkers)
 
+		delete(c.running, "old")
+		c.live(100)
+		c.start("old", "v1")
+		c.live(5)
+		assert.Equal(c.t, []string{"[v1] to v2: complete ()"}, c.rollouts(), "blue has restarted")
+
 		c.start("green", "v2")
 		c.start("old", "v1", "a", "b")
 		c.live(12)
@@ -245,4 +251,87 @@ func TestFollowRollouts_AnOutageMakesTheTimesUncertain(t *testing.T) {
 			assert.Equal(c.t, tt.uncertain, c.newest().Uncertain, name)
 		})
 	}
+}
+
+func TestFollowRollouts_ACanaryGoesOnAfterASecondOneIsUndone(t *testing.T) {
+	withChoosers(t, func(c *choosers) {
+		c.start("canary", "v2", "c")
+		c.live(100)
+		c.start("second", "v3", "a")
+		c.live(100)
+		c.finish("second")
+		c.live(100)
+		c.finish("old")
+		c.start("promoted", "v2", "a", "b")
+		c.live(15)
+		assert.Equal(c.t, []string{
+			"[v1] to v2: complete ()", "[v1 v2] to v3: abandoned (it was undone)",
+			"[v1] to v2: abandoned (it was replaced by v3)",
+		}, c.rollouts())
+	})
+}
+
+func TestJudgeRollout_AJobsSecondRunCompletesIt(t *testing.T) {
+	for _, period := range []int{60, 3600} {
+		withChoosers(t, func(c *choosers) {
+			c.finish("old")
+			for n := range 2 {
+				c.live(period)
+				c.start(fmt.Sprint("job-", n), "v2", "a", "b")
+				c.live(5)
+				c.finish(fmt.Sprint("job-", n))
+			}
+			assert.Equal(c.t, []string{"[v1] to v2: complete ()"}, c.rollouts(), period)
+		})
+	}
+}
+
+func TestUpdateAlarms_TheCrashOfAnIdleLastWorkerPagesDespiteDismissAfter(t *testing.T) {
+	withChoosers(t, func(c *choosers) {
+		w := model.DefaultWorkload("g")
+		w.DismissAfter = w.AlertAfter
+		_, err := c.Declare(c.t.Context(), w, false)
+		require.NoError(c.t, err)
+		c.finish("old")
+		c.crash("starting")
+		c.live(40)
+		assert.Empty(c.t, c.alarms())
+		c.live(10)
+		assert.Regexp(c.t, "^down: its last worker has crashed", c.health())
+		c.start("next", "v2", "a")
+		c.live(1)
+		assert.Equal(c.t,
+			[]model.EventType{model.EventSubscriptionOrphaned, model.EventSubscriptionOrphanedEnded}, c.alarms())
+	})
+}
+
+func TestUpdateAlarms_AWorkerThatResumesAfterItsDrainIsNotOverdue(t *testing.T) {
+	withChoosers(t, func(c *choosers) {
+		c.announce("old", model.IntentGraceful, 10*time.Second)
+		c.start("old", "v1")
+		c.live(60)
+		c.start("old", "v1", "a", "b")
+		c.live(60)
+		events, err := c.Reader().Events(query.EventQuery{Types: []string{"subscription.overdue"}})
+		require.NoError(c.t, err)
+		assert.Empty(c.t, events.Items)
+		assert.Equal(c.t, "fine: 2 subscriptions are working", c.health())
+	})
+}
+
+func TestReviewStreak_ALoopOnAPodsOwnWorkEndsWithDismissAfter(t *testing.T) {
+	withChoosers(t, func(c *choosers) {
+		w := model.DefaultWorkload("g")
+		w.DismissAfter = w.AlertAfter
+		_, err := c.Declare(c.t.Context(), w, false)
+		require.NoError(c.t, err)
+		for _, pause := range []int{10, 20, 40, 130} {
+			c.crash("pod", "cache-of-pod")
+			c.live(pause)
+		}
+		assert.Regexp(c.t, "^degraded: .* crash loop", c.health())
+		c.live(30)
+		assert.Equal(c.t,
+			[]model.EventType{model.EventSubscriptionOrphaned, model.EventSubscriptionOrphanedEnded}, c.alarms())
+	})
 }

@@ -83,6 +83,7 @@ func TestDismissalOf_NamesThatNeverReturnLeaveNothing(t *testing.T) {
 	c.beats(10*time.Minute, "new", 0)
 	assert.Contains(t, health.OfGroup(&c.draft.State, c.now, model.DefaultGroup).Troubles[0].Cause, "dismiss_after")
 	c.declare(func(w *model.Workload) { w.DismissAfter = time.Minute })
+	c.leaves(10*time.Minute, "new", 0)
 	c.status(48*time.Hour, "new")
 	assert.Zero(t, c.draft.PeerAlarms.Len())
 	assert.Nil(t, c.draft.Peers.LookUp(model.DefaultGroup, "pod-0"))

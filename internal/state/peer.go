@@ -172,6 +172,8 @@ type Drain struct {
 	// StoppedAt is when the process stopped working without a final notification, or zero. A later drain inherits it,
 	// because only a heartbeat with work shows that the work runs again.
 	StoppedAt time.Time `json:"stopped_at,omitzero"`
+	// ResumedAt is when it last reported work again after StoppedAt, as when a deploy is called off.
+	ResumedAt time.Time `json:"resumed_at,omitzero"`
 }
 
 // Stuck records that the progress counter in a peer's heartbeats has stopped growing. It has the counter's value, and

@@ -20,8 +20,9 @@ type PeerAlarm struct {
 	Since time.Time `json:"since,omitzero"`
 	// Subscriptions are sorted. A stuck or overdue peer may have none.
 	Subscriptions []string `json:"subscriptions,omitempty"`
-	// OfVersion is true if the alarm includes the crash loop of AnyWork.
-	OfVersion bool `json:"of_version,omitempty"`
+	// Unnamed is true if the alarm includes a cause without a subscription: the crash loop of AnyWork, or the crash of
+	// a group's last worker while it was idle.
+	Unnamed bool `json:"unnamed,omitempty"`
 	// Restarts is written only by version 523d3a9, for a crash loop.
 	Restarts bool `json:"restarts,omitempty"`
 	// Due is when time alone changes the alarm, or zero.
@@ -40,13 +41,13 @@ func (a *PeerAlarm) Name() string { return Name(a.Group, a.InstanceID, string(a.
 // Raised is false for nil.
 func (a *PeerAlarm) Raised() bool { return a != nil && !a.Since.IsZero() }
 
-// Names reports whether the alarm is raised for a subscription. An empty name stands for OfVersion.
+// Names reports whether the alarm is raised for a subscription. An empty name stands for Unnamed.
 func (a *PeerAlarm) Names(sub string) bool {
 	if !a.Raised() {
 		return false
 	}
 	if sub == "" {
-		return a.OfVersion
+		return a.Unnamed
 	}
 	_, found := slices.BinarySearch(a.Subscriptions, sub)
 	return found
@@ -79,7 +80,7 @@ func newPeerAlarms() PeerAlarms {
 			if len(a.Subscriptions) > 0 {
 				keys.Count(len(a.Subscriptions), a.Group, string(a.Kind))
 			}
-			if a.OfVersion {
+			if a.Unnamed {
 				keys.Count(1, a.Group, string(a.Kind), AnyWork)
 			}
 			for _, sub := range a.Subscriptions {

@@ -184,7 +184,8 @@ func (p *screen) groupSettings(w *query.Board) node {
 	defaults := model.DefaultWorkload(w.Group)
 	for _, setting := range model.WorkloadSettings() {
 		value := setting.Of(&declared)
-		if own, optional := value.(*time.Duration); optional && own == nil || setting.Key == "shared_subscriptions" && value == false {
+		own, optional := value.(*time.Duration)
+		if optional && own == nil || setting.Key == "shared_subscriptions" && !declared.Shared {
 			continue
 		}
 		if !w.Watched || !setting.OnlyPlaced || value != setting.Of(&defaults) {

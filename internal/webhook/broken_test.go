@@ -128,6 +128,10 @@ func TestCanWarnPeople_ThePingsStopIfEveryWebhookForPeopleIsBroken(t *testing.T)
 		"beside a chat of no alarms": {
 			slack, http.StatusGone, &Registration{Format: "slack", EventTypes: []string{"orphan.*"}}, false,
 		},
+		"beside a chat for rollouts": {
+			slack, http.StatusGone,
+			&Registration{Format: "slack", EventTypes: []string{"subscription.rollout_failing"}}, false,
+		},
 		"beside a pager": {
 			slack, http.StatusGone, &Registration{Format: "pagerduty", RoutingKey: routingKey}, true,
 		},

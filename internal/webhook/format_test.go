@@ -62,7 +62,7 @@ func TestCompose_EveryEventFitsEachServiceAndUsersTextStaysText(t *testing.T) {
 				e := model.Event{ID: "evt_1", Type: kind, Timestamp: time.Now(), Data: model.EventData{
 					Group: text, InstanceID: text, Subscriptions: all, Peers: all, Reason: text, Detail: text,
 				}}
-				d := &state.Delivery{Manual: true} // so that no message is dropped as needless
+				d := &state.Delivery{Manual: true, Reminder: true} // so that no message is dropped as needless
 				var err error
 				d.Event, err = json.Marshal(e)
 				require.NoError(t, err)

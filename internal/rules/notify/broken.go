@@ -3,7 +3,6 @@ package notify
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -92,18 +91,17 @@ func isAboutBroken(t model.EventType) bool {
 }
 
 // ReachesNobody reports whether a webhook for people that covers all groups is broken, and no other such webhook gets
-// the alarms.
+// an alarm about work that does not run.
 func ReachesNobody(s *state.State) (broken bool) {
 	if s.Webhooks.BrokenOf("").Len == 0 {
 		return false
 	}
 	for _, w := range s.Webhooks.All() {
-		getsAlarm := func(a Alarm) bool { return !a.OfService() && Subscribes(w, a.Raised) }
 		switch {
 		case !w.ForPeople() || !w.InUse() || len(w.Groups) > 0:
 		case w.Broken():
 			broken = true
-		case slices.ContainsFunc(alarms, getsAlarm):
+		case Subscribes(w, model.EventSubscriptionOrphaned) || Subscribes(w, model.EventSubscriptionUnserved):
 			return false
 		}
 	}

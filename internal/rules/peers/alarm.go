@@ -92,7 +92,7 @@ func hasOtherAlarm(s *state.State, group, sub string) bool {
 }
 
 func (a *alarm) findOverdue(p *state.Peer) {
-	if p.Overdue && a.isLate(p.Drain.Deadline, a.old.Raised()) {
+	if p.Overdue && a.isLate(model.Later(p.Drain.Deadline, p.Drain.ResumedAt), a.old.Raised()) {
 		a.raise(p.Drain.Deadline, p.Reported...)
 	}
 }
@@ -151,7 +151,7 @@ func (a *alarm) store(ended model.EventType) {
 	}
 	data := model.EventData{Group: a.Group, InstanceID: a.InstanceID}
 	isNew := func(sub string) bool { return !a.old.Names(sub) }
-	if a.Raised() && (!a.old.Raised() || slices.ContainsFunc(a.Subscriptions, isNew) || a.OfVersion && isNew("")) {
+	if a.Raised() && (!a.old.Raised() || slices.ContainsFunc(a.Subscriptions, isNew) || a.Unnamed && isNew("")) {
 		data.Subscriptions = a.Subscriptions
 		data.Detail = a.detail()
 		a.d.Emit(a.Kind, data) // before the record, from which a silence learns whether the event is a repeat

@@ -182,7 +182,7 @@ func (r Rules) storeStreak(d *state.Draft, streak *state.CrashStreak) {
 func (a *alarm) findCrashLoops() {
 	for streak := range a.d.Crashes.AlarmedAs(a.Group, a.InstanceID) {
 		if streak.Subscription == state.AnyWork {
-			a.OfVersion = true
+			a.Unnamed = true
 			a.raise(streak.Since)
 		} else {
 			a.raise(streak.Since, streak.Subscription)

@@ -55,6 +55,9 @@ func (r Rules) reviewStreak(d *state.Draft, streak *state.CrashStreak) (over boo
 				r.awaitLasting(d, streak, p, p.WorksSince())
 		}
 	}
+	// Nobody takes over work that is named after its worker. With dismiss_after, nobody needs to.
+	streak.Covered = streak.Covered || d.Workloads.Of(streak.Group).DismissAfter > 0 &&
+		othersWork(&d.State, streak.Group, streak.Last.Version, time.Time{})
 	if streak.IsOpen() && !present && (replaced || streak.Covered && awaitTime(d, streak, r.goneAt(d, streak))) {
 		streak.DormantSince = d.Now.UTC()
 		streak.DormantCount = streak.Count

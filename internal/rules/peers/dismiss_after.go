@@ -13,6 +13,7 @@ import (
 //	LastOfGroup is  when
 //	--------------  ----------------------------------------------------------------------------------------
 //	set             a crashed peer's orphans are dismissed while its group has no healthy peer
+//	set             an idle peer crashes, and leaves its group without a healthy peer or declared work
 //	cleared         a peer of the group becomes healthy
 //	gone            an operator forgets the peer, or a limit needs its room; the retention time does not
 
@@ -49,6 +50,19 @@ func dismissExpired(d *state.Draft, name string) {
 	}
 }
 
+// noteIdleLastOfGroup must be called after a peer has departed. An idle peer, such as a standby or one that was still
+// starting, leaves no orphan whose dismissal could set the flag.
+func noteIdleLastOfGroup(d *state.Draft, p *state.Peer) {
+	if d.Workloads.Of(p.Group).DismissAfter == 0 || !p.ChoosesItsWork() || len(p.Episode.Orphans) > 0 ||
+		!p.TimedOut() && !p.Failed() || hasHealthyPeer(d, p.Group) || len(d.Workloads.Of(p.Group).Subscriptions) > 0 {
+		return
+	}
+	last := *p
+	last.LastOfGroup = true
+	putPeer(d, &last)
+	d.EnqueueAlarms(p.Name())
+}
+
 func hasHealthyPeer(d *state.Draft, group string) bool {
 	return d.Peers.CountWithStatus(group, model.StatusHealthy) > 0
 }
@@ -79,6 +93,10 @@ func endLastOfGroup(d *state.Draft, old *state.Peer) *state.Peer {
 func (a *alarm) findLostGroup(p *state.Peer) {
 	if !p.LastOfGroup || p.Episode == nil {
 		return
+	}
+	if len(p.Episode.Orphans) == 0 && a.isLate(model.Later(p.Since, p.Episode.DelayedUntil), a.old.Names("")) {
+		a.Unnamed = true
+		a.raise(p.Since)
 	}
 	for i := range p.Episode.Orphans {
 		o := p.RefTo(&p.Episode.Orphans[i])

@@ -112,6 +112,9 @@ func noteStop(d *state.Draft, old, p *state.Peer, hb *model.Heartbeat) {
 	drain := *p.Drain
 	switch {
 	case busy(hb):
+		if !drain.StoppedAt.IsZero() {
+			drain.ResumedAt = d.Now.UTC()
+		}
 		drain.StoppedAt = time.Time{}
 	case p.Status == model.StatusDraining || !drain.StoppedAt.IsZero() || !drain.FinishedAt.IsZero():
 		return

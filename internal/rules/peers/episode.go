@@ -66,6 +66,7 @@ func (r Rules) markDeparted(d *state.Draft, p *state.Peer, as model.Status, even
 	} else if escalates && len(open) > 0 {
 		d.Emit(model.EventOrphanEscalated, orphanData(d, p, open))
 	}
+	noteIdleLastOfGroup(d, p)
 }
 
 // reviseEpisode updates the episode of a draining peer. It copies the drain's current deadline, and adds orphans for

@@ -19,6 +19,7 @@ import (
 //	------------------------------------------------------------------------  -----------------------------------
 //	a version joins a group that runs or ran another                          begins, and ends the current one*
 //	an idle old version gets work back after a complete rollout               begins
+//	a replaced canary is still there after the rollout that replaced it       begins
 //	its verdict is complete                                                   ends
 //	its version has been gone for a minute, and others do all the work        is abandoned, or ends as failing**
 //	its version has been gone for ten minutes                                 is abandoned, or ends as failing**
@@ -37,6 +38,8 @@ const (
 	judgeEvery = time.Second
 	// mostVersions bounds the cost of a label that differs for each worker.
 	mostVersions = 50
+
+	replacedBy = "it was replaced by "
 )
 
 // FollowRollouts begins, updates and ends the rollouts of watched groups.
@@ -79,9 +82,12 @@ func (r Rules) followRollout(d *state.Draft, group string) {
 		countChange(&next, &changes[i])
 	}
 	next.Uncertain = next.Uncertain || r.missesHeartbeats(d, group)
-	applyVerdict(d, &next)
+	applyVerdict(d, &next, changes)
 	if !reflect.DeepEqual(old, &next) {
 		d.PutWatchedRollout(&next)
+	}
+	if next.End != "" && next.End != state.RolloutComplete {
+		d.EnqueueWatchedGroup(group) // an earlier canary may go on
 	}
 }
 
@@ -94,10 +100,13 @@ func beginRollout(d *state.Draft, group string, before, versions []string, chang
 	if comesBack(d, last, before, versions, changes) {
 		reopenRollout(d, last, d.Now.UTC())
 	}
-	added := addedVersions(d.WatchedRollouts.Newest(group), before, versions, changes)
+	added := addedVersions(d, group, before, versions, changes)
 	from := state.Without(versions, added)
 	if len(from) == 0 {
-		from = before
+		from = state.Without(before, added)
+	}
+	if len(from) == 0 && last != nil { // the added version stood by while the last one left
+		from = state.Without([]string{last.Version}, added)
 	}
 	if len(added) == 0 || len(from) == 0 { // a group's first version has no rollout
 		return
@@ -111,7 +120,7 @@ func beginRollout(d *state.Draft, group string, before, versions []string, chang
 	}
 	if current := d.WatchedRollouts.Current(group); current != nil {
 		replaced := *current
-		abandonRollout(d, &replaced, "it was replaced by "+version)
+		abandonRollout(d, &replaced, replacedBy+version)
 		d.PutWatchedRollout(&replaced)
 	}
 	rollout := &state.Rollout{
@@ -123,17 +132,22 @@ func beginRollout(d *state.Draft, group string, before, versions []string, chang
 	d.ForgetExcessRollouts(&d.WatchedRollouts, group)
 }
 
-// addedVersions returns the versions for which a rollout should begin. last may be nil.
-func addedVersions(last *state.Rollout, before, versions []string, changes []state.RunChange) []string {
+// addedVersions returns the versions for which a rollout should begin.
+func addedVersions(d *state.Draft, group string, before, versions []string, changes []state.RunChange) []string {
 	known := before
-	switch {
+	switch last := d.WatchedRollouts.Newest(group); {
 	case last == nil:
 	case last.End == "":
 		known = slices.Concat(before, last.From, []string{last.Version})
-	case last.End == state.RolloutComplete: // blue may have stayed up, and now gets the work back
-		known = slices.DeleteFunc(slices.Clone(before), func(version string) bool {
-			return len(before) > 1 && slices.Contains(last.From, version) && startsRuns(changes, version)
+	case last.End == state.RolloutComplete:
+		if d.Peers.RunsOn(group, last.Version) > 0 { // an old version that only stands by is no rollback
+			known = slices.Concat(before, last.From)
+		}
+		known = slices.DeleteFunc(slices.Clone(known), func(version string) bool {
+			return slices.Contains(last.From, version) && startsRuns(changes, version)
 		})
+	case len(versions) > 1: // the canary that the last rollout had replaced may still be there
+		known = state.Without(before, []string{replacedVersion(d, last)})
 	}
 	var returned []string // a worker that was cut off during the last rollout brings no new version
 	for i := range changes {
@@ -142,6 +156,19 @@ func addedVersions(last *state.Rollout, before, versions []string, changes []sta
 		}
 	}
 	return state.Without(versions, known, returned, []string{""})
+}
+
+// replacedVersion returns the version of the rollout that was still under way when another began, or "".
+func replacedVersion(d *state.Draft, by *state.Rollout) string {
+	for r := range d.WatchedRollouts.Of(by.Group) {
+		if r.Number != by.Number {
+			if r.Left == replacedBy+by.Version {
+				return r.Version
+			}
+			break
+		}
+	}
+	return ""
 }
 
 func startsRuns(changes []state.RunChange, version string) bool {
@@ -216,9 +243,10 @@ func (r Rules) missesHeartbeats(d *state.Draft, group string) bool {
 }
 
 // applyVerdict stores what the judge needs to remember, and ends the rollout if its verdict is final.
-func applyVerdict(d *state.Draft, r *state.Rollout) {
+func applyVerdict(d *state.Draft, r *state.Rollout, changes []state.RunChange) {
 	j := newJudge(&d.State, r, d.NewestLog(r), d.Now)
 	j.heard = d.LastHeard
+	j.runsAgain = !r.LostAt.IsZero() && startsRuns(changes, r.Version)
 	switch {
 	case j.streak.Loops():
 		r.FailingSince = cmp.Or(r.FailingSince, d.Now.UTC())

@@ -19,7 +19,7 @@ import (
 //	when                                                                     verdict      outlook
 //	-----------------------------------------------------------------------  -----------  -----------
 //	it was failing, and old workers have taken its work back                 failing      rolled back
-//	its version is in a crash loop                                           failing      failing
+//	its version is in a crash loop                                           failing      the same
 //	its version has no worker, and no crashed one is expected back           progressing  undone
 //	all work has lasted on its version, although idle old workers may stay   complete
 //	its version has yet to recover from a crash                              progressing  crashing
@@ -65,6 +65,8 @@ type judge struct {
 	streak *state.CrashStreak
 	// crashedAt is the version's last crash, and failedStartAt the last one of a short-lived process.
 	crashedAt, failedStartAt time.Time
+	// runsAgain is true at the moment at which the version starts work after it has had no worker.
+	runsAgain bool
 }
 
 func newJudge(s *state.State, r *state.Rollout, log state.RolloutLog, now time.Time) *judge {
@@ -146,10 +148,10 @@ func (j *judge) hasWorkers() bool {
 	return j.s.Peers.CountWatched(j.Group, j.Version) > 0 || j.s.Peers.RunsOn(j.Group, j.Version) > 0
 }
 
-// othersWork reports whether another version has a worker that has begun to work since a time.
-func (j *judge) othersWork(since time.Time) bool {
-	return slices.ContainsFunc(versionsOf(j.s, j.Group), func(version string) bool {
-		return version != j.Version && j.s.Peers.OldestWatched(j.Group, version, true, since, 1) != nil
+// othersWork reports whether a version other than the given one has a worker that has begun to work since a time.
+func othersWork(s *state.State, group, version string, since time.Time) bool {
+	return slices.ContainsFunc(versionsOf(s, group), func(other string) bool {
+		return other != version && s.Peers.OldestWatched(group, other, true, since, 1) != nil
 	})
 }
 
@@ -160,14 +162,20 @@ func (j *judge) isTakenBack() bool {
 	if j.streak.IsOpen() {
 		since = j.streak.Last.EndedAt
 	}
-	return !j.hasWorkers() && j.s.Tally(j.Group).Missing() == 0 && j.othersWork(since)
+	return !j.hasWorkers() && j.s.Tally(j.Group).Missing() == 0 && othersWork(j.s, j.Group, j.Version, since)
 }
 
-// isComplete waits after the last old worker, because its successor may not have started yet.
+// isComplete waits after the last old worker, because its successor may not have started yet. A job never lasts, so
+// its second run without a crash is the proof.
 func (j *judge) isComplete() bool {
-	return j.heard != nil && j.now.Sub(cmp.Or(j.ReplacedAt, j.BeganAt)) >= failures.LeastProof &&
-		j.now.Sub(j.failedStartAt) >= state.SteadyAfter && !j.othersWork(time.Time{}) &&
-		Unsettled(j.s, j.Group, j.Version, j.heard) == ""
+	if j.heard == nil || othersWork(j.s, j.Group, j.Version, time.Time{}) {
+		return false
+	}
+	if j.runsAgain && j.crashedAt.IsZero() && j.s.Tally(j.Group).Missing() == 0 {
+		return true
+	}
+	return j.now.Sub(cmp.Or(j.ReplacedAt, j.BeganAt)) >= failures.LeastProof &&
+		j.now.Sub(j.failedStartAt) >= state.SteadyAfter && Unsettled(j.s, j.Group, j.Version, j.heard) == ""
 }
 
 func (j *judge) progress() string {
