@@ -110,6 +110,8 @@ type Options struct {
 	Level *slog.LevelVar
 	// OnListening is called once with the address in use, when the service answers.
 	OnListening func(net.Addr)
+	// OnDashboard is called once with the dashboard's URL, after the log lines of the start.
+	OnDashboard func(url string)
 }
 
 // BusOptions are for the message bus. See bus.Options.

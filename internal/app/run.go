@@ -239,6 +239,9 @@ func (r *running) announce() {
 	if r.options.OnListening != nil {
 		r.options.OnListening(address)
 	}
+	if r.options.OnDashboard != nil {
+		r.options.OnDashboard(base + "/")
+	}
 }
 
 // reachable is an address to connect to: a wildcard stands for this machine.

@@ -127,6 +127,9 @@ func (r *refusal) Error() string {
 	if refusedAs(r, "no-such-path") {
 		b.WriteString("\n  Either the service is older than this command, or the path in --server is wrong.")
 	}
+	if r.status == http.StatusUnauthorized {
+		b.WriteString("\n  Set " + envToken + " to a valid token, or name a file with --token-file.")
+	}
 	return b.String()
 }
 

@@ -26,7 +26,6 @@ import (
 
 func eventsCommand(s *streams) *cobra.Command {
 	client := &clientFlags{streams: s}
-	var group repeated
 	var id, subscription, since string
 	var types []string
 	follow := false
@@ -34,37 +33,33 @@ func eventsCommand(s *streams) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "events", Short: "Print the newest events, and follow further ones",
 		Long:    `Print recent events, oldest first. With -f, keep printing new events, even across a failover.`,
-		Example: "  coordsvc events -f --group orders --type 'subscription.*,run.failed'",
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			from, err := sinceTime(since)
-			if err != nil {
-				return err
-			}
-			if from != "" && !cmd.Flags().Changed("limit") {
-				limit = maxEvents
-			}
-			s.warnOfUnknownTypes(types)
-			groups := client.groupsIn(cmd.Context(), group)
-			client.warnOfUnknownGroups(cmd.Context(), groups...)
-			filter := filterEvents(groups, url.Values{
-				"instance_id": {id}, "subscription": {subscription}, "type": types, "since": {from},
-			})
-			head, err := printNewestEvents(cmd.Context(), client, filter, limit)
-			if err != nil || !follow {
-				return err
-			}
-			return (&follower{client: client, filter: filter, position: head}).run(cmd.Context())
-		},
+		Example: "  coordsvc events -f orders --type 'subscription.*,run.failed'",
 	}
 	cmd.Flags().BoolVarP(&follow, "follow", "f", false, "print further events as they happen")
-	cmd.Flags().Var(&group, "group", "only these groups, as in a,b; a team's token may name only one")
 	cmd.Flags().StringVar(&id, "instance-id", "", "only events about this worker")
 	cmd.Flags().StringVar(&subscription, "subscription", "", "only events that name this subscription")
 	parse.ListVar(cmd.Flags(), &types, "type", "only these types or families, such as 'subscription.*'")
 	cmd.Flags().StringVar(&since, "since", "", "only events of the last 2h, or since a time in RFC 3339")
 	cmd.Flags().IntVar(&limit, "limit", limit, "how many past events to print; with --since, the default is all")
-	client.registerReading(cmd)
-	return cmd
+	return client.listByGroup(cmd, func(ctx context.Context, groups []string) error {
+		from, err := sinceTime(since)
+		if err != nil {
+			return err
+		}
+		if from != "" && !cmd.Flags().Changed("limit") {
+			limit = maxEvents
+		}
+		s.warnOfUnknownTypes(types)
+		client.warnOfUnknownGroups(ctx, groups...)
+		filter := filterEvents(groups, url.Values{
+			"instance_id": {id}, "subscription": {subscription}, "type": types, "since": {from},
+		})
+		head, err := printNewestEvents(ctx, client, filter, limit)
+		if err != nil || !follow {
+			return err
+		}
+		return (&follower{client: client, filter: filter, position: head}).run(ctx)
+	})
 }
 
 const maxEvents = 1_000_000

@@ -12,6 +12,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/app"
 	"github.com/coordsvc/coordsvc/internal/cli/settings"
+	"github.com/coordsvc/coordsvc/internal/telemetry"
 )
 
 func serveCommand(s *streams, build app.Build) *cobra.Command {
@@ -44,6 +45,11 @@ func serve(ctx context.Context, s *streams, options app.Options) error {
 	options.Level.Set(options.LogLevel)
 	defer switchLevelOnSignal(options.Level, options.LogLevel)()
 	options.OwnsProcess = true
+	if s.watched() && options.LogFormat == telemetry.LogFormatText {
+		options.OnDashboard = func(url string) {
+			_, _ = fmt.Fprintf(s.err, "\n    Open the dashboard at %s\n\n", url) // the log has it too
+		}
+	}
 	if err := app.Run(ctx, options); err != nil {
 		return fmt.Errorf("serve: %w", err)
 	}

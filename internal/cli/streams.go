@@ -25,6 +25,14 @@ func (s *streams) printf(format string, args ...any) {
 	_, _ = fmt.Fprintf(s.out, format, args...) // a closed pipe is no failure of the command
 }
 
+// forReader returns prose for the standard output. On a terminal, a user's error in it has no escaped line breaks.
+func (s *streams) forReader(prose string) string {
+	if s.terminal() == nil {
+		return prose
+	}
+	return joinLines(prose)
+}
+
 func (s *streams) getenv(name string) string {
 	for _, entry := range s.environ {
 		if text, found := strings.CutPrefix(entry, name+"="); found {
@@ -36,7 +44,11 @@ func (s *streams) getenv(name string) string {
 
 // warnf prints one line to the standard error.
 func (s *streams) warnf(format string, args ...any) {
-	_, _ = fmt.Fprintf(s.err, "coordsvc: "+format+"\n", args...) // a closed pipe is no failure of the command
+	text := fmt.Sprintf(format, args...)
+	if s.watched() {
+		text = joinLines(text)
+	}
+	_, _ = fmt.Fprintln(s.err, "coordsvc:", text) // a closed pipe is no failure of the command
 }
 
 // watched reports whether a person may be reading the standard error.

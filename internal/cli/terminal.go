@@ -5,6 +5,7 @@ import (
 	"os"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -94,6 +95,7 @@ func widthOfAll(columns []*column) (sum int) {
 }
 
 func (t *terminal) render(rows table) string {
+	rows = troubleFirst(rows)
 	columns, below := t.fit(t.columnsOf(rows))
 	var text strings.Builder
 	for row := range rows {
@@ -109,7 +111,7 @@ func (t *terminal) columnsOf(rows table) (columns []*column) {
 	for i := range rows[0] {
 		c := &column{role: roleOf(cellText(rows[0][i]))}
 		for _, row := range rows {
-			cell := cellText(row[i])
+			cell := joinLines(cellText(row[i]))
 			if c.role == instant || c.role == prose {
 				cell = t.withAges(cell)
 			}
@@ -212,8 +214,46 @@ func (t *terminal) withAges(cell string) string {
 	})
 }
 
+// The terminal's codes for the colours of states.
+const red, green, yellow = "31", "32", "33"
+
+// troubleFirst sorts a table of present states by their urgency. Other tables keep their order.
+func troubleFirst(rows table) table {
+	i := slices.IndexFunc(rows[0], func(h any) bool { return h == "STATE" || h == "STATUS" || h == "HEALTH" })
+	if i < 0 {
+		return rows
+	}
+	rank := func(row []any) int {
+		switch state := cellText(row[i]); {
+		case state == "down":
+			return -1
+		case state == "terminated":
+			return 3
+		default:
+			return slices.Index([]string{red, yellow, green}, cmp.Or(colourOf(state), green))
+		}
+	}
+	sorted := slices.Clone(rows)
+	slices.SortStableFunc(sorted[1:], func(a, b []any) int { return rank(a) - rank(b) })
+	return sorted
+}
+
+// quotedText matches what printable has quoted.
+var quotedText = regexp.MustCompile(`"(?:[^"\\]|\\.)*"`)
+
+// joinLines undoes the quoting of each text that has only needed it for its line breaks or tabs.
+func joinLines(line string) string {
+	return quotedText.ReplaceAllStringFunc(line, func(quoted string) string {
+		text, err := strconv.Unquote(quoted)
+		joined := strings.Join(strings.Fields(text), " ")
+		if err != nil || !strings.Contains(text, "\n") || printable(joined) != joined {
+			return quoted
+		}
+		return joined
+	})
+}
+
 func colourOf(state string) string {
-	const red, green, yellow = "31", "32", "33"
 	switch state {
 	case "fine", "healthy", "served", "complete":
 		return green

@@ -21,15 +21,15 @@ func TestTerminalRender_FitsTheWidthAndLosesNoFact(t *testing.T) {
 	for width, want := range map[int]string{
 		120: `
 SUBSCRIPTION  STATE    WORKER                   BEHIND  SINCE   NOTE                    ERROR
-tenant-1      served   orders-7d9f8b6c5d-x2k4p  -       3d ago  -                       -
 店舗-2        failing  orders-7d9f8b6c5d-m9q7z  -       5m ago  timeout; waits for 30s  10s ago "no route"
+tenant-1      served   orders-7d9f8b6c5d-x2k4p  -       3d ago  -                       -
 `,
 		48: `
 SUBSCRIPTION  STATE    WORKER             SINCE
-tenant-1      served   orders-7…5d-x2k4p  3d ago
 店舗-2        failing  orders-7…5d-m9q7z  5m ago
   timeout; waits for 30s; error: 10s ago "no
   route"
+tenant-1      served   orders-7…5d-x2k4p  3d ago
 `,
 	} {
 		assert.Equal(t, want[1:], (&terminal{width: width, now: now}).render(rows))
@@ -79,4 +79,14 @@ Flags:
       --wait-timeout duration
           how long to wait before exiting with 5
 `, (&terminal{width: 60}).help(help))
+}
+
+func TestJoinLines_UnquotesOnlyTextThatIsHarmlessWithoutItsLineBreaks(t *testing.T) {
+	for text, want := range map[string]string{
+		"no such table\n\tat db.go:7\n": "failed: no such table at db.go:7",
+		"first\n\x1b[2Jsecond":          `failed: "first\n\x1b[2Jsecond"`,
+		`a "quoted" word`:               `failed: a "quoted" word`,
+	} {
+		assert.Equal(t, want, joinLines("failed: "+printable(text)))
+	}
 }

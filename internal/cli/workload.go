@@ -58,7 +58,7 @@ func workloadShowCommand(s *streams) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			title := heading(&w.value, all)
+			title := s.forReader(heading(&w.value, all))
 			undeclared := func(p decoded[rest.Placement]) bool { return p.value.Undeclared != nil }
 			if i := slices.IndexFunc(all, undeclared); i > 0 && !withUndeclared { // they follow the declared ones
 				s.warnf("workers have chosen %d more that the workload does not declare; --all lists them", len(all)-i)

@@ -35,7 +35,7 @@ subscription, explain what balancing is waiting for.`,
 }
 
 func printExplanation(client *clientFlags, e *rest.Explanation) {
-	client.printf("%s\n", printable(e.Summary))
+	client.printf("%s\n", client.streams.forReader(printable(e.Summary)))
 	if len(e.Workers) > 0 {
 		client.printf("\n%s", candidateTable(e))
 	}

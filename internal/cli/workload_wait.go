@@ -141,7 +141,7 @@ func (w *rolloutWait) printComplete(r *rest.Rollout, judged *rest.RolloutVersion
 		w.client.streams.warnf("runs that are stalled: %d; see `coordsvc workload show`", judged.Stalled)
 	}
 	if r.Counts.Missing > 0 {
-		w.client.streams.warnf("subscriptions that are not served: %d; see `coordsvc workload show`", r.Counts.Missing)
+		w.client.streams.warnf("subscriptions without a worker: %d; see `coordsvc workload show`", r.Counts.Missing)
 	}
 }
 

@@ -37,7 +37,7 @@ func TestDeclare_SharedSubscriptionsEndAndBeginAConflict(t *testing.T) {
 		c.live(20)
 		require.Equal(c.t, conflict, c.health())
 		c.set(model.TeamSettings{Shared: true})
-		assert.Equal(c.t, "fine: 2 subscriptions are working", c.health())
+		assert.Equal(c.t, "fine: 2 subscriptions are running", c.health())
 		require.NoError(c.t, c.Undeclare(c.t.Context(), "g"))
 		c.live(20)
 		assert.Equal(c.t, conflict, c.health())
@@ -115,13 +115,13 @@ func TestDeclare_TheGroupsEntryInTheFileWins(t *testing.T) {
 		c.start("a", "v1", "queue")
 		c.start("b", "v1", "queue")
 		c.live(20)
-		assert.Equal(t, "fine: 1 subscription is working", c.health())
+		assert.Equal(t, "fine: 1 subscription is running", c.health())
 		assert.InDelta(t, 15, c.staleAfter("a"), 1)
 	})
 }
 
 func TestOfGroup_SaysWhoLeftHowAndWhen(t *testing.T) {
-	const orphaned = "degraded: %s orphaned: %s, and no worker has taken over"
+	const orphaned = "degraded: %s without a worker: %s, and no worker has taken over"
 	for want, leave := range map[[2]string]func(*choosers){
 		{"1 subscription is", "w0 (version v1) stopped sending heartbeats 61 s ago"}: func(c *choosers) {
 			delete(c.running, "w0")

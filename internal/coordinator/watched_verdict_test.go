@@ -69,7 +69,7 @@ func TestJudgeRollout_ACanaryIsOnHoldUntilItIsPromoted(t *testing.T) {
 		assert.Equal(c.t, "changing: the rollout of v2 is going well: 1 of 2 workers on this version", c.health())
 		c.live(11 * 60)
 		assert.Equal(c.t, "progressing: the rollout of v2 is on hold: 1 of 2 workers on this version", c.verdict())
-		assert.Equal(c.t, "fine: 3 subscriptions are working", c.health())
+		assert.Equal(c.t, "fine: 3 subscriptions are running", c.health())
 		assert.NotNil(c.t, c.Reader().Progress("g").Rollout)
 		c.live(50 * 60)
 		assert.Nil(c.t, c.Reader().Progress("g").Rollout, "it is parked")
@@ -80,7 +80,7 @@ func TestJudgeRollout_ACanaryIsOnHoldUntilItIsPromoted(t *testing.T) {
 		assert.Equal(c.t, model.OutlookWell, c.Reader().Progress("g").Rollout.Outlook)
 		c.live(11)
 		assert.Equal(c.t, []string{"[v1] to v2: complete ()"}, c.rollouts())
-		assert.Equal(c.t, "fine: 3 subscriptions are working", c.health())
+		assert.Equal(c.t, "fine: 3 subscriptions are running", c.health())
 	})
 }
 
@@ -181,7 +181,7 @@ func TestJudgeRollout_ARollbackIsNotCalledFailing(t *testing.T) {
 		status := health.Of(c.View(), time.Now(), model.SubscriptionKey{Group: "g", Subscription: "a"})
 		assert.Equal(c.t, health.Served, status.State)
 		c.live(65)
-		assert.Equal(c.t, "fine: 2 subscriptions are working", c.health())
+		assert.Equal(c.t, "fine: 2 subscriptions are running", c.health())
 		assert.Equal(c.t, []string{"[v1] to v2: failing (it was undone)"}, c.rollouts())
 	})
 }
@@ -315,7 +315,7 @@ func TestUpdateAlarms_AWorkerThatResumesAfterItsDrainIsNotOverdue(t *testing.T) 
 		events, err := c.Reader().Events(query.EventQuery{Types: []string{"subscription.overdue"}})
 		require.NoError(c.t, err)
 		assert.Empty(c.t, events.Items)
-		assert.Equal(c.t, "fine: 2 subscriptions are working", c.health())
+		assert.Equal(c.t, "fine: 2 subscriptions are running", c.health())
 	})
 }
 

@@ -1,6 +1,7 @@
 package query
 
 import (
+	"slices"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -21,8 +22,8 @@ type LeftBehind struct {
 	AlarmAt time.Time
 }
 
-// LeftBehind folds the orphans of a group ("" for all) by the first workers that have left any, the oldest first. For
-// all groups, it leaves out those whose work the service places.
+// LeftBehind folds the orphans of a group ("" for all) by the workers that have left them, and returns those with the
+// earliest alarms. For all groups, it leaves out the orphans whose work the service places.
 func (rd *Reader) LeftBehind(group string, workers int) (list []LeftBehind) {
 	v := rd.view()
 	stopped := func(o state.OrphanRef) bool { return o.State != model.OrphanResolved && !o.Covered() }
@@ -30,16 +31,24 @@ func (rd *Reader) LeftBehind(group string, workers int) (list []LeftBehind) {
 	if group == "" && v.Placements.CountIn("", "") > 0 {
 		orphans = orphansOfChoosers(v, "", stopped)
 	}
-	seen := map[*state.Peer]bool{}
+	var leavers []*state.Peer
+	alarmAt := map[*state.Peer]time.Time{}
 	for _, o := range orphans.From("") {
-		if len(list) == workers || len(seen) == sampled {
+		if len(leavers) == sampled {
 			break
 		}
-		if o.Peer != nil && !seen[o.Peer] {
-			seen[o.Peer] = true
-			if left := rd.leftBehindBy(v, o.Peer); len(left.Names) > 0 {
-				list = append(list, left)
-			}
+		if _, seen := alarmAt[o.Peer]; o.Peer != nil && !seen {
+			leavers = append(leavers, o.Peer)
+			alarmAt[o.Peer] = o.StoppedAt().Add(v.Workloads.Of(o.Group).AlertAfter)
+		}
+	}
+	slices.SortStableFunc(leavers, func(a, b *state.Peer) int { return alarmAt[a].Compare(alarmAt[b]) })
+	for _, p := range leavers {
+		if len(list) == workers {
+			break
+		}
+		if left := rd.leftBehindBy(v, p); len(left.Names) > 0 {
+			list = append(list, left)
 		}
 	}
 	return list

@@ -26,7 +26,7 @@ type PeerQuery struct {
 	Dashboard bool
 	// Leaving keeps only the peers that announced their shutdown and may still be working.
 	Leaving bool
-	// HideEnded leaves out terminated peers that have stopped and left no open orphan.
+	// HideEnded leaves out the stale and terminated peers that have stopped and left no open orphan.
 	HideEnded bool
 	// Stuck and Flapping keep only the peers that are stuck, or flapping.
 	Stuck, Flapping bool
@@ -118,7 +118,7 @@ func matchesPeerClass(q *PeerQuery, r *state.Peer) bool {
 	switch {
 	case q.Overdue && !r.Overdue,
 		q.Leaving && !r.Leaving(),
-		q.HideEnded && r.Status == model.StatusTerminated && !r.Leaving() && !r.HasOrphans(),
+		q.HideEnded && hasEnded(r),
 		q.Stuck && r.Stuck == nil,
 		q.Flapping && !r.Flapping:
 		return false
@@ -128,6 +128,10 @@ func matchesPeerClass(q *PeerQuery, r *state.Peer) bool {
 		status = shownStatus(r)
 	}
 	return len(q.Status) == 0 || slices.Contains(q.Status, status)
+}
+
+func hasEnded(r *state.Peer) bool {
+	return (r.Status == model.StatusTerminated || r.Status == model.StatusStale) && !r.Leaving() && !r.HasOrphans()
 }
 
 // shownStatus returns the status that the dashboard shows. A terminated peer that may still work is shown as draining,

@@ -34,6 +34,10 @@ type GroupSummary struct {
 	UsesClaims bool
 	// HadClaims is true if a claim or an assignment of the group is on record.
 	HadClaims bool
+	// Replaced counts the stale peers that have left no open orphan.
+	Replaced int
+	// WorkerPrefix begins the ids of all of its peers.
+	WorkerPrefix string
 	// RollsOut is true during a rollout. ShowsRollout stays true for a while after it.
 	RollsOut, ShowsRollout bool
 
@@ -196,7 +200,10 @@ func (rd *Reader) groupSummary(v *state.State, group string) GroupSummary {
 		g.InCrashLoops = 1
 	}
 	g.UsesClaims = v.UsesClaims(group)
+	g.Replaced = v.Peers.Select(group, "", "",
+		func(p *state.Peer) bool { return p.Status == model.StatusStale && hasEnded(p) }).Len
 	if group != "" {
+		g.WorkerPrefix = workerPrefix(v, group)
 		g.Health = health.OfGroup(v, rd.now(), group)
 		g.RollsOut = activeRollout(v, group, rd.now()) != nil
 		g.ShowsRollout = shownRollout(v, group, rd.now()) != nil

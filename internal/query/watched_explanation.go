@@ -54,13 +54,13 @@ func watchedSummary(v *state.State, k model.SubscriptionKey, status *health.Stat
 	case former == nil:
 		return "No worker reports it."
 	case former.WorksInDrain():
-		return fmt.Sprintf("It needs a new owner, because %s is draining.", former.ID)
+		return fmt.Sprintf("It is handing over, because %s is draining.", former.ID)
 	case former.Status == model.StatusStale:
-		return fmt.Sprintf("It is orphaned, because the heartbeats of %s have timed out.", former.ID)
+		return fmt.Sprintf("It is without a worker, because %s has stopped sending heartbeats.", former.ID)
 	case former.Status == model.StatusTerminated:
-		return fmt.Sprintf("It is orphaned, because %s has shut down.", former.ID)
+		return fmt.Sprintf("It is without a worker, because %s has shut down.", former.ID)
 	}
-	return fmt.Sprintf("It needs a new owner, because %s no longer reports it.", former.ID)
+	return fmt.Sprintf("It is without a worker, because %s no longer reports it.", former.ID)
 }
 
 // crashSummary returns a sentence that begins with a space, or "".

@@ -38,6 +38,9 @@ type Crashes struct {
 // Name returns the key of the record in its table.
 func (a *PeerAlarm) Name() string { return Name(a.Group, a.InstanceID, string(a.Kind)) }
 
+// CrashLoopDetail begins the detail of an event subscription.orphaned that is about a crash loop.
+const CrashLoopDetail = "its workers "
+
 // Raised is false for nil.
 func (a *PeerAlarm) Raised() bool { return a != nil && !a.Since.IsZero() }
 

@@ -103,6 +103,8 @@ func actions() map[string]actionKind {
 		"unpin":            {"subscription.unpin", (*form).askUnpin},
 		"hand-over":        {"leader.hand_over", (*form).askHandOver},
 		"add-webhook":      {"webhook.create", (*form).askAddWebhook},
+		"edit-webhook":     {"webhook.update", (*form).askEditWebhook},
+		"remove-webhook":   {"webhook.delete", (*form).askRemoveWebhook},
 		"test":             {"webhook.test", (*form).askTest},
 		"rotate-secret":    {"webhook.rotate_secret", (*form).askRotate},
 		"enable":           {"webhook.update", (*form).askEnable},

@@ -175,3 +175,22 @@ func TestChoosePeers_AllThatMatchAreThoseThatTheListShows(t *testing.T) {
 		assert.ElementsMatch(t, shown, listed, path)
 	}
 }
+
+func TestAskEditWebhook_ChangesOnlyWhatWasTyped(t *testing.T) {
+	for want, fill := range map[string][]string{
+		"edit wh_1 -<nil> <nil> map[Authorization:[redacted]]": nil,
+		"edit wh_1 https://new.example/&[peer.* orphan.*] &[a b] map[authorization:Bearer x]": {
+			"url", " https://new.example/ ", "types", "peer.*,orphan.*, ", "groups", "a , b",
+			"header_name", "authorization", "header_value", "Bearer x",
+		},
+		"edit wh_1 -<nil> <nil> map[]": {"header:Authorization", ""},
+	} {
+		s := hooked()
+		s.hooks.endpoints[0].Headers = map[string]string{"Authorization": "[redacted]"}
+		h := site1(t, s)
+		do(t, h, "/actions/edit-webhook?webhook=wh_1", fill...)
+		w := do(t, h, "/actions/remove-webhook?webhook=wh_1&back=%2Fwebhooks%2Fwh_1")
+		assert.Equal(t, "/webhooks", w.Header().Get("Location"))
+		assert.Equal(t, []string{want, "remove wh_1"}, s.deeds.list)
+	}
+}

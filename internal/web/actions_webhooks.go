@@ -68,7 +68,7 @@ func (f *form) askRotate() (*question, error) {
 
 func (f *form) askEnable() (*question, error) {
 	q, w, err := f.aboutWebhook("Enable", "Enable {}?", "It gets new events, and its pending deliveries.",
-		"Events from the time while it was disabled are not sent.")
+		"It gets the open alarms, but no other event from the time while it was disabled.")
 	return f.switchWebhook(q, w, true), err
 }
 

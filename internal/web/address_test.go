@@ -189,7 +189,7 @@ func TestDrainsKeepTheirFiltersInTheAddress(t *testing.T) {
 	assert.Equal(t, http.StatusNotFound, get(t, h, "/drains?part=drains").Code, "a tab of an older version reloads")
 }
 
-func TestGroupSwitch_TheGroupSwitchKeepsTheViewAndBeginsAtItsFirstPage(t *testing.T) {
+func TestGroupSwitch_OpensTheGroupsPageFromAnywhere(t *testing.T) {
 	s := rollout()
 	s.pageSize = 5
 	h := site1(t, s)
@@ -204,14 +204,12 @@ func TestGroupSwitch_TheGroupSwitchKeepsTheViewAndBeginsAtItsFirstPage(t *testin
 		})
 		return action, list
 	}
-	action, list := kept("/peers?cursor=page2&status=stale&time=local&group=billing")
-	assert.Equal(t, "/peers", action)
-	assert.Equal(t, []string{"status=stale", "time=local"}, list)
-	action, list = kept("/peers/billing-consumer-0?group=billing&refresh=off&time=local")
-	assert.Equal(t, "/peers", action)
-	assert.Equal(t, []string{"time=local"}, list)
-	action, _ = kept("/rollouts/7?group=billing")
-	assert.Equal(t, "/groups", action)
-	action, _ = kept("/system")
-	assert.Empty(t, action, "the system has no groups")
+	for _, path := range []string{
+		"/?", "/peers?cursor=page2&status=stale&group=billing&", "/peers/billing-consumer-0?group=billing&refresh=off&",
+		"/system?",
+	} {
+		action, list := kept(path + "time=local")
+		assert.Equal(t, "/groups", action, path)
+		assert.Equal(t, []string{"time=local"}, list, path)
+	}
 }

@@ -33,7 +33,7 @@ func (p *screen) alarms() []node {
 	t := extract(p, "alarms", "Open alarms", layout, listOf(open, alarmsShown), func(a *alarm) views.Row {
 		what := all(p.linkTo(p.troubleView(a.group, &a.Trouble), name(capital(a.What))), below(name(a.group)))
 		return row(elementID("al", a.group, string(a.Event)), what, views.Badge(levelStatus(a.level)),
-			all(name(a.Cause), below(name(a.Advice))), p.age(a.Since))
+			all(name(a.Cause), below(withCommands(a.Advice))), p.age(a.Since))
 	})
 	none := pick(len(p.sum.ServiceAlarms) == 0, "Nothing needs attention.", "No group has an alarm.")
 	return columns([]node{t.or(none).note(p.unheard()), p.silences()}, p.events(eventsOf{

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"math"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -54,7 +53,17 @@ func (p *screen) groupDrains(list model.List[query.Peer]) node {
 	if list.Total > 0 {
 		t.links(p.to("all drains", p.beside("/drains")))
 	}
-	return t.or("No worker is draining.")
+	return p.countDrains(t).or("No worker is draining.")
+}
+
+// countDrains gives a panel of drains the counts of the tiles, where an overdue worker is not draining.
+func (p *screen) countDrains(t *panel) *panel {
+	g, _ := p.counts(p.group())
+	t.Count = grouped(g.Peers[model.StatusDraining])
+	if g.Overdue > 0 {
+		t.Count += ", and " + grouped(g.Overdue) + " overdue"
+	}
+	return t
 }
 
 // countdownBar shows which part of a drain's time is left. Without script, it moves in steps.
@@ -68,13 +77,13 @@ func (m moment) countdownBar(n *query.ShutdownView) node {
 
 // nextDeadlines is the extract of drains for the overview.
 func (p *screen) nextDeadlines() node {
-	return extract(p, "deadlines", "Draining", nil, p.drainsOf(p.group()), func(x *query.Peer) views.Row {
-		group := when(!strings.Contains(x.InstanceID, x.Group), p.inGroup(x.Group)) // a pod's name needs the room
+	t := extract(p, "deadlines", "Draining", nil, p.drainsOf(p.group()), func(x *query.Peer) views.Row {
 		r := row(elementID("d", x.Group, x.InstanceID),
-			all(p.peerLink(x.Group, x.InstanceID), group, span("when", p.drainTime(x))))
+			all(p.shortPeerLink(x.Group, x.InstanceID), p.inGroup(x.Group), span("when", p.drainTime(x))))
 		r.Key = peerStatus(x).Key
 		return r
-	}).links(p.to("all drains", p.beside("/drains"))).or("No worker is draining.")
+	})
+	return p.countDrains(t).links(p.to("all drains", p.beside("/drains"))).or("No worker is draining.")
 }
 
 func drainColumns() []views.Column {

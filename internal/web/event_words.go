@@ -3,9 +3,11 @@ package web
 import (
 	"cmp"
 	"regexp"
+	"strings"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
@@ -29,20 +31,20 @@ var wordings = map[model.EventType]wording{ //nolint:gochecknoglobals // constan
 	model.EventPeerDrainRequested:    {blue, "{worker} was asked to drain."},
 	model.EventPeerDrainRequestEnded: {grey, "{worker} is no longer asked to drain."},
 
-	model.EventOrphanDetected:  {amber, "{worker} left {uncovered} without an owner."},
+	model.EventOrphanDetected:  {amber, "{worker} left {uncovered} without a worker."},
 	model.EventOrphanEscalated: {grey, "{worker} ended before another worker had {uncovered}."},
 	model.EventOrphanClaimed:   {blue, "{successor} claimed {work} from {worker}."},
 	model.EventOrphanResolved:  {grey, "The wait for a new owner of {work} ended."},
 
 	model.EventSubscriptionConflict:         {amber, "Several workers reported {work}."},
 	model.EventSubscriptionConflictResolved: {green, "The conflict over {work} ended."},
-	model.EventSubscriptionUnserved:         {amber, "Alarm: no worker served {work}."},
+	model.EventSubscriptionUnserved:         {amber, "Alarm: {work} stayed without a worker."},
 	model.EventSubscriptionServed:           {green, "The alarm for {work} ended."},
 	model.EventSubscriptionStalled:          {amber, "{work} stalled on {worker}."},
 	model.EventSubscriptionStallEnded:       {green, "The stall of {work} ended."},
 	model.EventSubscriptionPaused:           {grey, "An operator paused {work}."},
 	model.EventSubscriptionResumed:          {green, "{work} may run again."},
-	model.EventSubscriptionOrphaned:         {amber, "Alarm: no worker took {work} over from {worker}."},
+	model.EventSubscriptionOrphaned:         {amber, "Alarm: {work} stayed without a worker after {worker} left."},
 	model.EventSubscriptionOrphanedEnded:    {green, "The alarm for {work} ended."},
 	model.EventSubscriptionOverdue:          {amber, "Alarm: {worker} kept {work} past its deadline."},
 	model.EventSubscriptionOverdueEnded:     {green, "{worker} is no longer overdue."},
@@ -80,6 +82,8 @@ func (p *screen) wordingOf(e *model.Event) wording {
 	switch {
 	case e.Type == model.EventPeerTerminated && p.stillLeaving(e):
 		return wording{amber, "{worker} passed its deadline, and may still be working."}
+	case e.Type == model.EventSubscriptionOrphaned && strings.HasPrefix(e.Data.Detail, state.CrashLoopDetail):
+		return wording{amber, "Alarm: {work} was in a crash loop on {worker}."}
 	case e.Type == model.EventOrphanDetected && e.Data.Cause == model.StatusDraining:
 		return wording{blue, "{worker} needed a successor for {uncovered}."}
 	case e.Data.Resolution == model.ResolvedTakenOver:
@@ -98,23 +102,25 @@ func (p *screen) stillLeaving(e *model.Event) bool {
 
 var namedPlace = regexp.MustCompile(`\{\w+\}`)
 
-// sentence fills the places of a wording.
-func (p *screen) sentence(text string, d *model.EventData) node {
-	values := each(namedPlace.FindAllString(text, -1), func(place string) any { return p.phrase(place, d) })
+// sentence fills the places of a wording. A brief one has fewer and shorter names.
+func (p *screen) sentence(text string, d *model.EventData, brief bool) node {
+	values := each(namedPlace.FindAllString(text, -1), func(place string) any { return p.phrase(place, d, brief) })
 	return say(namedPlace.ReplaceAllString(text, "{}"), values...)
 }
 
-func (p *screen) phrase(place string, d *model.EventData) node {
+func (p *screen) phrase(place string, d *model.EventData, brief bool) node {
+	workerLink := func(id string) node { return pick(brief, p.shortPeerLink, p.peerLink)(d.Group, id) }
+	listed := pick(brief, 1, 2)
 	switch place {
 	case "{worker}":
-		return cmp.Or(p.peerLink(d.Group, d.InstanceID), say("a worker"))
+		return cmp.Or(workerLink(d.InstanceID), say("a worker"))
 	case "{work}":
-		return cmp.Or(p.subscriptionLinks(d.Group, d.About(), 2), say("work"))
+		return cmp.Or(p.subscriptionLinks(d.Group, d.About(), listed), say("work"))
 	case "{uncovered}":
-		return cmp.Or(p.subscriptionLinks(d.Group, d.Uncovered, 2), say("work"))
+		return cmp.Or(p.subscriptionLinks(d.Group, d.Uncovered, listed), say("work"))
 	case "{successor}":
 		ids := successorsIn(d)
-		return cmp.Or(p.peerLinks(d.Group, ids, len(ids)), say("a successor"))
+		return cmp.Or(few(ids, len(ids), listed, workerLink), say("a successor"))
 	case "{end}":
 		return nodeOf(cmp.Or(d.End, model.RunFailed))
 	case "{stale}":
@@ -138,7 +144,7 @@ func (p *screen) eventDetails(e *model.Event) node {
 		p.inGroup(d.Group), when(!resolutionSaid, spaced(d.Resolution)),
 		when(d.Intent != model.IntentGraceful, spaced(d.Intent)), name(d.Reason),
 		say("version {}", name(d.Version)), name(d.Detail),
-		say("served by {}", p.peerLinks(d.Group, d.Peers, len(d.Peers))),
+		say("on {}", p.peerLinks(d.Group, d.Peers, len(d.Peers))),
 		say("incarnations {}", some(d.Incarnations, 2)),
 		when(busy, say("{} in flight", given(d.InFlightCount))),
 		when(d.BehindSeconds > 0, say("{} behind", behindText(d.BehindSeconds))), say("by {}", d.By)))

@@ -2,6 +2,7 @@ package web
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -60,8 +61,8 @@ func (p *screen) newestEvents(only eventsOf, most int) []query.JournalEntry {
 
 // eventPanel shows the first of the events.
 func (p *screen) eventPanel(only eventsOf, events []query.JournalEntry) node {
-	rows := listOf(happenings(events, only.instance), eventsPerPage)
-	t := extract(p, "events", cmp.Or(only.title, "Recent events"), nil, rows, p.eventRow)
+	rows := listOf(p.foldRepeats(happenings(events, only.instance)), eventsPerPage)
+	t := extract(p, "events", cmp.Or(only.title, "Recent events"), nil, rows, p.briefEventRow)
 	t.Count = ""
 	if len(events) > 0 {
 		journal := p.at("/events", paramGroup, p.groupOf(only), paramInstance, only.instance, paramQ, only.subscription)
@@ -78,19 +79,48 @@ func happenings(entries []query.JournalEntry, instance string) []happening {
 	return foldHandovers(entries)
 }
 
-func (p *screen) eventRow(h *happening) views.Row {
-	first := (*h)[0]
-	w, e := p.wordingOf(first), *first
-	if len(*h) > 1 {
-		w, e = p.handover(*h)
+// describe returns the wording of a row, and the event that fills it.
+func (p *screen) describe(h happening, brief bool) (wording, model.Event) {
+	if len(h) > 1 {
+		return p.handover(h, brief)
 	}
-	r := row(elementID("e", first.ID), all(span("at", p.clock(first.Timestamp)),
-		span("event", p.sentence(w.sentence, &e.Data), dim(p.eventDetails(&e)))))
-	r.Key = w.key
+	return p.wordingOf(h[0]), *h[0]
+}
+
+// repeatedEvent is a row of a side panel, which also stands for older ones with the same wording.
+type repeatedEvent struct {
+	happening
+	wording
+
+	event   model.Event
+	repeats int
+}
+
+// foldRepeats keeps the newest of a group's rows that have the same wording.
+func (p *screen) foldRepeats(newestFirst []happening) (rows []repeatedEvent) {
+	for _, h := range newestFirst {
+		w, e := p.describe(h, true)
+		isAlike := func(r repeatedEvent) bool { return r.wording == w && r.event.Data.Group == e.Data.Group }
+		if i := slices.IndexFunc(rows, isAlike); i >= 0 {
+			rows[i].repeats++
+		} else {
+			rows = append(rows, repeatedEvent{happening: h, wording: w, event: e})
+		}
+	}
+	return rows
+}
+
+// briefEventRow fits into the two lines that a side panel gives it.
+func (p *screen) briefEventRow(x *repeatedEvent) views.Row {
+	first := x.happening[0]
+	r := row(elementID("e", first.ID), all(
+		span("at", p.clock(first.Timestamp), below(plural(x.repeats, "+1 similar", "+{} similar"))),
+		span("event", p.sentence(x.sentence, &x.event.Data, true), dim(p.eventDetails(&x.event)))))
+	r.Key = x.key
 	return r
 }
 
-// journalRow adds the type that a webhook gets, or a link to the single events.
+// journalRow ends with the type that a webhook gets, or a link to the single events.
 func (p *screen) journalRow(h *happening) views.Row {
 	first := (*h)[0]
 	kind := nodeOf(first.Type)
@@ -98,7 +128,9 @@ func (p *screen) journalRow(h *happening) views.Row {
 		ofWorker := p.with(paramGroup, first.Data.Group, paramInstance, first.Data.InstanceID)
 		kind = p.linkTo(ofWorker, say("{} events", len(*h)))
 	}
-	r := p.eventRow(h)
-	r.Cells[0] = all(r.Cells[0], span("when", kind))
+	w, e := p.describe(*h, false)
+	r := row(elementID("e", first.ID), all(span("at", p.clock(first.Timestamp)),
+		span("event", p.sentence(w.sentence, &e.Data, false), dim(p.eventDetails(&e))), span("when", kind)))
+	r.Key = w.key
 	return r
 }

@@ -43,7 +43,8 @@ func (v view) control(name string) views.Field {
 	case paramCause:
 		return f("Cause", "", "Any cause", "draining", "", "terminated", "", "stale", "", "dropped", "")
 	case paramWork:
-		return f("Work", "", "Running or not", workStill, "Stopped", workMoving, "Still running")
+		return f("Work", "", "Any status", workStill, capital(model.WordWithoutWorker),
+			workMoving, capital(model.WordHandingOver))
 	case paramFrom:
 		return views.Field{Name: name, Label: "From", Max: "40", Placeholder: "From: 2h, or 03:00 UTC"}
 	case paramTo:
@@ -108,11 +109,13 @@ func (p *screen) filter(placeholder string, controls ...string) node {
 	return views.FilterForm(f)
 }
 
-// unfiltered keeps the group of a bound reader, which has no list of all groups.
-func (p *screen) unfiltered() view { return pick(p.reader.bound(), p.beside(p.route), p.at(p.route)) }
+// keepsGroup is true if the group is no filter. A bound reader has no list of all groups.
+func (p *screen) keepsGroup() bool { return p.reader.bound() || p.isInGroup() }
+
+func (p *screen) unfiltered() view { return pick(p.keepsGroup(), p.beside(p.route), p.at(p.route)) }
 
 func (p *screen) filtered() bool {
-	return p.set(paramGroup, pick(p.reader.bound(), "", p.group())).has(narrowing()...)
+	return p.set(paramGroup, pick(p.keepsGroup(), "", p.group())).has(narrowing()...)
 }
 
 // peerQuery folds the peers that have ended, unless the view looks for something.

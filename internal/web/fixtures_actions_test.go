@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -152,8 +153,14 @@ func (h *hooks) RotateSecret(_ context.Context, id string, req webhook.RotateSec
 }
 
 func (h *hooks) Patch(_ context.Context, id string, req webhook.Patch) (webhook.Webhook, error) {
+	if req.Headers != nil {
+		return webhook.Webhook{}, h.stage.deeds.do("edit",
+			fmt.Sprint(id, " ", *cmp.Or(req.URL, new("-")), req.EventTypes, req.Groups, *req.Headers))
+	}
 	return webhook.Webhook{}, h.stage.deeds.do("enable", fmt.Sprint(id, " ", *req.Enabled))
 }
+
+func (h *hooks) Delete(_ context.Context, id string) error { return h.stage.deeds.do("remove", id) }
 
 func (h *hooks) CreateSilence(_ context.Context, req webhook.SilenceCreate) (state.Silence, error) {
 	if req.Group+req.InstanceID+req.Subscription == "" {

@@ -58,10 +58,11 @@ func midRollout() *stage {
 	b.Watched, b.Counts, b.Capacity = true, query.Counts{}, query.Capacity{}
 	for i := range b.Seats {
 		seat := &b.Seats[i]
-		seat.ID = fmt.Sprintf("order-events-consumer-7d9f4c6b58-x%02dkq", i)
+		seat.ID = fmt.Sprintf("order-events-consumer-eu-prd-7d9f4c6b58-x%02dkq", i)
 		switch {
 		case i >= pods-moved:
-			seat.ID, seat.Version, seat.New = fmt.Sprintf("order-events-consumer-85c6dd4b97-m%02dzw", i), "2.15.0", true
+			seat.ID = fmt.Sprintf("order-events-consumer-eu-prd-85c6dd4b97-m%02dzw", i)
+			seat.Version, seat.New = "2.15.0", true
 		case i > 0 && i <= drains:
 			left := time.Duration(10+3*i) * time.Second
 			seat.Status, seat.Deadline = model.StatusDraining, now.Add(left)

@@ -17,7 +17,7 @@ func (s *stage) settle() *stage {
 		if groups[name] == nil {
 			groups[name] = &query.GroupSummary{
 				Group: name, Peers: map[model.Status]int{}, HeartbeatTimeout: 15 * time.Second,
-				UsesClaims: true, HadClaims: true,
+				UsesClaims: true, HadClaims: true, WorkerPrefix: "order-events-consumer-eu-prd-",
 			}
 			order = append(order, name)
 		}
@@ -63,7 +63,7 @@ func (s *stage) settle() *stage {
 	s.summary.Groups = nil
 	for _, name := range order {
 		groups[name].Health = health.Group{
-			Level: health.Fine, Reason: "4 subscriptions are working", Working: 4, Total: 4,
+			Level: health.Fine, Reason: "4 subscriptions are running", Working: 4, Total: 4,
 		}
 		s.summary.Groups = append(s.summary.Groups, *groups[name])
 	}
@@ -72,7 +72,7 @@ func (s *stage) settle() *stage {
 		if o.Status.NeedsPerson && len(s.health(o.Group).Troubles) == 0 {
 			s.degrade(o.Group, health.Trouble{
 				Event: model.EventSubscriptionOrphaned, Count: 2, Since: o.OpenedAt,
-				What:  "2 subscriptions are orphaned",
+				What:  "2 subscriptions are without a worker",
 				Cause: o.Status.Cause,
 			})
 		}

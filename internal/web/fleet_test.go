@@ -137,31 +137,31 @@ func TestOverview_PagesShowCrashedWorkFirstAndThenWhoEndsNext(t *testing.T) {
 		for _, path := range []string{"/#orphans", "/orphans", "/subscriptions"} {
 			assert.Equal(t, "work-z", regexp.MustCompile(`work-\w+`).FindString(f.reads(path)), path)
 		}
-		f.shows("/", "default is changing. 70 workers are draining; 1 subscription is waiting for a new owner",
+		f.shows("/", "default is changing. 70 workers are draining; 1 subscription is without a worker",
 			"70 draining", "Without a worker 1 70 handing over work-z",
-			"Draining 10 of 70 all drains w69 until 00:31:16 w68")
+			"Draining 70 all drains w69 until 00:31:16 w68")
 	})
 }
 
 func TestPeerStatus_PagesDoNotCallALateWorkerDead(t *testing.T) {
 	withFleet(t, func(_ *testing.T, f *fleet) {
 		f.drain("a", 5*time.Second)
-		f.shows("/subscriptions", "work-a Stopping for under a minute a until 00:00:05")
+		f.shows("/subscriptions", "work-a Handing over for under a minute a until 00:00:05")
 		time.Sleep(6 * time.Second)
 		f.shows("/drains", "due now", "may still be working")
-		f.shows("/?status=draining", "1 Draining 0 Stale 0 Terminated", "a Due", "due now 10 in flight")
-		f.shows("/orphans", "a Due")
+		f.shows("/?status=draining", "1 Draining 0 Stale 0 Terminated", "a Draining", "due now 10 in flight")
+		f.shows("/orphans", "a Draining")
 		f.shows("/subscriptions", "a due now")
 		f.beat("a", "work-a")
 		f.shows("/drains", "since 00:00:05 Overdue")
 		f.shows("/?flag=overdue", "1 Workers 0 Healthy 0 Draining 0 Stale 0 Terminated 1 Overdue", "a Overdue")
 		f.shows("/peers?status=terminated", "No worker matches")
 		f.shows("/orphans", "a Overdue")
-		f.shows("/subscriptions", "work-a Stopping for under a minute a since 00:00:05")
+		f.shows("/subscriptions", "work-a Handing over for under a minute a since 00:00:05")
 		time.Sleep(16 * time.Second)
 		f.shows("/drains", "No worker is draining")
-		f.shows("/", "0 Workers +1 ended", "ended 00:00:06")
-		f.shows("/subscriptions", "work-a Waiting for under a minute none")
+		f.shows("/", "0 Workers", "ended 00:00:06")
+		f.shows("/subscriptions", "work-a Without a worker for under a minute none")
 	})
 }
 
@@ -172,7 +172,7 @@ func TestPeers_ListsFoldEndedPeersIntoOneRow(t *testing.T) {
 				InstanceID: fmt.Sprint("old", i), Intent: model.IntentGraceful, Finished: true,
 			}))
 		}
-		f.shows("/", "No worker is running. 12 ended workers")
+		f.shows("/", "No worker is running. 12 terminated workers")
 		f.beat("new")
 		assert.Equal(t, []string{"new"}, names(t, f.site, "/"))
 		assert.Len(t, names(t, f.site, "/?status=terminated"), 12)
@@ -184,9 +184,9 @@ func TestUnserved_PagesShowDismissedWorkUntilItIsServed(t *testing.T) {
 	withFleet(t, func(t *testing.T, f *fleet) {
 		f.must(f.DismissOrphan(t.Context(), f.crash("z"), ""))
 		f.beat("a", "work-a")
-		f.shows("/", "No subscription is waiting for a worker. 1 dismissed, not served")
-		f.shows("/orphans", "No open orphans. 1 dismissed, not served")
-		f.shows("/subscriptions", "work-z Waiting none no worker reports this work work-a")
+		f.shows("/", "No subscription is without a worker. 1 dismissed")
+		f.shows("/orphans", "No open orphans. 1 dismissed")
+		f.shows("/subscriptions", "work-z Not reported none no worker reports this work work-a")
 		f.shows("/peers/a", "This worker has no open orphans. Recent")
 		f.beat("a", "work-z")
 		assert.NotContains(t, f.reads("/"), "dismissed, not served")

@@ -100,12 +100,12 @@ func TestFleet_ACrashAmong340WorkersIsNotHiddenByARollout(t *testing.T) {
 			f.leave(fmt.Sprint("orders", i), 5*time.Minute+time.Duration(i)*time.Second)
 		}
 		for _, path := range everyList() {
-			f.shows(path, "billing is degraded. 15 subscriptions are orphaned: billing5 (version 1) stopped sending "+
-				"heartbeats 80 s ago, like 5 more workers, and no worker has taken over (for 1 min")
+			f.shows(path, "billing is degraded. 15 subscriptions are without a worker: billing5 (version 1) "+
+				"stopped sending heartbeats 80 s ago, like 5 more workers, and no worker has taken over (for 1 min")
 			assert.Contains(t, get(t, f.site, path).Body.String(), `href="/icon.svg?n=15"`, path)
 		}
-		f.shows("/", "(15) coordsvc", "340 Workers 250 Healthy 84 Draining 6 Stale")
-		assert.Regexp(t, "billing .* Degraded .* 135 of 150 54 6 stale 1 mail .* orders .* 225 of 225 90 84 draining 1 pay",
+		f.shows("/", "(15) coordsvc", "334 Workers 250 Healthy 84 Draining 6 Stale")
+		assert.Regexp(t, "billing .* Degraded .* 135 of 150 54 6 stale 1 mail .* orders .* 15 of 225 90 84 draining 1 pay",
 			f.reads("/#fleet"))
 		assert.Len(t, names(t, f.site, "/orphans?work=still"), 15)
 		f.shows("/orphans?work=moving", "Orphans 50 of 210")
@@ -141,8 +141,9 @@ func TestFleet_AnOrderlyRolloutOfTwelvePodsIsNeverRed(t *testing.T) {
 			f.start("orders", fmt.Sprint("new", i), "1.9", sub)
 		}
 		f.live(12 * time.Second)
-		f.shows("/", "orders is fine.", "12 Workers +12 ended", "12 ended workers")
-		f.shows("/groups/orders", "2.0 → 1.9 is complete", "12 running", "Earlier rollouts 1")
+		f.shows("/", "orders is fine.", "12 Workers", "12 terminated workers")
+		f.shows("/groups/orders", "2.0 → 1.9 is complete", "12 running")
+		f.shows(f.link("/groups/orders", "Rollouts"), "Rollouts 1", "2.0 → 1.9 Complete")
 		page := f.link("/groups/orders", "details")
 		f.live(10 * time.Minute)
 		assert.NotContains(t, f.reads("/"), "→")
@@ -151,7 +152,7 @@ func TestFleet_AnOrderlyRolloutOfTwelvePodsIsNeverRed(t *testing.T) {
 			"Longest gaps Subscription Did not run for p3 2.0 s p0 1.0 s")
 		f.shows(
 			"/subscriptions/p3?group=orders",
-			"Served Runs on new3 Since 00:01:45",
+			"Running Runs on new3 Since 00:01:45",
 			"Earlier owners 1",
 			"old3 Terminated Resolved",
 		)
@@ -193,14 +194,15 @@ func TestGroupPage_FollowsABadVersionUntilItIsRolledBack(t *testing.T) {
 		}
 		f.start("default", "bad", "2", "a-1", "a-2")
 		f.live(time.Second)
-		assert.Regexp(t, "Needs attention .* 2 subscriptions Crash loop .* 1 → 2 is failing .* 4 crashes details "+
+		assert.Regexp(t, "Needs attention .* 2 subscriptions In a crash loop .* 1 → 2 is failing .* 4 crashes details "+
 			"0 on 2 2 stalled or in a crash loop 0 without a worker 0 handing over 6 on 1", f.reads(page))
 		f.leave("bad", 0)
 		f.start("default", "a", "1", "a-1", "a-2")
 		f.live(20 * time.Second)
 		f.shows(page, "1 → 2 failed, and has been rolled back")
 		f.live(2 * time.Minute)
-		f.shows(page, "default Fine", "1 → 2 it was undone Failed")
+		f.shows(page, "default Fine")
+		f.shows(f.link(page, "Rollouts"), "1 → 2 it was undone Failed")
 		f.shows(f.link(page, "details"), "Crashes of the new version 6 Worker Last heard Had run for bad5")
 	})
 }
@@ -275,7 +277,7 @@ func TestSubscription_ShowsItsOwnerAndSuccessorAndCanBePaused(t *testing.T) {
 		const page, object = "/subscriptions/x%2Fy", "?subscription=default%2Fx%252Fy"
 		f.shows(
 			page,
-			"Served Restart elsewhere Pause Move Runs on a Since 00:00:10",
+			"Running Restart elsewhere Pause Move Runs on a Since 00:00:10",
 			"Behind 1 min 30 s at position 7",
 			"b would get it next",
 		)

@@ -36,10 +36,9 @@ func (p *screen) groupPage() []node {
 		block("pair", p.groupChart(&b, drains.Items), p.workerTiles(&b)),
 		block("pair", p.groupDrains(drains), p.withoutWorker(leaversInGroup)),
 		when(!urgent, attention),
-		p.earlierRollouts(b.Rollouts),
 		p.steps(&b),
 		p.behind(p.lagPlot(group)),
-		p.seats(&b),
+		when(!b.Watched, p.seats(&b)), // for watched work, it would repeat the tiles
 		p.timeline("Who ran what", group, &b.Timeline, b.Declared),
 		p.groupSettings(&b),
 	}
@@ -71,7 +70,7 @@ func groupTotals(b *query.Board) node {
 		room += roomOf(&b.Seats[i])
 	}
 	return join(" · ", nodes(
-		say("{} of {} running on {}", b.Health.Working, counted(b.Health.Total, "subscription", "subscriptions"),
+		say("{} of {} running on {}", b.Health.Running(), counted(b.Health.Total, "subscription", "subscriptions"),
 			counted(working(b.Seats), "worker", "workers")),
 		when(hasLimits(b), pick(room > 0, say("room for {} more", room), say("no room for more"))),
 		spareWorkers(b.Capacity.CanLose),
@@ -117,16 +116,17 @@ func (p *screen) verdict(b *query.Board) node {
 	for _, t := range b.Health.Troubles {
 		switch {
 		case t.Event == model.EventSubscriptionConflict:
-			notes = append(notes, name(t.Advice))
+			notes = append(notes, withCommands(t.Advice))
 		case t.Event == model.EventSubscriptionUnserved && b.Watched:
-			notes = append(notes, name(t.Cause+". "+t.Advice))
+			notes = append(notes, all(name(t.Cause+"."), withCommands(t.Advice)))
 		case t.Event == model.EventSubscriptionUnserved:
 			notes = append(notes, name(capital(t.Refusal)))
 		}
 		if flag := workerFlag(&t); flag != "" {
-			rows = append(rows, row("t-"+flag, p.linkTo(p.troubleView(b.Group, &t), counted(t.Count, "worker", "workers")),
+			workers := p.linkTo(p.troubleView(b.Group, &t), counted(t.Count, "worker", "workers"))
+			rows = append(rows, row("t-"+flag, workers,
 				all(views.Badge(status(red, capital(flag))), below(say("for {}", p.age(t.Since)))),
-				all(name(t.Cause), below(name(t.Advice))), views.Help(p.BasePath, flag)))
+				all(name(t.Cause), below(withCommands(t.Advice))), views.Help(p.BasePath, flag)))
 		}
 	}
 	return attention(append(rows, p.checkpointTroubles(b.Group, &b.Health)...), nodes(notes...)...)

@@ -150,7 +150,7 @@ func TestAskRemedy_PausesARangeOrAWholeGroup(t *testing.T) {
 	withCrew(t, func(t *testing.T, c *crew) {
 		c.join("a", "p-{1..120}")
 		c.work(10 * time.Second)
-		c.shows("/subscriptions#subscriptions", "p-1 Served a p-2 Served a p-3 Served")
+		c.shows("/subscriptions#subscriptions", "p-1 Running a p-2 Running a p-3 Running")
 		const pause = "/actions/pause?group=default&all=1"
 		refused := do(t, c.site, pause, "reason", "x", "subscriptions", "p-{100..130}")
 		assert.Contains(t, refused.Body.String(), "p-121")
@@ -170,8 +170,8 @@ func TestGroupPage_ShowsWorkersThatChooseTheirOwnWork(t *testing.T) {
 		f.crash("gone")
 		f.beat("a", "x", "y")
 		f.shows("/groups/default", "2 of 3 subscriptions running on 1 worker",
-			"1 subscription is waiting for a new owner",
-			"a 2 served", "On no worker 1 waiting", "work-gone under a minute left by gone, which timed out",
+			"1 subscription is without a worker",
+			"× stale", "work-gone under a minute left by gone, which is stale",
 			"To see rollouts here, send the label version")
 	})
 }

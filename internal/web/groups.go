@@ -41,7 +41,7 @@ func groupColumns() []views.Column {
 		{Name: "Health", Width: views.WidthPart},
 		{Name: "Last hour", Width: views.WidthAge, Wide: true},
 		{Name: "Running", Width: views.WidthShare, Steady: true},
-		{Name: "Workers", Width: views.WidthState},
+		{Name: "Workers", Width: views.WidthPart},
 		{Name: "Version", Width: views.WidthRollout, Wide: true},
 	}
 }
@@ -53,12 +53,17 @@ func (p *screen) groupRow(g *query.GroupSummary) views.Row {
 		behind = say("{} behind", behindText(lags[0].BehindSeconds))
 	}
 	progress := p.Reader.Progress(g.Group)
-	reason := h.Level != health.Fine || h.Working < h.Total
+	var reason node
+	if len(h.Troubles) > 0 {
+		reason = views.Shortened(capital(h.Troubles[0].What), h.Reason)
+	} else if progress.Current() == nil && (h.Level != health.Fine || h.Running() < h.Total) {
+		reason = views.Clipped(capital(h.Reason))
+	}
 	r := row(elementID("g", g.Group),
-		all(p.groupLink(g.Group), below(join(" · ", nodes(when(reason, views.Clipped(capital(h.Reason))), behind)))),
+		all(p.groupLink(g.Group), below(join(" · ", nodes(reason, behind)))),
 		all(views.Badge(groupStatus(h, &progress)), below(say("for {}", p.age(h.Since)))),
 		views.DrawTrack(p.strip(p.Reader.LastHour(g.Group), h.Level)),
-		when(h.Total > 0, say("{} of {}", h.Working, h.Total)), p.groupWorkers(g.Group),
+		when(h.Total > 0, say("{} of {}", h.Running(), h.Total)), p.groupWorkers(g.Group),
 		p.versionCell(&progress))
 	r.Key = levelStatus(h.Level).Key
 	r.Urgent = h.Level.NeedsPerson()
@@ -85,8 +90,8 @@ func (p *screen) versionCell(progress *query.Progress) node {
 func (p *screen) groupWorkers(group string) node {
 	g, _ := p.counts(group)
 	draining := g.Peers[model.StatusDraining]
-	return all(g.Peers[model.StatusHealthy]+draining+g.Overdue, below(join(", ", []node{
-		mark(amber, plural(g.Peers[model.StatusStale], "1 stale", "{} stale")),
+	return all(countWorking(&g), below(join(", ", []node{
+		mark(amber, plural(g.Peers[model.StatusStale]-g.Replaced, "1 stale", "{} stale")),
 		mark(warning, plural(g.Overdue, "1 overdue", "{} overdue")),
 		mark(blue, plural(draining, "1 draining", "{} draining")),
 	})))

@@ -46,7 +46,7 @@ func continuesHandover(e *model.Event) bool {
 }
 
 // handover sums a shutdown up. In its event, Subscriptions were handed over, and Uncovered were not.
-func (p *screen) handover(events happening) (wording, model.Event) {
+func (p *screen) handover(events happening, brief bool) (wording, model.Event) {
 	last := events[0] // the newest event about the worker itself
 	waiting := map[string]bool{}
 	handed := map[string][]string{}
@@ -70,7 +70,9 @@ func (p *screen) handover(events happening) (wording, model.Event) {
 	sum.Data.Uncovered = slices.Collect(maps.Keys(waiting))
 	sum.Data.By = events[0].Data.By
 	w := p.wordingOf(last)
-	if len(handed) > 0 {
+	if len(handed) > 0 && brief {
+		w.sentence = "{worker} handed over to {successor}."
+	} else if len(handed) > 0 {
 		w.sentence += " It handed {work} over to {successor}."
 	}
 	if len(waiting) > 0 {

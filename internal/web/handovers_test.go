@@ -14,7 +14,7 @@ func TestWordings_EachTypeOfEventHasASentence(t *testing.T) {
 	p := &screen{site: &site{}}
 	for _, kind := range model.EventTypes() {
 		assert.True(t, strings.HasSuffix(wordings[kind].sentence, "."), kind)
-		assert.NotNil(t, p.sentence(wordings[kind].sentence, &model.EventData{}), kind)
+		assert.NotNil(t, p.sentence(wordings[kind].sentence, &model.EventData{}, false), kind)
 	}
 }
 
@@ -36,6 +36,6 @@ func TestFoldHandovers_ACleanHandoverIsOneRowAndAnAlarmIsNotHidden(t *testing.T)
 		f.start("default", "late", "2", "s")
 		f.live(time.Second)
 		f.shows("/events#events", "new shut down. It needed a successor for s.",
-			"Alarm: no worker took s over from new.", "late took s over from new.")
+			"Alarm: s stayed without a worker after new left.", "late took s over from new.")
 	})
 }

@@ -110,7 +110,7 @@ func (p *screen) otherTroubles(shown string) node {
 	return all(
 		chip(levelStatus(worst).Key, p.at("/"), others, "1 more group needs attention",
 			"{} more groups need attention"),
-		chip(grey, p.beside("/subscriptions"), p.dismissed(""), "1 dismissed, not served", "{} dismissed, not served"),
+		chip(grey, p.beside("/subscriptions"), p.dismissed(""), "1 dismissed", "{} dismissed"),
 		chip(amber, p.beside("/elections"), p.countElections(model.ElectionExpired),
 			"1 election has no leader", "{} elections have no leader"),
 		chip(amber, p.at("/webhooks"), p.Webhooks.Failing(), "1 webhook is failing", "{} webhooks are failing"),

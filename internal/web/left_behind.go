@@ -25,20 +25,24 @@ func (p *screen) withoutWorker(workers int) node {
 	if len(list) == 0 {
 		more = plural(rest, "1 subscription", "{} subscriptions")
 	}
-	return t.or(when(rest == 0, "No subscription is waiting for a worker.")).
+	return t.or(when(rest == 0, "No subscription is without a worker.")).
 		note(p.linkTo(p.beside("/subscriptions"), more)).note(p.dismissedNote(""))
 }
 
 func (p *screen) leftBehindRow(left *query.LeftBehind) views.Row {
 	o := &left.First
 	how := map[model.Status]string{
-		model.StatusStale: "left by {}, which timed out", model.CauseDropped: "dropped by {}",
+		model.StatusStale: "left by {}, which is stale", model.CauseDropped: "dropped by {}",
 	}[o.Cause]
+	if o.EndUncertain {
+		how = "left by {}, whose deadline has passed"
+	}
 	alarm := when(!left.Placed && !o.Status.NeedsPerson && left.AlarmAt.After(p.now),
 		say("· alarm in {}", timeOf("deadline", left.AlarmAt, coarseAge(left.AlarmAt.Sub(p.now)))))
 	r := row(elementID("o", o.Group, o.InstanceID),
-		all(span("names", p.subscriptionLinks(o.Group, left.Names, 2)), p.inGroup(o.Group), span("when", p.orphanAge(o))),
-		all(span("by", say(pick(how != "", how, "left by {}, which shut down"), p.peerLink(o.Group, o.InstanceID)),
+		all(span("names", p.subscriptionLinks(o.Group, left.Names, 1)), p.inGroup(o.Group),
+			span("when", p.orphanAge(o))),
+		all(span("by", say(pick(how != "", how, "left by {}, which shut down"), p.shortPeerLink(o.Group, o.InstanceID)),
 			span("dim unbroken", alarm)), when(!left.Placed, p.takeover(left))))
 	r.Key = orphanStatus(o).Key
 	r.Urgent = true
@@ -64,6 +68,8 @@ func (p *screen) takeover(left *query.LeftBehind) node {
 		rowActions(slices.Concat(assign, dismiss), o.InstanceID))
 }
 
+// hadClaims reports whether a group, or any group for "", uses claims or assignments.
 func (p *screen) hadClaims(group string) bool {
-	return slices.ContainsFunc(p.sum.Groups, func(g query.GroupSummary) bool { return g.Group == group && g.HadClaims })
+	return slices.ContainsFunc(p.sum.Groups,
+		func(g query.GroupSummary) bool { return (group == "" || g.Group == group) && g.HadClaims })
 }

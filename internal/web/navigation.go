@@ -4,35 +4,82 @@ import (
 	"slices"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/model/spelling"
 	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
-// navigation returns the tabs, and the pages of the current one. The links carry the group along, if it exists.
+// navigation returns the service's tabs, and the pages of a group or of the current tab.
 func (p *screen) navigation() (tabs, pages []views.Link) {
-	group := pick(len(p.groups()) > 0, p.group(), "")
+	current := pick(p.isInGroup(), tabGroups, p.tab)
 	for _, page := range routes() {
 		if page.label == "" || p.reader.refusesPage(page, "") {
 			continue
 		}
-		href := p.url(pick(page.path == "/groups", p.groupView(group), p.at(page.path, paramGroup, group)))
+		// A bound reader has no list of all groups, except for the first page.
+		href := p.url(p.at(page.path, paramGroup, pick(p.reader.bound() && page.path != "/", p.group(), "")))
 		if len(tabs) == 0 || tabs[len(tabs)-1].Label != page.tab {
-			tabs = append(tabs, views.Link{Label: page.tab, Href: href, Current: page.tab == p.tab})
+			tabs = append(tabs, views.Link{Label: page.tab, Href: href, Current: page.tab == current})
 		}
-		if current := p.under(page.path); page.tab == p.tab && (current || p.hasUseFor(page.path)) {
-			pages = append(pages, views.Link{Label: page.label, Href: href, Current: current})
+		isOpen := p.under(page.path) || page.path == "/" && p.isOverview
+		if page.tab == current && page.path != "/groups" && (isOpen || p.hasUseFor(page.path)) {
+			pages = append(pages, views.Link{Label: page.label, Href: href, Current: isOpen})
 		}
 	}
+	if p.isInGroup() {
+		isRepeated := func(l views.Link) bool {
+			return slices.ContainsFunc(groupTabs(), func(tab groupTab) bool { return tab.label == l.Label })
+		}
+		return slices.DeleteFunc(tabs, isRepeated), p.groupPages()
+	}
 	return tabs, pick(len(pages) > 1, pages, nil)
+}
+
+// groupTab is a page of one group. It is also marked while a page under the path "also" is open.
+type groupTab struct{ label, path, also string }
+
+func groupTabs() []groupTab {
+	return []groupTab{
+		{"Subscriptions", "/subscriptions", ""},
+		{"Workers", "/peers", "/drains"},
+		{"Orphans", "/orphans", ""},
+		{"Rollouts", "/rollouts", ""},
+		{"Events", "/events", ""},
+		{"Claims", "/assignments", "/plans"},
+		{"Elections", "/elections", ""},
+	}
+}
+
+func (p *screen) isAt(tab groupTab) bool {
+	return p.under(tab.path) || tab.also != "" && p.under(tab.also)
+}
+
+// isInGroup reports whether the page is one of a group's.
+func (p *screen) isInGroup() bool {
+	return p.has(paramGroup) && len(p.groups()) > 0 && (p.under("/groups") || slices.ContainsFunc(groupTabs(), p.isAt))
+}
+
+func (p *screen) groupPages() []views.Link {
+	const longestLabel = 32
+	pages := []views.Link{{
+		Label: spelling.Shorten(p.group(), longestLabel), Href: p.url(p.groupView(p.group())),
+		Current: p.under("/groups"),
+	}}
+	for _, tab := range groupTabs() {
+		if p.isAt(tab) || p.hasUseFor(tab.path) {
+			pages = append(pages, views.Link{Label: tab.label, Href: p.url(p.beside(tab.path)), Current: p.isAt(tab)})
+		}
+	}
+	return pages
 }
 
 // hasUseFor reports whether a page can have something to show for the view's groups.
 func (p *screen) hasUseFor(path string) bool {
 	switch path {
-	case "/groups":
-		return p.has(paramGroup) && len(p.groups()) > 0
-	case "/orphans", "/assignments":
-		return p.usesClaims()
+	case "/rollouts":
+		return p.isInGroup()
+	case "/assignments":
+		return p.hadClaims(p.group())
 	case "/elections":
 		return p.countElections() > 0
 	}

@@ -20,11 +20,17 @@ func (p *screen) orphanList() []node {
 	if p.get(paramState) != string(model.OrphanResolved) && list.Total > 0 {
 		t.Bulk = p.bulk(paramOrphan, list.Total, "dismiss", "Dismiss")
 	}
-	unplaced := func(o query.Orphan) bool { return o.State != model.OrphanResolved && p.placed(&o) == nil }
-	if i := slices.IndexFunc(list.Items, unplaced); i >= 0 {
+	claimable := func(o query.Orphan) bool {
+		return o.State != model.OrphanResolved && p.hadClaims(o.Group) && p.placed(&o) == nil
+	}
+	if i := slices.IndexFunc(list.Items, claimable); i >= 0 {
 		t.links(p.action("Plan takeovers", "plan", paramGroup, list.Items[i].Group)...)
 	}
-	return []node{p.filter("Search subscriptions", paramWork, paramState, paramClaim, paramCause), t}
+	controls := []string{paramWork, paramState, paramCause}
+	if p.hadClaims(p.group()) || p.has(paramClaim) {
+		controls = append(controls, paramClaim)
+	}
+	return []node{p.filter("Search subscriptions", controls...), t}
 }
 
 func orphanColumns() []views.Column {
@@ -33,7 +39,7 @@ func orphanColumns() []views.Column {
 		{Name: "Status", Width: views.WidthState},
 		{Name: "Age", Width: views.WidthAge},
 		{Name: "Left by", Width: views.WidthFate, Wide: true},
-		{Name: "Claim or resolution", Width: views.WidthFate, Wide: true},
+		{Name: "What follows", Width: views.WidthFate, Wide: true},
 	}
 }
 
@@ -88,7 +94,7 @@ func (p *screen) dismissed(instance string) int {
 
 func (p *screen) dismissedNote(instance string) node {
 	return p.linkTo(p.beside("/subscriptions"),
-		mark(grey, plural(p.dismissed(instance), "1 dismissed, not served", "{} dismissed, not served")))
+		mark(grey, plural(p.dismissed(instance), "1 dismissed subscription", "{} dismissed subscriptions")))
 }
 
 func causeOf(o *query.Orphan) views.Status {
@@ -123,7 +129,7 @@ func (p *screen) orphanRow(o *query.Orphan) views.Row {
 }
 
 func (p *screen) orphanActions(o *query.Orphan) node {
-	remedies := p.action("Assign", "assign", paramOrphan, o.ID)
+	remedies := pick(p.hadClaims(o.Group), p.action("Assign", "assign", paramOrphan, o.ID), nil)
 	if x := p.placed(o); x != nil {
 		remedies = p.remediesOf(x)
 	}
@@ -141,8 +147,8 @@ func (p *screen) fate(o *query.Orphan) node {
 	x := p.placed(o)
 	switch {
 	case o.State == model.OrphanResolved:
-		fate = all(mark(green, spaced(o.Resolution)), p.ago(o.ResolvedAt), say("now served by {}", covered))
-	case o.State == model.OrphanDelayed:
+		fate = all(mark(green, spaced(o.Resolution)), p.ago(o.ResolvedAt), say("now runs on {}", covered))
+	case o.State == model.OrphanDelayed && p.hadClaims(o.Group):
 		fate = mark(amber, cmp.Or(say("claims wait until {}", p.clock(o.DelayedUntil)), say("claims wait")))
 	case c != nil:
 		fate = all(
@@ -156,8 +162,7 @@ func (p *screen) fate(o *query.Orphan) node {
 	case x != nil:
 		fate = cmp.Or(p.cause(x), say("It moves when another worker has room."))
 	case !p.hadClaims(o.Group):
-		waiting := pick(o.StoppedAt.IsZero(), "handing over", "no successor yet")
-		fate = cmp.Or(say("covered by {}", covered), dim(waiting))
+		fate = cmp.Or(say("covered by {}", covered), dim("no successor yet"))
 	default:
 		fate = all(mark(orphanStatus(o).Key, "unclaimed"), say("covered by {}", covered))
 	}

@@ -63,31 +63,37 @@ func (p *screen) counts(group string) (g query.GroupSummary, total int) {
 	return g, total
 }
 
+// countWorking is the number that every page calls "workers". g must come from counts.
+func countWorking(g *query.GroupSummary) int {
+	return g.Peers[model.StatusHealthy] + g.Peers[model.StatusDraining] + g.Overdue
+}
+
 func statuses() []model.Status {
 	return []model.Status{model.StatusHealthy, model.StatusDraining, model.StatusStale, model.StatusTerminated}
 }
 
 func (p *screen) tiles() node {
-	g, total := p.counts(p.group())
+	g, _ := p.counts(p.group())
 	var tiles []views.Tile
-	add := func(key, label string, n int, to view, ended int) {
+	add := func(key, label string, n int, to view, note string) {
 		filter := p.get(paramStatus) + p.get(paramFlag)
 		active := to.get(paramStatus)+to.get(paramFlag) == filter
 		if n > 0 || active || !to.has(paramFlag) { // a status keeps its place
 			tiles = append(tiles, views.Tile{
-				Status: status(key, label), Count: grouped(n), Href: p.url(to), Active: active,
-				Note: pick(ended > 0, "+"+grouped(ended)+" ended", ""),
+				Status: status(key, label), Count: grouped(n), Href: p.url(to), Active: active, Note: note,
 			})
 		}
 	}
 	only := func(param, value string, n int) {
-		add(value, capital(value), n, p.beside(p.route, param, value), 0)
+		add(value, capital(value), n, p.beside(p.route, param, value), "")
 	}
-	ended := g.Peers[model.StatusTerminated]
-	add("all", "Workers", total-ended, p.beside(p.route), ended)
-	for _, st := range statuses() {
-		only(paramStatus, string(st), g.Peers[st])
-	}
+	add("all", "Workers", countWorking(&g), p.beside(p.route), "")
+	only(paramStatus, string(model.StatusHealthy), g.Peers[model.StatusHealthy])
+	only(paramStatus, string(model.StatusDraining), g.Peers[model.StatusDraining])
+	add(amber, "Stale", g.Peers[model.StatusStale]-g.Replaced,
+		p.beside(p.route, paramStatus, string(model.StatusStale)),
+		pick(g.Replaced > 0, "+"+grouped(g.Replaced)+" replaced", ""))
+	only(paramStatus, string(model.StatusTerminated), g.Peers[model.StatusTerminated])
 	only(paramFlag, flagOverdue, g.Overdue)
 	only(paramFlag, flagStuck, g.Stuck)
 	only(paramFlag, flagFlapping, g.Flapping)

@@ -48,13 +48,13 @@ func TestOverview_NamesThatFailForOneReasonAreOneRowAndNoOrphans(t *testing.T) {
 			refused := pick(len(name) == len("tenant-10"), "connect "+name+": connection refused", "")
 			return pick(name == "tenant-100", "no such table", refused)
 		})
-		c.shows("/", "default is degraded. 91 subscriptions are not served: connect tenant-",
+		c.shows("/", "default is degraded. 91 subscriptions are without a worker: connect tenant-",
 			"90 subscriptions tenant-10, tenant-11, tenant-12 +87 Failing for 4 min connect tenant-10: connection refused",
 			"tenant-100 Failing for 4 min no such table")
 		assert.Regexp(t, `changing for 1 min .* degraded for 6 min`, c.reads("/#fleet"))
-		assert.NotRegexp(t, "[oO]rphan|Claims|Load", c.reads("/"))
-		assert.NotRegexp(t, "[oO]rphan", c.reads("/subscriptions/tenant-100")+c.reads("/peers/a"))
-		c.shows("/alarms", "91 subscriptions are not served default Degraded")
+		assert.NotRegexp(t, "orphan|Claims|Load", c.reads("/"))
+		assert.NotRegexp(t, `orphan|Orphans \d`, c.reads("/subscriptions/tenant-100")+c.reads("/peers/a"))
+		c.shows("/alarms", "91 subscriptions are without a worker default Degraded")
 		assert.Equal(t, "https://logs.example/tenant-10?on=a", c.link("/", "logs"))
 		assert.Equal(t, "https://logs.example/tenant-100?on=a", c.link("/subscriptions/tenant-100", "logs"))
 		c.shows(c.link("/", "Pause 90 subscriptions"), "Pause 90 subscriptions?", "tenant-10, tenant-11,")
@@ -69,14 +69,16 @@ func TestShow_NoPageCallsAWorkerAPeer(t *testing.T) {
 	}
 }
 
-func TestNavigation_HasFiveTabsAndOnlyThePagesThatAGroupUses(t *testing.T) {
+func TestNavigation_HasTheServicesTabsOrThoseOfAGroup(t *testing.T) {
 	menu := func(s *stage, path string) string {
 		nav := regexp.MustCompile(`<nav class="nav".*?</nav>`).FindString(get(t, site1(t, s), path).Body.String())
 		return mainText("<main <" + nav)
 	}
-	const tabs = "Groups Workers Events Alarms System"
-	assert.Equal(t, tabs+" Overview Group Subscriptions", menu(calmGroup(2, 1)(), "/groups/orders"))
-	assert.Equal(t, tabs+" Overview Subscriptions Orphans Claims Elections", menu(elected(), "/"))
+	const tabs = "Groups Workers Orphans Events Alarms Webhooks System"
+	const inGroup = "Groups Alarms Webhooks System orders Subscriptions Workers Orphans Rollouts Events"
+	assert.Equal(t, inGroup, menu(calmGroup(2, 1)(), "/groups/orders"))
+	assert.Equal(t, inGroup+" Claims", menu(rollout(), "/drains?group=orders"))
+	assert.Equal(t, tabs+" All groups Subscriptions Elections", menu(elected(), "/"))
 	assert.Equal(t, tabs+" All workers Drains", menu(rollout(), "/drains"))
 	assert.Equal(t, tabs, menu(rollout(), "/system"))
 }

@@ -16,7 +16,7 @@ import (
 // peer is the page of one peer.
 func (p *screen) peer() []node {
 	key := model.PeerKey{Group: cmp.Or(p.group(), model.DefaultGroup), InstanceID: p.id}
-	p.about(p.id, "All workers", p.at("/peers"))
+	p.title = p.id
 	p.look(p.set(paramGroup, key.Group))
 	x, err := p.Reader.Peer(key)
 	if errors.Is(err, model.ErrNotFound) {
@@ -123,7 +123,7 @@ func (p *screen) peerActions(x *query.Peer) (list []views.Link) {
 	if !hasEnded(x) {
 		return list
 	}
-	return append(list, p.action("Forget", "forget", paramPeer, who, paramBack, p.at("/peers").String())...)
+	return append(list, p.action("Forget", "forget", paramPeer, who, paramBack, p.beside("/peers").String())...)
 }
 
 // formerPeer tells what the journal still knows of a peer that was forgotten.

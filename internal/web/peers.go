@@ -36,15 +36,18 @@ func (p *screen) peers(most int) node {
 	p.failed(err)
 	t := table(p, "peers", "Workers", peerColumns(), list, p.peerRow)
 	t.Bulk = p.bulk(paramPeer, list.Total, "drain", "Ask to drain", "forget", "Forget")
-	_, total := p.counts(p.group())
-	ended := pick(q.HideEnded, max(total-list.Total, 0), 0)
-	return t.or(pick(ended > 0, say("No worker is running."), p.unmatched("No worker matches.", "No worker matches."))).
-		note(
-			p.linkTo(
-				p.with(paramStatus, string(model.StatusTerminated)),
-				plural(ended, "1 ended worker", "{} ended workers"),
-			),
-		)
+	g, total := p.counts(p.group())
+	if !q.HideEnded {
+		return t.or(p.unmatched("No worker matches.", "No worker matches."))
+	}
+	t.Count = "" // the tiles have the counts
+	withStatus := func(s model.Status) view { return p.with(paramStatus, string(s)) }
+	return t.or(pick(total > 0, say("No worker is running."), p.unmatched("No worker matches.", "No worker matches."))).
+		note(join(" · ", nodes(
+			p.linkTo(withStatus(model.StatusTerminated),
+				plural(g.Peers[model.StatusTerminated], "1 terminated worker", "{} terminated workers")),
+			p.linkTo(withStatus(model.StatusStale),
+				plural(g.Replaced, "1 replaced worker", "{} replaced workers")))))
 }
 
 func peerColumns() []views.Column {
@@ -76,10 +79,11 @@ func (p *screen) peerRow(x *query.Peer) views.Row {
 	}
 	st := peerStatus(x)
 	r := row(elementID("p", x.Group, x.InstanceID),
-		all(p.peerLink(x.Group, x.InstanceID), below(p.inGroup(x.Group), flags(x))),
+		all(pick(p.isOverview, p.shortPeerLink, p.peerLink)(x.Group, x.InstanceID),
+			below(p.inGroup(x.Group), flags(x))),
 		all(views.Badge(st), below(mark(pick(isLeaving(x), blue, amber), plural(orphans, "1 orphan", "{} orphans")))),
 		cmp.Or(p.age(x.LastSeen), dim("never")), all(p.drainTime(x), below(inFlightText(x))),
-		span("subs", p.subscriptionLinks(x.Group, subs, 2)),
+		span("subs", p.subscriptionLinks(x.Group, subs, 1)),
 		load, span("ver tail", p.labelLink(x, model.VersionLabel)), drawing(sparkline(x.Intervals, x.HeartbeatTimeout)))
 	r.Key = st.Key
 	r.Pick = pairValue(x.Group, x.InstanceID)
@@ -109,7 +113,7 @@ func leavingStatus(st model.Status, due, overdue bool) views.Status {
 	case overdue:
 		return status(warning, "Overdue")
 	case due:
-		return status(blue, "Due")
+		return status(blue, "Draining")
 	}
 	return status(string(st), capital(string(st)))
 }

@@ -42,6 +42,7 @@ type Webhooks interface {
 	Get(id string) (webhook.Webhook, error)
 	List(page model.Page) (model.List[webhook.Webhook], error)
 	Patch(ctx context.Context, id string, req webhook.Patch) (webhook.Webhook, error)
+	Delete(ctx context.Context, id string) error
 	Test(ctx context.Context, id string) (state.Delivery, error)
 	RotateSecret(ctx context.Context, id string, req webhook.RotateSecret) (webhook.Webhook, error)
 	Deliveries(id string, req webhook.DeliveriesRequest) (model.List[state.Delivery], error)

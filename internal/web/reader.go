@@ -37,7 +37,7 @@ func (s *site) sourcesFor(r reader) (Reader, Webhooks) {
 // needed is the scope that an action needs. What decides where events are sent is an admin's.
 func needed(action string) auth.Scope {
 	switch action {
-	case "add-webhook", "rotate-secret", "enable", "disable":
+	case "add-webhook", "edit-webhook", "remove-webhook", "rotate-secret", "enable", "disable":
 		return auth.Admin
 	}
 	return auth.Operator

@@ -75,7 +75,7 @@ func (p *screen) withoutRollout(b *query.Board) node {
 // worstSegment states the most urgent fact about a group's subscriptions.
 func worstSegment(g state.Segments) node {
 	return cmp.Or(
-		plural(int(g.WithoutWorker), "1 subscription has no worker", "{} subscriptions have no worker"),
+		plural(int(g.WithoutWorker), "1 subscription is without a worker", "{} subscriptions are without a worker"),
 		plural(int(g.Faulty), "1 subscription is stalled or in a crash loop",
 			"{} subscriptions are stalled or in a crash loop"),
 		plural(int(g.HandingOver), "1 subscription is handing over", "{} subscriptions are handing over"),
@@ -96,7 +96,8 @@ func (p *screen) rolloutSentence(r *query.RolloutRecord, now *query.Progress) no
 		when(r.Outlook == model.OutlookOnHold, say("last change {}", p.ago(now.MovedAt))),
 		pick(r.LongestGap > 0, say("longest gap {}", roughly(r, r.LongestGap)), when(!r.Uncertain, "no gap")),
 		when(r.Uncertain, "times are uncertain, because the store or the bus was down"),
-		when(r.Log.CrashCount > 0 || !r.Outlook.HasBadRuns(), crashesOf(r, "no new worker has crashed")),
+		when(r.Log.CrashCount > 0 || !r.Outlook.HasBadRuns(),
+			crashesOf(r, pick(r.End == "", "no new worker has crashed", "no crash during the rollout"))),
 		when(r.End == "", span("late", overdue)),
 	))))
 }
@@ -122,10 +123,11 @@ func crashesOf(r *query.RolloutRecord, none string) node {
 		when(len(r.Log.Samples) > 0, none))
 }
 
-// earlierRollouts lists a group's ended rollouts, and one that is parked.
-func (p *screen) earlierRollouts(records []query.RolloutRecord) node {
-	records = slices.DeleteFunc(slices.Clone(records),
-		func(r query.RolloutRecord) bool { return r.End == "" && !r.Parked })
+// rolloutList has a group's rollouts, the newest first.
+func (p *screen) rolloutList() []node {
+	p.look(p.set(paramGroup, cmp.Or(p.group(), model.DefaultGroup)))
+	records, err := p.Reader.Rollouts(p.group())
+	p.failed(missing(err, "group"))
 	columns := []views.Column{
 		{Name: "Rollout"},
 		{Name: "Verdict", Width: views.WidthState},
@@ -135,14 +137,15 @@ func (p *screen) earlierRollouts(records []query.RolloutRecord) node {
 		{Name: "Longest gap", Width: views.WidthShare},
 		{Name: "Crashes", Width: views.WidthShare},
 	}
-	return when(len(records) > 0, extract(p, "rollouts", "Earlier rollouts", columns, listOf(records, len(records)),
+	return []node{extract(p, "rollouts", "Rollouts", columns, listOf(records, len(records)),
 		func(r *query.RolloutRecord) views.Row {
 			return row("rollout-"+decimal(r.Number),
 				all(p.linkTo(p.rolloutView(r), direction(r)), below(name(r.Detail))),
 				views.Badge(rolloutBadge(r)), p.clock(r.Start()),
 				when(r.End != "", roughly(r, r.EndedAt.Sub(r.Start()))),
 				r.Moves, roughly(r, r.LongestGap), crashesOf(r, "none"))
-		}))
+		}).or(say("No rollout is on record. coordsvc records one when workers with a new label {} join.",
+		model.VersionLabel))}
 }
 
 // rolloutPage shows one rollout, also after its end.
@@ -156,7 +159,7 @@ func (p *screen) rolloutPage() []node {
 		return nil
 	}
 	r := &records[i]
-	p.about("Rollout of "+cmp.Or(r.Version, group), group, p.groupView(group))
+	p.title = "Rollout of " + cmp.Or(r.Version, group)
 	progress := p.Reader.Progress(group)
 	drawn := endedHistory(r)
 	if current := progress.Current(); current == nil || current.Number != r.Number {

@@ -20,31 +20,35 @@ type route struct {
 }
 
 // The tabs.
-const tabGroups, tabWorkers, tabEvents, tabAlarms, tabSystem = "Groups", "Workers", "Events", "Alarms", "System"
+const (
+	tabGroups, tabWorkers, tabOrphans, tabEvents = "Groups", "Workers", "Orphans", "Events"
+	tabAlarms, tabWebhooks, tabSystem            = "Alarms", "Webhooks", "System"
+)
 
 // routes are the pages in the order of the navigation. A tab leads to the first of its pages.
 func routes() []route {
 	return []route{
-		{tabGroups, "/", "Overview", (*screen).overview},
+		{tabGroups, "/", "All groups", (*screen).overview},
 		{tabGroups, "/groups", "Group", (*screen).groupPage},
 		{tabGroups, "/subscriptions", "Subscriptions", (*screen).subscriptions},
-		{tabGroups, "/orphans", "Orphans", (*screen).orphanList},
-		{tabGroups, "/assignments", "Claims", (*screen).assignments},
+		{tabGroups, "/rollouts", "Rollouts", (*screen).rolloutList},
 		{tabGroups, "/elections", "Elections", (*screen).elections},
 		{tabWorkers, "/peers", "All workers", (*screen).peerList},
 		{tabWorkers, "/drains", "Drains", (*screen).drains},
+		{tabOrphans, "/orphans", "Orphans", (*screen).orphanList},
+		{tabOrphans, "/assignments", "Claims", (*screen).assignments},
 		{tabEvents, "/events", "Journal", (*screen).journal},
 		{tabEvents, "/audit", "Audit", (*screen).audit},
 		{tabAlarms, "/alarms", "Open alarms", (*screen).alarms},
-		{tabAlarms, "/webhooks", "Webhooks", (*screen).webhooks},
+		{tabWebhooks, "/webhooks", "Webhooks", (*screen).webhooks},
 		{tabSystem, "/system", "System", (*screen).system},
 		{tabGroups, "/groups/", "", (*screen).groupPage},
 		{tabGroups, "/subscriptions/", "", (*screen).subscription},
 		{tabGroups, "/rollouts/", "", (*screen).rolloutPage},
-		{tabGroups, "/plans/", "", (*screen).plan},
+		{tabOrphans, "/plans/", "", (*screen).plan},
 		{tabWorkers, "/peers/", "", (*screen).peer},
-		{tabAlarms, "/webhooks/deliveries/", "", (*screen).delivery},
-		{tabAlarms, "/webhooks/", "", (*screen).endpoint},
+		{tabWebhooks, "/webhooks/deliveries/", "", (*screen).delivery},
+		{tabWebhooks, "/webhooks/", "", (*screen).endpoint},
 	}
 }
 

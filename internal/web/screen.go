@@ -155,17 +155,13 @@ func partsOf(parts []model.PartHealth) node {
 	})))
 }
 
-// groupSwitch leads to the same view of another group; from a record to its list.
+// groupSwitch opens the page of a group, or the list of all groups.
 func (p *screen) groupSwitch() node {
-	if p.fixed || p.route == "/system" || p.under("/webhooks") || p.under("/plans") || p.sum.Groups == nil {
+	if p.fixed || p.sum.Groups == nil {
 		return nil
 	}
-	to := p.with(paramGroup, "", paramInstance, "")
-	if p.id != "" {
-		to = p.at(pick(p.under("/rollouts"), "/groups", p.route[:strings.LastIndex(p.route, "/")]))
-	}
 	f := p.groupField(paramGroup, "All groups", func(query.GroupSummary) string { return "" })
-	return views.GroupSwitch(p.BasePath+to.route, to.hidden(), chosenIn(f, p.group()))
+	return views.GroupSwitch(p.BasePath+"/groups", p.at("").hidden(), chosenIn(f, p.group()))
 }
 
 // groupField offers the groups, after a choice for none if that has a label and the token is not bound. With too
@@ -195,8 +191,24 @@ func (p *screen) inGroup(group string) node {
 
 func (p *screen) groupLink(group string) node { return p.linkTo(p.groupView(group), name(group)) }
 
+// peerLink has the short name on the pages of one group.
 func (p *screen) peerLink(group, id string) node {
+	if p.isInGroup() {
+		return p.shortPeerLink(group, id)
+	}
 	return p.linkTo(p.record("/peers", group, id), podName(id))
+}
+
+// shortPeerLink leaves out the prefix that all workers of the group share, if the name is long.
+func (p *screen) shortPeerLink(group, id string) node {
+	const shortEnough = 20
+	label := podName(id)
+	if i := slices.IndexFunc(p.sum.Groups, func(g query.GroupSummary) bool { return g.Group == group }); i >= 0 {
+		if rest := strings.TrimPrefix(id, p.sum.Groups[i].WorkerPrefix); rest != id && len(id) > shortEnough {
+			label = views.Shortened("…"+rest, id)
+		}
+	}
+	return p.linkTo(p.record("/peers", group, id), label)
 }
 
 func (p *screen) subscriptionLink(group, id string) node {

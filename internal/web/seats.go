@@ -56,7 +56,8 @@ func (p *screen) seats(b *query.Board) node {
 	}
 	if len(b.Unowned) > 0 {
 		m.Sections = append(m.Sections, views.MapSection{Rows: []views.MapRow{{
-			ID: "unowned", Who: say("On no worker"), Squares: sc.squares(b.Unowned, 0), Note: stateCounts(b.Unowned),
+			ID: "unowned", Who: say(capital(model.WordWithoutWorker)), Squares: sc.squares(b.Unowned, 0),
+			Note: stateCounts(b.Unowned),
 		}}})
 	}
 	drawn := map[string]bool{}
@@ -69,7 +70,7 @@ func (p *screen) seats(b *query.Board) node {
 	}
 	for _, kind := range append(each(health.States(), func(s health.State) string { return string(s) }), room) {
 		if drawn[kind] {
-			m.Legend = append(m.Legend, kind)
+			m.Legend = append(m.Legend, views.Choice{Value: kind, Label: health.State(kind).Word()})
 		}
 	}
 	return when(m.Sections != nil, views.DrawMap(&m))
@@ -186,15 +187,22 @@ func countStates(squares []query.Square) map[health.State]int {
 }
 
 func stateCounts(squares []query.Square) node {
-	counts := countStates(squares)
+	counts := map[string]int{}
+	for s, n := range countStates(squares) {
+		counts[s.Word()] += n
+	}
 	var parts []node
 	for _, s := range slices.Backward(health.States()) {
-		if n := counts[s]; n > 0 {
-			parts = append(parts, span(pick(s == health.Served, "dim", "name"), n, s))
+		if n := counts[s.Word()]; n > 0 {
+			parts = append(parts, span(pick(s == health.Served, "dim", "name"), n, s.Word()))
+			delete(counts, s.Word())
 		}
 	}
 	return join(", ", parts)
 }
+
+// kindOf returns the class of a state's squares. Both halves of a handover look alike.
+func kindOf(s health.State) string { return string(pick(s == health.Starting, health.Stopping, s)) }
 
 // squares draws subscriptions, and then the free places. Without names, equal states stand together.
 func (sc scale) squares(list []query.Square, free int) (squares []views.Squares) {
@@ -202,12 +210,12 @@ func (sc scale) squares(list []query.Square, free int) (squares []views.Squares)
 		byName := func(a, b query.Square) int { return ranges.Compare(a.Name, b.Name) }
 		for _, s := range slices.SortedFunc(slices.Values(list), byName) {
 			title := pick(s.Weight == 0, s.Name, s.Name+", weight "+weightText(s.Weight))
-			squares = append(squares, views.Squares{Kind: string(s.State), Count: 1, Title: title})
+			squares = append(squares, views.Squares{Kind: kindOf(s.State), Count: 1, Title: title})
 		}
 	} else {
 		counts := countStates(list)
 		for _, s := range health.States() {
-			squares = sc.add(squares, string(s), counts[s])
+			squares = sc.add(squares, kindOf(s), counts[s])
 		}
 	}
 	return sc.add(squares, room, min(free, max(len(list), leastRoomShown)))

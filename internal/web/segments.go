@@ -3,6 +3,7 @@ package web
 import (
 	"fmt"
 
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/state"
 	"github.com/coordsvc/coordsvc/internal/web/views"
@@ -38,7 +39,7 @@ func sizeOf(parts []segment) (total float64) {
 
 // segmentsOf lists the parts from the left of a bar, or from the bottom of a chart. r is nil without a rollout.
 func segmentsOf(g state.Segments, r *query.RolloutRecord) []segment {
-	done := segment{kind: "running", count: int(g.New + g.Old), label: say("running")}
+	done := segment{kind: "running", count: int(g.New + g.Old), label: say(model.WordRunning)}
 	var old segment
 	if r != nil {
 		done = segment{kind: "new", count: int(g.New), label: say("on {}", newVersion(r))}
@@ -48,9 +49,9 @@ func segmentsOf(g state.Segments, r *query.RolloutRecord) []segment {
 	}
 	return []segment{
 		done,
-		{kind: "faulty", count: int(g.Faulty), label: say("stalled or in a crash loop"), down: true},
-		{kind: "without", count: int(g.WithoutWorker), label: say("without a worker"), down: true},
-		{kind: "handing", count: int(g.HandingOver), label: say("handing over")},
+		{kind: "faulty", count: int(g.Faulty), label: say("stalled or " + model.WordCrashLoop), down: true},
+		{kind: "without", count: int(g.WithoutWorker), label: say(model.WordWithoutWorker), down: true},
+		{kind: "handing", count: int(g.HandingOver), label: say(model.WordHandingOver)},
 		old,
 	}
 }

@@ -14,11 +14,13 @@ func levelStatus(l health.Level) views.Status {
 	return status(keys[l], capital(l.String()))
 }
 
-// stateStatus is red only if a person is needed.
+// stateStatus is red if no worker runs the subscription, or if a person is needed.
 func stateStatus(s *health.Status) views.Status {
 	key := blue
 	switch {
-	case s.NeedsPerson:
+	case s.State == health.Waiting && s.Since.IsZero(): // nobody expects it to run
+		return status(grey, "Not reported")
+	case s.NeedsPerson, s.State == health.Waiting:
 		key = red
 	case s.State == health.Served:
 		key = green
@@ -27,7 +29,7 @@ func stateStatus(s *health.Status) views.Status {
 	case s.State == health.Failing, s.State == health.Resting, s.StopsLate:
 		key = amber
 	}
-	return status(key, capital(string(s.State)))
+	return status(key, capital(s.Word()))
 }
 
 // state is a subscription's badge, and for how long it has not been served.

@@ -14,7 +14,7 @@ import (
 // subscription is the page of one subscription.
 func (p *screen) subscription() []node {
 	key := model.SubscriptionKey{Group: cmp.Or(p.group(), model.DefaultGroup), Subscription: p.id}
-	p.about(p.id, "All subscriptions", p.at("/subscriptions"))
+	p.title = p.id
 	p.look(p.set(paramGroup, key.Group))
 	former, err := p.Reader.Orphans(query.OrphanQuery{
 		Page: model.Page{Limit: orphansPerPage}, Group: key.Group, Subscription: p.id,
@@ -137,10 +137,10 @@ func (p *screen) lagOf(owner model.PeerKey) node {
 	)
 }
 
-// outlook explains a placed subscription. For any other, it names peers that could take it over.
+// outlook explains a placed subscription. In a group with claims, it names peers that could take it over.
 func (p *screen) outlook(s *query.Subscription) node {
 	if s.Placement == nil || !s.Placement.Placed {
-		return section("Possible successors", p.standIns(s))
+		return when(p.hadClaims(s.Group), section("Possible successors", p.standIns(s)))
 	}
 	e, err := p.Reader.Explain(model.SubscriptionKey{Group: s.Group, Subscription: s.Name})
 	if err != nil { // it has been retired meanwhile

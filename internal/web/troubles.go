@@ -22,11 +22,20 @@ func attention(rows []views.Row, notes ...node) node {
 		ID: "verdict", Title: say("Needs attention"), Rows: rows, Notes: notes,
 		Columns: []views.Column{
 			{Name: "What", Width: views.WidthEvents},
-			{Name: "Status", Width: views.WidthStatus},
+			{Name: "Status", Width: views.WidthState},
 			{Name: "Cause", Wide: true},
 			{Name: "Remedies", Width: views.WidthEvents, Wide: true},
 		},
 	}}
+}
+
+// withCommands sets the commands of an advice, which stand between backticks, in a fixed width.
+func withCommands(advice string) node {
+	var parts []node
+	for i, part := range strings.Split(advice, "`") {
+		parts = append(parts, pick(i%2 == 0, name(part), span("command", name(part))))
+	}
+	return join("", parts)
 }
 
 // worstTroubles is attention for the first of some groups.
@@ -103,16 +112,16 @@ func (p *screen) orphanTroubles(group string, h *health.Group) (rows []views.Row
 		if t.Event != model.EventSubscriptionOrphaned {
 			continue
 		}
-		label, section := "Orphaned", "orphaned"
+		label, section := capital(model.WordWithoutWorker), "orphaned"
 		remedies := p.action("Dismiss", "dismiss", paramGroup, group, paramWork, workStill, paramAll, "1")
 		if g.InCrashLoops > 0 {
-			label, section = "Crash loop", "crash-loop"
+			label, section = capital(model.WordCrashLoop), "crash-loop"
 			remedies = nil
 		}
 		subject := counted(t.Count, "subscription", "subscriptions")
 		r := row(elementID("t", group, "orphaned"), p.linkTo(p.at("/subscriptions", paramGroup, group), subject),
 			all(views.Badge(status(red, label)), below(say("for {}", p.age(t.Since)))),
-			all(name(t.Cause), below(name(t.Advice))),
+			all(name(t.Cause), below(withCommands(t.Advice))),
 			all(rowActions(remedies, subject), below(views.Help(p.BasePath, section))))
 		r.Key = red
 		r.Urgent = true

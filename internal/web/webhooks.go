@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/rules/notify"
 	"github.com/coordsvc/coordsvc/internal/state"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 	"github.com/coordsvc/coordsvc/internal/webhook"
@@ -20,10 +21,11 @@ const endpointsPerPage, deliveriesPerPage = 50, 20
 func (p *screen) webhooks() []node {
 	list, err := p.Webhooks.List(p.page(endpointsPerPage))
 	p.failed(err)
-	t := table(p, "endpoints", "Endpoints", endpointColumns(), list,
+	t := table(p, "endpoints", "Webhooks", endpointColumns(), list,
 		func(w *webhook.Webhook) views.Row {
 			c := w.Counts
 			test := p.action("Send a test", "test", paramWebhook, w.ID, paramBack, p.endpointAt(w.ID).String())
+			edit := p.action("Edit", "edit-webhook", paramWebhook, w.ID)
 			return row(
 				elementID("w", w.ID),
 				all(p.linkTo(p.endpointAt(w.ID), name(w.URL)), below(w.Format, name(w.Description))),
@@ -40,7 +42,7 @@ func (p *screen) webhooks() []node {
 					),
 					below(mark(warning, plural(c.Dead, "1 dead", "{} dead"))),
 					below(mark(warning, plural(c.Dropped, "1 dropped", "{} dropped"))),
-					rowActions(slices.Concat(p.retryAllAction(w), test), w.URL),
+					rowActions(slices.Concat(p.retryAllAction(w), edit, test), w.URL),
 				),
 			)
 		}).or(block("text", "No webhooks yet. One sends orphans to your program, or alarms to Slack, Teams or PagerDuty:"),
@@ -50,12 +52,12 @@ func (p *screen) webhooks() []node {
 		return []node{t.note(dim("These are your team's. The service's admin may have registered more."))}
 	}
 	return columns([]node{t},
-		p.events(eventsOf{types: "webhook.*", none: "No endpoint was disabled recently.", allGroups: true}))
+		p.events(eventsOf{types: "webhook.*", none: "No webhook was disabled recently.", allGroups: true}))
 }
 
 func endpointColumns() []views.Column {
 	return []views.Column{
-		{Name: "Endpoint"},
+		{Name: "Webhook"},
 		{Name: "Status", Width: views.WidthState},
 		{Name: "Events", Width: views.WidthEvents, Wide: true},
 		{Name: "Deliveries", Width: views.WidthWhen, Wide: true},
@@ -105,8 +107,10 @@ func (p *screen) endpoint() []node {
 			block("dim", name(w.Description)),
 			block("state", p.endpointState(&w)),
 			views.Buttons(
-				slices.Concat(p.retryAllAction(&w), on("Send a test", "test"), on("Rotate the secret", "rotate-secret"),
-					pick(w.Enabled, nil, on("Enable", "enable")), pick(mayDisable(&w), on("Disable", "disable"), nil)),
+				slices.Concat(p.retryAllAction(&w), on("Edit", "edit-webhook"), on("Send a test", "test"),
+					on("Rotate the secret", "rotate-secret"),
+					pick(w.Enabled, nil, on("Enable", "enable")), pick(mayDisable(&w), on("Disable", "disable"), nil),
+					on("Remove", "remove-webhook")),
 			),
 			views.Facts(
 				fact("Id", name(w.ID)),
@@ -152,13 +156,22 @@ func (p *screen) deliveryRow(d *state.Delivery) views.Row {
 		elementID("m", d.ID),
 		all(
 			p.linkTo(p.at("/webhooks/deliveries/"+url.PathEscape(d.ID)), d.EventType),
-			below(d.ID),
+			below(p.subjectOf(d)),
 			span("flag", when(d.Test, "test")),
 		),
 		all(deliveryBadge(d), below(spaced(d.Dead))),
 		last,
 		all(p.ago(d.CreatedAt), when(d.Status() == state.DeliveryPending, below(p.nextAttempt(d.NextAttemptAt)))),
 	)
+}
+
+// subjectOf names the group and the worker of a delivery's event.
+func (p *screen) subjectOf(d *state.Delivery) node {
+	e, err := notify.EventOf(d)
+	if err != nil || e.Data.Group == "" {
+		return nil
+	}
+	return join(" · ", nodes(p.groupLink(e.Data.Group), p.peerLink(e.Data.Group, e.Data.InstanceID)))
 }
 
 func deliveryBadge(d *state.Delivery) node {

@@ -77,9 +77,27 @@ func (p *screen) workerTiles(b *query.Board) node {
 		return p.tileSection(b, seats, crashed, most)
 	})
 	if sections == nil {
-		sections = []views.WorkerSection{{Title: dim("No worker is running.")}}
+		return views.WorkerTiles([]views.WorkerSection{{Title: dim("No worker is running.")}}, nil)
 	}
-	return views.WorkerTiles(sections)
+	return views.WorkerTiles(sections, tileLegend(b, crashed))
+}
+
+// tileLegend explains the faces that a group's tiles have.
+func tileLegend(b *query.Board, crashed map[string]bool) node {
+	var used [workerStates]bool
+	for i := range b.Seats {
+		used[stateOfSeat(&b.Seats[i], crashed)] = true
+	}
+	entries := []any{span("", "A number counts subscriptions.")}
+	if used[workerDraining] {
+		entries = append(entries, span("", "A time is what is left of a drain."))
+	}
+	for is, isUsed := range used {
+		if look := workerState(is).look(); isUsed && look.sign != "" {
+			entries = append(entries, span("", span("name", look.sign), look.word))
+		}
+	}
+	return block("legend", entries...)
 }
 
 func (p *screen) tileSection(
@@ -124,7 +142,8 @@ func (p *screen) workerTile(b *query.Board, s *query.Seat, is workerState) views
 		ID: elementID("tile", s.ID), Kind: look.kind, Href: p.url(p.record("/peers", b.Group, s.ID)),
 		Face: cmp.Or(nodeOf(look.sign), nodeOf(len(s.Squares))),
 		About: all(span("name", name(s.ID)),
-			join(", ", nodes(look.word, when(is != workerStale, counted(len(s.Squares), "subscription", "subscriptions"))))),
+			join(", ", nodes(look.word,
+				when(is != workerStale, counted(len(s.Squares), "subscription", "subscriptions"))))),
 	}
 	switch {
 	case is == workerDraining:

@@ -131,9 +131,9 @@ func TestWorkloads_PagesShowWhatIsDeclaredMissingAndBehind(t *testing.T) {
 			}))
 			time.Sleep(4 * time.Second)
 		}
-		f.shows("/", "default is degraded. 1 subscription is not served", "1 min 30 s behind Degraded", "2 of 3")
-		f.shows("/subscriptions#verdict", "p2 Waiting for under a minute no healthy worker offers this work")
-		f.shows("/subscriptions#subscriptions", "Subscriptions 3", "p1 Served a p2 Waiting")
+		f.shows("/", "default is degraded. 1 subscription is without a worker", "1 min 30 s behind Degraded", "2 of 3")
+		f.shows("/subscriptions#verdict", "p2 Without a worker for under a minute no healthy worker offers this work")
+		f.shows("/subscriptions#subscriptions", "Subscriptions 3", "p1 Running a p2 Without a worker")
 		f.shows("/groups/default#behind", "at most 1 min 30 s behind", "p1 1 min 30 s a p0 3")
 		f.shows("/groups/default", "Settings subscriptions p{0..2} alert_after 30 s dismiss_after off Heartbeat timeout")
 		assert.Regexp(t, "Furthest behind .* p1 1 min 30 s a p0 3", f.reads("/subscriptions"))
@@ -192,7 +192,7 @@ func TestSeats_ShowWeightsCordonsAndPins(t *testing.T) {
 		}
 		f.must(f.Cordon(t.Context(), model.PeerKey{Group: model.DefaultGroup, InstanceID: "c"}, "<b>heap</b>"))
 		f.must(f.Move(t.Context(), model.SubscriptionKey{Group: model.DefaultGroup, Subscription: "big"}, "a"))
-		f.shows("/groups/default", "load 1.60× · big outweighs a fair share", "2 served · load 0.40×", "c cordoned")
+		f.shows("/groups/default", "load 1.60× · big outweighs a fair share", "2 running · load 0.40×", "c cordoned")
 		f.shows("/groups/default", "big pinned here", "The load stays uneven. Consider splitting big")
 		f.shows("/peers/a", "Pinned here big")
 		f.shows("/subscriptions/big", "Pinned to a", "Weight 2.4× the average", "Unpin")

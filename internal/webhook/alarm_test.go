@@ -130,7 +130,7 @@ func TestNextAlarm_AThousandStallsDelayAnotherGroupByAtMostOnePause(t *testing.T
 			}
 			c.alarms("quiet", 1)
 			lines := c.after(time.Second + 100*time.Millisecond + pauseAfter(format, http.StatusOK))
-			assert.Contains(t, strings.Join(lines, "\n"), "quiet is down: 1 subscription is not served.", format)
+			assert.Contains(t, strings.Join(lines, "\n"), "quiet is down: 1 subscription is without a worker.", format)
 
 			all := strings.Join(c.after(2*time.Minute), "\n")
 			assert.Contains(t, all, "noisy is down: 1,000 subscriptions are stalled.", format)
@@ -142,8 +142,8 @@ func TestNextAlarm_AThousandStallsDelayAnotherGroupByAtMostOnePause(t *testing.T
 
 func TestAlarmState_PeopleGetTheStateAndNotTheLog(t *testing.T) {
 	t.Parallel()
-	const ended = "Resolved in g: no subscription is unserved."
-	down := func(n int) string { return fmt.Sprintf("g is down: %d subscriptions are not served.", n) }
+	const ended = "Resolved in g: no declared subscription is without a worker."
+	down := func(n int) string { return fmt.Sprintf("g is down: %d subscriptions are without a worker.", n) }
 	for name, tc := range map[string]struct {
 		format state.Format
 		// counts are the alarms in each ten seconds.
@@ -182,13 +182,13 @@ func TestFollowUp_AnAlarmThatEndsWhileItsMessageIsUnderWayIsResolved(t *testing.
 		c.alarms("g", 1)
 		c.after(2 * time.Second)
 		c.alarms("g", 0)
-		assert.Equal(t, []string{"1s g is down: 1 subscription is not served.", "6s resolve"}, c.after(time.Minute))
+		assert.Equal(t, []string{"1s g is down: 1 subscription is without a worker.", "6s resolve"}, c.after(time.Minute))
 	})
 }
 
 func TestJoinWaiting_AFailedMessageIsRetriedAtTheNextChange(t *testing.T) {
 	t.Parallel()
-	for n, want := range map[int][]string{3: {"11s g is down: 3 subscriptions are not served."}, 0: nil} {
+	for n, want := range map[int][]string{3: {"11s g is down: 3 subscriptions are without a worker."}, 0: nil} {
 		withChannel(t, state.FormatSlack, func(t *testing.T, c *channel) {
 			c.answer(http.StatusInternalServerError, 0)
 			c.alarms("g", 2)
@@ -216,7 +216,8 @@ func TestDue_ASilenceHoldsAnUpdateBackAndItsEndSendsOneMessage(t *testing.T) {
 		}
 		c.restart()
 		assert.Equal(t, []string{
-			"1s g is down: 4 subscriptions are not served.", "200s g is down: 9 subscriptions are not served.",
+			"1s g is down: 4 subscriptions are without a worker.",
+			"200s g is down: 9 subscriptions are without a worker.",
 		}, c.after(5*time.Minute))
 	})
 }
@@ -298,10 +299,10 @@ func TestFollowUp_RemindsUntilTheEndWhichASilenceOnlyDelays(t *testing.T) {
 		c.alarms("g", 0)
 		c.after(time.Minute)
 		endSilence()
-		const down = "g is down: 1 subscription is not served."
+		const down = "g is down: 1 subscription is without a worker."
 		assert.Equal(t, []string{
 			"1s " + down, "121s Reminder after 2m: " + down, "241s Reminder after 4m: " + down,
-			"660s Resolved in g: no subscription is unserved.",
+			"660s Resolved in g: no declared subscription is without a worker.",
 		}, c.after(10*time.Minute))
 	})
 }

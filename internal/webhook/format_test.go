@@ -110,9 +110,9 @@ func TestLines_AnAlarmHasItsCountItsCauseAndALink(t *testing.T) {
 	r.create(Registration{URL: rc.URL, Format: "Slack"})
 	r.declare("eu/orders", "p-{1..5}")
 	assert.Equal(t, []string{
-		"eu/orders is down: 5 subscriptions are not served.",
+		"eu/orders is down: 5 subscriptions are without a worker.",
 		"Cause: no healthy worker offers this work.",
-		"Subscriptions: p-1, p-2, p-3 and 2 more.", "Working: 0 of 5.",
+		"Subscriptions: p-1, p-2, p-3 and 2 more.", "Running: 0 of 5.",
 		"`coordsvc workload show eu/orders` gives the reason for each subscription.",
 
 		"<https://c.example/base/groups?group=eu%2Forders|Open the dashboard>",

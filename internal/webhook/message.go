@@ -111,8 +111,11 @@ func (a *alarmState) lines(names string) []string {
 	// The alarms of one outage are raised one by one, so the first message may count only a few.
 	var working string
 	if a.health.Total > 0 {
-		working = fmt.Sprintf("Working: %s of %s.",
-			spelling.Grouped(a.health.Working), spelling.Grouped(a.health.Total))
+		working = fmt.Sprintf("Running: %s of %s.",
+			spelling.Grouped(a.health.Running()), spelling.Grouped(a.health.Total))
+	}
+	if n := a.health.Working - a.health.Running(); n > 0 {
+		working += " Handing over: " + spelling.Grouped(n) + "."
 	}
 	return []string{
 		fmt.Sprintf("%s%s is %s: %s.", reminder, clipName(a.group), a.health.Level,

@@ -26,7 +26,8 @@ func TestAlarmState_AFailureThatReplacesAnotherIsNews(t *testing.T) {
 
 func TestCatchUpWebhooks_AChatGetsWhatItHasMissed(t *testing.T) {
 	t.Parallel()
-	const down, ended = "g is down: 1 subscription is not served.", "Resolved in g: no subscription is unserved."
+	const down = "g is down: 1 subscription is without a worker."
+	const ended = "Resolved in g: no declared subscription is without a worker."
 	for name, tt := range map[string]struct {
 		// before and during are the numbers of alarms before the chat is disabled, and meanwhile.
 		before, during int

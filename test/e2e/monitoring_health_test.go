@@ -32,7 +32,7 @@ type trouble struct {
 }
 
 func troubles() map[string]trouble {
-	const unserved, fatal = "1 subscription is not served", `echo starting >&2; echo "FATAL: no role" >&2; exit 3`
+	const unserved, fatal = "1 subscription is without a worker", `echo starting >&2; echo "FATAL: no role" >&2; exit 3`
 	const reported = "starting | FATAL: no role (exit code 3)"
 	each := func(script string, args ...string) func(*testing.T, *service) {
 		return func(t *testing.T, s *service) {
@@ -44,9 +44,9 @@ func troubles() map[string]trouble {
 		return `if [ "$COORDSVC_SUBSCRIPTION" = s ]; then ` + script + `; fi; ` + forEver
 	}
 	return map[string]trouble{
-		"all works":     {each(forEver), "fine", "2 subscriptions are working", "served", "", false},
+		"all works":     {each(forEver), "fine", "2 subscriptions are running", "served", "", false},
 		"a failing one": {each(onlyS(fatal)), "degraded", unserved, "failing", reported, true},
-		"an outage":     {each(fatal), "down", "2 subscriptions are not served", "failing", reported, true},
+		"an outage":     {each(fatal), "down", "2 subscriptions are without a worker", "failing", reported, true},
 		"no worker": {
 			func(t *testing.T, s *service) { t.Helper(); wrap(t, s.url, "a", forEver, "--each", "u") },
 			"degraded", unserved, "waiting", "no healthy worker offers this work", true,
@@ -66,7 +66,7 @@ func troubles() map[string]trouble {
 				s.keepBeating("a", always(object{"subscriptions": []string{"s", "u"}}))
 				s.beat("b", object{"subscriptions": []string{"x"}})
 			},
-			"degraded", "1 subscription is orphaned", "", "", true,
+			"degraded", "1 subscription is without a worker", "", "", true,
 		},
 		"a stuck worker": {
 			func(_ *testing.T, s *service) {

@@ -17,11 +17,11 @@ func (t *Trouble) addCrashLoops(s *state.State, now time.Time, group string) {
 	switch {
 	case loops.Len >= t.Count:
 		loop = loops.First(1)[0]
-		t.What = count(t.Count, "subscription") + " in a crash loop"
+		t.What = count(t.Count, "subscription") + " " + model.WordCrashLoop
 		t.NoticedSlowly = true
 	case loops.Len > 0:
 		loop = loops.First(1)[0]
-		t.What = count(t.Count, "subscription") + " orphaned or in a crash loop"
+		t.What = count(t.Count, "subscription") + " " + model.WordWithoutWorker + " or " + model.WordCrashLoop
 	case loop.Loops():
 		t.What = "new workers are in a crash loop"
 		t.NoticedSlowly = true

@@ -51,6 +51,9 @@ type Group struct {
 	Late           LateSteps
 }
 
+// Running counts the subscriptions that work, without those that are handing over.
+func (g *Group) Running() int { return g.Working - g.Tally[state.RowHandingOver] }
+
 // OfGroup returns a group's health.
 func OfGroup(s *state.State, now time.Time, group string) Group {
 	g := Group{Troubles: troublesOf(s, now, group), Late: lateStepsOf(s, now, group), Tally: s.Tally(group)}
@@ -109,16 +112,16 @@ func changesOf(s *state.State, now time.Time, group string) (changes []string) {
 	missing := s.Placements.Select(group, state.Missing)
 	for _, x := range missing.From("") {
 		if first := OfPlacement(s, now, x); first.State != Stopping || first.StopsLate {
-			return append(changes, count(missing.Len, "subscription")+" not served: "+first.Cause)
+			return append(changes, count(missing.Len, "subscription")+" "+model.WordWithoutWorker+": "+first.Cause)
 		}
-		return append(changes, count(missing.Len, "subscription")+" moving")
+		return append(changes, count(missing.Len, "subscription")+" "+model.WordHandingOver)
 	}
 	// A placed worker's orphan has no row if the store has lost its member.
 	if n := cmp.Or(s.UndeclaredTally(group).Missing(), stoppedOrphans(s, group).Len); n > 0 {
-		changes = append(changes, count(n, "subscription")+" waiting for a new owner")
+		changes = append(changes, count(n, "subscription")+" "+model.WordWithoutWorker)
 	}
 	if n := s.Placements.InTransition(group); n > 0 {
-		changes = append(changes, count(n, "subscription")+" moving")
+		changes = append(changes, count(n, "subscription")+" "+model.WordHandingOver)
 	}
 	return changes
 }
@@ -130,5 +133,5 @@ func calmOf(g *Group, paused int) string {
 	case g.Total == 0:
 		return "it has no subscriptions"
 	}
-	return count(g.Working, "subscription") + " working"
+	return count(g.Working, "subscription") + " " + model.WordRunning
 }

@@ -75,11 +75,11 @@ func TestOfGroup(t *testing.T) {
 		reason  string
 	}{
 		{groupWith(), Fine, 0, "it has no subscriptions"},
-		{groupWith(works), Fine, 1, "1 subscription is working"},
+		{groupWith(works), Fine, 1, "1 subscription is running"},
 		{groupWith(isPaused), Fine, 0, "1 subscription is paused"},
-		{groupWith(works, isMissing), Changing, 1, "1 subscription is not served"},
-		{groupWith(works, isUnserved), Degraded, 1, "1 subscription is not served"},
-		{groupWith(isPaused, isUnserved), Down, 0, "1 subscription is not served"},
+		{groupWith(works, isMissing), Changing, 1, "1 subscription is without a worker"},
+		{groupWith(works, isUnserved), Degraded, 1, "1 subscription is without a worker"},
+		{groupWith(isPaused, isUnserved), Down, 0, "1 subscription is without a worker"},
 		{groupWith(works, isStalled), Degraded, 1, "1 subscription is stalled"},
 		{groupWith(works, isStalledBetweenRuns), Degraded, 1, "1 subscription is stalled"},
 		{groupWith(isStalled, isStalledBetweenRuns), Down, 0, "2 subscriptions are stalled"},

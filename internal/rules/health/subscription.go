@@ -30,6 +30,22 @@ func States() []State {
 	return []State{Resting, Failing, Waiting, Stopping, Stalled, Conflict, Starting, Paused, Served}
 }
 
+// Word is what people read for a state.
+func (s State) Word() string {
+	switch s {
+	case Served:
+		return model.WordRunning
+	case Stopping, Starting:
+		return model.WordHandingOver
+	case Waiting:
+		return model.WordWithoutWorker
+	case Conflict:
+		return model.WordConflict
+	case Resting, Failing, Stalled, Paused:
+	}
+	return string(s)
+}
+
 // Status says whether a subscription works.
 type Status struct {
 	State State
@@ -43,6 +59,17 @@ type Status struct {
 	StopsLate bool
 	// NeedsPerson is true if it counts towards a Trouble of its group.
 	NeedsPerson bool
+}
+
+// Word is what people read for a status.
+func (s *Status) Word() string {
+	switch {
+	case s.State == Failing && s.Cause == crashes:
+		return model.WordCrashLoop
+	case s.State == Starting && s.NeedsPerson:
+		return model.WordWithoutWorker
+	}
+	return s.State.Word()
 }
 
 // Of returns the status of any subscription.

@@ -27,12 +27,12 @@ const subscription, worker, checkpoint = "subscription", "worker", "checkpoint"
 // alarms has every kind, the most urgent first.
 var alarms = []Alarm{ //nolint:gochecknoglobals // a constant table, which is read for each event
 	{
-		model.EventSubscriptionUnserved, model.EventSubscriptionServed, subscription, "not served", "",
-		"no subscription is unserved", unservedRecords(),
+		model.EventSubscriptionUnserved, model.EventSubscriptionServed, subscription, model.WordWithoutWorker, "",
+		"no declared subscription is without a worker", unservedRecords(),
 	},
 	{
-		model.EventSubscriptionOrphaned, model.EventSubscriptionOrphanedEnded, subscription, "orphaned",
-		"no worker has taken over", "no subscription is orphaned or in a crash loop",
+		model.EventSubscriptionOrphaned, model.EventSubscriptionOrphanedEnded, subscription, model.WordWithoutWorker,
+		"no worker has taken over", "no subscription is without a worker or in a crash loop",
 		peerRecords(model.EventSubscriptionOrphaned),
 	},
 	{
@@ -44,7 +44,7 @@ var alarms = []Alarm{ //nolint:gochecknoglobals // a constant table, which is re
 		"no subscription is stalled", stallRecords(),
 	},
 	{
-		model.EventSubscriptionConflict, model.EventSubscriptionConflictResolved, subscription, "in conflict",
+		model.EventSubscriptionConflict, model.EventSubscriptionConflictResolved, subscription, model.WordConflict,
 		"several workers report the same work", "no subscription runs twice", conflictRecords(),
 	},
 	{

@@ -132,7 +132,7 @@ func (a *alarm) detail() string {
 		return ""
 	}
 	for streak := range a.d.Crashes.AlarmedAs(a.Group, a.InstanceID) {
-		return model.ClipDetail("its workers " + streak.String())
+		return model.ClipDetail(state.CrashLoopDetail + streak.String())
 	}
 	if r := a.d.Refusals.Of(model.PeerKey{Group: a.Group, InstanceID: a.InstanceID}, model.MessageHeartbeat); r != nil {
 		return model.ClipDetail(r.String())

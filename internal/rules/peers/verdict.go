@@ -171,7 +171,7 @@ func (j *judge) isComplete() bool {
 	if j.heard == nil || othersWork(j.s, j.Group, j.Version, time.Time{}) {
 		return false
 	}
-	if j.runsAgain && j.crashedAt.IsZero() && j.s.Tally(j.Group).Missing() == 0 {
+	if j.s.Tally(j.Group).Missing() == 0 && j.runsAgain && j.crashedAt.IsZero() {
 		return true
 	}
 	return j.now.Sub(cmp.Or(j.ReplacedAt, j.BeganAt)) >= failures.LeastProof &&

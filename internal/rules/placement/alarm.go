@@ -39,7 +39,7 @@ func (o *ownership) updateAlarm(events *batch) {
 		due := model.Later(o.alarmAt(starting), o.d.QuietUntil)
 		// A retry that runs may be the end of an outage. If it is not, its failure raises the alarm.
 		runsAgain := o.Phase == model.PhaseServing || finishes
-		if !runsAgain && !o.waitsUntil(due, "The alarm subscription.unserved is raised, unless it is served.") {
+		if !runsAgain && !o.waitsUntil(due, "The alarm subscription.unserved is raised, unless it runs by then.") {
 			o.Unserved = true
 			events.add(o.key(), model.EventSubscriptionUnserved, Obstacle(&o.d.State, o.Placement))
 		}

@@ -13,7 +13,7 @@ type Map struct {
 	Dense bool
 	Scale Node
 	// Legend has the kinds of squares that occur.
-	Legend []string
+	Legend []Choice
 }
 
 // MapSection has the workers of one version.

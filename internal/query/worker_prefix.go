@@ -1,0 +1,32 @@
+package query
+
+import (
+	"strings"
+
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// keptParts is how many parts of a name stay, such as a ReplicaSet's hash and a pod's suffix. Without that minimum,
+// the prefix would change with each rollout.
+const keptParts = 2
+
+// workerPrefix returns the parts, each with its hyphen, that begin the ids of all of a group's workers.
+func workerPrefix(v *state.State, group string) string {
+	all := v.Peers.Select(group, "", "", func(*state.Peer) bool { return true })
+	for _, first := range all.First(1) {
+		parts := strings.SplitAfter(first.ID, "-")
+		for n := len(parts) - keptParts; n > 0; n-- {
+			if prefix := strings.Join(parts[:n], ""); !hasIDAfter(all, state.Name(group, prefix+"\xff")) {
+				return prefix
+			}
+		}
+	}
+	return ""
+}
+
+func hasIDAfter(sorted state.List[*state.Peer], name string) bool {
+	for range sorted.From(name) {
+		return true
+	}
+	return false
+}

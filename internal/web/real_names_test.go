@@ -1,0 +1,46 @@
+package web
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+)
+
+func podID(n int) string { return fmt.Sprintf("billing-invoice-consumer-prd-7d9f4c6b58-x%dkqz", n) }
+
+func TestShortPeerLink_LeavesOutOnlyWhatAllWorkersShare(t *testing.T) {
+	withFleet(t, func(t *testing.T, f *fleet) {
+		f.beat(podID(1), "a")
+		f.beat(podID(2), "b")
+		f.shows("/peers?group=default#peers", "…7d9f4c6b58-x1kqz Healthy")
+		f.shows("/peers#peers", podID(1)+" Healthy")
+		f.shows("/#events", "+1 similar …7d9f4c6b58-x2kqz joined.")
+		f.beat("billing-reminder-consumer-prd-0", "c")
+		f.shows("/peers?group=default#peers", "…invoice-consumer-prd-7d9f4c6b58-x1kqz", "…reminder-consumer-prd-0")
+		f.beat("admin-0")
+		assert.NotContains(t, f.reads("/peers?group=default#peers"), "…")
+	})
+}
+
+func TestPeers_FoldAStaleWorkerOnceItIsReplaced(t *testing.T) {
+	withFleet(t, func(t *testing.T, f *fleet) {
+		f.crash("gone")
+		f.shows("/", "1 Stale", "gone Stale")
+		f.beat("next", "work-gone")
+		f.shows("/", "0 Stale +1 replaced")
+		assert.NotContains(t, f.reads("/#peers"), "gone Stale")
+		f.shows(f.link("/", "1 replaced worker"), "gone Stale")
+	})
+}
+
+func TestWithoutWorker_HasTheNextAlarmFirst(t *testing.T) {
+	withPods(t, func(t *testing.T, f *pods) {
+		f.drain("slow", 20*time.Second)
+		f.live(time.Second)
+		f.drain("quick", 2*time.Second)
+		f.live(25 * time.Second)
+		assert.Regexp(t, "work-quick .* work-slow", f.reads("/#orphans"))
+	})
+}
