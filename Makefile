@@ -116,7 +116,7 @@ mistakes: ## Plant known bugs one at a time; a named test must fail for each
 
 .PHONY: bench
 bench: ## Measure the figures of docs/performance.md
-	scripts/install consul postgresql rabbitmq-server redis-server maven kafka zookeeper kubernetes etcd python released/3a8643e \
+	scripts/install consul postgresql rabbitmq redis-server maven kafka zookeeper kubernetes etcd python released/3a8643e \
 	  nodejs npm node default-jdk-headless psycopg released/c0572bf
 	$(GO) test -tags load -run '^$$' -bench . -benchtime $(BENCH_TURNS) -timeout 90m ./test/load
 
@@ -268,7 +268,7 @@ generate: ## Generate code from openapi.yaml and *.templ, and the reference page
 
 .PHONY: manual
 manual: ## Run the manual's commands, write their output into its pages, and take its pictures
-	scripts/install chromium-headless-shell postgresql consul rabbitmq-server amqp-tools default-jdk-headless node
+	scripts/install chromium-headless-shell postgresql consul rabbitmq amqp-tools default-jdk-headless node
 	$(GO) build -tags browser -o $(BIN)/camera ./test/e2e/tour/camera
 	$(GO) test -tags e2e,engines,clients -count=1 -parallel 8 -run TestPage ./test/e2e/tour -update
 

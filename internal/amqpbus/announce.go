@@ -56,6 +56,11 @@ func (b *Bus) confirmed(ctx context.Context, p *publishing, exchange, key string
 	switch {
 	case err != nil:
 		return context.Cause(ctx)
+	case !acked && exchange != "" && !p.messages.IsClosed():
+		// One of the exchange's queues has not taken the message, but the others have. RabbitMQ 4.2 answers so for as
+		// long as a node is down, because it keeps that node's exclusive queues bound.
+		b.Counts.Refused.Add(1)
+		return nil
 	case !acked:
 		b.Counts.Refused.Add(1)
 		return fmt.Errorf("%w: RabbitMQ did not accept the message: a queue is full, or the connection ended",

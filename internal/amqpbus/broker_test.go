@@ -100,6 +100,8 @@ func withoutSharedQueue(t *testing.T, broker, name string, back func()) {
 	await(t, "BusUp", r.up)
 	w.publish(name, model.TopicHeartbeat, beat("worker"))
 	await(t, "a heartbeat", r.heartbeats)
+	w.publish(name, model.TopicShutdown, leaving("early"))
+	assert.Equal(t, "early", await(t, "a shutdown through the replica's own queue", r.shutdowns).InstanceID)
 	assert.Contains(t, r.Health().Reason, r.shutdownQueue())
 	back()
 	ready(t, r)

@@ -27,6 +27,8 @@ type consumer struct {
 	bus      *Bus
 	receiver bus.Receiver
 	outages  *bus.Outages
+	// shutdownQueueAway is true while the replica's own queue must deliver the shutdown notifications.
+	shutdownQueueAway bool
 }
 
 // once connects, declares everything and consumes until the connection ends.
@@ -59,6 +61,7 @@ func (c *consumer) consume(ctx context.Context) (worked bool, err error) {
 	defer func() { _ = conn.CloseDeadline(time.Now().Add(closeLimit)) }()
 	c.bus.setConsumes(cmp.Or(t.away[c.bus.shutdownQueue()], t.away[c.bus.deadLetterQueue()]))
 	c.outages.Consuming()
+	c.shutdownQueueAway = shared == nil
 
 	ctx, cancel := context.WithCancelCause(ctx)
 	go c.bus.keepBound(ctx, conn, t, ended) // ends with the connection

@@ -11,7 +11,7 @@ import (
 // ownKeys are the binding keys of a replica's own queue. The pattern is for events that the original library's bus
 // names after their class, such as HeartbeatSent. A direct exchange knows no patterns.
 func ownKeys() []string {
-	return []string{model.TopicHeartbeat, model.TopicWorkAssignment, model.TopicPrefix + ".*", ""}
+	return []string{model.TopicHeartbeat, model.TopicWorkAssignment, model.TopicShutdown, model.TopicPrefix + ".*", ""}
 }
 
 // sharedKeys are those of the durable queue. The pattern would write every heartbeat to the broker's disk.
@@ -28,7 +28,7 @@ func hasPrefix(key string) bool { return strings.HasPrefix(key, model.TopicPrefi
 // take it: a heartbeat in the shared queue can be of any age.
 func (c *consumer) stray(m *bus.Message, shared bool) bool {
 	if m.Topic != "" {
-		onlyInOwn := hasPrefix(m.RoutingKey) && m.RoutingKey != model.TopicShutdown
+		onlyInOwn := c.shutdownQueueAway || hasPrefix(m.RoutingKey) && m.RoutingKey != model.TopicShutdown
 		return shared != (m.Topic == model.TopicShutdown && !onlyInOwn)
 	}
 	if !slices.Contains(c.bus.options.exchanges(), m.Source) {

@@ -4,7 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
+	"maps"
 	"strings"
+	"time"
 
 	amqp "github.com/rabbitmq/amqp091-go"
 
@@ -13,6 +16,12 @@ import (
 
 // maxPoisonBytes bounds the dead-letter queue, because a sender chooses the size of its messages.
 const maxPoisonBytes = 64 << 20
+
+// declareTimeout is well below setupLimit. RabbitMQ 4.2 takes over a minute to refuse a classic queue whose node was
+// killed, and heartbeats must not wait for that.
+const declareTimeout = 2 * time.Second
+
+var errNoAnswer = errors.New("RabbitMQ does not answer; the queue's node may be down")
 
 func (b *Bus) shutdownQueue() string { return "coordsvc." + b.options.Cluster + ".shutdown" }
 
@@ -44,15 +53,12 @@ func (b *Bus) declare(conn *amqp.Connection) (topology, error) {
 			return t, err
 		}
 	}
-	for name, arguments := range b.sharedQueues() {
-		var refused *amqp.Error
-		switch err := b.declareQueue(conn, name, arguments); {
-		case errors.As(err, &refused) && (refused.Code == amqp.NotFound || refused.Code == amqp.ResourceLocked):
-			t.away[name] = err
-			b.options.Logger.Warn("queue unavailable: heartbeats are still received", "queue", name, "error", err)
-		case err != nil:
+	for name, err := range b.declareQueues(conn, maps.Keys(b.sharedQueues())) {
+		if !isAway(err) {
 			return t, err
 		}
+		t.away[name] = err
+		b.options.Logger.Warn("queue unavailable: heartbeats are still received", "queue", name, "error", err)
 	}
 	err := onChannel(conn, func(ch *amqp.Channel) error {
 		queue, err := ch.QueueDeclare("", false, true, true, false, amqp.Table{
@@ -65,6 +71,44 @@ func (b *Bus) declare(conn *amqp.Connection) (topology, error) {
 		return b.bind(ch, t)
 	})
 	return t, err
+}
+
+// declareQueues declares some shared queues side by side, and returns the errors by the queues' names. A declaration
+// that gets no answer in time stays on its own channel until the broker answers or the connection ends.
+func (b *Bus) declareQueues(conn *amqp.Connection, names iter.Seq[string]) map[string]error {
+	type result struct {
+		name string
+		err  error
+	}
+	arguments := b.sharedQueues()
+	results := make(chan result, len(arguments))
+	failed := map[string]error{}
+	for name := range names {
+		failed[name] = fmt.Errorf("declare queue %q: %w", name, errNoAnswer)
+		go func() { results <- result{name, b.declareQueue(conn, name, arguments[name])} }()
+	}
+	timeout := time.After(declareTimeout)
+	for range len(failed) {
+		select {
+		case r := <-results:
+			failed[r.name] = r.err
+		case <-timeout:
+			return withoutNil(failed)
+		}
+	}
+	return withoutNil(failed)
+}
+
+func withoutNil(errs map[string]error) map[string]error {
+	maps.DeleteFunc(errs, func(_ string, err error) bool { return err == nil })
+	return errs
+}
+
+// isAway reports whether a declaration has failed because of its queue alone.
+func isAway(err error) bool {
+	refused, isRefusal := errors.AsType[*amqp.Error](err)
+	return errors.Is(err, errNoAnswer) ||
+		isRefusal && (refused.Code == amqp.NotFound || refused.Code == amqp.ResourceLocked)
 }
 
 // bind has the exchanges route to the queues.
@@ -98,8 +142,9 @@ func (b *Bus) keepBound(ctx context.Context, conn *amqp.Connection, t topology, 
 }
 
 func (b *Bus) bindAgain(conn *amqp.Connection, t topology) error {
+	stillAway := b.declareQueues(conn, maps.Keys(t.away))
 	for name := range t.away {
-		if b.declareQueue(conn, name, b.sharedQueues()[name]) == nil {
+		if stillAway[name] == nil {
 			return fmt.Errorf("reconnecting, because queue %q is available again", name)
 		}
 	}

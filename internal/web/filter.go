@@ -124,7 +124,7 @@ func (v view) peerQuery() query.PeerQuery {
 	q := query.PeerQuery{
 		Page: v.page(peersPerPage), Group: v.group(), Q: strings.TrimSpace(v.get(paramQ)), Dashboard: true,
 		Overdue: flag == flagOverdue, Stuck: flag == flagStuck, Flapping: flag == flagFlapping,
-		HideEnded: !v.has(paramQ, paramStatus, paramLabel, paramFlag),
+		HideEnded: !v.has(paramQ, paramStatus, paramLabel, paramFlag, paramBy),
 		Order: map[string]query.PeerOrder{
 			"": query.OrderUrgency, "heartbeat": query.OrderLastSeen, "load": query.OrderLoad,
 		}[v.get(paramSort)],

@@ -39,6 +39,7 @@ describe() {
 		recipe=(jars org.apache.zookeeper:zookeeper:3.8.4 io.dropwizard.metrics:metrics-core:4.1.12.1 org.xerial.snappy:snappy-java:1.1.10.5)
 		;;
 	japicmp) from="Maven Central" recipe=(japicmp 0.23.1) ;;
+	rabbitmq) from=conda-forge recipe=(conda rabbitmq-server=4.2.5) ;;
 	kubernetes) from=conda-forge recipe=(conda kubernetes-server=1.34.3 etcd) ;;
 	kubernetes-tools) from=conda-forge recipe=(conda kubernetes-client=1.34.3 kubernetes-helm=4) ;;
 	goreleaser) from=conda-forge recipe=(conda goreleaser=2.11.2) ;;

@@ -74,14 +74,17 @@ func TestAlertsFireAboutARealServiceInARealPrometheus(t *testing.T) {
 	stop()
 	s.beat("worker-late", object{"group": "orders", "subscriptions": []string{}, "in_flight_count": 0})
 	p.awaitOnly()
-	p.draws()
+	p.drawsGrafana(s)
+	p.awaitOnly("CoordsvcSubscriptionsUnserved")
 
 	s.kill()
 	p.awaitOnly("CoordsvcDown", "CoordsvcReplicaDown")
 	assert.Equal(t, strings.TrimPrefix(s.url, "http://"), p.alert("CoordsvcReplicaDown").Labels["instance"])
 	ever := p.names(`count by (alertname) (count_over_time(ALERTS{alertstate="firing"}[10m]))`)
-	assert.Equal(t, []string{"CoordsvcDown", "CoordsvcOrphansOpen", "CoordsvcPeersOverdue", "CoordsvcReplicaDown"},
-		ever, "what fired at any time")
+	assert.Equal(t, []string{
+		"CoordsvcDown", "CoordsvcOrphansOpen", "CoordsvcPeersOverdue", "CoordsvcReplicaDown",
+		"CoordsvcSubscriptionsUnserved",
+	}, ever, "what fired at any time")
 }
 
 // prometheus is one run of it.
@@ -275,42 +278,4 @@ func (p *prometheus) alert(name string) firingAlert {
 	}
 	require.Fail(p.t, name+" does not fire")
 	return firingAlert{}
-}
-
-// draws asks what the dashboard asks; Grafana fills its variables in the same way.
-func (p *prometheus) draws() {
-	p.t.Helper()
-	raw, err := os.ReadFile(observability + "grafana/coordsvc.json")
-	require.NoError(p.t, err)
-	type panel struct {
-		Targets []struct{ Expr string }
-		Panels  []panel // of a folded row
-	}
-	var board struct {
-		Annotations struct{ List []struct{ Expr string } }
-		Panels      []panel
-	}
-	require.NoError(p.t, json.Unmarshal(raw, &board))
-	var exprs []string
-	for _, a := range board.Annotations.List {
-		exprs = append(exprs, a.Expr)
-	}
-	for _, top := range board.Panels {
-		for _, panel := range append(top.Panels, top) {
-			for _, target := range panel.Targets {
-				exprs = append(exprs, target.Expr)
-			}
-		}
-	}
-	filled, variables := 0, strings.NewReplacer("$__rate_interval", "15s", "$namespace", ".*",
-		"$job", ".+", "$instance", ".+", "$group",
-		".+")
-	for _, expr := range exprs {
-		samples, err := p.query(variables.Replace(expr))
-		require.NoError(p.t, err, expr)
-		if len(samples) > 0 {
-			filled++
-		}
-	}
-	assert.Greater(p.t, filled, len(exprs)*3/4, "panels with something in them, of %d", len(exprs))
 }

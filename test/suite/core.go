@@ -35,7 +35,7 @@ const concurrentPackages = "./client ./internal/agent ./internal/app ./internal/
 // core is what CI runs after the gate and the linters, whatever has changed. Other tiers have its tests too.
 func core() tier {
 	return tier{
-		name: "core", needs: compatNeeds + " pgbouncer rabbitmq-server chromium-headless-shell",
+		name: "core", needs: compatNeeds + " pgbouncer rabbitmq chromium-headless-shell",
 		stages: []stage{
 			{
 				name: "troubles", packages: "./test/sim", cached: true,

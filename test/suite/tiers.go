@@ -92,13 +92,15 @@ func tagged(tag string) func(test) bool {
 
 const compatNeeds = "postgresql redis-server openssl procps curl nodejs npm default-jdk-headless maven consul zookeeper " +
 	"etcd kubernetes kubernetes-tools node python golangci-lint oasdiff apidiff japicmp " +
+	"python3-pip generators/python " +
 	"released/4dae72d released/e4b7771 released/3a8643e released/c0572bf released/523d3a9 released/219b78f"
 
 func tiers() []tier {
 	const (
 		all     = "./..."
-		engines = "postgresql pgbouncer rabbitmq-server redis-server maven default-jdk-headless openssl procps curl " +
-			"haproxy nginx prometheus amqp-tools python3-pika consul kafka zookeeper etcd kubernetes python313"
+		engines = "postgresql pgbouncer rabbitmq rabbitmq-server redis-server maven default-jdk-headless openssl " +
+			"procps curl haproxy nginx prometheus amqp-tools python3-pika consul kafka zookeeper etcd kubernetes " +
+			"python313"
 		clients = "nodejs npm default-jdk-headless maven libpostgresql-jdbc-java python3-pip openssl curl postgresql " +
 			"haproxy procps consul node python python313 generators/python generators/typescript " +
 			"released/e4b7771 released/3a8643e released/c0572bf released/523d3a9 released/219b78f"
@@ -133,6 +135,10 @@ func tiers() []tier {
 					name: "engines", packages: all, tags: "e2e,engines", takes: tagged("engines"),
 					// With more at once, two cores starve the engines, and those miss their own heartbeats.
 					race: true, repeat: true, flags: "-p 2 -parallel 6",
+				},
+				{
+					name: "rabbitmq-3.10", packages: "./internal/amqpbus", tags: "engines", takes: tagged("engines"),
+					repeat: true, env: "RABBITMQ_SERIES=3.10",
 				},
 			},
 		},

@@ -15,10 +15,9 @@ spec:
     matchLabels:
       app.kubernetes.io/name: orders-worker
   strategy:
-    type: RollingUpdate
-    rollingUpdate:
-      maxSurge: 1
-      maxUnavailable: 0
+    # With RollingUpdate, an old and a new pod would report the same subscriptions, which raises subscription.conflict.
+    # Use it if the pods share a queue, and set shared_subscriptions in the group's workload.
+    type: Recreate
   template:
     metadata:
       labels:

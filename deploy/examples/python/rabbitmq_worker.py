@@ -29,7 +29,14 @@ def publish(channel, topic, body, expiration=None, lasting=False):
         expiration=expiration,
         user_id=BROKER.credentials.username,  # for --amqp-require-user-id
     )
-    channel.basic_publish(EXCHANGE, TOPICS + topic, json.dumps({**ME, **body}), properties)
+    # A nack means that one queue has not taken the message: it is full, or its node is down. The other queues have
+    # it, so the connection is fine. Repeat a shutdown notification, because coordsvc ignores the duplicates.
+    for _ in range(3 if lasting else 1):
+        try:
+            channel.basic_publish(EXCHANGE, TOPICS + topic, json.dumps({**ME, **body}), properties)
+            return
+        except pika.exceptions.NackError:
+            channel.connection.sleep(0.2)
 
 
 def beat(channel, **more):
@@ -47,7 +54,7 @@ def assigned(channel, method, properties, body):
 def live():
     connection = pika.BlockingConnection(BROKER)
     channel = connection.channel()
-    channel.confirm_delivery()  # what is published has arrived, or raises
+    channel.confirm_delivery()  # each publish waits for the broker
     channel.exchange_declare(EXCHANGE, "topic", durable=True)
     queue = channel.queue_declare("", exclusive=True).method.queue
     channel.queue_bind(queue, EXCHANGE, TOPICS + "work_assignment")

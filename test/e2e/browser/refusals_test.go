@@ -28,7 +28,7 @@ func TestARefusedClickShowsItsReason(t *testing.T) {
 	b.open(s.url("/events"))
 	b.do(chromedp.Click(chromedp.CSS(`a[href="/peers/forgotten"]`)))
 	b.until(`document.body.innerText.includes("Gone")`)
-	eval[string](b, `(a => (a.href = "/peers/never", htmx.process(a), a.click(), ""))(document.querySelector(".crumb a"))`)
+	eval[string](b, `(a => (a.href = "/peers/never", htmx.process(a), a.click(), ""))(document.querySelector(".nav .pages a"))`)
 	b.until(`document.body.innerText.includes("No such worker")`)
 }
 

@@ -22,6 +22,7 @@ from eventsource.ports.bus import EventBus
 from ._member import log
 
 NOTIFY_WITHIN = 3.0
+NACKED_ATTEMPTS = 3
 
 
 class _Event(DomainEvent):
@@ -102,7 +103,16 @@ class BusWorker:
     async def _publish(self, kind: type[_Event], message: dict[str, Any]) -> None:
         # The service derives the same id. So on Kafka, this worker's heartbeats and assignments keep their order.
         key = uuid5(NAMESPACE_OID, self._coordinator.instance_id)
-        await self._bus.publish([kind(aggregate_id=key, payload={**message, "incarnation": self._incarnation})])
+        event = kind(aggregate_id=key, payload={**message, "incarnation": self._incarnation})
+        # After a nack, RabbitMQ's other queues have the message. Version 4.2 nacks all while a node is down. But a full
+        # queue nacks too, so a notification is repeated.
+        for _ in range(NACKED_ATTEMPTS if kind is ShutdownEvent else 1):
+            try:
+                return await self._bus.publish([event])
+            except Exception as error:
+                if type(error).__name__ != "DeliveryError":  # aio-pika's, which other buses do not install
+                    raise
+        return None
 
     async def _send_heartbeats(self, interval: float) -> None:
         while True:

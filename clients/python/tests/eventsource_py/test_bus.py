@@ -86,3 +86,21 @@ async def test_announce_lets_the_drain_go_on_without_a_bus(monkeypatch, caplog):
     async with join_bus(WorkRedistributionCoordinator("me"), bus, []) as worker:
         await worker.announce()
     assert caplog.text.count("shutdown notification not published") == 2
+
+
+class DeliveryError(Exception):
+    """What aio-pika raises for a nack."""
+
+
+async def test_join_bus_takes_a_nack_for_no_outage(caplog):
+    published = []
+
+    class Nacking(InMemoryEventBus):
+        async def publish(self, events, background=False):
+            published.append(type(events[0]))
+            raise DeliveryError
+
+    async with join_bus(WorkRedistributionCoordinator("me"), Nacking(), []):
+        await asyncio.sleep(0)
+    assert published.count(ShutdownEvent) == 3
+    assert "not published" not in caplog.text
