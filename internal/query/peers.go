@@ -26,7 +26,7 @@ type PeerQuery struct {
 	Dashboard bool
 	// Leaving keeps only the peers that announced their shutdown and may still be working.
 	Leaving bool
-	// HideEnded leaves out the stale and terminated peers that have stopped and left no open orphan.
+	// HideEnded leaves out replaced peers, and terminated ones that have stopped and left no open orphan.
 	HideEnded bool
 	// Stuck and Flapping keep only the peers that are stuck, or flapping.
 	Stuck, Flapping bool
@@ -131,7 +131,7 @@ func matchesPeerClass(q *PeerQuery, r *state.Peer) bool {
 }
 
 func hasEnded(r *state.Peer) bool {
-	return (r.Status == model.StatusTerminated || r.Status == model.StatusStale) && !r.Leaving() && !r.HasOrphans()
+	return r.Status == model.StatusTerminated && !r.Leaving() && !r.HasOrphans() || r.WasReplaced()
 }
 
 // shownStatus returns the status that the dashboard shows. A terminated peer that may still work is shown as draining,

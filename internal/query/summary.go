@@ -34,7 +34,7 @@ type GroupSummary struct {
 	UsesClaims bool
 	// HadClaims is true if a claim or an assignment of the group is on record.
 	HadClaims bool
-	// Replaced counts the stale peers that have left no open orphan.
+	// Replaced counts the stale peers whose work has moved on.
 	Replaced int
 	// WorkerPrefix begins the ids of all of its peers.
 	WorkerPrefix string
@@ -200,8 +200,7 @@ func (rd *Reader) groupSummary(v *state.State, group string) GroupSummary {
 		g.InCrashLoops = 1
 	}
 	g.UsesClaims = v.UsesClaims(group)
-	g.Replaced = v.Peers.Select(group, "", "",
-		func(p *state.Peer) bool { return p.Status == model.StatusStale && hasEnded(p) }).Len
+	g.Replaced = v.Peers.Select(group, "", "", (*state.Peer).WasReplaced).Len
 	if group != "" {
 		g.WorkerPrefix = workerPrefix(v, group)
 		g.Health = health.OfGroup(v, rd.now(), group)

@@ -7,10 +7,15 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state/table"
 )
 
-// class returns a key part that encodes the peer's status and whether it is leaving, overdue, stuck, flapping or has
-// orphans.
+// class returns a key part that encodes the peer's status and whether it is leaving, overdue, stuck, flapping, has
+// orphans or was replaced.
 func (p *Peer) class() string {
-	return string(p.Status) + flags(p.Leaving(), p.Overdue, p.Stuck != nil, p.Flapping, p.HasOrphans())
+	return string(p.Status) + flags(p.Leaving(), p.Overdue, p.Stuck != nil, p.Flapping, p.HasOrphans(), p.WasReplaced())
+}
+
+// WasReplaced reports whether a stale peer had work, of which nothing is left open.
+func (p *Peer) WasReplaced() bool {
+	return p.Status == model.StatusStale && len(p.Serves) > 0 && !p.HasOrphans()
 }
 
 // classKeys indexes a peer by its status and flags. It generates one key for each of the peer's labels, and one for

@@ -64,7 +64,7 @@ func TestAPeerThatIsSilentAfterARestartIsStaleAfterItsTimeout(t *testing.T) {
 	b.until(status("restored") + ` === "Healthy"`)
 }
 
-func TestTheGroupSwitchKnowsNewGroupsAndStaysInTheAddress(t *testing.T) {
+func TestTheGroupSwitchKnowsNewGroupsAndOpensTheirPages(t *testing.T) {
 	t.Parallel()
 	s, b := startService(t), openTab(t)
 	s.beat("steady", nil)
@@ -73,9 +73,9 @@ func TestTheGroupSwitchKnowsNewGroupsAndStaysInTheAddress(t *testing.T) {
 	s.beat("invoices", map[string]any{"group": "billing"})
 	b.until(`[...document.getElementById("group").options].some(o => o.value === "billing")`)
 	b.choose("group", "billing")
-	b.until(`location.search === "?group=billing&status=healthy" || location.search === "?status=healthy&group=billing"`)
+	b.says("#headline h1", "billing")
+	b.follow("Workers")
 	b.until(row("invoices") + ` && !` + row("steady"))
-	b.follow("Drains")
 	assert.Equal(t, "?group=billing", eval[string](b, `location.search`), "the group goes along")
 }
 

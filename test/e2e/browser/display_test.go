@@ -147,7 +147,7 @@ func TestItWorksWithoutScript(t *testing.T) {
 		chromedp.WaitReady(chromedp.CSS(`a.clear`)))
 	assert.NotContains(t, b.listed(), "peer.joined")
 	b.do(chromedp.SendKeys(chromedp.CSS(`#group`), "billing"), chromedp.Click(chromedp.CSS(`.groups .go`)),
-		chromedp.WaitReady(chromedp.CSS(`#part-events .none`)))
+		chromedp.WaitReady(chromedp.CSS(`#part-rollout`)))
 
 	// It reloads itself: a peer that comes later appears.
 	b.open(s.url("/"))

@@ -23,6 +23,8 @@ func TestOrphansAreAssignedAndDismissed(t *testing.T) {
 		s.beat("busy", map[string]any{"load_factor": 0.9})
 		s.beat("idle", map[string]any{"load_factor": 0.1})
 		s.leave("gone")
+		// Only a group that has used assignments is offered one.
+		s.post("/v1/assignments", map[string]any{"target_instance_id": "busy", "subscriptions": []string{"other"}})
 		b.open(s.url("/orphans?q=orders.a"))
 		b.click(`#part-orphans a[href*="/actions/assign"]`)
 		b.says(".suggestion", "Least loaded: idle, load 0.10")
@@ -37,7 +39,7 @@ func TestOrphansAreAssignedAndDismissed(t *testing.T) {
 			} `json:"items"`
 		}
 		s.get("/v1/assignments", &made)
-		require.Len(t, made.Items, 1)
+		require.Len(t, made.Items, 2)
 		assert.Equal(t, "idle", made.Items[0].Target)
 		assert.Equal(t, "gone", made.Items[0].Source)
 		assert.ElementsMatch(t, []string{"orders.a", "orders.b", "orders.c"}, made.Items[0].Subscriptions)
