@@ -4,5 +4,5 @@ package main
 
 import "github.com/spf13/cobra"
 
-// buildTimeCommands are none in the program that is published; see reference.go.
+// buildTimeCommands returns no commands in the published program. See reference.go for the other build.
 func buildTimeCommands() []*cobra.Command { return nil }

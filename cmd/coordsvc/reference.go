@@ -15,8 +15,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/cli/settings"
 )
 
-// buildTimeCommands write what is published beside the program. They know its commands and settings from the inside,
-// but are no part of it. They run in the repository's root.
+// buildTimeCommands returns the commands that generate the man pages and the reference pages. They need the program's
+// own commands and settings, but exist only with the build tag reference. Run them in the repository's root.
 func buildTimeCommands() []*cobra.Command {
 	parent := &cobra.Command{Use: "reference", Short: "Write the reference from the code", Hidden: true}
 	parent.AddCommand(manCommand(), pageCommand("configuration", configurationPage),
@@ -51,7 +51,7 @@ func manCommand() *cobra.Command {
 	return cmd
 }
 
-// prepare makes Markdown, which the man pages are made from, of the texts of c and of what is below it.
+// prepare converts the help texts of c and its subcommands to Markdown, from which the man pages are generated.
 func prepare(c *cobra.Command) {
 	c.Long = markdown(c.Long)
 	escape := strings.NewReplacer("[", `\[`, "]", `\]`, "<", `\<`, "*", `\*`)
@@ -61,7 +61,7 @@ func prepare(c *cobra.Command) {
 	}
 }
 
-// markdown indents indented lines so far that they stay as they are.
+// markdown turns the indented lines of a help text into Markdown code blocks.
 func markdown(text string) string {
 	var b strings.Builder
 	verbatim := false
@@ -125,7 +125,7 @@ func code(text string) string {
 	return "`" + text + "`"
 }
 
-// cell is text in a Markdown table.
+// cell escapes text for a cell of a Markdown table.
 func cell(text string) string {
 	return strings.NewReplacer("|", `\|`, "<", "&lt;", "\n", " ").Replace(text)
 }

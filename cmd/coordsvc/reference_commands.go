@@ -20,7 +20,7 @@ type commandSection struct {
 	HasSettings bool
 }
 
-// commandsPage lists the flags that many commands share only once.
+// commandsPage returns the data for docs/commands.md. Flags that many commands share are listed only once.
 func commandsPage(root *cobra.Command) (any, error) {
 	serve, _, err := root.Find([]string{"serve"})
 	if err != nil {

@@ -19,7 +19,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/cli/settings"
 )
 
-// limits reads constants from the source, so that none has to be exported for the manual.
+// limits reads constants from the source code for docs/limits.md, so that they need not be exported.
 type limits struct {
 	standard types.Importer
 	packages map[string]*types.Package
@@ -62,7 +62,7 @@ func (l limits) Of(name string) (string, error) {
 	return regexp.MustCompile(`\B\d{3}$`).ReplaceAllString(strconv.FormatInt(n, 10), ",$0"), nil
 }
 
-// check ignores errors. Of reports those that leave its constant without a value.
+// check type-checks a package and ignores its errors. If an error leaves a constant without a value, Of reports it.
 func (l limits) check(dir string) *types.Package {
 	positions := token.NewFileSet()
 	names, _ := filepath.Glob(dir + "/*.go")

@@ -45,7 +45,7 @@ func metricsPage() (any, error) {
 	return map[string]any{"Metrics": rows}, err
 }
 
-// scrape gives each metric a series first, because only a series has the labels.
+// scrape records a value for every metric and returns /metrics. A metric without a value would not show its labels.
 func scrape() (*httptest.ResponseRecorder, error) {
 	const some = "some"
 	m, err := telemetry.NewMetrics(telemetry.Options{})

@@ -53,7 +53,7 @@ type schema struct {
 	Defs        map[string]*schema `json:"$defs"`
 }
 
-// eventFamily is the types with one prefix. Keys are those that all of them have.
+// eventFamily has the event types with one prefix, such as "peer.". Keys are the fields that all of them have.
 type eventFamily struct {
 	Name, Keys string
 	Types      []eventType
@@ -100,7 +100,7 @@ func (s *schema) family(name string, types []string) eventFamily {
 	return family
 }
 
-// keys are the required keys as Markdown, and then the optional ones in parentheses.
+// keys returns the required keys as Markdown, followed by the optional ones in parentheses.
 func (s *schema) keys() []string {
 	var keys []string
 	for _, key := range s.Required {
@@ -114,7 +114,7 @@ func (s *schema) keys() []string {
 	return keys
 }
 
-// Form names the values of a key, apart from null.
+// Form describes the values that a key can have, apart from null.
 func (s *schema) Form() string {
 	name := s.Type
 	if alternatives, nullable := name.([]any); nullable {

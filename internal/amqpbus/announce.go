@@ -11,7 +11,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// send publishes and waits for the broker's confirmation, but not for a broker that blocks publishers.
+// send publishes a message and waits for the broker's confirmation. It fails at once if the broker blocks publishers.
 func (b *Bus) send(ctx context.Context, exchange, key string, m amqp.Publishing) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
@@ -24,7 +24,7 @@ func (b *Bus) send(ctx context.Context, exchange, key string, m amqp.Publishing)
 		fmt.Errorf("%w: RabbitMQ did not confirm within %v", model.ErrUnavailable, b.options.ConfirmTimeout))
 	defer cancel()
 	answer := make(chan error, 1)
-	// A write to a broker that does not read lasts until it does or the connection ends, whatever the context says.
+	// Publish in a goroutine, because the library ignores the context while it writes to a broker that does not read.
 	go func() { answer <- b.confirmed(ctx, p, exchange, key, m) }()
 	select {
 	case err := <-answer:
@@ -36,7 +36,8 @@ func (b *Bus) send(ctx context.Context, exchange, key string, m amqp.Publishing)
 	}
 }
 
-// usable is the connection to publish on, with a channel that is closed when its broker begins to block publishers.
+// usable returns the connection for publishing, and a channel that is closed when the broker begins to block
+// publishers.
 func (b *Bus) usable() (*publishing, <-chan struct{}, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

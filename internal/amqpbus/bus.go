@@ -8,7 +8,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/bus"
 )
 
-// Bus is the bus.Adapter on RabbitMQ.
+// Bus implements bus.Adapter for RabbitMQ.
 type Bus struct {
 	*bus.Core
 
@@ -19,7 +19,7 @@ type Bus struct {
 	mu sync.Mutex
 	// publishing is nil while there is no connection to publish on.
 	publishing *publishing
-	// consumes and publishes are what is wrong with each; nil when nothing is.
+	// consumes and publishes are the current errors of the two connections, or nil while they work.
 	consumes, publishes error
 }
 
@@ -48,7 +48,7 @@ func New(options Options) (*Bus, error) {
 func (b *Bus) Run(ctx context.Context, r bus.Receiver) error {
 	return b.RunOnce(r, func(outages *bus.Outages) {
 		var publisher sync.WaitGroup
-		// What is consumed last may need to be published as poison.
+		// Keep publishing until the consumer has stopped, because its last messages may go to the dead-letter queue.
 		publishCtx, stopPublishing := context.WithCancel(context.WithoutCancel(ctx))
 		publish := func(ctx context.Context) (bool, error) { return b.publishOnce(ctx, outages) }
 		publisher.Go(func() { b.Reconnect(publishCtx, publish, b.setPublishes) })
@@ -64,7 +64,7 @@ func (b *Bus) setConsumes(err error) { b.note(func() { b.consumes = err }) }
 
 func (b *Bus) setPublishes(err error) { b.note(func() { b.publishes = err }) }
 
-// note changes what is wrong.
+// note applies a change to the connections' state under the lock, and updates the bus's health.
 func (b *Bus) note(change func()) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -72,7 +72,7 @@ func (b *Bus) note(change func()) {
 	b.SetProblem(b.problem())
 }
 
-// problem says what is wrong. Under the lock.
+// problem returns the reason why the bus is unavailable, or nil. The caller must hold b.mu.
 func (b *Bus) problem() error {
 	var blocked error
 	if b.publishing != nil {

@@ -13,16 +13,16 @@ import (
 )
 
 const (
-	// prefetch bounds the messages that were received and not acknowledged: of the replica's own queue, which are
-	// acknowledged together, and of the shared one, of which many may be held at once.
+	// prefetch and sharedPrefetch limit the unacknowledged messages of the replica's own queue, and of the shared
+	// queue. The second is larger, because many shutdown notifications may wait for the store at once.
 	prefetch, sharedPrefetch = 512, 4096
-	// ackEvery is after how many messages they are acknowledged at the latest.
+	// ackEvery is the largest number of messages that are acknowledged together.
 	ackEvery = 128
-	// ackIdle acknowledges the rest when nothing comes any more.
+	// ackIdle is the pause after which the remaining messages are acknowledged.
 	ackIdle = 20 * time.Millisecond
 )
 
-// consumer is one Run's way in.
+// consumer reads the queues for one call of Run, and reconnects after failures.
 type consumer struct {
 	bus      *Bus
 	receiver bus.Receiver
@@ -80,7 +80,8 @@ func (c *consumer) consume(ctx context.Context) (worked bool, err error) {
 	return true, err
 }
 
-// subscribe consumes a queue on a channel of its own, and reports when that ends.
+// subscribe consumes a queue on its own channel. It sends an error to ended when the consumer is cancelled or the
+// channel closes.
 func subscribe(conn *amqp.Connection, queue string, prefetch int, ended chan<- error) (<-chan amqp.Delivery, error) {
 	ch, err := conn.Channel()
 	if err != nil {
@@ -95,7 +96,7 @@ func subscribe(conn *amqp.Connection, queue string, prefetch int, ended chan<- e
 	if err != nil {
 		return nil, fmt.Errorf("consume queue %q: %w", queue, err)
 	}
-	// Both end when the channel does, which it does with its connection.
+	// The library closes both Go channels when the AMQP channel or its connection closes.
 	go func() {
 		for range cancelled {
 			ended <- fmt.Errorf("RabbitMQ cancelled the consumer of queue %q: it was deleted, or its node is gone", queue)

@@ -16,12 +16,11 @@ import (
 	"github.com/coordsvc/coordsvc/internal/transport/endpoint"
 )
 
-// setupLimit bounds what lies between the dialling and a connection that is of use: the library waits for answers
-// without a limit of its own.
+// setupLimit limits the time for connecting and declaring, because the library would wait for the broker for ever.
 const setupLimit = 5 * time.Second
 
-// open connects for a purpose, which operators see in the broker's list, and has prepare set the connection up. Both
-// end with ctx.
+// open connects, and calls prepare to set the connection up. Operators see purpose in the broker's list of connections.
+// Cancelling ctx aborts both steps.
 func (b *Bus) open(
 	ctx context.Context, purpose string, prepare func(*amqp.Connection) error,
 ) (*amqp.Connection, error) {
@@ -30,7 +29,7 @@ func (b *Bus) open(
 	defer cancel()
 	keep := func() bool { return true }
 	config := amqp.Config{
-		// The library gives up after three beats without a sign of life.
+		// The library closes the connection after three missed heartbeats.
 		Heartbeat:  max(b.options.Silence/3, time.Second),
 		Locale:     "en_US",
 		Properties: amqp.NewConnectionProperties(),
@@ -68,7 +67,7 @@ func (b *Bus) dial(config amqp.Config) (*amqp.Connection, error) {
 	return conn, nil
 }
 
-// wrap adds TLS if the URL asks for it, and above that the check of headers.
+// wrap adds TLS to a connection if the URL asks for it, and then the check of headers from frames.go.
 func (o *Options) wrap(ctx context.Context, conn net.Conn) (net.Conn, error) {
 	if uri, _ := amqp.ParseURI(o.URL); uri.Scheme != "amqps" { // checked by withDefaults
 		return newCheckedConn(conn), nil
@@ -85,8 +84,8 @@ func (o *Options) wrap(ctx context.Context, conn net.Conn) (net.Conn, error) {
 	return newCheckedConn(encrypted), nil
 }
 
-// dialled is the URL for the library. It has no TLS, which wrap adds. It lacks the parameter heartbeat: Silence says
-// how soon a dead path is given up, and a heartbeat of 0 would never do so.
+// dialled returns the URL to pass to the library. Its scheme has no TLS, because wrap adds that. It drops the parameter
+// heartbeat, because Silence sets that interval, and 0 would never notice a dead connection.
 func (o *Options) dialled() string {
 	u, err := url.Parse(o.URL)
 	if err != nil {
@@ -117,10 +116,10 @@ func (o *Options) tlsConfig() (*tls.Config, error) {
 	return config, nil
 }
 
-// unnamed is the broker whose URL cannot be read.
+// unnamed stands for the broker in messages if its URL cannot be parsed.
 const unnamed = "the broker"
 
-// redacted is the URL without credentials and parameters.
+// redacted returns the URL without credentials and parameters.
 func redacted(raw string) string {
 	u, err := url.Parse(raw)
 	if err != nil || u.Host == "" {

@@ -12,7 +12,7 @@ import (
 // delivers the same message to the next one. So each connection replaces such headers before the library reads them.
 // The message then goes to the dead-letter queue like any other poison.
 
-// headerUnreadable is the only header of such a message.
+// headerUnreadable is the header that replaces all headers of such a message.
 const headerUnreadable = "coordsvc-unreadable-headers"
 
 // The layout of a frame is that of AMQP 0-9-1, sections 4.2.3 and 4.2.6.
@@ -36,7 +36,7 @@ type checkedConn struct {
 	net.Conn
 
 	from *bufio.Reader
-	// ready is what Read returns next. After it, unchanged bytes pass as they are.
+	// ready has the bytes that Read returns next. The following bytes then pass through without a check.
 	ready     []byte
 	unchanged int64
 }

@@ -14,7 +14,8 @@ import (
 
 const contentType = "application/json"
 
-// toPublishing lets a heartbeat expire. The broker keeps any other message over a restart, if its queue is durable.
+// toPublishing converts a message for the library. A heartbeat gets an expiry time, and any other message is
+// persistent.
 func (b *Bus) toPublishing(m *bus.Message) amqp.Publishing {
 	p := amqp.Publishing{
 		ContentType: contentType, Body: m.Body, Timestamp: b.options.Now().UTC(), AppId: "coordsvc",
@@ -31,8 +32,8 @@ func (b *Bus) toPublishing(m *bus.Message) amqp.Publishing {
 	return p
 }
 
-// open returns a delivery's message. A fanout exchange passes on any routing key, or none. Then the exchange's name or
-// the content decides the topic.
+// open converts a delivery to a message. Behind a fanout exchange, the routing key can be anything, so the topic then
+// comes from the exchange's name or from the body.
 func open(d *amqp.Delivery) *bus.Message {
 	m := &bus.Message{Source: d.Exchange, RoutingKey: d.RoutingKey, Sender: d.UserId, Body: d.Body}
 	switch {
@@ -49,7 +50,7 @@ func open(d *amqp.Delivery) *bus.Message {
 	return m
 }
 
-// describe follows OpenTelemetry's conventions for RabbitMQ.
+// describe returns the attributes of a message's span, following OpenTelemetry's conventions for RabbitMQ.
 func describe(m *bus.Message) []attribute.KeyValue {
 	key := m.RoutingKey
 	return []attribute.KeyValue{

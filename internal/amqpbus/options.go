@@ -15,14 +15,16 @@ import (
 
 // Options configures New.
 type Options struct {
-	// Its URL is amqp:// or amqps://, with credentials and virtual host. Of the parameters, cacertfile, certfile,
-	// keyfile, server_name_indication, auth_mechanism and channel_max count. Its Prefix is the topic exchange.
+	// The URL is amqp:// or amqps://, with credentials and a virtual host. It may have the parameters cacertfile,
+	// certfile, keyfile, server_name_indication, auth_mechanism and channel_max. Prefix is the name of the topic
+	// exchange.
 	bus.Options
 
-	// MaxWaiting bounds the messages that wait in this replica's queue (1,000,000), MaxShutdowns those in the shared
-	// queue (100,000), MaxPoison those in the dead-letter queue (10,000).
+	// MaxWaiting, MaxShutdowns and MaxPoison limit the lengths of this replica's queue, the shutdown queue and the
+	// dead-letter queue. The defaults are 1,000,000, 100,000 and 10,000.
 	MaxWaiting, MaxShutdowns, MaxPoison int
-	// Silence is after how long without a sign of life a connection is given up (6 s), at least 3 s.
+	// Silence is how long a connection may receive nothing before it is closed. The default is 6 s, and the minimum is
+	// 3 s.
 	Silence time.Duration
 }
 
@@ -36,7 +38,8 @@ func (o Options) withDefaults() (Options, error) {
 	return o, errors.Join(err, o.checkBroker(), o.checkLimits())
 }
 
-// checkBroker does not show the URL, nor why it cannot be read: it may hold a password.
+// checkBroker validates the URL. Its error includes neither the URL nor the parser's message, which could reveal a
+// password.
 func (o *Options) checkBroker() error {
 	uri, err := amqp.ParseURI(o.URL)
 	switch {
@@ -69,10 +72,11 @@ func (o *Options) checkLimits() error {
 	return nil
 }
 
-// exchanges lists the main one and those that are bound.
+// exchanges returns the main exchange, and those from --bus-bind.
 func (o *Options) exchanges() []string { return append(o.BoundSources(), o.Prefix) }
 
-// probeEvery is short enough that blocked publishers are noticed before a peer could turn stale for their silence.
+// probeEvery returns the interval of probes. It is short enough to notice that the broker blocks publishers before a
+// worker would turn stale.
 func (o *Options) probeEvery() time.Duration {
 	return max(min(o.Silence/2, o.HeartbeatTimeout/4), time.Millisecond)
 }

@@ -15,9 +15,9 @@ import (
 )
 
 const (
-	// maxReason keeps a header readable; a panic's stack is in the log.
+	// maxReason limits the length of the reason in a dead letter's header. The log has the stack of a panic.
 	maxReason = 500
-	// maxDeadLetters bounds the perishable messages that wait for the dead-letter queue.
+	// maxDeadLetters limits the rejected heartbeats and assignments that wait to be dead-lettered.
 	maxDeadLetters = 64
 )
 
@@ -41,7 +41,7 @@ type deadLetter struct {
 	reason   error
 }
 
-// publishDeadLetters publishes what comes until ctx ends.
+// publishDeadLetters publishes the messages from a channel until ctx ends.
 func (b *Bus) publishDeadLetters(ctx context.Context, deadLetters <-chan deadLetter) {
 	for {
 		select {
@@ -55,7 +55,7 @@ func (b *Bus) publishDeadLetters(ctx context.Context, deadLetters <-chan deadLet
 	}
 }
 
-// publishDeadLetter puts a message that cannot be taken into the dead-letter queue.
+// publishDeadLetter puts a rejected message into the dead-letter queue.
 func (b *Bus) publishDeadLetter(ctx context.Context, letter deadLetter) error {
 	d := &letter.delivery
 	reason := letter.reason.Error()
@@ -82,7 +82,8 @@ func (b *Bus) publishDeadLetter(ctx context.Context, letter deadLetter) error {
 // RabbitMQ closes a connection whose headers do not fit one frame of 128 KiB.
 const maxHeaderText = 16 << 10
 
-// keptHeaders are those that can be published again. CC and BCC would route the message back to where it came from.
+// keptHeaders returns the headers that a dead letter keeps. It drops CC and BCC, which would route the message back to
+// its queue.
 func keptHeaders(all amqp.Table) amqp.Table {
 	kept := amqp.Table{}
 	room := maxHeaderText
@@ -98,7 +99,7 @@ func keptHeaders(all amqp.Table) amqp.Table {
 	return kept
 }
 
-// losePoison counts a message that could neither be taken nor put into the dead-letter queue.
+// losePoison counts and logs a rejected message that could not be dead-lettered.
 func (b *Bus) losePoison(d *amqp.Delivery, reason, why error) {
 	b.Counts.PoisonLost.Add(1)
 	b.options.Logger.Warn("an unreadable message is lost: the dead-letter queue refused it", "exchange", d.Exchange, "routing_key", d.RoutingKey,

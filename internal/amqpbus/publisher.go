@@ -13,19 +13,20 @@ import (
 	"github.com/coordsvc/coordsvc/internal/bus"
 )
 
-// closeLimit bounds the closing of a connection whose broker does not answer; a stop closes two, one after the other.
+// closeLimit is the timeout for closing a connection. It is short, because a stop closes two in a row.
 const closeLimit = 400 * time.Millisecond
 
-// publishing is one connection to publish on: heartbeats have a channel of their own, so that nothing
-// waits behind them.
+// publishing is a connection for publishing. Heartbeats have their own channel, so that they delay no other message.
 type publishing struct {
 	conn            *amqp.Connection
 	beats, messages *amqp.Channel
-	// probes is a queue of this connection, which discards what it gets.
+	// probes is the name of an exclusive queue to which this connection publishes, to learn whether the broker blocks
+	// publishers.
 	probes string
 	// probed is closed when the first probe has come back.
 	probed chan struct{}
-	// blocked is why the broker takes nothing, nil while it does; blocking is closed when it begins to. Under Bus.mu.
+	// blocked says why the broker blocks publishers, or is nil. blocking is closed when a block begins. Bus.mu guards
+	// both.
 	blocked  error
 	blocking chan struct{}
 }
@@ -68,8 +69,8 @@ func (b *Bus) openPublishing(ctx context.Context) (*publishing, error) {
 	return p, err
 }
 
-// discarding declares a queue, and consumes it until the channel ends. RabbitMQ counts a message without a queue as
-// unroutable, which common alert rules report.
+// discarding declares a queue for probes, and discards its messages. A probe needs a queue, because RabbitMQ would
+// count it as unroutable, which common alert rules report.
 func discarding(ch *amqp.Channel, received func()) (string, error) {
 	queue, err := ch.QueueDeclare("", false, true, true, false, nil)
 	if err != nil {
@@ -102,7 +103,7 @@ func (p *publishing) close() { _ = p.conn.CloseDeadline(time.Now().Add(closeLimi
 
 func (b *Bus) setPublishing(p *publishing) { b.note(func() { b.publishing = p }) }
 
-// setBlocked is told why the broker takes nothing, nil when it does again.
+// setBlocked records why the broker blocks publishers, or nil when the block has ended.
 func (b *Bus) setBlocked(p *publishing, reason error) {
 	b.note(func() {
 		switch {
@@ -123,8 +124,9 @@ func (b *Bus) blocks(p *publishing) bool {
 
 func blockedFor(reason string) error { return errors.New("RabbitMQ blocks publishers: " + reason) }
 
-// watch reports when the connection or a channel ends, and keeps whether the broker blocks publishers. Its goroutines
-// end with the connection; nothing that the library tells may wait for the sending, which waits for the library.
+// watch returns a channel that gets an error when the connection or one of its channels closes, and tracks whether the
+// broker blocks publishers. It reads the library's notifications in their own goroutines, because the library blocks on
+// them while a publish waits for the library.
 func (p *publishing) watch(b *Bus, outages *bus.Outages) <-chan error {
 	ended := make(chan error, 3)
 	for _, closed := range []chan *amqp.Error{
@@ -137,8 +139,8 @@ func (p *publishing) watch(b *Bus, outages *bus.Outages) <-chan error {
 	return ended
 }
 
-// followBlocks leaves a block in force when the connection ends: workers may still be blocked. The next connection's
-// first probe ends it.
+// followBlocks tracks the broker's blocks. A block stays in force when the connection ends, because workers may still
+// be blocked. It ends when the next connection's first probe comes back.
 func (p *publishing) followBlocks(b *Bus, outages *bus.Outages, blocked <-chan amqp.Blocking) {
 	for probed := p.probed; ; probed = nil {
 		var reason error
@@ -186,7 +188,8 @@ func (b *Bus) publishBeat(ctx context.Context, p *publishing, m *bus.Message) er
 	return p.beats.PublishWithContext(ctx, m.Source, m.RoutingKey, false, false, b.toPublishing(m))
 }
 
-// why a publisher fails: the library tells it that the connection is closed, and the listeners the reason.
+// why returns the real cause of a failed publish. The library's own error only says that the connection is closed, and
+// the cause arrives on ended.
 func why(err error, ended <-chan error) error {
 	select {
 	case reason := <-ended:
@@ -196,8 +199,8 @@ func why(err error, ended <-chan error) error {
 	}
 }
 
-// probe publishes a message to itself: a broker tells only those who publish that it blocks publishers, and a replica
-// that has nothing to publish must know that workers cannot be heard.
+// probe publishes a message to this connection's own queue. A broker announces a block only to connections that
+// publish, and an idle replica must know too that workers' heartbeats cannot arrive.
 func (b *Bus) probe(p *publishing) error {
 	if b.blocks(p) {
 		return nil
@@ -205,7 +208,7 @@ func (b *Bus) probe(p *publishing) error {
 	return p.beats.PublishWithContext(context.Background(), "", p.probes, false, false, amqp.Publishing{})
 }
 
-// lost is why a connection or channel ended.
+// lost returns the error for a closed connection or channel.
 func lost(err *amqp.Error) error {
 	if err == nil {
 		return errors.New("the connection was closed")

@@ -10,7 +10,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/bus"
 )
 
-// readOwn takes the perishable messages. A message is acknowledged with those before it, once it is in its lane.
+// readOwn reads the replica's own queue, which has heartbeats and assignments. It acknowledges messages in batches,
+// once they are queued for the receiver.
 func (c *consumer) readOwn(ctx context.Context, deliveries <-chan amqp.Delivery, deadLetters chan<- deadLetter) {
 	live := c.bus.NewLive(c.receiver, c.outages)
 	ctx, stop := context.WithCancel(ctx)
@@ -24,7 +25,7 @@ func (c *consumer) readOwn(ctx context.Context, deliveries <-chan amqp.Delivery,
 	waiting := 0
 	ack := func() {
 		if last != nil {
-			_ = last.Ack(true) // fails with the connection, and then nothing waits any more
+			_ = last.Ack(true) // if the connection is gone, so is its queue
 		}
 		last = nil
 		waiting = 0
@@ -51,8 +52,8 @@ func (c *consumer) readOwn(ctx context.Context, deliveries <-chan amqp.Delivery,
 	}
 }
 
-// take delivers a perishable message, once. Poison goes to the dead-letter queue beside the reading, which must not
-// wait for the broker.
+// take delivers a message of the replica's own queue, without retries. A rejected one is dead-lettered by another
+// goroutine, so that reading never waits for the broker.
 func (c *consumer) take(ctx context.Context, d *amqp.Delivery, live *bus.Live, deadLetters chan<- deadLetter) {
 	refuse := func(reason error) {
 		select {

@@ -9,14 +9,14 @@ import (
 	"github.com/coordsvc/coordsvc/internal/bus"
 )
 
-// readShared takes shutdown notifications. Each is acknowledged once it is committed, or in the dead-letter queue.
+// readShared reads the shutdown queue. It acknowledges a notification once that is committed or dead-lettered.
 func (c *consumer) readShared(ctx context.Context, deliveries <-chan amqp.Delivery) {
 	ctx, cancel := context.WithCancel(ctx)
 	commits := c.bus.NewCommits(c.receiver)
 	defer commits.Wait()
 	defer cancel()
 	var aside setAside
-	refused := make(chan deadLetter, sharedPrefetch) // no more are unacknowledged
+	refused := make(chan deadLetter, sharedPrefetch) // as many as can be unacknowledged
 	again := time.NewTicker(c.bus.options.RetryMax)
 	defer again.Stop()
 	for {
@@ -42,7 +42,7 @@ func (c *consumer) offer(ctx context.Context, commits *bus.Commits, d *amqp.Deli
 			refused <- deadLetter{*d, refusal}
 			return
 		}
-		_ = d.Ack(false) // fails with the connection: then it comes again, and is known already
+		_ = d.Ack(false) // if this fails, the broker redelivers it, and it is ignored as a duplicate
 	}
 	switch m := open(d); {
 	case c.stray(m, true):
@@ -54,11 +54,11 @@ func (c *consumer) offer(ctx context.Context, commits *bus.Commits, d *amqp.Deli
 	}
 }
 
-// mostAside leaves room for others in what may be unacknowledged.
+// mostAside limits the notifications that wait to be dead-lettered, so that they cannot use up the prefetch limit.
 const mostAside = 8
 
-// setAside are poisonous notifications that the dead-letter queue did not take yet. They are not acknowledged, and what
-// comes after them does not wait for them.
+// setAside has the rejected notifications that could not be dead-lettered yet. They stay unacknowledged, and do not
+// delay later ones.
 type setAside struct{ waiting []deadLetter }
 
 func (s *setAside) add(ctx context.Context, b *Bus, letter deadLetter) {
@@ -71,7 +71,7 @@ func (s *setAside) add(ctx context.Context, b *Bus, letter deadLetter) {
 	}
 }
 
-// publish goes on until the dead-letter queue does not take one.
+// publish dead-letters the waiting notifications, up to the first failure.
 func (s *setAside) publish(ctx context.Context, b *Bus) {
 	for len(s.waiting) > 0 {
 		if b.publishDeadLetter(ctx, s.waiting[0]) != nil {
@@ -81,8 +81,8 @@ func (s *setAside) publish(ctx context.Context, b *Bus) {
 	}
 }
 
-// done acknowledges the first.
+// done acknowledges and removes the oldest notification.
 func (s *setAside) done() {
-	_ = s.waiting[0].delivery.Ack(false) // fails with the connection: then it comes again
+	_ = s.waiting[0].delivery.Ack(false) // if this fails, the broker redelivers it
 	s.waiting = s.waiting[1:]
 }

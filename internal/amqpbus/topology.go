@@ -29,15 +29,16 @@ func (b *Bus) deadLetterQueue() string { return deadLetterQueue(b.options.Cluste
 
 func deadLetterQueue(cluster string) string { return "coordsvc." + cluster + ".dead-letter" }
 
-// topology is what one connection could declare.
+// topology has the queues that one connection has declared.
 type topology struct {
 	// own is this replica's queue, which lives as long as the connection.
 	own string
-	// away says why shared queues cannot be used, by their names. A classic queue is away while its node is down.
+	// away has the errors of the shared queues that are unavailable, by name. A classic queue is unavailable while its
+	// node is down.
 	away map[string]error
 }
 
-// sharedQueues are the durable ones, with their arguments.
+// sharedQueues returns the arguments of the durable queues, by name.
 func (b *Bus) sharedQueues() map[string]amqp.Table {
 	return map[string]amqp.Table{
 		b.shutdownQueue():   {"x-max-length": b.options.MaxShutdowns, "x-overflow": "reject-publish"},
@@ -45,7 +46,8 @@ func (b *Bus) sharedQueues() map[string]amqp.Table {
 	}
 }
 
-// declare makes what must be there. Heartbeats do not need the shared queues.
+// declare declares the exchanges, queues and bindings. It goes on without a shared queue that is unavailable, because
+// heartbeats do not need it.
 func (b *Bus) declare(conn *amqp.Connection) (topology, error) {
 	t := topology{away: map[string]error{}}
 	for _, exchange := range b.options.exchanges() {
@@ -111,7 +113,7 @@ func isAway(err error) bool {
 		isRefusal && (refused.Code == amqp.NotFound || refused.Code == amqp.ResourceLocked)
 }
 
-// bind has the exchanges route to the queues.
+// bind binds the queues to the exchanges.
 func (b *Bus) bind(ch *amqp.Channel, t topology) error {
 	queues := map[string][]string{t.own: ownKeys()}
 	if t.away[b.shutdownQueue()] == nil {
@@ -158,7 +160,8 @@ func (b *Bus) bindAgain(conn *amqp.Connection, t topology) error {
 	})
 }
 
-// declareExchange makes a durable topic exchange, or takes the one that is there if it can carry the topics.
+// declareExchange declares a durable topic exchange. It accepts an existing exchange of another type, unless that
+// cannot route by topic.
 func (b *Bus) declareExchange(conn *amqp.Connection, name string) error {
 	conflict, err := makeOrFind(conn, func(ch *amqp.Channel) error {
 		return ch.ExchangeDeclare(name, amqp.ExchangeTopic, true, false, false, false, nil)
@@ -179,8 +182,8 @@ func (b *Bus) declareExchange(conn *amqp.Connection, name string) error {
 	return nil
 }
 
-// declareQueue takes a queue that is there as it is. It does not ask for a quorum queue: on a single node, one can stay
-// without a leader after the broker is killed (seen on RabbitMQ 3.10.8).
+// declareQueue declares a durable queue, or accepts an existing one with other arguments. It does not ask for a quorum
+// queue: on a single node, one can stay without a leader after the broker is killed (seen on RabbitMQ 3.10.8).
 func (b *Bus) declareQueue(conn *amqp.Connection, name string, arguments amqp.Table) error {
 	conflict, err := makeOrFind(conn, func(ch *amqp.Channel) error {
 		_, err := ch.QueueDeclare(name, true, false, false, false, arguments)
@@ -198,8 +201,8 @@ func (b *Bus) declareQueue(conn *amqp.Connection, name string, arguments amqp.Ta
 	return nil
 }
 
-// makeOrFind makes what is not there. Where it is there and different, or this user may use it but not make it,
-// conflict says so.
+// makeOrFind declares an exchange or a queue. If it exists with other properties, or if this user may use it but not
+// declare it, conflict has the broker's message, and err is nil.
 func makeOrFind(conn *amqp.Connection, mk, find func(*amqp.Channel) error) (conflict string, err error) {
 	err = onChannel(conn, mk)
 	var refused *amqp.Error
@@ -212,7 +215,7 @@ func makeOrFind(conn *amqp.Connection, mk, find func(*amqp.Channel) error) (conf
 	return "", err
 }
 
-// onChannel does something on a channel of its own, which the broker closes when it refuses.
+// onChannel calls do with a new channel, because the broker closes a channel after each error.
 func onChannel(conn *amqp.Connection, do func(*amqp.Channel) error) error {
 	ch, err := conn.Channel()
 	if err != nil {

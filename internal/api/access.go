@@ -18,21 +18,21 @@ import (
 	"github.com/coordsvc/coordsvc/internal/query"
 )
 
-// Access says who sends a request.
+// Access authenticates requests.
 type Access interface {
-	// Authenticate returns the principal of a request, or why the caller is unknown.
+	// Authenticate returns the principal of a request, or an error that says why the caller is unknown.
 	Authenticate(r *http.Request) (auth.Principal, error)
 }
 
 var errUnauthenticated = errors.New("the token is refused")
 
-// forbiddenError says what a principal may not do.
+// forbiddenError is the error for a principal that lacks a permission.
 type forbiddenError struct{ reason, detail string }
 
 func (e *forbiddenError) Error() string { return e.detail }
 
-// admit lets a request in with its principal, or refuses it. Probes pass without a principal, and so do the pages,
-// which have their own login.
+// admit authenticates a request, and returns it with the principal in its context. Health probes need no principal, and
+// neither does the dashboard, which has its own login.
 func (a *API) admit(r *http.Request, path string) (*http.Request, error) {
 	if a.opts.Access == nil {
 		return r.WithContext(auth.With(r.Context(), auth.Unrestricted())), nil
@@ -52,7 +52,8 @@ func (a *API) admit(r *http.Request, path string) (*http.Request, error) {
 	return r.WithContext(auth.With(r.Context(), p)), nil
 }
 
-// refuseEntry answers a request that admit has refused. A browser sends no token to /docs, so that page asks for it.
+// refuseEntry responds to a request that admit has rejected. A browser sends no token to /docs, so it gets a page that
+// asks for one.
 func (a *API) refuseEntry(w http.ResponseWriter, r *http.Request, path string, err error) {
 	secure(w.Header())
 	if errors.Is(err, errUnauthenticated) && a.wantsViewer(r, path) {
@@ -63,11 +64,11 @@ func (a *API) refuseEntry(w http.ResponseWriter, r *http.Request, path string, e
 	a.refuse(w, r, err)
 }
 
-// needsNoToken: whether the process lives and gets traffic is no secret; what it is made of, and what is
-// wrong with it, is.
+// needsNoToken reports whether a request is for a public health probe. The verbose form needs a token, because it names
+// the service's dependencies and their errors.
 func needsNoToken(r *http.Request, path string) bool {
 	switch path {
-	case "/livez", "/healthz", "/docs/": // the last only redirects
+	case "/livez", "/healthz", "/docs/": // /docs/ only redirects
 		return true
 	case "/readyz":
 		return !r.URL.Query().Has("verbose")
@@ -81,7 +82,7 @@ func (a *API) countRefusal(reason string) {
 	}
 }
 
-// logIfForbidden is called once for a request, unless the rate limit answers it instead.
+// logIfForbidden logs a request that has failed for lack of a permission. It is not called for a rate-limited request.
 func (a *API) logIfForbidden(r *http.Request, err error) {
 	if no, is := errors.AsType[*forbiddenError](err); is {
 		a.logRefusal(r, no.reason)
@@ -95,12 +96,13 @@ func (a *API) logRefusal(r *http.Request, reason string) {
 		slog.String("remote", r.RemoteAddr))
 }
 
-// mayCall reports whether a scope is among those that may call an operation.
+// mayCall reports whether a scope allows an operation.
 func (a *API) mayCall(operation string, s auth.Scope) bool {
 	return slices.ContainsFunc(a.rules[operation].Scopes, s.Allows)
 }
 
-// enter is may for a routed call. It gives the handler the principal's rights for this call.
+// enter authorizes a call that came through the router, and narrows the request's principal to its rights for that
+// call.
 func (a *API) enter(c echo.Context, operation string, request any) error {
 	r := c.Request()
 	err := a.may(r, operation, request)
@@ -109,7 +111,7 @@ func (a *API) enter(c echo.Context, operation string, request any) error {
 		return err
 	}
 	call := a.rules[operation]
-	s, _ := a.subjectOf(&call.Binding, request) // may or the handler reports an unknown record
+	s, _ := a.subjectOf(&call.Binding, request) // authorize or the handler reports an unknown record
 	if p.AddsUp {
 		p = p.For(call.Scopes...)
 		p.Scope = cmp.Or(p.ScopeIn(s.group, call.Scopes...), p.Scope)
@@ -118,7 +120,7 @@ func (a *API) enter(c echo.Context, operation string, request any) error {
 	return a.withRemedy(r, operation, s.group, err)
 }
 
-// withRemedy names the token file's line that would lift a refusal, if there is one.
+// withRemedy adds a hint to a 403 if a line in the token file would grant the missing right.
 func (a *API) withRemedy(r *http.Request, operation, group string, err error) error {
 	p := auth.From(r.Context())
 	if err == nil || p.Entries == nil {
@@ -139,7 +141,7 @@ func (a *API) withRemedy(r *http.Request, operation, group string, err error) er
 	return err
 }
 
-// may returns why the request's principal must not call an operation, or nil.
+// may returns an error unless the request's principal is allowed to call an operation.
 func (a *API) may(r *http.Request, operation string, request any) error {
 	p, err := a.inScope(r, operation)
 	call := a.rules[operation]
@@ -158,7 +160,7 @@ func (a *API) may(r *http.Request, operation string, request any) error {
 	return err
 }
 
-// mayBeat is may for a heartbeat, which comes by without the router, and for which nothing may be allocated.
+// mayBeat authorizes a heartbeat. Heartbeats bypass the router, and this path must not allocate.
 func (a *API) mayBeat(r *http.Request, operation string, hb *model.Heartbeat) error {
 	s := subject{group: hb.Group, instance: hb.InstanceID}
 	p, err := a.inScope(r, operation)
@@ -171,7 +173,8 @@ func (a *API) mayBeat(r *http.Request, operation string, hb *model.Heartbeat) er
 	return a.limitInstance(r, operation, s)
 }
 
-// inScope checks the scope of the request's principal. It returns the principal if that has a binding to check as well.
+// inScope checks the scope of the request's principal. If the principal is limited to some groups or workers, inScope
+// returns it, so that the caller can check that too.
 func (a *API) inScope(r *http.Request, operation string) (*auth.Principal, error) {
 	p := auth.From(r.Context())
 	if !p.Authenticated() && needsNoToken(r, r.URL.Path) {
@@ -191,7 +194,7 @@ func (a *API) inScope(r *http.Request, operation string) (*auth.Principal, error
 	return new(p), nil // a copy, so that only a bound principal is allocated
 }
 
-// bound reports what keeps a principal from a subject by its binding.
+// bound returns an error if the groups and workers to which a principal is limited do not include a request's subject.
 func (a *API) bound(p *auth.Principal, b *contract.Binding, s subject) error {
 	about := b.Covers
 	detail := ""
@@ -222,7 +225,8 @@ func (a *API) bound(p *auth.Principal, b *contract.Binding, s subject) error {
 	return &forbiddenError{auth.RefusedBinding, detail}
 }
 
-// speaksForCandidate: who is elected adds to its id what tells its starts apart.
+// speaksForCandidate reports whether a principal may act as a candidate in an election. A candidate's identity is its
+// instance id, optionally followed by a suffix that differs for each process.
 func speaksForCandidate(p *auth.Principal, identity string) bool {
 	end := strings.LastIndexByte(identity, '/')
 	return p.CoversInstance(identity) || end > 0 && p.CoversInstance(identity[:end])
@@ -236,7 +240,7 @@ func scopeNames(scopes []auth.Scope) string {
 	return strings.Join(names, " or ")
 }
 
-// sees reports whether who opened a stream may still read it.
+// sees reports whether the token that opened a stream is still allowed to read it.
 func (a *API) sees(r *http.Request) bool {
 	if a.opts.Access == nil {
 		return true
@@ -245,7 +249,7 @@ func (a *API) sees(r *http.Request) bool {
 	return err == nil && now.SameRights(auth.From(r.Context()))
 }
 
-// readerOf narrows the lists to the caller's groups.
+// readerOf returns a reader that sees only the caller's groups.
 func (a *API) readerOf(ctx context.Context) query.Source {
 	return query.Narrow(a.reader, auth.TeamOf(ctx))
 }

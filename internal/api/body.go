@@ -18,20 +18,20 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model/wire"
 )
 
-// keptBuffer is the largest body buffer that is kept for the next request.
+// keptBuffer is the size of the largest body buffer that goes back into the pool.
 const keptBuffer = 64 << 10
 
-// bodies reads request bodies into buffers that are used again, and decodes them.
+// bodies reads request bodies into pooled buffers, and decodes them.
 type bodies struct {
 	limit, batchLimit int64
 	buffers           sync.Pool
-	// vocabularies are by method and route.
+	// vocabularies has the known keys of each call, by method and route.
 	vocabularies map[string]*vocabulary
-	// noteRefusal is API.noteRefusal.
+	// noteRefusal records why a worker's message was rejected.
 	noteRefusal func(context.Context, model.PeerKey, model.MessageKind, error)
 }
 
-// bodyBuffer is what one request needs to read its body; nothing decoded may point into it.
+// bodyBuffer is a pooled buffer for one request's body. Decoded values must not point into it.
 type bodyBuffer struct{ data []byte }
 
 func newBodies(limit, batchLimit int64) *bodies {
@@ -57,8 +57,8 @@ func (b *bodies) put(buf *bodyBuffer) {
 	b.buffers.Put(buf)
 }
 
-// Bind implements echo.Binder for the strict server, which binds nothing but bodies with it. An empty body is io.EOF,
-// as the generated code expects of a body that may be left out.
+// Bind implements echo.Binder. The generated server uses it only for bodies, and expects io.EOF for an optional body
+// that is absent.
 func (b *bodies) Bind(into any, c echo.Context) error {
 	buf := b.take()
 	defer b.put(buf)
@@ -87,7 +87,7 @@ func (b *bodies) Bind(into any, c echo.Context) error {
 	return wire.Unmarshal(buf.data, into)
 }
 
-// read takes the whole body, at most limit bytes of it, into buf.
+// read reads the whole body into buf. It fails if the body has more than limit bytes.
 func (b *bodies) read(w http.ResponseWriter, r *http.Request, limit int64, buf *bodyBuffer) error {
 	if r.ContentLength == 0 {
 		return nil
@@ -97,15 +97,14 @@ func (b *bodies) read(w http.ResponseWriter, r *http.Request, limit int64, buf *
 	}
 	body := r.Body
 	if r.ContentLength > limit || r.ContentLength < 0 {
-		// Besides counting, this tells the server to close the connection in a way that lets the client
-		// read the answer.
+		// MaxBytesReader also makes the server close the connection in a way that lets the client read the response.
 		body = http.MaxBytesReader(innermost(w), r.Body, limit)
 	}
 	if r.ContentLength > limit {
 		_, _ = io.Copy(io.Discard, body)
 		return &http.MaxBytesError{Limit: limit}
 	}
-	// A declared length is only believed so far, and the rest when it arrives.
+	// Allocate for the declared length only up to a limit, because a client can declare more than it sends.
 	if n := min(r.ContentLength, keptBuffer); n > int64(cap(buf.data)) {
 		buf.data = make([]byte, 0, n)
 	}
@@ -130,7 +129,7 @@ func (b *bodies) read(w http.ResponseWriter, r *http.Request, limit int64, buf *
 	}
 }
 
-// innermost finds the server's own writer, the only one that MaxBytesReader can tell of a body that is too large.
+// innermost unwraps w down to the server's own writer, which MaxBytesReader needs to report an oversized body.
 func innermost(w http.ResponseWriter) http.ResponseWriter {
 	for {
 		outer, ok := w.(interface{ Unwrap() http.ResponseWriter })
@@ -141,7 +140,7 @@ func innermost(w http.ResponseWriter) http.ResponseWriter {
 	}
 }
 
-// mediaError says that a body is not declared as JSON.
+// mediaError is the error for a body whose Content-Type is not JSON.
 type mediaError struct{ detail string }
 
 func (e *mediaError) Error() string { return e.detail }

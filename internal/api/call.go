@@ -13,7 +13,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// call runs before each handler. It applies what the contract says about access, the audit and query parameters.
+// call is the middleware of the generated server. It applies the contract's rules for access, the audit and query
+// parameters.
 func (a *API) call(next apigen.StrictHandlerFunc, operation string) apigen.StrictHandlerFunc {
 	return func(c echo.Context, request any) (any, error) {
 		if err := a.enter(c, operation, request); err != nil {
@@ -37,8 +38,8 @@ func (a *API) call(next apigen.StrictHandlerFunc, operation string) apigen.Stric
 	}
 }
 
-// checkParameters refuses a filter outside its enumeration, which would silently find nothing. It also refuses a limit
-// of 0, which would read as the default.
+// checkParameters rejects a filter value outside its enumeration, which would silently match nothing. It also rejects a
+// limit of 0, which would be taken for the default.
 func (a *API) checkParameters(operation string, params reflect.Value) error {
 	for _, p := range a.opts.Spec.Calls[operation].Parameters {
 		given := reflect.Indirect(jsonField(params, p.Name))
@@ -64,7 +65,7 @@ func (a *API) checkParameters(operation string, params reflect.Value) error {
 	return nil
 }
 
-// jsonField returns the zero Value if a generated struct has no such field.
+// jsonField returns the field of a generated struct that has a JSON name, or the zero Value if there is none.
 func jsonField(of reflect.Value, name string) reflect.Value {
 	for field, value := range of.Fields() {
 		if key, _, _ := strings.Cut(field.Tag.Get("json"), ","); key == name {

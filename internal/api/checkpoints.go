@@ -12,7 +12,7 @@ import (
 func (h *handlers) ListCheckpoints(
 	_ context.Context, r apigen.ListCheckpointsRequestObject,
 ) (apigen.ListCheckpointsResponseObject, error) {
-	if r.Group == "" { // it would list all groups
+	if r.Group == "" { // an empty group would select all groups
 		return nil, model.Invalid("/group", "is empty")
 	}
 	list, err := h.reader.Checkpoints(r.Group, page(r.Params.Limit, r.Params.Cursor))
@@ -66,7 +66,7 @@ func checkpoint(c *state.Checkpoint) apigen.Checkpoint {
 func (h *handlers) ListFormerCheckpoints(
 	_ context.Context, r apigen.ListFormerCheckpointsRequestObject,
 ) (apigen.ListFormerCheckpointsResponseObject, error) {
-	if r.Group == "" { // it would list all groups
+	if r.Group == "" { // an empty group would select all groups
 		return nil, model.Invalid("/group", "is empty")
 	}
 	filter := formerFilter(wire.Value(r.Params.Pattern), r.Params.Cause, r.Params.WithinSeconds, r.Params.Earlier)

@@ -91,5 +91,5 @@ func claim(c query.Claim) apigen.Claim {
 	}
 }
 
-// signed is a counter as the contract has it; none comes near the end of int64.
+// signed converts a counter to the int64 of the API. No counter comes near that type's limit.
 func signed(n uint64) int64 { return int64(min(n, math.MaxInt64)) }

@@ -13,12 +13,12 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model/wire"
 )
 
-// shown is a time as answers have it: UTC, to the microsecond.
+// shown returns a time as responses have it: in UTC, and truncated to microseconds.
 func shown(t time.Time) time.Time { return t.UTC().Truncate(time.Microsecond) }
 
 func timeOrNull(t time.Time) *time.Time { return orNull(shown(t)) }
 
-// orNull is null for the zero value.
+// orNull returns nil for the zero value, so that it is encoded as null.
 func orNull[T comparable](v T) *T {
 	if v == *new(T) {
 		return nil
@@ -36,7 +36,7 @@ func optional[From, To any](from *From, convert func(From) To) *To {
 
 func seconds(d *time.Duration) *float64 { return optional(d, time.Duration.Seconds) }
 
-// duration turns seconds into a Duration; what does not fit becomes the nearest that does, for validation to judge.
+// duration converts seconds to a Duration. A value that would overflow is clamped, so that validation can reject it.
 func duration(s float64) time.Duration {
 	ns := s * float64(time.Second)
 	switch {
@@ -48,7 +48,7 @@ func duration(s float64) time.Duration {
 	return time.Duration(math.Round(ns))
 }
 
-// each maps a slice; never nil, so that an empty list is [] in JSON.
+// each maps a slice. It never returns nil, so that an empty list is encoded as [].
 func each[From, To any](from []From, convert func(From) To) []To {
 	to := make([]To, len(from))
 	for i := range from {
@@ -57,7 +57,7 @@ func each[From, To any](from []From, convert func(From) To) []To {
 	return to
 }
 
-// orEmpty makes nil an empty slice.
+// orEmpty returns an empty slice for nil.
 func orEmpty[T any](s []T) []T {
 	if s == nil {
 		return []T{}
@@ -72,7 +72,7 @@ func orEmptyMap(m map[string]string) map[string]string {
 	return m
 }
 
-// object is raw JSON that must be an object; nil is an empty one.
+// object returns raw JSON for a field that must be an object, and {} for nil.
 func object(raw []byte) json.RawMessage {
 	if len(raw) == 0 {
 		return json.RawMessage("{}")
@@ -80,7 +80,7 @@ func object(raw []byte) json.RawMessage {
 	return raw
 }
 
-// peerKey is the peer that a path names.
+// peerKey returns the key of the peer that a request's path and query name.
 func peerKey(id string, group *string) (model.PeerKey, error) {
 	var wrong wire.Fields
 	key := model.PeerKey{Group: wrong.Group(group), InstanceID: id}
@@ -95,12 +95,12 @@ func enums[To, From ~string](values *[]From) []To {
 	return each(wire.Value(values), func(v From) To { return To(v) })
 }
 
-// location is where a record that was made can be read.
+// location returns the Location header for a new record.
 func (a *API) location(collection, id string) string {
 	return a.opts.BasePath + collection + "/" + url.PathEscape(id)
 }
 
-// sendJSON writes a body that is not the strict server's.
+// sendJSON writes a JSON response for a handler that bypasses the generated server.
 func (a *API) sendJSON(w http.ResponseWriter, status int, body any) error {
 	raw, err := json.Marshal(body)
 	if err != nil {

@@ -9,7 +9,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model/wire"
 )
 
-// batchItem is one heartbeat of a batch. An error concerns it alone: the others must not turn stale because of it.
+// batchItem is one heartbeat of a batch. Its error does not fail the batch, because the other workers would then turn
+// stale.
 type batchItem struct {
 	hb  model.Heartbeat
 	err error

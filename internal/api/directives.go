@@ -33,7 +33,7 @@ func (h *handlers) CreateDirective(
 	}, nil
 }
 
-// directiveLocation is where a directive can be read.
+// directiveLocation returns the Location header for a new directive.
 func (a *API) directiveLocation(k model.PeerKey, directiveType string) string {
 	at := a.location("/v1/peers", k.InstanceID) + "/directives/" + url.PathEscape(directiveType)
 	if k.Group != model.DefaultGroup {

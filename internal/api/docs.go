@@ -18,7 +18,7 @@ var docsText string
 
 var docsTemplate = template.Must(template.New("docs").Parse(docsText)) //nolint:gochecknoglobals // constant
 
-// servedSpec is the contract with the server's address that this service has.
+// servedSpec returns the OpenAPI document with the service's base path as its server URL.
 func servedSpec(spec []byte, basePath string) []byte {
 	if basePath == "" {
 		return spec
@@ -30,7 +30,7 @@ func servedSpec(spec []byte, basePath string) []byte {
 type docsPage struct {
 	// Index is nil for a caller without a token. The viewer then asks for one.
 	Index *contract.Contract
-	// Viewer replaces the index by Swagger UI.
+	// Viewer is true if the page shows Swagger UI instead of the index.
 	Viewer bool
 }
 

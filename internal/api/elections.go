@@ -71,7 +71,8 @@ func (h *handlers) ListElections(
 	}, err
 }
 
-// candidate reads who calls, and about which election. A group in the query wins over one in the body.
+// candidate returns the election and the caller's identity from a request. A group in the query takes precedence over
+// one in the body.
 func candidate(inQuery, inBody *string, name, identity string) (coordinator.Lease, error) {
 	t := coordinator.Lease{Group: wire.Value(inQuery), Name: name, Identity: identity}
 	var wrong wire.Fields
@@ -82,7 +83,7 @@ func candidate(inQuery, inBody *string, name, identity string) (coordinator.Leas
 	return t, wrong.Err()
 }
 
-// lease is what a holder says that it holds.
+// lease returns the lease that a request claims to hold.
 func lease(group *string, name string, b *apigen.TermRequest) (coordinator.Lease, error) {
 	t, err := candidate(group, b.Group, name, b.Identity)
 	if b.Epoch < 0 {

@@ -9,19 +9,18 @@ import (
 	"github.com/coordsvc/coordsvc/internal/webhook"
 )
 
-// kind is one kind of problem: a row of the table below.
+// kind maps an error to a problem type. It is a row of the table in kinds.
 type kind struct {
 	is error
 	// slug names one of ProblemTypes.
 	slug string
-	// detail replaces the error's own text, where that would tell a stranger about the inside of the service.
+	// detail replaces the error's own text, if that would reveal the service's internals.
 	detail string
-	// retryAfter is sent when the error brings no better one.
+	// retryAfter is the default for the header Retry-After, if the error has no delay of its own.
 	retryAfter time.Duration
 }
 
-// kinds is the one table from errors to problems; the first that matches wins. A test requires every sentinel of
-// model and of service in it.
+// kinds maps errors to problems, and the first match wins. It must have every sentinel error of the package model.
 func kinds() []kind {
 	const unavailable = "The change may not be stored. Retry the request."
 	return []kind{
@@ -63,10 +62,10 @@ func kinds() []kind {
 }
 
 var (
-	// errStopping: the term has ended.
+	// errStopping means that this replica's term as the leader has ended.
 	errStopping = errors.New("shutting down")
-	// errTooManyStreams: Options.MaxStreams clients are connected.
+	// errTooManyStreams means that Options.MaxStreams is reached.
 	errTooManyStreams = errors.New("too many event streams")
-	// errTooManyPolls: Options.MaxPolls requests wait.
+	// errTooManyPolls means that Options.MaxPolls is reached.
 	errTooManyPolls = errors.New("too many requests wait for a change")
 )

@@ -14,7 +14,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/query"
 )
 
-// events answers GET /v1/events: a page, or the stream for those who accept nothing but that.
+// events handles GET /v1/events. It sends a stream if the client accepts only that, and otherwise a page of JSON.
 func (a *API) events(w http.ResponseWriter, r *http.Request, params apigen.ListEventsParams) error {
 	source := a.readerOf(r.Context())
 	filter := query.EventQuery{
@@ -49,7 +49,8 @@ func withOffset(text *string) *string {
 var unescapedPlus = regexp.MustCompile(` (\d\d:\d\d)$`)
 
 func (a *API) writeEventPage(w http.ResponseWriter, source query.Source, filter query.EventQuery) error {
-	// The head is read first: what comes in between is on the page and once more in the stream, never in neither.
+	// Read the journal's head before the page. An event that arrives in between is then delivered twice, on the page
+	// and in the stream, instead of being lost.
 	head := a.reader.Head()
 	list, err := source.Events(filter)
 	if err != nil {
@@ -61,10 +62,10 @@ func (a *API) writeEventPage(w http.ResponseWriter, source query.Source, filter 
 	})
 }
 
-// eventBody is the event as it was committed.
+// eventBody returns an event's JSON exactly as it was committed.
 func eventBody(e query.JournalEntry) json.RawMessage { return e.Raw }
 
-// wantsStream tells whether the client accepts an event stream and does not say that it would rather have JSON.
+// wantsStream reports whether an Accept header prefers an event stream to JSON.
 func wantsStream(accept []string) bool {
 	for _, part := range strings.Split(strings.Join(accept, ","), ",") {
 		kind, params, _ := strings.Cut(part, ";")
@@ -78,7 +79,7 @@ func wantsStream(accept []string) bool {
 	return false
 }
 
-// resumePosition is where the client left off, nil when it starts anew.
+// resumePosition returns the position from which a client resumes its stream, or nil for a new stream.
 func resumePosition(params apigen.ListEventsParams) (*query.Position, error) {
 	if id := wire.Value(params.LastEventIDHeader); id != "" {
 		return parsePosition("/Last-Event-ID", id)

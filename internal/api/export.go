@@ -30,7 +30,7 @@ func (h *handlers) ExportGroupWithFormer(
 // Export writes a group one subscription at a time, because its JSON can be larger than the service's spare memory.
 type Export struct {
 	from *state.State
-	// head lacks the lists.
+	// head is the export without its lists.
 	head       apigen.GroupExport
 	names      []string
 	withFormer bool
@@ -38,7 +38,7 @@ type Export struct {
 
 // NewExport finds a group in the service's state or in a backup's, or returns ErrNotFound.
 func NewExport(s *state.State, group string, takenAt time.Time, withFormer bool) (*Export, error) {
-	if group == "" { // it would list all groups
+	if group == "" { // an empty group would select all groups
 		return nil, model.Invalid("/group", "is empty")
 	}
 	names, running := s.NamesToExport(group)
@@ -80,11 +80,12 @@ func (e *Export) Encode(to io.Writer) error {
 	if err != nil {
 		return err
 	}
-	_, _ = w.WriteString(after + "\n") // Flush repeats an error
+	_, _ = w.WriteString(after + "\n") // Flush returns the error
 	return w.Flush()
 }
 
-// writeList relies on w, which repeats its first error at each later call.
+// writeList writes a JSON array item by item. It need not check each write, because a bufio.Writer keeps returning its
+// first error.
 func writeList(w *bufio.Writer, prefix string, items iter.Seq[any]) error {
 	_, _ = w.WriteString(prefix + "[")
 	separator := ""

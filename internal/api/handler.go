@@ -27,7 +27,7 @@ import (
 const contentPolicy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; " +
 	"connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'"
 
-// API is the HTTP entrance, an http.Handler.
+// API serves the HTTP API.
 type API struct {
 	opts       Options
 	service    *coordinator.Coordinator
@@ -46,7 +46,7 @@ type API struct {
 	spec       []byte
 }
 
-// New builds the entrance.
+// New returns an API with all its routes.
 func New(opts Options) *API {
 	opts = opts.withDefaults()
 	a := &API{
@@ -81,16 +81,16 @@ func (a *API) newRouter() *echo.Echo {
 	return e
 }
 
-// Routes lists what is served, as method and echo path.
+// Routes returns the method and the Echo path of each route.
 func (a *API) Routes() []*echo.Route { return a.router.Routes() }
 
-// Polls says how many requests wait for a change.
+// Polls returns the number of long polls that are waiting.
 func (a *API) Polls() int {
 	open, _ := a.polls.counts()
 	return open
 }
 
-// Streams says how many event streams are open, and how many were cut so far because their client did not read.
+// Streams returns how many event streams are open, and how many were closed so far because their client did not read.
 func (a *API) Streams() (open int, cut uint64) { return a.streams.counts() }
 
 // ServeHTTP implements http.Handler.
@@ -109,7 +109,7 @@ func (a *API) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	a.serve(&rec, r)
 }
 
-// serve answers, and leaves with w which route it was.
+// serve handles the request, and records the matched route in w for metrics and tracing.
 func (a *API) serve(w *recorder, r *http.Request) {
 	path, ok := strings.CutPrefix(r.URL.Path, a.opts.BasePath)
 	r, err := a.admit(r, path)
@@ -122,8 +122,8 @@ func (a *API) serve(w *recorder, r *http.Request) {
 	}
 }
 
-// serveOther answers all but the usual heartbeats. It is a function of its own, so that its variables are not on the
-// stack of each held heartbeat.
+// serveOther handles every request that is not a heartbeat. It is a separate function, so that its variables do not
+// enlarge the stack of each long-polling heartbeat.
 func (a *API) serveOther(w *recorder, r *http.Request) {
 	secure(w.Header())
 	if path, ok := strings.CutPrefix(r.URL.Path, a.opts.BasePath); !ok || path != "" && path[0] != '/' {
@@ -138,7 +138,7 @@ func (a *API) serveOther(w *recorder, r *http.Request) {
 		return
 	}
 	if _, err := url.ParseQuery(r.URL.RawQuery); err != nil {
-		// A parameter that is dropped because it cannot be read would widen what is asked for.
+		// Reject a malformed query, because dropping one of its filters would widen the request.
 		a.send(w, r, newAnswer("bad-parameter", "The query is not correctly percent-encoded."), err)
 		return
 	}
@@ -160,7 +160,7 @@ func (a *API) serveOther(w *recorder, r *http.Request) {
 	a.route(w, r)
 }
 
-// route lets the router answer.
+// route passes the request to Echo's router.
 func (a *API) route(w *recorder, r *http.Request) {
 	c := a.router.AcquireContext()
 	defer a.router.ReleaseContext(c)
@@ -190,7 +190,7 @@ func (a *API) route(w *recorder, r *http.Request) {
 	}
 }
 
-// secure sets the headers that keep a browser from doing more with an answer than show it.
+// secure sets the headers that stop a browser from sniffing, framing or running a response.
 func secure(h http.Header) {
 	h.Set("Content-Security-Policy", contentPolicy)
 	h.Set("X-Content-Type-Options", "nosniff")
@@ -201,7 +201,7 @@ func secure(h http.Header) {
 	h.Set("Cache-Control", "no-store")
 }
 
-// isAPI tells the API's paths from the dashboard's.
+// isAPI reports whether a path belongs to the API rather than to the dashboard.
 func isAPI(path string) bool {
 	if path == "/v1" || strings.HasPrefix(path, "/v1/") || path == "/docs" || strings.HasPrefix(path, "/docs/") {
 		return !wire.IsManual(path)
@@ -209,7 +209,7 @@ func isAPI(path string) bool {
 	return isProbe(path) || path == "/openapi.yaml"
 }
 
-// withoutBase cuts the base path, from the escaped path too.
+// withoutBase returns the request without the base path, in both its decoded and its escaped path.
 func withoutBase(r *http.Request, base string) *http.Request {
 	out := r.Clone(r.Context())
 	out.URL.Path = cmp.Or(strings.TrimPrefix(r.URL.Path, base), "/")
@@ -217,7 +217,8 @@ func withoutBase(r *http.Request, base string) *http.Request {
 	return out
 }
 
-// asGet answers HEAD like GET; net/http leaves the body out. A stream has no HEAD: it would never end.
+// asGet turns a HEAD request into a GET, whose body net/http then leaves out. Streams are excepted, because they would
+// never end.
 func asGet(r *http.Request) *http.Request {
 	out := r.Clone(r.Context())
 	out.Method = http.MethodGet
@@ -225,7 +226,7 @@ func asGet(r *http.Request) *http.Request {
 	return out
 }
 
-// handleError is echo's error handler: what a handler returned, or that there is no such route or method.
+// handleError is Echo's error handler. It gets the errors of handlers, and those for an unknown route or method.
 func (a *API) handleError(err error, c echo.Context) {
 	if c.Response().Committed {
 		a.logFailure(c.Request(), err, c.Response().Status)
@@ -243,7 +244,7 @@ func (a *API) handleError(err error, c echo.Context) {
 	a.send(c.Response(), c.Request(), out, err)
 }
 
-// allowed adds HEAD, which echo does not know of.
+// allowed returns the value of the Allow header. It adds HEAD, which Echo does not know about.
 func allowed(methods string) string {
 	if strings.Contains(methods, http.MethodGet) && !strings.Contains(methods, http.MethodHead) {
 		return strings.Replace(methods, http.MethodGet, "GET, HEAD", 1)
@@ -260,7 +261,7 @@ func (a *API) refuseCrossSite(w http.ResponseWriter, r *http.Request, cause erro
 	a.send(w, r, newAnswer("cross-site", detail), cause)
 }
 
-// refuse answers with the problem that err stands for.
+// refuse responds with the problem that corresponds to err.
 func (a *API) refuse(w http.ResponseWriter, r *http.Request, err error) {
 	a.send(w, r, a.answerTo(err), err)
 }
@@ -285,7 +286,7 @@ func (a *API) send(w http.ResponseWriter, r *http.Request, out answer, cause err
 	}
 }
 
-// logFailure logs what the client cannot be told: why the service failed. The client's own mistakes are its own affair.
+// logFailure logs the cause of a server error, which the response does not reveal. It does not log a client's mistakes.
 func (a *API) logFailure(r *http.Request, err error, status int) {
 	level := slog.LevelDebug
 	switch {
@@ -312,7 +313,7 @@ func (a *API) recoverPanic(w *recorder, r *http.Request) {
 	a.log.ErrorContext(r.Context(), "request panicked", "method", r.Method, "path", r.URL.Path,
 		"panic", fmt.Sprint(cause), "stack", string(debug.Stack()))
 	if w.status != 0 {
-		// The answer has begun. Abort it, so that the client does not take it for complete.
+		// The response has begun. Abort it, so that the client does not mistake it for a complete one.
 		panic(http.ErrAbortHandler)
 	}
 	if err := a.answerTo(errPanic).write(w); err != nil {
@@ -320,7 +321,7 @@ func (a *API) recoverPanic(w *recorder, r *http.Request) {
 	}
 }
 
-// recorder remembers what was answered.
+// recorder is a ResponseWriter that remembers the status and the route of a response.
 type recorder struct {
 	http.ResponseWriter
 	status int

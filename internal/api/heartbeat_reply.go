@@ -13,7 +13,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// appendHeartbeatReply is json.Marshal(heartbeatReply(reply)), several times as fast for the reply of a worker at rest.
+// appendHeartbeatReply is equivalent to json.Marshal(heartbeatReply(reply)), but several times as fast for the usual
+// reply.
 func appendHeartbeatReply(dst []byte, reply *coordinator.HeartbeatReply) ([]byte, error) {
 	if !isUsual(reply) {
 		return appendAnyReply(dst, reply)
@@ -53,7 +54,8 @@ func appendHeartbeatReply(dst []byte, reply *coordinator.HeartbeatReply) ([]byte
 	return append(dst, '}'), nil
 }
 
-// isUsual reports whether a reply has no other orders than subscriptions to serve, and no text that needs an escape.
+// isUsual reports whether a reply can take the fast path: it has no instructions except for its list of subscriptions,
+// and no text that needs escaping.
 func isUsual(reply *coordinator.HeartbeatReply) bool {
 	orders := len(reply.Claims) + len(reply.Assignments) + len(reply.Directives) + len(reply.Lost)
 	if orders > 0 || reply.VersionFailing || reply.Receipts != nil || reply.Typos != nil || !plain(reply.Leader) {
@@ -139,7 +141,7 @@ func appendSeconds(dst []byte, key string, d time.Duration) []byte {
 	return bytes.TrimRight(dst, "0")
 }
 
-// plain tells whether a string needs no escapes in JSON.
+// plain reports whether a string needs no escaping in JSON.
 func plain(s string) bool {
 	for i := range len(s) {
 		if c := s[i]; c < ' ' || c > '~' || c == '"' || c == '\\' || c == '<' || c == '>' || c == '&' {

@@ -18,8 +18,8 @@ const (
 	heldPath      = "/v1/heartbeats/held"
 )
 
-// serveHeartbeat answers a heartbeat without the router and the strict server. It returns false for other requests, and
-// for a held heartbeat with an unusual query.
+// serveHeartbeat handles a heartbeat without the router and the generated server, for speed. It returns false for other
+// requests, and for a long-polling heartbeat with an unusual query.
 func (a *API) serveHeartbeat(w *recorder, r *http.Request, path string) (answered bool) {
 	seen, named := strings.CutPrefix(r.URL.RawQuery, "seen=")
 	held := path == heldPath && (named || seen == "") && !strings.ContainsAny(seen, "%&+;")
@@ -46,7 +46,8 @@ func (a *API) serveHeartbeat(w *recorder, r *http.Request, path string) (answere
 	return true
 }
 
-// heldHeartbeat answers POST /v1/heartbeats/held. The request's context ends with its connection.
+// heldHeartbeat handles POST /v1/heartbeats/held, the long-polling heartbeat. The request's context ends with its
+// connection.
 func (a *API) heldHeartbeat(w http.ResponseWriter, r *http.Request, seen string) error {
 	var hb model.Heartbeat
 	if err := a.readHeartbeat(w, r, opHeld, &hb); err != nil {
@@ -133,7 +134,7 @@ func (a *API) heartbeatBatch(w http.ResponseWriter, r *http.Request) error {
 		case err == nil:
 			reply.Accepted++
 			continue
-		case errors.Is(err, model.ErrNotLeading): // the next leader takes all of them
+		case errors.Is(err, model.ErrNotLeading): // the client sends the whole batch to the next leader
 			return err
 		}
 		a.noteRefusal(r.Context(), items[i].hb.Key(), model.MessageHeartbeat, err)
@@ -141,7 +142,7 @@ func (a *API) heartbeatBatch(w http.ResponseWriter, r *http.Request) error {
 			Index: i, Problem: a.answerTo(inBatch(i, err)).problem,
 		})
 	}
-	if reply.Accepted == 0 { // no instance has paid for this request
+	if reply.Accepted == 0 { // so far, the rate limit has not counted this request
 		if limited := a.opts.Limiter.Request(r); limited != nil {
 			return limited
 		}
@@ -150,7 +151,7 @@ func (a *API) heartbeatBatch(w http.ResponseWriter, r *http.Request) error {
 	return a.sendJSON(w, http.StatusOK, reply)
 }
 
-// applyBatch hands on the heartbeats that can be read and says for each what became of it.
+// applyBatch applies the heartbeats that could be decoded, and returns an error or nil for each item.
 func (a *API) applyBatch(r *http.Request, items []batchItem) []error {
 	fates := make([]error, len(items))
 	hbs := make([]model.Heartbeat, 0, len(items))
@@ -171,7 +172,7 @@ func (a *API) applyBatch(r *http.Request, items []batchItem) []error {
 	return fates
 }
 
-// inBatch moves an error's pointers to the heartbeat's place in the batch.
+// inBatch prefixes an error's JSON pointers with the heartbeat's index in the batch.
 func inBatch(index int, err error) error {
 	if wrong, is := errors.AsType[*model.InvalidError](err); is {
 		for i := range wrong.Fields {

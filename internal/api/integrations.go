@@ -11,22 +11,22 @@ import (
 	"github.com/coordsvc/coordsvc/internal/query"
 )
 
-// leastWindow is what is left where a notice comes late.
+// leastWindow is the drain time that a worker gets if a termination notice arrives late.
 const leastWindow = time.Second
 
-// nodeEvent is what a kind of the AWS Node Termination Handler means here.
+// nodeEvent says how to drain for one kind of event of the AWS Node Termination Handler.
 type nodeEvent struct {
-	// intent; empty: nothing is done.
+	// intent is empty if the event causes no drain.
 	intent model.Intent
 	window time.Duration
-	// sharp: the window is never longer, whatever the event's time says.
+	// sharp is true if the drain never takes longer than its window, whatever time the event names.
 	sharp bool
 }
 
 func nodeEventOf(kind apigen.NodeTerminationKind) (e nodeEvent, known bool) {
 	switch kind {
 	case apigen.SPOTITN, apigen.SQSTERMINATE:
-		// AWS gives two minutes, so that a time beyond them is one of a clock that is wrong.
+		// AWS gives two minutes' notice, so a later time must come from a wrong clock.
 		return nodeEvent{model.IntentPreemption, 2 * time.Minute, true}, true
 	case apigen.STATECHANGE:
 		return nodeEvent{model.IntentPreemption, 30 * time.Second, false}, true // it is stopping already
@@ -40,8 +40,8 @@ func nodeEventOf(kind apigen.NodeTerminationKind) (e nodeEvent, known bool) {
 	return nodeEvent{}, false
 }
 
-// left is the window of an event whose time is start, zero for none. The handler's queue mode says when the notice was
-// given, its other mode when the instance is interrupted.
+// left returns the time for a drain, given the event's time, which may be zero. In the handler's queue mode, that time
+// is when the notice was given. In its other mode, it is when the instance is interrupted.
 func (e nodeEvent) left(start, now time.Time) time.Duration {
 	ahead := start.Sub(now)
 	switch {

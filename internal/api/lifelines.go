@@ -15,7 +15,7 @@ import (
 
 type socketKey struct{}
 
-// OpenLifeline gives the handler the caller's end of its connection. An address from a proxy's header has the port 0.
+// OpenLifeline passes the caller's socket address to the handler. An address from a proxy's header has the port 0.
 func (r *routes) OpenLifeline(c echo.Context) error {
 	in := c.Request()
 	socket, _ := netip.ParseAddrPort(in.RemoteAddr) // the zero address equals no caller's
@@ -23,7 +23,8 @@ func (r *routes) OpenLifeline(c echo.Context) error {
 	return r.ServerInterface.OpenLifeline(c)
 }
 
-// OpenLifeline only answers. The replica that has the connection reads that answer: see cluster/lifeline.go.
+// OpenLifeline only builds the response. The replica that has the worker's connection acts on it: see
+// cluster/lifeline.go.
 func (h *handlers) OpenLifeline(
 	ctx context.Context, r apigen.OpenLifelineRequestObject,
 ) (apigen.OpenLifelineResponseObject, error) {

@@ -17,12 +17,12 @@ import (
 const (
 	// maxWait is the longest that a read may wait. A proxy must allow more; see docs/details/proxies.md.
 	maxWait = time.Minute
-	// waitMargin is how long after its wait an answer may take to be written.
+	// waitMargin is the time for writing the response after the wait has ended.
 	waitMargin = 10 * time.Second
 )
 
-// longPoll answers within a context that ends with the wait, with the client, or with the term. Only so many requests
-// may wait at once; each holds a connection and a goroutine that sleeps.
+// longPoll calls a handler with a context that ends when the wait is over, the client leaves or the leader's term ends.
+// The number of waiting requests is limited, because each takes a connection and a goroutine.
 func (a *API) longPoll(c echo.Context, wait string, answer func() (any, error)) (any, error) {
 	d, err := readWait(wait)
 	if err != nil {
@@ -35,7 +35,8 @@ func (a *API) longPoll(c echo.Context, wait string, answer func() (any, error)) 
 	defer leave()
 	ctx, cancel := context.WithTimeout(ctx, d)
 	defer cancel()
-	// The server's own limit for an answer may be shorter. The deadline is real time: it belongs to the connection.
+	// Extend the server's write timeout, which may be shorter than the wait. A connection's deadline uses the real
+	// clock.
 	deadline := time.Now().Add(d + waitMargin)
 	if err := http.NewResponseController(c.Response()).SetWriteDeadline(deadline); err != nil &&
 		!errors.Is(err, http.ErrNotSupported) {
@@ -45,7 +46,7 @@ func (a *API) longPoll(c echo.Context, wait string, answer func() (any, error)) 
 	return answer()
 }
 
-// readWait reads seconds, or a duration with its unit.
+// readWait parses a number of seconds, or a duration with a unit.
 func readWait(text string) (time.Duration, error) {
 	d, err := time.ParseDuration(text)
 	if err != nil {

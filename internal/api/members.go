@@ -55,7 +55,7 @@ func (h *handlers) EditMembers(
 func (h *handlers) ListMembers(
 	_ context.Context, r apigen.ListMembersRequestObject,
 ) (apigen.ListMembersResponseObject, error) {
-	if r.Group == "" { // it would list all groups
+	if r.Group == "" { // an empty group would select all groups
 		return nil, model.Invalid("/group", "is empty")
 	}
 	list, err := h.reader.Members(r.Group, wire.Value(r.Params.Prefix), page(r.Params.Limit, r.Params.Cursor))
@@ -67,8 +67,8 @@ func (h *handlers) ListMembers(
 	}, err
 }
 
-// readConfig returns one form for all ways to write a value, so that only a real change restarts a subscription.
-// Numbers stay as they were written, because rounding would change large ones.
+// readConfig canonicalizes a member's JSON config, so that only a real change restarts its subscription. Numbers stay
+// as they were written, because rounding would change large ones.
 func readConfig(wrong *wire.Fields, pointer string, raw *jsontext.Value) string {
 	if raw == nil {
 		return ""

@@ -18,21 +18,23 @@ import (
 )
 
 // Unknown keys are ignored, so that a newer client works with an older service. But an operator who mistypes a key
-// would get something else than they asked for. So their calls warn of a near miss. They refuse one that was meant to
-// limit a change, such as the end of a pause, and each one in a call that the contract marks as strict.
-// Workers' calls only warn, as on a bus: see wire.UnmarshalWithTypos.
+// would then get something other than what they asked for. So an operator's call warns of a "near miss", a name that
+// resembles a known one. The call fails if that name would have limited a change, such as the end of a pause, or if the
+// contract marks the call as strict. Workers' calls only warn, as on a bus: see wire.UnmarshalWithTypos.
 
-// nearMissKey keeps the refusal of a body in echo's context, until the caller's access has been checked.
+// nearMissKey is the key in Echo's context for a mistyped key's error, which is sent only after the caller's access has
+// been checked.
 const nearMissKey = "near_miss"
 
-// vocabulary has the names that one of the operators' calls knows.
+// vocabulary has the keys and query parameters that an operator's call accepts.
 type vocabulary struct {
 	parameters, keys []string
-	// answered are the keys of the call's answer. A caller may send an edited answer back.
+	// answered has the keys of the call's response. They are no typos, because a caller may send an edited response
+	// back.
 	answered []string
 	// items has the vocabulary of each key whose value is a list of objects.
 	items map[string]*vocabulary
-	// closed is true if the body has no room for other keys.
+	// closed is true if the body's schema allows no additional properties.
 	closed bool
 	// changes is false for a read.
 	changes bool
@@ -40,7 +42,7 @@ type vocabulary struct {
 	strict, pauses bool
 }
 
-// vocabulariesOf returns them by method and the router's path.
+// vocabulariesOf returns the vocabulary of each operator's call, by method and route.
 func vocabulariesOf(calls map[string]*contract.Call) map[string]*vocabulary {
 	all := map[string]*vocabulary{}
 	for _, call := range calls {
@@ -51,7 +53,7 @@ func vocabulariesOf(calls map[string]*contract.Call) map[string]*vocabulary {
 	return all
 }
 
-// forOperators includes a read that workers may make too.
+// forOperators reports whether operators make a call. That includes reads which workers may make too.
 func forOperators(call *contract.Call) bool {
 	return !slices.Contains(call.Scopes, auth.Worker) || call.Method == http.MethodGet && len(call.Scopes) > 1
 }
@@ -72,8 +74,8 @@ func vocabularyOf(call *contract.Call) *vocabulary {
 	return v
 }
 
-// checkQuery returns what is wrong with a parameter that must be refused, or "". It adds warnings of the others to an
-// answer's header. v is nil for a worker's call.
+// checkQuery looks for mistyped query parameters. It returns the first one that must fail the request, and adds
+// warnings about the others to the response's header. v is nil for a worker's call.
 func (v *vocabulary) checkQuery(answer http.Header, raw string) (name, detail string) {
 	if v == nil || raw == "" {
 		return "", ""
@@ -106,13 +108,13 @@ func (v *vocabulary) checkObject(answer http.Header, pointer string, body []byte
 	return nil
 }
 
-// mostCompared bounds the work for a request with very many unknown names.
+// mostCompared limits how many unknown names of one request are compared with the known ones.
 const mostCompared = 100
 
 // The names that limit a change.
 const dryRun, pauseDuration = "dry_run", "duration_seconds"
 
-// nearMiss finds a given name that means a known one.
+// nearMiss finds a given name that is probably a typo of a known one.
 func (v *vocabulary) nearMiss(answer http.Header, given, known []string) (name, detail string) {
 	for _, name := range given[:min(len(given), mostCompared)] {
 		if slices.Contains(known, name) {
@@ -133,7 +135,7 @@ func (v *vocabulary) nearMiss(answer http.Header, given, known []string) (name, 
 	return "", ""
 }
 
-// limits reports whether a change would go further than was meant without a key or parameter.
+// limits reports whether a key or parameter restricts a change, so that ignoring a typo of it would do harm.
 func (v *vocabulary) limits(name string) bool {
 	return name == dryRun || name == pauseDuration && v.pauses
 }

@@ -15,57 +15,59 @@ import (
 	"github.com/coordsvc/coordsvc/internal/webhook"
 )
 
-// Options are what the HTTP entrance is built from. Service, Webhooks and Spec are required.
+// Options configures New. Service, Webhooks and Spec are required.
 type Options struct {
 	Service  *coordinator.Coordinator
 	Webhooks *webhook.Webhooks
-	// Spec is openapi.yaml, served as it is (but for the base path) and rendered as the reference page.
+	// Spec is openapi.yaml. The API serves it, with the base path filled in, and renders it at /docs.
 	Spec *contract.Contract
 	// Calls are the access rules. The default is those of Spec.
 	Calls  map[string]*contract.Call
 	Logger *slog.Logger
-	// Now is the clock that times requests; default time.Now.
+	// Now is the clock for measuring requests. The default is time.Now.
 	Now func() time.Time
 
 	// Access authenticates requests. If it is nil, every caller may do everything.
 	Access Access
-	// Limiter limits the rate of requests; default: no general limit.
+	// Limiter limits the rate of requests. By default, there is no general limit.
 	Limiter *ratelimit.Limiter
-	// Refused, if set, hears why a request was refused: one of auth.RefusalReasons.
+	// Refused, if set, is called with one of auth.RefusalReasons for each rejected request.
 	Refused func(reason string)
 
-	// Ready says whether this replica should get traffic, and what is missing. Parts of the service that are away are
-	// reported besides. Default: always ready.
+	// Ready reports whether this replica should get traffic, and if not, why. /readyz adds the dependencies that are
+	// unavailable. By default, the replica is always ready.
 	Ready func() (ready bool, reasons []string)
-	// Term returns the context with which streams and long polls end. Default: never.
+	// Term returns the context of the leader's term, with which streams and long polls end. By default, it never ends.
 	Term func() context.Context
-	// Metrics serves /metrics; nil answers 404 there.
+	// Metrics serves /metrics. If it is nil, that path gets a 404.
 	Metrics http.Handler
-	// Web serves every path that is not the API's; nil answers 404 there. It sees paths without BasePath and may
-	// replace the security headers set for it.
+	// Web serves every path outside the API. If it is nil, those paths get a 404. It sees paths without BasePath, and
+	// may replace the security headers.
 	Web http.Handler
-	// Observe, if set, hears of every request once it has been answered. route is the path's template, "" for Web and
+	// Observe, if set, is called after each response. route is the path's template, or "" for the dashboard and for
 	// unknown paths.
 	Observe func(method, route string, status int, elapsed time.Duration)
 	// Tracer records all requests but probes and streams. It may be nil.
 	Tracer trace.Tracer
 
-	// BasePath is where an ingress mounts the service, like /coordsvc; it is cut from paths and put before Locations.
+	// BasePath is where an ingress mounts the service, such as /coordsvc. It is removed from requests' paths, and added
+	// to Location headers.
 	BasePath string
 	// DashboardURL is the dashboard's address in a browser, or "" if nobody has set it.
 	DashboardURL string
 
-	// MaxBody and MaxBatchBody bound bodies in bytes: 1 MiB, and 8 MiB for a batch of heartbeats.
+	// MaxBody and MaxBatchBody limit the size of a body in bytes. The defaults are 1 MiB, and 8 MiB for a batch of
+	// heartbeats.
 	MaxBody, MaxBatchBody int64
-	// MaxBatch bounds how many heartbeats a batch may hold: 10,000.
+	// MaxBatch limits the heartbeats in a batch. The default is 10,000.
 	MaxBatch int
-	// MaxStreams bounds how many clients may stream events at once: 1,000.
+	// MaxStreams limits the open event streams. The default is 1,000.
 	MaxStreams int
-	// MaxPolls bounds how many requests may wait for a change at once: 1,000.
+	// MaxPolls limits the waiting long polls. The default is 1,000.
 	MaxPolls int
-	// StreamKeepAlive is the longest silence of a stream: 15 s.
+	// StreamKeepAlive is the longest time for which a stream sends nothing. The default is 15 s.
 	StreamKeepAlive time.Duration
-	// StreamWriteTimeout cuts a client that does not read: 10 s.
+	// StreamWriteTimeout is how long a stream's client may not read before it is disconnected. The default is 10 s.
 	StreamWriteTimeout time.Duration
 }
 

@@ -25,7 +25,7 @@ func (h *handlers) GetOwners(
 	}
 }
 
-// ownersResponse sends the same bytes to all routers.
+// ownersResponse is the list of owners, which is encoded once and then sent to every client that routes by it.
 type ownersResponse struct{ *query.Owners }
 
 func (r ownersResponse) VisitGetOwnersResponse(w http.ResponseWriter) error {
@@ -38,6 +38,6 @@ func encodeOwners(o *query.Owners) []byte {
 	body := apigen.Owners{Version: signed(o.Version), Owners: each(o.Owners, func(of query.Owner) apigen.Owner {
 		return apigen.Owner{InstanceID: of.InstanceID, Address: orNull(of.Address), Subscriptions: of.Subscriptions}
 	})}
-	text, _ := json.Marshal(body, jsontext.AllowInvalidUTF8(true)) // strings and a number cannot fail
+	text, _ := json.Marshal(body, jsontext.AllowInvalidUTF8(true)) // encoding strings and a number cannot fail
 	return text
 }

@@ -27,8 +27,8 @@ func (h *handlers) GetHealthz(
 	return apigen.GetHealthz200JSONResponse{Status: apigen.Ok}, nil
 }
 
-// GetReadyz says whether to send traffic here. A part that is away does not make the replica unready: it
-// answers what it can, and the reasons say what it cannot. They name addresses, which are for those who may read more.
+// GetReadyz reports whether this replica should get traffic. An unavailable dependency does not make it unready,
+// because it still serves what it can. The reasons name addresses, so only an authenticated caller gets them.
 func (h *handlers) GetReadyz(
 	ctx context.Context, r apigen.GetReadyzRequestObject,
 ) (apigen.GetReadyzResponseObject, error) {

@@ -23,7 +23,7 @@ import (
 
 const problemType = "urn:coordsvc:problem:"
 
-// answer is a problem together with what its response needs besides the body.
+// answer is an error response: a problem document, and the values for its headers.
 type answer struct {
 	problem    apigen.Problem
 	retryAfter time.Duration
@@ -32,7 +32,7 @@ type answer struct {
 	challenge string
 }
 
-// newAnswer takes the name of one of ProblemTypes.
+// newAnswer returns the response for one of ProblemTypes, by its name.
 func newAnswer(slug, detail string) answer {
 	types := ProblemTypes()
 	t := &types[slices.IndexFunc(types, func(t ProblemType) bool { return t.Name == slug })]
@@ -52,7 +52,7 @@ func (a answer) withErrors(fields []model.FieldError) answer {
 	return a
 }
 
-// answerTo says how an error is told to the client.
+// answerTo returns the response for an error.
 func (a *API) answerTo(err error) answer {
 	var (
 		body    *wire.Error
@@ -121,7 +121,7 @@ func (k *kind) answer(err error) answer {
 	return out
 }
 
-// fieldsText says in one line what is wrong with all fields.
+// fieldsText joins the errors of all invalid fields into one line.
 func fieldsText(fields []model.FieldError) string {
 	parts := make([]string, len(fields))
 	for i, f := range fields {
@@ -130,7 +130,8 @@ func fieldsText(fields []model.FieldError) string {
 	return strings.Join(parts, "; ")
 }
 
-// answerToRouter translates what echo and the generated wrapper say: no such route, method or readable parameter.
+// answerToRouter returns the response for an error from Echo or the generated code: an unknown route or method, or a
+// malformed parameter.
 func answerToRouter(err *echo.HTTPError) answer {
 	switch err.Code {
 	case http.StatusNotFound:

@@ -4,7 +4,7 @@ import "net/http"
 
 // ProblemType is one value of a problem's type. docs/errors.md is generated from these.
 type ProblemType struct {
-	// Name follows urn:coordsvc:problem:.
+	// Name is the part of the type after "urn:coordsvc:problem:".
 	Name   string
 	Status int
 	Title  string
@@ -12,7 +12,7 @@ type ProblemType struct {
 	Cause, Retry string
 }
 
-// ProblemTypes lists all of them, by status.
+// ProblemTypes returns all problem types, sorted by status.
 func ProblemTypes() []ProblemType { //nolint:funlen // a table
 	return []ProblemType{
 		{

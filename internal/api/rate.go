@@ -17,7 +17,7 @@ func byInstance(call *contract.Call) bool {
 	return call != nil && call.Method != http.MethodGet && slices.Contains(call.Scopes, auth.Worker)
 }
 
-// routesByInstance has the methods and routes of those calls.
+// routesByInstance returns the methods and routes of the calls for which byInstance is true.
 func routesByInstance(calls map[string]*contract.Call) map[string]bool {
 	all := map[string]bool{}
 	for _, call := range calls {
@@ -38,8 +38,8 @@ func (a *API) limitCaller(r *http.Request, route string) error {
 	return nil
 }
 
-// limitRefused counts a worker's call against its caller if it is wrong, because it may name no instance. A conflict,
-// such as a claim that another peer holds, is a usual answer.
+// limitRefused counts a worker's invalid call against the caller's rate limit, because it may name no instance to count
+// it against. A conflict, such as a claim that another peer holds, is a normal response and does not count.
 func (a *API) limitRefused(r *http.Request, route string, refusal error) error {
 	if !a.byInstance[r.Method+route] {
 		return refusal

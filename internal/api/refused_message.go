@@ -10,8 +10,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// noteRefusal lets operators see why a worker's message was refused, if the caller may speak for that worker. Both
-// kinds of message need the same rights.
+// noteRefusal records why a heartbeat or a shutdown notification was rejected, so that operators can see it. It does so
+// only if the caller may act for that worker.
 func (a *API) noteRefusal(ctx context.Context, sender model.PeerKey, message model.MessageKind, err error) {
 	sender.Group = cmp.Or(sender.Group, model.DefaultGroup)
 	refusal, invalid := model.RefusalOf(sender, message, err)

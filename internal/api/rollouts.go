@@ -44,8 +44,8 @@ func (h *handlers) GetRollout(
 	return out, err
 }
 
-// releasedVerdict is the field on which released commands exit. For watched work, they were promised that it is never
-// failing, and complete only when no old worker is left.
+// releasedVerdict returns the field "verdict", on which released commands exit. For watched work, it must never be
+// failing, and be complete only when no old worker is left.
 func releasedVerdict(r *query.RolloutReport) model.Verdict {
 	if r.Watched && (r.Verdict != model.VerdictComplete || r.OldWorkers > 0) {
 		return model.VerdictProgressing
@@ -74,7 +74,7 @@ func rolloutRecord(r query.RolloutRecord) apigen.RolloutRecord {
 		Reason: orNull(r.Left), Summary: orNull(r.String()), FirstDrainAt: timeOrNull(r.FirstDrainAt),
 		Uncertain: orNull(r.Uncertain),
 	}
-	if len(r.Log.Samples) > 0 { // a released leader keeps no log
+	if len(r.Log.Samples) > 0 { // a rollout from an older version has no log
 		out.Crashes = &r.Log.CrashCount
 	}
 	return out

@@ -10,13 +10,14 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model/wire"
 )
 
-// routes is what the router calls: the strict server, but for the operations below, which need the request itself.
+// routes has the handlers that the router calls. Most are those of the generated server, but the operations below need
+// the raw request.
 type routes struct {
 	apigen.ServerInterface
 	api *API
 }
 
-// PostHeartbeat is reached when the path is spelled with escapes; serve takes all others itself.
+// PostHeartbeat is reached only if the path is percent-encoded, because serveHeartbeat takes all other heartbeats.
 func (r *routes) PostHeartbeat(c echo.Context) error {
 	return r.api.heartbeat(c.Response(), c.Request())
 }
@@ -73,7 +74,7 @@ func (r *routes) GetDocsStyle(c echo.Context) error {
 	return r.blob(c, opDocsStyle, "text/css; charset=utf-8", []byte(docsCSS))
 }
 
-// blob answers with content that is the same for every permitted caller.
+// blob responds with static content, after checking the caller's access.
 func (r *routes) blob(c echo.Context, operation, kind string, content []byte) error {
 	if err := r.api.enter(c, operation, nil); err != nil {
 		return err
@@ -81,14 +82,14 @@ func (r *routes) blob(c echo.Context, operation, kind string, content []byte) er
 	return c.Blob(http.StatusOK, kind, content)
 }
 
-// handlers implements the strict server's interface, one file a resource.
+// handlers implements the generated server's interface, with one file for each resource.
 type handlers struct {
 	bypassed
 	*API
 }
 
-// bypassed are the operations that routes answers itself. It stays nil: naming them here makes the compiler see that
-// handlers has all others.
+// bypassed has the operations that routes handles itself. handlers embeds a nil one, so that the compiler checks that
+// it implements all other operations.
 type bypassed interface {
 	PostHeartbeat(context.Context, apigen.PostHeartbeatRequestObject) (apigen.PostHeartbeatResponseObject, error)
 	PostHeldHeartbeat(
@@ -105,7 +106,7 @@ type bypassed interface {
 	GetDocsStyle(context.Context, apigen.GetDocsStyleRequestObject) (apigen.GetDocsStyleResponseObject, error)
 }
 
-// The operations that are answered without the strict server.
+// The operations that bypass the generated server.
 const (
 	opHeartbeat = "PostHeartbeat"
 	opHeld      = "PostHeldHeartbeat"

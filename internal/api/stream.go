@@ -18,14 +18,14 @@ import (
 const (
 	// streamBatch is how many events are fetched at once.
 	streamBatch = 100
-	// streamChunk is how much is gathered before it is sent: a stream holds little more than this.
+	// streamChunk is how many bytes a stream buffers before it sends them.
 	streamChunk = 64 << 10
 	// streamRetry is how long a browser waits before it connects again.
 	streamRetry = 2 * time.Second
 )
 
-// stream sends events until the client leaves, reads too slowly, or the streams are ended. It holds no queue: the
-// journal is the queue, and a client that is slower than the journal's bound gets a gap.
+// stream sends events until the client leaves or reads too slowly, or until the leader's term ends. It has no queue of
+// its own: it reads from the journal, and a client that falls behind the journal's oldest event gets a gap.
 func (a *API) stream(
 	w http.ResponseWriter, r *http.Request, filter query.EventQuery, after *query.Position,
 ) error {
@@ -58,18 +58,18 @@ func (a *API) stream(
 type eventStream struct {
 	api    *API
 	filter query.EventQuery
-	// names applies the filter's Subscription.
+	// names reports whether an event matches the filter's Subscription.
 	names   func(event []byte) bool
 	request *http.Request
 	out     http.ResponseWriter
 	control *http.ResponseController
-	// pos is the newest position that the client need not see again.
+	// pos is the position up to which the client has seen the journal.
 	pos  query.Position
 	sent time.Time
 	buf  bytes.Buffer
 }
 
-// run returns nil when the stream was ended from here or by the client, and why it was cut otherwise.
+// run sends events until the stream ends. It returns nil if the server or the client has ended it in order.
 func (s *eventStream) run(ctx context.Context) error {
 	fmt.Fprintf(&s.buf, "retry: %d\n", streamRetry.Milliseconds())
 	s.position()
@@ -80,13 +80,13 @@ func (s *eventStream) run(ctx context.Context) error {
 		batch, err := s.wait(ctx)
 		entries := slices.Values(batch)
 		if !s.api.sees(s.request) {
-			return nil // its token was revoked, or allows something else now
+			return nil // its token was revoked, or its rights have changed
 		}
 		if errors.Is(err, model.ErrGap) {
 			entries = s.gap()
 			err = nil
 		}
-		// No event before the next sign of life is due is no error.
+		// A timeout only means that the next keep-alive is due.
 		if err != nil && !errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
 			return err
 		}
@@ -106,8 +106,8 @@ func (s *eventStream) run(ctx context.Context) error {
 	return nil
 }
 
-// keepAlive sends what is left, or a sign of life when there has been nothing for too long. Besides keeping proxies
-// awake that moves the client's position on, past events that its filter hides.
+// keepAlive flushes the pending events, or sends a keep-alive after a long silence. That keeps proxies from closing the
+// connection, and moves the client's position past the events that its filter hides.
 func (s *eventStream) keepAlive() error {
 	if s.buf.Len() == 0 {
 		if s.api.opts.Now().Sub(s.sent) < s.api.opts.StreamKeepAlive {
@@ -119,7 +119,7 @@ func (s *eventStream) keepAlive() error {
 	return s.flush()
 }
 
-// wait asks for the next events, until the stream would have been silent for too long.
+// wait returns the next events, or times out when a keep-alive is due.
 func (s *eventStream) wait(ctx context.Context) ([]query.JournalEntry, error) {
 	silent := s.api.opts.StreamKeepAlive - s.api.opts.Now().Sub(s.sent)
 	ctx, cancel := context.WithTimeout(ctx, max(silent, 0))
@@ -127,11 +127,11 @@ func (s *eventStream) wait(ctx context.Context) ([]query.JournalEntry, error) {
 	return s.api.reader.After(ctx, s.pos, s.filter, streamBatch)
 }
 
-// gap tells the client that events are missing, and returns those that are left.
+// gap tells the client that it has missed events, and returns those that the journal still has.
 func (s *eventStream) gap() iter.Seq[query.JournalEntry] {
 	fmt.Fprintf(&s.buf, "event: gap\ndata: {\"after\":\"%s\"}\n\n", s.pos)
 	left := s.api.reader.AcrossGap(s.pos)
-	s.pos = query.Position{} // it stays so only if the journal is empty
+	s.pos = query.Position{} // it stays zero only if the journal is empty
 	return left
 }
 
@@ -144,14 +144,14 @@ func (s *eventStream) add(e *query.JournalEntry) {
 	fmt.Fprintf(&s.buf, "id: %s\nevent: %s\ndata: %s\n\n", e.Position, e.Event.Type, e.Raw)
 }
 
-// position appends a block without data: it sets the client's Last-Event-ID and shows nothing.
+// position appends a message without data, which only updates the client's Last-Event-ID.
 func (s *eventStream) position() {
 	fmt.Fprintf(&s.buf, "id: %s\n\n", s.pos)
 }
 
 // flush sends what has been appended; it fails when the client does not read in time.
 func (s *eventStream) flush() error {
-	// The deadline is the server's real clock: it belongs to the connection.
+	// A connection's deadline uses the real clock.
 	deadline := time.Now().Add(s.api.opts.StreamWriteTimeout)
 	if err := s.control.SetWriteDeadline(deadline); err != nil && !errors.Is(err, http.ErrNotSupported) {
 		return fmt.Errorf("set the write deadline: %w", err)

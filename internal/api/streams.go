@@ -9,11 +9,11 @@ import (
 	"github.com/coordsvc/coordsvc/internal/auth"
 )
 
-// streams knows the open event streams, or the requests that wait, so that they can be bounded, counted and ended.
+// streams tracks the open event streams, or the waiting long polls, so that they can be limited, counted and ended.
 type streams struct {
 	limit int
 	term  func() context.Context
-	full  error // what one too many is told
+	full  error // the error for a request beyond the limit
 
 	mu       sync.Mutex
 	next     uint64
@@ -31,7 +31,8 @@ func newStreams(limit int, full error, term func() context.Context) *streams {
 	return &streams{limit: limit, full: full, term: term, open: map[uint64]member{}, perGroup: map[string]int{}}
 }
 
-// join registers a stream; leave must be called when it is over. Without a group, it counts for the caller's team.
+// join registers a stream, and the caller must call leave when it ends. A stream without a group counts against the
+// caller's team.
 func (s *streams) join(ctx context.Context, group string) (_ context.Context, leave func(), err error) {
 	group = cmp.Or(group, auth.TeamOf(ctx).String())
 	s.mu.Lock()
@@ -57,8 +58,8 @@ func (s *streams) join(ctx context.Context, group string) (_ context.Context, le
 	}, nil
 }
 
-// makeRoom ends the newest member of the largest group, if that stays at least as large as group. So one group may
-// use the whole limit, but cannot keep another out.
+// makeRoom ends the newest stream of the group that has most, unless that group would then have fewer than the given
+// one. So one group may use the whole limit, but cannot lock out another.
 func (s *streams) makeRoom(group string) bool {
 	var newest uint64
 	largest := 0

@@ -12,7 +12,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/coordinator"
 )
 
-// subject is what one request is about. Without a group it is about all groups.
+// subject is the group and the worker that a request is about. Without a group, the request is about all groups.
 type subject struct {
 	group, instance string
 	// election is set if the instance is a candidate, which need not be a peer.

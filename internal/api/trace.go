@@ -30,8 +30,8 @@ func isProbe(path string) bool {
 	return false
 }
 
-// begin begins a request's span, in the client's trace where it names one, as OpenTelemetry's conventions for HTTP
-// servers have it.
+// begin starts a request's span, following OpenTelemetry's conventions for HTTP servers. It continues the client's
+// trace, if there is one.
 func (a *API) begin(r *http.Request) (*http.Request, trace.Span) {
 	ctx := propagation.TraceContext{}.Extract(r.Context(), propagation.HeaderCarrier(r.Header))
 	scheme := "http"
@@ -58,7 +58,8 @@ func (a *API) begin(r *http.Request) (*http.Request, trace.Span) {
 	return r.WithContext(ctx), span
 }
 
-// shownQuery keeps only the values of the API's own parameters. Any other may be a secret, such as a login's code.
+// shownQuery returns the query for a span. It keeps only the values of the API's own parameters, because any other may
+// be a secret, such as a login's code.
 func (a *API) shownQuery(r *http.Request) string {
 	query := r.URL.Query()
 	isAPI := strings.HasPrefix(r.URL.Path, a.opts.BasePath+"/v1/")
@@ -82,7 +83,7 @@ func queryNames(spec *contract.Contract) map[string]bool {
 
 const otherMethod = "HTTP"
 
-// spanMethod keeps callers from naming spans.
+// spanMethod maps an unknown HTTP method to a constant, so that callers cannot choose the names of spans.
 func spanMethod(method string) string {
 	switch method {
 	case "GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS", "CONNECT", "TRACE":
@@ -91,7 +92,7 @@ func spanMethod(method string) string {
 	return otherMethod
 }
 
-// endSpan names the span after the route, never after the path: ids stand in that.
+// endSpan ends a span, and names it after the route. The path would have ids in it.
 func endSpan(span trace.Span, method string, w *recorder) {
 	if w.route != "" {
 		span.SetName(spanMethod(method) + " " + w.route)

@@ -8,11 +8,11 @@ import (
 	"strings"
 )
 
-// maxWarnings keeps an answer's header within the buffers of proxies.
+// maxWarnings keeps a response's header within the buffers of proxies.
 const maxWarnings = 5
 
-// addWarning says that a request was accepted, although it may not do what its sender meant. The form is that of
-// RFC 7234, section 5.5, which Kubernetes uses too.
+// addWarning adds a Warning header to a request that was accepted, but may not do what its sender meant. The format is
+// that of RFC 7234, section 5.5, which Kubernetes uses too.
 func addWarning(answer http.Header, text string) {
 	if len(answer["Warning"]) >= maxWarnings {
 		return
@@ -51,7 +51,7 @@ func typosOf(ctx context.Context) []string {
 
 type answerHeaderKey struct{}
 
-// warn is addWarning for a handler of the strict server, which has only a context.
+// warn is addWarning for a handler of the generated server, which has only a context.
 func warn(ctx context.Context, text string) {
 	if answer, found := ctx.Value(answerHeaderKey{}).(http.Header); found {
 		addWarning(answer, text)

@@ -101,7 +101,8 @@ func (h *handlers) administers(ctx context.Context, webhookID string) bool {
 	return p.Scope.Allows(auth.Admin)
 }
 
-// endpoint shows a URL's user and query only to a caller who may set them, because receivers take keys there.
+// endpoint converts a webhook for a response. Only a caller who may change the URL sees its user and query, because
+// those often hold keys.
 func (h *handlers) endpoint(ctx context.Context, w webhook.Webhook) apigen.Webhook {
 	if h.administers(ctx, w.ID) {
 		w.URL = w.AdminURL

@@ -70,7 +70,7 @@ func (h *handlers) DeleteWorkload(
 func (h *handlers) ListPlacements(
 	_ context.Context, r apigen.ListPlacementsRequestObject,
 ) (apigen.ListPlacementsResponseObject, error) {
-	if r.Group == "" { // it would list all groups
+	if r.Group == "" { // an empty group would select all groups
 		return nil, model.Invalid("/group", "is empty")
 	}
 	list, err := h.reader.Placements(r.Group, page(r.Params.Limit, r.Params.Cursor),

@@ -8,8 +8,8 @@ import (
 	"github.com/labstack/echo/v4"
 )
 
-// meantPath returns the path of a worker's message if an unknown path ends like it, or "". Clients add a slash at the
-// end, and URL joiners drop or repeat /v1.
+// meantPath returns the path for heartbeats or shutdowns that an unknown path was probably meant to be, or "". Clients
+// add a trailing slash, and URL libraries drop or repeat /v1.
 func meantPath(unknown string) string {
 	last := strings.TrimSuffix(path.Base(strings.ToLower(unknown)), ".json")
 	switch strings.TrimSuffix(last, "s") {
@@ -21,7 +21,7 @@ func meantPath(unknown string) string {
 	return ""
 }
 
-// noSuchPath answers a request for an unknown path, and names the right one if it can.
+// noSuchPath returns the response for an unknown path, which suggests the right one if possible.
 func (a *API) noSuchPath(r *http.Request) answer {
 	out := a.answerTo(echo.ErrNotFound)
 	switch meant := meantPath(r.URL.Path); {
@@ -33,8 +33,8 @@ func (a *API) noSuchPath(r *http.Request) answer {
 	return out
 }
 
-// missesAPI reports whether a request outside the API's paths was meant for the API. The dashboard would answer it with
-// a page.
+// missesAPI reports whether a request outside the API's paths was meant for the API, so that it should not get a page
+// of the dashboard.
 func missesAPI(r *http.Request) bool {
 	if strings.HasPrefix(r.URL.Path, "//") && isAPI(r.URL.Path[1:]) {
 		return true

@@ -17,35 +17,35 @@ import (
 )
 
 const (
-	// checkInterval and checkTimeout say how soon a killed and a frozen replica is noticed.
+	// checkInterval and checkTimeout determine how soon Consul notices a killed replica, and a frozen one.
 	checkInterval, checkTimeout = time.Second, 3 * time.Second
-	// agentTimeout is how long the agent may take to answer during a check. It is below checkTimeout.
+	// agentTimeout limits a request to the agent during a check. It is below checkTimeout.
 	agentTimeout = 2 * time.Second
-	// deregisterAfter is the least that Consul allows.
+	// deregisterAfter is when Consul removes a failing check. It is the minimum that Consul allows.
 	deregisterAfter = time.Minute
-	// probeFresh: a check that Consul called this recently works, from Consul to this replica.
+	// probeFresh is how recently Consul must have called the check for it to count as working.
 	probeFresh = 5 * time.Second
-	// syncTimeout is how long a session may wait for its check before it is made without.
+	// syncTimeout is how long to wait for Consul's servers to learn of the check, before creating a session without it.
 	syncTimeout = 5 * time.Second
 	syncRetry   = 100 * time.Millisecond
 )
 
 var errNotProbed = errors.New("Consul's agent has not called the check recently") //nolint:staticcheck // Consul is a name
 
-// check is the service check that Consul's agent runs against this process, so that a session ends with the process and
-// not only with its TTL. It answers on a listener of its own, which nothing but the process's end can close or clog.
+// check is the health check that Consul's agent runs against this process, so that the session ends when the process
+// dies instead of at the end of its TTL. The check has its own listener, so that load on the API cannot fail it.
 type check struct {
 	lock     *lock
 	id       string
 	url      string
 	listener net.Listener
-	// probed is when Consul called last, on the clock of elector.Elapsed; 0: not yet.
+	// probed is the time of Consul's last call, on the clock of elector.Elapsed, or 0 before the first.
 	probed atomic.Int64
-	// failure is why the check does not work, "" while it does; nil: not known yet.
+	// failure says why the check does not work. It is "" while the check works, and nil until that is known.
 	failure atomic.Pointer[string]
 }
 
-// listenForCheck opens the listener and says where Consul finds it.
+// listenForCheck opens the check's listener, and determines the address at which Consul reaches it.
 func listenForCheck(ctx context.Context, l *lock) (*check, error) {
 	var config net.ListenConfig
 	listener, err := config.Listen(ctx, "tcp", l.options.CheckListen)
@@ -60,8 +60,8 @@ func listenForCheck(ctx context.Context, l *lock) (*check, error) {
 	return &check{lock: l, id: id, url: "http://" + address + checkPath(id), listener: listener}, nil
 }
 
-// checkPath is each process's own: one that was started again at the same address must not answer for the one
-// that was killed.
+// checkPath is unique to each process, so that a restarted replica at the same address cannot pass the check of the
+// killed one.
 func checkPath(id string) string { return "/livez/" + id }
 
 // run serves Consul's calls and keeps the check registered until ctx ends.
@@ -80,9 +80,9 @@ func (c *check) run(ctx context.Context) {
 	<-served
 }
 
-// answer serves the agent's call. The check fails if the leader cannot renew its session, because it cannot reach the
+// answer handles the agent's call. The check fails if the leader cannot renew its session, because it cannot reach the
 // agent that is calling. Otherwise its session would block the other replicas until the TTL ends. If only the agent's
-// answers were lost, the renewals would even keep that session alive.
+// responses were lost, the renewals would even keep that session alive.
 func (c *check) answer(w http.ResponseWriter, r *http.Request) {
 	c.probed.Store(int64(elector.Elapsed()))
 	if c.lock.renewalFailed.Load() && !c.agentAnswers(r.Context()) {
@@ -92,7 +92,8 @@ func (c *check) answer(w http.ResponseWriter, r *http.Request) {
 	_, _ = w.Write([]byte("ok\n"))
 }
 
-// agentAnswers asks for the agent's local state. So an outage of Consul's servers does not fail the check.
+// agentAnswers reports whether the local agent responds. It does not ask Consul's servers, so that their outage does
+// not fail the check.
 func (c *check) agentAnswers(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, agentTimeout)
 	defer cancel()
@@ -107,7 +108,7 @@ func (c *check) lookUp(ctx context.Context) error {
 	return err
 }
 
-// keepRegistered registers the check, and again when Consul has stopped calling because its agent forgot it.
+// keepRegistered registers the check, and does so again if the agent has forgotten it and stops calling.
 func (c *check) keepRegistered(ctx context.Context) {
 	retry := elector.Retries()
 	for ctx.Err() == nil {
@@ -128,7 +129,7 @@ func (c *check) keepRegistered(ctx context.Context) {
 	}
 }
 
-// note keeps whether the check works and why not, and logs the edges.
+// note records whether the check works, and logs each change.
 func (c *check) note(err error) {
 	failure := ""
 	if err != nil {
@@ -144,13 +145,13 @@ func (c *check) note(err error) {
 	}
 }
 
-// ids are those of the agent's checks. It makes each once a second, at a moment of its own choice, and not more often:
-// the death of the process shows in the first of two, a third of a second later on average.
+// ids returns the ids of two identical checks. The agent runs each at most once a second, at a random offset, so two of
+// them notice the process's death after a third of a second on average.
 func (c *check) ids() []string { return []string{c.id + "-1", c.id + "-2"} }
 
-// ensureRegistered registers the check unless the agent has it. To register it again would do harm: an agent that
-// had yet to tell Consul's servers that the check recovered takes them for told, and they refuse sessions for a
-// minute or longer.
+// ensureRegistered registers the check unless the agent already has it. Registering it again does harm: the agent would
+// then never tell Consul's servers of a recovery that it has yet to report, and they would refuse sessions for a minute
+// or longer.
 func (c *check) ensureRegistered(ctx context.Context) error {
 	err := c.lookUp(ctx)
 	var status api.StatusError
@@ -164,7 +165,8 @@ func (c *check) ensureRegistered(ctx context.Context) error {
 	}
 }
 
-// register is not cut short by a stop: the agent might then hear of the service after it heard that it is gone.
+// register registers the check. A stop does not cancel it, because the registration could then reach the agent after
+// the deregistration.
 func (c *check) register(ctx context.Context) error {
 	ctx, cancel := elector.Outliving(ctx)
 	defer cancel()
@@ -213,8 +215,8 @@ func (c *check) awaitProbe(ctx context.Context, timeout time.Duration) bool {
 	return c.fresh()
 }
 
-// sessionWithCheck makes a session that ends with the check. A check that does not work would end it at once, again and
-// again: then, and when Consul's servers do not know the check after a while, it makes one that ends by its TTL alone.
+// sessionWithCheck creates a session that ends when the check fails. If the check does not work, or if Consul's servers
+// do not learn of it in time, every such session would end at once. It then creates a session with only a TTL.
 func (l *lock) sessionWithCheck(ctx context.Context) (string, error) {
 	c := l.check.Load()
 	if c == nil {

@@ -1,8 +1,8 @@
 // Package consulelector elects one leader among replicas through a Consul session that locks one key. Package elector
 // has the states and the timing.
 //
-// A renewal renews the session, and reads that the key is still its own. Consul lets no session lock the key within
-// LockDelay of a session's end, which is longer than TrustWindow. A release frees the key explicitly and is not
+// A renewal renews the session, and checks that the session still holds the key. Consul lets no session lock the key
+// within LockDelay of a session's end, which is longer than TrustWindow. A release frees the key explicitly and is not
 // delayed. The key is never deleted.
 //
 // # Reasons

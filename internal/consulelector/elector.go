@@ -6,7 +6,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/elector"
 )
 
-// Elector is the ports.Elector on a Consul session.
+// Elector implements ports.Elector with a Consul session.
 type Elector struct {
 	*elector.Elector
 
@@ -28,7 +28,7 @@ func New(options Options) (*Elector, error) {
 	})}, nil
 }
 
-// Run implements ports.Elector. It fails only when it cannot listen for Consul's check.
+// Run implements ports.Elector. It fails only if it cannot listen for Consul's check.
 func (e *Elector) Run(ctx context.Context) error {
 	stopCheck, err := e.lock.startCheck(ctx)
 	if err != nil {
@@ -38,7 +38,8 @@ func (e *Elector) Run(ctx context.Context) error {
 	return e.Elector.Run(ctx)
 }
 
-// startCheck begins to answer Consul's check, which ends after the release; it waits a while for the first call.
+// startCheck starts to serve Consul's check, and waits briefly for the first call. The caller stops the check after
+// releasing the lock.
 func (l *lock) startCheck(ctx context.Context) (stop func(), err error) {
 	if l.options.CheckListen == "" {
 		return func() {}, nil

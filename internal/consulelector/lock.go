@@ -19,16 +19,16 @@ import (
 
 var errNoAnswer = fmt.Errorf("%w: Consul did not answer in time", model.ErrUnavailable)
 
-// lockDelayRetry: the end of a lock-delay wakes no blocking query.
+// lockDelayRetry is the polling interval during a lock-delay, because the end of that delay wakes no blocking query.
 const lockDelayRetry = 75 * time.Millisecond
 
-// readTimeout bounds a read beyond the time that it may block.
+// readTimeout is added to the time for which a read may block.
 const readTimeout = time.Second
 
-// lock is the elector.Lock on one key.
+// lock implements elector.Lock with one Consul key.
 type lock struct {
 	options Options
-	// check is nil unless Run answers one.
+	// check is nil unless Run serves a health check.
 	check atomic.Pointer[check]
 	// renewalFailed is true from a failed renewal until the next successful read.
 	renewalFailed atomic.Bool
@@ -60,8 +60,9 @@ func (l *lock) Read(ctx context.Context, index uint64, wait time.Duration) (elec
 	return s, nil
 }
 
-// createSession makes a session that ends with any of the service checks, too. It asks by hand: the client leaves an
-// empty NodeChecks out, and Consul then binds the session to serfHealth, which fails with the node of the agent.
+// createSession creates a session that also ends if one of the given checks fails. It builds the request itself,
+// because the client library omits an empty NodeChecks. Consul would then bind the session to serfHealth, which fails
+// with the agent's node.
 func (l *lock) createSession(ctx context.Context, checks ...string) (string, error) {
 	type serviceCheck struct{ ID string }
 	request := struct {
@@ -113,7 +114,7 @@ func (l *lock) Announce(ctx context.Context, session string, h elector.Holder) e
 	return err
 }
 
-// acquire locks the key, or writes its value anew where the session holds it already.
+// acquire locks the key, or rewrites its value if the session already holds it.
 func (l *lock) acquire(ctx context.Context, session string, h elector.Holder) (bool, error) {
 	value, err := json.Marshal(h)
 	if err != nil {
@@ -165,7 +166,7 @@ func (l *lock) Free(ctx context.Context, session string, h elector.Holder) error
 	return nil
 }
 
-// explain makes a reason that an operator understands of what the client returned.
+// explain turns an error of the client library into a message that an operator understands.
 func (l *lock) explain(ctx context.Context, err error) error {
 	var status api.StatusError
 	switch {

@@ -25,26 +25,29 @@ type Options struct {
 	Identity string
 	// Installation is as in elector.Options.
 	Installation string
-	// URL says where this replica answers the others, when it is about to lead; nil: nowhere.
+	// URL returns the address at which the other replicas reach this one. It is called before each term, and may be
+	// nil.
 	URL func(ctx context.Context) string
-	// Epoch takes a new term's epoch in the first transaction after the lock.
+	// Epoch allocates a new term's epoch, in the first transaction after the lock is acquired.
 	Epoch ports.EpochSource
 	// Keys are as in elector.Options.
 	Keys func() seal.Keys
 	// SessionTTL ends the session of a replica that is gone (10 s, Consul's minimum, to 24 h); Consul takes up to
 	// twice as long. See https://developer.hashicorp.com/consul/api-docs/session.
 	SessionTTL time.Duration
-	// RenewEvery (250 ms) < TrustWindow (1 s) < LockDelay (1.2 s, at most 60 s).
+	// RenewEvery must be below TrustWindow, and that below LockDelay. The defaults are 250 ms, 1 s and 1.2 s, and
+	// Consul allows a LockDelay of up to 60 s.
 	RenewEvery, TrustWindow, LockDelay time.Duration
-	// Abstain is how long Run stands back after Release, so that a handoff is one (5 s).
+	// Abstain is how long Run stays out of the election after Release, so that another replica takes over. The default
+	// is 5 s.
 	Abstain time.Duration
 	// RequestTimeout is as in elector.Options. It replaces the timeout of a read too.
 	RequestTimeout time.Duration
-	// CheckListen is the host:port where Run answers a check that Consul's agent makes every second, to which the
-	// session is bound: so a killed replica is replaced within two seconds or so, and a frozen one within five. Empty:
-	// the session ends by its TTL alone. The token needs service write as well then.
+	// CheckListen is the host:port at which Run serves a health check for Consul's agent. The session is bound to that
+	// check, so a killed replica is replaced within about two seconds, and a frozen one within five. The token then
+	// needs service write too. If CheckListen is empty, the session ends only by its TTL.
 	CheckListen string
-	// CheckAddress is the host:port by which the agent reaches CheckListen (the address listened on).
+	// CheckAddress is the host:port at which the agent reaches CheckListen. The default is the listener's own address.
 	CheckAddress string
 	Logger       *slog.Logger
 }

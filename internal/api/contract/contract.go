@@ -17,7 +17,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/auth"
 )
 
-// Covers says what a token with groups or instances must cover.
+// Covers says what a token that is limited to some groups or instances must include to make a call.
 type Covers string
 
 const (
@@ -31,7 +31,7 @@ const (
 	Instance Covers = "instance"
 	// Candidate is Instance for an identity in an election: the instance id, optionally with a slash and a suffix.
 	Candidate Covers = "candidate"
-	// Nothing accepts every token of the scope. The handler of a batch checks each item itself.
+	// Nothing accepts every token with the right scope, because the handler of a batch checks each item itself.
 	Nothing Covers = "nothing"
 )
 
@@ -45,7 +45,8 @@ type Binding struct {
 	Default string `yaml:"default"`
 	// Record is the kind of record that the path names. Group and instance are then that record's.
 	Record string `yaml:"record"`
-	// Narrows admits a bound token that names no group. The handler must then keep to its groups.
+	// Narrows is true if a token that is limited to some groups may omit the group. The handler must then return only
+	// those groups' records.
 	Narrows bool `yaml:"narrows"`
 }
 
@@ -63,11 +64,13 @@ type Call struct {
 	ID      string       `yaml:"operationId"`
 	Scopes  []auth.Scope `yaml:"x-coordsvc-scopes"`
 	Binding Binding      `yaml:"x-coordsvc-binding"`
-	// Repeatable: a second request has no further effect. Reads always are.
+	// Repeatable is true if the call is idempotent, as every read is.
 	Repeatable bool `yaml:"x-coordsvc-repeatable"`
-	// Strict: a mistyped key or parameter is refused. Other calls only warn, because a release accepted it.
+	// Strict is true if a mistyped key or parameter fails the call. Other calls only warn, because a release has
+	// accepted such typos.
 	Strict bool `yaml:"x-coordsvc-strict"`
-	// Local: each replica answers the path itself. The path must have no parameters.
+	// Local is true if each replica serves the path itself, instead of forwarding it to the leader. The path must have
+	// no parameters.
 	Local bool `yaml:"x-coordsvc-local"`
 	// Audit is the call's action in the audit, or "none". Every call but a read has one.
 	Audit string `yaml:"x-coordsvc-audit"`
@@ -102,7 +105,7 @@ type document struct {
 	Components components `yaml:"components"`
 }
 
-// Read fails if a call lacks a required key.
+// Read parses the contract. It fails if a call lacks a required x-coordsvc key.
 func Read(spec []byte) (*Contract, error) {
 	var doc document
 	if err := yaml.Unmarshal(spec, &doc); err != nil {
@@ -163,10 +166,10 @@ func (b *Binding) complete() bool {
 	return false
 }
 
-// Local reports whether each replica answers a path itself, whatever the method.
+// Local reports whether each replica serves a path itself, whatever the method.
 func (c *Contract) Local(route string) bool { return c.local[route] }
 
-// Repeatable reports whether a request may be sent again after its answer was lost.
+// Repeatable reports whether a request may be retried after its response was lost.
 func (c *Contract) Repeatable(method, escapedPath string) bool {
 	request := method + escapedPath
 	return method == http.MethodGet || method == http.MethodHead || slices.Contains(c.repeatable, request) ||

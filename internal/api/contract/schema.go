@@ -24,7 +24,7 @@ func (s *Schema) Keys() []string {
 	return slices.Sorted(maps.Keys(s.Properties))
 }
 
-// Parameter is one of a call's path, query or headers.
+// Parameter is a parameter in a call's path, query or headers.
 type Parameter struct {
 	Ref    string  `yaml:"$ref"`
 	Name   string  `yaml:"name"`
@@ -32,7 +32,7 @@ type Parameter struct {
 	Schema *Schema `yaml:"schema"`
 }
 
-// Body is that of a request or a response.
+// Body is the body of a request or a response.
 type Body struct {
 	Ref     string `yaml:"$ref"`
 	Content map[string]struct {
@@ -40,7 +40,7 @@ type Body struct {
 	} `yaml:"content"`
 }
 
-// JSON returns nil if there is no body, or it is of another type.
+// JSON returns the schema of a JSON body, or nil if there is none.
 func (b *Body) JSON() *Schema {
 	if b == nil {
 		return nil
@@ -63,7 +63,7 @@ func (c *Call) AnsweredKeys() (keys []string) {
 	return keys
 }
 
-// components are what a $ref can name.
+// components has the definitions that a $ref can name.
 type components struct {
 	Schemas       map[string]*Schema    `yaml:"schemas"`
 	Parameters    map[string]*Parameter `yaml:"parameters"`
