@@ -82,7 +82,9 @@ alarms about coordsvc itself, such as a broken webhook.`,
 		if err != nil {
 			return err
 		}
-		rows := table{{"GROUP", "ALARM", "SINCE", "REASON"}}
+		rows := table{{
+			"GROUP", "ALARM", instant.heading("SINCE"), remark.heading("REASON"),
+		}}
 		for _, a := range all {
 			rows = append(rows, []any{textOr(a.Group, ""), a.Type, timestamp(a.Since), a.Reason})
 		}
@@ -167,7 +169,10 @@ func fetchRollouts(ctx context.Context, client *clientFlags, names []string) ([]
 }
 
 func rolloutTable(all []groupRollout) table {
-	rows := table{{"GROUP", "VERSION", "REPLACES", "VERDICT", "BEGAN", "TOOK", "LONGEST GAP", "CRASHES", "NOTE"}}
+	rows := table{{
+		"GROUP", "VERSION", "REPLACES", outcome.heading("VERDICT"), instant.heading("BEGAN"), "TOOK",
+		"LONGEST GAP", "CRASHES", remark.heading("NOTE"),
+	}}
 	for i := range all {
 		r := &all[i]
 		var took, crashes string

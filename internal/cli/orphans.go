@@ -122,7 +122,10 @@ func printOrphans(client *clientFlags, all []orphan) error {
 		return cmp.Or(cmp.Compare(a.value.Group, b.value.Group),
 			ranges.Compare(a.value.Subscription, b.value.Subscription))
 	})
-	rows := table{{"GROUP", "SUBSCRIPTION", "WORKER", "CAUSE", "SINCE", "ID", "NOTE"}}
+	rows := table{{
+		"GROUP", "SUBSCRIPTION", "WORKER", "CAUSE", instant.heading("SINCE"), whole.heading("ID"),
+		remark.heading("NOTE"),
+	}}
 	for i := range all {
 		o := &all[i].value
 		rows = append(rows, []any{

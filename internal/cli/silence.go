@@ -99,7 +99,10 @@ func silenceListCommand(s *streams) *cobra.Command {
 }
 
 func printSilences(client *clientFlags, all []decoded[rest.Silence]) error {
-	rows := table{{"ID", "GROUP", "WORKERS", "SUBSCRIPTIONS", "UNTIL", "HELD BACK", "REASON"}}
+	rows := table{{
+		whole.heading("ID"), "GROUP", "WORKERS", "SUBSCRIPTIONS", instant.heading("UNTIL"), "HELD BACK",
+		remark.heading("REASON"),
+	}}
 	for i := range all {
 		s := &all[i].value
 		until := timestamp(&s.Until)

@@ -178,8 +178,8 @@ func printGroups(ctx context.Context, client *clientFlags, names []string) (*res
 // groupTable adds columns only at the end, because scripts count them.
 func groupTable(all []rest.GroupSummary) table {
 	groups := table{{
-		"GROUP", "HEALTHY", "DRAINING", "STALE", "SERVED", "MISSING", "UNSERVED", "PAUSED", "ORPHANS", "CAN LOSE",
-		"HEALTH", "REASON",
+		"GROUP", "HEALTHY", "DRAINING", "STALE", "SERVED", "MISSING", "UNSERVED", "PAUSED", "ORPHANS",
+		"CAN LOSE", state.heading("HEALTH"), remark.heading("REASON"),
 	}}
 	for i := range all {
 		g := &all[i]

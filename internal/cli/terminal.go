@@ -44,30 +44,37 @@ const (
 	shortenable role = iota
 	// whole cells are never shortened.
 	whole
-	// state cells are coloured.
+	// state cells are coloured, and the rows are sorted by them, with trouble first.
 	state
+	// outcome cells are coloured. Their rows are a history, which keeps its order.
+	outcome
 	// instant cells show an age instead of a timestamp.
 	instant
-	// prose moves below its row if the table is too wide.
-	prose
-	// verbatim is prose that belongs to the user, so its timestamps stay.
+	// remark is prose, which moves below its row if the table is too wide.
+	remark
+	// detail is like remark, but keeps its heading as a label.
+	detail
+	// lastError is like detail, and replaces a remark that it repeats.
+	lastError
+	// verbatim is like detail, but belongs to the user, so its timestamps stay.
 	verbatim
 )
 
-func roleOf(heading string) role {
-	switch heading {
-	case "ID", "TOKEN":
-		return whole
-	case "STATE", "STATUS", "HEALTH", "VERDICT", "END":
-		return state
-	case "SINCE", "LAST SEEN", "FROM", "UNTIL", "CREATED", "EXPIRES", "SUCCEEDED", "NEXT", "SAVED", "LOST", "BEGAN":
-		return instant
-	case "NOTE", "REASON", "DETAIL", "ERROR":
-		return prose
-	case "VALUE", "NOW", "URL":
-		return verbatim
-	}
-	return shortenable
+func (r role) isProse() bool { return r == remark || r == detail || r == lastError }
+
+// columnHeading is a cell of a table's first row that gives its column a role. A plain string is shortenable.
+type columnHeading struct {
+	text string
+	role role
+}
+
+func (h columnHeading) String() string { return h.text }
+
+func (r role) heading(text string) columnHeading { return columnHeading{text, r} }
+
+func roleOf(cell any) role {
+	h, _ := cell.(columnHeading)
+	return h.role
 }
 
 type column struct {
@@ -109,10 +116,10 @@ func (t *terminal) render(rows table) string {
 
 func (t *terminal) columnsOf(rows table) (columns []*column) {
 	for i := range rows[0] {
-		c := &column{role: roleOf(cellText(rows[0][i]))}
+		c := &column{role: roleOf(rows[0][i])}
 		for _, row := range rows {
 			cell := joinLines(cellText(row[i]))
-			if c.role == instant || c.role == prose {
+			if c.role == instant || c.role.isProse() {
 				cell = t.withAges(cell)
 			}
 			c.cells = append(c.cells, cell)
@@ -136,7 +143,7 @@ func (t *terminal) fit(columns []*column) (inRow, below []*column) {
 		return moved
 	}
 	moveLast(func(c *column) bool { return c.hasOnly(emptyCell) })
-	below = moveLast(func(c *column) bool { return c.role == prose || c.role == verbatim })
+	below = moveLast(func(c *column) bool { return c.role.isProse() || c.role == verbatim })
 	moveLast(func(c *column) bool { return c.hasOnly(emptyCell, "0") })
 	for tooWide() {
 		var widest *column
@@ -151,7 +158,7 @@ func (t *terminal) fit(columns []*column) (inRow, below []*column) {
 		}
 		widest.width--
 	}
-	labelled := moveLast(func(c *column) bool { return c.role != state })
+	labelled := moveLast(func(c *column) bool { return c.role != state && c.role != outcome })
 	return columns, append(labelled, below...)
 }
 
@@ -160,7 +167,7 @@ func (t *terminal) line(columns []*column, row int) string {
 	for _, c := range columns {
 		cell := shorten(c.cells[row], c.width)
 		padding := strings.Repeat(" ", c.width-widthOf(cell)+columnGap)
-		if code := colourOf(cell); t.colour && c.role == state && code != "" {
+		if code := colourOf(cell); t.colour && (c.role == state || c.role == outcome) && code != "" {
 			cell = "\x1b[" + code + "m" + cell + "\x1b[0m"
 		}
 		text.WriteString(cell + padding)
@@ -174,12 +181,12 @@ func (t *terminal) notes(below []*column, row int) string {
 	for _, c := range below {
 		heading, cell := c.cells[0], c.cells[row]
 		// A failing step's note is its error, which the column ERROR repeats with its time.
-		if heading == "ERROR" {
+		if c.role == lastError {
 			parts = slices.DeleteFunc(parts, func(part string) bool { return strings.Contains(cell, part) })
 		}
 		switch {
 		case cell == emptyCell:
-		case heading == "NOTE" || heading == "REASON":
+		case c.role == remark:
 			parts = append(parts, cell)
 		default:
 			parts = append(parts, strings.ToLower(heading)+": "+cell)
@@ -219,7 +226,7 @@ const red, green, yellow = "31", "32", "33"
 
 // troubleFirst sorts a table of present states by their urgency. Other tables keep their order.
 func troubleFirst(rows table) table {
-	i := slices.IndexFunc(rows[0], func(h any) bool { return h == "STATE" || h == "STATUS" || h == "HEALTH" })
+	i := slices.IndexFunc(rows[0], func(h any) bool { return roleOf(h) == state })
 	if i < 0 {
 		return rows
 	}

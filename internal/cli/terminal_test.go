@@ -11,7 +11,10 @@ import (
 func TestTerminalRender_FitsTheWidthAndLosesNoFact(t *testing.T) {
 	now := time.Date(2027, 1, 4, 12, 0, 0, 0, time.UTC)
 	rows := table{
-		{"SUBSCRIPTION", "STATE", "WORKER", "BEHIND", "SINCE", "NOTE", "ERROR"},
+		{
+			"SUBSCRIPTION", state.heading("STATE"), "WORKER", "BEHIND", instant.heading("SINCE"),
+			remark.heading("NOTE"), lastError.heading("ERROR"),
+		},
 		{"tenant-1", "served", "orders-7d9f8b6c5d-x2k4p", "", "2027-01-01T09:00:00Z", "", ""},
 		{
 			"店舗-2", "failing", "orders-7d9f8b6c5d-m9q7z", "", "2027-01-04T11:55:00Z",
@@ -43,13 +46,17 @@ tenant-1      served   orders-7…5d-x2k4p  3d ago
 
 func TestTerminalRender_KeepsTheTimesInAUsersValue(t *testing.T) {
 	now := time.Date(2027, 1, 4, 12, 0, 0, 0, time.UTC)
-	rows := table{{"VALUE", "NOTE"}, {"since 2027-01-04T11:55:00Z", "until 2027-01-04T11:55:00Z"}}
+	rows := table{{
+		verbatim.heading("VALUE"), remark.heading("NOTE"),
+	}, {"since 2027-01-04T11:55:00Z", "until 2027-01-04T11:55:00Z"}}
 	assert.Equal(t, "VALUE                       NOTE\nsince 2027-01-04T11:55:00Z  until 5m ago\n",
 		(&terminal{width: 80, now: now}).render(rows))
 }
 
 func TestTerminalRender_ColoursOnlyStates(t *testing.T) {
-	rows := table{{"GROUP", "HEALTH"}, {"down", "down"}, {"\x1b[2J", "fine"}}
+	rows := table{{
+		"GROUP", state.heading("HEALTH"),
+	}, {"down", "down"}, {"\x1b[2J", "fine"}}
 	assert.Equal(t, "GROUP      HEALTH\ndown       \x1b[31mdown\x1b[0m\n\"\\x1b[2J\"  \x1b[32mfine\x1b[0m\n",
 		(&terminal{width: 80, colour: true}).render(rows))
 }

@@ -41,7 +41,10 @@ func tokenListCommand(s *streams) *cobra.Command {
 }
 
 func listTokens(s *streams, tokens *auth.Tokens, groups []string, output outputFormat) error {
-	rows := table{{"NAME", "SCOPE", "GROUPS", "INSTANCES", "CREATED", "EXPIRES", "RATE LIMIT"}}
+	rows := table{{
+		"NAME", "SCOPE", "GROUPS", "INSTANCES", instant.heading("CREATED"), instant.heading("EXPIRES"),
+		"RATE LIMIT",
+	}}
 	items := []map[string]any{}
 	for _, e := range tokens.Entries() {
 		if !reachesAny(e.Principal, groups) {

@@ -112,7 +112,10 @@ func webhookListCommand(s *streams) *cobra.Command {
 }
 
 func webhookTable(all ...decoded[rest.Webhook]) table {
-	rows := table{{"ID", "URL", "FORMAT", "TYPES", "GROUPS", "PENDING", "DEAD", "NOTE"}}
+	rows := table{{
+		whole.heading("ID"), verbatim.heading("URL"), "FORMAT", "TYPES", "GROUPS", "PENDING", "DEAD",
+		remark.heading("NOTE"),
+	}}
 	for i := range all {
 		w := &all[i].value
 		note := w.Description

@@ -38,7 +38,10 @@ func workersCommand(s *streams, name string) *cobra.Command {
 			return cmp.Or(
 				cmp.Compare(a.value.Group, b.value.Group), ranges.Compare(a.value.InstanceID, b.value.InstanceID))
 		})
-		rows := table{{"GROUP", "ID", "STATUS", "VERSION", "SUBSCRIPTIONS", "LAST SEEN", "NOTE"}}
+		rows := table{{
+			"GROUP", whole.heading("ID"), state.heading("STATUS"), "VERSION", "SUBSCRIPTIONS",
+			instant.heading("LAST SEEN"), remark.heading("NOTE"),
+		}}
 		for i := range peers {
 			p := &peers[i].value
 			rows = append(rows, []any{

@@ -126,7 +126,10 @@ func shortage(w *rest.Workload) string {
 }
 
 func placementTable(all ...decoded[rest.Placement]) table {
-	rows := table{{"SUBSCRIPTION", "STATE", "WORKER", "BEHIND", "SINCE", "NOTE"}}
+	rows := table{{
+		"SUBSCRIPTION", state.heading("STATE"), "WORKER", "BEHIND", instant.heading("SINCE"),
+		remark.heading("NOTE"),
+	}}
 	anyStep := slices.ContainsFunc(all, func(p decoded[rest.Placement]) bool { return p.value.Step != nil })
 	if anyStep {
 		rows[0] = append(rows[0], stepHeadings()...)
@@ -216,7 +219,10 @@ each run.`,
 }
 
 func runTable(newestFirst []rest.Run) table {
-	rows := table{{"FROM", "UNTIL", "GAP", "WORKER", "VERSION", "TOKEN", "END", "DETAIL"}}
+	rows := table{{
+		instant.heading("FROM"), instant.heading("UNTIL"), "GAP", "WORKER", "VERSION",
+		whole.heading("TOKEN"), outcome.heading("END"), detail.heading("DETAIL"),
+	}}
 	var stopped *time.Time
 	for _, run := range slices.Backward(newestFirst) {
 		gap := ""

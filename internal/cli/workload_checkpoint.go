@@ -95,7 +95,9 @@ func listCheckpoints(ctx context.Context, client *clientFlags, group string) err
 }
 
 func checkpointTable(all ...decoded[rest.Checkpoint]) table {
-	rows := table{{"SUBSCRIPTION", "SAVED", "BY", "VALUE"}}
+	rows := table{{
+		"SUBSCRIPTION", instant.heading("SAVED"), "BY", verbatim.heading("VALUE"),
+	}}
 	for _, c := range all {
 		value := checkpointText(c.value.Value)
 		saved := c.value.SavedAt.Format(time.RFC3339)

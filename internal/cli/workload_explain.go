@@ -57,7 +57,9 @@ func candidateTable(e *rest.Explanation) table {
 	if e.Subscription != nil {
 		unopposed = "would get it next"
 	}
-	rows := table{{"WORKER", "VERSION", "HAS", "NOTE", "FOR"}}
+	rows := table{{
+		"WORKER", "VERSION", "HAS", remark.heading("NOTE"), "FOR",
+	}}
 	for _, w := range e.Workers {
 		rows = append(rows, []any{
 			w.InstanceID, textOr(w.Version, ""), w.Subscriptions, textOr(w.Objection, unopposed), timeLeft(w.Until),

@@ -122,7 +122,10 @@ func listFormers(ctx context.Context, client *clientFlags, group string, which r
 	for _, c := range stored {
 		now[c.value.Subscription] = checkpointText(c.value.Value)
 	}
-	rows := table{{"SUBSCRIPTION", "CAUSE", "LOST", "VALUE", "NOW"}}
+	rows := table{{
+		"SUBSCRIPTION", "CAUSE", instant.heading("LOST"), verbatim.heading("VALUE"),
+		verbatim.heading("NOW"),
+	}}
 	for _, f := range all {
 		lost := f.value.LostAt.Format(time.RFC3339)
 		name := f.value.Subscription

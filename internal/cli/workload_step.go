@@ -14,7 +14,11 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model/ranges"
 )
 
-func stepHeadings() []any { return []any{"EVERY", "SUCCEEDED", "TOOK", "NEXT", "ERROR"} }
+func stepHeadings() []any {
+	return []any{
+		"EVERY", instant.heading("SUCCEEDED"), "TOOK", instant.heading("NEXT"), lastError.heading("ERROR"),
+	}
+}
 
 func stepCells(p *rest.Placement) []any {
 	s := cmp.Or(p.Step, &rest.Step{})

@@ -12,7 +12,7 @@ import (
 // ReceiveHeartbeat handles a heartbeat from the bus.
 func (c *Coordinator) ReceiveHeartbeat(ctx context.Context, hb model.Heartbeat) error {
 	hb.Group = groupOf(&hb)
-	err := c.receive(ctx, &hb, model.EntranceBus, new(HeartbeatReply))
+	err := c.receive(ctx, &hb, model.EntranceBus, 0, new(HeartbeatReply))
 	if err == nil && hb.CanServe != nil {
 		c.outbox.Answer(&hb)
 	}

@@ -25,6 +25,9 @@ type Workload struct {
 	Warnings []string
 }
 
+// Settings returns the workload as its team has declared it, or the defaults.
+func (w *Workload) Settings() *model.Workload { return &w.Workload.Workload }
+
 // Counts is a tally in the API's released terms. Served includes the stalled subscriptions. Missing includes Unserved,
 // whose alarm has been raised.
 type Counts struct{ Declared, Served, Missing, Unserved, Paused int }

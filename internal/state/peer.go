@@ -40,7 +40,7 @@ type Peer struct {
 	// Earlier lists the incarnations that the current one replaced, the newest last.
 	Earlier []string `json:"earlier,omitempty"`
 	// Replaced lists the earlier incarnations whose subscriptions have waited for them to stop. The table of their
-	// transitions is at the top of rules/replaced.go.
+	// transitions is at the top of rules/peers/replaced.go.
 	Replaced []Replaced `json:"replaced,omitempty"`
 	// RestartStamp is the sender's timestamp on the first heartbeat after a restart.
 	RestartStamp time.Time `json:"began,omitzero"`
@@ -75,7 +75,7 @@ type Peer struct {
 	UncordonedAt time.Time `json:"uncordoned_at,omitzero"`
 	// Setback is set once a move that was meant to improve the spread has ended badly there. It outlasts a restart.
 	Setback *Setback `json:"setback,omitempty"`
-	// Transient is true for one run of a job, as long as nothing has gone wrong. See rules/transient.go.
+	// Transient is true for one run of a job, as long as nothing has gone wrong. See rules/peers/transient.go.
 	Transient bool `json:"transient,omitempty"`
 
 	// Drains counts the drains that the peer has begun.

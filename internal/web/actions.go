@@ -19,28 +19,29 @@ import (
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
-// A GET shows what an action would do, and a POST to the same address does it. Both build the question anew, so a POST
-// judges the present state.
+// A GET shows a confirmation page for an action, and a POST to the same URL carries it out. Both build the confirmation
+// from the current state, so a POST notices what has changed meanwhile.
 
 const (
 	actionsPrefix = "/actions/"
-	// maxAction bounds the body of an action: fifty names, each percent-encoded, fit several times.
+	// maxAction limits the size of a form. Fifty percent-encoded names fit several times.
 	maxAction = 256 << 10
-	// actionLimit bounds a bulk action, under the server's own write timeout.
+	// actionLimit is the timeout of a bulk action. It is below the server's write timeout.
 	actionLimit = 50 * time.Second
 )
 
-// question stands between a person and an action.
+// question is the confirmation page of an action, together with the function that carries the action out.
 type question struct {
 	views.Confirm
 
-	// seen digests what the person decides upon. If it has changed at the POST, they are asked again.
+	// seen is a digest of the state that the page shows. If it differs at the POST, the user must confirm again.
 	seen string
-	// count is the number of objects. Above typedAbove, it must be typed.
+	// count is the number of affected objects. Above typedAbove, the user must type it to confirm.
 	count int
-	// once: no state shows that it was done, so its form carries a token.
+	// once is true if the state would not show a repeat of the action. Its form then has a token, so that a double
+	// click acts once.
 	once bool
-	// already says that what is asked for is so.
+	// already is the message for an action that would change nothing, or "".
 	already string
 	do      func(ctx context.Context) (outcome, error)
 }
@@ -49,15 +50,15 @@ func asking(button string, title node, seen ...string) *question {
 	return &question{Confirm: views.Confirm{Button: button, Title: title}, seen: pick(seen == nil, "", digest(seen...))}
 }
 
-// outcome is what became of an action.
+// outcome is the result of an action.
 type outcome struct {
 	views.Result
 
-	// objects counts what was changed.
+	// objects counts the changed objects.
 	objects int
-	// secret is shown once, on a page that nothing keeps.
+	// secret is a page that shows a secret once, and is not cached.
 	secret node
-	// to is where the reader goes on, below the base path; "" for where they were.
+	// to is the path to redirect to, below the base path. If it is "", the user goes back to the previous page.
 	to string
 }
 
@@ -69,14 +70,14 @@ func successOutcome(title string) outcome {
 	return outcome{Result: unchanged(title).Result, objects: 1}
 }
 
-// actionKind is what the dashboard can do.
+// actionKind is one action that the dashboard offers.
 type actionKind struct {
-	// audit is the action's name in the audit. The API's call for the same change has it too.
+	// audit is the action's name in the audit, which is the same as for the API's call.
 	audit string
 	ask   func(*form) (*question, error)
 }
 
-// actions are by the last segment of their address.
+// actions returns all actions, by the last segment of their URL.
 func actions() map[string]actionKind {
 	return map[string]actionKind{
 		"drain":            {"peer.drain", (*form).askDrain},
@@ -116,7 +117,7 @@ func actions() map[string]actionKind {
 	}
 }
 
-// act answers everything under /actions/.
+// act handles every request under /actions/.
 func (s *site) act(w http.ResponseWriter, r *http.Request, name string) {
 	kind, known := actions()[name]
 	r = author.Mark(actingAs(r, name), model.ViaDashboard, kind.audit)
@@ -161,10 +162,10 @@ func (s *site) act(w http.ResponseWriter, r *http.Request, name string) {
 	}
 }
 
-// decide does what was confirmed, if it is still what the person saw.
+// decide carries out a confirmed action, unless the state has changed since the user saw it.
 func (f *form) decide(q *question) {
 	switch {
-	case q.once && f.once.known(f.onceToken()): // the first click has caused the changes since
+	case q.once && f.once.known(f.onceToken()): // a double click: the state has changed because of the first click
 		f.carryOut(q)
 	case q.already != "":
 		f.sendBack(unchanged(q.already))
@@ -218,7 +219,7 @@ func principal(r *http.Request) string {
 	return auth.From(r.Context()).Name
 }
 
-// notDone asks again, and says why the action failed.
+// notDone shows the confirmation page again, with the reason why the action failed.
 func (f *form) notDone(q *question, err error) {
 	if _, invalid := errors.AsType[*model.InvalidError](err); invalid && q.Fields == nil {
 		f.failWith(f.w, f.r, err)
@@ -234,7 +235,7 @@ func (f *form) notDone(q *question, err error) {
 	f.confirm(status, q, "This was not done", text)
 }
 
-// confirm shows the question, under a notice if that has a title.
+// confirm renders the confirmation page. If title is not "", a notice stands above it.
 func (f *form) confirm(status int, q *question, title, text string) {
 	f.title = q.Button
 	q.Back = f.BasePath + f.back
@@ -257,14 +258,15 @@ func (f *form) confirm(status int, q *question, title, text string) {
 	f.render(f.w, f.r, status, f.frame(views.Question(&q.Confirm)))
 }
 
-// sendBack redirects, so that a reload does nothing twice.
+// sendBack redirects after an action, so that a reload does not repeat it.
 func (f *form) sendBack(out outcome) {
 	f.keepResult(f.w, out.Result)
 	f.w.Header().Set("Location", f.BasePath+cmp.Or(out.to, f.back))
 	f.w.WriteHeader(http.StatusSeeOther)
 }
 
-// action links the question of an action, if the reader may do it. The pairs name its object.
+// action returns a link to an action's confirmation page, or nothing if the user may not do it. pairs are the query
+// parameters that name its object.
 func (p *screen) action(label, name string, pairs ...string) []views.Link {
 	if !p.mayDoTo(name, pairs...) {
 		return nil
@@ -276,7 +278,8 @@ func rowActions(links []views.Link, of string) node {
 	return when(len(links) > 0, views.RowActions(links, of))
 }
 
-// bulk is the form above a list, with pairs of actions and labels. It carries the list's filter for "all that match".
+// bulk returns the form for bulk actions above a list. buttons has pairs of an action and its label. The form includes
+// the list's filter, for "all that match".
 func (p *screen) bulk(param string, total int, buttons ...string) *views.Bulk {
 	if !p.mayDoTo("", paramGroup, p.group()) || total == 0 {
 		return nil

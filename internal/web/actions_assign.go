@@ -12,10 +12,11 @@ import (
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
-// candidatesOffered bounds the list to choose from, candidatesRead the healthy peers that are compared for it.
+// candidatesOffered limits the workers that the form offers, and candidatesRead the healthy workers from which they are
+// picked.
 const candidatesOffered, candidatesRead = 200, 10 * listLimit
 
-// askAssign addresses an orphan, and optionally the others of its peer, to a peer that a person chooses.
+// askAssign assigns an orphan to a worker that the user chooses, optionally with the other orphans of the same worker.
 func (f *form) askAssign() (*question, error) {
 	o, err := f.Reader.Orphan(f.values.Get(paramOrphan))
 	if err != nil {
@@ -56,7 +57,8 @@ func (f *form) askAssign() (*question, error) {
 	return q, err
 }
 
-// candidates are the least loaded among a group's first healthy peers. Those stuck or asked to drain come last.
+// candidates returns the least loaded of a group's first healthy workers. Workers that are stuck or were asked to drain
+// come last.
 func (p *screen) candidates(group string, most int) (peers []query.Peer, _ error) {
 	q := query.PeerQuery{
 		Group:  group,
@@ -86,7 +88,7 @@ func peerLoad(x *query.Peer) string {
 	return fmt.Sprintf("load %s, %s", loadText(x), counted(len(x.Subscriptions), "subscription", "subscriptions"))
 }
 
-// reservations count what speaks against giving work to a peer.
+// reservations counts the reasons against giving work to a worker.
 func reservations(x *query.Peer) int { return len(x.Directives) + pick(x.Stuck, 1, 0) }
 
 func targetField(peers []query.Peer) views.Field {
@@ -114,7 +116,7 @@ func (p *screen) leftBesides(o *query.Orphan) []string {
 	return names
 }
 
-// assign makes the assignment, unless the same one is open. One at a time, so that a form that is sent twice makes one.
+// assign creates an assignment, unless an equal one is open. It holds a lock, so that a double click creates only one.
 func (p *screen) assign(ctx context.Context, o *query.Orphan, target string, subs []string) (outcome, error) {
 	x, err := p.Reader.Peer(model.PeerKey{Group: o.Group, InstanceID: target})
 	switch {

@@ -13,24 +13,24 @@ import (
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
-// chosen are the records that an action is about: one, those ticked, or all that match a filter.
+// chosen has the records that an action applies to: a single one, the selected ones, or all that match a filter.
 type chosen[T any] struct {
 	noun, nouns string
 	list        []T
-	// gone counts those ticked that no longer exist.
+	// gone counts the selected records that no longer exist.
 	gone int
-	// one: the action began at the record's own page or row.
+	// one is true if the action was started from a record's own page or row.
 	one bool
 	// names returns a record's group and name, and a line about it.
 	names func(*T) (group, id string, line node)
 }
 
 const (
-	// listLimit bounds a page of records, and what one action does.
+	// listLimit limits the records of one action.
 	listLimit = 1000
-	// namedInList is how many records the question names. With more, their number must be typed.
+	// namedInList is how many records a confirmation page lists. Above typedAbove, the user must type their number.
 	namedInList, typedAbove = 20, 20
-	// atOnce is how many are changed side by side, because each waits for the store.
+	// atOnce is how many records are changed concurrently, because each change waits for the store.
 	atOnce = 16
 )
 
@@ -38,7 +38,7 @@ func unprocessable(title, text string, values ...any) error {
 	return &refusal{http.StatusUnprocessableEntity, title, fmt.Sprintf(text, values...)}
 }
 
-// tick reads the records that a form names.
+// tick loads the records that were selected in a form.
 func (c *chosen[T]) tick(keys []string, read func(string) (T, error)) error {
 	if len(keys) == 0 {
 		return unprocessable("Nothing is chosen", "Go back and tick some %s, or the box for all that match.", c.nouns)
@@ -58,7 +58,7 @@ func (c *chosen[T]) tick(keys []string, read func(string) (T, error)) error {
 	return nil
 }
 
-// all takes the result of a filter.
+// all selects the records that a filter has found.
 func (c *chosen[T]) all(list model.List[T], err error) error {
 	c.list = list.Items
 	switch {
@@ -78,7 +78,7 @@ func (c *chosen[T]) all(list model.List[T], err error) error {
 	return nil
 }
 
-// single is nil for a bulk action.
+// single returns the only record, or nil for a bulk action.
 func (c *chosen[T]) single() *T {
 	if c.one && len(c.list) == 1 {
 		return &c.list[0]
@@ -86,7 +86,7 @@ func (c *chosen[T]) single() *T {
 	return nil
 }
 
-// question names one record in its title, or several in a list.
+// question returns a confirmation that names a single record in its title, or several in a list.
 func (c *chosen[T]) question(button, title string) *question {
 	q := asking(button, say(title, counted(len(c.list), c.noun, c.nouns)))
 	keys := []string{}
@@ -107,10 +107,11 @@ func (c *chosen[T]) question(button, title string) *question {
 	return q
 }
 
-// deed has the sentences for one record that was changed or was so already, and the words for a count of changed ones.
+// deed has the messages after an action: for one changed record, for one that needed no change, and for a count of
+// changed ones.
 type deed struct{ done, same, many string }
 
-// each changes all records. An error is the action's only if nothing at all could be done.
+// each applies a change to all records. It returns an error only if every change has failed.
 func (c *chosen[T]) each(d deed, change func(*T) (changed bool, err error)) (outcome, error) {
 	idOf := func(i int) string { _, id, _ := c.names(&c.list[i]); return id }
 	if record := c.single(); record != nil {

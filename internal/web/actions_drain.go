@@ -51,7 +51,7 @@ func (f *form) askDrain() (*question, error) {
 	return q, nil
 }
 
-// emptiedGroups warns of each group whose healthy peers are all chosen.
+// emptiedGroups warns about each group that would have no healthy worker left.
 func (f *form) emptiedGroups(list []query.Peer) (warnings []node) {
 	peers := map[string]int{}
 	subs := map[string][]string{}
@@ -62,7 +62,7 @@ func (f *form) emptiedGroups(list []query.Peer) (warnings []node) {
 		}
 	}
 	for _, group := range slices.Sorted(maps.Keys(peers)) {
-		f.sum = f.Reader.Glance(group) // among many groups, it may not have this one yet
+		f.sum = f.Reader.Glance(group) // the summary of all groups is truncated, and may lack this one
 		f.now = f.sum.Now
 		if g, _ := f.counts(group); peers[group] >= g.Peers[model.StatusHealthy] {
 			n := len(slices.Compact(slices.Sorted(slices.Values(subs[group]))))
@@ -78,7 +78,7 @@ func drainState(x *query.Peer) []string {
 		strconv.FormatBool(x.Shutdown != nil))
 }
 
-// askWithdraw takes a request to drain back.
+// askWithdraw withdraws a request to drain.
 func (f *form) askWithdraw() (*question, error) {
 	x, err := f.peerNamed(f.values.Get(paramPeer))
 	q := f.aboutPeer(
@@ -101,7 +101,7 @@ func (f *form) askWithdraw() (*question, error) {
 	return q, missing(err, "worker")
 }
 
-// askCancelDrain takes a shutdown notification back.
+// askCancelDrain cancels a worker's shutdown notification.
 func (f *form) askCancelDrain() (*question, error) {
 	x, err := f.peerNamed(f.values.Get(paramPeer))
 	n := cmp.Or(x.Shutdown, &query.ShutdownView{})

@@ -20,7 +20,7 @@ const (
 	paramWebhook, paramMessage, paramSilence              = "webhook", "delivery", "silence"
 	paramReason, paramTarget, paramWith, paramOverlap     = "reason", "target", "with", "overlap"
 	paramPeers, paramSubs, paramFor, paramStrategy        = "peers", "subscriptions", "for", "strategy"
-	// paramIn is a group that a person chooses, unlike the one that the page is narrowed to.
+	// paramIn is a group that the user chooses in a form. paramGroup is the one that filters the page.
 	paramIn = "in"
 )
 
@@ -32,7 +32,7 @@ type form struct {
 	name   string
 	posted bool
 	values url.Values
-	// back is where the reader came from, below the base path.
+	// back is the path of the page that the user came from, below the base path.
 	back string
 }
 
@@ -63,7 +63,7 @@ func readForm(w http.ResponseWriter, p *screen, name string) (*form, error) {
 	return f, nil
 }
 
-// carried keeps the fields that name what an action is about.
+// carried returns the form's fields that identify an action's objects.
 func carried(values url.Values) view {
 	v := view{params: url.Values{}}
 	for _, name := range append(narrowing(), paramPeer, paramOrphan, paramSubscription, paramWebhook, paramMessage,
@@ -75,8 +75,8 @@ func carried(values url.Values) view {
 	return v
 }
 
-// onceToken tells this form from every other, "" where it carries no token. It is bound to all that the form says:
-// another form that borrows the token is another form.
+// onceToken identifies a submission of this form, or is "" if the form has no token. It covers all fields, so that a
+// different form with the same token does not count as a repeat.
 func (f *form) onceToken() string {
 	if f.values.Get(paramOnce) == "" {
 		return ""
@@ -92,7 +92,7 @@ func (f *form) duration(param string) (time.Duration, error) {
 	return d, nil
 }
 
-// localPath lets a form send a reader to this dashboard's own pages only.
+// localPath returns path if it is a page of this dashboard, and otherwise "/". That prevents an open redirect.
 func localPath(path string) string {
 	u, err := url.Parse(path)
 	if err != nil || u.IsAbs() || u.Host != "" || u.User != nil || !strings.HasPrefix(path, "/") ||
@@ -103,7 +103,7 @@ func localPath(path string) string {
 	return view{u.EscapedPath(), u.Query()}.String()
 }
 
-// pairValue names a record of a group in a form, whatever characters the names hold.
+// pairValue encodes a group and an id as one form value, whatever characters they contain.
 func pairValue(group, id string) string { return url.PathEscape(group) + "/" + url.PathEscape(id) }
 
 func pairOf(value string) (group, id string, valid bool) {

@@ -10,7 +10,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
-// chooseOrphans leaves the resolved ones out of a bulk action.
+// chooseOrphans returns the orphans that a form selects. A bulk action skips resolved ones.
 func (f *form) chooseOrphans() (*chosen[query.Orphan], error) {
 	c := &chosen[query.Orphan]{
 		noun:  "orphan",

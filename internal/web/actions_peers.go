@@ -40,7 +40,8 @@ func (f *form) choosePeers() (*chosenPeers, error) {
 	return c, cmp.Or(err, c.all(f.Reader.Peers(q)))
 }
 
-// aboutPeer asks again if the peer's process, or the state that is given, changes.
+// aboutPeer adds a worker to a confirmation. A restart of the worker, or a change of the given state, invalidates that
+// confirmation.
 func (f *form) aboutPeer(q *question, x *query.Peer, state ...string) *question {
 	q.Group = x.Group
 	q.seen = digest(append(state, x.Group, x.InstanceID, x.Incarnation)...)

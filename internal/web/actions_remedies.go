@@ -16,7 +16,7 @@ import (
 // remedyWords are the texts of one remedy. In title and done, {} and %s stand for the subscriptions.
 type remedyWords struct {
 	button, title, done string
-	// needless says why the remedy has changed nothing.
+	// needless is the message for a remedy that has changed nothing.
 	needless string
 	effects  []any
 	danger   bool
@@ -71,7 +71,7 @@ func wordsOf(kind model.RemedyKind) remedyWords {
 	}[kind]
 }
 
-// remediesFor returns what helps a subscription in its state, the likeliest first.
+// remediesFor returns the operator's actions that can help a subscription in its state, the most promising first.
 func remediesFor(x *query.Placement) []model.RemedyKind {
 	switch {
 	case x.Phase == "": // it is not declared
@@ -94,7 +94,7 @@ func remediesFor(x *query.Placement) []model.RemedyKind {
 	return []model.RemedyKind{model.RemedyPause}
 }
 
-// remedies links what helps a subscription. The pairs name the subscriptions on which the links act.
+// remedies returns the links for remediesFor. pairs are the query parameters that name the subscriptions to act on.
 func (p *screen) remedies(x *query.Placement, pairs ...string) (links []views.Link) {
 	for _, kind := range remediesFor(x) {
 		action := pick(kind == model.RemedyRetry, "try-now", string(kind)) // "retry" is for a webhook's delivery
@@ -107,7 +107,8 @@ func (p *screen) remediesOf(x *query.Placement) []views.Link {
 	return p.remedies(x, paramSubscription, pairValue(x.Group, x.Subscription))
 }
 
-// askRemedy returns the question of a remedy. It is about one subscription, those with one trouble, or a whole group.
+// askRemedy returns the confirmation for pausing, resuming, retrying or restarting. It applies to one subscription, to
+// those with the same problem, or to a whole group.
 func askRemedy(kind model.RemedyKind) func(*form) (*question, error) {
 	return func(f *form) (*question, error) {
 		group, names, err := f.chosenSubscriptions()
@@ -124,7 +125,7 @@ func askRemedy(kind model.RemedyKind) func(*form) (*question, error) {
 		q.Group = group
 		q.Danger = words.danger
 		q.Effects = nodes(words.effects...)
-		q.once = kind == model.RemedyRestart || kind == model.RemedyRun // a second one would look like the first
+		q.once = kind == model.RemedyRestart || kind == model.RemedyRun // the state would not show a repeat
 		if len(names) == 1 {
 			q.Facts = []views.Fact{
 				fact("Status", views.Badge(stateStatus(&first.Status))), fact("Cause", f.cause(&first)),

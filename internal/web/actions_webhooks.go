@@ -10,7 +10,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/webhook"
 )
 
-// aboutWebhook begins a question about the endpoint that the form names.
+// aboutWebhook returns a confirmation about the webhook that the form names.
 func (f *form) aboutWebhook(button, title string, effects ...any) (*question, *webhook.Webhook, error) {
 	w, err := f.Webhooks.Get(f.values.Get(paramWebhook))
 	q := asking(button, say(title, w.URL), w.ID, w.DisabledAt.String())

@@ -11,7 +11,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/webhook"
 )
 
-// refusal is an action that cannot be asked for, in words for its page.
+// refusal is an error whose text is ready for an error page.
 type refusal struct {
 	status      int
 	title, text string
@@ -19,7 +19,8 @@ type refusal struct {
 
 func (e *refusal) Error() string { return e.title + ": " + e.text }
 
-// inWords says why something was not done and what to do about it. Nothing of the service's inside is told.
+// inWords returns the status and the message for a failed action. The message says what to do, and reveals no
+// internals.
 func inWords(err error) (status int, text string) {
 	var wrong *model.InvalidError
 	var gone *refusal
@@ -65,7 +66,7 @@ func inWords(err error) (status int, text string) {
 	return http.StatusInternalServerError, "The service failed. Its log has the cause."
 }
 
-// noSuch is the page for a record that does not exist.
+// noSuch returns the error for a record that does not exist.
 func noSuch(noun string) error {
 	return &refusal{
 		http.StatusNotFound,
@@ -74,7 +75,7 @@ func noSuch(noun string) error {
 	}
 }
 
-// missing puts words in the place of a bare not-found.
+// missing replaces ErrNotFound by an error that names the kind of record.
 func missing(err error, noun string) error {
 	return pick(errors.Is(err, model.ErrNotFound) || errors.Is(err, model.ErrOtherGroup), noSuch(noun), err)
 }

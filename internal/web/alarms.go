@@ -8,7 +8,7 @@ import (
 
 const alarmsShown = 100
 
-// alarm is a trouble of a group.
+// alarm is an open alarm with its group.
 type alarm struct {
 	health.Trouble
 
@@ -16,7 +16,7 @@ type alarm struct {
 	level health.Level
 }
 
-// alarms lists what needs a person now, and what keeps people from being told.
+// alarms renders the page of open alarms and silences.
 func (p *screen) alarms() []node {
 	var open []alarm
 	for _, g := range worstFirst(p.groupsListed()) {
@@ -41,7 +41,7 @@ func (p *screen) alarms() []node {
 	}))
 }
 
-// troubleView is the page with the details of a trouble.
+// troubleView returns the URL of the page with an alarm's details.
 func (v view) troubleView(group string, t *health.Trouble) view {
 	if flag := workerFlag(t); flag != "" {
 		return v.at("/peers", paramGroup, group, paramFlag, flag)
@@ -49,14 +49,14 @@ func (v view) troubleView(group string, t *health.Trouble) view {
 	return v.groupView(group)
 }
 
-// workerFlag returns the flag of the workers that a trouble counts, or "" if it is not about workers.
+// workerFlag returns the filter for the workers that an alarm counts, or "" if the alarm is not about workers.
 func workerFlag(t *health.Trouble) string {
 	return map[model.EventType]string{
 		model.EventSubscriptionStuck: flagStuck, model.EventSubscriptionOverdue: flagOverdue,
 	}[t.Event]
 }
 
-// unheard says so if no webhook exists.
+// unheard returns a note that no webhook passes the alarms on, or nil if there is a webhook.
 func (p *screen) unheard() node {
 	if p.reader.bound() {
 		return nil

@@ -29,7 +29,8 @@ func loadAssets(files fs.FS, base string) (*assets, error) {
 	return a, nil
 }
 
-// contentType does not ask the machine's MIME tables: a wrong one, with nosniff, is no page.
+// contentType returns a file's type by its extension. It ignores the machine's MIME tables, because with nosniff, a
+// wrong entry there would break the page.
 func contentType(name string) string {
 	return cmp.Or(map[string]string{
 		".css": "text/css; charset=utf-8", ".js": "text/javascript; charset=utf-8", ".svg": "image/svg+xml",
@@ -37,7 +38,7 @@ func contentType(name string) string {
 	}[path.Ext(name)], "application/octet-stream")
 }
 
-// url is a file's address; its content's hash makes it safe to keep for ever.
+// url returns a file's URL. It includes the content's hash, so that browsers can cache the file for ever.
 func (a *assets) url(name string) string {
 	return a.base + "/static/" + name + "?v=" + a.byName[name]().tag
 }

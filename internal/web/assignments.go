@@ -13,7 +13,7 @@ import (
 
 const takeoversPerPage = 25
 
-// assignments lists who was asked to take work over, and who took it.
+// assignments renders the page of claims, assignments and plans.
 func (p *screen) assignments() []node {
 	p.title = "Assignments and claims"
 	ended := p.has(paramShow)

@@ -42,7 +42,7 @@ func auditColumns() []views.Column {
 	}
 }
 
-// changeText names the object, and below it each field with its values.
+// changeText renders one change of the audit: the object, and each field with its old and new value.
 func changeText(c model.Change) node {
 	var before, after map[string]json.RawMessage
 	_ = json.Unmarshal(c.Before, &before) // a new object has none
@@ -59,7 +59,7 @@ func changeText(c model.Change) node {
 	return block("", all(lines...))
 }
 
-// valueText shows a text without its quotes.
+// valueText renders a JSON value, and a string without its quotes.
 func valueText(value json.RawMessage) node {
 	text := withoutHTMLEscapes(value)
 	if json.Unmarshal(value, &text) == nil && (text == "" || text == "null") {

@@ -10,7 +10,7 @@ import (
 
 func banner(id, tone string, title, text node) node { return views.Banner("b-"+id, tone, title, text) }
 
-// whileDown says what goes on and what waits while a part is unavailable.
+// whileDown says what still works while a dependency, such as the store, is unavailable.
 func whileDown(part string) string {
 	return map[string]string{ //nolint:gosec // sentences, not credentials
 		"bus":         "HTTP still works. Workers that send heartbeats over the bus do not turn stale until it is back.",
@@ -22,7 +22,7 @@ func whileDown(part string) string {
 	}[part]
 }
 
-// banners are what a reader must know before the numbers.
+// banners returns the warnings about the service itself, which stand above a page's content.
 func (p *screen) banners() (list []node) {
 	add := func(id string, title, text node) { list = append(list, banner(id, views.ToneWarn, title, text)) }
 	if p.sum.Leader.Identity == "" {

@@ -13,20 +13,21 @@ import (
 )
 
 const (
-	// chartSteps is the resolution of the mark for now, so that a calm page changes seldom.
+	// chartSteps is the number of positions for the line that marks the present. It is coarse, so that an idle page
+	// seldom changes.
 	chartSteps = 240
-	// A band of work that is down covers at least these parts of a chart's width and height.
+	// An outage covers at least these fractions of a chart's width and height, so that it stays visible.
 	leastWidth, leastHeight = 0.004, 0.03
 )
 
-// history is what a chart draws.
+// history has the data of a chart.
 type history struct {
 	// rollout is nil for a group's last hour.
 	rollout *query.RolloutRecord
 	samples []state.Sample
 	// drains are sorted by their deadlines.
 	drains []query.Peer
-	// The axis reaches from one time to another, and the samples until a third.
+	// The axis runs from "from" to "to", and the samples end at "until".
 	from, to, until time.Time
 }
 
@@ -66,7 +67,7 @@ func (h history) upTo(now time.Time, present state.Segments) *history {
 	return &h
 }
 
-// axisFor returns a length that covers a time, and whose quarters are round.
+// axisFor returns the length of a time axis that covers a duration, and has round numbers at its quarters.
 func axisFor(covered time.Duration) time.Duration {
 	for _, minutes := range []int{1, 2, 3, 4, 6, 8, 12, 16, 20, 28, 40, 60, 68, 80} {
 		if length := time.Duration(minutes) * time.Minute; covered < length {
@@ -86,7 +87,7 @@ func endedHistory(r *query.RolloutRecord) *history {
 	return &history{rollout: r, samples: r.Log.Samples, from: r.Start(), to: end, until: end}
 }
 
-// x returns a moment's place on the axis, from 0 to 1.
+// x returns a time's position on the axis, from 0 to 1.
 func (h *history) x(t time.Time) float64 {
 	return min(max(float64(t.Sub(h.from))/float64(h.to.Sub(h.from)), 0), 1)
 }
@@ -117,7 +118,8 @@ func (p *screen) chart(h *history) node {
 	}}
 }
 
-// bands stacks the segments of each sample. Those that are down come last, because they may cover their neighbours.
+// bands returns the chart's stacked areas. The areas of outages come last, because they are enlarged and may cover
+// their neighbours.
 func (h *history) bands(top int) (bands []views.Band) {
 	kinds := segmentsOf(state.Segments{}, h.rollout)
 	paths := make([]strings.Builder, len(kinds))
@@ -154,7 +156,7 @@ func (h *history) bands(top int) (bands []views.Band) {
 	return bands
 }
 
-// crashes has one mark for the crashes that are too close to tell apart.
+// crashes returns the markers for crashes. Crashes that are too close to tell apart share one.
 func (h *history) crashes() (marks []views.Marker) {
 	const markWidth = 0.02
 	var before, count int

@@ -12,7 +12,7 @@ import (
 
 const paramValue = "value"
 
-// checkpointOf is the section of a subscription's page. It is nil until something was saved.
+// checkpointOf renders the checkpoint on a subscription's page, or nil if none was saved.
 func (p *screen) checkpointOf(x *query.Placement) node {
 	c := x.Checkpoint
 	if c == nil {
@@ -66,10 +66,11 @@ func (p *screen) formersOf(x *query.Placement) node {
 	return when(rows != nil, section("Former values", rows...))
 }
 
-// replacement gives a subscription another checkpoint.
+// replacement is a function that sets, clears or restores a subscription's checkpoint.
 type replacement func(context.Context, model.SubscriptionKey) error
 
-// askCheckpoint does not ask again if the value has changed meanwhile: a running handler keeps changing it.
+// askCheckpoint returns the confirmation for changing a checkpoint. A new value does not invalidate it, because a
+// running handler keeps saving.
 func (f *form) askCheckpoint(button, title string, do replacement) (*question, error) {
 	x, err := f.chosenPlacement()
 	if err != nil {
@@ -78,7 +79,7 @@ func (f *form) askCheckpoint(button, title string, do replacement) (*question, e
 	q := asking(button, say(title, name(x.Subscription)), x.Group, x.Subscription)
 	q.Group = x.Group
 	q.Danger = true
-	q.once = true // a second replay would look like the first
+	q.once = true // the state would not show a repeat
 	if x.Checkpoint != nil {
 		q.Facts = []views.Fact{fact("Now", span("long", name(x.Checkpoint.Value)))}
 	}

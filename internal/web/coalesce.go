@@ -12,10 +12,10 @@ import (
 )
 
 const (
-	// coalesceFor is how soon after one rendering of a page the next may begin: who asks meanwhile waits for that one,
-	// together with all others who do. A hundred dashboards that are told of one change cost little more than one.
+	// coalesceFor is the shortest time between two renderings of one page. Requests in between wait, and share the next
+	// rendering, so a hundred open dashboards cost little more than one.
 	coalesceFor = 250 * time.Millisecond
-	// turnsKept bounds the memory of pages that are no longer requested.
+	// turnsKept is the number of remembered pages above which idle ones are swept.
 	turnsKept = 512
 )
 
@@ -28,20 +28,20 @@ type coalescer struct {
 	turns map[string]*turn
 }
 
-// turn is one page: when it was last begun, and who waits for the next time.
+// turn has the state of one page: when its last rendering began, and the next rendering, if requests wait for one.
 type turn struct {
 	began time.Time
 	next  *rendering
 }
 
-// rendering is one that is still to begin, or runs.
+// rendering is a pending or running rendering, which several requests share.
 type rendering struct {
 	done    chan struct{}
 	picture picture
 }
 
-// get renders, or waits for the rendering of another request. A rendering serves other requests too, so it goes on if
-// its own reader leaves.
+// get renders a page, or waits for another request's rendering. A rendering is shared, so it continues if its own
+// client disconnects.
 func (s *coalescer) get(ctx context.Context, key string, render func(context.Context) picture) picture {
 	r, mine, wait := s.join(key)
 	if !mine {
@@ -57,12 +57,12 @@ func (s *coalescer) get(ctx context.Context, key string, render func(context.Con
 	}
 	s.begin(key)
 	defer close(r.done)
-	r.picture.err = errRenderPanic // what the others get if render does not return
+	r.picture.err = errRenderPanic // the other requests get this if render panics
 	r.picture = render(context.WithoutCancel(ctx))
 	return r.picture
 }
 
-// join returns the page's next rendering, whether the caller is to do it, and how long to wait before.
+// join returns the page's next rendering, whether the caller must run it, and how long to wait first.
 func (s *coalescer) join(key string) (r *rendering, mine bool, wait time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -79,7 +79,7 @@ func (s *coalescer) join(key string) (r *rendering, mine bool, wait time.Duratio
 	return t.next, true, time.Until(t.began.Add(coalesceFor))
 }
 
-// begin lets those who ask from now on wait for another rendering.
+// begin marks a rendering as started, so that later requests wait for the next one.
 func (s *coalescer) begin(key string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -88,7 +88,7 @@ func (s *coalescer) begin(key string) {
 	t.next = nil
 }
 
-// sweep forgets pages whose turn is over.
+// sweep forgets the pages that nobody has requested lately.
 func (s *coalescer) sweep() {
 	if len(s.turns) < turnsKept {
 		return
@@ -100,7 +100,7 @@ func (s *coalescer) sweep() {
 	}
 }
 
-// coalesceKey is what a page depends on beside the state of the service.
+// coalesceKey returns everything that a page depends on, apart from the service's state.
 func (s *site) coalesceKey(r *http.Request) string {
 	key := r.Host + " " + r.URL.EscapedPath() + "?" + r.URL.RawQuery
 	if auth.OverTLS(r) {

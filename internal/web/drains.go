@@ -14,7 +14,7 @@ import (
 // workShown is how many subscriptions of a leaving peer are listed.
 const drainsPerPage, workShown = 25, 6
 
-// drains lists every peer that is leaving, and what becomes of its work.
+// drains renders the page of draining workers, with what becomes of their work.
 func (p *screen) drains() []node {
 	list, err := p.Reader.Peers(query.PeerQuery{
 		Page: p.page(drainsPerPage), Group: p.group(), Q: p.get(paramQ), Leaving: true, Order: query.OrderUrgency,
@@ -29,7 +29,7 @@ func (p *screen) drains() []node {
 		p.events(eventsOf{types: "peer.terminated peer.rejoined", title: "Recent shutdowns"}))
 }
 
-// deadlinesShown fits the height that the style sheet gives the panel.
+// deadlinesShown is how many rows fit into the panel, whose height is fixed in app.css.
 const deadlinesShown = 10
 
 // drainsOf returns the draining workers of a group ("" for all) whose deadlines come first.
@@ -41,7 +41,7 @@ func (p *screen) drainsOf(group string) model.List[query.Peer] {
 	return list
 }
 
-// groupDrains has one line for each of those workers.
+// groupDrains renders a group's draining workers, one on each line.
 func (p *screen) groupDrains(list model.List[query.Peer]) node {
 	t := extract(p, "leaving", "Draining", nil, list, func(x *query.Peer) views.Row {
 		r := row(elementID("d", x.Group, x.InstanceID), all(
@@ -56,7 +56,7 @@ func (p *screen) groupDrains(list model.List[query.Peer]) node {
 	return p.countDrains(t).or("No worker is draining.")
 }
 
-// countDrains gives a panel of drains the counts of the tiles, where an overdue worker is not draining.
+// countDrains sets a panel's count of draining workers. It counts overdue workers separately, as the tiles do.
 func (p *screen) countDrains(t *panel) *panel {
 	g, _ := p.counts(p.group())
 	t.Count = grouped(g.Peers[model.StatusDraining])
@@ -66,7 +66,7 @@ func (p *screen) countDrains(t *panel) *panel {
 	return t
 }
 
-// countdownBar shows which part of a drain's time is left. Without script, it moves in steps.
+// countdownBar renders the fraction of a drain's time that is left. The server rounds it, and live.js animates it.
 func (m moment) countdownBar(n *query.ShutdownView) node {
 	const steps = 20
 	left := float64(max(n.Deadline.Sub(m.now), 0)) / float64(max(n.Deadline.Sub(n.ReceivedAt), 1))
@@ -75,7 +75,7 @@ func (m moment) countdownBar(n *query.ShutdownView) node {
 		percentText(100*math.Ceil(min(left, 1)*steps)/steps))
 }
 
-// nextDeadlines is the extract of drains for the overview.
+// nextDeadlines renders the overview's panel of the drains that end next.
 func (p *screen) nextDeadlines() node {
 	t := extract(p, "deadlines", "Draining", nil, p.drainsOf(p.group()), func(x *query.Peer) views.Row {
 		r := row(elementID("d", x.Group, x.InstanceID),

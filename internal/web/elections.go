@@ -11,7 +11,7 @@ import (
 
 const electionsPerPage = 50
 
-// elections lists which worker leads what. It has no actions: only its holder ends a term.
+// elections renders the page of elections. It has no actions, because only a leader can end its term.
 func (p *screen) elections() []node {
 	q := query.ElectionQuery{Page: p.page(electionsPerPage), Group: p.group(), ByState: true}
 	q.State = []model.ElectionState{model.ElectionExpired, model.ElectionActive}

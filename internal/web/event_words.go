@@ -11,10 +11,10 @@ import (
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
-// wording is an event's sentence, and its colour. That is never red, because the trouble may be over.
+// wording is the sentence and the colour for a type of event.
 type wording struct{ key, sentence string }
 
-// wordings has one for each type. sentence fills the places in braces.
+// wordings has the wording of each type of event. The method sentence fills in the placeholders in braces.
 var wordings = map[model.EventType]wording{ //nolint:gochecknoglobals // constant
 	model.EventPeerJoined:            {green, "{worker} joined."},
 	model.EventPeerDraining:          {blue, "{worker} began to drain."},
@@ -102,7 +102,7 @@ func (p *screen) stillLeaving(e *model.Event) bool {
 
 var namedPlace = regexp.MustCompile(`\{\w+\}`)
 
-// sentence fills the places of a wording. A brief one has fewer and shorter names.
+// sentence fills in a wording's placeholders. If brief is true, it lists fewer and shorter names.
 func (p *screen) sentence(text string, d *model.EventData, brief bool) node {
 	values := each(namedPlace.FindAllString(text, -1), func(place string) any { return p.phrase(place, d, brief) })
 	return say(namedPlace.ReplaceAllString(text, "{}"), values...)
@@ -135,7 +135,7 @@ func (p *screen) phrase(place string, d *model.EventData, brief bool) node {
 	return nil
 }
 
-// eventDetails has what an event's sentence leaves out.
+// eventDetails renders the fields of an event that its sentence leaves out.
 func (p *screen) eventDetails(e *model.Event) node {
 	d := &e.Data
 	resolutionSaid := d.Resolution == model.ResolvedTakenOver || d.Resolution == model.ResolvedRecovered

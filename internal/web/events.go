@@ -12,7 +12,7 @@ import (
 
 const journalPerPage = 50
 
-// journal lists what happened, newest first.
+// journal renders the page of events, the newest first.
 func (p *screen) journal() []node {
 	period, fault := p.period()
 	list, err := p.Reader.Events(query.EventQuery{
@@ -32,10 +32,11 @@ func (p *screen) journal() []node {
 	}
 }
 
-// withoutOrphans are the types of events for work that the service places. Each of its retries leaves an orphan.
+// withoutOrphans has the event types that are shown for placed work. It omits orphan.*, because each retry would add
+// some.
 const withoutOrphans = "peer.* subscription.* run.*"
 
-// eventsOf narrows an extract of the journal.
+// eventsOf selects the events for a side panel.
 type eventsOf struct {
 	// types are patterns with spaces between them.
 	types, instance, subscription string
@@ -59,7 +60,7 @@ func (p *screen) newestEvents(only eventsOf, most int) []query.JournalEntry {
 	return list.Items
 }
 
-// eventPanel shows the first of the events.
+// eventPanel renders a side panel with the newest of some events.
 func (p *screen) eventPanel(only eventsOf, events []query.JournalEntry) node {
 	rows := listOf(p.foldRepeats(happenings(events, only.instance)), eventsPerPage)
 	t := extract(p, "events", cmp.Or(only.title, "Recent events"), nil, rows, p.briefEventRow)
@@ -71,7 +72,8 @@ func (p *screen) eventPanel(only eventsOf, events []query.JournalEntry) node {
 	return t.or(cmp.Or(only.none, "No events in the journal."))
 }
 
-// happenings shows one worker's events one by one, because a reader has come for those.
+// happenings turns events into rows. It folds each handover into one row, unless the list is filtered by a worker,
+// whose single events are then of interest.
 func happenings(entries []query.JournalEntry, instance string) []happening {
 	if instance != "" {
 		return oneByOne(entries)
@@ -120,7 +122,8 @@ func (p *screen) briefEventRow(x *repeatedEvent) views.Row {
 	return r
 }
 
-// journalRow ends with the type that a webhook gets, or a link to the single events.
+// journalRow renders a row of the page of events. It ends with the event's type, or with a link to the events that the
+// row has folded.
 func (p *screen) journalRow(h *happening) views.Row {
 	first := (*h)[0]
 	kind := nodeOf(first.Type)

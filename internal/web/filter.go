@@ -16,7 +16,7 @@ const flagOverdue, flagStuck, flagFlapping = "overdue", "stuck", "flapping"
 // The values of paramWork.
 const workStill, workMoving = "still", "moving"
 
-// field is a select, from pairs of values and labels. The first is the default.
+// field returns a select element from pairs of a value and a label. The first pair is the default.
 func field(name, label string, options ...string) views.Field {
 	f := views.Field{Name: name, Label: label}
 	for pair := range slices.Chunk(options, 2) {
@@ -25,7 +25,7 @@ func field(name, label string, options ...string) views.Field {
 	return f
 }
 
-// control is the select of a parameter. It has no choices if the parameter is free text.
+// control returns the form control for a query parameter. It has no choices if the parameter is free text.
 func (v view) control(name string) views.Field {
 	f := func(label string, options ...string) views.Field { return field(name, label, options...) }
 	switch name {
@@ -60,7 +60,7 @@ func (v view) control(name string) views.Field {
 	return views.Field{}
 }
 
-// typeOptions are the families of events, each followed by its types.
+// typeOptions returns the choices of the filter by event type: each family, followed by its types.
 func typeOptions() []string {
 	list := []string{"", "All events"}
 	family := ""
@@ -74,7 +74,7 @@ func typeOptions() []string {
 	return list
 }
 
-// allowed is nil for a parameter that takes any value.
+// allowed returns the valid values of a query parameter, or nil if it takes any.
 func (v view) allowed(name string) []string {
 	if choices := v.control(name).Choices; choices != nil && name != paramBy {
 		return each(choices[1:], func(c views.Choice) string { return c.Value })
@@ -93,7 +93,7 @@ func chosenIn(f views.Field, value string) views.Field {
 
 const searchPeers = "Search workers, subscriptions or labels"
 
-// filter is the form above a list. A label or a peer in the address shows as a chip.
+// filter renders the search form above a list. A filter by label or worker appears as a removable chip.
 func (p *screen) filter(placeholder string, controls ...string) node {
 	f := views.Filter{Action: p.BasePath + p.route, Q: p.get(paramQ), Placeholder: placeholder}
 	keep := p.with(paramQ, "")
@@ -109,7 +109,8 @@ func (p *screen) filter(placeholder string, controls ...string) node {
 	return views.FilterForm(f)
 }
 
-// keepsGroup is true if the group is no filter. A bound reader has no list of all groups.
+// keepsGroup reports whether clearing the filters keeps the group. It does on a group's tabs, and for a token that is
+// limited to some groups.
 func (p *screen) keepsGroup() bool { return p.reader.bound() || p.isInGroup() }
 
 func (p *screen) unfiltered() view { return pick(p.keepsGroup(), p.beside(p.route), p.at(p.route)) }
@@ -118,7 +119,7 @@ func (p *screen) filtered() bool {
 	return p.set(paramGroup, pick(p.keepsGroup(), "", p.group())).has(narrowing()...)
 }
 
-// peerQuery folds the peers that have ended, unless the view looks for something.
+// peerQuery returns the query for the list of workers. It hides those that have ended, unless the URL has a filter.
 func (v view) peerQuery() query.PeerQuery {
 	flag := v.get(paramFlag)
 	q := query.PeerQuery{

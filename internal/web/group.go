@@ -27,7 +27,7 @@ func (p *screen) groupPage() []node {
 		block("details", p.otherTroubles(group)), p.groupActions(&b))
 	p.search = &views.Search{Action: p.BasePath + "/peers", Placeholder: searchPeers, Keep: p.beside("").hidden()}
 	drains := p.drainsOf(group)
-	// Work waits for a moment in any rollout. That must not push the rollout down.
+	// Work waits for a moment in any rollout, and that must not move the rollout's panel down the page.
 	urgent := b.Health.Level.NeedsPerson() || b.Current() == nil || b.Outlook() == model.OutlookFailing
 	attention := p.verdict(&b)
 	return []node{
@@ -47,7 +47,8 @@ func (p *screen) groupPage() []node {
 // leaversInGroup is how many workers' orphans fit beside the drains.
 const leaversInGroup = 4
 
-// groupStatus is a group's health, or else how its rollout is going.
+// groupStatus returns a group's badge: its health if it needs attention, and otherwise the state of its rollout, if it
+// has one.
 func groupStatus(h *health.Group, progress *query.Progress) views.Status {
 	if r := progress.Current(); r != nil && !h.Level.NeedsPerson() {
 		return rolloutBadge(r)
@@ -102,7 +103,7 @@ func (p *screen) groupActions(b *query.Board) []views.Link {
 	return p.action("Pause the group", string(model.RemedyPause), paramGroup, p.group(), paramAll, "1")
 }
 
-// verdict lists all that needs attention in a group.
+// verdict renders the table of everything that needs attention in a group.
 func (p *screen) verdict(b *query.Board) node {
 	var rows []views.Row
 	if len(b.Failing) > 0 {
@@ -154,7 +155,7 @@ func (p *screen) failedRun(run *query.Run) node {
 	return all(p.subscriptionLink(run.Group, run.Subscription), p.runEnd(&run.Run), logsLink(run))
 }
 
-// shortage says how many workers are lacking.
+// shortage renders the advice for subscriptions that wait because workers are missing or full.
 func shortage(c query.Capacity, t *query.Cause) node {
 	switch obstacle := t.First[0].Status.Obstacle; {
 	case obstacle == "no_worker" && t.First[0].Member != nil:
@@ -174,16 +175,17 @@ func shortage(c query.Capacity, t *query.Cause) node {
 		span("name", say("Start {}, or raise {}.", counted(lacking, "more worker", "more workers"), limit))))
 }
 
-// groupSettings names each setting as a workload's file does. Most apply only to work that the service places.
+// groupSettings renders a group's settings under their names in a workload file. For a watched group, it omits those
+// that apply only to placed work.
 func (p *screen) groupSettings(w *query.Board) node {
 	g, _ := p.counts(w.Group)
 	facts := []views.Fact{
 		fact("subscriptions", span("long", few(w.Subscriptions, len(w.Subscriptions), namedInList, name))),
 	}
-	declared := w.Workload.Workload.Workload
+	declared := w.Settings()
 	defaults := model.DefaultWorkload(w.Group)
 	for _, setting := range model.WorkloadSettings() {
-		value := setting.Of(&declared)
+		value := setting.Of(declared)
 		own, optional := value.(*time.Duration)
 		if optional && own == nil || setting.Key == "shared_subscriptions" && !declared.Shared {
 			continue

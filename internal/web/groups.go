@@ -12,12 +12,12 @@ import (
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
-// groupsListed are the view's groups. A bound reader has no view of all groups, so it always gets all of its own.
+// groupsListed returns the groups for the table. A token that is limited to some groups always gets all of those.
 func (p *screen) groupsListed() []query.GroupSummary {
 	return pick(p.reader.bound(), p.sum.Groups, p.groups())
 }
 
-// groupTable has the groups in trouble, the worst first, then those with a rollout, and then the rest. The last two are
+// groupTable renders the groups in trouble first, then those with a rollout, and then the rest. The last two parts are
 // sorted by name, so that a brief change moves no row.
 func (p *screen) groupTable() node {
 	groups := worstFirst(p.groupsListed())
@@ -97,7 +97,7 @@ func (p *screen) groupWorkers(group string) node {
 	})))
 }
 
-// strip draws a group's health by the minute.
+// strip draws a group's health in each minute of the last hour.
 func (m moment) strip(hour query.Hour, now health.Level) (track views.Track) {
 	hour[len(hour)-1].Level = max(hour[len(hour)-1].Level, now)
 	var words []string

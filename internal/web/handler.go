@@ -24,15 +24,14 @@ import (
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
-// contentSecurityPolicy allows this server's own files; nothing inline, nothing from elsewhere, no framing.
+// contentSecurityPolicy allows only this server's own files. It forbids inline code and framing.
 const contentSecurityPolicy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; " +
 	"connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'"
 
-// headerNow carries the server's clock, in milliseconds since 1970: a countdown must not follow a
-// browser's wrong clock.
+// headerNow has the server's time in Unix milliseconds, so that countdowns do not depend on the browser's clock.
 const headerNow = "X-Server-Now"
 
-// handler answers every request of the dashboard.
+// handler returns the handler for all requests of the dashboard.
 func (s *site) handler() http.Handler {
 	loginHandlers := s.loginHandlers()
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -57,7 +56,7 @@ func (s *site) handler() http.Handler {
 			w.Header().Set("Allow", pick(acts, "GET, HEAD, POST", "GET, HEAD"))
 			s.fail(w, r, http.StatusMethodNotAllowed, "This page can only be read",
 				"The method "+r.Method+" is not known here.")
-		case r.URL.Query().Has("part"): // a tab from an older version reloads at this answer
+		case r.URL.Query().Has("part"): // a tab that an older version has rendered reloads at this response
 			wire.WriteProblem(w, http.StatusNotFound, "about:blank", "Pages are fetched whole", "Leave out part.")
 		case acts:
 			s.act(w, r, action)
@@ -86,10 +85,10 @@ func draw(ctx context.Context, c templ.Component) picture {
 	return pictureOf(b.Bytes())
 }
 
-// picture is a page or a file with its tag, or why there is none.
+// picture is a rendered page or a static file with its ETag, or the error of its rendering.
 type picture struct {
 	body []byte
-	// zipped compresses once for all readers.
+	// zipped returns the body in gzip, which is compressed once for all clients.
 	zipped func() []byte
 	tag    string
 	err    error
@@ -129,10 +128,10 @@ func (s *site) send(w http.ResponseWriter, r *http.Request, status int, p pictur
 	p.serve(w, r, status)
 }
 
-// acceptsGzip leaves out gzip;q=0.
+// acceptsGzip matches an Accept-Encoding that allows gzip, so it does not match gzip;q=0.
 var acceptsGzip = regexp.MustCompile(`\bgzip\s*(,|$|;\s*q=[0.]*[1-9])`)
 
-// serve answers 304 if the reader has the bytes.
+// serve sends the body, or 304 if the client has it already.
 func (p picture) serve(w http.ResponseWriter, r *http.Request, status int) {
 	body := p.body
 	w.Header().Add("Vary", "Accept-Encoding")
@@ -152,12 +151,12 @@ func (p picture) serve(w http.ResponseWriter, r *http.Request, status int) {
 
 // fail renders an error page, or a problem (RFC 9457) for a client that does not read HTML.
 func (s *site) fail(w http.ResponseWriter, r *http.Request, status int, title, text string) {
-	// htmx accepts */*, and shows the answer in place of the page.
+	// htmx sends Accept: */*, but needs HTML, because it swaps the response into the page.
 	if !readsHTML(r) && r.Header.Get("Hx-Request") == "" {
 		wire.WriteProblem(w, status, "about:blank", title, text)
 		return
 	}
-	if !auth.From(r.Context()).Scope.Allows(auth.Viewer) { // the frame tells about the service
+	if !auth.From(r.Context()).Scope.Allows(auth.Viewer) { // the usual layout would reveal the service's state
 		page := views.Page{Title: title + " · coordsvc", Theme: theme(r), Base: s.BasePath, Asset: s.assets.url}
 		s.render(w, r, status, views.PublicFailure(page, title, text))
 		return
@@ -165,11 +164,11 @@ func (s *site) fail(w http.ResponseWriter, r *http.Request, status int, title, t
 	p := s.screen(r, view{route: "/failure"})
 	p.title = title
 	p.fixed = true
-	// A page that is missing or unavailable may come back, so it keeps itself current.
+	// A missing record or an unavailable service may come back, so the error page keeps refreshing.
 	if path := strings.TrimPrefix(r.URL.EscapedPath(), s.BasePath); r.Method == http.MethodGet &&
 		(status == http.StatusNotFound || status >= http.StatusInternalServerError) &&
 		!strings.HasPrefix(path, actionsPrefix) && localPath(path) == path {
-		v, _ := parseView(path, r.URL.Query()) // it keeps what is valid
+		v, _ := parseView(path, r.URL.Query()) // parseView returns the valid parameters despite an error
 		p.look(v)
 		p.fixed = false
 		p.id = pick(strings.Count(path, "/") > 1, path, "")
@@ -178,7 +177,7 @@ func (s *site) fail(w http.ResponseWriter, r *http.Request, status int, title, t
 		block("text", p.linkTo(p.at("/"), "Go to the overview"))))))
 }
 
-// failWith maps an error of the service to its page.
+// failWith renders the error page for an error of the service.
 func (s *site) failWith(w http.ResponseWriter, r *http.Request, err error) {
 	var invalid *model.InvalidError
 	var no *refusal

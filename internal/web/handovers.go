@@ -45,7 +45,8 @@ func continuesHandover(e *model.Event) bool {
 	}
 }
 
-// handover sums a shutdown up. In its event, Subscriptions were handed over, and Uncovered were not.
+// handover returns one wording and one event for all events of a shutdown. In that event, Subscriptions were handed
+// over, and Uncovered were not.
 func (p *screen) handover(events happening, brief bool) (wording, model.Event) {
 	last := events[0] // the newest event about the worker itself
 	waiting := map[string]bool{}

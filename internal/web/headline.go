@@ -10,7 +10,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
-// headline has the health of the view's worst group. Beside it are links to trouble on other pages.
+// headline renders the health of the worst group in view, with links to problems on other pages.
 func (p *screen) headline() node {
 	groups := worstFirst(p.groups())
 	key := green
@@ -78,7 +78,7 @@ func worstFirst(groups []query.GroupSummary) []query.GroupSummary {
 	})
 }
 
-// troubledIn counts a group's subscriptions, workers and versions that need a person.
+// troubledIn counts a group's subscriptions, workers and versions that have an alarm.
 func troubledIn(g *health.Group) (n int) {
 	for _, t := range g.Troubles {
 		n += t.Count
@@ -94,7 +94,7 @@ func (p *screen) countTroubled() (n int) {
 	return n
 }
 
-// otherTroubles link what the headline does not say, when it is about the given group.
+// otherTroubles renders links to the problems that a headline about the given group does not mention.
 func (p *screen) otherTroubles(shown string) node {
 	others := 0
 	worst := health.Degraded

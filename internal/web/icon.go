@@ -9,7 +9,7 @@ import (
 // mostInIcon is the largest number that can be read in a tab's icon.
 const mostInIcon = 99
 
-// icon draws the tab's icon with the number of things that need a person.
+// icon draws the browser tab's icon, with the number of alarms.
 func (s *site) icon(w http.ResponseWriter, r *http.Request) {
 	n, err := strconv.Atoi(r.URL.Query().Get("n"))
 	if err != nil || n < 1 {
@@ -27,7 +27,7 @@ func (s *site) icon(w http.ResponseWriter, r *http.Request) {
 	h := w.Header()
 	h.Set("Content-Type", "image/svg+xml")
 	h.Set("Cache-Control", "public, max-age=86400")
-	// A reader that went away is no news.
+	// An error only means that the client has gone.
 	_, _ = fmt.Fprintf(
 		w,
 		`<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 20 20"><rect width="20" height="20" rx="4.5" fill="#b3261e"/>`+

@@ -15,7 +15,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
-// node is a piece of a page. The functions here return nil for nothing, and skip what is nil or empty.
+// node is a component of a page. The helpers in this file return nil if they have no content, and skip arguments that
+// are nil or empty.
 type node = views.Node
 
 func nodeOf(part any) node {
@@ -33,7 +34,7 @@ func nodeOf(part any) node {
 	return nil
 }
 
-// nodes converts texts and numbers.
+// nodes converts strings and numbers to nodes, and drops the empty ones.
 func nodes(parts ...any) (list []node) {
 	for _, part := range parts {
 		if n := nodeOf(part); n != nil {
@@ -58,7 +59,8 @@ func join(separator string, parts []node) node {
 
 func all(parts ...any) node { return join(" ", nodes(parts...)) }
 
-// say puts values in the places marked {}, strings as names. It is nil if a value is missing.
+// say formats a sentence, in which each {} stands for a value. A string is escaped as a user's text. If any value is
+// empty, say returns nil, so that the whole sentence disappears.
 func say(sentence string, values ...any) node {
 	var parts []any
 	for _, value := range values {
@@ -75,7 +77,7 @@ func say(sentence string, values ...any) node {
 	return join("", nodes(append(parts, sentence)...))
 }
 
-// plural says one of two sentences, or nothing for 0. The first place of many takes n.
+// plural formats the sentence for one or for many, or returns nil for 0. In the sentence for many, the first {} is n.
 func plural(n int, one, many string, values ...any) node {
 	switch n {
 	case 0:
@@ -97,12 +99,12 @@ func wrap(in func(string, node) node, attribute string, parts []any) node {
 
 func span(class string, parts ...any) node { return wrap(views.Span, class, parts) }
 
-// mark colours words like the status with that key.
+// mark renders words in the colour of a status.
 func mark(key string, parts ...any) node  { return wrap(views.Mark, key, parts) }
 func link(href string, parts ...any) node { return wrap(views.A, href, parts) }
 func dim(parts ...any) node               { return span("dim", parts...) }
 
-// below is a small line of its own.
+// below renders a second line in small print.
 func below(parts ...any) node { return span("in", parts...) }
 
 func block(class string, parts ...any) node {
@@ -123,7 +125,7 @@ func items(class string, list []node) node { return pick(len(list) > 0, views.It
 
 func name(s string) node { return pick(s != "", views.Name(s), nil) }
 
-// podName shows a long name on hover too, because the style sheet cuts it where it does not fit.
+// podName renders a worker's id. A long one gets a tooltip, because the style sheet may cut it.
 func podName(id string) node {
 	const fitsEverywhere = 30
 	return pick(len(id) > fitsEverywhere, views.Clipped(id), name(id))
@@ -145,7 +147,7 @@ func each[T, R any](list []T, convert func(T) R) (out []R) {
 	return out
 }
 
-// few shows the first names of a list that has total in all.
+// few renders the first names of a list, and "+N" for the rest of its total.
 func few(list []string, total, most int, show func(string) node) node {
 	list = list[:min(len(list), most)]
 	return all(join(", ", each(list, show)), dim(plural(max(total-len(list), 0), "+1", "+{}")))
@@ -155,7 +157,7 @@ func fact(title string, parts ...any) views.Fact {
 	return views.Fact{Name: title, Value: all(parts...)}
 }
 
-// pairs lists a map by key.
+// pairs renders a map as a description list, sorted by key.
 func pairs(values map[string]string) node {
 	facts := each(slices.Sorted(maps.Keys(values)), func(k string) views.Fact { return fact(k, views.Name(values[k])) })
 	return pick(facts != nil, views.Facts(facts...), nil)
@@ -171,7 +173,7 @@ func code(raw []byte) node {
 	return pick(len(raw) > 0 && string(raw) != "{}", views.Code(string(raw)), nil)
 }
 
-// The keys of a status choose its icon and colour. Red is only for what needs a person.
+// The tones of a status, which choose its colour and icon. Their values are the keys in app.css.
 const (
 	green, blue, amber, grey = "healthy", "draining", "stale", "terminated"
 	red, warning             = "orphan", "overdue"
@@ -179,12 +181,12 @@ const (
 
 func status(key, label string) views.Status { return views.Status{Key: key, Label: label} }
 
-// badge shows a value of an enumeration.
+// badge renders a value of an enumeration in the tone that keys gives it.
 func badge[S ~string](of S, keys map[S]string) node {
 	return views.Badge(status(cmp.Or(keys[of], "unknown"), capital(string(of))))
 }
 
-// tally is a count in colour, and nothing for 0.
+// tally renders a coloured count, or nil for 0.
 func tally(key string, n int) node { return when(n > 0, mark(key, n)) }
 
 func timeOf(kind string, t time.Time, text string) node {
@@ -194,12 +196,12 @@ func timeOf(kind string, t time.Time, text string) node {
 // moment is the time at which a page was read. Its methods render the parts that depend only on a record and that time.
 type moment struct{ now time.Time }
 
-// age is so coarse without script that it seldom changes the page.
+// age renders the time since t. The server's text is coarse, so that the page seldom changes, and live.js refines it.
 func (m moment) age(t time.Time) node   { return timeOf("age", t, coarseAge(m.now.Sub(t))) }
 func (m moment) ago(t time.Time) node   { return say("{} ago", m.age(t)) }
 func (m moment) clock(t time.Time) node { return timeOf("clock", t, clockText(m.now, t)) }
 
-// countdown runs in the browser: down to a deadline, or up from a missed one.
+// countdown renders a timer that counts down to a deadline in the browser, or up from a missed one.
 func (m moment) countdown(t time.Time, overdue bool) node {
 	if overdue {
 		return span("late", timeOf("overdue", t, "since "+clockText(m.now, t)))

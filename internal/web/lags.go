@@ -10,7 +10,7 @@ import (
 
 const lagsShown = 10
 
-// behind lists what lags. plot may be nil.
+// behind renders the table of the subscriptions with the largest lag. plot may be nil.
 func (p *screen) behind(plot node) node {
 	lags := slices.DeleteFunc(
 		slices.Clone(p.Reader.Lags(p.group(), lagsShown)),

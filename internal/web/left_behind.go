@@ -8,7 +8,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
-// withoutWorker lists the orphans that no worker runs, with one row for each of the first workers that have left any.
+// withoutWorker renders the panel of orphans that no worker runs. It has one row for each worker that has left some,
+// with the next alarm first.
 func (p *screen) withoutWorker(workers int) node {
 	segments := p.Reader.Progress(p.group()).Segments
 	list := p.Reader.LeftBehind(p.group(), workers)
@@ -49,7 +50,7 @@ func (p *screen) leftBehindRow(left *query.LeftBehind) views.Row {
 	return r
 }
 
-// takeover offers claims and assignments only to a group that uses them.
+// takeover renders the actions for a row of orphans. It offers claims and assignments only to a group that uses them.
 func (p *screen) takeover(left *query.LeftBehind) node {
 	o := &left.First
 	dismiss := p.action("Dismiss", "dismiss", paramGroup, o.Group, paramInstance, o.InstanceID, paramWork, workStill,

@@ -16,20 +16,20 @@ import (
 )
 
 const (
-	// pingEvery is how often a silent stream says that it is alive; the page takes a longer silence for a loss.
+	// pingEvery is the interval of keep-alives. A page takes a longer silence for a lost connection.
 	pingEvery = 10 * time.Second
-	// pace is the pause between two writes: under load a page hears of a scope at most so often.
+	// pace is the shortest time between two messages, which limits how often a page reloads under load.
 	pace = 400 * time.Millisecond
-	// writeTimeout cuts off a reader that does not read.
+	// writeTimeout disconnects a client that does not read.
 	writeTimeout = 10 * time.Second
 
 	paramLastEventID = "last_event_id"
 )
 
-// live streams invalidations as server-sent events: `hello` and `ping` carry the server's clock, `invalidate` a scope
-// and a revision. An id names the revision up to which the reader has been told everything: who comes back with the
-// newest one has missed nothing, and is told so. An EventSource that a page makes anew cannot set the header, so the
-// address may carry the id as well.
+// live streams server-sent events that tell pages when to reload. "hello" and "ping" carry the server's clock, and
+// "invalidate" carries a scope and a revision. An event's id is the revision up to which the client knows all changes,
+// so a client that reconnects with the newest id need not reload. A new EventSource cannot set Last-Event-ID, so the
+// URL may carry the id instead.
 func (s *site) live(w http.ResponseWriter, r *http.Request) {
 	select {
 	case s.streams <- struct{}{}:
@@ -73,7 +73,8 @@ func (s *site) live(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// invalidations formats the service's notices. During the pause after each, the service merges further changes.
+// invalidations formats the service's change notifications as events. During the pause after each, the service merges
+// further changes.
 func (s *site) invalidations(ctx context.Context, r *http.Request, messages chan<- string) error {
 	source, _ := s.sourcesFor(s.readerOf(r))
 	return source.Invalidations(ctx, func(i query.Invalidation) error {
@@ -87,7 +88,7 @@ func (s *site) invalidations(ctx context.Context, r *http.Request, messages chan
 			pause = 0
 		}
 		for n, scope := range i.Scopes {
-			if n == len(i.Scopes)-1 { // a reader without the last event has missed something
+			if n == len(i.Scopes)-1 { // only the last event has the id, so that a client which misses it reloads
 				fmt.Fprintf(&b, "id: %s\n", id)
 			}
 			fmt.Fprintf(&b, "event: invalidate\ndata: {\"scope\":%q,\"revision\":%d}\n\n", scope, i.Revision)
@@ -104,8 +105,8 @@ func (s *site) invalidations(ctx context.Context, r *http.Request, messages chan
 	})
 }
 
-// knows reports whether the reader may still read. If its token was revoked or its session is over, the page asks again
-// with the cookie of now.
+// knows reports whether the stream's login is still valid. If it is not, the stream ends, and the page reconnects with
+// its current cookie.
 func (s *site) knows(r *http.Request) bool {
 	if s.Login == nil {
 		return true
@@ -116,7 +117,7 @@ func (s *site) knows(r *http.Request) bool {
 
 func flush(w http.ResponseWriter, message string) error {
 	control := http.NewResponseController(w)
-	_ = control.SetWriteDeadline(time.Now().Add(writeTimeout)) // a test's recorder has none
+	_ = control.SetWriteDeadline(time.Now().Add(writeTimeout)) // httptest's recorder has no deadline
 	_, err := io.WriteString(w, message)
 	return errors.Join(err, control.Flush())
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
-// Login knows who reads the pages, and lets people in and out.
+// Login authenticates the dashboard's users, and manages their sessions.
 type Login interface {
 	// Authenticate returns the principal of a request, or why the caller is unknown.
 	Authenticate(r *http.Request) (auth.Principal, error)
@@ -21,9 +21,9 @@ type Login interface {
 	Login(w http.ResponseWriter, r *http.Request, token string) (auth.Principal, error)
 	// Begin is Login for an id that SignOn has returned.
 	Begin(w http.ResponseWriter, r *http.Request, id string) (auth.Principal, error)
-	// Renew keeps a session from running out of time.
+	// Renew extends a session that is about to expire.
 	Renew(w http.ResponseWriter, r *http.Request)
-	// Logout ends the session. After an error, it goes on.
+	// Logout ends the session. If it returns an error, the session continues.
 	Logout(w http.ResponseWriter, r *http.Request) error
 }
 
@@ -36,8 +36,8 @@ const (
 	maxLogin = 16 << 10
 )
 
-// admit lets a reader in, and returns the request with the reader's principal. Otherwise it responds. With logins, a
-// request for a public path gets no principal.
+// admit authenticates a request, and returns it with its principal. If that fails, it sends the response itself. If
+// logins are required, a request for a public path gets no principal.
 func (s *site) admit(w http.ResponseWriter, r *http.Request, p string) (*http.Request, bool) {
 	if s.Login == nil {
 		r = r.WithContext(auth.With(r.Context(), auth.Unrestricted()))
@@ -59,7 +59,7 @@ func (s *site) admit(w http.ResponseWriter, r *http.Request, p string) (*http.Re
 		return r, false
 	case !known:
 		s.refuse(auth.RefusedUnknown)
-		w.Header().Set("HX-Refresh", "true") // the whole page leads to the login
+		w.Header().Set("HX-Refresh", "true") // a full reload then shows the login page
 		w.Header().Set("WWW-Authenticate", `Bearer realm="coordsvc"`)
 		wire.WriteProblem(w, http.StatusUnauthorized, "about:blank", "Log in first",
 			"This page is for people who logged in at "+s.BasePath+loginPath+".")
@@ -93,7 +93,7 @@ func (s *site) refuse(reason string) {
 	}
 }
 
-// login answers the login's page and its form.
+// login serves the login page, and handles its form.
 func (s *site) login(w http.ResponseWriter, r *http.Request) {
 	switch {
 	case s.Login == nil:
@@ -112,7 +112,7 @@ func (s *site) login(w http.ResponseWriter, r *http.Request) {
 	s.finishLogin(w, r, p, r.PostForm.Get(paramNext), err)
 }
 
-// finishLogin answers an attempt to begin a session.
+// finishLogin responds to a login attempt.
 func (s *site) finishLogin(w http.ResponseWriter, r *http.Request, p auth.Principal, next string, err error) {
 	switch {
 	case errors.Is(err, auth.ErrRefused):
@@ -139,7 +139,7 @@ func (s *site) refuseLogin(w http.ResponseWriter, r *http.Request, next, reason 
 	s.loginPageFor(w, r, http.StatusUnauthorized, next, reason)
 }
 
-// goOn leads to a page of this dashboard; not back to the login.
+// goOn redirects to the page that the user wanted before the login.
 func (s *site) goOn(w http.ResponseWriter, next string) {
 	next = localPath(next)
 	if path, _, _ := strings.Cut(next, "?"); public(path) {
@@ -186,7 +186,8 @@ func (s *site) loginPageFor(w http.ResponseWriter, r *http.Request, status int, 
 	}))
 }
 
-// userOf is nil in an update, which readers share. The script keeps the one that it has.
+// userOf returns the user for the footer. It is nil for a live update, because several users share one rendering. The
+// script then keeps the old footer.
 func userOf(r *http.Request) *views.User {
 	p := auth.From(r.Context())
 	return pick(p.Authenticated() && !isUpdate(r), &views.User{Name: p.Name, Scope: rightsOf(p)}, nil)

@@ -86,14 +86,14 @@ func renderManual(name string) (title, body string, _ error) {
 	}
 	var html bytes.Buffer
 	err = markdown.Renderer().Render(&html, source, page)
-	// A keyboard must reach what scrolls sideways.
+	// Make the blocks that scroll sideways reachable by keyboard.
 	focusable := strings.NewReplacer("<pre>", `<pre tabindex="0">`, "<table>", `<table tabindex="0">`)
 	return title, focusable.Replace(html.String()), err
 }
 
 var punctuation = regexp.MustCompile(`[^\w -]`)
 
-// anchorOf names a heading as forges do. The library's own ids differ in their underscores.
+// anchorOf returns a heading's anchor as GitHub computes it. The Markdown library treats underscores differently.
 func anchorOf(heading string) string {
 	return strings.ReplaceAll(punctuation.ReplaceAllString(strings.ToLower(heading), ""), " ", "-")
 }

@@ -16,7 +16,7 @@ func (p *screen) navigation() (tabs, pages []views.Link) {
 		if page.label == "" || p.reader.refusesPage(page, "") {
 			continue
 		}
-		// A bound reader has no list of all groups, except for the first page.
+		// A token that is limited to some groups sees one group at a time, except on the first page.
 		href := p.url(p.at(page.path, paramGroup, pick(p.reader.bound() && page.path != "/", p.group(), "")))
 		if len(tabs) == 0 || tabs[len(tabs)-1].Label != page.tab {
 			tabs = append(tabs, views.Link{Label: page.tab, Href: href, Current: page.tab == current})
@@ -94,7 +94,7 @@ func (p *screen) usesClaims() bool {
 
 // countElections counts the view's elections in some states, or in any.
 func (p *screen) countElections(in ...model.ElectionState) int {
-	list, _ := p.Reader.Elections(query.ElectionQuery{ // only a cursor can be refused
+	list, _ := p.Reader.Elections(query.ElectionQuery{ // the only error is an invalid cursor
 		Page: model.Page{Limit: 1}, Group: p.group(), State: in,
 	})
 	return list.Total

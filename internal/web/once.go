@@ -6,17 +6,18 @@ import (
 	"time"
 )
 
-// onceKept is how long a form's outcome is remembered: a second click comes within seconds.
+// onceKept is how long a form's outcome is remembered. A double click comes within seconds.
 const onceKept = time.Minute
 
-// once has a form that is sent twice act once, and answers both alike: without JavaScript a browser shows the answer to
-// the second click only. It is this replica's own memory, for what no state shows to have been done already.
+// once makes a form that is submitted twice act once. Both submissions get the same response, because a browser without
+// JavaScript shows only the second. It lives in this replica's memory, and is for actions whose repeat the state would
+// not show.
 type once struct {
 	mu   sync.Mutex
 	sent map[string]*sending
 }
 
-// sending is what one form does. out and err are written before ended is closed.
+// sending is one submission of a form. out and err are set before ended is closed.
 type sending struct {
 	ended chan struct{}
 	out   outcome
@@ -40,7 +41,7 @@ func (o *once) do(
 	}
 	defer close(d.ended)
 	d.err = errTooSlow // if act panics
-	// A second click makes the browser hang up on the first.
+	// A second click cancels the first request, but its action must continue.
 	detached, cancel := context.WithTimeoutCause(context.WithoutCancel(ctx), actionLimit, errTooSlow)
 	defer cancel()
 	d.out, d.err = act(detached)
@@ -50,7 +51,7 @@ func (o *once) do(
 	return d.out, false, d.err
 }
 
-// begin is what the form of a token does, and whether the caller must do it.
+// begin returns the submission for a token, and whether the caller must run it.
 func (o *once) begin(now time.Time, token string) (d *sending, mine bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -67,7 +68,7 @@ func (o *once) begin(now time.Time, token string) (d *sending, mine bool) {
 	return d, true
 }
 
-// known reports whether a form of that token acts or has acted.
+// known reports whether a form with this token is running or has run.
 func (o *once) known(token string) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()

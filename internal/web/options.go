@@ -16,13 +16,13 @@ import (
 	"github.com/coordsvc/coordsvc/web/static"
 )
 
-// Options are what the dashboard is made of.
+// Options configures New.
 type Options struct {
 	// Reader has the records that the pages show. Required.
 	Reader Reader
 	// Service executes the actions of the forms. Required.
 	Service Commands
-	// Webhooks answers the pages about endpoints and deliveries. Required.
+	// Webhooks has the webhooks and their deliveries. Required.
 	Webhooks Webhooks
 	// Logger defaults to one that discards.
 	Logger *slog.Logger
@@ -31,11 +31,11 @@ type Options struct {
 	// BasePath is the prefix that every link gets when the service sits behind an ingress: "" or "/coordsvc".
 	// Requests are understood with and without it.
 	BasePath string
-	// Version is shown in the footer; Revision and GoVersion beside it on the system page.
+	// Version is shown in the footer. Revision and GoVersion are shown on the system page.
 	Version, Revision, GoVersion string
 	// Settings are shown as they are, so the caller must remove secrets.
 	Settings []model.Setting
-	// Identity is this replica's, shown in the footer.
+	// Identity is this replica's name, which the footer shows.
 	Identity string
 	// MaxStreams limits open live streams; default 1,000.
 	MaxStreams int
@@ -47,18 +47,19 @@ type Options struct {
 	PublicURL string
 	// Limiter limits the rate of requests; default: only that of failed logins.
 	Limiter *ratelimit.Limiter
-	// Refused, if set, hears why a reader was not let in.
+	// Refused, if set, is called with the reason for each rejected request.
 	Refused func(reason string)
-	// ReadOnly reports whether all actions are hidden from a request, and refused; nil: from none.
+	// ReadOnly reports whether actions are hidden and rejected for a request. If it is nil, they never are.
 	ReadOnly func(context.Context) bool
-	// AsOf is until when what the service knows is so, where that ended; zero, and nil: it is so now.
+	// AsOf returns the time at which the service's state was last known to be current, or zero if it is current now. It
+	// may be nil.
 	AsOf func() time.Time
-	// DirectiveTTL is how long a peer is asked to drain; default 10 min. The pages say so.
+	// DirectiveTTL is how long a request to drain stays valid, for the confirmation's text. The default is 10 minutes.
 	DirectiveTTL time.Duration
-	// Acted, if set, hears of every action that was done, and of how many objects it changed; at the start of every
-	// action that there is, with 0, so that a counter can show it before its first count.
+	// Acted, if set, is called after each action, with the number of changed objects. At the start, it is called with 0
+	// for every kind of action, so that a metric exists before its first increment.
 	Acted func(action string, objects int)
-	// Term returns the context with which live streams end. Default: never.
+	// Term returns the context of the leader's term, with which live streams end. By default, it never ends.
 	Term func() context.Context
 }
 
@@ -99,11 +100,11 @@ type site struct {
 	streams   chan struct{}
 	coalescer coalescer
 	once      once
-	// assigning lets one assignment after the other be made.
+	// assigning serializes the creation of assignments.
 	assigning sync.Mutex
-	// boot is different in every process.
+	// boot is a random id of this process.
 	boot string
-	// manual has the picture of each page of the manual that was asked for, by its name and theme.
+	// manual caches the rendered pages of the manual, by name and theme.
 	manual sync.Map
 }
 

@@ -11,7 +11,7 @@ import (
 
 const orphansListed = 50
 
-// orphanList lists the orphaned subscriptions, and the peers that take them over.
+// orphanList renders the page of orphans.
 func (p *screen) orphanList() []node {
 	list, err := p.Reader.Orphans(p.orphanQuery())
 	p.failed(err)
@@ -55,7 +55,7 @@ func (p *screen) placed(o *query.Orphan) *query.Placement {
 	return &x
 }
 
-// orphans is the extract for one peer.
+// orphans renders the side panel with one worker's orphans.
 func (p *screen) orphans(id string) node {
 	list, err := p.Reader.Orphans(query.OrphanQuery{
 		Page: model.Page{Limit: orphansPerPage}, Group: p.group(), InstanceID: id, MostUrgent: true,
@@ -86,7 +86,7 @@ func unresolved() []model.OrphanState {
 
 // dismissed counts the subscriptions whose orphans were dismissed, and that no peer serves.
 func (p *screen) dismissed(instance string) int {
-	list, _ := p.Reader.Orphans(query.OrphanQuery{ // only a cursor can be refused
+	list, _ := p.Reader.Orphans(query.OrphanQuery{ // the only error is an invalid cursor
 		Page: model.Page{Limit: 1}, Group: p.group(), InstanceID: instance, Unattended: true,
 	})
 	return list.Total
@@ -138,7 +138,7 @@ func (p *screen) orphanActions(o *query.Orphan) node {
 		o.Subscription))
 }
 
-// fate says who takes an orphan over.
+// fate renders what has become of an orphan, or who is taking it over.
 func (p *screen) fate(o *query.Orphan) node {
 	covered := p.peerLinks(o.Group, o.CoveredBy, len(o.CoveredBy))
 	var fate node

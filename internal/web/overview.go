@@ -11,17 +11,17 @@ import (
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
-// Page sizes keep a first paint, everything included, below 150 KiB.
+// These page sizes keep the first load of a page below 150 KiB, including its assets.
 const peersPerPage, orphansPerPage, eventsPerPage, groupsShown = 40, 12, 15, 40
 
 // peersInOverview leaves most of the overview to the groups.
 const peersInOverview = 12
 
-// leaversInOverview fits the height that the style sheet gives the panel.
+// leaversInOverview is how many rows fit into the panel "Without a worker", whose height is fixed in app.css.
 const leaversInOverview = 3
 
-// overview stays in place during a rollout: its rows and side panels have fixed heights, and whatever comes and goes
-// follows them. It names a placed subscription only among what needs attention, so its events are those of the workers.
+// overview renders the start page. Its rows and side panels have fixed heights, and panels that come and go stand below
+// them, so that nothing jumps during a rollout.
 func (p *screen) overview() []node {
 	if p.sum.TotalGroups == 0 && !p.has(narrowing()...) {
 		return p.firstSteps()
@@ -36,7 +36,7 @@ func (p *screen) overview() []node {
 		p.massStaleness(), troubles, p.events(eventsOf{types: "peer.* group.* leader.* store.*"}))...)}
 }
 
-// firstSteps stands in place of a page while there is nothing to show.
+// firstSteps renders instructions for the first heartbeat, while there is nothing else to show.
 func (p *screen) firstSteps() []node {
 	return []node{block("empty", section("No heartbeats yet",
 		block("text", "A worker appears here with its first heartbeat. Send one by hand:"),
@@ -44,7 +44,8 @@ func (p *screen) firstSteps() []node {
 		block("text dim", "It turns stale unless you repeat that within the heartbeat timeout.")))}
 }
 
-// counts are those of a group, or of all for "". Peers that may still work do not count as terminated.
+// counts returns the summary of a group, or of all groups for "". A terminated worker that may still be working is not
+// counted as terminated.
 func (p *screen) counts(group string) (g query.GroupSummary, total int) {
 	i := slices.IndexFunc(p.sum.Groups, func(g query.GroupSummary) bool { return g.Group == group })
 	if group == "" {
@@ -78,7 +79,7 @@ func (p *screen) tiles() node {
 	add := func(key, label string, n int, to view, note string) {
 		filter := p.get(paramStatus) + p.get(paramFlag)
 		active := to.get(paramStatus)+to.get(paramFlag) == filter
-		if n > 0 || active || !to.has(paramFlag) { // a status keeps its place
+		if n > 0 || active || !to.has(paramFlag) { // the tiles of the four statuses always show
 			tiles = append(tiles, views.Tile{
 				Status: status(key, label), Count: grouped(n), Href: p.url(to), Active: active, Note: note,
 			})
@@ -103,7 +104,7 @@ func (p *screen) tiles() node {
 // plainHost matches what may stand in a command that a reader pastes into a shell.
 var plainHost = regexp.MustCompile(`^[a-zA-Z0-9.:\[\]-]+$`)
 
-// curlPost is a command that posts body, which must not hold a single quote.
+// curlPost renders a curl command that posts body, which must not contain a single quote.
 func (p *screen) curlPost(path, body string) node {
 	origin := pick(
 		auth.OverTLS(p.r),

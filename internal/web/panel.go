@@ -9,7 +9,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
-// panel is a views.Panel that is a node.
+// panel makes a views.Panel usable as a node.
 type panel struct{ views.Panel }
 
 // Render implements node.
@@ -18,7 +18,7 @@ func (t *panel) Render(ctx context.Context, w io.Writer) error {
 	return views.Draw(&t.Panel).Render(ctx, w)
 }
 
-// dropEmptyColumns keeps the first column, which names the rows.
+// dropEmptyColumns removes the columns without content, except for the first, which names the rows.
 func (t *panel) dropEmptyColumns() {
 	for c := len(t.Columns) - 1; c > 0; c-- {
 		if t.Columns[c].Steady || slices.ContainsFunc(t.Rows, func(r views.Row) bool { return r.Cells[c] != nil }) {
@@ -31,7 +31,7 @@ func (t *panel) dropEmptyColumns() {
 	}
 }
 
-// table shows a page of records. Without columns it is a list.
+// table returns a panel with one page of records, and links to further pages. Without columns, it is a plain list.
 func table[R any](
 	p *screen, id, title string, columns []views.Column, list model.List[R], row func(*R) views.Row,
 ) *panel {
@@ -54,7 +54,7 @@ func partOf(shown, total int) string {
 	return pick(shown == total, "", grouped(shown)+" of ") + grouped(total)
 }
 
-// extract is a table without further pages.
+// extract is table without the links to further pages.
 func extract[R any](
 	p *screen, id, title string, columns []views.Column, list model.List[R], row func(*R) views.Row,
 ) *panel {
@@ -67,10 +67,10 @@ func listOf[R any](records []R, most int) model.List[R] {
 	return model.List[R]{Items: records[:min(len(records), most)], Total: len(records)}
 }
 
-// row has cells of texts, numbers or nodes.
+// row returns a table row whose cells are strings, numbers or nodes.
 func row(id string, cells ...any) views.Row { return views.Row{ID: id, Cells: each(cells, nodeOf)} }
 
-// or says what stands in place of no rows.
+// or sets the text for a panel without rows.
 func (t *panel) or(parts ...any) *panel {
 	t.None = all(parts...)
 	return t
@@ -86,12 +86,12 @@ func (t *panel) links(links ...views.Link) *panel {
 	return t
 }
 
-// unmatched tells an empty list from a filter without a match.
+// unmatched returns the text for an empty list, which depends on whether a filter is set.
 func (p *screen) unmatched(noMatch string, empty ...any) node {
 	return pick(p.filtered(), all(noMatch, p.linkTo(p.unfiltered(), "Show all")), all(empty...))
 }
 
-// columns has a wide part, and narrow ones beside it.
+// columns lays out a wide main column, and a narrow one beside it.
 func columns(lead []node, side ...node) []node {
 	return []node{views.Block("cols", views.Block("lead", lead...), views.Block("side", side...))}
 }

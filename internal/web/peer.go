@@ -95,7 +95,7 @@ func given(n *int64) node {
 	return nodeOf(*n)
 }
 
-// successors says who would take over what from a worker that the service gives work to.
+// successors renders which workers would take over a placed worker's subscriptions.
 func (p *screen) successors(key model.PeerKey) node {
 	takes := map[string][]string{}
 	for _, m := range p.Reader.Successors(key) {
@@ -126,7 +126,7 @@ func (p *screen) peerActions(x *query.Peer) (list []views.Link) {
 	return append(list, p.action("Forget", "forget", paramPeer, who, paramBack, p.beside("/peers").String())...)
 }
 
-// formerPeer tells what the journal still knows of a peer that was forgotten.
+// formerPeer renders the page of a forgotten worker, from its events in the journal.
 func (p *screen) formerPeer(key model.PeerKey) []node {
 	only := eventsOf{instance: key.InstanceID}
 	events := p.newestEvents(only, journalPerPage)

@@ -11,10 +11,10 @@ import (
 )
 
 const (
-	// skewShown is the clock skew that the service begins to correct for.
+	// skewShown is the clock skew above which a worker is flagged. It is where the service begins to correct deadlines.
 	skewShown = 2 * time.Second
 	loadHigh  = 0.8
-	// labelValuesShown bounds the comparison by label.
+	// labelValuesShown limits the rows of the table that groups workers by a label.
 	labelValuesShown = 20
 )
 
@@ -107,7 +107,7 @@ func peerStatus(x *query.Peer) views.Status {
 	return leavingStatus(x.Status, x.EndUncertain, x.Overdue)
 }
 
-// leavingStatus does not call a peer terminated that may still work.
+// leavingStatus returns a worker's badge. A terminated worker that may still be working shows as draining or overdue.
 func leavingStatus(st model.Status, due, overdue bool) views.Status {
 	switch {
 	case overdue:
@@ -168,7 +168,8 @@ func hasLoad(x *query.Peer) bool {
 	return x.LastHeartbeat != nil && (x.Capacity > 0 || loadFactor(x) != 0)
 }
 
-// loadText shows the places of a worker that has set a capacity, unless it reports a load of its own.
+// loadText returns a worker's load factor. For a worker that has a capacity but reports no load, it returns
+// "used/capacity".
 func loadText(x *query.Peer) string {
 	if x.Capacity > 0 && loadFactor(x) == 0 {
 		return strconv.Itoa(len(x.Subscriptions)) + "/" + strconv.Itoa(x.Capacity)

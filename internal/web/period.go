@@ -12,7 +12,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
-// period returns the time range of the address. It is zero if that cannot be read.
+// period returns the time range in the URL, or zero and an error if it is invalid.
 func (p *screen) period() (query.Period, error) {
 	return parsePeriod(p.get(paramFrom), p.get(paramTo), p.now)
 }

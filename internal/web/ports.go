@@ -10,7 +10,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/webhook"
 )
 
-// Commands is the part of *coordinator.Coordinator that the forms use. Stories replace it with fixtures.
+// Commands is the part of *coordinator.Coordinator that the forms use. Tests replace it with fixtures.
 type Commands interface {
 	CancelDrain(ctx context.Context, key model.PeerKey) (query.Peer, error)
 	RemovePeer(ctx context.Context, key model.PeerKey) error
@@ -34,7 +34,7 @@ type Commands interface {
 // Reader is what the pages read.
 type Reader = query.Source
 
-// Webhooks is the part that the pages use of *webhook.Webhooks.
+// Webhooks is the part of *webhook.Webhooks that the pages use.
 type Webhooks interface {
 	For(team model.Team) *webhook.Webhooks
 	Failing() int

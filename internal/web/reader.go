@@ -8,9 +8,9 @@ import (
 	"github.com/coordsvc/coordsvc/internal/query"
 )
 
-// reader is what a caller may see and do here.
+// reader has the permissions of the dashboard's user.
 type reader struct {
-	// rights have no name, so that readers with equal rights share renderings.
+	// rights is the principal without its name, so that users with equal rights share renderings.
 	rights auth.Principal
 	// groups are those that the token is bound to.
 	groups model.Team
@@ -34,7 +34,7 @@ func (s *site) sourcesFor(r reader) (Reader, Webhooks) {
 	return query.Narrow(s.Reader, r.groups), s.Webhooks.For(r.groups)
 }
 
-// needed is the scope that an action needs. What decides where events are sent is an admin's.
+// needed returns the scope that an action needs. Only an admin may change where events are sent.
 func needed(action string) auth.Scope {
 	switch action {
 	case "add-webhook", "edit-webhook", "remove-webhook", "rotate-secret", "enable", "disable":
@@ -53,13 +53,14 @@ func (r reader) refusesPage(page route, group string) bool {
 	return r.bound() && (page.path == "/system" || group != "" && !r.groups.Has(group))
 }
 
-// mayDo reports whether the reader may do an action; for "", what operators do.
+// mayDo reports whether the user may do an action. An empty action stands for any action of an operator.
 func (p *screen) mayDo(action string) bool {
 	need := needed(action)
 	return !p.reader.readOnly && p.reader.rights.For(need).Scope.Allows(need) && !p.reader.refusesAction(action)
 }
 
-// mayDoTo is mayDo for the object that a parameter names. A reader whose rights add up sees more than it may change.
+// mayDoTo is mayDo for the object that a query parameter names. A user with several roles may see groups that they may
+// not change.
 func (p *screen) mayDoTo(action string, pairs ...string) bool {
 	if may := p.mayDo(action); !may || !p.reader.rights.AddsUp || len(pairs) == 0 {
 		return may
@@ -98,7 +99,8 @@ func actingAs(r *http.Request, action string) *http.Request {
 	return r
 }
 
-// refuseUnbound answers a request for more than the token's groups. The page repeats nothing of the address.
+// refuseUnbound responds with 403 to a request for a group that the token does not cover. The page repeats nothing from
+// the URL.
 func (s *site) refuseUnbound(w http.ResponseWriter, r *http.Request, group string, need auth.Scope) {
 	reader := s.readerOf(r)
 	hint := pick(reader.rights.WouldGain(group, need), auth.AddUpHint, "")
@@ -107,7 +109,7 @@ func (s *site) refuseUnbound(w http.ResponseWriter, r *http.Request, group strin
 		"It is bound to the groups "+reader.groups.String()+"."+hint)
 }
 
-// firstGroup is the one that a bound reader sees if the address names none.
+// firstGroup returns the group to show if the URL names none and the token is limited to some groups.
 func (p *screen) firstGroup() string {
 	if len(p.sum.Groups) > 0 {
 		return p.sum.Groups[0].Group

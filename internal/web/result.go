@@ -9,13 +9,12 @@ import (
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
-// The result of an action travels in a cookie to the page that its reader is sent back to, whichever
-// replica answers that.
+// An action's result is passed to the next page in a cookie, because another replica may serve that page.
 const (
 	resultCookie = "coordsvc_result"
-	// resultAge is how long it waits for its page, in seconds.
+	// resultAge is the cookie's lifetime in seconds.
 	resultAge = 60
-	// maxResult keeps the cookie below what every browser takes.
+	// maxResult keeps the cookie within every browser's limit.
 	maxResult = 2500
 )
 
@@ -56,7 +55,7 @@ func result(r *http.Request) node {
 	return views.Live("result", "status", banner("result", tone, name(m.Title), name(m.Text)))
 }
 
-// dropResult keeps a result from being told twice.
+// dropResult deletes the cookie, so that a result is shown only once.
 func (s *site) dropResult(w http.ResponseWriter, r *http.Request) {
 	if _, err := r.Cookie(resultCookie); err == nil && r.Method == http.MethodGet {
 		s.setResult(w, "", -1)

@@ -117,7 +117,7 @@ func restOf(rest time.Duration) node {
 	return say("about {} left", length(time.Duration(math.Round(rest.Minutes()))*time.Minute))
 }
 
-// crashesOf is nil for a rollout from before coordsvc counted them.
+// crashesOf renders a rollout's count of crashes. It is nil for a rollout that an older version recorded without one.
 func crashesOf(r *query.RolloutRecord, none string) node {
 	return cmp.Or(span("late", plural(r.Log.CrashCount, "1 crash", "{} crashes")),
 		when(len(r.Log.Samples) > 0, none))

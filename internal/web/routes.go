@@ -105,7 +105,7 @@ func (s *site) dispatch(w http.ResponseWriter, r *http.Request, path string) {
 	}
 }
 
-// isUpdate reports whether an open page fetches itself again. Its answer is shared between readers.
+// isUpdate reports whether a request is an open page's live update, whose rendering several users share.
 func isUpdate(r *http.Request) bool { return r.Header.Get("X-Live") != "" }
 
 func (s *site) show(w http.ResponseWriter, r *http.Request, page route, id string) {

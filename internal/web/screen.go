@@ -13,7 +13,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
-// screen is one request for a page.
+// screen has the state for rendering one page: the request, its user and the data that was read.
 type screen struct {
 	*site
 	view
@@ -34,10 +34,10 @@ type screen struct {
 	// heading replaces the headline, and search stands in the navigation. Either may be nil.
 	heading node
 	search  *views.Search
-	// fixed pages do not update, because the reader types or copies there.
+	// fixed is true for a page without live updates, on which the user types or copies text.
 	fixed      bool
 	isOverview bool
-	// err is the first failed read. The page is an error page then.
+	// err is the first error of a read. If it is set, an error page is rendered instead.
 	err error
 }
 
@@ -53,7 +53,7 @@ func (p *screen) readCounts(group string) {
 	p.now = p.sum.Now
 }
 
-// look changes the view, and reads the counts again only for another group.
+// look changes the view. It reads the summary again if the group has changed.
 func (p *screen) look(v view) {
 	if v.group() != p.group() {
 		p.readCounts(v.group())
@@ -61,13 +61,13 @@ func (p *screen) look(v view) {
 	p.view = v
 }
 
-// failed keeps the first error.
+// failed reports whether err is not nil, and remembers the first such error.
 func (p *screen) failed(err error) bool {
 	p.err = cmp.Or(p.err, err)
 	return err != nil
 }
 
-// about makes this the page of one record.
+// about sets the title of a record's page, and the link back to its list.
 func (p *screen) about(title, list string, at view) {
 	p.title = title
 	p.crumb = views.Crumb(p.to(list, at))
@@ -77,12 +77,12 @@ func (p *screen) to(label string, v view) views.Link { return views.Link{Label: 
 
 func (p *screen) linkTo(v view, parts ...any) node { return link(p.url(v), parts...) }
 
-// toggle switches between a list's default and all its records.
+// toggle returns the link that switches a list between its default and all its records.
 func (p *screen) toggle(param, more, less string) views.Link {
 	return p.to(pick(p.has(param), less, more), p.with(param, pick(p.has(param), "", "all")))
 }
 
-// choices link each value of a parameter.
+// choices returns a link for each value of a parameter.
 func (p *screen) choices(f views.Field, current string) []views.Link {
 	return each(f.Choices, func(c views.Choice) views.Link {
 		to := pick(f.Name == paramState, p.with(), p.view).set(f.Name, c.Value)
@@ -90,7 +90,7 @@ func (p *screen) choices(f views.Field, current string) []views.Link {
 	})
 }
 
-// frame puts what every page has around its parts.
+// frame wraps a page's content in the layout, with the navigation, the headline and the banners.
 func (p *screen) frame(parts ...node) node {
 	frozen := p.r.URL.Query().Get(paramRefresh) == "off" && !p.fixed
 	told := result(p.r)
@@ -164,8 +164,8 @@ func (p *screen) groupSwitch() node {
 	return views.GroupSwitch(p.BasePath+"/groups", p.at("").hidden(), chosenIn(f, p.group()))
 }
 
-// groupField offers the groups, after a choice for none if that has a label and the token is not bound. With too
-// many, the name is typed.
+// groupField returns a select element for a group. If none is not "", it labels a choice for all groups. With too many
+// groups, it returns a text field.
 func (p *screen) groupField(name, none string, note func(query.GroupSummary) string) views.Field {
 	if len(p.sum.Groups) > query.MaxGroups {
 		return views.Field{Name: name, Label: "Group", Max: "255"}
@@ -177,21 +177,21 @@ func (p *screen) groupField(name, none string, note func(query.GroupSummary) str
 	return field(name, "Group", options...)
 }
 
-// groups are those that the view covers.
+// groups returns the groups that the URL selects.
 func (p *screen) groups() []query.GroupSummary {
 	return slices.DeleteFunc(slices.Clone(p.sum.Groups), func(g query.GroupSummary) bool {
 		return p.has(paramGroup) && p.group() != g.Group
 	})
 }
 
-// inGroup names a record's group where the page shows several.
+// inGroup renders a record's group, but only on a page that shows several groups.
 func (p *screen) inGroup(group string) node {
 	return when(!p.has(paramGroup) && len(p.sum.Groups) > 1, below(name(group)))
 }
 
 func (p *screen) groupLink(group string) node { return p.linkTo(p.groupView(group), name(group)) }
 
-// peerLink has the short name on the pages of one group.
+// peerLink links to a worker's page. On the pages of one group, it uses the short name.
 func (p *screen) peerLink(group, id string) node {
 	if p.isInGroup() {
 		return p.shortPeerLink(group, id)

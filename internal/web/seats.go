@@ -15,13 +15,13 @@ import (
 const (
 	// seatsShown is how many workers of a version have their own row. The others share one.
 	seatsShown = 24
-	// namedSquares is the most subscriptions whose squares are large, and show their names on hover.
+	// namedSquares is the largest group whose squares are large and have tooltips.
 	namedSquares = 1000
 	// mostSquares bounds the squares of a page. In a larger group, one square stands for several subscriptions.
 	mostSquares = 5000
 	// leastRoomShown is how many free places a row draws at least. It draws no more than its subscriptions otherwise.
 	leastRoomShown = 24
-	// room is the kind of a square for a free place.
+	// room is the kind of a square that stands for unused capacity.
 	room = "room"
 )
 
@@ -40,7 +40,7 @@ func scaleOf(b *query.Board) scale {
 	return scale{named: total <= namedSquares, per: 1 + (total-1)/mostSquares}
 }
 
-// seats draws one square for each subscription, on the row of its worker.
+// seats renders the panel "Where it runs": a row for each worker, with a square for each of its subscriptions.
 func (p *screen) seats(b *query.Board) node {
 	sc := scaleOf(b)
 	m := views.Map{Dense: !sc.named, Scale: plural(sc.per, "One square is one subscription.", "One square is {}.")}
@@ -84,7 +84,7 @@ func tooLarge(b *query.Board) (names []string) {
 	return names
 }
 
-// byVersion splits the seats. Those of a rollout's new workers come last.
+// byVersion groups the workers by version. A rollout's new workers come last.
 func byVersion(b *query.Board) (parts [][]query.Seat) {
 	for rest := b.Seats; len(rest) > 0; {
 		n := 1
@@ -146,7 +146,7 @@ func working(seats []query.Seat) (n int) {
 	return n
 }
 
-// eventfulFirst moves the workers on which nothing happens to the end.
+// eventfulFirst sorts the workers with problems or changes before the others.
 func eventfulFirst(seats []query.Seat) []query.Seat {
 	unusual := func(q query.Square) bool { return q.State != health.Served }
 	var eventful []query.Seat

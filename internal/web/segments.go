@@ -14,7 +14,7 @@ type segment struct {
 	kind  string
 	count int
 	label node
-	// down segments are drawn wide enough to be seen, however small they are.
+	// down is true for an outage, which is drawn wide enough to be seen, however small it is.
 	down bool
 	// fraction corrects the count, if workers of both versions share a subscription.
 	fraction float64
@@ -66,7 +66,7 @@ func oldVersions(r *query.RolloutRecord) node {
 
 func versionName(version string) node { return pick(version == "", say("no version"), name(version)) }
 
-// direction names a rollout.
+// direction renders a rollout's name, such as "v1 → v2".
 func direction(r *query.RolloutRecord) node {
 	return pick(r.Unlabelled(), say("The restart of the workers"), say("{} → {}", oldVersions(r), newVersion(r)))
 }
@@ -92,7 +92,8 @@ func segmentBar(parts []segment) node {
 	return views.SegmentBar(drawn)
 }
 
-// segmentLegend also names the empty segments, apart from the rare one, so that a reader sees that nothing is missing.
+// segmentLegend renders the bar's legend. It includes empty segments, so that an operator sees "0 without a worker",
+// but not the rare one for stalls and crash loops.
 func segmentLegend(parts []segment, paused int) node {
 	var entries []any
 	for _, s := range parts {

@@ -19,7 +19,8 @@ type SignOn interface {
 
 const signOnPath, callbackPath = "/login/oidc", "/login/callback"
 
-// signOnLink leads to the callback's host, because the login's cookie must be set there.
+// signOnLink returns the URL that begins a login. It is on the callback's host, because the login's cookie must be set
+// there.
 func (s *site) signOnLink(next string) string {
 	begin := view{route: signOnPath}.set(paramNext, localPath(next))
 	return pick(s.SignOn != nil, cmp.Or(s.PublicURL, s.BasePath)+begin.String(), "")

@@ -11,8 +11,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
-// The drawing: at most 32 bars, 3 units each, newest at the right. Its height is the timeout; an interval beyond it
-// makes room for itself, up to half as much again, so that one long silence does not flatten all others.
+// A sparkline has at most 32 bars of 3 units, with the newest at the right. Its height is the heartbeat timeout. A
+// longer interval stretches the scale by at most half, so that one long silence does not flatten the other bars.
 const (
 	sparkBars   = 32
 	sparkStep   = 3
@@ -48,13 +48,13 @@ func sparkline(intervals []time.Duration, timeout time.Duration) *views.Spark {
 	return s
 }
 
-// height is a bar's, in whole units: finer is not seen, and costs bytes in every row.
+// height returns a bar's height in whole units, because fractions would be invisible and cost bytes in every row.
 func height(d, top time.Duration) int {
 	h := int(math.Round(sparkHeight * float64(d) / float64(top)))
 	return min(max(h, 1), sparkHeight)
 }
 
-// bars is a path of vertical strokes, written relative to the last one.
+// bars builds an SVG path of vertical strokes, in relative coordinates.
 type bars struct {
 	path    strings.Builder
 	x, tall int

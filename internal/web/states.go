@@ -32,12 +32,12 @@ func stateStatus(s *health.Status) views.Status {
 	return status(key, capital(s.Word()))
 }
 
-// state is a subscription's badge, and for how long it has not been served.
+// state renders a subscription's badge, and for how long it has not been running.
 func (m moment) state(s *health.Status) node {
 	return all(views.Badge(stateStatus(s)), when(s.State != health.Served, below(say("for {}", m.age(s.Since)))))
 }
 
-// cause says why a subscription does not work, and below that where.
+// cause renders why a subscription does not run, with the worker and the times on a second line.
 func (p *screen) cause(x *query.Placement) node {
 	return all(name(x.Status.Cause), below(p.circumstances(x)))
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
-// stepOf is the section of a subscription's page. It is nil unless the handler is a step.
+// stepOf renders the section about steps on a subscription's page, or nil if its handler is not a step.
 func (p *screen) stepOf(x *query.Placement) node {
 	s := x.Step
 	if s == nil {
@@ -26,7 +26,7 @@ func (p *screen) stepOf(x *query.Placement) node {
 	))
 }
 
-// steps is the table of a group's page.
+// steps renders the table of steps on a group's page.
 func (p *screen) steps(b *query.Board) node {
 	layout := []views.Column{
 		{Name: "Subscription"},

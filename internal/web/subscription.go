@@ -101,7 +101,8 @@ func ownerOf(s *query.Subscription) string {
 	return cmp.Or(s.Leaving, &query.Peer{}).InstanceID
 }
 
-// ownedSince is zero if no record tells. The events are the newest first.
+// ownedSince returns since when a subscription has had its owner, or zero if that is unknown. events must have the
+// newest first.
 func ownedSince(s *query.Subscription, events []query.JournalEntry) time.Time {
 	owner := ownerOf(s)
 	if x := s.Placement; x != nil && x.Phase == model.PhaseServing {
@@ -161,7 +162,7 @@ func (p *screen) outlook(s *query.Subscription) node {
 
 const workersExplained = 10
 
-// standIns names the least loaded peers.
+// standIns renders the least loaded workers, which could take a subscription over.
 func (p *screen) standIns(s *query.Subscription) node {
 	peers, err := p.candidates(s.Group, candidatesOffered)
 	p.failed(err)

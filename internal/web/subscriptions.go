@@ -10,7 +10,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
-// urgentShown bounds the orphaned ones that stand above the first page.
+// urgentShown limits the orphaned subscriptions that are listed before the first page.
 const subscriptionsPerPage, urgentShown = 50, 25
 
 // subscriptions lists who runs what, by name. Subscriptions that do not work are listed first.
@@ -53,7 +53,7 @@ func subscriptionColumns() []views.Column {
 	}
 }
 
-// urgentSubscriptions are not placed, and have an unresolved orphan or a dismissed one.
+// urgentSubscriptions returns the watched subscriptions that have an unresolved or a dismissed orphan.
 func (p *screen) urgentSubscriptions() (list []query.Subscription) {
 	seen := map[model.SubscriptionKey]bool{}
 	add := func(group, name string) {
@@ -84,7 +84,7 @@ func byUrgency(a, b query.Subscription) int {
 	return rank(&a.Status) - rank(&b.Status)
 }
 
-// whyNotServed adds to the cause who has left a subscription, unless the service places it.
+// whyNotServed renders why a subscription does not run. For watched work, it names the worker that has left it.
 func (p *screen) whyNotServed(s *query.Subscription) node {
 	switch o := s.Orphan; {
 	case o != nil && (s.Placement == nil || !s.Placement.Placed):

@@ -9,7 +9,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
-// system shows who leads, how the parts are, and which build and settings run.
+// system renders the page with the replicas, the dependencies, the build and the settings.
 func (p *screen) system() []node {
 	l := p.sum.Leader
 	leader := extract(
@@ -95,7 +95,7 @@ func (m moment) replicaRow(r *model.ReplicaView) views.Row {
 		all(say("last seen {}", m.ago(r.SeenAt)), below(say("started {}", m.clock(r.StartedAt)))))
 }
 
-// isWeb keeps every other scheme from becoming a link.
+// isWeb reports whether a URL is http or https. No other scheme may become a link.
 func isWeb(text string) bool {
 	u, err := url.Parse(text)
 	return err == nil && u.Host != "" && (u.Scheme == "http" || u.Scheme == "https")

@@ -59,7 +59,7 @@ func signed(d time.Duration) string {
 	return "+" + length(max(d, 0))
 }
 
-// capital begins with a capital letter; for words of our own, which are ASCII.
+// capital capitalizes the first letter. It is only for our own words, which are ASCII.
 func capital(s string) string { return strings.ToUpper(s[:min(1, len(s))]) + s[min(1, len(s)):] }
 
 func counted(n int, one, many string) string {
@@ -77,7 +77,7 @@ func some(names []string, limit int) string {
 	return strings.Join(names[:limit], ", ") + " and " + strconv.Itoa(len(names)-limit) + " more"
 }
 
-// elementID is a stable id for what the parts name, whatever characters they hold.
+// elementID returns a stable HTML id for some names, whatever characters they contain.
 func elementID(prefix string, parts ...string) string {
 	sum := sha256.Sum256([]byte(strings.Join(parts, "\x00")))
 	return prefix + "-" + hex.EncodeToString(sum[:6])
@@ -92,10 +92,10 @@ func behindText(seconds float64) string {
 	return length(time.Duration(min(seconds, 9e9) * float64(time.Second)))
 }
 
-// The isolates keep a name's direction to itself, where no element can.
+// These Unicode isolates keep a right-to-left name from reordering its sentence, where <bdi> is not available.
 const isolate, popIsolate = "\u2068", "\u2069"
 
-// short keeps a name in a sentence from filling a line.
+// short truncates a name for use in a sentence.
 func short(name string) string {
 	const most = 60
 	if runes := []rune(name); len(runes) > most {

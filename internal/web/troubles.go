@@ -10,7 +10,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
-// troubledShown bounds the groups whose troubles one page lists, and troublesShown the rows of each.
+// troubledShown limits the groups whose problems a page lists, and troublesShown the rows for each group.
 const troubledShown, troublesShown = 5, 6
 
 // attention is the table of what does not work, with causes and remedies. It is nil without rows.
@@ -38,7 +38,7 @@ func withCommands(advice string) node {
 	return join("", parts)
 }
 
-// worstTroubles is attention for the first of some groups.
+// worstTroubles renders the table "Needs attention" for the worst of some groups.
 func (p *screen) worstTroubles(groups []query.GroupSummary, withPaused bool) node {
 	several := len(groups) > 1
 	groups = slices.DeleteFunc(worstFirst(groups), func(g query.GroupSummary) bool {
@@ -95,7 +95,8 @@ func (p *screen) troubleRow(t *query.Cause, advice node) views.Row {
 	return r
 }
 
-// sharedCause is that of the first subscription. If the row has many rare causes, it names a few.
+// sharedCause renders the cause of a row's first subscription. For the row that collects rare causes, it lists a few of
+// them.
 func (p *screen) sharedCause(t *query.Cause) node {
 	if x := &t.First[0]; t.Kind != query.OtherCauses {
 		return all(name(x.Status.Cause), below(say("{}: {}", x.Subscription, p.circumstances(x))))

@@ -10,7 +10,7 @@ import (
 
 const largestPerResource, sharesShown = 2, 50
 
-// shares lists the groups that would be refused or trimmed first.
+// shares renders the groups that use most of each resource, and would be refused or trimmed first.
 func (p *screen) shares() node {
 	layout := []views.Column{
 		{Name: "Resource", Width: views.WidthPart},

@@ -12,7 +12,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
-// The parameters of an address.
+// The query parameters of the pages.
 const (
 	paramGroup, paramQ, paramCursor, paramClaims  = "group", "q", "cursor", "claims"
 	paramStatus, paramFlag, paramSort, paramBy    = "status", "flag", "sort", "by"
@@ -22,7 +22,7 @@ const (
 	paramTime, paramRefresh, paramTheme           = "time", "refresh", "theme"
 )
 
-// view is what an address says.
+// view is a parsed URL of the dashboard: a path and its query parameters.
 type view struct {
 	// route is the escaped path below the base path.
 	route string
@@ -30,7 +30,7 @@ type view struct {
 	params url.Values
 }
 
-// narrowing are the parameters that leave records out.
+// narrowing returns the query parameters that filter a list.
 func narrowing() []string {
 	return []string{
 		paramGroup, paramQ, paramStatus, paramFlag, paramLabel, paramType, paramInstance, paramState, paramClaim,
@@ -38,7 +38,7 @@ func narrowing() []string {
 	}
 }
 
-// parseView drops refresh, because no link may lead to a frozen page.
+// parseView validates a page's query. It drops the parameter refresh, so that no link leads to a frozen page.
 func parseView(route string, q url.Values) (view, error) {
 	v := view{route, url.Values{}}
 	wrong := &model.InvalidError{}
@@ -89,23 +89,23 @@ func (v view) set(pairs ...string) view {
 	return view{v.route, params}
 }
 
-// with is set, on the first page.
+// with is like set, but also returns to the list's first page.
 func (v view) with(pairs ...string) view {
 	return v.set(paramCursor, "", paramClaims, "").set(pairs...)
 }
 
-// at is another page in the same time zone.
+// at returns the URL of another page, and keeps only the time zone.
 func (v view) at(route string, pairs ...string) view {
 	return view{route: route}.set(paramTime, v.get(paramTime)).set(pairs...)
 }
 
-// beside is another page of the same group.
+// beside returns the URL of another page of the same group.
 func (v view) beside(route string, pairs ...string) view {
 	return v.at(route, paramGroup, v.group()).set(pairs...)
 }
 
-// record is the page of a peer or a subscription. Browsers take a name of dots for a relative path, so that is
-// searched.
+// record returns the URL of a worker's or a subscription's page. A browser would take the names "." and ".." for a
+// relative path, so those lead to a search.
 func (v view) record(list, group, id string) view {
 	if id == "." || id == ".." {
 		return v.at(list, paramGroup, group, paramQ, id)
@@ -113,7 +113,7 @@ func (v view) record(list, group, id string) view {
 	return v.at(list+"/"+url.PathEscape(id), paramGroup, pick(group == model.DefaultGroup, "", group))
 }
 
-// groupView is the page of a group. A name of dots goes into the query.
+// groupView returns the URL of a group's page. The names "." and ".." go into the query instead of the path.
 func (v view) groupView(group string) view {
 	if group == "." || group == ".." {
 		return v.at("/groups", paramGroup, group)
@@ -128,7 +128,7 @@ func (v view) String() string {
 	return strings.TrimSuffix(v.route+"?"+v.params.Encode(), "?")
 }
 
-// hidden carries the parameters through a form.
+// hidden returns the query parameters as hidden form fields.
 func (v view) hidden() (list []views.Hidden) {
 	for _, name := range slices.Sorted(maps.Keys(v.params)) {
 		for _, value := range v.params[name] {
@@ -151,8 +151,8 @@ func theme(r *http.Request) string {
 	return c.Value
 }
 
-// switchTheme keeps the theme that the address asks for and sends the reader to the address without it.
-// It reports whether it answered.
+// switchTheme handles the query parameter theme: it stores the theme in a cookie, and redirects to the URL without it.
+// It reports whether it has responded.
 func (s *site) switchTheme(w http.ResponseWriter, r *http.Request, v view) bool {
 	want := r.URL.Query().Get(paramTheme)
 	if want == "" {

@@ -17,7 +17,7 @@ import (
 
 const endpointsPerPage, deliveriesPerPage = 50, 20
 
-// webhooks lists the endpoints, and how their deliveries do.
+// webhooks renders the page of webhooks, with the counts of their deliveries.
 func (p *screen) webhooks() []node {
 	list, err := p.Webhooks.List(p.page(endpointsPerPage))
 	p.failed(err)

@@ -13,7 +13,7 @@ import (
 // tilesShown is how many workers fit beside the chart.
 const tilesShown = 64
 
-// workerState is what a tile says about its worker. If tiles are folded, the earlier states keep theirs.
+// workerState is what a tile says about its worker. If not all tiles fit, the earlier states come first.
 type workerState int
 
 const (
@@ -82,7 +82,7 @@ func (p *screen) workerTiles(b *query.Board) node {
 	return views.WorkerTiles(sections, tileLegend(b, crashed))
 }
 
-// tileLegend explains the faces that a group's tiles have.
+// tileLegend explains the numbers and signs on a group's tiles.
 func tileLegend(b *query.Board, crashed map[string]bool) node {
 	var used [workerStates]bool
 	for i := range b.Seats {

@@ -177,11 +177,11 @@ func (c *choice) nextMessage() (next *turn) {
 	}
 	slices.SortStableFunc(waiting, func(a, b *state.Delivery) int { return a.NextAttemptAt.Compare(b.NextAttemptAt) })
 	for _, d := range waiting {
-		if c.isAhead(d.NextAttemptAt) {
+		if c.waitFor(d.NextAttemptAt) {
 			continue
 		}
 		switch a := alarmStateOf(c.v, d, d.Topic, c.now); {
-		case c.isAhead(a.notBefore(c.v)):
+		case c.waitFor(a.notBefore(c.v)):
 		case !a.isUpdate():
 			return &turn{Delivery: d}
 		case next == nil:

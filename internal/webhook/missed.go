@@ -110,9 +110,9 @@ func (c *choice) classOf(d *state.Delivery) int {
 func (c *choice) listMissed() {
 	usedUp := !slices.ContainsFunc(c.missed[:], func(ids []string) bool { return len(ids) > 0 })
 	worked := c.goodAt().After(c.listedFor) && (usedUp || c.failedSinceList)
-	waited := !c.listAgainAt.IsZero() && !c.isAhead(c.listAgainAt)
+	waited := !c.listAgainAt.IsZero() && !c.waitFor(c.listAgainAt)
 	if !worked && !waited || c.v.Deliveries.Count(c.w.ID, state.DeliveryPending) == 0 ||
-		c.isAhead(c.listedAt.Add(listEvery)) {
+		c.waitFor(c.listedAt.Add(listEvery)) {
 		return
 	}
 	c.listedAt = c.now
@@ -124,7 +124,7 @@ func (c *choice) listMissed() {
 		if !c.hasMissed(d) {
 			continue
 		}
-		if allowed := model.Later(c.extraAllowedAt(d), c.notBefore(d)); !c.isAhead(allowed) {
+		if allowed := model.Later(c.extraAllowedAt(d), c.notBefore(d)); !c.waitFor(allowed) {
 			all = append(all, d)
 		} else if c.listAgainAt.IsZero() || allowed.Before(c.listAgainAt) {
 			c.listAgainAt = allowed
@@ -169,7 +169,7 @@ func (c *choice) nextProbe() *turn {
 	if !c.probes || len(c.busy) > 0 || c.v.Deliveries.Count(c.w.ID, state.DeliveryPending) == 0 {
 		return nil
 	}
-	if len(c.toProbe) == 0 && !c.isAhead(c.triedAt.Add(probeEvery)) {
+	if len(c.toProbe) == 0 && !c.waitFor(c.triedAt.Add(probeEvery)) {
 		c.triedAt = c.now
 		c.toProbe = c.chooseProbes()
 	}
@@ -182,7 +182,7 @@ func (c *choice) nextProbe() *turn {
 			}
 		}
 	}
-	c.isAhead(c.triedAt.Add(probeEvery))
+	c.wakeAt(c.triedAt.Add(probeEvery))
 	return nil
 }
 

@@ -17,7 +17,7 @@ const (
 func (c *choice) isPingDue() bool {
 	stepsBack := c.w.PingedAt.After(c.now) // the clock, or the last leader's was ahead
 	return c.w.Format == state.FormatPing && c.w.Enabled && notify.CanWarnPeople(c.v) &&
-		!c.isAhead(c.pausedUntil) && (stepsBack || !c.isAhead(c.w.PingedAt.Add(pingEvery)))
+		!c.waitFor(c.pausedUntil) && (stepsBack || !c.waitFor(c.w.PingedAt.Add(pingEvery)))
 }
 
 // ping calls a dead man's switch, but only after it has stored a change.

@@ -68,7 +68,7 @@ func (c *choice) next() *turn {
 			return &turn{Delivery: d}
 		}
 	}
-	if !c.w.Enabled || c.isAhead(c.pausedUntil) {
+	if !c.w.Enabled || c.waitFor(c.pausedUntil) {
 		return nil
 	}
 	c.listMissed()
@@ -90,12 +90,17 @@ func (c *choice) next() *turn {
 	return nil
 }
 
-// isAhead reports whether a time is still to come. If so, the sender looks again then.
-func (c *choice) isAhead(at time.Time) bool {
+// waitFor reports whether a time is still to come, and then has the sender wake up at that time.
+func (c *choice) waitFor(at time.Time) (mustWait bool) {
+	c.wakeAt(at)
+	return at.After(c.now)
+}
+
+// wakeAt has the sender look for work again at a time, unless that has passed.
+func (c *choice) wakeAt(at time.Time) {
 	if at.After(c.now) {
 		c.wait = min(c.wait, at.Sub(c.now))
 	}
-	return at.After(c.now)
 }
 
 // nextOf returns the turn that has been due longest, among some unsent events and the retries of some ranks. It leaves
@@ -122,7 +127,7 @@ func (c *choice) nextOf(unsent iter.Seq[string], ranks ...state.Rank) (next *tur
 	}
 	for _, rank := range ranks {
 		for d := range c.v.Deliveries.OfRank(c.w.ID, rank) {
-			if d.Topic.IsZero() && (c.isAhead(d.NextAttemptAt) || offer(d)) {
+			if d.Topic.IsZero() && (c.waitFor(d.NextAttemptAt) || offer(d)) {
 				break
 			}
 		}
@@ -155,7 +160,7 @@ func (c *choice) inOrder(d *state.Delivery, why reason) *turn {
 		return nil
 	case !first.NextAttemptAt.After(c.now):
 		return c.inOrder(first, scheduled)
-	case !c.isAhead(again):
+	case !c.waitFor(again):
 		return c.inOrder(first, extra)
 	case why == scheduled:
 		return &turn{Delivery: d, holdUntil: again}

@@ -135,7 +135,7 @@ func CurrentBasis(s *state.State, id string) string {
 	return model.Basis(p.Strategy, Candidates(s, p.Group))
 }
 
-// ApplyPlan accepts a plan if its orphans and candidates are unchanged. assignPlanned then creates the assignments,
+// ApplyPlan accepts a plan if its orphans and candidates are unchanged. AssignPlanned then creates the assignments,
 // over several ledger entries if necessary. Repeating the call changes nothing.
 func (r Rules) ApplyPlan(d *state.Draft, id, currentBasis string) (*state.Plan, error) {
 	old := d.Plans.Get(id)

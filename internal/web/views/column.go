@@ -9,7 +9,7 @@ type Column struct {
 	Width Width
 	// Wide makes the column's cells take a whole line on a phone.
 	Wide bool
-	// Steady keeps a column without content, so that the others stay in place when it gets some.
+	// Steady keeps the column even if it is empty, so that the others do not move when it gets content.
 	Steady bool
 }
 

@@ -62,7 +62,7 @@ func hidden(values []Hidden) templ.Component {
 	})
 }
 
-// control shows a field's first choice unless it has a value.
+// control renders a form field. A select without a value shows its first choice.
 func control(id string, f Field) templ.Component {
 	return templruntime.GeneratedTemplate(func(templ_7745c5c3_Input templruntime.GeneratedComponentInput) (templ_7745c5c3_Err error) {
 		templ_7745c5c3_W, ctx := templ_7745c5c3_Input.Writer, templ_7745c5c3_Input.Context
@@ -618,7 +618,7 @@ func bulk(id string, b *Bulk) templ.Component {
 	})
 }
 
-// Question names the objects and the effects of an action, before anything is done.
+// Question is the confirmation page of an action, with its objects and effects.
 func Question(c *Confirm) templ.Component {
 	return templruntime.GeneratedTemplate(func(templ_7745c5c3_Input templruntime.GeneratedComponentInput) (templ_7745c5c3_Err error) {
 		templ_7745c5c3_W, ctx := templ_7745c5c3_Input.Writer, templ_7745c5c3_Input.Context

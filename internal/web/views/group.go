@@ -36,7 +36,7 @@ type Squares struct {
 	Count       int
 }
 
-// drawSquares is no template, because a page can have 20,000 squares.
+// drawSquares builds its HTML directly, because a template would be too slow for 20,000 squares.
 func drawSquares(all []Squares) string {
 	var html strings.Builder
 	for _, s := range all {

@@ -769,7 +769,7 @@ func choice(l Link, current string) templ.Component {
 	})
 }
 
-// keys is the help about the keyboard; the script opens it, and switches the keys.
+// keys is the dialog about keyboard shortcuts, which keys.js opens.
 func keys() templ.Component {
 	return templruntime.GeneratedTemplate(func(templ_7745c5c3_Input templruntime.GeneratedComponentInput) (templ_7745c5c3_Err error) {
 		templ_7745c5c3_W, ctx := templ_7745c5c3_Input.Writer, templ_7745c5c3_Input.Context

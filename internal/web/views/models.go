@@ -10,7 +10,7 @@ type Page struct {
 	Title, Icon string
 	// Theme is light, dark or "" for the system's. Zone is utc or local.
 	Theme, Zone string
-	// Source is the address that keeps the page current; "" if it is paused, or a form.
+	// Source is the URL from which the page updates itself. It is "" for a frozen page or a form.
 	Source string
 	// Pause stops or resumes the updates; nil on a form.
 	Pause *Link
@@ -21,7 +21,7 @@ type Page struct {
 	Vitals, Groups      Node
 	Version, Replica    string
 	ReadOnly, HasResult bool
-	// Pages are those under the current one of the Tabs.
+	// Tabs are the main navigation, and Pages is the second level for the current tab or group.
 	Tabs, Pages []Link
 	// Search is nil on a page that has a filter of its own.
 	Search *Search
@@ -29,7 +29,7 @@ type Page struct {
 	User *User
 }
 
-// User is who reads the page.
+// User is the person who is logged in.
 type User struct{ Name, Scope string }
 
 // Login is the page that asks for a token. Fault says why the last one was refused.
@@ -40,7 +40,7 @@ type Login struct {
 	Asset  func(name string) string
 }
 
-// Link leads to a page or to an action's question.
+// Link leads to a page, or to the confirmation of an action.
 type Link struct {
 	Label, Href string
 	// Current marks the one that is shown.
@@ -63,7 +63,7 @@ const (
 	ToneWarn = "warn"
 )
 
-// Result is what became of an action. It travels in a cookie to the next page.
+// Result is the outcome of an action. It is passed to the next page in a cookie.
 type Result struct {
 	Tone  string `json:"tone"`
 	Title string `json:"title"`
@@ -82,7 +82,7 @@ type Panel struct {
 	// Without Columns, the rows are the items of a list.
 	Columns []Column
 	Rows    []Row
-	// None stands in place of no rows. Notes and Pages follow the rows.
+	// None is shown if there are no rows. Notes and Pages follow the rows.
 	None  Node
 	Notes []Node
 	Pages []Link
@@ -94,40 +94,40 @@ type Row struct {
 	Cells   []Node
 	// Section is a heading that the row stands under.
 	Section string
-	// Pick names the record in a bulk action, and Name to a screen reader.
+	// Pick is the value of the row's checkbox for bulk actions, and Name is its label for screen readers.
 	Pick, Name string
 	// Urgent marks its edge, Done dims it, and Slim keeps it on one line.
 	Urgent, Done, Slim bool
 }
 
-// Bulk is the form above a table whose rows can be ticked. Their boxes have the name Field.
+// Bulk is the form for bulk actions above a table. Field is the name of the rows' checkboxes.
 type Bulk struct {
 	Field, Total string
 	Hidden       []Hidden
 	Buttons      []Link
 }
 
-// Fact is one line of a description.
+// Fact is one entry of a description list.
 type Fact struct {
 	Name  string
 	Value Node
 }
 
-// Spark is a small drawing. Late draws what is above the line at the height Limit.
+// Spark is a sparkline. Path and Late are SVG paths, and Late has the bars above the line at the height Limit.
 type Spark struct{ Path, Late, Limit, Label, Width string }
 
-// Filter is the form above a list. Keep are values of the address that it does not show. Without a Placeholder, it
-// has no search.
+// Filter is the search form above a list. Keep has the query parameters that have no control in it. Without a
+// Placeholder, it has no search box.
 type Filter struct {
 	Action, Q, Placeholder, Clear string
 	Fields                        []Field
 	Keep                          []Hidden
-	// Chip is a filter without a control, and Without the address without it.
+	// Chip shows a filter that has no control, and Without is the URL without that filter.
 	Chip    Node
 	Without string
 }
 
-// Hidden is a form value that is carried along.
+// Hidden is a hidden form field.
 type Hidden struct{ Name, Value string }
 
 // Field is a line of text, a select if it has Choices, or a checkbox.
@@ -140,7 +140,7 @@ type Field struct {
 // Choice is one option of a select.
 type Choice struct{ Value, Label string }
 
-// Confirm is the question that stands before an action.
+// Confirm is the confirmation page of an action.
 type Confirm struct {
 	Title                Node
 	Group                string
@@ -152,6 +152,6 @@ type Confirm struct {
 	Hidden               []Hidden
 	Action, Button, Back string
 	Danger               bool
-	// Blocked says why it cannot be done; then there is no form.
+	// Blocked says why the action is impossible. The page then has no form.
 	Blocked string
 }

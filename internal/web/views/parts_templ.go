@@ -1119,7 +1119,7 @@ func Section(title string, parts ...Node) templ.Component {
 	})
 }
 
-// Buttons lead to questions about what stands beside them.
+// Buttons renders links to actions as buttons.
 func Buttons(links []Link) templ.Component {
 	return templruntime.GeneratedTemplate(func(templ_7745c5c3_Input templruntime.GeneratedComponentInput) (templ_7745c5c3_Err error) {
 		templ_7745c5c3_W, ctx := templ_7745c5c3_Input.Writer, templ_7745c5c3_Input.Context

@@ -22,7 +22,7 @@ type Band struct{ Kind, Path string }
 // Marker is a moment on a Chart. X is a percentage.
 type Marker struct{ X, Title string }
 
-// Deadline is the rest of a drain. Y and Width are percentages.
+// Deadline is the bar for the remaining time of a drain. Y and Width are percentages.
 type Deadline struct{ Y, Width, Title string }
 
 // WorkerSection has the tiles of one version. More links the workers without a tile.
