@@ -52,21 +52,21 @@ func retryAfter(err error) time.Duration {
 	return 0
 }
 
-// readAnswer decodes a response. A proxy's page may have any status, so a success must look like one of coordsvc.
-func readAnswer[T any](resp *http.Response, text []byte) (*T, error) {
+// readResponse decodes a response. A proxy's page may have any status, so a success must look like one of coordsvc.
+func readResponse[T any](resp *http.Response, text []byte) (*T, error) {
 	if resp.StatusCode >= 300 {
 		return nil, readProblem(resp, text)
 	}
-	answer := new(T)
-	if json.Unmarshal(text, answer) != nil || !complete(answer) {
+	response := new(T)
+	if json.Unmarshal(text, response) != nil || !complete(response) {
 		return nil, &RefusedError{Status: resp.StatusCode, Detail: http.StatusText(resp.StatusCode)}
 	}
-	return answer, nil
+	return response, nil
 }
 
 // complete reports whether a response has a field that coordsvc always sends.
-func complete(answer any) bool {
-	switch a := answer.(type) {
+func complete(response any) bool {
+	switch a := response.(type) {
 	case *rest.HeartbeatReply:
 		return a.HeartbeatTimeoutSeconds > 0
 	case *rest.ResultsReply:

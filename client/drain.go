@@ -175,7 +175,7 @@ func (w *Worker) notify(ctx context.Context, began time.Time) error {
 	}
 	limit := w.opts.RequestTimeout
 	if ended {
-		limit = w.farewellLimit()
+		limit = w.finalMessageTimeout()
 	}
 	_, err := askWithin[rest.ShutdownReply](ctx, w.replicas, limit,
 		func(ctx context.Context, at *rest.Client) (*http.Response, error) {
@@ -187,8 +187,8 @@ func (w *Worker) notify(ctx context.Context, began time.Time) error {
 	return err
 }
 
-// farewellLimit is how long one server has for a last message. If one hangs, time is left for the next.
-func (w *Worker) farewellLimit() time.Duration {
+// finalMessageTimeout is how long one server has for a last message. If one hangs, time is left for the next.
+func (w *Worker) finalMessageTimeout() time.Duration {
 	if len(w.opts.Servers) == 1 {
 		return min(w.opts.RequestTimeout, w.opts.farewellTimeout())
 	}

@@ -320,7 +320,7 @@ func (e *Election) withdraw(failure error) {
 func (e *Election) release(epoch int64) {
 	ctx, cancel := context.WithTimeout(context.Background(), e.w.opts.farewellTimeout())
 	defer cancel()
-	_, err := askWithin[rest.Election](ctx, e.w.replicas, e.w.farewellLimit(),
+	_, err := askWithin[rest.Election](ctx, e.w.replicas, e.w.finalMessageTimeout(),
 		func(ctx context.Context, at *rest.Client) (*http.Response, error) {
 			return at.ReleaseElection(ctx, e.c.Name, &rest.ReleaseElectionParams{Group: &e.w.opts.Group},
 				rest.ReleaseElectionJSONRequestBody{Identity: e.identity, Epoch: epoch})

@@ -90,17 +90,17 @@ func (m *Members) list(ctx context.Context, prefix string) (map[string]rest.Memb
 	}
 }
 
-// mostWaits is how often one request waits for the rate limit.
-const mostWaits = 10
+// maxWaits is how often one request waits for the rate limit.
+const maxWaits = 10
 
 // askPatiently waits out the rate limit, or a large Sync would never end. Other limits ask for longer waits.
 func askPatiently[T any](ctx context.Context, at *replicas, send call) (*T, error) {
 	for waits := 0; ; waits++ {
-		answer, err := ask[T](ctx, at, send)
+		response, err := ask[T](ctx, at, send)
 		refused, is := errors.AsType[*RefusedError](err)
 		limited := is && refused.Status == http.StatusTooManyRequests && refused.RetryAfter == time.Second
-		if !limited || waits == mostWaits {
-			return answer, err
+		if !limited || waits == maxWaits {
+			return response, err
 		}
 		select {
 		case <-time.After(refused.RetryAfter):

@@ -33,7 +33,7 @@ func TestOwners_WaitsForAnotherOwnerIgnoresOlderMapsAndOutlastsAnOutage(t *testi
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		p := newPlacer()
-		answer := func(status, version int, address any) {
+		response := func(status, version int, address any) {
 			p.set("a", func(request) (int, any) {
 				time.Sleep(time.Second)
 				return status, object{"version": version, "owners": []object{
@@ -43,7 +43,7 @@ func TestOwners_WaitsForAnotherOwnerIgnoresOlderMapsAndOutlastsAnOutage(t *testi
 			pass(5 * time.Second)
 		}
 		life, end := context.WithCancel(t.Context())
-		answer(http.StatusOK, 5, "one")
+		response(http.StatusOK, 5, "one")
 		owners, err := client.WatchOwners(life, p.options())
 		require.NoError(t, err)
 		of := func(not ...string) string {
@@ -56,13 +56,13 @@ func TestOwners_WaitsForAnotherOwnerIgnoresOlderMapsAndOutlastsAnOutage(t *testi
 			return address
 		}
 		assert.Equal(t, "one", of())
-		answer(http.StatusOK, 4, "older")
+		response(http.StatusOK, 4, "older")
 		assert.Contains(t, of("one"), "no owner of s")
-		answer(http.StatusBadGateway, 9, "proxy")
+		response(http.StatusBadGateway, 9, "proxy")
 		assert.Equal(t, "one", of())
-		answer(http.StatusOK, 6, "two")
+		response(http.StatusOK, 6, "two")
 		assert.Equal(t, "two", of("one"))
-		answer(http.StatusOK, 7, nil)
+		response(http.StatusOK, 7, nil)
 		assert.Contains(t, of(), "no label address")
 		end()
 		pass(5 * time.Second)

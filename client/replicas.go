@@ -20,8 +20,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/transport/redial"
 )
 
-// maxAnswer bounds what is read of a response: a peer's claims and assignments are a few KiB.
-const maxAnswer = 8 << 20
+// maxResponse bounds what is read of a response: a peer's claims and assignments are a few KiB.
+const maxResponse = 8 << 20
 
 const connectTimeout = 30 * time.Second
 
@@ -141,11 +141,11 @@ func askInTurn[T any](ctx context.Context, r *replicas, p patience, do waitingCa
 	var failed error
 	for i := range int64(len(r.servers)) {
 		at := (first + i) % int64(len(r.servers))
-		answer, err := askOne[T](ctx, r.servers[at], p.limit+hold,
+		response, err := askOne[T](ctx, r.servers[at], p.limit+hold,
 			func(ctx context.Context, at *rest.Client) (*http.Response, error) { return do(ctx, at, hold > 0) })
 		if !isOutage(err) {
 			r.current.Store(at)
-			return answer, err
+			return response, err
 		}
 		failed = errors.Join(failed, r.outageAt(at, err))
 		late := !p.until.IsZero() && time.Now().After(p.until)
@@ -161,9 +161,9 @@ func askInTurn[T any](ctx context.Context, r *replicas, p patience, do waitingCa
 // nothing. The other request ends by itself, because cancelling it would close its connection.
 func waitAtTwo[T any](ctx context.Context, r *replicas, hold time.Duration, do call) (*T, error) {
 	type result struct {
-		at     int64
-		answer *T
-		err    error
+		at       int64
+		response *T
+		err      error
 	}
 	first := r.current.Load()
 	count := min(int64(len(r.servers)), 2)
@@ -171,8 +171,8 @@ func waitAtTwo[T any](ctx context.Context, r *replicas, hold time.Duration, do c
 	for i := range count {
 		go func() {
 			at := (first + i) % int64(len(r.servers))
-			answer, err := askOne[T](ctx, r.servers[at], r.timeout+hold, do)
-			results <- result{at, answer, err}
+			response, err := askOne[T](ctx, r.servers[at], r.timeout+hold, do)
+			results <- result{at, response, err}
 		}()
 	}
 	var failed error
@@ -180,7 +180,7 @@ func waitAtTwo[T any](ctx context.Context, r *replicas, hold time.Duration, do c
 		got := <-results
 		if !isOutage(got.err) {
 			r.current.Store(got.at)
-			return got.answer, got.err
+			return got.response, got.err
 		}
 		failed = errors.Join(failed, r.outageAt(got.at, got.err))
 	}
@@ -210,11 +210,11 @@ func askOne[T any](ctx context.Context, server *rest.Client, limit time.Duration
 		return nil, cmp.Or(context.Cause(ctx), err)
 	}
 	defer resp.Body.Close()
-	text, err := io.ReadAll(io.LimitReader(resp.Body, maxAnswer))
+	text, err := io.ReadAll(io.LimitReader(resp.Body, maxResponse))
 	if err != nil {
 		return nil, cmp.Or(context.Cause(ctx), err)
 	}
-	return readAnswer[T](resp, text)
+	return readResponse[T](resp, text)
 }
 
 // route names a server for errors, with the proxy that the environment sets for it.

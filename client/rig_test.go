@@ -106,8 +106,8 @@ func (n *network) RoundTrip(req *http.Request) (*http.Response, error) {
 	if do == nil {
 		return nil, errors.New("connection refused")
 	}
-	status, answer := do(r)
-	text, err := json.Marshal(answer)
+	status, response := do(r)
+	text, err := json.Marshal(response)
 	if err != nil {
 		return nil, err
 	}

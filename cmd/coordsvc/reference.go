@@ -36,7 +36,7 @@ func manCommand() *cobra.Command {
 			}
 			root := cmd.Root()
 			root.DisableAutoGenTag = true
-			prepare(root)
+			convertHelpToMarkdown(root)
 			date := time.Unix(epoch, 0).UTC()
 			header := &doc.GenManHeader{
 				Section: "1", Date: &date, Source: "coordsvc " + buildInfo().Version, Manual: "coordsvc",
@@ -51,13 +51,13 @@ func manCommand() *cobra.Command {
 	return cmd
 }
 
-// prepare converts the help texts of c and its subcommands to Markdown, from which the man pages are generated.
-func prepare(c *cobra.Command) {
+// convertHelpToMarkdown converts the help texts of c and its subcommands to Markdown, from which the man pages are generated.
+func convertHelpToMarkdown(c *cobra.Command) {
 	c.Long = markdown(c.Long)
 	escape := strings.NewReplacer("[", `\[`, "]", `\]`, "<", `\<`, "*", `\*`)
 	c.LocalFlags().VisitAll(func(f *pflag.Flag) { f.Usage = escape.Replace(f.Usage) })
 	for _, sub := range c.Commands() {
-		prepare(sub)
+		convertHelpToMarkdown(sub)
 	}
 }
 
@@ -95,7 +95,7 @@ func configurationPage() (any, error) {
 	}
 	reference := settings.Describe()
 	row := func(s settings.Description) settingRow {
-		return settingRow{s.Name, s.Variable, formName(s.Form), code(s.Default), cell(s.Usage)}
+		return settingRow{s.Name, s.Variable, formName(s.Form), code(s.Default), escapeCell(s.Usage)}
 	}
 	for _, s := range reference.Settings {
 		if n := len(page.Sections); n == 0 || page.Sections[n-1].Title != s.Section {
@@ -125,7 +125,7 @@ func code(text string) string {
 	return "`" + text + "`"
 }
 
-// cell escapes text for a cell of a Markdown table.
-func cell(text string) string {
+// escapeCell escapes text for a cell of a Markdown table.
+func escapeCell(text string) string {
 	return strings.NewReplacer("|", `\|`, "<", "&lt;", "\n", " ").Replace(text)
 }

@@ -24,7 +24,7 @@ func apiPage() (any, error) {
 		operations := doc.Paths.Value(path).Operations()
 		for _, method := range slices.Sorted(maps.Keys(operations)) {
 			op := operations[method]
-			row := callRow{method, path, cell(op.Summary), op.Extensions["x-coordsvc-scopes"]}
+			row := callRow{method, path, escapeCell(op.Summary), op.Extensions["x-coordsvc-scopes"]}
 			byTag[op.Tags[0]] = append(byTag[op.Tags[0]], row)
 		}
 	}

@@ -127,16 +127,16 @@ func (e *endpoint) state(w http.ResponseWriter, r *http.Request) {
 // status is how the service sees the child.
 func (e *endpoint) status(w http.ResponseWriter, _ *http.Request) {
 	s := e.worker.Snapshot()
-	answer := map[string]any{
+	response := map[string]any{
 		"status": s.Status, "server": s.Server, "answered_at": s.AnsweredAt.UTC(), "isolated": s.Isolated,
 		"draining": s.Draining, "subscriptions": e.worker.Subscriptions(),
 		"lost": append([]client.Loss{}, e.worker.Lost()...),
 	}
 	if s.Err != nil {
-		answer["error"] = s.Err.Error()
+		response["error"] = s.Err.Error()
 	}
 	w.Header().Set("Content-Type", "application/json")
-	_ = json.NewEncoder(w).Encode(answer) // a child that went away does not read it
+	_ = json.NewEncoder(w).Encode(response) // a child that went away does not read it
 }
 
 func body(w http.ResponseWriter, r *http.Request) ([]byte, bool) {

@@ -122,12 +122,12 @@ func (e *shareEndpoint) stopping(w http.ResponseWriter, r *http.Request) {
 		w.WriteHeader(http.StatusNoContent)
 		return
 	}
-	answer := map[string]any{"reason": stop.Reason, "deadline": stop.Deadline.UTC()}
+	response := map[string]any{"reason": stop.Reason, "deadline": stop.Deadline.UTC()}
 	if stop.Intent != "" {
-		answer["intent"] = stop.Intent
+		response["intent"] = stop.Intent
 	}
 	w.Header().Set("Content-Type", "application/json")
-	_ = json.NewEncoder(w).Encode(answer) // a child that went away does not read it
+	_ = json.NewEncoder(w).Encode(response) // a child that went away does not read it
 }
 
 func (e *shareEndpoint) handle(apply func(*shareRun, []byte) error) http.HandlerFunc {

@@ -16,18 +16,18 @@ func (b *Bus) send(ctx context.Context, exchange, key string, m amqp.Publishing)
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
-	p, blocking, err := b.usable()
+	p, blocking, err := b.publishingConn()
 	if err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, b.options.ConfirmTimeout,
 		fmt.Errorf("%w: RabbitMQ did not confirm within %v", model.ErrUnavailable, b.options.ConfirmTimeout))
 	defer cancel()
-	answer := make(chan error, 1)
+	response := make(chan error, 1)
 	// Publish in a goroutine, because the library ignores the context while it writes to a broker that does not read.
-	go func() { answer <- b.confirmed(ctx, p, exchange, key, m) }()
+	go func() { response <- b.publishAndConfirm(ctx, p, exchange, key, m) }()
 	select {
-	case err := <-answer:
+	case err := <-response:
 		return err
 	case <-blocking:
 		return fmt.Errorf("%w: %w", model.ErrUnavailable, blockedFor("the message may or may not have arrived"))
@@ -36,9 +36,9 @@ func (b *Bus) send(ctx context.Context, exchange, key string, m amqp.Publishing)
 	}
 }
 
-// usable returns the connection for publishing, and a channel that is closed when the broker begins to block
+// publishingConn returns the connection for publishing, and a channel that is closed when the broker begins to block
 // publishers.
-func (b *Bus) usable() (*publishing, <-chan struct{}, error) {
+func (b *Bus) publishingConn() (*publishing, <-chan struct{}, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.publishing == nil || b.publishing.blocked != nil {
@@ -47,7 +47,7 @@ func (b *Bus) usable() (*publishing, <-chan struct{}, error) {
 	return b.publishing, b.publishing.blocking, nil
 }
 
-func (b *Bus) confirmed(ctx context.Context, p *publishing, exchange, key string, m amqp.Publishing) error {
+func (b *Bus) publishAndConfirm(ctx context.Context, p *publishing, exchange, key string, m amqp.Publishing) error {
 	confirm, err := p.messages.PublishWithDeferredConfirmWithContext(ctx, exchange, key, false, false, m)
 	if err != nil {
 		return fmt.Errorf("%w: %w", model.ErrUnavailable, err)

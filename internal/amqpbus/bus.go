@@ -19,8 +19,8 @@ type Bus struct {
 	mu sync.Mutex
 	// publishing is nil while there is no connection to publish on.
 	publishing *publishing
-	// consumes and publishes are the current errors of the two connections, or nil while they work.
-	consumes, publishes error
+	// consumeErr and publishes are the current errors of the two connections, or nil while they work.
+	consumeErr, publishErr error
 }
 
 // New returns a bus that is not connected yet; Run connects it.
@@ -29,12 +29,12 @@ func New(options Options) (*Bus, error) {
 	if err != nil {
 		return nil, err
 	}
-	b := &Bus{options: options, address: redacted(options.URL), consumes: bus.ErrNotYet, publishes: bus.ErrNotYet}
+	b := &Bus{options: options, address: redacted(options.URL), consumeErr: bus.ErrNotYet, publishErr: bus.ErrNotYet}
 	b.Core = bus.NewCore(options.Options, bus.Broker{
 		Kind: "rabbitmq", Address: b.address, Describe: describe,
 		SourceOf: func(string) string { return options.Prefix },
 		CanSend: func() bool {
-			_, _, err := b.usable()
+			_, _, err := b.publishingConn()
 			return err == nil
 		},
 		Send: func(ctx context.Context, m *bus.Message) error {
@@ -50,22 +50,22 @@ func (b *Bus) Run(ctx context.Context, r bus.Receiver) error {
 		var publisher sync.WaitGroup
 		// Keep publishing until the consumer has stopped, because its last messages may go to the dead-letter queue.
 		publishCtx, stopPublishing := context.WithCancel(context.WithoutCancel(ctx))
-		publish := func(ctx context.Context) (bool, error) { return b.publishOnce(ctx, outages) }
-		publisher.Go(func() { b.Reconnect(publishCtx, publish, b.setPublishes) })
+		publish := func(ctx context.Context) (bool, error) { return b.publishUntilClosed(ctx, outages) }
+		publisher.Go(func() { b.Reconnect(publishCtx, publish, b.setPublishErr) })
 		c := &consumer{bus: b, receiver: r, outages: outages}
-		b.Reconnect(ctx, c.once, b.setConsumes)
+		b.Reconnect(ctx, c.consumeUntilClosed, b.setConsumeErr)
 		outages.End()
 		stopPublishing()
 		publisher.Wait()
 	})
 }
 
-func (b *Bus) setConsumes(err error) { b.note(func() { b.consumes = err }) }
+func (b *Bus) setConsumeErr(err error) { b.updateState(func() { b.consumeErr = err }) }
 
-func (b *Bus) setPublishes(err error) { b.note(func() { b.publishes = err }) }
+func (b *Bus) setPublishErr(err error) { b.updateState(func() { b.publishErr = err }) }
 
-// note applies a change to the connections' state under the lock, and updates the bus's health.
-func (b *Bus) note(change func()) {
+// updateState applies a change to the connections' state under the lock, and updates the bus's health.
+func (b *Bus) updateState(change func()) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	change()
@@ -78,5 +78,5 @@ func (b *Bus) problem() error {
 	if b.publishing != nil {
 		blocked = b.publishing.blocked
 	}
-	return cmp.Or(b.consumes, b.publishes, blocked)
+	return cmp.Or(b.consumeErr, b.publishErr, blocked)
 }

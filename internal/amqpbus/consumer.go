@@ -27,15 +27,15 @@ type consumer struct {
 	bus      *Bus
 	receiver bus.Receiver
 	outages  *bus.Outages
-	// shutdownQueueAway is true while the replica's own queue must deliver the shutdown notifications.
-	shutdownQueueAway bool
+	// lacksShutdownQueue is true while the replica's own queue must deliver the shutdown notifications.
+	lacksShutdownQueue bool
 }
 
-// once connects, declares everything and consumes until the connection ends.
-func (c *consumer) once(ctx context.Context) (worked bool, err error) {
+// consumeUntilClosed connects, declares everything and consumes until the connection ends.
+func (c *consumer) consumeUntilClosed(ctx context.Context) (worked bool, err error) {
 	worked, err = c.consume(ctx)
 	if ctx.Err() == nil {
-		c.bus.setConsumes(err)
+		c.bus.setConsumeErr(err)
 		c.outages.Gone(err)
 	}
 	return worked, err
@@ -45,12 +45,12 @@ func (c *consumer) consume(ctx context.Context) (worked bool, err error) {
 	var t topology
 	var own, shared <-chan amqp.Delivery
 	ended := make(chan error, 8)
-	conn, err := c.bus.open(ctx, "consume", func(conn *amqp.Connection) error {
+	conn, err := c.bus.toMessage(ctx, "consume", func(conn *amqp.Connection) error {
 		t, err = c.bus.declare(conn)
 		if err == nil {
 			own, err = subscribe(conn, t.own, prefetch, ended)
 		}
-		if err == nil && t.away[c.bus.shutdownQueue()] == nil {
+		if err == nil && t.unavailable[c.bus.shutdownQueue()] == nil {
 			shared, err = subscribe(conn, c.bus.shutdownQueue(), sharedPrefetch, ended)
 		}
 		return err
@@ -58,10 +58,10 @@ func (c *consumer) consume(ctx context.Context) (worked bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	defer func() { _ = conn.CloseDeadline(time.Now().Add(closeLimit)) }()
-	c.bus.setConsumes(cmp.Or(t.away[c.bus.shutdownQueue()], t.away[c.bus.deadLetterQueue()]))
+	defer func() { _ = conn.CloseDeadline(time.Now().Add(closeTimeout)) }()
+	c.bus.setConsumeErr(cmp.Or(t.unavailable[c.bus.shutdownQueue()], t.unavailable[c.bus.deadLetterQueue()]))
 	c.outages.Consuming()
-	c.shutdownQueueAway = shared == nil
+	c.lacksShutdownQueue = shared == nil
 
 	ctx, cancel := context.WithCancelCause(ctx)
 	go c.bus.keepBound(ctx, conn, t, ended) // ends with the connection
@@ -101,7 +101,7 @@ func subscribe(conn *amqp.Connection, queue string, prefetch int, ended chan<- e
 		for range cancelled {
 			ended <- fmt.Errorf("RabbitMQ cancelled the consumer of queue %q: it was deleted, or its node is gone", queue)
 		}
-		ended <- lost(<-closed)
+		ended <- closedError(<-closed)
 	}()
 	return deliveries, nil
 }

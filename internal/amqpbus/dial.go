@@ -16,16 +16,16 @@ import (
 	"github.com/coordsvc/coordsvc/internal/transport/endpoint"
 )
 
-// setupLimit limits the time for connecting and declaring, because the library would wait for the broker for ever.
-const setupLimit = 5 * time.Second
+// setupTimeout limits the time for connecting and declaring, because the library would wait for the broker for ever.
+const setupTimeout = 5 * time.Second
 
-// open connects, and calls prepare to set the connection up. Operators see purpose in the broker's list of connections.
+// toMessage connects, and calls prepare to set the connection up. Operators see purpose in the broker's list of connections.
 // Cancelling ctx aborts both steps.
-func (b *Bus) open(
+func (b *Bus) toMessage(
 	ctx context.Context, purpose string, prepare func(*amqp.Connection) error,
 ) (*amqp.Connection, error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, setupLimit,
-		fmt.Errorf("%s did not answer within %v", b.address, setupLimit))
+	ctx, cancel := context.WithTimeoutCause(ctx, setupTimeout,
+		fmt.Errorf("%s did not answer within %v", b.address, setupTimeout))
 	defer cancel()
 	keep := func() bool { return true }
 	config := amqp.Config{
@@ -54,13 +54,13 @@ func (b *Bus) open(
 		err = context.Cause(ctx)
 	}
 	if conn != nil {
-		_ = conn.CloseDeadline(time.Now().Add(closeLimit))
+		_ = conn.CloseDeadline(time.Now().Add(closeTimeout))
 	}
 	return nil, err
 }
 
 func (b *Bus) dial(config amqp.Config) (*amqp.Connection, error) {
-	conn, err := amqp.DialConfig(b.options.dialled(), config)
+	conn, err := amqp.DialConfig(b.options.libraryURL(), config)
 	if err != nil {
 		return nil, fmt.Errorf("connect to %s: %w", b.address, err)
 	}
@@ -84,9 +84,9 @@ func (o *Options) wrap(ctx context.Context, conn net.Conn) (net.Conn, error) {
 	return newCheckedConn(encrypted), nil
 }
 
-// dialled returns the URL to pass to the library. Its scheme has no TLS, because wrap adds that. It drops the parameter
+// libraryURL returns the URL to pass to the library. Its scheme has no TLS, because wrap adds that. It drops the parameter
 // heartbeat, because Silence sets that interval, and 0 would never notice a dead connection.
-func (o *Options) dialled() string {
+func (o *Options) libraryURL() string {
 	u, err := url.Parse(o.URL)
 	if err != nil {
 		return o.URL
@@ -116,14 +116,14 @@ func (o *Options) tlsConfig() (*tls.Config, error) {
 	return config, nil
 }
 
-// unnamed stands for the broker in messages if its URL cannot be parsed.
-const unnamed = "the broker"
+// unknownBroker stands for the broker in messages if its URL cannot be parsed.
+const unknownBroker = "the broker"
 
 // redacted returns the URL without credentials and parameters.
 func redacted(raw string) string {
 	u, err := url.Parse(raw)
 	if err != nil || u.Host == "" {
-		return unnamed
+		return unknownBroker
 	}
 	return strings.TrimSuffix((&url.URL{Scheme: u.Scheme, Host: u.Host, Path: u.Path}).String(), "/")
 }

@@ -43,7 +43,7 @@ func (o Options) withDefaults() (Options, error) {
 func (o *Options) checkBroker() error {
 	uri, err := amqp.ParseURI(o.URL)
 	switch {
-	case err != nil || redacted(o.URL) == unnamed:
+	case err != nil || redacted(o.URL) == unknownBroker:
 		return errors.New("is not of the form amqp://user:password@host:5672/vhost, or amqps:// for TLS")
 	case strings.Contains(uri.Host, ","):
 		return errors.New("lists several hosts, but takes one: put a load balancer before a RabbitMQ cluster")

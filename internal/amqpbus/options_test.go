@@ -115,7 +115,7 @@ func TestDial_SilenceRulesWhateverTheURLSays(t *testing.T) {
 		"amqp://" + login + "h:1/v?heartbeat=0":                "amqp://" + login + "h:1/v",
 		"amqp://" + login + "h/%2F?heartbeat=60&channel_max=9": "amqp://" + login + "h:5672/%2F?channel_max=9",
 	} {
-		if got := (&Options{Options: bus.Options{URL: url}}).dialled(); got != want {
+		if got := (&Options{Options: bus.Options{URL: url}}).libraryURL(); got != want {
 			t.Errorf("%s is dialled as %s, want %s", url, got, want)
 		}
 	}

@@ -47,7 +47,7 @@ func (b *Bus) publishDeadLetters(ctx context.Context, deadLetters <-chan deadLet
 		select {
 		case letter := <-deadLetters:
 			if err := b.publishDeadLetter(ctx, letter); err != nil {
-				b.losePoison(&letter.delivery, letter.reason, err)
+				b.dropPoison(&letter.delivery, letter.reason, err)
 			}
 		case <-ctx.Done():
 			return
@@ -99,8 +99,8 @@ func keptHeaders(all amqp.Table) amqp.Table {
 	return kept
 }
 
-// losePoison counts and logs a rejected message that could not be dead-lettered.
-func (b *Bus) losePoison(d *amqp.Delivery, reason, why error) {
+// dropPoison counts and logs a rejected message that could not be dead-lettered.
+func (b *Bus) dropPoison(d *amqp.Delivery, reason, why error) {
 	b.Counts.PoisonLost.Add(1)
 	b.options.Logger.Warn("an unreadable message is lost: the dead-letter queue refused it", "exchange", d.Exchange, "routing_key", d.RoutingKey,
 		"reason", reason, "not_kept_because", why)

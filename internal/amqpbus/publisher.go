@@ -13,8 +13,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/bus"
 )
 
-// closeLimit is the timeout for closing a connection. It is short, because a stop closes two in a row.
-const closeLimit = 400 * time.Millisecond
+// closeTimeout is the timeout for closing a connection. It is short, because a stop closes two in a row.
+const closeTimeout = 400 * time.Millisecond
 
 // publishing is a connection for publishing. Heartbeats have their own channel, so that they delay no other message.
 type publishing struct {
@@ -31,8 +31,8 @@ type publishing struct {
 	blocking chan struct{}
 }
 
-// publishOnce connects and publishes until the connection ends.
-func (b *Bus) publishOnce(ctx context.Context, outages *bus.Outages) (worked bool, err error) {
+// publishUntilClosed connects and publishes until the connection ends.
+func (b *Bus) publishUntilClosed(ctx context.Context, outages *bus.Outages) (worked bool, err error) {
 	p, err := b.openPublishing(ctx)
 	if err != nil {
 		return false, err
@@ -46,32 +46,32 @@ func (b *Bus) publishOnce(ctx context.Context, outages *bus.Outages) (worked boo
 	}()
 	b.DropHeartbeats()
 	b.setPublishing(p)
-	b.setPublishes(nil)
+	b.setPublishErr(nil)
 	return true, b.publishUntil(ctx, p, ended)
 }
 
 func (b *Bus) openPublishing(ctx context.Context) (*publishing, error) {
 	p := &publishing{blocking: make(chan struct{}), probed: make(chan struct{})}
 	var err error
-	p.conn, err = b.open(ctx, "publish", func(conn *amqp.Connection) error {
+	p.conn, err = b.toMessage(ctx, "publish", func(conn *amqp.Connection) error {
 		err := b.declareExchange(conn, b.options.Prefix)
 		if err == nil {
 			p.beats, err = conn.Channel()
 		}
 		if err == nil {
-			p.probes, err = discarding(p.beats, sync.OnceFunc(func() { close(p.probed) }))
+			p.probes, err = declareProbeQueue(p.beats, sync.OnceFunc(func() { close(p.probed) }))
 		}
 		if err == nil {
-			p.messages, err = confirming(conn)
+			p.messages, err = openConfirmChannel(conn)
 		}
 		return err
 	})
 	return p, err
 }
 
-// discarding declares a queue for probes, and discards its messages. A probe needs a queue, because RabbitMQ would
+// declareProbeQueue declares a queue for probes, and discards its messages. A probe needs a queue, because RabbitMQ would
 // count it as unroutable, which common alert rules report.
-func discarding(ch *amqp.Channel, received func()) (string, error) {
+func declareProbeQueue(ch *amqp.Channel, received func()) (string, error) {
 	queue, err := ch.QueueDeclare("", false, true, true, false, nil)
 	if err != nil {
 		return "", fmt.Errorf("declare the queue for probes: %w", err)
@@ -88,7 +88,7 @@ func discarding(ch *amqp.Channel, received func()) (string, error) {
 	return queue.Name, nil
 }
 
-func confirming(conn *amqp.Connection) (*amqp.Channel, error) {
+func openConfirmChannel(conn *amqp.Connection) (*amqp.Channel, error) {
 	ch, err := conn.Channel()
 	if err != nil {
 		return nil, fmt.Errorf("open a channel: %w", err)
@@ -99,13 +99,13 @@ func confirming(conn *amqp.Connection) (*amqp.Channel, error) {
 	return ch, nil
 }
 
-func (p *publishing) close() { _ = p.conn.CloseDeadline(time.Now().Add(closeLimit)) }
+func (p *publishing) close() { _ = p.conn.CloseDeadline(time.Now().Add(closeTimeout)) }
 
-func (b *Bus) setPublishing(p *publishing) { b.note(func() { b.publishing = p }) }
+func (b *Bus) setPublishing(p *publishing) { b.updateState(func() { b.publishing = p }) }
 
 // setBlocked records why the broker blocks publishers, or nil when the block has ended.
 func (b *Bus) setBlocked(p *publishing, reason error) {
-	b.note(func() {
+	b.updateState(func() {
 		switch {
 		case p.blocked == nil && reason != nil:
 			close(p.blocking)
@@ -133,7 +133,7 @@ func (p *publishing) watch(b *Bus, outages *bus.Outages) <-chan error {
 		p.conn.NotifyClose(make(chan *amqp.Error, 1)), p.beats.NotifyClose(make(chan *amqp.Error, 1)),
 		p.messages.NotifyClose(make(chan *amqp.Error, 1)),
 	} {
-		go func() { ended <- lost(<-closed) }()
+		go func() { ended <- closedError(<-closed) }()
 	}
 	go p.followBlocks(b, outages, p.conn.NotifyBlocked(make(chan amqp.Blocking, 1)))
 	return ended
@@ -176,7 +176,7 @@ func (b *Bus) publishUntil(ctx context.Context, p *publishing, ended <-chan erro
 			err = b.publishBeat(ctx, p, m)
 		}
 	}
-	return why(err, ended)
+	return closeReason(err, ended)
 }
 
 func (b *Bus) publishBeat(ctx context.Context, p *publishing, m *bus.Message) error {
@@ -188,13 +188,13 @@ func (b *Bus) publishBeat(ctx context.Context, p *publishing, m *bus.Message) er
 	return p.beats.PublishWithContext(ctx, m.Source, m.RoutingKey, false, false, b.toPublishing(m))
 }
 
-// why returns the real cause of a failed publish. The library's own error only says that the connection is closed, and
+// closeReason returns the real cause of a failed publish. The library's own error only says that the connection is closed, and
 // the cause arrives on ended.
-func why(err error, ended <-chan error) error {
+func closeReason(err error, ended <-chan error) error {
 	select {
 	case reason := <-ended:
 		return reason
-	case <-time.After(closeLimit):
+	case <-time.After(closeTimeout):
 		return err
 	}
 }
@@ -208,8 +208,8 @@ func (b *Bus) probe(p *publishing) error {
 	return p.beats.PublishWithContext(context.Background(), "", p.probes, false, false, amqp.Publishing{})
 }
 
-// lost returns the error for a closed connection or channel.
-func lost(err *amqp.Error) error {
+// closedError returns the error for a closed connection or channel.
+func closedError(err *amqp.Error) error {
 	if err == nil {
 		return errors.New("the connection was closed")
 	}

@@ -59,11 +59,11 @@ func (c *consumer) take(ctx context.Context, d *amqp.Delivery, live *bus.Live, d
 		select {
 		case deadLetters <- deadLetter{*d, reason}:
 		default:
-			c.bus.losePoison(d, reason, errTooMany)
+			c.bus.dropPoison(d, reason, errTooMany)
 		}
 	}
-	switch m := open(d); {
-	case c.stray(m, false):
+	switch m := toMessage(d); {
+	case c.shouldSkip(m, false):
 	case d.Headers[headerUnreadable] != nil:
 		refuse(errHeaders)
 	default:

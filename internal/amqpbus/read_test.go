@@ -74,7 +74,7 @@ func TestReadOwn_WhatATopicExchangeWouldNotHaveRoutedIsPassedOver(t *testing.T) 
 	} {
 		t.Run(name, func(t *testing.T) {
 			d := amqp.Delivery{Exchange: test.exchange, RoutingKey: test.topic}
-			if own, shared := c.stray(open(&d), false), c.stray(open(&d), true); own != test.own ||
+			if own, shared := c.shouldSkip(toMessage(&d), false), c.shouldSkip(toMessage(&d), true); own != test.own ||
 				shared != test.shared {
 				t.Errorf("a stray in the own queue: %v, in the shared one: %v", own, shared)
 			}
@@ -224,7 +224,7 @@ func TestReadShared_PoisonousShutdownsNeverHoldTheOthers(t *testing.T) {
 			return map[string]error{"limit": model.ErrLimit}[id]
 		}
 		ids := []string{"limit", "good-1"}
-		for range mostAside {
+		for range maxBacklog {
 			ids = append(ids, "unreadable")
 		}
 		ctx, cancel := context.WithCancel(t.Context())
@@ -244,7 +244,7 @@ func TestReadShared_PoisonousShutdownsNeverHoldTheOthers(t *testing.T) {
 }
 
 func TestOpenTakesTheNameOfAnExchangeForEachTopic(t *testing.T) {
-	if got := open(&amqp.Delivery{Exchange: model.TopicShutdown}).Topic; got != model.TopicShutdown {
+	if got := toMessage(&amqp.Delivery{Exchange: model.TopicShutdown}).Topic; got != model.TopicShutdown {
 		t.Errorf("the topic is %q", got)
 	}
 }
@@ -263,7 +263,7 @@ func TestStray_ExactlyOneQueueTakesAShutdown(t *testing.T) {
 		model.TopicShutdown: true, "": true, "Coordination.Message": true, model.TopicPrefix + ".ShutdownSent": false,
 	} {
 		d := onMain(key, `{"payload":{"instance_id":"w","intent":"graceful"}}`)
-		assert.Equal(t, wantShared, !c.stray(open(&d), true), key)
-		assert.Equal(t, wantShared, c.stray(open(&d), false), key)
+		assert.Equal(t, wantShared, !c.shouldSkip(toMessage(&d), true), key)
+		assert.Equal(t, wantShared, c.shouldSkip(toMessage(&d), false), key)
 	}
 }

@@ -25,11 +25,11 @@ func isTopic(name string) bool {
 
 func hasPrefix(key string) bool { return strings.HasPrefix(key, model.TopicPrefix+".") }
 
-// stray reports whether a queue's consumer must skip a message. A fanout exchange routes every message to both queues,
+// shouldSkip reports whether a queue's consumer must skip a message. A fanout exchange routes every message to both queues,
 // but only one may deliver it, because a heartbeat in the shared queue can be of any age.
-func (c *consumer) stray(m *bus.Message, shared bool) bool {
+func (c *consumer) shouldSkip(m *bus.Message, shared bool) bool {
 	if m.Topic != "" {
-		onlyInOwn := c.shutdownQueueAway || hasPrefix(m.RoutingKey) && m.RoutingKey != model.TopicShutdown
+		onlyInOwn := c.lacksShutdownQueue || hasPrefix(m.RoutingKey) && m.RoutingKey != model.TopicShutdown
 		return shared != (m.Topic == model.TopicShutdown && !onlyInOwn)
 	}
 	if !slices.Contains(c.bus.options.exchanges(), m.Source) {

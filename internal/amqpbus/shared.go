@@ -15,7 +15,7 @@ func (c *consumer) readShared(ctx context.Context, deliveries <-chan amqp.Delive
 	commits := c.bus.NewCommits(c.receiver)
 	defer commits.Wait()
 	defer cancel()
-	var aside setAside
+	var aside deadLetterBacklog
 	refused := make(chan deadLetter, sharedPrefetch) // as many as can be unacknowledged
 	again := time.NewTicker(c.bus.options.RetryMax)
 	defer again.Stop()
@@ -44,8 +44,8 @@ func (c *consumer) offer(ctx context.Context, commits *bus.Commits, d *amqp.Deli
 		}
 		_ = d.Ack(false) // if this fails, the broker redelivers it, and it is ignored as a duplicate
 	}
-	switch m := open(d); {
-	case c.stray(m, true):
+	switch m := toMessage(d); {
+	case c.shouldSkip(m, true):
 		done(nil)
 	case d.Headers[headerUnreadable] != nil:
 		done(errHeaders)
@@ -54,25 +54,25 @@ func (c *consumer) offer(ctx context.Context, commits *bus.Commits, d *amqp.Deli
 	}
 }
 
-// mostAside limits the notifications that wait to be dead-lettered, so that they cannot use up the prefetch limit.
-const mostAside = 8
+// maxBacklog limits the notifications that wait to be dead-lettered, so that they cannot use up the prefetch limit.
+const maxBacklog = 8
 
-// setAside has the rejected notifications that could not be dead-lettered yet. They stay unacknowledged, and do not
+// deadLetterBacklog has the rejected notifications that could not be dead-lettered yet. They stay unacknowledged, and do not
 // delay later ones.
-type setAside struct{ waiting []deadLetter }
+type deadLetterBacklog struct{ waiting []deadLetter }
 
-func (s *setAside) add(ctx context.Context, b *Bus, letter deadLetter) {
+func (s *deadLetterBacklog) add(ctx context.Context, b *Bus, letter deadLetter) {
 	s.waiting = append(s.waiting, letter)
 	s.publish(ctx, b)
-	if len(s.waiting) > mostAside {
+	if len(s.waiting) > maxBacklog {
 		oldest := s.waiting[0]
-		b.losePoison(&oldest.delivery, oldest.reason, errTooMany)
+		b.dropPoison(&oldest.delivery, oldest.reason, errTooMany)
 		s.done()
 	}
 }
 
 // publish dead-letters the waiting notifications, up to the first failure.
-func (s *setAside) publish(ctx context.Context, b *Bus) {
+func (s *deadLetterBacklog) publish(ctx context.Context, b *Bus) {
 	for len(s.waiting) > 0 {
 		if b.publishDeadLetter(ctx, s.waiting[0]) != nil {
 			return
@@ -82,7 +82,7 @@ func (s *setAside) publish(ctx context.Context, b *Bus) {
 }
 
 // done acknowledges and removes the oldest notification.
-func (s *setAside) done() {
+func (s *deadLetterBacklog) done() {
 	_ = s.waiting[0].delivery.Ack(false) // if this fails, the broker redelivers it
 	s.waiting = s.waiting[1:]
 }

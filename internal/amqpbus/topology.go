@@ -17,11 +17,11 @@ import (
 // maxPoisonBytes bounds the dead-letter queue, because a sender chooses the size of its messages.
 const maxPoisonBytes = 64 << 20
 
-// declareTimeout is well below setupLimit. RabbitMQ 4.2 takes over a minute to refuse a classic queue whose node was
+// declareTimeout is well below setupTimeout. RabbitMQ 4.2 takes over a minute to refuse a classic queue whose node was
 // killed, and heartbeats must not wait for that.
 const declareTimeout = 2 * time.Second
 
-var errNoAnswer = errors.New("RabbitMQ does not answer; the queue's node may be down")
+var errNoResponse = errors.New("RabbitMQ does not answer; the queue's node may be down")
 
 func (b *Bus) shutdownQueue() string { return "coordsvc." + b.options.Cluster + ".shutdown" }
 
@@ -33,9 +33,9 @@ func deadLetterQueue(cluster string) string { return "coordsvc." + cluster + ".d
 type topology struct {
 	// own is this replica's queue, which lives as long as the connection.
 	own string
-	// away has the errors of the shared queues that are unavailable, by name. A classic queue is unavailable while its
+	// unavailable has the errors of the shared queues that are unavailable, by name. A classic queue is unavailable while its
 	// node is down.
-	away map[string]error
+	unavailable map[string]error
 }
 
 // sharedQueues returns the arguments of the durable queues, by name.
@@ -49,17 +49,17 @@ func (b *Bus) sharedQueues() map[string]amqp.Table {
 // declare declares the exchanges, queues and bindings. It goes on without a shared queue that is unavailable, because
 // heartbeats do not need it.
 func (b *Bus) declare(conn *amqp.Connection) (topology, error) {
-	t := topology{away: map[string]error{}}
+	t := topology{unavailable: map[string]error{}}
 	for _, exchange := range b.options.exchanges() {
 		if err := b.declareExchange(conn, exchange); err != nil {
 			return t, err
 		}
 	}
 	for name, err := range b.declareQueues(conn, maps.Keys(b.sharedQueues())) {
-		if !isAway(err) {
+		if !isQueueUnavailable(err) {
 			return t, err
 		}
-		t.away[name] = err
+		t.unavailable[name] = err
 		b.options.Logger.Warn("queue unavailable: heartbeats are still received", "queue", name, "error", err)
 	}
 	err := onChannel(conn, func(ch *amqp.Channel) error {
@@ -86,7 +86,7 @@ func (b *Bus) declareQueues(conn *amqp.Connection, names iter.Seq[string]) map[s
 	results := make(chan result, len(arguments))
 	failed := map[string]error{}
 	for name := range names {
-		failed[name] = fmt.Errorf("declare queue %q: %w", name, errNoAnswer)
+		failed[name] = fmt.Errorf("declare queue %q: %w", name, errNoResponse)
 		go func() { results <- result{name, b.declareQueue(conn, name, arguments[name])} }()
 	}
 	timeout := time.After(declareTimeout)
@@ -106,17 +106,17 @@ func withoutNil(errs map[string]error) map[string]error {
 	return errs
 }
 
-// isAway reports whether a declaration has failed because of its queue alone.
-func isAway(err error) bool {
+// isQueueUnavailable reports whether a declaration has failed because of its queue alone.
+func isQueueUnavailable(err error) bool {
 	refused, isRefusal := errors.AsType[*amqp.Error](err)
-	return errors.Is(err, errNoAnswer) ||
+	return errors.Is(err, errNoResponse) ||
 		isRefusal && (refused.Code == amqp.NotFound || refused.Code == amqp.ResourceLocked)
 }
 
 // bind binds the queues to the exchanges.
 func (b *Bus) bind(ch *amqp.Channel, t topology) error {
 	queues := map[string][]string{t.own: ownKeys()}
-	if t.away[b.shutdownQueue()] == nil {
+	if t.unavailable[b.shutdownQueue()] == nil {
 		queues[b.shutdownQueue()] = sharedKeys()
 	}
 	for _, exchange := range b.options.exchanges() {
@@ -144,14 +144,14 @@ func (b *Bus) keepBound(ctx context.Context, conn *amqp.Connection, t topology, 
 }
 
 func (b *Bus) bindAgain(conn *amqp.Connection, t topology) error {
-	stillAway := b.declareQueues(conn, maps.Keys(t.away))
-	for name := range t.away {
+	stillAway := b.declareQueues(conn, maps.Keys(t.unavailable))
+	for name := range t.unavailable {
 		if stillAway[name] == nil {
 			return fmt.Errorf("reconnecting, because queue %q is available again", name)
 		}
 	}
 	return onChannel(conn, func(ch *amqp.Channel) error {
-		if name := b.deadLetterQueue(); t.away[name] == nil {
+		if name := b.deadLetterQueue(); t.unavailable[name] == nil {
 			if _, err := ch.QueueDeclarePassive(name, true, false, false, false, nil); err != nil {
 				return fmt.Errorf("look for queue %q: %w", name, err)
 			}
@@ -163,7 +163,7 @@ func (b *Bus) bindAgain(conn *amqp.Connection, t topology) error {
 // declareExchange declares a durable topic exchange. It accepts an existing exchange of another type, unless that
 // cannot route by topic.
 func (b *Bus) declareExchange(conn *amqp.Connection, name string) error {
-	conflict, err := makeOrFind(conn, func(ch *amqp.Channel) error {
+	conflict, err := declareOrFind(conn, func(ch *amqp.Channel) error {
 		return ch.ExchangeDeclare(name, amqp.ExchangeTopic, true, false, false, false, nil)
 	}, func(ch *amqp.Channel) error {
 		return ch.ExchangeDeclarePassive(name, amqp.ExchangeTopic, true, false, false, false, nil)
@@ -185,7 +185,7 @@ func (b *Bus) declareExchange(conn *amqp.Connection, name string) error {
 // declareQueue declares a durable queue, or accepts an existing one with other arguments. It does not ask for a quorum
 // queue: on a single node, one can stay without a leader after the broker is killed (seen on RabbitMQ 3.10.8).
 func (b *Bus) declareQueue(conn *amqp.Connection, name string, arguments amqp.Table) error {
-	conflict, err := makeOrFind(conn, func(ch *amqp.Channel) error {
+	conflict, err := declareOrFind(conn, func(ch *amqp.Channel) error {
 		_, err := ch.QueueDeclare(name, true, false, false, false, arguments)
 		return err
 	}, func(ch *amqp.Channel) error {
@@ -201,9 +201,9 @@ func (b *Bus) declareQueue(conn *amqp.Connection, name string, arguments amqp.Ta
 	return nil
 }
 
-// makeOrFind declares an exchange or a queue. If it exists with other properties, or if this user may use it but not
+// declareOrFind declares an exchange or a queue. If it exists with other properties, or if this user may use it but not
 // declare it, conflict has the broker's message, and err is nil.
-func makeOrFind(conn *amqp.Connection, mk, find func(*amqp.Channel) error) (conflict string, err error) {
+func declareOrFind(conn *amqp.Connection, mk, find func(*amqp.Channel) error) (conflict string, err error) {
 	err = onChannel(conn, mk)
 	var refused *amqp.Error
 	if !errors.As(err, &refused) {

@@ -31,9 +31,9 @@ type forbiddenError struct{ reason, detail string }
 
 func (e *forbiddenError) Error() string { return e.detail }
 
-// admit authenticates a request, and returns it with the principal in its context. Health probes need no principal, and
+// authenticate authenticates a request, and returns it with the principal in its context. Health probes need no principal, and
 // neither does the dashboard, which has its own login.
-func (a *API) admit(r *http.Request, path string) (*http.Request, error) {
+func (a *API) authenticate(r *http.Request, path string) (*http.Request, error) {
 	if a.opts.Access == nil {
 		return r.WithContext(auth.With(r.Context(), auth.Unrestricted())), nil
 	}
@@ -52,16 +52,16 @@ func (a *API) admit(r *http.Request, path string) (*http.Request, error) {
 	return r.WithContext(auth.With(r.Context(), p)), nil
 }
 
-// refuseEntry responds to a request that admit has rejected. A browser sends no token to /docs, so it gets a page that
+// rejectUnauthenticated responds to a request that admit has rejected. A browser sends no token to /docs, so it gets a page that
 // asks for one.
-func (a *API) refuseEntry(w http.ResponseWriter, r *http.Request, path string, err error) {
-	secure(w.Header())
+func (a *API) rejectUnauthenticated(w http.ResponseWriter, r *http.Request, path string, err error) {
+	setSecurityHeaders(w.Header())
 	if errors.Is(err, errUnauthenticated) && a.wantsViewer(r, path) {
-		w.Header().Set("WWW-Authenticate", a.answerTo(err).challenge)
+		w.Header().Set("WWW-Authenticate", a.responseFor(err).challenge)
 		docsPage{Viewer: true}.send(w, http.StatusUnauthorized)
 		return
 	}
-	a.refuse(w, r, err)
+	a.sendError(w, r, err)
 }
 
 // needsNoToken reports whether a request is for a public health probe. The verbose form needs a token, because it names
@@ -101,11 +101,11 @@ func (a *API) mayCall(operation string, s auth.Scope) bool {
 	return slices.ContainsFunc(a.rules[operation].Scopes, s.Allows)
 }
 
-// enter authorizes a call that came through the router, and narrows the request's principal to its rights for that
+// authorizeRouted authorizes a call that came through the router, and narrows the request's principal to its rights for that
 // call.
-func (a *API) enter(c echo.Context, operation string, request any) error {
+func (a *API) authorizeRouted(c echo.Context, operation string, request any) error {
 	r := c.Request()
-	err := a.may(r, operation, request)
+	err := a.authorize(r, operation, request)
 	p := auth.From(r.Context())
 	if p.Entries == nil {
 		return err
@@ -117,11 +117,11 @@ func (a *API) enter(c echo.Context, operation string, request any) error {
 		p.Scope = cmp.Or(p.ScopeIn(s.group, call.Scopes...), p.Scope)
 		c.SetRequest(r.WithContext(auth.With(r.Context(), p)))
 	}
-	return a.withRemedy(r, operation, s.group, err)
+	return a.withHint(r, operation, s.group, err)
 }
 
-// withRemedy adds a hint to a 403 if a line in the token file would grant the missing right.
-func (a *API) withRemedy(r *http.Request, operation, group string, err error) error {
+// withHint adds a hint to a 403 if a line in the token file would grant the missing right.
+func (a *API) withHint(r *http.Request, operation, group string, err error) error {
 	p := auth.From(r.Context())
 	if err == nil || p.Entries == nil {
 		return err
@@ -141,9 +141,9 @@ func (a *API) withRemedy(r *http.Request, operation, group string, err error) er
 	return err
 }
 
-// may returns an error unless the request's principal is allowed to call an operation.
-func (a *API) may(r *http.Request, operation string, request any) error {
-	p, err := a.inScope(r, operation)
+// authorize returns an error unless the request's principal is allowed to call an operation.
+func (a *API) authorize(r *http.Request, operation string, request any) error {
+	p, err := a.checkScope(r, operation)
 	call := a.rules[operation]
 	// A batch names no instance: each of its heartbeats is counted by itself.
 	counted := byInstance(call) && operation != opBatch && a.opts.Limiter.Limits(r)
@@ -152,7 +152,7 @@ func (a *API) may(r *http.Request, operation string, request any) error {
 	}
 	s, err := a.subjectOf(&call.Binding, request)
 	if err == nil && p != nil {
-		err = a.bound(p, &call.Binding, s)
+		err = a.checkBinding(p, &call.Binding, s)
 	}
 	if err == nil && counted {
 		err = a.limitInstance(r, operation, s)
@@ -160,22 +160,22 @@ func (a *API) may(r *http.Request, operation string, request any) error {
 	return err
 }
 
-// mayBeat authorizes a heartbeat. Heartbeats bypass the router, and this path must not allocate.
-func (a *API) mayBeat(r *http.Request, operation string, hb *model.Heartbeat) error {
+// authorizeHeartbeat authorizes a heartbeat. Heartbeats bypass the router, and this path must not allocate.
+func (a *API) authorizeHeartbeat(r *http.Request, operation string, hb *model.Heartbeat) error {
 	s := subject{group: hb.Group, instance: hb.InstanceID}
-	p, err := a.inScope(r, operation)
+	p, err := a.checkScope(r, operation)
 	if err == nil && p != nil {
-		err = a.bound(p, &a.rules[operation].Binding, s)
+		err = a.checkBinding(p, &a.rules[operation].Binding, s)
 	}
 	if err != nil {
-		return a.withRemedy(r, operation, s.group, err)
+		return a.withHint(r, operation, s.group, err)
 	}
 	return a.limitInstance(r, operation, s)
 }
 
-// inScope checks the scope of the request's principal. If the principal is limited to some groups or workers, inScope
+// checkScope checks the scope of the request's principal. If the principal is limited to some groups or workers, checkScope
 // returns it, so that the caller can check that too.
-func (a *API) inScope(r *http.Request, operation string) (*auth.Principal, error) {
+func (a *API) checkScope(r *http.Request, operation string) (*auth.Principal, error) {
 	p := auth.From(r.Context())
 	if !p.Authenticated() && needsNoToken(r, r.URL.Path) {
 		return nil, nil
@@ -194,8 +194,8 @@ func (a *API) inScope(r *http.Request, operation string) (*auth.Principal, error
 	return new(p), nil // a copy, so that only a bound principal is allocated
 }
 
-// bound returns an error if the groups and workers to which a principal is limited do not include a request's subject.
-func (a *API) bound(p *auth.Principal, b *contract.Binding, s subject) error {
+// checkBinding returns an error if the groups and workers to which a principal is limited do not include a request's subject.
+func (a *API) checkBinding(p *auth.Principal, b *contract.Binding, s subject) error {
 	about := b.Covers
 	detail := ""
 	switch {
@@ -240,8 +240,8 @@ func scopeNames(scopes []auth.Scope) string {
 	return strings.Join(names, " or ")
 }
 
-// sees reports whether the token that opened a stream is still allowed to read it.
-func (a *API) sees(r *http.Request) bool {
+// mayStillRead reports whether the token that opened a stream is still allowed to read it.
+func (a *API) mayStillRead(r *http.Request) bool {
 	if a.opts.Access == nil {
 		return true
 	}

@@ -167,9 +167,9 @@ func TestGetReadyz_TellsATeamNoCause(t *testing.T) {
 	t.Parallel()
 	g := startGuarded(t)
 	team := bearer(g.token(auth.Viewer, []string{"orders"}, nil))
-	answer := string(g.want(http.StatusOK, http.MethodGet, "/readyz?verbose", nil, team...).body)
-	assert.Contains(t, answer, "tokens: ")
-	assert.NotContains(t, answer, "10.0.0.7")
+	response := string(g.want(http.StatusOK, http.MethodGet, "/readyz?verbose", nil, team...).body)
+	assert.Contains(t, response, "tokens: ")
+	assert.NotContains(t, response, "10.0.0.7")
 }
 
 func TestMay_WhatScopesAreWorth(t *testing.T) {

@@ -74,7 +74,7 @@ func assignment(a state.Assignment) apigen.Assignment {
 		TargetInstanceID: a.Target,
 		Subscriptions:    orEmpty(a.Subscriptions),
 		SourceInstanceID: orNull(a.Source),
-		AssignedAt:       shown(a.AssignedAt),
+		AssignedAt:       responseTime(a.AssignedAt),
 		Priority:         a.Priority,
 		State:            apigen.AssignmentState(a.State),
 		ExpiresAt:        timeOrNull(a.ExpiresAt),

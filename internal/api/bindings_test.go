@@ -26,15 +26,15 @@ func (g *guarded) about(group, instance string, boss []string) target {
 	g.t.Helper()
 	on := target{group, instance, map[string]string{}}
 	made := func(status int, method, path string, body any) string {
-		var answer struct {
+		var response struct {
 			ID    string
 			Items []struct{ ID string }
 		}
-		g.want(status, method, path, body, boss...).decode(g.t, &answer)
-		if len(answer.Items) > 0 {
-			return answer.Items[0].ID
+		g.want(status, method, path, body, boss...).decode(g.t, &response)
+		if len(response.Items) > 0 {
+			return response.Items[0].ID
 		}
-		return answer.ID
+		return response.ID
 	}
 	beat := func(incarnation string, subscriptions ...string) {
 		g.want(http.StatusOK, http.MethodPost, "/v1/heartbeats", fields{

@@ -18,8 +18,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model/wire"
 )
 
-// keptBuffer is the size of the largest body buffer that goes back into the pool.
-const keptBuffer = 64 << 10
+// maxPooledBuffer is the size of the largest body buffer that goes back into the pool.
+const maxPooledBuffer = 64 << 10
 
 // bodies reads request bodies into pooled buffers, and decodes them.
 type bodies struct {
@@ -50,7 +50,7 @@ func (b *bodies) take() *bodyBuffer {
 }
 
 func (b *bodies) put(buf *bodyBuffer) {
-	if cap(buf.data) > keptBuffer {
+	if cap(buf.data) > maxPooledBuffer {
 		return
 	}
 	buf.data = buf.data[:0]
@@ -98,14 +98,14 @@ func (b *bodies) read(w http.ResponseWriter, r *http.Request, limit int64, buf *
 	body := r.Body
 	if r.ContentLength > limit || r.ContentLength < 0 {
 		// MaxBytesReader also makes the server close the connection in a way that lets the client read the response.
-		body = http.MaxBytesReader(innermost(w), r.Body, limit)
+		body = http.MaxBytesReader(unwrapWriter(w), r.Body, limit)
 	}
 	if r.ContentLength > limit {
 		_, _ = io.Copy(io.Discard, body)
 		return &http.MaxBytesError{Limit: limit}
 	}
 	// Allocate for the declared length only up to a limit, because a client can declare more than it sends.
-	if n := min(r.ContentLength, keptBuffer); n > int64(cap(buf.data)) {
+	if n := min(r.ContentLength, maxPooledBuffer); n > int64(cap(buf.data)) {
 		buf.data = make([]byte, 0, n)
 	}
 	for {
@@ -129,8 +129,8 @@ func (b *bodies) read(w http.ResponseWriter, r *http.Request, limit int64, buf *
 	}
 }
 
-// innermost unwraps w down to the server's own writer, which MaxBytesReader needs to report an oversized body.
-func innermost(w http.ResponseWriter) http.ResponseWriter {
+// unwrapWriter unwraps w down to the server's own writer, which MaxBytesReader needs to report an oversized body.
+func unwrapWriter(w http.ResponseWriter) http.ResponseWriter {
 	for {
 		outer, ok := w.(interface{ Unwrap() http.ResponseWriter })
 		if !ok {

@@ -17,14 +17,14 @@ import (
 // parameters.
 func (a *API) call(next apigen.StrictHandlerFunc, operation string) apigen.StrictHandlerFunc {
 	return func(c echo.Context, request any) (any, error) {
-		if err := a.enter(c, operation, request); err != nil {
+		if err := a.authorizeRouted(c, operation, request); err != nil {
 			return nil, err
 		}
 		if err, is := c.Get(nearMissKey).(error); is {
 			return nil, err
 		}
 		r := a.audited(c.Request(), operation)
-		c.SetRequest(r.WithContext(context.WithValue(r.Context(), answerHeaderKey{}, c.Response().Header())))
+		c.SetRequest(r.WithContext(context.WithValue(r.Context(), responseHeaderKey{}, c.Response().Header())))
 		if params := reflect.ValueOf(request).FieldByName("Params"); params.IsValid() {
 			if err := a.checkParameters(operation, params); err != nil {
 				return nil, err
@@ -33,8 +33,8 @@ func (a *API) call(next apigen.StrictHandlerFunc, operation string) apigen.Stric
 				return a.longPoll(c, wait.Elem().String(), func() (any, error) { return next(c, request) })
 			}
 		}
-		answer, err := next(c, request)
-		return answer, a.withRemedy(r, operation, "", err)
+		response, err := next(c, request)
+		return response, a.withHint(r, operation, "", err)
 	}
 }
 

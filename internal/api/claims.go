@@ -84,7 +84,7 @@ func claim(c query.Claim) apigen.Claim {
 		State:        apigen.ClaimState(c.State),
 		Ready:        c.Ready,
 		NotBefore:    timeOrNull(c.NotBefore),
-		ClaimedAt:    shown(c.ClaimedAt),
+		ClaimedAt:    responseTime(c.ClaimedAt),
 		EndedAt:      timeOrNull(c.EndedAt),
 		OrphanID:     orNull(c.OrphanID),
 		Inherited:    orNull(c.Inherited),

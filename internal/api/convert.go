@@ -13,10 +13,10 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model/wire"
 )
 
-// shown returns a time as responses have it: in UTC, and truncated to microseconds.
-func shown(t time.Time) time.Time { return t.UTC().Truncate(time.Microsecond) }
+// responseTime returns a time as responses have it: in UTC, and truncated to microseconds.
+func responseTime(t time.Time) time.Time { return t.UTC().Truncate(time.Microsecond) }
 
-func timeOrNull(t time.Time) *time.Time { return orNull(shown(t)) }
+func timeOrNull(t time.Time) *time.Time { return orNull(responseTime(t)) }
 
 // orNull returns nil for the zero value, so that it is encoded as null.
 func orNull[T comparable](v T) *T {

@@ -43,7 +43,7 @@ func delivery(d state.Delivery) apigen.Delivery {
 		Status:        apigen.DeliveryStatus(d.Status()),
 		Cause:         orNull(d.Dead),
 		Test:          d.Test,
-		CreatedAt:     shown(d.CreatedAt),
+		CreatedAt:     responseTime(d.CreatedAt),
 		NextAttemptAt: timeOrNull(d.NextAttemptAt),
 		FinishedAt:    timeOrNull(d.FinishedAt),
 		AttemptCount:  d.AttemptCount,
@@ -57,7 +57,7 @@ func delivery(d state.Delivery) apigen.Delivery {
 
 func attempt(a state.Attempt) apigen.DeliveryAttempt {
 	return apigen.DeliveryAttempt{
-		At: shown(a.At), DurationSeconds: a.Duration.Seconds(), Status: orNull(a.Status), Error: orNull(a.Error),
+		At: responseTime(a.At), DurationSeconds: a.Duration.Seconds(), Status: orNull(a.Status), Error: orNull(a.Error),
 		Response: orNull(a.Response), RetryAfterSeconds: orNull(a.RetryAfter.Seconds()),
 	}
 }

@@ -116,8 +116,8 @@ func election(e query.Election) apigen.Election {
 		Epoch:                 signed(e.Epoch),
 		TTLSeconds:            e.TTL.Seconds(),
 		LeaseRemainingSeconds: e.Remaining.Seconds(),
-		AcquiredAt:            shown(e.AcquiredAt),
-		RenewedAt:             shown(e.RenewedAt),
+		AcquiredAt:            responseTime(e.AcquiredAt),
+		RenewedAt:             responseTime(e.RenewedAt),
 		EndedAt:               timeOrNull(e.EndedAt),
 		Version:               e.Version,
 	}

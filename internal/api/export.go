@@ -43,7 +43,7 @@ func NewExport(s *state.State, group string, takenAt time.Time, withFormer bool)
 	}
 	names, running := s.NamesToExport(group)
 	head := apigen.GroupExport{
-		Format: model.ExportFormat, Group: group, TakenAt: shown(takenAt), HighestToken: signed(s.NewestEntry()),
+		Format: model.ExportFormat, Group: group, TakenAt: responseTime(takenAt), HighestToken: signed(s.NewestEntry()),
 		Running: running,
 	}
 	if w := s.Workloads.Get(group); w != nil {
@@ -114,7 +114,7 @@ func (e *Export) subscriptions(yield func(any) bool) {
 func (e *Export) formers(yield func(any) bool) {
 	for f := range e.from.AllFormers(e.head.Group) {
 		out := apigen.ExportedFormer{
-			Subscription: f.Subscription, Cause: string(f.Cause), LostAt: shown(f.LostAt),
+			Subscription: f.Subscription, Cause: string(f.Cause), LostAt: responseTime(f.LostAt),
 			CheckpointJSON: orNull(f.Value),
 			Earlier:        &f.Earlier, PassedOver: &f.PassedOver,
 		}

@@ -180,8 +180,8 @@ func (x *extremist) send(op *operation, body any, chosen ...choice) (accepted bo
 	path, _ := on.call(op.template)
 	path, _, _ = strings.Cut(path, "?")
 	path += "?" + query.Encode()
-	status, answer := x.status(op.method, path, body, header)
-	require.Less(x.t, status, 500, "%s %s %v: %s", op.method, path, body, answer)
+	status, response := x.status(op.method, path, body, header)
+	require.Less(x.t, status, 500, "%s %s %v: %s", op.method, path, body, response)
 	return status < 300 || status == http.StatusConflict
 }
 

@@ -102,7 +102,7 @@ func (a *API) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	if a.traced(r) {
 		var span trace.Span
-		r, span = a.begin(r)
+		r, span = a.startSpan(r)
 		defer endSpan(span, r.Method, &rec)
 	}
 	defer a.recoverPanic(&rec, r)
@@ -112,9 +112,9 @@ func (a *API) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // serve handles the request, and records the matched route in w for metrics and tracing.
 func (a *API) serve(w *recorder, r *http.Request) {
 	path, ok := strings.CutPrefix(r.URL.Path, a.opts.BasePath)
-	r, err := a.admit(r, path)
+	r, err := a.authenticate(r, path)
 	if err != nil {
-		a.refuseEntry(w, r, path, err)
+		a.rejectUnauthenticated(w, r, path, err)
 		return
 	}
 	if !ok || !a.serveHeartbeat(w, r, path) {
@@ -125,7 +125,7 @@ func (a *API) serve(w *recorder, r *http.Request) {
 // serveOther handles every request that is not a heartbeat. It is a separate function, so that its variables do not
 // enlarge the stack of each long-polling heartbeat.
 func (a *API) serveOther(w *recorder, r *http.Request) {
-	secure(w.Header())
+	setSecurityHeaders(w.Header())
 	if path, ok := strings.CutPrefix(r.URL.Path, a.opts.BasePath); !ok || path != "" && path[0] != '/' {
 		a.send(w, r, a.noSuchPath(r), echo.ErrNotFound)
 		return
@@ -139,7 +139,7 @@ func (a *API) serveOther(w *recorder, r *http.Request) {
 	}
 	if _, err := url.ParseQuery(r.URL.RawQuery); err != nil {
 		// Reject a malformed query, because dropping one of its filters would widen the request.
-		a.send(w, r, newAnswer("bad-parameter", "The query is not correctly percent-encoded."), err)
+		a.send(w, r, newErrorResponse("bad-parameter", "The query is not correctly percent-encoded."), err)
 		return
 	}
 	if r.URL.Path == "/docs/" {
@@ -172,17 +172,17 @@ func (a *API) route(w *recorder, r *http.Request) {
 	a.router.Router().Find(r.Method, path, c)
 	w.route = c.Path()
 	if err := a.limitCaller(r, w.route); err != nil {
-		a.refuse(w, r, err)
+		a.sendError(w, r, err)
 		return
 	}
 	if methods, refused := c.Get(echo.ContextKeyHeaderAllow).(string); refused && r.Method == http.MethodOptions {
-		w.Header().Set("Allow", allowed(methods))
+		w.Header().Set("Allow", allowHeader(methods))
 		w.WriteHeader(http.StatusNoContent)
 		return
 	}
 	names := a.bodies.vocabularies[r.Method+c.Path()]
 	if name, detail := names.checkQuery(w.Header(), r.URL.RawQuery); name != "" {
-		a.send(w, r, newAnswer("bad-parameter", fmt.Sprintf("The parameter %s %s", name, detail)), model.ErrInvalid)
+		a.send(w, r, newErrorResponse("bad-parameter", fmt.Sprintf("The parameter %s %s", name, detail)), model.ErrInvalid)
 		return
 	}
 	if err := c.Handler()(c); err != nil {
@@ -190,8 +190,8 @@ func (a *API) route(w *recorder, r *http.Request) {
 	}
 }
 
-// secure sets the headers that stop a browser from sniffing, framing or running a response.
-func secure(h http.Header) {
+// setSecurityHeaders sets the headers that stop a browser from sniffing, framing or running a response.
+func setSecurityHeaders(h http.Header) {
 	h.Set("Content-Security-Policy", contentPolicy)
 	h.Set("X-Content-Type-Options", "nosniff")
 	h.Set("X-Frame-Options", "DENY")
@@ -233,19 +233,19 @@ func (a *API) handleError(err error, c echo.Context) {
 		return
 	}
 	err = a.limitRefused(c.Request(), c.Path(), err)
-	out := a.answerTo(err)
+	out := a.responseFor(err)
 	if errors.Is(err, echo.ErrNotFound) {
 		out = a.noSuchPath(c.Request())
 	}
 	if out.problem.Status == http.StatusMethodNotAllowed {
-		out.allow = allowed(c.Response().Header().Get("Allow"))
+		out.allow = allowHeader(c.Response().Header().Get("Allow"))
 		out.problem.Detail = new(c.Request().Method + " is not among " + out.allow + ".")
 	}
 	a.send(c.Response(), c.Request(), out, err)
 }
 
-// allowed returns the value of the Allow header. It adds HEAD, which Echo does not know about.
-func allowed(methods string) string {
+// allowHeader returns the value of the Allow header. It adds HEAD, which Echo does not know about.
+func allowHeader(methods string) string {
 	if strings.Contains(methods, http.MethodGet) && !strings.Contains(methods, http.MethodHead) {
 		return strings.Replace(methods, http.MethodGet, "GET, HEAD", 1)
 	}
@@ -258,15 +258,15 @@ func (a *API) refuseCrossSite(w http.ResponseWriter, r *http.Request, cause erro
 		detail += " Behind a proxy, forward the Host header (nginx: proxy_set_header Host $http_host)," +
 			" or set X-Forwarded-Host and --trusted-proxies."
 	}
-	a.send(w, r, newAnswer("cross-site", detail), cause)
+	a.send(w, r, newErrorResponse("cross-site", detail), cause)
 }
 
-// refuse responds with the problem that corresponds to err.
-func (a *API) refuse(w http.ResponseWriter, r *http.Request, err error) {
-	a.send(w, r, a.answerTo(err), err)
+// sendError responds with the problem that corresponds to err.
+func (a *API) sendError(w http.ResponseWriter, r *http.Request, err error) {
+	a.send(w, r, a.responseFor(err), err)
 }
 
-func (a *API) send(w http.ResponseWriter, r *http.Request, out answer, cause error) {
+func (a *API) send(w http.ResponseWriter, r *http.Request, out errorResponse, cause error) {
 	if errors.Is(cause, model.ErrNotLeading) {
 		cluster.MarkNotExecuted(w)
 	}
@@ -316,7 +316,7 @@ func (a *API) recoverPanic(w *recorder, r *http.Request) {
 		// The response has begun. Abort it, so that the client does not mistake it for a complete one.
 		panic(http.ErrAbortHandler)
 	}
-	if err := a.answerTo(errPanic).write(w); err != nil {
+	if err := a.responseFor(errPanic).write(w); err != nil {
 		a.log.DebugContext(r.Context(), "cannot send the error response", "error", err)
 	}
 }

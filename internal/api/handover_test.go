@@ -67,10 +67,10 @@ func TestHeartbeatAnswersLostAndListOrphansFindsDropped(t *testing.T) {
 	h.want(201, "POST", "/v1/claims", `{"instance_id":"b","subscription":"s"}`).decode(t, &claim)
 	h.want(200, "POST", "/v1/heartbeats", `{"instance_id":"b","subscriptions":["s"]}`)
 	for range 2 { // the second one is answered from memory
-		var answer apigen.HeartbeatReply
+		var response apigen.HeartbeatReply
 		h.want(200, "POST", "/v1/heartbeats", `{"instance_id":"a","incarnation":"2","subscriptions":["s"]}`).
-			decode(t, &answer)
-		assert.Equal(t, []apigen.Loss{{Subscription: "s", Holder: "b", FencingToken: claim.FencingToken}}, answer.Lost)
+			decode(t, &response)
+		assert.Equal(t, []apigen.Loss{{Subscription: "s", Holder: "b", FencingToken: claim.FencingToken}}, response.Lost)
 	}
 	var list apigen.OrphanList
 	h.want(200, "GET", "/v1/orphans?cause=dropped", nil).decode(t, &list)

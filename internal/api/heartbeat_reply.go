@@ -38,7 +38,7 @@ func appendHeartbeatReply(dst []byte, reply *coordinator.HeartbeatReply) ([]byte
 	dst = appendSeconds(dst, `,"next_heartbeat_seconds":`, reply.NextHeartbeat)
 	dst = appendText(dst, `,"outcome":`, string(reply.Outcome))
 	dst = append(dst, `,"received_at":"`...)
-	dst = shown(reply.ReceivedAt).AppendFormat(dst, time.RFC3339Nano)
+	dst = responseTime(reply.ReceivedAt).AppendFormat(dst, time.RFC3339Nano)
 	dst = append(dst, '"')
 	if reply.List != nil {
 		dst = appendList(dst, reply.List)
@@ -58,14 +58,14 @@ func appendHeartbeatReply(dst []byte, reply *coordinator.HeartbeatReply) ([]byte
 // and no text that needs escaping.
 func isUsual(reply *coordinator.HeartbeatReply) bool {
 	orders := len(reply.Claims) + len(reply.Assignments) + len(reply.Directives) + len(reply.Lost)
-	if orders > 0 || reply.VersionFailing || reply.Receipts != nil || reply.Typos != nil || !plain(reply.Leader) {
+	if orders > 0 || reply.VersionFailing || reply.Receipts != nil || reply.Typos != nil || !needsNoEscaping(reply.Leader) {
 		return false
 	}
 	unusualGrant := func(g model.Grant) bool {
 		inherits := g.Schedule != nil || g.Continues != 0 || g.Checkpoint != nil && *g.Checkpoint != model.Checkpoint{}
-		return g.Config != "" || inherits || g.ExtraStep != 0 || !plain(g.Subscription)
+		return g.Config != "" || inherits || g.ExtraStep != 0 || !needsNoEscaping(g.Subscription)
 	}
-	unusualStop := func(s model.Stop) bool { return s.Last || s.Patience > 0 || !plain(s.Subscription) }
+	unusualStop := func(s model.Stop) bool { return s.Last || s.Patience > 0 || !needsNoEscaping(s.Subscription) }
 	list := reply.List
 	return list == nil || list.Prepare == nil && !slices.ContainsFunc(list.Grants, unusualGrant) &&
 		!slices.ContainsFunc(list.Stops, unusualStop)
@@ -141,8 +141,8 @@ func appendSeconds(dst []byte, key string, d time.Duration) []byte {
 	return bytes.TrimRight(dst, "0")
 }
 
-// plain reports whether a string needs no escaping in JSON.
-func plain(s string) bool {
+// needsNoEscaping reports whether a string needs no escaping in JSON.
+func needsNoEscaping(s string) bool {
 	for i := range len(s) {
 		if c := s[i]; c < ' ' || c > '~' || c == '"' || c == '\\' || c == '<' || c == '>' || c == '&' {
 			return false
@@ -155,7 +155,7 @@ func heartbeatReply(reply *coordinator.HeartbeatReply) apigen.HeartbeatReply {
 	out := apigen.HeartbeatReply{
 		Status:                  apigen.PeerStatus(reply.Status),
 		Outcome:                 apigen.HeartbeatReplyOutcome(reply.Outcome),
-		ReceivedAt:              shown(reply.ReceivedAt),
+		ReceivedAt:              responseTime(reply.ReceivedAt),
 		HeartbeatTimeoutSeconds: reply.HeartbeatTimeout.Seconds(),
 		NextHeartbeatSeconds:    reply.NextHeartbeat.Seconds(),
 		Leader:                  orNull(reply.Leader),

@@ -41,7 +41,7 @@ func (a *API) serveHeartbeat(w *recorder, r *http.Request, path string) (answere
 		err = a.heartbeat(w, r)
 	}
 	if err != nil {
-		a.refuse(w, r, a.limitRefused(r, w.route, err))
+		a.sendError(w, r, a.limitRefused(r, w.route, err))
 	}
 	return true
 }
@@ -92,7 +92,7 @@ func (a *API) readHeartbeat(w http.ResponseWriter, r *http.Request, operation st
 		a.noteRefusal(r.Context(), hb.Key(), model.MessageHeartbeat, err)
 		return err
 	}
-	return a.mayBeat(r, operation, hb)
+	return a.authorizeHeartbeat(r, operation, hb)
 }
 
 func (a *API) sendHeartbeatReply(w http.ResponseWriter, r *http.Request, reply *coordinator.HeartbeatReply) error {
@@ -119,8 +119,8 @@ func (a *API) heartbeatBatch(w http.ResponseWriter, r *http.Request) error {
 	if err := a.bodies.read(w, r, a.bodies.batchLimit, buf); err != nil {
 		return err
 	}
-	if err := a.may(r, opBatch, apigen.PostHeartbeatBatchRequestObject{}); err != nil {
-		return a.withRemedy(r, opBatch, "", err)
+	if err := a.authorize(r, opBatch, apigen.PostHeartbeatBatchRequestObject{}); err != nil {
+		return a.withHint(r, opBatch, "", err)
 	}
 	items, err := decodeBatch(buf.data, a.opts.MaxBatch)
 	if err != nil {
@@ -139,7 +139,7 @@ func (a *API) heartbeatBatch(w http.ResponseWriter, r *http.Request) error {
 		}
 		a.noteRefusal(r.Context(), items[i].hb.Key(), model.MessageHeartbeat, err)
 		reply.Rejected = append(reply.Rejected, apigen.RejectedHeartbeat{
-			Index: i, Problem: a.answerTo(inBatch(i, err)).problem,
+			Index: i, Problem: a.responseFor(inBatch(i, err)).problem,
 		})
 	}
 	if reply.Accepted == 0 { // so far, the rate limit has not counted this request
@@ -159,7 +159,7 @@ func (a *API) applyBatch(r *http.Request, items []batchItem) []error {
 	for i := range items {
 		fates[i] = items[i].err
 		if fates[i] == nil {
-			fates[i] = a.mayBeat(r, opHeartbeat, &items[i].hb)
+			fates[i] = a.authorizeHeartbeat(r, opHeartbeat, &items[i].hb)
 		}
 		if fates[i] == nil {
 			hbs = append(hbs, items[i].hb)

@@ -11,16 +11,16 @@ import (
 	"github.com/coordsvc/coordsvc/internal/query"
 )
 
-// leastWindow is the drain time that a worker gets if a termination notice arrives late.
-const leastWindow = time.Second
+// minWindow is the drain time that a worker gets if a termination notice arrives late.
+const minWindow = time.Second
 
 // nodeEvent says how to drain for one kind of event of the AWS Node Termination Handler.
 type nodeEvent struct {
 	// intent is empty if the event causes no drain.
 	intent model.Intent
 	window time.Duration
-	// sharp is true if the drain never takes longer than its window, whatever time the event names.
-	sharp bool
+	// windowIsLimit is true if the drain never takes longer than its window, whatever time the event names.
+	windowIsLimit bool
 }
 
 func nodeEventOf(kind apigen.NodeTerminationKind) (e nodeEvent, known bool) {
@@ -40,19 +40,19 @@ func nodeEventOf(kind apigen.NodeTerminationKind) (e nodeEvent, known bool) {
 	return nodeEvent{}, false
 }
 
-// left returns the time for a drain, given the event's time, which may be zero. In the handler's queue mode, that time
+// drainTime returns the time for a drain, given the event's time, which may be zero. In the handler's queue mode, that time
 // is when the notice was given. In its other mode, it is when the instance is interrupted.
-func (e nodeEvent) left(start, now time.Time) time.Duration {
+func (e nodeEvent) drainTime(start, now time.Time) time.Duration {
 	ahead := start.Sub(now)
 	switch {
 	case start.IsZero():
 		return e.window
 	case ahead <= 0:
-		return max(leastWindow, e.window+ahead)
-	case e.sharp:
-		return max(leastWindow, min(e.window, ahead))
+		return max(minWindow, e.window+ahead)
+	case e.windowIsLimit:
+		return max(minWindow, min(e.window, ahead))
 	}
-	return max(leastWindow, ahead)
+	return max(minWindow, ahead)
 }
 
 func (h *handlers) PostNodeTermination(
@@ -67,7 +67,7 @@ func (h *handlers) PostNodeTermination(
 	}
 	start := wrong.Time("/start_time", b.StartTime)
 	n := coordinator.NodeNotice{
-		Node: b.NodeName, Intent: event.intent, Window: event.left(start, h.opts.Now()),
+		Node: b.NodeName, Intent: event.intent, Window: event.drainTime(start, h.opts.Now()),
 		Kind: string(b.Kind), EventID: wire.Value(b.EventID), InstanceID: wire.Value(b.Ec2InstanceID),
 	}
 	if b.Group != nil {
@@ -83,5 +83,5 @@ func (h *handlers) PostNodeTermination(
 }
 
 func drainedPeer(n query.ShutdownView) apigen.DrainedPeer {
-	return apigen.DrainedPeer{Group: n.Group, InstanceID: n.InstanceID, Deadline: shown(n.Deadline)}
+	return apigen.DrainedPeer{Group: n.Group, InstanceID: n.InstanceID, Deadline: responseTime(n.Deadline)}
 }

@@ -134,7 +134,7 @@ func TestPostNodeTermination_TheWindowEndsWithTheEventOrCountsFromTheNotice(t *t
 	} {
 		event, known := nodeEventOf(c.kind)
 		require.True(t, known)
-		assert.Equal(t, c.want, event.left(now.Add(c.start), now), "%s %s", c.kind, c.start)
+		assert.Equal(t, c.want, event.drainTime(now.Add(c.start), now), "%s %s", c.kind, c.start)
 	}
 }
 

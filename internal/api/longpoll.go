@@ -23,7 +23,7 @@ const (
 
 // longPoll calls a handler with a context that ends when the wait is over, the client leaves or the leader's term ends.
 // The number of waiting requests is limited, because each takes a connection and a goroutine.
-func (a *API) longPoll(c echo.Context, wait string, answer func() (any, error)) (any, error) {
+func (a *API) longPoll(c echo.Context, wait string, response func() (any, error)) (any, error) {
 	d, err := readWait(wait)
 	if err != nil {
 		return nil, err
@@ -43,7 +43,7 @@ func (a *API) longPoll(c echo.Context, wait string, answer func() (any, error)) 
 		return nil, fmt.Errorf("set the write deadline: %w", err)
 	}
 	c.SetRequest(c.Request().WithContext(ctx))
-	return answer()
+	return response()
 }
 
 // readWait parses a number of seconds, or a duration with a unit.

@@ -45,5 +45,5 @@ func cordon(c *query.Cordon) *apigen.Cordon {
 	if c == nil {
 		return nil
 	}
-	return &apigen.Cordon{Reason: orNull(c.Reason), Since: shown(c.Since), Remaining: c.Remaining}
+	return &apigen.Cordon{Reason: orNull(c.Reason), Since: responseTime(c.Since), Remaining: c.Remaining}
 }

@@ -29,9 +29,9 @@ const nearMissKey = "near_miss"
 // vocabulary has the keys and query parameters that an operator's call accepts.
 type vocabulary struct {
 	parameters, keys []string
-	// answered has the keys of the call's response. They are no typos, because a caller may send an edited response
+	// responseKeys has the keys of the call's response. They are no typos, because a caller may send an edited response
 	// back.
-	answered []string
+	responseKeys []string
 	// items has the vocabulary of each key whose value is a list of objects.
 	items map[string]*vocabulary
 	// closed is true if the body's schema allows no additional properties.
@@ -62,7 +62,7 @@ func vocabularyOf(call *contract.Call) *vocabulary {
 	body := call.Request.JSON()
 	v := &vocabulary{
 		parameters: each(call.Query(), func(p *contract.Parameter) string { return p.Name }),
-		keys:       body.Keys(), answered: call.AnsweredKeys(), items: map[string]*vocabulary{},
+		keys:       body.Keys(), responseKeys: call.ResponseKeys(), items: map[string]*vocabulary{},
 		changes: call.Method != http.MethodGet, strict: call.Strict, pauses: strings.HasSuffix(call.Path, "/pause"),
 	}
 	v.closed = len(v.keys) > 0 && body.MaxProperties != nil
@@ -76,31 +76,31 @@ func vocabularyOf(call *contract.Call) *vocabulary {
 
 // checkQuery looks for mistyped query parameters. It returns the first one that must fail the request, and adds
 // warnings about the others to the response's header. v is nil for a worker's call.
-func (v *vocabulary) checkQuery(answer http.Header, raw string) (name, detail string) {
+func (v *vocabulary) checkQuery(response http.Header, raw string) (name, detail string) {
 	if v == nil || raw == "" {
 		return "", ""
 	}
 	query, _ := url.ParseQuery(raw) // serve has checked it
-	return v.nearMiss(answer, slices.Sorted(maps.Keys(query)), v.parameters)
+	return v.nearMiss(response, slices.Sorted(maps.Keys(query)), v.parameters)
 }
 
 // checkObject is checkQuery for the keys of a body. It leaves other mistakes to the decoder.
-func (v *vocabulary) checkObject(answer http.Header, pointer string, body []byte) error {
+func (v *vocabulary) checkObject(response http.Header, pointer string, body []byte) error {
 	var object map[string]jsontext.Value
 	if json.Unmarshal(body, &object, jsontext.AllowDuplicateNames(true)) != nil {
 		return nil //nolint:nilerr // the decoder words it better
 	}
 	maps.DeleteFunc(object, func(key string, _ jsontext.Value) bool {
-		return slices.Contains(v.answered, key) && !slices.Contains(v.keys, key)
+		return slices.Contains(v.responseKeys, key) && !slices.Contains(v.keys, key)
 	})
-	if key, detail := v.nearMiss(answer, slices.Sorted(maps.Keys(object)), v.keys); key != "" {
+	if key, detail := v.nearMiss(response, slices.Sorted(maps.Keys(object)), v.keys); key != "" {
 		return model.Invalid(pointer+"/"+strings.NewReplacer("~", "~0", "/", "~1").Replace(key), detail)
 	}
 	for key, item := range v.items {
 		var list []jsontext.Value
 		_ = json.Unmarshal(object[key], &list, jsontext.AllowDuplicateNames(true)) // it may be absent
-		for i, text := range list[:min(len(list), mostCompared)] {
-			if err := item.checkObject(answer, pointer+"/"+key+"/"+strconv.Itoa(i), text); err != nil {
+		for i, text := range list[:min(len(list), maxCompared)] {
+			if err := item.checkObject(response, pointer+"/"+key+"/"+strconv.Itoa(i), text); err != nil {
 				return err
 			}
 		}
@@ -108,15 +108,15 @@ func (v *vocabulary) checkObject(answer http.Header, pointer string, body []byte
 	return nil
 }
 
-// mostCompared limits how many unknown names of one request are compared with the known ones.
-const mostCompared = 100
+// maxCompared limits how many unknown names of one request are compared with the known ones.
+const maxCompared = 100
 
 // The names that limit a change.
 const dryRun, pauseDuration = "dry_run", "duration_seconds"
 
 // nearMiss finds a given name that is probably a typo of a known one.
-func (v *vocabulary) nearMiss(answer http.Header, given, known []string) (name, detail string) {
-	for _, name := range given[:min(len(given), mostCompared)] {
+func (v *vocabulary) nearMiss(response http.Header, given, known []string) (name, detail string) {
+	for _, name := range given[:min(len(given), maxCompared)] {
 		if slices.Contains(known, name) {
 			continue
 		}
@@ -125,7 +125,7 @@ func (v *vocabulary) nearMiss(answer http.Header, given, known []string) (name, 
 		case meant != "" && (v.strict || v.limits(meant)):
 			return name, spelling.NotKnown(meant)
 		case meant != "":
-			addWarning(answer, spelling.IgnoredKey(name, meant))
+			addWarning(response, spelling.IgnoredKey(name, meant))
 		case misplaced != "":
 			return name, misplaced
 		case v.closed && slices.Equal(known, v.keys):

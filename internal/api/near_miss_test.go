@@ -61,8 +61,8 @@ func TestNearMiss_OtherUnknownNamesStayIgnored(t *testing.T) {
 	t.Parallel()
 	h := start(t)
 	h.want(http.StatusOK, http.MethodPut, "/v1/workloads/g?_=1", `{"subscriptions":["s"],"owner_team":"payments"}`)
-	answer := h.want(http.StatusOK, http.MethodGet, "/v1/workloads/g", nil).body
-	h.want(http.StatusOK, http.MethodPut, "/v1/workloads/g", string(answer))
+	response := h.want(http.StatusOK, http.MethodGet, "/v1/workloads/g", nil).body
+	h.want(http.StatusOK, http.MethodPut, "/v1/workloads/g", string(response))
 	h.want(http.StatusOK, http.MethodPut, "/v1/workloads/g", `{"subscriptions":["s"],"names":"of another tool"}`)
 	h.want(http.StatusOK, http.MethodPost, "/v1/heartbeats", `{"instance_id":"a","subscription":"s"}`)
 	h.want(http.StatusAccepted, http.MethodPost, "/v1/shutdowns",

@@ -81,7 +81,7 @@ func orphan(o query.Orphan) apigen.Orphan {
 		State:         apigen.OrphanState(o.State),
 		Resolution:    orNull(apigen.OrphanResolution(o.Resolution)),
 		DismissReason: orNull(o.DismissReason),
-		OpenedAt:      shown(o.OpenedAt),
+		OpenedAt:      responseTime(o.OpenedAt),
 		ResolvedAt:    timeOrNull(o.ResolvedAt),
 		Deadline:      timeOrNull(o.Deadline),
 		LastSeen:      timeOrNull(o.LastSeen),

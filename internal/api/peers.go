@@ -112,8 +112,8 @@ func peer(p query.Peer) apigen.Peer {
 		out.LastHeartbeat = &apigen.HeartbeatMessage{
 			Group:         p.Group,
 			InstanceID:    p.InstanceID,
-			Timestamp:     shown(hb.Timestamp),
-			ReceivedAt:    shown(hb.ReceivedAt),
+			Timestamp:     responseTime(hb.Timestamp),
+			ReceivedAt:    responseTime(hb.ReceivedAt),
 			Subscriptions: orEmpty(hb.Subscriptions),
 			InFlightCount: hb.InFlightCount,
 			IsLeader:      hb.IsLeader,

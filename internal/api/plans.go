@@ -55,8 +55,8 @@ func plan(p state.Plan) apigen.Plan {
 		Strategy:      apigen.PlanStrategy(p.Strategy),
 		Choices:       each(p.Choices, planChoice),
 		Omitted:       p.Omitted,
-		CreatedAt:     shown(p.CreatedAt),
-		ExpiresAt:     shown(p.ExpiresAt),
+		CreatedAt:     responseTime(p.CreatedAt),
+		ExpiresAt:     responseTime(p.ExpiresAt),
 		AppliedAt:     timeOrNull(p.AppliedAt),
 		AssignmentIds: orEmpty(p.AssignmentIDs),
 	}

@@ -19,12 +19,12 @@ import (
 )
 
 // slowStore lets the test decide when an entry is stored.
-type slowStore struct{ answer func() error }
+type slowStore struct{ response func() error }
 
 func (slowStore) Load(context.Context, string) (map[string][]byte, uint64, error) { return nil, 1, nil }
 
 func (s slowStore) Append(context.Context, string, ledger.Entry) error {
-	return s.answer()
+	return s.response()
 }
 
 type onlyReplica struct{ ports.Elector }
@@ -44,9 +44,9 @@ func TestGetLivez_FailsWhileTheWriterIsStuckButNotWhileItWaitsForTheStore(t *tes
 			time.Sleep(after)
 			synctest.Wait()
 			for _, path := range []string{"/livez", "/healthz"} {
-				answer := httptest.NewRecorder()
-				a.ServeHTTP(answer, httptest.NewRequestWithContext(t.Context(), http.MethodGet, path, nil))
-				statuses = append(statuses, answer.Code)
+				response := httptest.NewRecorder()
+				a.ServeHTTP(response, httptest.NewRequestWithContext(t.Context(), http.MethodGet, path, nil))
+				statuses = append(statuses, response.Code)
 			}
 			return statuses
 		}

@@ -23,8 +23,8 @@ import (
 
 const problemType = "urn:coordsvc:problem:"
 
-// answer is an error response: a problem document, and the values for its headers.
-type answer struct {
+// errorResponse is an error response: a problem document, and the values for its headers.
+type errorResponse struct {
 	problem    apigen.Problem
 	retryAfter time.Duration
 	allow      string
@@ -32,18 +32,18 @@ type answer struct {
 	challenge string
 }
 
-// newAnswer returns the response for one of ProblemTypes, by its name.
-func newAnswer(slug, detail string) answer {
+// newErrorResponse returns the response for one of ProblemTypes, by its name.
+func newErrorResponse(slug, detail string) errorResponse {
 	types := ProblemTypes()
 	t := &types[slices.IndexFunc(types, func(t ProblemType) bool { return t.Name == slug })]
-	a := answer{problem: apigen.Problem{Type: problemType + slug, Title: t.Title, Status: t.Status}}
+	a := errorResponse{problem: apigen.Problem{Type: problemType + slug, Title: t.Title, Status: t.Status}}
 	if detail != "" {
 		a.problem.Detail = &detail
 	}
 	return a
 }
 
-func (a answer) withErrors(fields []model.FieldError) answer {
+func (a errorResponse) withErrors(fields []model.FieldError) errorResponse {
 	if len(fields) > 0 {
 		a.problem.Errors = new(each(fields, func(f model.FieldError) apigen.FieldError {
 			return apigen.FieldError{Pointer: f.Pointer, Detail: f.Detail}
@@ -52,8 +52,8 @@ func (a answer) withErrors(fields []model.FieldError) answer {
 	return a
 }
 
-// answerTo returns the response for an error.
-func (a *API) answerTo(err error) answer {
+// responseFor returns the response for an error.
+func (a *API) responseFor(err error) errorResponse {
 	var (
 		body    *wire.Error
 		media   *mediaError
@@ -64,7 +64,7 @@ func (a *API) answerTo(err error) answer {
 	)
 	switch {
 	case errors.Is(err, errUnauthenticated):
-		out := newAnswer("unauthenticated",
+		out := newErrorResponse("unauthenticated",
 			"Send a token that is in the service's token file and has not expired: Authorization: Bearer coordsvc_… (`coordsvc token new` makes one).")
 		if !errors.Is(err, auth.ErrRefused) {
 			out.problem.Detail = new(err.Error())
@@ -72,40 +72,40 @@ func (a *API) answerTo(err error) answer {
 		out.challenge = `Bearer realm="coordsvc"`
 		return out
 	case errors.As(err, &limited):
-		out := newAnswer("limit-reached", limited.Detail)
+		out := newErrorResponse("limit-reached", limited.Detail)
 		out.retryAfter = limited.Wait
 		return out
 	case errors.As(err, &no):
-		return newAnswer("forbidden", no.detail)
+		return newErrorResponse("forbidden", no.detail)
 	case errors.As(err, &body) && body.Malformed:
-		return newAnswer("malformed-json", body.Fields[0].Detail).withErrors(body.Fields)
+		return newErrorResponse("malformed-json", body.Fields[0].Detail).withErrors(body.Fields)
 	case errors.As(err, &body):
-		return newAnswer("wrong-type", fieldsText(body.Fields)).withErrors(body.Fields)
+		return newErrorResponse("wrong-type", fieldsText(body.Fields)).withErrors(body.Fields)
 	case errors.As(err, &media):
-		return newAnswer("unsupported-media-type", media.detail)
+		return newErrorResponse("unsupported-media-type", media.detail)
 	case errors.As(err, &large):
-		return newAnswer("too-large", fmt.Sprintf("The limit is %d bytes.", large.Limit))
+		return newErrorResponse("too-large", fmt.Sprintf("The limit is %d bytes.", large.Limit))
 	case errors.As(err, &handled):
-		return answerToRouter(handled)
+		return responseForRouterError(handled)
 	}
 	for i := range a.kinds {
 		if errors.Is(err, a.kinds[i].is) {
-			return a.kinds[i].answer(err)
+			return a.kinds[i].errorResponse(err)
 		}
 	}
-	return newAnswer("internal", "The cause is in the service's log.")
+	return newErrorResponse("internal", "The cause is in the service's log.")
 }
 
-func (k *kind) answer(err error) answer {
+func (k *kind) errorResponse(err error) errorResponse {
 	detail := k.detail
 	if detail == "" {
 		detail = err.Error()
 	}
-	out := newAnswer(k.slug, detail)
+	out := newErrorResponse(k.slug, detail)
 	out.retryAfter = k.retryAfter
 	var wrong *model.InvalidError
 	if errors.As(err, &wrong) {
-		out = newAnswer(k.slug, fieldsText(wrong.Fields)).withErrors(wrong.Fields)
+		out = newErrorResponse(k.slug, fieldsText(wrong.Fields)).withErrors(wrong.Fields)
 	}
 	var refused *model.ClaimRefusedError
 	if errors.As(err, &refused) {
@@ -130,24 +130,24 @@ func fieldsText(fields []model.FieldError) string {
 	return strings.Join(parts, "; ")
 }
 
-// answerToRouter returns the response for an error from Echo or the generated code: an unknown route or method, or a
+// responseForRouterError returns the response for an error from Echo or the generated code: an unknown route or method, or a
 // malformed parameter.
-func answerToRouter(err *echo.HTTPError) answer {
+func responseForRouterError(err *echo.HTTPError) errorResponse {
 	switch err.Code {
 	case http.StatusNotFound:
-		return newAnswer("no-such-path", "/docs lists all paths.")
+		return newErrorResponse("no-such-path", "/docs lists all paths.")
 	case http.StatusMethodNotAllowed:
-		return newAnswer("method-not-allowed", "The Allow header lists the allowed methods.")
+		return newErrorResponse("method-not-allowed", "The Allow header lists the allowed methods.")
 	case http.StatusBadRequest:
 		name := badParameter(fmt.Sprint(err.Message))
 		if name == "" {
-			return newAnswer("bad-parameter", "/docs describes the path's parameters and body.")
+			return newErrorResponse("bad-parameter", "/docs describes the path's parameters and body.")
 		}
 		const detail = "is invalid or repeated; /docs describes its values"
-		return newAnswer("bad-parameter", name+" "+detail).
+		return newErrorResponse("bad-parameter", name+" "+detail).
 			withErrors([]model.FieldError{{Pointer: "/" + name, Detail: detail}})
 	}
-	return newAnswer("internal", "The cause is in the service's log.")
+	return newErrorResponse("internal", "The cause is in the service's log.")
 }
 
 // badParameter finds the parameter's name in the generated wrapper's message.
@@ -161,7 +161,7 @@ func badParameter(message string) string {
 }
 
 // write sends the problem.
-func (a answer) write(w http.ResponseWriter) error {
+func (a errorResponse) write(w http.ResponseWriter) error {
 	body, err := json.Marshal(a.problem)
 	if err != nil {
 		return fmt.Errorf("encode a problem: %w", err)

@@ -44,7 +44,7 @@ func (a *API) limitRefused(r *http.Request, route string, refusal error) error {
 	if !a.byInstance[r.Method+route] {
 		return refusal
 	}
-	status := a.answerTo(refusal).problem.Status
+	status := a.responseFor(refusal).problem.Status
 	if status == http.StatusConflict || status >= http.StatusTooManyRequests {
 		return refusal
 	}

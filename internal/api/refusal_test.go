@@ -64,7 +64,7 @@ func TestCheckParameters_BadParametersAreNamed(t *testing.T) {
 func TestCheckParameters_AFilterThatFindsNothingByItsSpellingIsToldWhatThereIs(t *testing.T) {
 	t.Parallel()
 	h := start(t)
-	answer := func(path, name, value string) reply {
+	response := func(path, name, value string) reply {
 		return h.do(http.MethodGet, path+"?"+url.Values{name: {value}}.Encode(), nil)
 	}
 	checked := 0
@@ -82,11 +82,11 @@ func TestCheckParameters_AFilterThatFindsNothingByItsSpellingIsToldWhatThereIs(t
 				continue
 			}
 			checked++
-			refused := answer(path, p.Value.Name, "nonsense")
+			refused := response(path, p.Value.Name, "nonsense")
 			assert.Equal(t, http.StatusUnprocessableEntity, refused.status, "%s %s", template, p.Value.Name)
 			for _, value := range schema.Enum {
 				assert.Contains(t, string(refused.body), value, "%s %s", template, p.Value.Name)
-				assert.NotEqual(t, http.StatusUnprocessableEntity, answer(path, p.Value.Name, fmt.Sprint(value)).status,
+				assert.NotEqual(t, http.StatusUnprocessableEntity, response(path, p.Value.Name, fmt.Sprint(value)).status,
 					"%s %s=%s", template, p.Value.Name, value)
 			}
 		}
@@ -287,5 +287,5 @@ func TestLogFailure_AClientThatLeftIsNotTheServicesFault(t *testing.T) {
 	t.Parallel()
 	h := start(t)
 	assert.Equal(t, http.StatusServiceUnavailable,
-		h.api.answerTo(fmt.Errorf("commit: %w", context.Canceled)).problem.Status)
+		h.api.responseFor(fmt.Errorf("commit: %w", context.Canceled)).problem.Status)
 }

@@ -25,8 +25,8 @@ func (a *API) noteRefusal(ctx context.Context, sender model.PeerKey, message mod
 	a.service.ReceiveRefusal(ctx, refusal)
 }
 
-func refusedMessage(r *state.Refusal) apigen.RefusedMessage {
+func refusedMessage(r *state.RefusedMessage) apigen.RefusedMessage {
 	return apigen.RefusedMessage{
-		Group: r.Group, InstanceID: r.InstanceID, Message: string(r.Message), Reason: r.Reason, At: shown(r.At),
+		Group: r.Group, InstanceID: r.InstanceID, Message: string(r.Message), Reason: r.Reason, At: responseTime(r.At),
 	}
 }

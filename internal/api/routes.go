@@ -31,14 +31,14 @@ func (r *routes) PostHeartbeatBatch(c echo.Context) error {
 }
 
 func (r *routes) ListEvents(c echo.Context, params apigen.ListEventsParams) error {
-	if err := r.api.enter(c, opEvents, apigen.ListEventsRequestObject{Params: params}); err != nil {
+	if err := r.api.authorizeRouted(c, opEvents, apigen.ListEventsRequestObject{Params: params}); err != nil {
 		return err
 	}
 	return r.api.events(c.Response(), c.Request(), params)
 }
 
 func (r *routes) GetMetrics(c echo.Context) error {
-	if err := r.api.enter(c, opMetrics, apigen.GetMetricsRequestObject{}); err != nil {
+	if err := r.api.authorizeRouted(c, opMetrics, apigen.GetMetricsRequestObject{}); err != nil {
 		return err
 	}
 	if r.api.opts.Metrics == nil {
@@ -49,7 +49,7 @@ func (r *routes) GetMetrics(c echo.Context) error {
 }
 
 func (r *routes) GetBackup(c echo.Context) error {
-	if err := r.api.enter(c, opBackup, apigen.GetBackupRequestObject{}); err != nil {
+	if err := r.api.authorizeRouted(c, opBackup, apigen.GetBackupRequestObject{}); err != nil {
 		return err
 	}
 	c.Response().Header().Set("Content-Type", "application/gzip")
@@ -62,7 +62,7 @@ func (r *routes) GetOpenAPI(c echo.Context) error {
 }
 
 func (r *routes) GetDocs(c echo.Context) error {
-	if err := r.api.enter(c, opDocs, nil); err != nil {
+	if err := r.api.authorizeRouted(c, opDocs, nil); err != nil {
 		return err
 	}
 	page := docsPage{Index: r.api.opts.Spec, Viewer: r.api.wantsViewer(c.Request(), c.Path())}
@@ -76,7 +76,7 @@ func (r *routes) GetDocsStyle(c echo.Context) error {
 
 // blob responds with static content, after checking the caller's access.
 func (r *routes) blob(c echo.Context, operation, kind string, content []byte) error {
-	if err := r.api.enter(c, operation, nil); err != nil {
+	if err := r.api.authorizeRouted(c, operation, nil); err != nil {
 		return err
 	}
 	return c.Blob(http.StatusOK, kind, content)

@@ -59,8 +59,8 @@ func (h *handlers) EndSilence(
 func (h *handlers) silence(s state.Silence) apigen.Silence {
 	return apigen.Silence{
 		ID: s.ID, Group: orNull(s.Group), InstanceID: orNull(s.InstanceID),
-		Subscription: orNull(s.Subscription), Reason: s.Reason, CreatedAt: shown(s.CreatedAt),
-		Until: shown(s.Until), EndedAt: timeOrNull(s.EndedAt), Active: s.Active(h.opts.Now()),
+		Subscription: orNull(s.Subscription), Reason: s.Reason, CreatedAt: responseTime(s.CreatedAt),
+		Until: responseTime(s.Until), EndedAt: timeOrNull(s.EndedAt), Active: s.Active(h.opts.Now()),
 		SilencedDeliveries: s.Silenced,
 	}
 }

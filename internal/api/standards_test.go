@@ -27,7 +27,7 @@ func TestServeHTTPExplainsWhatProxiesAndClientsGetWrong(t *testing.T) {
 
 func TestSendNamesAnInvalidTokenOnlyIfOneWasSent(t *testing.T) {
 	t.Parallel()
-	h, out := start(t), newAnswer("unauthenticated", "")
+	h, out := start(t), newErrorResponse("unauthenticated", "")
 	out.challenge = "Bearer"
 	for sent, want := range map[string]bool{"": false, "Bearer x": true} {
 		w, r := httptest.NewRecorder(), httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/", http.NoBody)

@@ -79,7 +79,7 @@ func (s *eventStream) run(ctx context.Context) error {
 	for ctx.Err() == nil {
 		batch, err := s.wait(ctx)
 		entries := slices.Values(batch)
-		if !s.api.sees(s.request) {
+		if !s.api.mayStillRead(s.request) {
 			return nil // its token was revoked, or its rights have changed
 		}
 		if errors.Is(err, model.ErrGap) {

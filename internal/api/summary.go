@@ -16,7 +16,7 @@ func (h *handlers) GetSummary(
 ) (apigen.GetSummaryResponseObject, error) {
 	s := h.readerOf(ctx).Summary()
 	return apigen.GetSummary200JSONResponse{
-		Now:         shown(s.Now),
+		Now:         responseTime(s.Now),
 		Peers:       peerCounts(&s.GroupSummary),
 		OpenOrphans: s.OpenOrphans,
 		OpenClaims:  s.OpenClaims,
@@ -47,7 +47,7 @@ func (h *handlers) ListGroups(
 func replica(r model.ReplicaView) apigen.Replica {
 	return apigen.Replica{
 		Identity: r.Identity, URL: orNull(r.URL), Version: orNull(r.Version),
-		StartedAt: shown(r.StartedAt), SeenAt: shown(r.SeenAt), Leading: r.Leading, Self: r.Self,
+		StartedAt: responseTime(r.StartedAt), SeenAt: responseTime(r.SeenAt), Leading: r.Leading, Self: r.Self,
 		Parts: each(r.Parts, part),
 	}
 }

@@ -56,10 +56,10 @@ func TestBound_AListOfAllGroupsHasExactlyTheTeams(t *testing.T) {
 	assert.Equal(t, 2, g.listAs(team, "/v1/silences").Total)
 	assert.Equal(t, 2, g.listAs(team, "/v1/plans").Total)
 	var sum apigen.Summary
-	answer := g.want(http.StatusOK, http.MethodGet, "/v1/summary", nil, team...)
-	answer.decode(t, &sum)
+	response := g.want(http.StatusOK, http.MethodGet, "/v1/summary", nil, team...)
+	response.decode(t, &sum)
 	assert.Equal(t, 2, sum.Peers.Total)
-	assert.NotRegexp(t, `canary|10\.0\.0\.7`, string(answer.body))
+	assert.NotRegexp(t, `canary|10\.0\.0\.7`, string(response.body))
 }
 
 func TestCreateWebhook_ATeamReachesOnlyWhatItHasRegistered(t *testing.T) {

@@ -30,9 +30,9 @@ func isProbe(path string) bool {
 	return false
 }
 
-// begin starts a request's span, following OpenTelemetry's conventions for HTTP servers. It continues the client's
+// startSpan starts a request's span, following OpenTelemetry's conventions for HTTP servers. It continues the client's
 // trace, if there is one.
-func (a *API) begin(r *http.Request) (*http.Request, trace.Span) {
+func (a *API) startSpan(r *http.Request) (*http.Request, trace.Span) {
 	ctx := propagation.TraceContext{}.Extract(r.Context(), propagation.HeaderCarrier(r.Header))
 	scheme := "http"
 	if auth.OverTLS(r) {

@@ -13,8 +13,8 @@ const maxWarnings = 5
 
 // addWarning adds a Warning header to a request that was accepted, but may not do what its sender meant. The format is
 // that of RFC 7234, section 5.5, which Kubernetes uses too.
-func addWarning(answer http.Header, text string) {
-	if len(answer["Warning"]) >= maxWarnings {
+func addWarning(response http.Header, text string) {
+	if len(response["Warning"]) >= maxWarnings {
 		return
 	}
 	ascii := strings.Map(func(r rune) rune {
@@ -23,14 +23,14 @@ func addWarning(answer http.Header, text string) {
 		}
 		return r
 	}, text)
-	if warning := "299 - " + strconv.Quote(ascii); !slices.Contains(answer["Warning"], warning) {
-		answer.Add("Warning", warning)
+	if warning := "299 - " + strconv.Quote(ascii); !slices.Contains(response["Warning"], warning) {
+		response.Add("Warning", warning)
 	}
 }
 
-func addWarnings(answer http.Header, texts []string) {
+func addWarnings(response http.Header, texts []string) {
 	for _, text := range texts {
-		addWarning(answer, text)
+		addWarning(response, text)
 	}
 }
 
@@ -49,11 +49,11 @@ func typosOf(ctx context.Context) []string {
 	return typos
 }
 
-type answerHeaderKey struct{}
+type responseHeaderKey struct{}
 
 // warn is addWarning for a handler of the generated server, which has only a context.
 func warn(ctx context.Context, text string) {
-	if answer, found := ctx.Value(answerHeaderKey{}).(http.Header); found {
-		addWarning(answer, text)
+	if response, found := ctx.Value(responseHeaderKey{}).(http.Header); found {
+		addWarning(response, text)
 	}
 }

@@ -126,8 +126,8 @@ func (h *handlers) endpoint(ctx context.Context, w webhook.Webhook) apigen.Webho
 		Enabled:            w.Enabled,
 		DisabledReason:     orNull(w.DisabledReason),
 		DisabledAt:         timeOrNull(w.DisabledAt),
-		CreatedAt:          shown(w.CreatedAt),
-		UpdatedAt:          shown(w.UpdatedAt),
+		CreatedAt:          responseTime(w.CreatedAt),
+		UpdatedAt:          responseTime(w.UpdatedAt),
 		OldSecretExpiresAt: timeOrNull(w.OldSecretExpiresAt),
 		Secret:             orNull(w.Secret),
 		Counts: apigen.WebhookCounts{

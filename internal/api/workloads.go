@@ -120,7 +120,7 @@ func workloadCounts(c query.Counts) apigen.WorkloadCounts {
 func placement(p query.Placement) apigen.Placement {
 	out := apigen.Placement{
 		Group: p.Group, Subscription: p.Subscription, Condition: apigen.PlacementCondition(p.Condition()),
-		Phase: string(p.Phase), Since: shown(p.Since), Owner: orNull(p.Owner.ID), FencingToken: signed(p.Token),
+		Phase: string(p.Phase), Since: responseTime(p.Since), Owner: orNull(p.Owner.ID), FencingToken: signed(p.Token),
 		NextOwner: orNull(p.Next), ServedBy: orEmpty(p.ServedBy), MissingSince: timeOrNull(p.DownSince),
 		State: new(string(p.Status.State)), StateSince: timeOrNull(p.Status.Since), Cause: orNull(p.Status.Cause),
 		Reason: orNull(p.Status.Obstacle), Stalled: p.Status.State == health.Stalled,
@@ -142,7 +142,7 @@ func placement(p query.Placement) apigen.Placement {
 		out.Failure = &p.Failure
 	}
 	if p.Pause != nil {
-		out.Pause = &apigen.Pause{Reason: p.Pause.Reason, Since: shown(p.Pause.Since), Until: timeOrNull(p.Pause.Until)}
+		out.Pause = &apigen.Pause{Reason: p.Pause.Reason, Since: responseTime(p.Pause.Since), Until: timeOrNull(p.Pause.Until)}
 	}
 	if lag := p.Lag; lag != nil {
 		out.Work = &apigen.Work{BehindSeconds: &lag.BehindSeconds, InFlight: &lag.InFlight}
@@ -156,7 +156,7 @@ func placement(p query.Placement) apigen.Placement {
 func runBody(r query.Run) apigen.Run {
 	return apigen.Run{
 		InstanceID: r.ID, Version: orNull(r.Version), FencingToken: signed(r.GivenToken()),
-		GrantedAt: shown(r.GrantedAt), ReadyAt: timeOrNull(r.ReadyAt), EndedAt: timeOrNull(r.EndedAt),
+		GrantedAt: responseTime(r.GrantedAt), ReadyAt: timeOrNull(r.ReadyAt), EndedAt: timeOrNull(r.EndedAt),
 		End: orNull(string(r.End)), Detail: orNull(r.Detail), LogsURL: orNull(r.LogsURL),
 	}
 }

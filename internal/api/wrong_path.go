@@ -22,8 +22,8 @@ func meantPath(unknown string) string {
 }
 
 // noSuchPath returns the response for an unknown path, which suggests the right one if possible.
-func (a *API) noSuchPath(r *http.Request) answer {
-	out := a.answerTo(echo.ErrNotFound)
+func (a *API) noSuchPath(r *http.Request) errorResponse {
+	out := a.responseFor(echo.ErrNotFound)
 	switch meant := meantPath(r.URL.Path); {
 	case strings.HasPrefix(r.URL.Path, "//"):
 		out.problem.Detail = new("The path begins with two slashes. Remove the slash at the end of the base URL.")

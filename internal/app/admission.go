@@ -119,7 +119,7 @@ func (a *admission) refuseSurplus(next http.Handler) http.Handler {
 			a.refused()
 		}
 		const detail = "Nothing was done: this replica has as many connections as its limit of open files allows."
-		cluster.Refusal{Detail: detail, BasePath: a.basePath}.ServeHTTP(w, r)
+		cluster.UnavailableResponse{Detail: detail, BasePath: a.basePath}.ServeHTTP(w, r)
 	})
 }
 

@@ -97,7 +97,7 @@ func (s *instance) end() {
 	}
 }
 
-func (s *instance) call(method, path string, body any) (status int, answer map[string]any) {
+func (s *instance) call(method, path string, body any) (status int, response map[string]any) {
 	s.t.Helper()
 	text, err := json.Marshal(body)
 	require.NoError(s.t, err)
@@ -110,9 +110,9 @@ func (s *instance) call(method, path string, body any) (status int, answer map[s
 	content, err := io.ReadAll(resp.Body)
 	require.NoError(s.t, err)
 	if len(content) > 0 {
-		require.NoError(s.t, json.Unmarshal(content, &answer), "%s", content)
+		require.NoError(s.t, json.Unmarshal(content, &response), "%s", content)
 	}
-	return resp.StatusCode, answer
+	return resp.StatusCode, response
 }
 
 func (s *instance) text(path string) string {
@@ -130,12 +130,12 @@ func (s *instance) text(path string) string {
 
 func TestRun_TheFirstHeartbeatIsAnswered(t *testing.T) {
 	s := start(t, options(t))
-	status, answer := s.call(http.MethodPost, "/v1/heartbeats", map[string]any{
+	status, response := s.call(http.MethodPost, "/v1/heartbeats", map[string]any{
 		"instance_id": "w1", "subscriptions": []string{"a"},
 	})
 	require.Equal(t, http.StatusOK, status)
-	assert.Equal(t, "healthy", answer["status"])
-	assert.InDelta(t, 3600, answer["heartbeat_timeout_seconds"], 0)
+	assert.Equal(t, "healthy", response["status"])
+	assert.InDelta(t, 3600, response["heartbeat_timeout_seconds"], 0)
 	assert.Contains(t, s.text("/readyz"), `"ready":true`)
 	assert.Contains(t, s.text("/"), "w1")
 	assert.Contains(t, s.text("/openapi.yaml"), "openapi: 3.0.3")

@@ -25,9 +25,9 @@ func TestRunIsNotReadyWithoutALeaderAndRereadsConsulsToken(t *testing.T) {
 	o := options(t)
 	o.Consul.Addr, o.Consul.TokenFile = consul.URL, filepath.Join(t.TempDir(), "token")
 	require.NoError(t, os.WriteFile(o.Consul.TokenFile, []byte("expired"), 0o600))
-	status, answer := start(t, o).call(http.MethodGet, "/readyz", nil)
+	status, response := start(t, o).call(http.MethodGet, "/readyz", nil)
 	assert.Equal(t, http.StatusServiceUnavailable, status)
-	assert.Contains(t, fmt.Sprint(answer), "no leader has answered yet")
+	assert.Contains(t, fmt.Sprint(response), "no leader has answered yet")
 	require.NoError(t, os.WriteFile(o.Consul.TokenFile, []byte("\ufeffrotated\r\n"), 0o600))
 	assert.Eventually(t, func() bool { return token.Load() == "rotated" }, time.Minute, 10*time.Millisecond)
 }

@@ -22,10 +22,10 @@ func TestCausesOfOutage_AStandbyWithoutConsulNamesTheCauseOnAStyledPage(t *testi
 	require.NoError(t, err)
 	r.Header.Set("Accept", "text/html")
 	assert.EventuallyWithT(t, func(t *assert.CollectT) {
-		answer, err := http.DefaultClient.Do(r)
+		response, err := http.DefaultClient.Do(r)
 		require.NoError(t, err)
-		page, _ := io.ReadAll(answer.Body)
-		require.NoError(t, answer.Body.Close())
+		page, _ := io.ReadAll(response.Body)
+		require.NoError(t, response.Body.Close())
 		assert.Regexp(t, `(?s)href="/static/app.css".*The store \(consul\) is unavailable: .*ACL not found`, string(page))
 	}, time.Minute, 10*time.Millisecond)
 }

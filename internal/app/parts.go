@@ -294,8 +294,8 @@ func coreConfig(o *Options) model.Config {
 func quotas(o *Options) model.Quotas {
 	all := model.Quotas{}
 	for group, g := range o.Groups {
-		for resource, most := range g.Quotas {
-			all[model.UsageKey{Group: group, Resource: resource}] = most
+		for resource, limit := range g.Quotas {
+			all[model.UsageKey{Group: group, Resource: resource}] = limit
 		}
 	}
 	return all

@@ -62,10 +62,10 @@ func TestNewServer_LargeHeadersAreRefused(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			sent := "GET / HTTP/1.1\r\nHost: service\r\nX-Large: " + strings.Repeat("x", size) + "\r\n\r\n"
 			conn := connect(t, sent, func(http.ResponseWriter, *http.Request) {})
-			answer, err := http.ReadResponse(bufio.NewReader(conn), nil)
+			response, err := http.ReadResponse(bufio.NewReader(conn), nil)
 			require.NoError(t, err)
-			require.NoError(t, answer.Body.Close())
-			assert.Equal(t, want, answer.StatusCode)
+			require.NoError(t, response.Body.Close())
+			assert.Equal(t, want, response.StatusCode)
 			time.Sleep(time.Second) // net/http lingers after a refusal
 		})
 	}

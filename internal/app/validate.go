@@ -183,9 +183,9 @@ func (v *validator) liveness(o *Options) {
 	v.between("directive-ttl", o.DirectiveTTL, time.Second, 24*time.Hour)
 }
 
-func (v *validator) between(setting string, d, least, most time.Duration) {
-	if d < least || d > most {
-		v.fault(setting, "%s is out of range, it may be %s to %s", d, ShortDuration(least), ShortDuration(most))
+func (v *validator) between(setting string, d, least, limit time.Duration) {
+	if d < least || d > limit {
+		v.fault(setting, "%s is out of range, it may be %s to %s", d, ShortDuration(least), ShortDuration(limit))
 	}
 }
 

@@ -32,7 +32,7 @@ type Receiver interface {
 	// ReceiveAssignment receives an assignment that a worker published on the reserved topic.
 	ReceiveAssignment(ctx context.Context, a model.Assignment) error
 	// ReceiveRefusal learns why a heartbeat or a shutdown notification was refused. It must not wait.
-	ReceiveRefusal(ctx context.Context, r model.Refusal)
+	ReceiveRefusal(ctx context.Context, r model.MessageError)
 	// BusUp and BusDown report that consuming (re)started or stopped.
 	BusUp()
 	BusDown(reason error)

@@ -43,10 +43,10 @@ type receiver struct {
 	heartbeat func(context.Context, model.Heartbeat) error
 	shutdown  func(model.Shutdown) error
 	// refusals may be nil.
-	refusals chan model.Refusal
+	refusals chan model.MessageError
 }
 
-func (r receiver) ReceiveRefusal(_ context.Context, refusal model.Refusal) {
+func (r receiver) ReceiveRefusal(_ context.Context, refusal model.MessageError) {
 	if r.refusals != nil {
 		r.refusals <- refusal
 	}
@@ -78,7 +78,7 @@ func TestNoteRefusal_NamesTheWorkerOfAnInvalidMessageIfItsSenderIsAdmitted(t *te
 		}
 		return nil
 	}
-	r := receiver{refusals: make(chan model.Refusal, 4)}
+	r := receiver{refusals: make(chan model.MessageError, 4)}
 	live := c.NewLive(r, &Outages{})
 	for _, sender := range []string{"stranger", "worker"} {
 		for _, topic := range []string{model.TopicHeartbeat, model.TopicShutdown} {
@@ -92,7 +92,7 @@ func TestNoteRefusal_NamesTheWorkerOfAnInvalidMessageIfItsSenderIsAdmitted(t *te
 		got := <-r.refusals
 		assert.Contains(t, got.Reason, "/subscriptions must be an array")
 		got.Reason = ""
-		assert.Equal(t, model.Refusal{Group: model.DefaultGroup, InstanceID: "7", Message: message}, got)
+		assert.Equal(t, model.MessageError{Group: model.DefaultGroup, InstanceID: "7", Message: message}, got)
 	}
 }
 

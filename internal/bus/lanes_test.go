@@ -69,17 +69,17 @@ func TestLanes_ReportABacklogAndDropWhatWaitedTooLong(t *testing.T) {
 func TestLanes_ThatStayFullAreABacklogThoughEachMessageIsQuick(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, reports := startLanes(t)
-		var waiting, most atomic.Int64
+		var waiting, limit atomic.Int64
 		for end := time.Now().Add(8500 * time.Millisecond); time.Now().Before(end); {
 			l.Push(t.Context(), "a", 1<<20, func() {
 				time.Sleep(7 * time.Millisecond)
 				waiting.Add(-1)
 			})
-			most.Store(max(most.Load(), waiting.Add(1)))
+			limit.Store(max(limit.Load(), waiting.Add(1)))
 		}
 		time.Sleep(3 * time.Second)
 		assert.Equal(t, []string{"5s true", "10s false"}, reports())
-		assert.LessOrEqual(t, most.Load(), int64(32))
+		assert.LessOrEqual(t, limit.Load(), int64(32))
 	})
 }
 

@@ -53,10 +53,10 @@ func (c *Core) Reconnect(
 // Await returns the result of a call, or the cause of ctx's end. Clients of brokers do not always heed their context,
 // so the call may go on until its connection is closed.
 func Await(ctx context.Context, call func() error) error {
-	answer := make(chan error, 1)
-	go func() { answer <- call() }()
+	response := make(chan error, 1)
+	go func() { response <- call() }()
 	select {
-	case err := <-answer:
+	case err := <-response:
 		if err == nil || ctx.Err() == nil {
 			return err
 		}

@@ -36,11 +36,11 @@ func TestReconnect_ThePauseBetweenAttemptsGrowsToItsLimit(t *testing.T) {
 	for what, worked := range map[string]bool{"that fail": false, "that end at their first message": true} {
 		t.Run("connections "+what, func(t *testing.T) {
 			began := tries(t, worked, make([]time.Duration, 20)...)
-			for i, most := 1, 100*time.Millisecond; i < len(began); i++ {
-				if pause := began[i] - began[i-1]; pause < most/2 || pause > most {
-					t.Errorf("pause %d is %v, want %v to %v", i, pause, most/2, most)
+			for i, limit := 1, 100*time.Millisecond; i < len(began); i++ {
+				if pause := began[i] - began[i-1]; pause < limit/2 || pause > limit {
+					t.Errorf("pause %d is %v, want %v to %v", i, pause, limit/2, limit)
 				}
-				most = min(2*most, 5*time.Second)
+				limit = min(2*limit, 5*time.Second)
 			}
 		})
 	}

@@ -103,8 +103,8 @@ func (f *clientFlags) servers() (all []string, _ error) {
 	return all, nil
 }
 
-// refusal is an answer that is no success.
-type refusal struct {
+// apiError is an answer that is no success.
+type apiError struct {
 	status int
 	// kind is the problem's type. A proxy's answer has none.
 	kind   string
@@ -113,7 +113,7 @@ type refusal struct {
 	errors []struct{ Pointer, Detail string }
 }
 
-func (r *refusal) Error() string {
+func (r *apiError) Error() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "the service answered %d", r.status)
 	for _, part := range []string{r.title, r.detail} {
@@ -134,7 +134,7 @@ func (r *refusal) Error() string {
 }
 
 // again reports whether a repeat may succeed.
-func (r *refusal) again() bool {
+func (r *apiError) again() bool {
 	return r.status == http.StatusTooManyRequests || r.status == http.StatusBadGateway ||
 		r.status == http.StatusServiceUnavailable || r.status == http.StatusGatewayTimeout
 }
@@ -166,13 +166,13 @@ func tokenOf(s *streams, file string) (string, error) {
 	return strings.TrimSpace(string(text)), nil
 }
 
-func readRefusal(status int, answer []byte) *refusal {
+func readAPIError(status int, response []byte) *apiError {
 	var problem struct {
 		Type, Title, Detail string
 		Errors              []struct{ Pointer, Detail string }
 	}
-	r := &refusal{status: status}
-	if json.Unmarshal(answer, &problem) == nil {
+	r := &apiError{status: status}
+	if json.Unmarshal(response, &problem) == nil {
 		r.kind = problem.Type
 		r.title = problem.Title
 		r.errors = problem.Errors
@@ -185,7 +185,7 @@ func readRefusal(status int, answer []byte) *refusal {
 
 // classify gives an error its exit code.
 func classify(servers []string, err error) error {
-	var refused *refusal
+	var refused *apiError
 	switch {
 	case err == nil, exitCode(err) == exitUsage:
 		return err
@@ -199,14 +199,14 @@ func classify(servers []string, err error) error {
 	return &exitError{exitUnreachable, fmt.Errorf("cannot reach %s: %w", strings.Join(servers, ", "), err)}
 }
 
-func (f *clientFlags) print(answer []byte) {
+func (f *clientFlags) print(response []byte) {
 	if f.quiet {
 		return
 	}
 	var indented bytes.Buffer
-	if json.Indent(&indented, bytes.TrimSpace(answer), "", "  ") != nil {
+	if json.Indent(&indented, bytes.TrimSpace(response), "", "  ") != nil {
 		indented.Reset()
-		indented.Write(answer)
+		indented.Write(response)
 	}
 	f.streams.printf("%s\n", indented.Bytes())
 }

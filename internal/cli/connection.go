@@ -18,8 +18,8 @@ import (
 	"github.com/cenkalti/backoff/v5"
 )
 
-// maxAnswer bounds what is read of an answer: the largest lists a workload's 10,000 names.
-const maxAnswer = 16 << 20
+// maxResponse bounds what is read of an answer: the largest lists a workload's 10,000 names.
+const maxResponse = 16 << 20
 
 // connection sends a command's requests to any of the replicas.
 type connection struct {
@@ -63,14 +63,14 @@ func (c *connection) close() { c.http.CloseIdleConnections() }
 func (c *connection) fetch(ctx context.Context, r request) ([]byte, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, c.flags.timeout, fmt.Errorf("no answer within %s", c.flags.timeout))
 	defer cancel()
-	var answer []byte
+	var response []byte
 	err := c.retry(ctx, r, func(body io.Reader) (err error) {
-		if answer, err = io.ReadAll(io.LimitReader(body, maxAnswer)); err != nil {
+		if response, err = io.ReadAll(io.LimitReader(body, maxResponse)); err != nil {
 			return fmt.Errorf("read the answer: %w", err)
 		}
 		return nil
 	})
-	return answer, err
+	return response, err
 }
 
 // retry tries the replicas in turn, and again while that can help. read gets the body of a successful answer.
@@ -87,7 +87,7 @@ func (c *connection) retry(ctx context.Context, r request, read func(io.Reader) 
 		backoff.WithMaxTries(uint(max(c.flags.retries, 0))+1),
 		backoff.WithMaxElapsedTime(0),
 	)
-	if _, refused := errors.AsType[*refusal](err); err != nil && !refused && c.mayHaveChanged {
+	if _, refused := errors.AsType[*apiError](err); err != nil && !refused && c.mayHaveChanged {
 		err = fmt.Errorf("%w; the request was sent, and may still take effect", err)
 	}
 	return classify(c.servers, err)
@@ -100,7 +100,7 @@ func (c *connection) inTurn(ctx context.Context, r request, read func(io.Reader)
 		if _, final := errors.AsType[*backoff.PermanentError](err); err == nil || final {
 			return err
 		}
-		refused, is := errors.AsType[*refusal](err)
+		refused, is := errors.AsType[*apiError](err)
 		switch {
 		case !mayHaveArrived(err):
 		case r.checkWith != "" && is && refused.kind != "": // the service's own answer says whether it did anything
@@ -121,7 +121,7 @@ func (c *connection) inTurn(ctx context.Context, r request, read func(io.Reader)
 var errUnknownOutcome = errors.New("the request may or may not have been carried out")
 
 func mayHaveArrived(err error) bool {
-	if refused, is := errors.AsType[*refusal](err); is {
+	if refused, is := errors.AsType[*apiError](err); is {
 		return refused.status != http.StatusTooManyRequests
 	}
 	failed, is := errors.AsType[*net.OpError](err)
@@ -158,8 +158,8 @@ func (c *connection) attempt(ctx context.Context, server string, r request, read
 		c.flags.printWarnings(resp.Header)
 		return read(body)
 	}
-	text, _ := io.ReadAll(io.LimitReader(body, maxAnswer)) // the status says enough
-	refused := readRefusal(resp.StatusCode, text)
+	text, _ := io.ReadAll(io.LimitReader(body, maxResponse)) // the status says enough
+	refused := readAPIError(resp.StatusCode, text)
 	if !refused.again() {
 		return backoff.Permanent(refused)
 	}
@@ -175,8 +175,8 @@ func (c *connection) attempt(ctx context.Context, server string, r request, read
 }
 
 // printWarnings prints each of the service's warnings once, although a command may repeat its request.
-func (f *clientFlags) printWarnings(answer http.Header) {
-	for _, warning := range answer.Values("Warning") {
+func (f *clientFlags) printWarnings(response http.Header) {
+	for _, warning := range response.Values("Warning") {
 		text, err := strconv.Unquote(strings.TrimPrefix(warning, "299 - "))
 		if err == nil && !slices.Contains(f.warned, text) {
 			f.warned = append(f.warned, text)

@@ -91,11 +91,11 @@ func (f *demoFlags) run(ctx context.Context, s *streams, paced bool) error {
 // isService reports whether a ready coordsvc answers at a URL.
 func isService(ctx context.Context, s *streams, server string) bool {
 	client := &clientFlags{streams: s, server: server, timeout: 3 * time.Second}
-	answer, err := client.call(ctx, http.MethodGet, "/readyz", nil)
+	response, err := client.call(ctx, http.MethodGet, "/readyz", nil)
 	var probe struct {
 		Reasons []string `json:"reasons"`
 	}
-	return err == nil && json.Unmarshal(answer, &probe) == nil && probe.Reasons != nil
+	return err == nil && json.Unmarshal(response, &probe) == nil && probe.Reasons != nil
 }
 
 func (f *demoFlags) serveAndDrive(ctx context.Context, s *streams) error {
@@ -173,11 +173,11 @@ func (f *demoFlags) caller(s *streams, servers []string) demo.Caller {
 			tokenFile: f.tokenFile, timeout: time.Duration(len(servers)) * callTimeout / 2,
 			current: int(current.Load()),
 		}
-		answer, err := client.call(ctx, method, path, body)
+		response, err := client.call(ctx, method, path, body)
 		current.Store(int64(client.current))
-		if refused, is := errors.AsType[*refusal](err); is && refused.status == http.StatusConflict {
+		if refused, is := errors.AsType[*apiError](err); is && refused.status == http.StatusConflict {
 			err = fmt.Errorf("%w: %w", demo.ErrConflict, err)
 		}
-		return answer, err
+		return response, err
 	}
 }

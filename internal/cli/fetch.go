@@ -31,12 +31,12 @@ func (d *decoded[T]) UnmarshalJSON(text []byte) error {
 func (d decoded[T]) MarshalJSON() ([]byte, error) { return d.text, nil }
 
 // callFor sends a request, and decodes the answer.
-func callFor[T any](ctx context.Context, client *clientFlags, r request) (answer T, err error) {
+func callFor[T any](ctx context.Context, client *clientFlags, r request) (response T, err error) {
 	text, err := client.send(ctx, r)
-	if err == nil && json.Unmarshal(text, &answer) != nil {
+	if err == nil && json.Unmarshal(text, &response) != nil {
 		err = fmt.Errorf("the answer is not coordsvc's: %.40q. --server must be the service's URL, without a page", text)
 	}
-	return answer, err
+	return response, err
 }
 
 func get[T any](ctx context.Context, client *clientFlags, path string) (T, error) {

@@ -66,7 +66,7 @@ func (f *clientFlags) hasGroup(ctx context.Context, group string) bool {
 // lacksGroup is true only if the service says that the token can see no such group.
 func (f *clientFlags) lacksGroup(ctx context.Context, group string) bool {
 	peers, err := get[page[rest.Peer]](ctx, f, "/v1/peers?limit=1&group="+url.QueryEscape(group))
-	if refused, is := errors.AsType[*refusal](err); is && refused.status == http.StatusForbidden {
+	if refused, is := errors.AsType[*apiError](err); is && refused.status == http.StatusForbidden {
 		_, err = get[page[rest.Member]](ctx, f, workloadPath(group)+"/members?limit=1") // all that one scope may read
 		return err != nil
 	}

@@ -35,11 +35,11 @@ COORDSVC_TLS_CERT_FILE is set.`,
 			if ready {
 				path = "/readyz"
 			}
-			answer, err := client.call(cmd.Context(), http.MethodGet, path, nil)
+			response, err := client.call(cmd.Context(), http.MethodGet, path, nil)
 			if err != nil {
 				return err
 			}
-			client.print(answer)
+			client.print(response)
 			return nil
 		},
 	}

@@ -110,11 +110,11 @@ func heartbeatCommand(s *streams) *cobra.Command {
 			if cmd.Flags().Changed("progress") {
 				message["progress"] = progress
 			}
-			answer, err := client.call(cmd.Context(), http.MethodPost, "/v1/heartbeats", message)
+			response, err := client.call(cmd.Context(), http.MethodPost, "/v1/heartbeats", message)
 			if err != nil {
 				return err
 			}
-			client.print(answer)
+			client.print(response)
 			return nil
 		},
 	}

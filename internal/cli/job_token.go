@@ -66,14 +66,14 @@ func (f *clientFlags) renewJobToken(ctx context.Context, audience string) error 
 	request.URL.RawQuery = query.Encode()
 	request.Header.Set("Authorization", "Bearer "+f.streams.getenv(envJobProof))
 	request.Close = true
-	answer, err := http.DefaultClient.Do(request)
+	response, err := http.DefaultClient.Do(request)
 	if err != nil {
 		return err
 	}
-	defer answer.Body.Close()
+	defer response.Body.Close()
 	var issued struct{ Value string }
-	if json.NewDecoder(io.LimitReader(answer.Body, maxAnswer)).Decode(&issued) != nil || issued.Value == "" {
-		return fmt.Errorf("%s answered %s without a token", request.URL.Host, answer.Status)
+	if json.NewDecoder(io.LimitReader(response.Body, maxResponse)).Decode(&issued) != nil || issued.Value == "" {
+		return fmt.Errorf("%s answered %s without a token", request.URL.Host, response.Status)
 	}
 	f.jobToken = issued.Value
 	return nil

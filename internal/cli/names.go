@@ -67,11 +67,11 @@ var oddNames = []struct {
 }
 
 func (s *streams) warnOfOddNames(names ...string) {
-	const mostWarnings = 5
+	const maxWarnings = 5
 	warnings := 0
 	for _, name := range names {
 		for _, odd := range oddNames {
-			if warnings < mostWarnings && odd.looks.MatchString(name) {
+			if warnings < maxWarnings && odd.looks.MatchString(name) {
 				s.warnf("%q %s", name, odd.words)
 				warnings++
 				break

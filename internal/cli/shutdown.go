@@ -35,19 +35,19 @@ coordsvc has stored the notification.`,
 			if err := note.fill(cmd, message); err != nil {
 				return err
 			}
-			answer, err := client.call(cmd.Context(), http.MethodPost, "/v1/shutdowns", message)
+			response, err := client.call(cmd.Context(), http.MethodPost, "/v1/shutdowns", message)
 			if err != nil {
 				return err
 			}
-			client.print(answer)
-			warnOfUnknownPeer(s, answer)
+			client.print(response)
+			warnOfUnknownPeer(s, response)
 			if !wait.wait && wait.timeout != 0 {
 				s.warnf("--wait-timeout is ignored without --wait")
 			}
 			if !wait.wait {
 				return nil
 			}
-			return wait.until(cmd.Context(), client, peer, answer)
+			return wait.until(cmd.Context(), client, peer, response)
 		},
 	}
 	peer.register(cmd)
@@ -59,9 +59,9 @@ coordsvc has stored the notification.`,
 	return cmd
 }
 
-func warnOfUnknownPeer(s *streams, answer []byte) {
+func warnOfUnknownPeer(s *streams, response []byte) {
 	var reply rest.ShutdownReply
-	if json.Unmarshal(answer, &reply) == nil && isTrue(reply.NeverSeen) {
+	if json.Unmarshal(response, &reply) == nil && isTrue(reply.NeverSeen) {
 		s.warnf("the group %q has had no heartbeat from %q; check --group and --instance-id",
 			reply.Notification.Group, reply.Notification.InstanceID)
 	}
@@ -121,13 +121,13 @@ type waitFlags struct {
 }
 
 // until polls the peer until its drain has ended.
-func (w *waitFlags) until(ctx context.Context, client *clientFlags, peer *peerFlags, answer []byte) error {
+func (w *waitFlags) until(ctx context.Context, client *clientFlags, peer *peerFlags, response []byte) error {
 	limit := w.timeout
 	if limit <= 0 {
 		var reply struct {
 			Remaining float64 `json:"time_remaining_seconds"`
 		}
-		if err := json.Unmarshal(answer, &reply); err != nil {
+		if err := json.Unmarshal(response, &reply); err != nil {
 			return fmt.Errorf("read the answer: %w", err)
 		}
 		limit = time.Duration(reply.Remaining*float64(time.Second)) + 10*time.Second

@@ -125,11 +125,11 @@ func checkStatus(sum *rest.Summary, wanted []string) error {
 }
 
 func printStatus(ctx context.Context, client *clientFlags) (*rest.Summary, error) {
-	answer, err := get[decoded[rest.Summary]](ctx, client, "/v1/summary")
+	response, err := get[decoded[rest.Summary]](ctx, client, "/v1/summary")
 	if err != nil {
 		return nil, err
 	}
-	sum := &answer.value
+	sum := &response.value
 	client.printf("leader: %s, epoch %d\n", printable(textOr(sum.Leader.Identity, "none")), sum.Leader.Epoch)
 	for _, part := range sum.Parts {
 		readiness := "ready"
@@ -147,7 +147,7 @@ func printStatus(ctx context.Context, client *clientFlags) (*rest.Summary, error
 		}
 	}
 	warnOfService(client.streams, sum)
-	return sum, client.printJSON(answer)
+	return sum, client.printJSON(response)
 }
 
 // warnOfService prints the problems of coordsvc itself that no part shows.

@@ -67,7 +67,7 @@ func listTokens(s *streams, tokens *auth.Tokens, groups []string, output outputF
 		})
 		items = append(items, withOptions(item, e.Principal))
 	}
-	answer := map[string]any{"items": items}
+	response := map[string]any{"items": items}
 	var accounts []map[string]any
 	for _, a := range tokens.Accounts() {
 		if !reachesAny(a.Principal, groups) {
@@ -83,7 +83,7 @@ func listTokens(s *streams, tokens *auth.Tokens, groups []string, output outputF
 		}, a.Principal))
 	}
 	if accounts != nil {
-		answer["service_accounts"] = accounts
+		response["service_accounts"] = accounts
 	}
 	var identities []map[string]any
 	for _, id := range tokens.Identities() {
@@ -96,10 +96,10 @@ func listTokens(s *streams, tokens *auth.Tokens, groups []string, output outputF
 		}, id.Principal))
 	}
 	if identities != nil {
-		answer["identities"] = identities
+		response["identities"] = identities
 	}
 	if output.json {
-		return s.printJSON(answer)
+		return s.printJSON(response)
 	}
 	s.printf("%s", withoutUnusedLimits(rows))
 	return nil

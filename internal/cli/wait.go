@@ -78,14 +78,14 @@ func await(ctx context.Context, client *clientFlags, limit time.Duration, look f
 
 // outage reports whether the service did not answer. A proxy without a backend may answer 404 in its place.
 func outage(err error) bool {
-	refused, is := errors.AsType[*refusal](err)
+	refused, is := errors.AsType[*apiError](err)
 	fromProxy := is && refused.kind == "" && refused.status == http.StatusNotFound
 	return fromProxy || err != nil && exitCode(err) == exitUnreachable
 }
 
 // refusedAs reports whether the service has answered with a kind of problem, such as not-found.
 func refusedAs(err error, kind string) bool {
-	refused, is := errors.AsType[*refusal](err)
+	refused, is := errors.AsType[*apiError](err)
 	return is && refused.kind == "urn:coordsvc:problem:"+kind
 }
 

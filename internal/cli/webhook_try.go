@@ -48,13 +48,13 @@ gets the events that it has missed.`,
 }
 
 func showAttempt(client *clientFlags, a *rest.DeliveryAttempt) error {
-	var answer string
+	var response string
 	if a.Response != nil {
-		answer = ": " + printable(*a.Response)
+		response = ": " + printable(*a.Response)
 	}
 	if a.Error != nil || a.Status == nil {
-		return fmt.Errorf("the test has failed: %s%s", printable(textOr(a.Error, "no answer")), answer)
+		return fmt.Errorf("the test has failed: %s%s", printable(textOr(a.Error, "no answer")), response)
 	}
-	client.printf("the receiver answered %d after %.0f ms%s\n", *a.Status, 1000*a.DurationSeconds, answer)
+	client.printf("the receiver answered %d after %.0f ms%s\n", *a.Status, 1000*a.DurationSeconds, response)
 	return nil
 }

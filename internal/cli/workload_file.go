@@ -79,8 +79,8 @@ func readWorkloads(file, group string, stdin io.Reader) (all []declaration, err 
 	if err != nil {
 		return nil, err
 	}
-	if isAnswer(text) {
-		return readAnswer(file, text)
+	if isResponse(text) {
+		return readResponse(file, text)
 	}
 	decoder := yaml.NewDecoder(strings.NewReader(text))
 	for {
@@ -122,19 +122,19 @@ func (doc *workloadDocument) declaration(settings rest.WorkloadRequest) declarat
 	return w
 }
 
-// isAnswer reports whether a text is the API's own JSON, which `workload get -o json` prints.
-func isAnswer(text string) bool {
+// isResponse reports whether a text is the API's own JSON, which `workload get -o json` prints.
+func isResponse(text string) bool {
 	var marks struct{ Counts *rest.WorkloadCounts }
 	return json.Unmarshal([]byte(text), &marks) == nil && marks.Counts != nil
 }
 
-func readAnswer(file, text string) ([]declaration, error) {
-	var answer rest.Workload
+func readResponse(file, text string) ([]declaration, error) {
+	var response rest.Workload
 	var request rest.WorkloadRequest
 	strict := json.NewDecoder(strings.NewReader(text))
 	strict.DisallowUnknownFields()
-	if err := cmp.Or(strict.Decode(&answer), json.Unmarshal([]byte(text), &request)); err != nil {
+	if err := cmp.Or(strict.Decode(&response), json.Unmarshal([]byte(text), &request)); err != nil {
 		return nil, usageError("%s: %w", file, err)
 	}
-	return []declaration{{group: answer.Group, request: request}}, nil
+	return []declaration{{group: response.Group, request: request}}, nil
 }

@@ -121,7 +121,7 @@ func syncError(servers []string, err error) error {
 		return &exitError{exitRefused, errors.New(words.Replace(err.Error()))}
 	}
 	if refused, is := errors.AsType[*client.RefusedError](err); is {
-		err = &refusal{status: refused.Status, kind: refused.Type, detail: refused.Detail}
+		err = &apiError{status: refused.Status, kind: refused.Type, detail: refused.Detail}
 	}
 	return classify(servers, err)
 }

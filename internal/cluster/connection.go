@@ -19,9 +19,9 @@ const (
 	// waits for longer.
 	maxIdle = 256
 	idleFor = time.Minute
-	// answerWithin ends a request on a connection that has gone silent, if its caller has no timeout. The leader begins
+	// respondWithin ends a request on a connection that has gone silent, if its caller has no timeout. The leader begins
 	// every answer earlier: a read waits for a minute at most.
-	answerWithin = 70 * time.Second
+	respondWithin = 70 * time.Second
 )
 
 // connections is the transport to the leader. The requesting goroutine writes and reads by itself. http.Transport adds
@@ -77,7 +77,7 @@ func (cs *connections) RoundTrip(r *http.Request) (*http.Response, error) {
 }
 
 func (c *connection) exchange(r *http.Request) (*http.Response, error) {
-	_ = c.SetDeadline(time.Now().Add(answerWithin)) // fails only if the connection is closed
+	_ = c.SetDeadline(time.Now().Add(respondWithin)) // fails only if the connection is closed
 	defer func() { _ = c.SetDeadline(time.Time{}) }()
 	// The leader may refuse a body before it is written.
 	written := errors.Join(r.Write(c.w), c.w.Flush())

@@ -81,7 +81,7 @@ func TestForwardReachesARestartedLeaderAtOnce(t *testing.T) {
 		answers("old")(w, r)
 	})
 	r := standbyOf(t, old)
-	ask := func() string { _, answer, _ := r.ask(http.MethodPost, "/v1/heartbeats", "body"); return answer }
+	ask := func() string { _, response, _ := r.ask(http.MethodPost, "/v1/heartbeats", "body"); return response }
 	for range callers {
 		answered.Go(func() { assert.Equal(t, "old", ask()) })
 	}

@@ -131,19 +131,19 @@ func (r *Replica) unreachableLeaderRenews() bool {
 	return shows && since != nil && elector.LeaderRenewedAt().After(since.Add(searchEvery))
 }
 
-type probeAnswer int
+type probeResponse int
 
 const (
-	noAnswer probeAnswer = iota
+	noResponse probeResponse = iota
 	hasLeader
 	hasNoLeader
 )
 
-func (r *Replica) probeOthers(ctx context.Context, named *leader) []probeAnswer {
+func (r *Replica) probeOthers(ctx context.Context, named *leader) []probeResponse {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	urls := slices.DeleteFunc(r.otherURLs(), func(url string) bool { return named != nil && url == named.URL })
-	answers := make([]probeAnswer, len(urls))
+	answers := make([]probeResponse, len(urls))
 	var asking sync.WaitGroup
 	for i, url := range urls {
 		asking.Go(func() { answers[i] = r.probe(ctx, url) })
@@ -153,14 +153,14 @@ func (r *Replica) probeOthers(ctx context.Context, named *leader) []probeAnswer 
 }
 
 // probe uses /readyz, because it needs no secret: a replica without its store does not know the present leader's.
-func (r *Replica) probe(ctx context.Context, url string) probeAnswer {
+func (r *Replica) probe(ctx context.Context, url string) probeResponse {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url+"/readyz", http.NoBody)
 	if err != nil {
-		return noAnswer
+		return noResponse
 	}
 	resp, err := r.probes.RoundTrip(request)
 	if err != nil {
-		return noAnswer
+		return noResponse
 	}
 	discard(resp)
 	if resp.Header.Get(headerContact) == "" {

@@ -72,8 +72,8 @@ func TestForward_AStandbyWithoutItsStoreKeepsItsLeader(t *testing.T) {
 		r.following()
 		r.losesStore()
 		r.pass(time.Minute)
-		_, answer, took := r.ask(http.MethodPost, "/v1/heartbeats", "{}")
-		assert.Equal(t, "from a", answer)
+		_, response, took := r.ask(http.MethodPost, "/v1/heartbeats", "{}")
+		assert.Equal(t, "from a", response)
 		assert.Zero(t, took)
 	})
 }
@@ -87,10 +87,10 @@ func TestForward_AnIsolatedReplicaEndsWaitsAndRefusesAtOnce(t *testing.T) {
 		status, _, took := r.ask(http.MethodPost, "/v1/heartbeats", "{}")
 		assert.Equal(t, []any{http.StatusServiceUnavailable, isolatedAfter}, []any{status, took})
 
-		began, answer := time.Now(), httptest.NewRecorder()
-		r.ServeHTTP(answer, httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/v1/peers", http.NoBody))
+		began, response := time.Now(), httptest.NewRecorder()
+		r.ServeHTTP(response, httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/v1/peers", http.NoBody))
 		assert.Zero(t, time.Since(began))
-		assert.Contains(t, answer.Body.String(), "isolated")
-		assert.Equal(t, "close", answer.Header().Get("Connection"))
+		assert.Contains(t, response.Body.String(), "isolated")
+		assert.Equal(t, "close", response.Header().Get("Connection"))
 	})
 }

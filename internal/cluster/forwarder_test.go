@@ -90,16 +90,16 @@ func TestAwait_ARequestWaitsForALeader(t *testing.T) {
 	bubble(t, func(t *testing.T, r *rig) {
 		r.set("a", answers("a"))
 		time.AfterFunc(3*time.Second, func() { r.leads("a") })
-		status, answer, took := r.ask(http.MethodPost, "/v1/plans", "")
+		status, response, took := r.ask(http.MethodPost, "/v1/plans", "")
 		assert.Equal(t, http.StatusOK, status)
-		assert.Equal(t, "a", answer)
+		assert.Equal(t, "a", response)
 		assert.InDelta(t, 3, took.Seconds(), 0.05)
 
 		r.leads("")
 		r.pass(time.Second)
-		status, answer, took = r.ask(http.MethodPost, "/v1/plans", "")
+		status, response, took = r.ask(http.MethodPost, "/v1/plans", "")
 		assert.Equal(t, http.StatusServiceUnavailable, status)
-		assert.Contains(t, answer, "Nothing was done: there is no leader")
+		assert.Contains(t, response, "Nothing was done: there is no leader")
 		assert.Equal(t, 5*time.Second, took)
 	})
 }
@@ -122,14 +122,14 @@ func TestRefusal_ARefusalIsWellFormedWhateverItQuotes(t *testing.T) {
 	const detail = `switch to "<b>"`
 	in := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/", http.NoBody)
 	w := httptest.NewRecorder()
-	Refusal{Detail: detail}.ServeHTTP(w, in)
+	UnavailableResponse{Detail: detail}.ServeHTTP(w, in)
 	var problem struct{ Detail string }
 	require.NoError(t, json.Unmarshal(w.Body.Bytes(), &problem))
 	assert.Equal(t, detail, problem.Detail)
 
 	in.Header.Set("Accept", "text/html")
 	w = httptest.NewRecorder()
-	Refusal{Detail: detail}.ServeHTTP(w, in)
+	UnavailableResponse{Detail: detail}.ServeHTTP(w, in)
 	assert.Contains(t, w.Body.String(), "&lt;b&gt;")
 }
 
@@ -171,9 +171,9 @@ func TestAwait_SoManyWaitAndNoMore(t *testing.T) {
 			waiting.Go(func() { r.ask(http.MethodGet, "/v1/peers", "") })
 		}
 		synctest.Wait()
-		status, answer, took := r.ask(http.MethodGet, "/v1/peers", "")
+		status, response, took := r.ask(http.MethodGet, "/v1/peers", "")
 		assert.Equal(t, http.StatusServiceUnavailable, status)
-		assert.Contains(t, answer, "too many requests wait")
+		assert.Contains(t, response, "too many requests wait")
 		assert.True(t, r.refused.Load(), "the next leader must learn of it")
 		assert.Zero(t, took)
 		waiting.Wait()
@@ -200,13 +200,13 @@ func TestRetry_ALostAnswerIsAskedForAgainWhereTwiceIsOnce(t *testing.T) {
 			})
 			r.leads("a")
 			method, path, _ := strings.Cut(request, " ")
-			status, answer, _ := r.ask(method, path, "body")
+			status, response, _ := r.ask(method, path, "body")
 			if again {
 				assert.Equal(t, http.StatusOK, status, request)
 				return
 			}
 			assert.Equal(t, http.StatusServiceUnavailable, status, request)
-			assert.Contains(t, answer, "may or may not have been applied", request)
+			assert.Contains(t, response, "may or may not have been applied", request)
 			assert.EqualValues(t, 1, attempts.Load(), request)
 		})
 	}
@@ -216,8 +216,8 @@ func TestRetry_AnswersThatWereLostLeaveADoubt(t *testing.T) {
 	bubble(t, func(t *testing.T, r *rig) {
 		r.set("a", breaks)
 		r.leads("a")
-		_, answer, took := r.ask(http.MethodPost, "/v1/claims", "")
-		assert.Contains(t, answer, "may or may not have been applied")
+		_, response, took := r.ask(http.MethodPost, "/v1/claims", "")
+		assert.Contains(t, response, "may or may not have been applied")
 		assert.Equal(t, 5*time.Second, took)
 	})
 }
@@ -228,9 +228,9 @@ func TestRetry_AlwaysRepeatsAnUnexecutedRequest(t *testing.T) {
 		r.leads("a")
 		time.AfterFunc(time.Second, func() { r.set("a", nil) }) // it is gone
 		time.AfterFunc(2*time.Second, func() { r.set("b", answers("b")); r.leads("b") })
-		status, answer, took := r.ask(http.MethodPost, "/v1/webhooks", "")
+		status, response, took := r.ask(http.MethodPost, "/v1/webhooks", "")
 		assert.Equal(t, http.StatusOK, status)
-		assert.Equal(t, "b", answer)
+		assert.Equal(t, "b", response)
 		assert.InDelta(t, 2, took.Seconds(), 0.05)
 	})
 }
@@ -246,8 +246,8 @@ func TestRetry_BacksOffFromOneLeaderAndStartsAnewWithTheNext(t *testing.T) {
 		r.leads("a")
 		time.AfterFunc(4*time.Second, func() { r.set("b", refuses); r.leads("b") }) // it is still loading
 		time.AfterFunc(4*time.Second+firstPause/2, func() { r.set("b", answers("b")) })
-		_, answer, took := r.ask(http.MethodPost, "/v1/heartbeats", "")
-		assert.Equal(t, "b", answer)
+		_, response, took := r.ask(http.MethodPost, "/v1/heartbeats", "")
+		assert.Equal(t, "b", response)
 		assert.Equal(t, 4*time.Second+firstPause, took)
 		assert.Less(t, attempts.Load(), int64(30))
 	})
@@ -260,9 +260,9 @@ func TestRetry_ALeaderThatIsReplacedBeforeItAnswersIsNotWaitedFor(t *testing.T) 
 		r.leads("a")
 		time.AfterFunc(time.Second, func() { r.leads("") })
 		time.AfterFunc(2*time.Second, func() { r.leads("b") })
-		status, answer, took := r.ask(http.MethodPost, "/v1/heartbeats", "")
+		status, response, took := r.ask(http.MethodPost, "/v1/heartbeats", "")
 		assert.Equal(t, http.StatusOK, status)
-		assert.Equal(t, "b", answer)
+		assert.Equal(t, "b", response)
 		assert.InDelta(t, 2.25, took.Seconds(), 0.05, "it had a moment to answer what it had begun")
 	})
 }

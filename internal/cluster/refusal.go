@@ -44,7 +44,7 @@ func (s *forwarder) fail(w http.ResponseWriter, r *http.Request, err error) {
 }
 
 func (s *forwarder) refuse(w http.ResponseWriter, r *http.Request, detail string) {
-	refusal := Refusal{Detail: detail, BasePath: s.opts.BasePath}
+	refusal := UnavailableResponse{Detail: detail, BasePath: s.opts.BasePath}
 	if s.opts.Causes != nil && readsHTML(r) {
 		refusal.Causes = s.opts.Causes(r)
 	}
@@ -53,14 +53,14 @@ func (s *forwarder) refuse(w http.ResponseWriter, r *http.Request, detail string
 
 func readsHTML(r *http.Request) bool { return strings.Contains(r.Header.Get("Accept"), "text/html") }
 
-// Refusal answers that the service cannot help now. A browser gets a page with the Causes, which asks again by itself.
-type Refusal struct {
+// UnavailableResponse answers that the service cannot help now. A browser gets a page with the Causes, which asks again by itself.
+type UnavailableResponse struct {
 	Detail, BasePath string
 	Causes           []string
 }
 
 // ServeHTTP implements http.Handler.
-func (f Refusal) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+func (f UnavailableResponse) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	h := w.Header()
 	h.Set("Retry-After", "1")
 	h.Set("Connection", "close") // a balancer of connections may lead the next one to another replica

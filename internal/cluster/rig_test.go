@@ -60,16 +60,16 @@ func (n *network) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 	in := r.Clone(r.Context())
 	in.RequestURI = r.URL.RequestURI()
-	answer := make(chan *http.Response, 1)
+	response := make(chan *http.Response, 1)
 	go func() {
-		defer close(answer)
+		defer close(response)
 		defer func() { _ = recover() }()
 		w := httptest.NewRecorder()
 		replica(w, in)
-		answer <- w.Result()
+		response <- w.Result()
 	}()
 	select {
-	case resp, whole := <-answer:
+	case resp, whole := <-response:
 		if !whole {
 			return nil, io.ErrUnexpectedEOF
 		}
@@ -167,7 +167,7 @@ func hangs(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }
 func breaks(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }
 
 // ask makes a request and answers what came when.
-func (r *rig) ask(method, path, body string) (status int, answer string, took time.Duration) {
+func (r *rig) ask(method, path, body string) (status int, response string, took time.Duration) {
 	r.t.Helper()
 	began := time.Now()
 	w := httptest.NewRecorder()

@@ -23,8 +23,8 @@ const (
 	agentTimeout = 2 * time.Second
 	// deregisterAfter is when Consul removes a failing check. It is the minimum that Consul allows.
 	deregisterAfter = time.Minute
-	// probeFresh is how recently Consul must have called the check for it to count as working.
-	probeFresh = 5 * time.Second
+	// maxProbeAge is how recently Consul must have called the check for it to count as working.
+	maxProbeAge = 5 * time.Second
 	// syncTimeout is how long to wait for Consul's servers to learn of the check, before creating a session without it.
 	syncTimeout = 5 * time.Second
 	syncRetry   = 100 * time.Millisecond
@@ -67,7 +67,7 @@ func checkPath(id string) string { return "/livez/" + id }
 // run serves Consul's calls and keeps the check registered until ctx ends.
 func (c *check) run(ctx context.Context) {
 	mux := http.NewServeMux()
-	mux.HandleFunc("GET "+checkPath(c.id), c.answer)
+	mux.HandleFunc("GET "+checkPath(c.id), c.serveProbe)
 	server := &http.Server{Handler: mux, ReadHeaderTimeout: checkTimeout, IdleTimeout: time.Minute}
 	served := make(chan struct{})
 	go func() {
@@ -80,21 +80,21 @@ func (c *check) run(ctx context.Context) {
 	<-served
 }
 
-// answer handles the agent's call. The check fails if the leader cannot renew its session, because it cannot reach the
+// serveProbe handles the agent's call. The check fails if the leader cannot renew its session, because it cannot reach the
 // agent that is calling. Otherwise its session would block the other replicas until the TTL ends. If only the agent's
 // responses were lost, the renewals would even keep that session alive.
-func (c *check) answer(w http.ResponseWriter, r *http.Request) {
+func (c *check) serveProbe(w http.ResponseWriter, r *http.Request) {
 	c.probed.Store(int64(elector.Elapsed()))
-	if c.lock.renewalFailed.Load() && !c.agentAnswers(r.Context()) {
+	if c.lock.renewalFailed.Load() && !c.isAgentReachable(r.Context()) {
 		http.Error(w, "this replica cannot reach Consul's agent", http.StatusServiceUnavailable)
 		return
 	}
 	_, _ = w.Write([]byte("ok\n"))
 }
 
-// agentAnswers reports whether the local agent responds. It does not ask Consul's servers, so that their outage does
+// isAgentReachable reports whether the local agent responds. It does not ask Consul's servers, so that their outage does
 // not fail the check.
-func (c *check) agentAnswers(ctx context.Context) bool {
+func (c *check) isAgentReachable(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, agentTimeout)
 	defer cancel()
 	err := c.lookUp(ctx)
@@ -113,24 +113,24 @@ func (c *check) keepRegistered(ctx context.Context) {
 	retry := elector.Retries()
 	for ctx.Err() == nil {
 		if c.fresh() {
-			c.note(nil)
+			c.recordResult(nil)
 			retry.Reset()
 			elector.Pause(ctx, checkInterval)
 			continue
 		}
 		err := c.ensureRegistered(ctx)
-		if err == nil && !c.awaitProbe(ctx, probeFresh) {
+		if err == nil && !c.awaitProbe(ctx, maxProbeAge) {
 			err = fmt.Errorf("Consul's agent does not reach %s; check --consul-check-address and the network", c.url) //nolint:staticcheck // Consul is a name
 		}
 		if ctx.Err() == nil && err != nil {
-			c.note(err)
+			c.recordResult(err)
 			elector.Pause(ctx, retry.NextBackOff())
 		}
 	}
 }
 
-// note records whether the check works, and logs each change.
-func (c *check) note(err error) {
+// recordResult records whether the check works, and logs each change.
+func (c *check) recordResult(err error) {
 	failure := ""
 	if err != nil {
 		failure = err.Error()
@@ -204,7 +204,7 @@ func (c *check) deregister(ctx context.Context) {
 
 func (c *check) fresh() bool {
 	probed := time.Duration(c.probed.Load())
-	return probed > 0 && elector.Elapsed()-probed < probeFresh
+	return probed > 0 && elector.Elapsed()-probed < maxProbeAge
 }
 
 // awaitProbe waits until Consul has called.

@@ -51,12 +51,12 @@ func seize(t *testing.T, client *api.Client, key string) (free func()) {
 	t.Helper()
 	session, _, err := client.Session().CreateNoChecks(nil, nil)
 	require.NoError(t, err)
-	done, answer, _, err := client.Txn().Txn(api.TxnOps{
+	done, response, _, err := client.Txn().Txn(api.TxnOps{
 		{KV: &api.KVTxnOp{Verb: api.KVDelete, Key: key}},
 		{KV: &api.KVTxnOp{Verb: api.KVLock, Key: key, Session: session, Value: []byte("{}")}},
 	}, nil)
 	require.NoError(t, err)
-	require.True(t, done, answer.Errors)
+	require.True(t, done, response.Errors)
 	admin := &lock{options: Options{Client: client, Key: key}}
 	return func() { require.NoError(t, admin.Free(t.Context(), session, elector.Holder{})) }
 }

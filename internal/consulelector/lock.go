@@ -80,13 +80,13 @@ func (l *lock) createSession(ctx context.Context, checks ...string) (string, err
 	for _, id := range checks {
 		request.ServiceChecks = append(request.ServiceChecks, serviceCheck{id})
 	}
-	var answer struct{ ID string }
-	_, err := l.options.Client.Raw().Write("/v1/session/create", request, &answer,
+	var response struct{ ID string }
+	_, err := l.options.Client.Raw().Write("/v1/session/create", request, &response,
 		(&api.WriteOptions{}).WithContext(ctx))
 	if err != nil {
 		return "", l.explain(ctx, err)
 	}
-	return answer.ID, nil
+	return response.ID, nil
 }
 
 // Take implements elector.Lock. It waits out a lock-delay.

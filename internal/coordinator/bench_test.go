@@ -60,7 +60,7 @@ func (s roomy) Append(ctx context.Context, term string, e ledger.Entry) error {
 	for key, value := range e.Writes {
 		size += len(key) + len(value)
 	}
-	if len(e.Writes) > ledger.MostRecords || size > ledger.MostBytes {
+	if len(e.Writes) > ledger.MaxRecords || size > ledger.MaxBytes {
 		s.t.Errorf("entry %d has %d records of %d bytes", e.Number, len(e.Writes), size)
 	}
 	return s.Store.Append(ctx, term, e)

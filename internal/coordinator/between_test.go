@@ -131,11 +131,11 @@ func TestCloseAfterReply_ShowsACrashBetweenHeldHeartbeats(t *testing.T) {
 			name := state.Name(model.DefaultGroup, "a")
 			c.monitor.NoteBreak(monitor.Link{Name: name, Incarnation: "a", Received: older})
 		}, early},
-		"it closes while a long poll is stored": {closeWhileStored("etag", false, leastTimeout), early},
+		"it closes while a long poll is stored": {closeWhileStored("etag", false, minTimeout), early},
 		"it gives up on an overloaded service": {
 			closeWhileStored("etag", false, 2*time.Second), usual - 2*time.Second,
 		},
-		"it closes while its news are stored":      {closeWhileStored("", true, leastTimeout), early},
+		"it closes while its news are stored":      {closeWhileStored("", true, minTimeout), early},
 		"it gives up on a slow store without etag": {closeWhileStored("", true, time.Second), usual - time.Second},
 		"it gives up at once without keep-alive":   {closeWhileStored("", false, 0), usual},
 	} {

@@ -50,7 +50,7 @@ func submit[T any](
 	ctx, cancel := context.WithTimeoutCause(ctx, c.opts.StoreTimeout, errSlow)
 	defer cancel()
 	// After a timeout, the writer may still be setting the variable answer. So read it only on success.
-	answer := new(T)
+	response := new(T)
 	if trace.SpanContextFromContext(ctx).IsValid() { // a request without a trace does not start one
 		var span trace.Span
 		ctx, span = c.opts.Tracer.Start(ctx, "store entry")
@@ -67,7 +67,7 @@ func submit[T any](
 			d.Actor = ""
 		}()
 		return audit.Record(d, by, func() (refused error) {
-			*answer, refused = change(d)
+			*response, refused = change(d)
 			return refused
 		})
 	})
@@ -75,7 +75,7 @@ func submit[T any](
 	var none T
 	switch {
 	case err == nil:
-		return *answer, nil
+		return *response, nil
 	case errors.Is(err, ledger.ErrDeposed) && !errors.Is(err, ledger.ErrInDoubt):
 		return none, model.ErrNotLeading
 	case errors.Is(err, ledger.ErrInDoubt), errors.Is(err, ledger.ErrBusy), errors.Is(err, ledger.ErrUnavailable):

@@ -46,7 +46,7 @@ func TestCoordinator_AnswersReadsAtOnceWhileTheStoreRefusesWrites(t *testing.T) 
 
 		full.Store(false)
 		time.Sleep(time.Second)
-		assert.Equal(t, hb.Cannot, c.View().Peers.Get(state.Name(model.DefaultGroup, "a")).Worker.Refusals)
+		assert.Equal(t, hb.Cannot, c.View().Peers.Get(state.Name(model.DefaultGroup, "a")).Placement.Refusals)
 		assert.Equal(t, 1, c.View().Audit.Len())
 	})
 }

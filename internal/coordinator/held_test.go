@@ -144,7 +144,7 @@ func TestHeldHeartbeat_EndsWhenTheNextOneWouldProveASuspectHealthy(t *testing.T)
 		}
 		require.False(t, record("b").Owned())
 		time.Sleep(20 * time.Second)
-		assert.WithinDuration(t, record("a").Since.Add(failures.LeastProof), record("b").Since, 100*time.Millisecond)
+		assert.WithinDuration(t, record("a").Since.Add(failures.MinProof), record("b").Since, 100*time.Millisecond)
 	})
 }
 

@@ -44,7 +44,7 @@ func TestStoreChange_AnswersALiveWorkerWhileTheWriterIsBehind(t *testing.T) {
 		answerTakes(watched, "1")
 
 		slowWrites(t, c, 4*time.Second)
-		assert.Equal(t, answerWithin, answerTakes(placed, "2"))
+		assert.Equal(t, respondWithin, answerTakes(placed, "2"))
 		time.Sleep(2500 * time.Millisecond)
 		assert.Zero(t, answerTakes(watched, "2"))
 		assert.Contains(t, c.Health()[0].OverloadWarning(), "waited for up to 3s")

@@ -10,7 +10,7 @@ import (
 
 // ReceiveRefusal remembers why an entrance has refused a worker's message. The caller has checked that the sender may
 // speak for that worker. It does not wait for the store.
-func (c *Coordinator) ReceiveRefusal(ctx context.Context, r model.Refusal) {
+func (c *Coordinator) ReceiveRefusal(ctx context.Context, r model.MessageError) {
 	if c.checkIDs(id{"/group", r.Group}, id{"/instance_id", r.InstanceID}) != nil {
 		return
 	}

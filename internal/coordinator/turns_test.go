@@ -85,7 +85,7 @@ func TestCoordinator_StoresAWorkersMessagesAfterTheWorkerHasLeft(t *testing.T) {
 		require.NoError(t, c.Turn(t.Context()))
 		p := c.View().Peers.Get(state.Name(model.DefaultGroup, "a"))
 		require.NotNil(t, p)
-		assert.NotNil(t, p.Worker)
+		assert.NotNil(t, p.Placement)
 		assert.True(t, p.WorkFinished)
 	})
 }

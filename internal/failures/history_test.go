@@ -63,7 +63,7 @@ func TestProve_ASuccessfulStepEndsFailuresButNoCrashes(t *testing.T) {
 
 func TestIsPoison_NeedsThreeCrashesAloneAndAHealthyNeighbour(t *testing.T) {
 	t.Parallel()
-	healthy := Neighbour{History: streakOf(), Served: LeastProof}
+	healthy := Neighbour{History: streakOf(), Served: MinProof}
 	for name, c := range map[string]struct {
 		crashes, suspects int
 		neighbour         Neighbour
@@ -72,7 +72,7 @@ func TestIsPoison_NeedsThreeCrashesAloneAndAHealthyNeighbour(t *testing.T) {
 		"all three":             {3, 1, healthy, true},
 		"two crashes":           {2, 1, healthy, false},
 		"two suspects":          {3, 2, healthy, false},
-		"a young neighbour":     {3, 1, Neighbour{History: streakOf(), Served: LeastProof - 1}, false},
+		"a young neighbour":     {3, 1, Neighbour{History: streakOf(), Served: MinProof - 1}, false},
 		"an unproved neighbour": {3, 1, Neighbour{History: streakOf(crashed("", 0)), Served: time.Hour}, false},
 	} {
 		h := streakOf([]BadRun{crashed("", 1), crashed("", 2), crashed("", 3)}[:c.crashes]...)

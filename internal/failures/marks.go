@@ -81,7 +81,7 @@ const (
 // counts from the start of that run, and anew from each step of an undo.
 func (s Standing) TryAt(versionFailing bool, undoneAt time.Time) time.Time {
 	if !versionFailing {
-		return s.Since.Add(LeastProof)
+		return s.Since.Add(MinProof)
 	}
 	from := model.Later(s.Marks.Last(), model.Later(s.Since, undoneAt))
 	// Wait longer the longer the version has been failing.

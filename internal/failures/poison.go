@@ -29,11 +29,11 @@ func (h *History) OnTrial() bool { return h.Blame() > 0 && h.Proof() <= longestT
 
 // Accuse shares the blame for the streak's newest crash. Of the crashed process's subscriptions, so many suspects have
 // the most crashes in their streaks. A first crash makes no suspect.
-func (h *History) Accuse(most, suspects int) {
+func (h *History) Accuse(limit, suspects int) {
 	switch {
-	case h.Crashes() == most:
+	case h.Crashes() == limit:
 		h.setSuspects(suspects)
-	case suspects == 1 && most >= restAfter:
+	case suspects == 1 && limit >= restAfter:
 		// The least blame keeps it apart from the suspect until it has proved healthy. Otherwise the two could crash
 		// together for ever, and no run would last to show the contrast.
 		h.setSuspects(Bystander)

@@ -6,8 +6,8 @@ import (
 )
 
 const (
-	// LeastProof is the shortest time for which a run must last to end a streak.
-	LeastProof = 10 * time.Second
+	// MinProof is the shortest time for which a run must last to end a streak.
+	MinProof = 10 * time.Second
 	// A run that lasted longer than longRun was no part of a crash loop.
 	longRun = 5 * time.Minute
 	// LoopWindow limits the bad runs that Proof considers to those that ended within this time of the newest one.
@@ -18,12 +18,12 @@ const (
 )
 
 // Proof returns how long a run must last to prove healthy. That is twice as long as the longest recent bad run, and at
-// least LeastProof. It ignores runs longer than longRun, and those as a bystander. If there are several recent bad
+// least MinProof. It ignores runs longer than longRun, and those as a bystander. If there are several recent bad
 // runs, it also ignores the first, which was healthy until the fault began. BadRuns must not be empty.
 func (h *History) Proof() time.Duration {
 	last := &h.BadRuns[len(h.BadRuns)-1]
 	first := slices.IndexFunc(h.BadRuns, func(run BadRun) bool { return last.At.Sub(run.At) < LoopWindow })
-	proof := LeastProof
+	proof := MinProof
 	// The streak's first run is left out, because it may have worked for long before the trouble began.
 	for _, run := range h.BadRuns[min(first+1, len(h.BadRuns)-1):] {
 		// A bystander's run was ended by another subscription, so its length says nothing.
@@ -65,11 +65,11 @@ func (s Standing) Unproved() bool {
 	return s.Serving && s.Streak > 0 || s.TriesAgain()
 }
 
-// ProofDue returns when a serving run will have lasted for its Proof, or for LeastProof before a second try.
+// ProofDue returns when a serving run will have lasted for its Proof, or for MinProof before a second try.
 func (s Standing) ProofDue() time.Time {
 	// Return to the new version soon, because the rollout goes on replacing workers meanwhile.
 	if s.NeedsSecondTry() {
-		return s.Since.Add(LeastProof)
+		return s.Since.Add(MinProof)
 	}
 	return s.Since.Add(s.Proof())
 }

@@ -62,9 +62,9 @@ func Doubled(first time.Duration, times int, limit time.Duration) time.Duration 
 }
 
 // jitter returns a time below most that depends only on the subscription's name and token.
-func (s Standing) jitter(most time.Duration) time.Duration {
+func (s Standing) jitter(limit time.Duration) time.Duration {
 	const steps = 1009 // a prime, so that every bit of the hash counts
 	h := fnv.New32a()
 	_, _ = h.Write(strconv.AppendUint([]byte(s.Subscription), s.Token, 10)) // a hash never fails
-	return most / steps * time.Duration(h.Sum32()%steps)
+	return limit / steps * time.Duration(h.Sum32()%steps)
 }

@@ -12,8 +12,8 @@ import (
 func TestRetryWait_SpreadsOverTheUpperHalfOfItsLimit(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
-		failures         int
-		failingFor, most time.Duration
+		failures          int
+		failingFor, limit time.Duration
 	}{
 		{0, 0, time.Second},
 		{4, time.Minute, 16 * time.Second},
@@ -26,7 +26,7 @@ func TestRetryWait_SpreadsOverTheUpperHalfOfItsLimit(t *testing.T) {
 		tenths := make([]int, 10)
 		for i := range 1000 {
 			wait := Standing{Subscription: fmt.Sprint("shard-", i)}.RetryWait(c.failures, c.failingFor)
-			tenths[(wait-1)*10/c.most]++
+			tenths[(wait-1)*10/c.limit]++
 		}
 		assert.Zero(t, slices.Max(tenths[:5]), "%+v", c)
 		assert.Greater(t, slices.Min(tenths[5:]), 150, "%+v", c)

@@ -100,7 +100,7 @@ func complete(records map[string][]byte) error {
 
 // split cuts writes into entries that the store takes. Consul before 1.14 takes half of the usual size.
 func split(writes map[string][]byte, to Store) (entries []map[string][]byte) {
-	records, bytes := MostRecords/2-1, MostBytes/2
+	records, bytes := MaxRecords/2-1, MaxBytes/2
 	if store, sized := to.(Sizer); sized && store.EntrySize() == LargeEntries {
 		records, bytes = 1000, 1<<20
 	}

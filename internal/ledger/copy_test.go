@@ -15,12 +15,12 @@ func TestCopyLeavesNoUsableTargetUntilItHasEnded(t *testing.T) {
 		source.records[strconv.Itoa(i)] = make([]byte, i%7*i*100+1)
 	}
 	target := &memory{records: map[string][]byte{"0": {9}, "old": {9}}, newest: 100}
-	target.answer = func(e Entry) error {
+	target.response = func(e Entry) error {
 		size := 0
 		for key, value := range e.Writes {
 			size += len(key) + len(value)
 		}
-		assert.LessOrEqual(t, size, MostBytes)
+		assert.LessOrEqual(t, size, MaxBytes)
 		assert.LessOrEqual(t, len(e.Writes), 62, "Consul before 1.14 takes 64 operations")
 		if target.asked == 3 {
 			return ErrUnavailable

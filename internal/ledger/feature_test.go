@@ -14,7 +14,7 @@ const featuresKey = "secret/features/in-use"
 func TestTurn_StoresAFeatureInTheEntryOfItsFirstUse(t *testing.T) {
 	bubble(t, func(t *testing.T, b *bench) {
 		var last Entry
-		b.store.answer = func(e Entry) error { last = e; return nil }
+		b.store.response = func(e Entry) error { last = e; return nil }
 		put := func(m *state.Member) {
 			require.NoError(t, b.Do(t.Context(), "", func(d *state.Draft) error {
 				d.PutMember(state.Name("g", "s"), m)

@@ -25,8 +25,8 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 type memory struct {
 	records map[string][]byte
 	newest  uint64
-	// answer is asked before an entry is written; nil: it is.
-	answer   func(e Entry) error
+	// response is asked before an entry is written; nil: it is.
+	response func(e Entry) error
 	asked    int
 	restored atomic.Bool
 }
@@ -37,8 +37,8 @@ func (m *memory) Load(context.Context, string) (map[string][]byte, uint64, error
 
 func (m *memory) Append(_ context.Context, _ string, e Entry) error {
 	m.asked++
-	if m.answer != nil {
-		if err := m.answer(e); err != nil {
+	if m.response != nil {
+		if err := m.response(e); err != nil {
 			return err
 		}
 	}
@@ -104,7 +104,7 @@ func (b *bench) events() (ids []string) {
 func TestDo_AnAnswerWaitsForItsEntryAndNobodySeesItBefore(t *testing.T) {
 	bubble(t, func(t *testing.T, b *bench) {
 		stored := make(chan bool)
-		b.store.answer = func(Entry) error { <-stored; return nil }
+		b.store.response = func(Entry) error { <-stored; return nil }
 		done := make(chan error, 1)
 		_, outdated := b.Watch()
 		go func() { done <- b.Do(t.Context(), "", emit("a")) }()
@@ -152,7 +152,7 @@ func TestLead_WaitsBetweenTheTurnsOfAPanickingRule(t *testing.T) {
 
 func TestDo_ALostAnswerIsAskedForAgain(t *testing.T) {
 	bubble(t, func(t *testing.T, b *bench) {
-		b.store.answer = func(Entry) error {
+		b.store.response = func(Entry) error {
 			if b.store.asked < 5 {
 				return ErrUnavailable
 			}
@@ -167,7 +167,7 @@ func TestDo_WhoeverWaitsForAStoreThatIsAwayIsInDoubt(t *testing.T) {
 	bubble(t, func(t *testing.T, b *bench) {
 		var away atomic.Bool
 		away.Store(true)
-		b.store.answer = func(Entry) error {
+		b.store.response = func(Entry) error {
 			if away.Load() {
 				return ErrUnavailable
 			}
@@ -185,7 +185,7 @@ func TestDo_WhoeverWaitsForAStoreThatIsAwayIsInDoubt(t *testing.T) {
 
 func TestDo_ATermThatEndsBeforeTheStoreAnswersLeavesItsCallersInDoubt(t *testing.T) {
 	bubble(t, func(t *testing.T, b *bench) {
-		b.store.answer = func(Entry) error {
+		b.store.response = func(Entry) error {
 			if b.store.asked > 1 {
 				return ErrDeposed
 			}
@@ -207,7 +207,7 @@ func TestDo_NobodyIsAnsweredByWhoMayHaveBeenReplaced(t *testing.T) {
 func TestDo_OnlySoManyMayWait(t *testing.T) {
 	bubble(t, func(t *testing.T, b *bench) {
 		stored := make(chan bool)
-		b.store.answer = func(Entry) error { <-stored; return nil }
+		b.store.response = func(Entry) error { <-stored; return nil }
 		done := make(chan error, 6)
 		for range 6 { // one is being stored, four wait
 			go func() { done <- b.Do(t.Context(), "", emit("a")) }()
@@ -225,7 +225,7 @@ func TestDo_OnlySoManyMayWait(t *testing.T) {
 func TestDo_ThoseWhoGaveUpBeforeTheirTurnChangeNothing(t *testing.T) {
 	bubble(t, func(t *testing.T, b *bench) {
 		stored := make(chan bool)
-		b.store.answer = func(Entry) error { <-stored; return nil }
+		b.store.response = func(Entry) error { <-stored; return nil }
 		first := make(chan error, 1)
 		go func() { first <- b.Do(t.Context(), "", emit("a")) }()
 		synctest.Wait()
@@ -252,7 +252,7 @@ func TestDo_NobodyWaitsForATermThatIsOver(t *testing.T) {
 // backlog queues a command for each lane behind one that is being stored, and waits until all are done.
 func (b *bench) backlog(change func(lane string) func(*state.Draft) error, lanes ...string) {
 	stored := make(chan bool)
-	b.store.answer = func(Entry) error { <-stored; return nil }
+	b.store.response = func(Entry) error { <-stored; return nil }
 	for _, lane := range lanes {
 		go func() { assert.NoError(b.t, b.Do(b.t.Context(), lane, change(lane))) }()
 		synctest.Wait()

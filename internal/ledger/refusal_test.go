@@ -25,16 +25,16 @@ func TestWithSuspects_NamesTheLikeliestKeysFirst(t *testing.T) {
 func TestStoreOutage_NamesTheKeysOfARefusedEntryAlsoAfterATimeout(t *testing.T) {
 	bubble(t, func(t *testing.T, b *bench) {
 		synctest.Wait()
-		var answer atomic.Pointer[error]
-		answer.Store(&ErrUnavailable)
-		b.store.answer = func(Entry) error { return *answer.Load() }
+		var response atomic.Pointer[error]
+		response.Store(&ErrUnavailable)
+		b.store.response = func(Entry) error { return *response.Load() }
 		done := make(chan error, 1)
 		go func() { done <- b.Do(t.Context(), "", emit("a")) }()
 		time.Sleep(time.Second)
-		answer.Store(&ErrRefused)
+		response.Store(&ErrRefused)
 		time.Sleep(time.Second)
 		assert.Regexp(t, `refuses the content of an entry; the entry's keys are \[".+/`, b.StoreOutage().Reason.Error())
-		answer.Store(new(error))
+		response.Store(new(error))
 		require.NoError(t, <-done)
 		assert.Nil(t, b.StoreOutage())
 	})

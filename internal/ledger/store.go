@@ -90,8 +90,8 @@ type Scrubber interface {
 
 // The limits of a usual entry. The bytes include the keys.
 const (
-	MostRecords = state.MostRecords
-	MostBytes   = state.MostBytes
+	MaxRecords = state.MaxRecords
+	MaxBytes   = state.MaxBytes
 )
 
 // NextNumber returns the number that Load stores and returns. It is above the stored one, and at least the time in

@@ -23,11 +23,11 @@ func drawVacancies(t *rapid.T) []Vacancy {
 	return vacancies
 }
 
-func drawCandidates(t *rapid.T, most int) []Candidate {
+func drawCandidates(t *rapid.T, limit int) []Candidate {
 	candidates := make([]Candidate, rapid.IntRange(0, 12).Draw(t, "candidates"))
 	for i := range candidates {
 		candidates[i] = Candidate{
-			InstanceID: fmt.Sprint("w", i), Subscriptions: rapid.IntRange(0, most).Draw(t, "load"),
+			InstanceID: fmt.Sprint("w", i), Subscriptions: rapid.IntRange(0, limit).Draw(t, "load"),
 		}
 	}
 	return candidates
@@ -72,12 +72,12 @@ func TestDistribute_EqualLoadsEndWithinOneOfOneAnother(t *testing.T) {
 		for _, choice := range Distribute(StrategyLeastLoaded, vacancies, candidates) {
 			given[choice.TargetInstanceID]++
 		}
-		least, most := len(vacancies), 0
+		least, limit := len(vacancies), 0
 		for _, n := range given {
-			least, most = min(least, n), max(most, n)
+			least, limit = min(least, n), max(limit, n)
 		}
-		if most-least > 1 {
-			t.Fatalf("from %d to %d a peer: %v", least, most, given)
+		if limit-least > 1 {
+			t.Fatalf("from %d to %d a peer: %v", least, limit, given)
 		}
 	})
 }

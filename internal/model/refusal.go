@@ -14,8 +14,8 @@ const (
 	MessageShutdown  MessageKind = "shutdown"
 )
 
-// Refusal says why a worker's message was refused.
-type Refusal struct {
+// MessageError says why a worker's message was refused.
+type MessageError struct {
 	Group      string      `json:"group"`
 	InstanceID string      `json:"instance_id"`
 	Message    MessageKind `json:"message"`
@@ -24,18 +24,18 @@ type Refusal struct {
 
 // RefusalOf returns false unless err says that the message itself is wrong. Other errors, such as an outage, are not
 // the worker's to mend.
-func RefusalOf(sender PeerKey, message MessageKind, err error) (_ Refusal, invalid bool) {
+func RefusalOf(sender PeerKey, message MessageKind, err error) (_ MessageError, invalid bool) {
 	wrong, is := errors.AsType[*InvalidError](err)
 	if !is || len(wrong.Fields) == 0 {
-		return Refusal{}, false
+		return MessageError{}, false
 	}
 	first := wrong.Fields[0]
 	reason := ClipDetail(strings.TrimSpace(first.Pointer + " " + first.Detail))
-	return Refusal{Group: sender.Group, InstanceID: sender.InstanceID, Message: message, Reason: reason}, true
+	return MessageError{Group: sender.Group, InstanceID: sender.InstanceID, Message: message, Reason: reason}, true
 }
 
 // String returns a phrase that names the worker.
-func (r *Refusal) String() string {
+func (r *MessageError) String() string {
 	if r.Message == MessageShutdown {
 		return "the shutdown notification of " + r.InstanceID + " was refused: " + r.Reason
 	}

@@ -32,8 +32,8 @@ func (e RunEnd) Bad() bool { return e == RunFailed || e == RunCrashed }
 
 // ClipDetail shortens a worker's text to what a run or a step keeps of it.
 func ClipDetail(detail string) string {
-	const mostBytes = 200
-	return strings.ToValidUTF8(detail[:min(len(detail), mostBytes)], "")
+	const maxBytes = 200
+	return strings.ToValidUTF8(detail[:min(len(detail), maxBytes)], "")
 }
 
 // Process identifies one process of a worker. After a restart under the same id, the worker is a different owner.

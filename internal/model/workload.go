@@ -143,9 +143,9 @@ func (l Limits) CheckWorkload(w *Workload) error {
 	var wrong FieldErrors
 	l.id(&wrong, "/group", w.Group)
 	l.patterns(&wrong, "/subscriptions", w.Subscriptions)
-	between := func(pointer string, d, least, most time.Duration) {
-		if d < least || d > most {
-			wrong.Add(pointer, fmt.Sprintf("must be from %.0f to %.0f seconds", least.Seconds(), most.Seconds()))
+	between := func(pointer string, d, least, limit time.Duration) {
+		if d < least || d > limit {
+			wrong.Add(pointer, fmt.Sprintf("must be from %.0f to %.0f seconds", least.Seconds(), limit.Seconds()))
 		}
 	}
 	between("/alert_after_seconds", w.AlertAfter, time.Second, maxPeriod)

@@ -181,7 +181,7 @@ func (m *Monitor) expirePeer(d *state.Draft, name string) {
 	if resumed := m.Presence.Resume(name); resumed {
 		return
 	}
-	if at, broken := m.breaks.open(name); broken && p.Worker != nil && !p.Gone() {
+	if at, broken := m.breaks.open(name); broken && p.Placement != nil && !p.Gone() {
 		peers.NoteDisconnect(d, p, at)
 	}
 	m.rules.Peers().ExpirePeer(d, name, m.Presence.LastSeen(name))

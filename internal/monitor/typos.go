@@ -65,7 +65,7 @@ func (m *Monitor) NoteTypos(k model.PeerKey, typos []string) {
 }
 
 // LogRefusal logs why a worker's message was refused, once for the group and the reason.
-func (m *Monitor) LogRefusal(r *model.Refusal) {
+func (m *Monitor) LogRefusal(r *model.MessageError) {
 	m.typos.mu.Lock()
 	defer m.typos.mu.Unlock()
 	// A reason may quote a value or an offset that differs in each message, so only its field tells reasons apart.

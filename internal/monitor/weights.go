@@ -18,11 +18,11 @@ const (
 	// loadWindow is the time constant of the moving average. A subscription that runs for so long without a report
 	// loses its weight.
 	loadWindow = 10 * time.Minute
-	// leastCovered is how much time the reports must cover before they change a weight.
-	leastCovered = 2 * time.Minute
-	weighEvery   = time.Minute
-	// leastWeight keeps all idle subscriptions from going to one worker.
-	leastWeight = state.AverageWeight / 20
+	// minCovered is how much time the reports must cover before they change a weight.
+	minCovered = 2 * time.Minute
+	weighEvery = time.Minute
+	// minWeight keeps all idle subscriptions from going to one worker.
+	minWeight = state.AverageWeight / 20
 	// weightBand is the factor by which a measured weight must differ from the stored one to replace it.
 	weightBand = 1.25
 	// earlyBand applies until the reports cover loadWindow. The first weights are rough, and each minute improves them.
@@ -124,7 +124,7 @@ func (s *scales) weigh(d *state.Draft) {
 			continue
 		}
 		g := s.loadsOf(group, d.Now)
-		if d.Now.Sub(g.since) >= leastCovered {
+		if d.Now.Sub(g.since) >= minCovered {
 			weighReadings(d, g.read(d, group))
 		}
 		if len(g.averages) > 0 || d.Placements.Weighed(group) {
@@ -176,7 +176,7 @@ func weighReadings(d *state.Draft, readings []reading) {
 	for _, r := range readings {
 		weight := r.placement.Weight()
 		// An idle subscription still costs something, and may get busy.
-		measured := max(r.mean/total*float64(len(readings))*state.AverageWeight, leastWeight)
+		measured := max(r.mean/total*float64(len(readings))*state.AverageWeight, minWeight)
 		// A short average scatters more, so it must differ more before it counts.
 		band := weightBand
 		if r.covered < loadWindow {
@@ -185,7 +185,7 @@ func weighReadings(d *state.Draft, readings []reading) {
 		if measured >= float64(weight)*band || measured*band <= float64(weight) {
 			weight = int(math.Round(measured))
 		}
-		if r.covered >= leastCovered && weight != r.placement.StoredWeight {
+		if r.covered >= minCovered && weight != r.placement.StoredWeight {
 			d.QueueWeight(r.placement.Name(), weight)
 		}
 	}

@@ -175,7 +175,7 @@ func (rd *Reader) seats(v *state.State, group string, now time.Time, work *seati
 		seat.Cordoned = p.Cordoned()
 		seat.New = rollout.Has(p)
 		seat.Overdue = p.Overdue
-		if works && (p.Worker == nil || watchOnly) {
+		if works && (p.Placement == nil || watchOnly) {
 			seat.Squares = reportedSquares(p, troubled)
 		}
 		if p.Leaving() {
@@ -223,8 +223,8 @@ func (s *Seat) weigh(mean float64) {
 
 // limitOf returns the capacity that a worker has set, or 0.
 func (rd *Reader) limitOf(p *state.Peer) int {
-	if p.Eligible() && p.Worker.Capacity < rd.rules.MaxServed() {
-		return p.Worker.Capacity
+	if p.Eligible() && p.Placement.Capacity < rd.rules.MaxServed() {
+		return p.Placement.Capacity
 	}
 	return 0
 }

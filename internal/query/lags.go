@@ -21,9 +21,9 @@ func lagIn(v *state.State, lag *presence.Lag) Lag {
 }
 
 // Lags returns the lags of a group ("" for all), the furthest behind first. most limits their number.
-func (rd *Reader) Lags(group string, most int) (lags []Lag) {
+func (rd *Reader) Lags(group string, limit int) (lags []Lag) {
 	v := rd.view()
-	for _, lag := range rd.monitor.Lags.Furthest(group, most) {
+	for _, lag := range rd.monitor.Lags.Furthest(group, limit) {
 		lags = append(lags, lagIn(v, &lag))
 	}
 	return lags
@@ -40,14 +40,14 @@ func (rd *Reader) Lag(peer model.PeerKey, subscription string) *Lag {
 
 // DeclaredLags returns the largest lag of each declared or offered subscription of a team, up to a number. If there
 // are more, the largest groups keep only their highest lags.
-func (rd *Reader) DeclaredLags(team model.Team, most int) (lags []Lag) {
+func (rd *Reader) DeclaredLags(team model.Team, limit int) (lags []Lag) {
 	v := rd.view()
 	groups := slices.DeleteFunc(slices.Collect(groupNames(v)), func(group string) bool { return !team.Has(group) })
 	counts := make([]int, len(groups))
 	for i, group := range groups {
-		rd.visitDeclaredLags(v, group, most+1, func(*presence.Lag) { counts[i]++ })
+		rd.visitDeclaredLags(v, group, limit+1, func(*presence.Lag) { counts[i]++ })
 	}
-	level := max(1, quota.Level(counts, most))
+	level := max(1, quota.Level(counts, limit))
 	for i, group := range groups {
 		rd.visitDeclaredLags(v, group, level, func(lag *presence.Lag) {
 			lags = append(lags, lagIn(v, new(lag.Snapshot())))
@@ -57,11 +57,11 @@ func (rd *Reader) DeclaredLags(team model.Team, most int) (lags []Lag) {
 		}
 	}
 	slices.SortStableFunc(lags, func(a, b Lag) int { return cmp.Compare(b.BehindSeconds, a.BehindSeconds) })
-	return lags[:min(len(lags), most)]
+	return lags[:min(len(lags), limit)]
 }
 
-func (rd *Reader) visitDeclaredLags(v *state.State, group string, most int, visit func(*presence.Lag)) {
-	most = min(most, v.Placements.CountIn(group, ""))
+func (rd *Reader) visitDeclaredLags(v *state.State, group string, limit int, visit func(*presence.Lag)) {
+	limit = min(limit, v.Placements.CountIn(group, ""))
 	seen := map[string]bool{}
 	examined := 0
 	rd.monitor.Lags.Scan(group, func(lag *presence.Lag) bool {
@@ -70,6 +70,6 @@ func (rd *Reader) visitDeclaredLags(v *state.State, group string, most int, visi
 			visit(lag)
 		}
 		examined++
-		return len(seen) < most && examined < MaxExamined
+		return len(seen) < limit && examined < MaxExamined
 	})
 }

@@ -179,7 +179,7 @@ func (t team) LabelCounts(group, label string, limit int) ([]LabelCount, int) {
 	return t.all.LabelCounts(t.own(group), label, limit)
 }
 
-func (t team) Lags(group string, most int) []Lag    { return t.all.Lags(t.own(group), most) }
+func (t team) Lags(group string, limit int) []Lag   { return t.all.Lags(t.own(group), limit) }
 func (t team) Names(group string) ([]string, error) { return t.all.Names(t.own(group)) }
 func (t team) LastHour(group string) Hour           { return t.all.LastHour(t.own(group)) }
 func (t team) Causes(group string) []Cause          { return t.all.Causes(t.own(group)) }
@@ -222,8 +222,8 @@ func (t team) Timeline(k model.SubscriptionKey, period Period) Timeline {
 	return t.all.Timeline(t.subscription(k), period)
 }
 
-func (t team) MoveTargets(k model.SubscriptionKey, most int) []string {
-	return t.all.MoveTargets(t.subscription(k), most)
+func (t team) MoveTargets(k model.SubscriptionKey, limit int) []string {
+	return t.all.MoveTargets(t.subscription(k), limit)
 }
 
 // Invalidations do not say what kind of record has changed, because it may be another group's.

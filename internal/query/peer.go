@@ -93,7 +93,7 @@ type Peer struct {
 	// Typos has the warnings about mistyped keys in its recent heartbeats, and in its shutdown notification.
 	Typos []string
 	// Refusals say why its recent heartbeats, or its shutdown notification, were refused.
-	Refusals []*state.Refusal
+	Refusals []*state.RefusedMessage
 }
 
 // Cordon is a worker's cordon. Remaining counts the subscriptions that the worker still owns.
@@ -120,7 +120,7 @@ func (rd *Reader) describePeer(v *state.State, r *state.Peer) Peer {
 		LastSeen:      model.Later(r.LastSeen, seen.LastSeen),
 		Subscriptions: r.Serves, Labels: r.Labels, Incarnation: r.Incarnation, FirstSeen: r.FirstSeen,
 		Intervals: seen.Intervals, Stuck: r.Stuck != nil, Flapping: r.Flapping,
-		Placed: r.Worker != nil && !v.Workloads.Of(r.Group).WatchOnly, Cordon: DescribeCordon(v, r),
+		Placed: r.Placement != nil && !v.Workloads.Of(r.Group).WatchOnly, Cordon: DescribeCordon(v, r),
 		Capacity: rd.limitOf(r), EndUncertain: r.EndUncertain(),
 		Assigned:         v.Assignments.CountFor(r.Group, r.ID),
 		HeartbeatTimeout: rd.rules.Peers().TimeoutOf(r), Directives: rd.Directives(v, r.Group, r.ID),

@@ -59,6 +59,6 @@ func (rd *Reader) Successors(k model.PeerKey) []Move {
 
 // MoveTargets returns the workers to which an operator can move a subscription, the least loaded first. It stops at
 // the given number.
-func (rd *Reader) MoveTargets(k model.SubscriptionKey, most int) []string {
-	return rd.rules.Placement().MoveTargets(rd.scratch(rd.view()), k, most)
+func (rd *Reader) MoveTargets(k model.SubscriptionKey, limit int) []string {
+	return rd.rules.Placement().MoveTargets(rd.scratch(rd.view()), k, limit)
 }

@@ -10,7 +10,7 @@ import (
 )
 
 // refusalsOf returns the refusals of a worker's heartbeats and of its shutdown notification.
-func refusalsOf(v *state.State, k model.PeerKey) (all []*state.Refusal) {
+func refusalsOf(v *state.State, k model.PeerKey) (all []*state.RefusedMessage) {
 	for _, message := range []model.MessageKind{model.MessageHeartbeat, model.MessageShutdown} {
 		if r := v.Refusals.Of(k, message); r != nil {
 			all = append(all, r)
@@ -20,13 +20,13 @@ func refusalsOf(v *state.State, k model.PeerKey) (all []*state.Refusal) {
 }
 
 // UnlistedRefusals returns the first refusals of workers that no list of peers shows.
-func (rd *Reader) UnlistedRefusals(team model.Team, group string) []*state.Refusal {
+func (rd *Reader) UnlistedRefusals(team model.Team, group string) []*state.RefusedMessage {
 	const most = 20
 	v := rd.view()
 	if v.Refusals.Len() == 0 {
 		return nil
 	}
-	hasJoined := func(r *state.Refusal) bool { return v.Peers.Get(state.Name(r.Group, r.InstanceID)) != nil }
+	hasJoined := func(r *state.RefusedMessage) bool { return v.Peers.Get(state.Name(r.Group, r.InstanceID)) != nil }
 	return slices.DeleteFunc(within(v, team, group, v.Refusals.Unlisted).First(most), hasJoined)
 }
 

@@ -19,7 +19,7 @@ type Usage struct {
 }
 
 // Usages returns so many of the team's largest groups for each resource, and its groups that were refused.
-func (rd *Reader) Usages(team model.Team, most int) (usages []Usage) {
+func (rd *Reader) Usages(team model.Team, limit int) (usages []Usage) {
 	v := rd.view()
 	limited := rd.monitor.LimitCounts()
 	for _, resource := range model.ShownResources() {
@@ -27,7 +27,7 @@ func (rd *Reader) Usages(team model.Team, most int) (usages []Usage) {
 		for group, amount := range v.Usage.Ranked(resource) {
 			key := model.UsageKey{Group: group, Resource: resource}
 			refused := limited[monitor.Limited{UsageKey: key, Refused: true}]
-			if group == "" || listed >= most && refused.Times == 0 || !team.Has(group) {
+			if group == "" || listed >= limit && refused.Times == 0 || !team.Has(group) {
 				continue
 			}
 			listed++

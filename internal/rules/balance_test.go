@@ -137,7 +137,7 @@ func TestPlace_BalancingMovesTheWeightNearestToHalfOfTheGap(t *testing.T) {
 		crew.join("b", "s{1..6}")
 		crew.wait(choice.CalmAfter)
 		crew.settle()
-		crew.wait(failures.LeastProof)
+		crew.wait(failures.MinProof)
 		crew.weigh(map[string]int{"s1": c.s1, "s3": c.s3, "s5": c.s5})
 		crew.settle()
 		assert.Equal(t, c.kept, crew.list("a"), name)

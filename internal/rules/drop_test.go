@@ -152,12 +152,12 @@ func TestAddDrops_RecordStaysSmallIfNamesKeepChanging(t *testing.T) {
 			subs[i] = noise(rnd, limits.SubscriptionsBytes/limits.Subscriptions)
 		}
 		w.beats(time.Duration(round)*timeout, "a", 1, subs...)
-		assert.Less(t, w.size, state.MostBytes)
+		assert.Less(t, w.size, state.MaxBytes)
 		w.tick()
 	}
 	assert.Len(t, w.causes(), limits.Subscriptions)
 	w.notify(model.Shutdown{Finished: true})
-	assert.Less(t, w.size, state.MostBytes)
+	assert.Less(t, w.size, state.MaxBytes)
 }
 
 func TestShutdown_ClaimsWaitForDroppedAndStartingSubscriptions(t *testing.T) {

@@ -5,9 +5,9 @@ import "time"
 // The tests expect these figures of the subjects.
 const (
 	// peers
-	answerWithin       = 3 * time.Second
+	respondWithin      = 3 * time.Second
 	inTransit          = time.Second
-	leastRetention     = time.Minute
+	minRetention       = time.Minute
 	transientRetention = 15 * time.Second
 	maxEarlier         = 8
 

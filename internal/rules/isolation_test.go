@@ -124,9 +124,9 @@ func TestPutPeer_QueuesOnlyWhatAWorkersReportChanges(t *testing.T) {
 			require.Equal(t, 1000, len(c.peer("a").Drops)+c.draft.Peers.Orphaned(""))
 
 			p := *c.peer("a")
-			p.Worker = new(*p.Worker)
-			p.Worker.Refusals = maps.Clone(p.Worker.Refusals)
-			delete(p.Worker.Refusals, "t-7")
+			p.Placement = new(*p.Placement)
+			p.Placement.Refusals = maps.Clone(p.Placement.Refusals)
+			delete(p.Placement.Refusals, "t-7")
 			c.draft.Open(c.now)
 			c.draft.PutPeer(&p)
 			assert.Equal(t, []string{state.Name(model.DefaultGroup, "t-7")}, slices.Collect(c.draft.DirtyPlacements()))

@@ -31,7 +31,7 @@ func (c *crew) marks(sub string) int {
 // prove lets the run of s last until it has proved itself.
 func (c *crew) prove() {
 	owner := c.record("s").Owner.ID
-	c.wait(failures.LeastProof)
+	c.wait(failures.MinProof)
 	c.obey(owner)
 	require.Zero(c.t, c.record("s").Streak)
 }
@@ -208,7 +208,7 @@ func TestPlace_AVersionFailsUntilItIsCleared(t *testing.T) {
 		"a repair": func(c *crew) {
 			c.wait(20 * time.Second)
 			c.settle()
-			c.wait(failures.LeastProof - 1)
+			c.wait(failures.MinProof - 1)
 			c.obey("new")
 			require.True(t, c.failing())
 			c.wait(1)
@@ -271,7 +271,7 @@ func TestJudgeVersion_ANewConfigIsNoMarkUntilItHasRun(t *testing.T) {
 	t.Parallel()
 	c := canary(t)
 	c.send("old", func(hb *model.Heartbeat) { hb.CanServe = []string{"u"} })
-	c.wait(failures.LeastProof) // the run with the old config shows nothing about the new one
+	c.wait(failures.MinProof) // the run with the old config shows nothing about the new one
 	c.put("s", "2")
 	c.settle()
 	c.failAndRetry()

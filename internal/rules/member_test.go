@@ -179,7 +179,7 @@ func TestRelax_ARemovalMovesNoOtherMemberUnlessTheLoadsAreFarApart(t *testing.T)
 		c.put("t-"+strconv.Itoa(i), "")
 	}
 	c.obey("a", "b")
-	c.wait(failures.LeastProof)
+	c.wait(failures.MinProof)
 	for i, sub := range c.list("b") {
 		c.drop(sub)
 		c.obey("b")

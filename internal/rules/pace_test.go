@@ -120,6 +120,6 @@ func TestFull_NoRecordOfALargeEntryOutgrowsAUsualEntry(t *testing.T) {
 		_, err := r.Heartbeat(&d, hb, false, model.Seen{Newest: true})
 		require.NoError(t, err)
 	}
-	assert.Greater(t, len(d.Close()), state.MostRecords)
-	assert.Less(t, d.Usage.Total(model.ResourceEventBytes), state.MostBytes/2, "even before it is compressed")
+	assert.Greater(t, len(d.Close()), state.MaxRecords)
+	assert.Less(t, d.Usage.Total(model.ResourceEventBytes), state.MaxBytes/2, "even before it is compressed")
 }

@@ -353,7 +353,7 @@ func TestPlace_BalancesAsEvenlyAsCanServeAllows(t *testing.T) {
 		c.wait(choice.CalmAfter)
 		for range 20 {
 			c.obey(ids...)
-			c.wait(failures.LeastProof / 2)
+			c.wait(failures.MinProof / 2)
 		}
 		for _, x := range c.draft.Placements.All() {
 			for _, id := range ids {

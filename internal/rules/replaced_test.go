@@ -106,7 +106,7 @@ func TestAwaitReplaced_ListsOnlyProcessesThatOwnASubscription(t *testing.T) {
 	c.obey("a")
 	assert.Len(t, c.peer("a").Replaced, maxEarlier, "the list is full")
 
-	c.wait(answerWithin)
+	c.wait(respondWithin)
 	require.Equal(t, "b", c.record("s").Owner.ID)
 	c.join("a", "s")
 	assert.Empty(t, c.peer("a").Replaced, "the silent ones own nothing any more")
@@ -120,7 +120,7 @@ func TestFollowReplaced_GivesUpOnASilentProcess(t *testing.T) {
 		crashes            int
 	}{
 		"its connection broke":     {after: 0, crashes: 1},
-		"it never answers":         {connected: true, after: answerWithin, crashes: 1},
+		"it never answers":         {connected: true, after: respondWithin, crashes: 1},
 		"it dies while it stops s": {connected: true, answers: true, after: timeout},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -15,7 +15,7 @@ import (
 func TestForget_RemovesDepartedPeersEarlyWhileMemoryIsShort(t *testing.T) {
 	t.Parallel()
 	for _, memory := range []float64{1, 1.01} {
-		for age, kept := range map[time.Duration]bool{leastRetention: true, leastRetention + 1: memory == 1} {
+		for age, kept := range map[time.Duration]bool{minRetention: true, minRetention + 1: memory == 1} {
 			c := newCrew(t)
 			c.join("a", "s")
 			c.finish("a")

@@ -61,10 +61,10 @@ func (w *world) says() (lines []string) {
 }
 
 // around runs a check just before, at and just after a deadline.
-func around[T any](t *testing.T, deadline time.Duration, want [3]T, answer func(w *world, at time.Duration) T) {
+func around[T any](t *testing.T, deadline time.Duration, want [3]T, response func(w *world, at time.Duration) T) {
 	t.Helper()
 	for i, off := range []time.Duration{-1, 0, 1} {
-		assert.Equal(t, want[i], answer(newWorld(t, start, timeout), deadline+off), "%d ns", off)
+		assert.Equal(t, want[i], response(newWorld(t, start, timeout), deadline+off), "%d ns", off)
 	}
 }
 
@@ -193,7 +193,7 @@ func TestOrphanData_EventStaysSmallWithManyPeers(t *testing.T) {
 	assert.Positive(t, w.size)
 	assert.Len(t, emitted.CoveredBy, limits.Subscriptions-1, "each has a name")
 	w, _ = leave(limits.IDBytes, limits.SubscriptionsBytes/limits.Subscriptions)
-	assert.Less(t, w.size, state.MostBytes)
+	assert.Less(t, w.size, state.MaxBytes)
 }
 
 func TestAdmit_RemovesOnePeerAfterALoweredLimit(t *testing.T) {

@@ -38,7 +38,7 @@ func TestPutPeer_TheLargestPeersFitIntoTheirEntries(t *testing.T) {
 		for key, value := range w.draft.Close() {
 			size += len(key) + len(value)
 		}
-		require.Less(t, size, state.MostBytes)
+		require.Less(t, size, state.MaxBytes)
 		require.Positive(t, size)
 	}
 }
@@ -91,5 +91,5 @@ func TestHalfFull_LeavesRoomForTheLargestCommand(t *testing.T) {
 		require.Equal(t, model.OutcomeRejoined, outcome)
 		return err
 	}))
-	assert.Less(t, w.size, state.MostBytes)
+	assert.Less(t, w.size, state.MaxBytes)
 }

@@ -63,7 +63,7 @@ type sideEffects struct {
 	// recipients[i] has the ids of the webhooks that must receive emitted[i].
 	recipients [][]string
 	// topics[i] is zero unless emitted[i] stands for a topic.
-	topics []Topic
+	topics []AlarmKey
 	// orders[i] is that of emitted[i], if it has recipients.
 	orders []Order
 	// writtenPeers and writtenElections name the records that the ledger entry wrote or deleted.

@@ -158,7 +158,7 @@ func (d *Draft) Emit(t model.EventType, data model.EventData) {
 		JSON: text, ID: e.ID, Type: t, Group: data.Group, InstanceID: data.InstanceID, Timestamp: e.Timestamp,
 	})
 	d.decoded = append(d.decoded, &e)
-	d.topics = append(d.topics, Topic{})
+	d.topics = append(d.topics, AlarmKey{})
 	d.orders = append(d.orders, Order{})
 	var to []string
 	if d.Recipients != nil {

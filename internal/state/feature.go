@@ -79,14 +79,14 @@ type Use struct {
 
 	Records int
 	// Examples names up to so many of those records. It reads the whole table.
-	Examples func(most int) []string
+	Examples func(limit int) []string
 }
 
 func usesOf(t *anyTable) (all []Use) {
 	for _, u := range t.usages {
-		all = append(all, Use{*u.feature, u.records, func(most int) (names []string) {
+		all = append(all, Use{*u.feature, u.records, func(limit int) (names []string) {
 			for name, r := range table.Tree(&t.Rows).Scan {
-				if u.uses(name, r) && len(names) < most {
+				if u.uses(name, r) && len(names) < limit {
 					names = append(names, labelOf(name, r))
 				}
 			}
@@ -104,7 +104,7 @@ func labelOf(name string, record any) string {
 	case *JournalCut:
 		return fmt.Sprint("up to entry ", r.Number)
 	case *Delivery:
-		return r.Topic.Group + "/" + string(r.Topic.Alarm)
+		return r.AlarmKey.Group + "/" + string(r.AlarmKey.Alarm)
 	case *Offer:
 		return r.Group
 	}

@@ -148,7 +148,7 @@ func (s *State) listPlacementFeatures() {
 	}, func(w *Workload) bool { return w.TeamSettings != model.TeamSettings{} })
 	addFeature(&s.Peers.Table, Feature{
 		"staged starts", Format3, "Handlers load only after the old owner has stopped.", "",
-	}, func(p *Peer) bool { return p.Placed() && p.Worker.Prepares })
+	}, func(p *Peer) bool { return p.Placed() && p.Placement.Prepares })
 }
 
 func hasDroppedOrphan(p *Peer) bool {

@@ -26,8 +26,8 @@ const rankManual = "0"
 // Order is an event's place among the others in a webhook's queue.
 type Order struct {
 	Rank Rank `json:"rank,omitempty"`
-	// Matter is the same for the beginning and the end of an orphan or alarm. It is "" for other events.
-	Matter string `json:"matter,omitempty"`
+	// OrderKey is the same for the beginning and the end of an orphan or alarm. It is "" for other events.
+	OrderKey string `json:"matter,omitempty"`
 }
 
 // SetOrder sets the order of the event that is being emitted. Only Recipients may call it.
@@ -43,11 +43,11 @@ func (r *Unsent) rankKeys(keys *table.Keys) {
 	}
 }
 
-func (r *Unsent) matterKeys(keys *table.Keys) {
+func (r *Unsent) orderKeyKeys(keys *table.Keys) {
 	for i, to := range r.To {
-		if matter := r.Orders[i].Matter; matter != "" {
+		if orderKey := r.Orders[i].OrderKey; orderKey != "" {
 			for _, webhook := range to {
-				keys.Add(webhook, matter, EventKey(r.Number, i))
+				keys.Add(webhook, orderKey, EventKey(r.Number, i))
 			}
 		}
 	}
@@ -74,9 +74,9 @@ func (t *UnsentEvents) NewestOfRank(webhook string, rank Rank) string {
 	return eventKey
 }
 
-// OfMatter yields the keys of a webhook's queued events about a matter, oldest first.
-func (t *UnsentEvents) OfMatter(webhook, matter string) iter.Seq[string] {
-	return eventKeys(t.KeysUnder(t.byMatter, webhook, matter))
+// OfOrderKey yields the keys of a webhook's queued events about a matter, oldest first.
+func (t *UnsentEvents) OfOrderKey(webhook, orderKey string) iter.Seq[string] {
+	return eventKeys(t.KeysUnder(t.byOrderKey, webhook, orderKey))
 }
 
 func eventKeys(entries iter.Seq[string]) iter.Seq[string] {
@@ -99,9 +99,9 @@ func (r *Delivery) turnKeys(keys *table.Keys) {
 	}
 }
 
-func (r *Delivery) matterKeys(keys *table.Keys) {
-	if r.Pending() && r.Matter != "" {
-		keys.Add(r.WebhookID, r.Matter, r.At)
+func (r *Delivery) orderKeyKeys(keys *table.Keys) {
+	if r.Pending() && r.OrderKey != "" {
+		keys.Add(r.WebhookID, r.OrderKey, r.At)
 	}
 }
 
@@ -124,9 +124,9 @@ func (t *Deliveries) LastOfRank(webhook string, rank Rank) *Delivery {
 	return t.Get(LastPart(key))
 }
 
-// OfMatter yields a webhook's pending deliveries about a matter, in the order of their events.
-func (t *Deliveries) OfMatter(webhook, matter string) iter.Seq[*Delivery] {
-	return t.under(t.byMatter, webhook, matter)
+// OfOrderKey yields a webhook's pending deliveries about a matter, in the order of their events.
+func (t *Deliveries) OfOrderKey(webhook, orderKey string) iter.Seq[*Delivery] {
+	return t.under(t.byOrderKey, webhook, orderKey)
 }
 
 // NextDue returns the pending delivery of a webhook that is due first, or nil.

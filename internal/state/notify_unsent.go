@@ -16,8 +16,8 @@ type Unsent struct {
 	// To lists, for each event of the ledger entry, the ids of the webhooks that have yet to receive it. The key is the
 	// event's index.
 	To map[int][]string `json:"to"`
-	// Topics has the same keys, for the events that stand for a topic.
-	Topics map[int]Topic `json:"topics,omitempty"`
+	// AlarmKeys has the same keys, for the events that stand for a topic.
+	AlarmKeys map[int]AlarmKey `json:"topics,omitempty"`
 	// Orders has them too, unless an event's is zero.
 	Orders map[int]Order `json:"orders,omitempty"`
 }
@@ -26,8 +26,8 @@ type Unsent struct {
 type UnsentEvents struct {
 	Table[*Unsent]
 
-	byWebhook, byTopic, byRank, byMatter table.Index
-	counts                               table.Tally
+	byWebhook, byAlarmKey, byRank, byOrderKey table.Index
+	counts                                    table.Tally
 }
 
 func newUnsentEvents() UnsentEvents {
@@ -39,9 +39,9 @@ func newUnsentEvents() UnsentEvents {
 			}
 		}
 	})
-	t.byTopic = addIndex(&t.Table, (*Unsent).topicKeys)
+	t.byAlarmKey = addIndex(&t.Table, (*Unsent).topicKeys)
 	t.byRank = addIndex(&t.Table, (*Unsent).rankKeys)
-	t.byMatter = addIndex(&t.Table, (*Unsent).matterKeys)
+	t.byOrderKey = addIndex(&t.Table, (*Unsent).orderKeyKeys)
 	t.counts = addTally(&t.Table, func(r *Unsent, keys *table.Keys) {
 		for _, to := range r.To {
 			keys.Count(len(to))
@@ -106,7 +106,7 @@ func (d *Draft) RemoveUnsent(eventKey, webhook string) {
 	if old == nil || !slices.Contains(old.To[at], webhook) {
 		return
 	}
-	r := &Unsent{Number: old.Number, To: maps.Clone(old.To), Topics: old.Topics, Orders: old.Orders}
+	r := &Unsent{Number: old.Number, To: maps.Clone(old.To), AlarmKeys: old.AlarmKeys, Orders: old.Orders}
 	r.To[at] = slices.DeleteFunc(slices.Clone(r.To[at]), func(id string) bool { return id == webhook })
 	if len(r.To[at]) == 0 {
 		delete(r.To, at)
@@ -124,7 +124,7 @@ func (d *Draft) RemoveUnsent(eventKey, webhook string) {
 			d.entry.Reserve(table.PackAbove)
 		}
 	}
-	pair := &Unsent{Number: old.Number, To: map[int][]string{at: {webhook}}, Topics: old.Topics, Orders: old.Orders}
+	pair := &Unsent{Number: old.Number, To: map[int][]string{at: {webhook}}, AlarmKeys: old.AlarmKeys, Orders: old.Orders}
 	table.Patch(&t.Rows, number, r, pair, nil)
 	d.entry.OnRollback(func() { table.Patch(&t.Rows, number, old, nil, pair) })
 }
@@ -134,13 +134,13 @@ func (d *Draft) recordUnsent() {
 	for _, number := range d.changedUnsent {
 		write(d, &d.Unsent.anyTable, number, table.Get(&d.Unsent.Rows, number))
 	}
-	unsent := Unsent{Number: d.Number, To: map[int][]string{}, Topics: map[int]Topic{}, Orders: map[int]Order{}}
+	unsent := Unsent{Number: d.Number, To: map[int][]string{}, AlarmKeys: map[int]AlarmKey{}, Orders: map[int]Order{}}
 	for i, to := range d.recipients {
 		if len(to) > 0 {
 			unsent.To[i] = to
 		}
 		if len(to) > 0 && !d.topics[i].IsZero() {
-			unsent.Topics[i] = d.topics[i]
+			unsent.AlarmKeys[i] = d.topics[i]
 		}
 		if len(to) > 0 && d.orders[i] != (Order{}) {
 			unsent.Orders[i] = d.orders[i]
@@ -149,8 +149,8 @@ func (d *Draft) recordUnsent() {
 	if len(unsent.Orders) == 0 {
 		unsent.Orders = nil
 	}
-	if len(unsent.Topics) == 0 {
-		unsent.Topics = nil // as after a load
+	if len(unsent.AlarmKeys) == 0 {
+		unsent.AlarmKeys = nil // as after a load
 	}
 	if len(unsent.To) > 0 {
 		put(d, &d.Unsent.Table, SortableUint(d.Number), &unsent)

@@ -156,10 +156,10 @@ type Delivery struct {
 	// PagerDuty incident, for a group that has gone down since, may be open.
 	Degraded  bool `json:"degraded,omitempty"`
 	Escalated bool `json:"escalated,omitempty"`
-	// Topic is set for an alarm to a webhook with a format. Such a message is worded when it is sent, and Told is how
+	// AlarmKey is set for an alarm to a webhook with a format. Such a message is worded when it is sent, and Told is how
 	// many alarms were open then.
-	Topic Topic `json:"topic,omitzero"`
-	Told  int   `json:"told,omitempty"`
+	AlarmKey AlarmKey `json:"topic,omitzero"`
+	Told     int      `json:"told,omitempty"`
 	// ToldThrough is the newest ledger entry at that time, or 0 if that is unknown.
 	ToldThrough uint64 `json:"told_through,omitempty"`
 	// FirstToldAt is when the first message about the open alarm was sent, or zero if that is unknown.
@@ -197,19 +197,19 @@ func (r *Delivery) Pending() bool { return r.FinishedAt.IsZero() }
 type Deliveries struct {
 	Table[*Delivery]
 
-	byTurn, byAge, byTopic, byMatter table.Index
-	counts                           table.Tally
+	byTurn, byAge, byAlarmKey, byOrderKey table.Index
+	counts                                table.Tally
 }
 
 func newDeliveries() Deliveries {
 	t := Deliveries{Table: newTable[Delivery]("delivery")}
 	encryptIf(&t.Table, always) // its errors, responses and event may quote the URL
 	t.byTurn = addIndex(&t.Table, (*Delivery).turnKeys)
-	t.byMatter = addIndex(&t.Table, (*Delivery).matterKeys)
+	t.byOrderKey = addIndex(&t.Table, (*Delivery).orderKeyKeys)
 	t.byAge = addIndex(&t.Table, func(r *Delivery, keys *table.Keys) {
 		keys.Add(r.WebhookID, r.Status(), r.ageKey())
 	})
-	t.byTopic = addIndex(&t.Table, (*Delivery).topicKeys)
+	t.byAlarmKey = addIndex(&t.Table, (*Delivery).topicKeys)
 	t.counts = addTally(&t.Table, func(r *Delivery, keys *table.Keys) {
 		keys.Count(1, r.WebhookID, r.Status())
 		keys.Count(1, r.Status())

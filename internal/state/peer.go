@@ -67,8 +67,8 @@ type Peer struct {
 	// YieldRanks decides who keeps a subscription if several peers report it: the peer with the lowest number does. The
 	// default is 0. A peer gets a higher number for a subscription that another peer has taken over from it.
 	YieldRanks map[string]int `json:"yields,omitempty"`
-	// Worker is set only if the peer lets the service choose its subscriptions, by sending the field can_serve.
-	Worker *Worker `json:"worker,omitempty"`
+	// Placement is set only if the peer lets the service choose its subscriptions, by sending the field can_serve.
+	Placement *PlacedWorker `json:"worker,omitempty"`
 	// Cordon is set while an operator keeps subscriptions away from the worker. It outlasts a restart.
 	Cordon *Cordon `json:"cordon,omitempty"`
 	// UncordonedAt is when the newest cordon was withdrawn, or zero.
@@ -291,7 +291,7 @@ func (p *Peer) pending() []string {
 	return p.Pending
 }
 
-func (p *Peer) refused() []string { return slices.Sorted(maps.Keys(p.Worker.Refusals)) }
+func (p *Peer) refused() []string { return slices.Sorted(maps.Keys(p.Placement.Refusals)) }
 
 // loaded saves memory in a decoded record. Reported and Serves share one slice if they are equal.
 func (p *Peer) loaded() {

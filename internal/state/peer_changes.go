@@ -66,10 +66,10 @@ func onlyReportChanged(old, p *Peer) bool {
 	if !old.Eligible() || !p.Eligible() {
 		return false
 	}
-	if old.Worker.OfferID != p.Worker.OfferID || old.Worker.Capacity != p.Worker.Capacity {
+	if old.Placement.OfferID != p.Placement.OfferID || old.Placement.Capacity != p.Placement.Capacity {
 		return false
 	}
-	if old.Worker.SeenRevision == 0 || p.Worker.SeenRevision < old.Worker.SeenRevision {
+	if old.Placement.SeenRevision == 0 || p.Placement.SeenRevision < old.Placement.SeenRevision {
 		return false
 	}
 	withOldReport := *p
@@ -80,7 +80,7 @@ func onlyReportChanged(old, p *Peer) bool {
 	withOldReport.Drops = old.Drops
 	withOldReport.Episode = old.Episode
 	withOldReport.EpisodeCount = old.EpisodeCount
-	withOldReport.Worker = old.Worker
+	withOldReport.Placement = old.Placement
 	return reflect.DeepEqual(old, &withOldReport)
 }
 

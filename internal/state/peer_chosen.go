@@ -12,7 +12,7 @@ const (
 )
 
 // ChoosesItsWork reports whether a peer, which may be nil, is a watched worker.
-func (p *Peer) ChoosesItsWork() bool { return p != nil && p.Worker == nil }
+func (p *Peer) ChoosesItsWork() bool { return p != nil && p.Placement == nil }
 
 // chosen returns the subscriptions to which a peer stands in one of those ways.
 func (p *Peer) chosen(how string) (subs []string) {

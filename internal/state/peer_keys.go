@@ -173,7 +173,7 @@ func (p *Peer) countConditions(keys *table.Keys) {
 		keys.Count(n, p.Group, openRuns, p.Version())
 	}
 	for _, group := range []string{p.Group, ""} {
-		if p.Worker == nil {
+		if p.Placement == nil {
 			keys.Count(1, group, choosing)
 		}
 		if p.Overdue {
@@ -227,12 +227,12 @@ func (p *Peer) countWorkers(keys *table.Keys) {
 		return
 	}
 	keys.Count(1, p.Group, healthy)
-	keys.Count(1, p.Group, offering, p.Worker.OfferID)
+	keys.Count(1, p.Group, offering, p.Placement.OfferID)
 	if p.Cordoned() {
 		keys.Count(1, p.Group, cordoned)
 	} else {
-		keys.Count(p.Worker.Capacity, p.Group, places)
-		keys.Count(1, p.Group, sized, descending(uint64(max(p.Worker.Capacity, 0))))
+		keys.Count(p.Placement.Capacity, p.Group, places)
+		keys.Count(1, p.Group, sized, descending(uint64(max(p.Placement.Capacity, 0))))
 	}
 }
 

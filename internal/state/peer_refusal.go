@@ -8,9 +8,9 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state/table"
 )
 
-// Refusal records that a worker's message was refused. The worker may have no record, because all its heartbeats were.
-type Refusal struct {
-	model.Refusal
+// RefusedMessage records that a worker's message was refused. The worker may have no record, because all its heartbeats were.
+type RefusedMessage struct {
+	model.MessageError
 
 	// At is when the message arrived. Repeats update it only now and then.
 	At time.Time `json:"at"`
@@ -21,22 +21,22 @@ type Refusal struct {
 }
 
 // Name returns the key of the record in its table.
-func (r *Refusal) Name() string { return Name(r.Group, r.InstanceID, string(r.Message)) }
+func (r *RefusedMessage) Name() string { return Name(r.Group, r.InstanceID, string(r.Message)) }
 
 // Refusals is the table of refusals, keyed by group, instance id and kind of message.
 type Refusals struct {
-	Table[*Refusal]
+	Table[*RefusedMessage]
 
 	byEnd, byMessage, unlisted table.Index
 }
 
 func newRefusals() Refusals {
-	t := Refusals{Table: newTable[Refusal](extension + "refusal")}
-	t.byEnd = addIndex(&t.Table, func(r *Refusal, keys *table.Keys) { keys.Add(timeKey(r.Until)) })
-	t.byMessage = addIndex(&t.Table, func(r *Refusal, keys *table.Keys) {
+	t := Refusals{Table: newTable[RefusedMessage](extension + "refusal")}
+	t.byEnd = addIndex(&t.Table, func(r *RefusedMessage, keys *table.Keys) { keys.Add(timeKey(r.Until)) })
+	t.byMessage = addIndex(&t.Table, func(r *RefusedMessage, keys *table.Keys) {
 		keys.Add(r.Group, string(r.Message), descending(unixNano(r.At)))
 	})
-	t.unlisted = addIndex(&t.Table, func(r *Refusal, keys *table.Keys) {
+	t.unlisted = addIndex(&t.Table, func(r *RefusedMessage, keys *table.Keys) {
 		if r.Unlisted {
 			keys.Add()
 		}
@@ -45,7 +45,7 @@ func newRefusals() Refusals {
 }
 
 // Of returns the refusal of a worker's message, or nil.
-func (t *Refusals) Of(k model.PeerKey, message model.MessageKind) *Refusal {
+func (t *Refusals) Of(k model.PeerKey, message model.MessageKind) *RefusedMessage {
 	if t.Len() == 0 { // each heartbeat asks
 		return nil
 	}
@@ -53,17 +53,17 @@ func (t *Refusals) Of(k model.PeerKey, message model.MessageKind) *Refusal {
 }
 
 // NewestIn returns the newest refusal of a kind of message in a group, or nil.
-func (t *Refusals) NewestIn(group string, message model.MessageKind) *Refusal {
+func (t *Refusals) NewestIn(group string, message model.MessageKind) *RefusedMessage {
 	return firstRecord(&t.Table, t.byMessage, group, string(message))
 }
 
 // Unlisted lists the refusals of workers without a record. An empty group selects all groups.
-func (t *Refusals) Unlisted(group string) List[*Refusal] {
+func (t *Refusals) Unlisted(group string) List[*RefusedMessage] {
 	return listOf(t.Span(t.unlisted).InGroup(group), t.ReadName)
 }
 
 // Ended yields the refusals whose time is over.
-func (t *Refusals) Ended(now time.Time) iter.Seq[*Refusal] { return due(&t.Table, t.byEnd, now) }
+func (t *Refusals) Ended(now time.Time) iter.Seq[*RefusedMessage] { return due(&t.Table, t.byEnd, now) }
 
 // PutRefusal writes a refusal's record; nil removes it.
-func (d *Draft) PutRefusal(name string, r *Refusal) { put(d, &d.Refusals.Table, name, r) }
+func (d *Draft) PutRefusal(name string, r *RefusedMessage) { put(d, &d.Refusals.Table, name, r) }

@@ -60,9 +60,9 @@ func (d *Draft) enqueuePlacements(name string, old, p *Peer, changed []string, r
 		d.rerouted = append(d.rerouted, group)
 	}
 	if old.Placed() {
-		d.dirtyOffers.Insert(Name(group, old.Worker.OfferID))
+		d.dirtyOffers.Insert(Name(group, old.Placement.OfferID))
 	}
-	if p.Eligible() && (joined || !old.Eligible() || !old.Worker.SameOffer(p.Worker)) {
+	if p.Eligible() && (joined || !old.Eligible() || !old.Placement.SameOffer(p.Placement)) {
 		d.dirtyWorkers.Insert(name)
 		d.dirtyBalance.Insert(group)
 	}
@@ -108,7 +108,7 @@ func (d *Draft) enqueueReserved(worker string) {
 
 // reportedForPlacement returns the running subscriptions whose placement depends on more than that they run.
 func (p *Peer) reportedForPlacement() []string {
-	if p != nil && (p.Gone() || p.Worker != nil) {
+	if p != nil && (p.Gone() || p.Placement != nil) {
 		return p.Reported
 	}
 	return nil

@@ -28,7 +28,7 @@ func (c FleetChange) Arrived() bool {
 	if !p.Open() {
 		return false
 	}
-	return old == nil || old.Worker == nil || old.Drain != nil || old.Cordoned() || old.Version() != p.Version()
+	return old == nil || old.Placement == nil || old.Drain != nil || old.Cordoned() || old.Version() != p.Version()
 }
 
 // Lost reports whether a worker has crashed or was cut off.

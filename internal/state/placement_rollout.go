@@ -64,8 +64,8 @@ const (
 	// RolloutsKept limits the rollouts of a group, and RolloutsKeptFor their age.
 	RolloutsKept    = 20
 	RolloutsKeptFor = 90 * 24 * time.Hour
-	// MostFrom limits the versions that a rollout remembers as old.
-	MostFrom = 8
+	// MaxFrom limits the versions that a rollout remembers as old.
+	MaxFrom = 8
 )
 
 // RolloutEnd says how a rollout has ended.

@@ -56,7 +56,7 @@ func (p *Peer) UnlabelledStart() time.Time {
 
 // Worked reports whether the run ends a gap in the work. A bad run that was too short to prove anything does not.
 func (r *Run) Worked() bool {
-	return !r.ReadyAt.IsZero() && (!r.End.Bad() || r.EndedAt.Sub(r.ReadyAt) >= failures.LeastProof)
+	return !r.ReadyAt.IsZero() && (!r.End.Bad() || r.EndedAt.Sub(r.ReadyAt) >= failures.MinProof)
 }
 
 // LeavesGap reports whether the time after the run counts as a gap. It does not after a pause, or if the worker was

@@ -10,14 +10,14 @@ import (
 
 // Setback counts the rounds of balancing that have ended badly on a worker.
 type Setback struct {
-	// Count is from 1 to MostSetbacks.
+	// Count is from 1 to MaxSetbacks.
 	Count int `json:"count"`
 	// At is when the newest ended.
 	At time.Time `json:"at"`
 }
 
-// MostSetbacks is the count at which a worker's wait is longest.
-const MostSetbacks = 5
+// MaxSetbacks is the count at which a worker's wait is longest.
+const MaxSetbacks = 5
 
 func (p *Peer) lostSetbackKeys(keys *table.Keys) {
 	if p.Setback != nil && p.Status == model.StatusStale {
@@ -27,7 +27,7 @@ func (p *Peer) lostSetbackKeys(keys *table.Keys) {
 
 // LostSetbacks looks at the setbacks of a group's stale workers since a time. For each count, it returns the earliest
 // time of one, or zero.
-func (t *Peers) LostSetbacks(group string, since time.Time) (earliest [MostSetbacks + 1]time.Time) {
+func (t *Peers) LostSetbacks(group string, since time.Time) (earliest [MaxSetbacks + 1]time.Time) {
 	if t.IndexLen(t.byLostSetback) == 0 {
 		return earliest
 	}

@@ -62,7 +62,7 @@ func (s *State) StepOfRun(x *Placement) *Step {
 
 // StepOf is StepOfRun, but also spans a handover. An owner that serves without a report has another kind of handler.
 func (s *State) StepOf(x *Placement, now time.Time) *Step {
-	if x.Phase == model.PhaseServing && now.Sub(x.Since) >= failures.LeastProof {
+	if x.Phase == model.PhaseServing && now.Sub(x.Since) >= failures.MinProof {
 		return s.StepOfRun(x)
 	}
 	return s.Checkpoints.Get(x.Name()).Step()

@@ -11,8 +11,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state/table"
 )
 
-// Worker is the part of a peer's record that placement needs. Only peers that send can_serve have it.
-type Worker struct {
+// PlacedWorker is the part of a peer's record that placement needs. Only peers that send can_serve have it.
+type PlacedWorker struct {
 	// OfferID is a hash of the list of subscriptions that the worker says it can serve.
 	OfferID  string `json:"offer"`
 	Capacity int    `json:"capacity"`
@@ -31,13 +31,13 @@ type Worker struct {
 }
 
 // SameOffer reports whether two workers can serve the same subscriptions, with the same capacity and the same refusals.
-func (w *Worker) SameOffer(o *Worker) bool {
+func (w *PlacedWorker) SameOffer(o *PlacedWorker) bool {
 	return w == o || w != nil && o != nil && w.OfferID == o.OfferID && w.Capacity == o.Capacity &&
 		maps.Equal(w.Refusals, o.Refusals)
 }
 
 // Placed is true if the peer lets the service choose its subscriptions, and has not stopped yet.
-func (p *Peer) Placed() bool { return p != nil && p.Worker != nil && (!p.Gone() || p.Leaving()) }
+func (p *Peer) Placed() bool { return p != nil && p.Placement != nil && (!p.Gone() || p.Leaving()) }
 
 // Open is true for a healthy peer that sends can_serve, and is not cordoned.
 func (p *Peer) Open() bool { return p.Placed() && !p.Gone() && p.Cordon == nil }
@@ -107,12 +107,12 @@ func (t *Peers) Mixed(group string) bool {
 
 // Runners returns the peers that may be running a subscription, with or without owning it. It stops after it has found
 // the given number.
-func (t *Peers) Runners(group, sub string, most int) (runners []*Peer) {
+func (t *Peers) Runners(group, sub string, limit int) (runners []*Peer) {
 	add := func(p *Peer) bool {
 		if !slices.Contains(runners, p) {
 			runners = append(runners, p)
 		}
-		return len(runners) < most
+		return len(runners) < limit
 	}
 	for _, names := range []iter.Seq[string]{t.ServedBy(group, sub), t.KeysUnder(t.byRun, group, sub)} {
 		for name := range names {
@@ -122,7 +122,7 @@ func (t *Peers) Runners(group, sub string, most int) (runners []*Peer) {
 		}
 	}
 	for key := range t.KeysUnder(t.byLeaving, group, sub) {
-		if p := t.Get(Name(group, LastPart(key))); p.Worker == nil && !add(p) {
+		if p := t.Get(Name(group, LastPart(key))); p.Placement == nil && !add(p) {
 			break
 		}
 	}
@@ -158,13 +158,13 @@ func (s *State) loadKeys(p *Peer, b burden, list func(string)) {
 	}
 	load := padded(uint64(b.load), loadDigits)
 	list(Name(p.Group, "", load, p.ID))
-	if b.count >= p.Worker.Capacity {
+	if b.count >= p.Placement.Capacity {
 		list(Name(p.Group, full, p.ID))
 		return
 	}
 	place := Name(p.Version(), load, p.ID)
-	list(Name(p.Group, p.Worker.OfferID, place))
-	s.Offers.LookUp(p.Group, p.Worker.OfferID).openKeys(place, list)
+	list(Name(p.Group, p.Placement.OfferID, place))
+	s.Offers.LookUp(p.Group, p.Placement.OfferID).openKeys(place, list)
 }
 
 // openKeys generates a worker's keys in the pools of its offer's open ranges. o may be nil.

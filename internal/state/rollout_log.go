@@ -12,9 +12,9 @@ import (
 
 // The limits of a RolloutLog.
 const (
-	MostSamples  = 120
-	mostCrashes  = 20
-	MostGapsKept = 10
+	MaxSamples  = 120
+	maxCrashes  = 20
+	MaxGapsKept = 10
 )
 
 // RolloutLog is the history of a rollout of either kind. It is a record of its own, because the Rollout is written at
@@ -58,14 +58,14 @@ type WorkGap struct {
 	Length       time.Duration `json:"length_ns"`
 }
 
-// AddSample appends a sample, unless it repeats the last. Beyond MostSamples, it merges the two neighbours that cover
+// AddSample appends a sample, unless it repeats the last. Beyond MaxSamples, it merges the two neighbours that cover
 // the shortest time into the worse of them, so that a brief outage stays visible. It may change the given slice.
 func AddSample(samples []Sample, next Sample) []Sample {
 	if next.repeats(samples) {
 		return samples
 	}
 	samples = append(samples, next)
-	if len(samples) <= MostSamples {
+	if len(samples) <= MaxSamples {
 		return samples
 	}
 	covered := func(i int) int64 { return samples[i+2].At - samples[i].At }
@@ -85,12 +85,12 @@ func AddSample(samples []Sample, next Sample) []Sample {
 func WithGap(gaps []WorkGap, gap WorkGap) (_ []WorkGap, changed bool) {
 	same := func(g WorkGap) bool { return g.Subscription == gap.Subscription }
 	if i := slices.IndexFunc(gaps, same); gap.Length <= 0 || i >= 0 && gaps[i].Length >= gap.Length ||
-		len(gaps) == MostGapsKept && compareGaps(gap, gaps[len(gaps)-1]) > 0 {
+		len(gaps) == MaxGapsKept && compareGaps(gap, gaps[len(gaps)-1]) > 0 {
 		return gaps, false
 	}
 	gaps = append(slices.DeleteFunc(slices.Clone(gaps), same), gap)
 	slices.SortFunc(gaps, compareGaps)
-	return gaps[:min(len(gaps), MostGapsKept)], true
+	return gaps[:min(len(gaps), MaxGapsKept)], true
 }
 
 // Longest returns the length of the first gap, or 0.
@@ -184,7 +184,7 @@ func (d *Draft) AdoptPrelude(r *Rollout) {
 func (d *Draft) NoteCrash(r *Rollout, crash *Crash) {
 	l := d.NewestLog(r)
 	l.CrashCount++
-	l.Crashes = slices.Concat(l.Crashes[max(len(l.Crashes)+1-mostCrashes, 0):], []Crash{*crash})
+	l.Crashes = slices.Concat(l.Crashes[max(len(l.Crashes)+1-maxCrashes, 0):], []Crash{*crash})
 	d.editLog(r, &l)
 }
 

@@ -18,12 +18,12 @@ func TestAddSample_KeepsBothEndsAndABriefOutage(t *testing.T) {
 		}
 		samples = AddSample(samples, next)
 	}
-	require.Len(t, samples, MostSamples)
+	require.Len(t, samples, MaxSamples)
 	assert.Zero(t, samples[0].At)
-	assert.EqualValues(t, seconds-1, samples[MostSamples-1].New)
+	assert.EqualValues(t, seconds-1, samples[MaxSamples-1].New)
 	outages := 0
 	for i := range samples[1:] {
-		assert.LessOrEqual(t, samples[i+1].At-samples[i].At, int64(2*seconds*1000/MostSamples), "they stay even")
+		assert.LessOrEqual(t, samples[i+1].At-samples[i].At, int64(2*seconds*1000/MaxSamples), "they stay even")
 		outages += int(samples[i].WithoutWorker)
 	}
 	assert.Equal(t, 9, outages)

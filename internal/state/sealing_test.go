@@ -29,7 +29,7 @@ func lead(t *testing.T, records map[string][]byte, keys seal.Keys, entries int) 
 		}
 		d.Reseal()
 		writes := d.Close()
-		require.LessOrEqual(t, len(writes), MostRecords)
+		require.LessOrEqual(t, len(writes), MaxRecords)
 		maps.Copy(records, writes)
 		maps.DeleteFunc(records, func(_ string, value []byte) bool { return value == nil })
 	}

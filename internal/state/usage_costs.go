@@ -33,7 +33,7 @@ func (b bill) with(record any) bill {
 		return b.plus(r.Group, memory, plainBytes)
 	case *CrashStreak:
 		return b.plus(r.Group, memory, plainBytes)
-	case *Refusal:
+	case *RefusedMessage:
 		return b.plus(r.Group, memory, plainBytes)
 	case *Assignment:
 		return b.plus(r.Group, memory, plainBytes+nameBytes*len(r.Subscriptions))
@@ -88,7 +88,7 @@ func (b bill) withNames(group string, n int) bill {
 
 func (p *Peer) memory() int {
 	size := peerBytes + nameBytes*(len(p.Serves)+len(p.Labels))
-	if p.Worker != nil && !p.Gone() {
+	if p.Placement != nil && !p.Gone() {
 		size += connectionBytes
 	}
 	if p.Episode != nil {

@@ -95,13 +95,13 @@ func (s *State) WatchedSetsOf(group, sub string) (sets []RunSet) {
 		s.addTokens(&open)
 		add(open)
 	}
-	most := len(sets) + RunsKept
+	limit := len(sets) + RunsKept
 	for name := range s.WatchedRuns.recordsOf(group, sub) {
 		for _, set := range slices.Backward(s.WatchedRuns.Get(name).Sets) {
 			add(set)
 		}
-		if len(sets) >= most {
-			return sets[:most]
+		if len(sets) >= limit {
+			return sets[:limit]
 		}
 	}
 	return sets

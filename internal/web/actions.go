@@ -24,30 +24,30 @@ import (
 
 const (
 	actionsPrefix = "/actions/"
-	// maxAction limits the size of a form. Fifty percent-encoded names fit several times.
-	maxAction = 256 << 10
-	// actionLimit is the timeout of a bulk action. It is below the server's write timeout.
-	actionLimit = 50 * time.Second
+	// maxFormBytes limits the size of a form. Fifty percent-encoded names fit several times.
+	maxFormBytes = 256 << 10
+	// actionTimeout is the timeout of a bulk action. It is below the server's write timeout.
+	actionTimeout = 50 * time.Second
 )
 
-// question is the confirmation page of an action, together with the function that carries the action out.
-type question struct {
+// confirmation is the confirmation page of an action, together with the function that carries the action out.
+type confirmation struct {
 	views.Confirm
 
 	// seen is a digest of the state that the page shows. If it differs at the POST, the user must confirm again.
 	seen string
 	// count is the number of affected objects. Above typedAbove, the user must type it to confirm.
 	count int
-	// once is true if the state would not show a repeat of the action. Its form then has a token, so that a double
+	// needsToken is true if the state would not show a repeat of the action. Its form then has a token, so that a double
 	// click acts once.
-	once bool
+	needsToken bool
 	// already is the message for an action that would change nothing, or "".
 	already string
 	do      func(ctx context.Context) (outcome, error)
 }
 
-func asking(button string, title node, seen ...string) *question {
-	return &question{Confirm: views.Confirm{Button: button, Title: title}, seen: pick(seen == nil, "", digest(seen...))}
+func newConfirmation(button string, title node, seen ...string) *confirmation {
+	return &confirmation{Confirm: views.Confirm{Button: button, Title: title}, seen: pick(seen == nil, "", digest(seen...))}
 }
 
 // outcome is the result of an action.
@@ -74,7 +74,7 @@ func successOutcome(title string) outcome {
 type actionKind struct {
 	// audit is the action's name in the audit, which is the same as for the API's call.
 	audit string
-	ask   func(*form) (*question, error)
+	ask   func(*form) (*confirmation, error)
 }
 
 // actions returns all actions, by the last segment of their URL.
@@ -132,7 +132,7 @@ func (s *site) act(w http.ResponseWriter, r *http.Request, name string) {
 			"It was started with --read-only. Use the API, or the dashboard of another replica.")
 		return
 	case p.reader.refusesAction(name):
-		s.refuseUnbound(w, r, "", needed(name))
+		s.refuseUnbound(w, r, "", requiredScope(name))
 		return
 	case !p.mayDo(name):
 		s.refuse(auth.RefusedScope)
@@ -143,11 +143,11 @@ func (s *site) act(w http.ResponseWriter, r *http.Request, name string) {
 			r,
 			http.StatusForbidden,
 			"Your token does not allow this",
-			fmt.Sprintf("It needs the scope %s.", needed(name)),
+			fmt.Sprintf("It needs the scope %s.", requiredScope(name)),
 		)
 		return
 	}
-	var q *question
+	var q *confirmation
 	f, err := readForm(w, p, name)
 	if err == nil {
 		q, err = kind.ask(f)
@@ -156,19 +156,19 @@ func (s *site) act(w http.ResponseWriter, r *http.Request, name string) {
 	case err != nil:
 		s.failWith(w, r, err)
 	case f.posted:
-		f.decide(q)
+		f.handleSubmit(q)
 	case !s.switchTheme(w, r, f.view):
 		f.confirm(http.StatusOK, q, "", "")
 	}
 }
 
-// decide carries out a confirmed action, unless the state has changed since the user saw it.
-func (f *form) decide(q *question) {
+// handleSubmit carries out a confirmed action, unless the state has changed since the user saw it.
+func (f *form) handleSubmit(q *confirmation) {
 	switch {
-	case q.once && f.once.known(f.onceToken()): // a double click: the state has changed because of the first click
+	case q.needsToken && f.submissionLog.known(f.onceToken()): // a double click: the state has changed because of the first click
 		f.carryOut(q)
 	case q.already != "":
-		f.sendBack(unchanged(q.already))
+		f.redirectAfter(unchanged(q.already))
 	case q.Blocked != "":
 		f.confirm(http.StatusConflict, q, "", "")
 	case f.values.Get(paramSeen) != q.seen:
@@ -186,19 +186,19 @@ func (f *form) decide(q *question) {
 	}
 }
 
-func (f *form) carryOut(q *question) {
-	ctx, cancel := context.WithTimeoutCause(f.r.Context(), actionLimit, errTooSlow)
+func (f *form) carryOut(q *confirmation) {
+	ctx, cancel := context.WithTimeoutCause(f.r.Context(), actionTimeout, errTooSlow)
 	defer cancel()
 	var out outcome
 	var err error
 	repeated := false
-	if token := f.onceToken(); q.once && token != "" {
-		out, repeated, err = f.once.do(ctx, f.Now(), token, q.do)
+	if token := f.onceToken(); q.needsToken && token != "" {
+		out, repeated, err = f.submissionLog.do(ctx, f.Now(), token, q.do)
 	} else {
 		out, err = q.do(ctx)
 	}
 	if err != nil {
-		f.notDone(q, err)
+		f.showFailure(q, err)
 		return
 	}
 	if f.Acted != nil && !repeated {
@@ -209,7 +209,7 @@ func (f *form) carryOut(q *question) {
 		f.renderOnce(f.w, f.r, http.StatusOK, f.frame(out.secret))
 		return
 	}
-	f.sendBack(out)
+	f.redirectAfter(out)
 }
 
 var errTooSlow = errors.New("it took too long")
@@ -219,13 +219,13 @@ func principal(r *http.Request) string {
 	return auth.From(r.Context()).Name
 }
 
-// notDone shows the confirmation page again, with the reason why the action failed.
-func (f *form) notDone(q *question, err error) {
+// showFailure shows the confirmation page again, with the reason why the action failed.
+func (f *form) showFailure(q *confirmation, err error) {
 	if _, invalid := errors.AsType[*model.InvalidError](err); invalid && q.Fields == nil {
 		f.failWith(f.w, f.r, err)
 		return
 	}
-	status, text := inWords(err)
+	status, text := describeError(err)
 	if status >= http.StatusInternalServerError {
 		f.Logger.Error("action failed", slog.String("action", f.name), slog.Any("error", err))
 	}
@@ -236,13 +236,13 @@ func (f *form) notDone(q *question, err error) {
 }
 
 // confirm renders the confirmation page. If title is not "", a notice stands above it.
-func (f *form) confirm(status int, q *question, title, text string) {
+func (f *form) confirm(status int, q *confirmation, title, text string) {
 	f.title = q.Button
 	q.Back = f.BasePath + f.back
 	q.Action = f.BasePath + f.route
 	q.Notice = when(title != "", views.Live("notice", "alert", banner("notice", views.ToneWarn, all(title), all(text))))
 	q.Hidden = append(
-		f.set(paramOnce, pick(q.once, rand.Text(), "")).hidden(),
+		f.set(paramOnce, pick(q.needsToken, rand.Text(), "")).hidden(),
 		views.Hidden{Name: paramSeen, Value: q.seen},
 	)
 	q.Blocked = cmp.Or(q.Blocked, q.already)
@@ -258,8 +258,8 @@ func (f *form) confirm(status int, q *question, title, text string) {
 	f.render(f.w, f.r, status, f.frame(views.Question(&q.Confirm)))
 }
 
-// sendBack redirects after an action, so that a reload does not repeat it.
-func (f *form) sendBack(out outcome) {
+// redirectAfter redirects after an action, so that a reload does not repeat it.
+func (f *form) redirectAfter(out outcome) {
 	f.keepResult(f.w, out.Result)
 	f.w.Header().Set("Location", f.BasePath+cmp.Or(out.to, f.back))
 	f.w.WriteHeader(http.StatusSeeOther)
@@ -284,7 +284,7 @@ func (p *screen) bulk(param string, total int, buttons ...string) *views.Bulk {
 	if !p.mayDoTo("", paramGroup, p.group()) || total == 0 {
 		return nil
 	}
-	b := &views.Bulk{Field: param, Total: grouped(total), Hidden: carried(p.params).set(paramBack, p.String()).hidden()}
+	b := &views.Bulk{Field: param, Total: grouped(total), Hidden: objectFields(p.params).set(paramBack, p.String()).hidden()}
 	for pair := range slices.Chunk(buttons, 2) {
 		b.Buttons = append(b.Buttons, views.Link{Label: pair[1], Href: p.BasePath + actionsPrefix + pair[0]})
 	}

@@ -17,9 +17,9 @@ const (
 	paramTemplate                      = "template"
 )
 
-func (f *form) askAddWebhook() (*question, error) {
-	q := asking("Add the webhook", say("Add a webhook"))
-	q.once = true
+func (f *form) askAddWebhook() (*confirmation, error) {
+	q := newConfirmation("Add the webhook", say("Add a webhook"))
+	q.needsToken = true
 	q.Effects = nodes("The service calls it from now on. You can send it a test next.")
 	formats := []string{"", "A program: signed JSON"}
 	for _, format := range webhook.Formats() {

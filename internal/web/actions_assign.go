@@ -17,14 +17,14 @@ import (
 const candidatesOffered, candidatesRead = 200, 10 * listLimit
 
 // askAssign assigns an orphan to a worker that the user chooses, optionally with the other orphans of the same worker.
-func (f *form) askAssign() (*question, error) {
+func (f *form) askAssign() (*confirmation, error) {
 	o, err := f.Reader.Orphan(f.values.Get(paramOrphan))
 	if err != nil {
-		return nil, missing(err, "orphan")
+		return nil, nameNotFound(err, "orphan")
 	}
 	peers, err := f.candidates(o.Group, candidatesRead)
-	q := f.aboutOrphan(asking("Assign", say("Assign {} to a worker?", o.Subscription)), &o)
-	others := f.leftBesides(&o)
+	q := f.aboutOrphan(newConfirmation("Assign", say("Assign {} to a worker?", o.Subscription)), &o)
+	others := f.siblingOrphans(&o)
 	q.Fields = []views.Field{targetField(peers)}
 	q.Effects = nodes(
 		"The worker is asked in the answers to its heartbeats, and decides by itself.",
@@ -47,7 +47,7 @@ func (f *form) askAssign() (*question, error) {
 	}
 	if len(peers) == 0 && q.already == "" {
 		q.Blocked = "No healthy worker is in this group. Start one, then come back."
-	} else if len(peers) > 0 && reservations(&peers[0]) == 0 {
+	} else if len(peers) > 0 && countObjections(&peers[0]) == 0 {
 		q.Suggestion = block("suggestion", say("Least loaded: {}, {}.", peers[0].InstanceID, peerLoad(&peers[0])))
 	}
 	q.do = func(ctx context.Context) (outcome, error) {
@@ -59,13 +59,13 @@ func (f *form) askAssign() (*question, error) {
 
 // candidates returns the least loaded of a group's first healthy workers. Workers that are stuck or were asked to drain
 // come last.
-func (p *screen) candidates(group string, most int) (peers []query.Peer, _ error) {
+func (p *screen) candidates(group string, limit int) (peers []query.Peer, _ error) {
 	q := query.PeerQuery{
 		Group:  group,
 		Status: []model.Status{model.StatusHealthy},
-		Page:   model.Page{Limit: min(most, listLimit)},
+		Page:   model.Page{Limit: min(limit, listLimit)},
 	}
-	for more := true; more && len(peers) < most; more = q.Cursor != "" {
+	for more := true; more && len(peers) < limit; more = q.Cursor != "" {
 		list, err := p.Reader.Peers(q)
 		if err != nil {
 			return nil, err
@@ -75,7 +75,7 @@ func (p *screen) candidates(group string, most int) (peers []query.Peer, _ error
 	}
 	slices.SortStableFunc(peers, func(a, b query.Peer) int {
 		return cmp.Or(
-			reservations(&a)-reservations(&b),
+			countObjections(&a)-countObjections(&b),
 			a.Assigned-b.Assigned,
 			cmp.Compare(loadFactor(&a), loadFactor(&b)),
 			len(a.Subscriptions)-len(b.Subscriptions),
@@ -88,8 +88,8 @@ func peerLoad(x *query.Peer) string {
 	return fmt.Sprintf("load %s, %s", loadText(x), counted(len(x.Subscriptions), "subscription", "subscriptions"))
 }
 
-// reservations counts the reasons against giving work to a worker.
-func reservations(x *query.Peer) int { return len(x.Directives) + pick(x.Stuck, 1, 0) }
+// countObjections counts the reasons against giving work to a worker.
+func countObjections(x *query.Peer) int { return len(x.Directives) + pick(x.Stuck, 1, 0) }
 
 func targetField(peers []query.Peer) views.Field {
 	f := field(paramTarget, "Worker", "", "Choose a worker")
@@ -103,8 +103,8 @@ func targetField(peers []query.Peer) views.Field {
 	return f
 }
 
-// leftBesides returns the other orphans of the same peer that have no claim and no assignment.
-func (p *screen) leftBesides(o *query.Orphan) []string {
+// siblingOrphans returns the other orphans of the same peer that have no claim and no assignment.
+func (p *screen) siblingOrphans(o *query.Orphan) []string {
 	var names []string
 	left := p.Reader.PeerOrphans(model.PeerKey{Group: o.Group, InstanceID: o.InstanceID}, listLimit)
 	for i := range left.Items {
@@ -123,7 +123,7 @@ func (p *screen) assign(ctx context.Context, o *query.Orphan, target string, sub
 	case target == "":
 		return outcome{}, model.Invalid("/worker", "must be chosen")
 	case err != nil:
-		return outcome{}, missing(err, "worker")
+		return outcome{}, nameNotFound(err, "worker")
 	case x.Status != model.StatusHealthy:
 		return outcome{}, model.Invalid("/worker", "is "+string(x.Status)+" meanwhile; choose another one")
 	}

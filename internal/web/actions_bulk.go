@@ -13,8 +13,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
-// chosen has the records that an action applies to: a single one, the selected ones, or all that match a filter.
-type chosen[T any] struct {
+// selection has the records that an action applies to: a single one, the selected ones, or all that match a filter.
+type selection[T any] struct {
 	noun, nouns string
 	list        []T
 	// gone counts the selected records that no longer exist.
@@ -30,16 +30,16 @@ const (
 	listLimit = 1000
 	// namedInList is how many records a confirmation page lists. Above typedAbove, the user must type their number.
 	namedInList, typedAbove = 20, 20
-	// atOnce is how many records are changed concurrently, because each change waits for the store.
-	atOnce = 16
+	// maxConcurrentChanges is how many records are changed concurrently, because each change waits for the store.
+	maxConcurrentChanges = 16
 )
 
 func unprocessable(title, text string, values ...any) error {
-	return &refusal{http.StatusUnprocessableEntity, title, fmt.Sprintf(text, values...)}
+	return &pageError{http.StatusUnprocessableEntity, title, fmt.Sprintf(text, values...)}
 }
 
 // tick loads the records that were selected in a form.
-func (c *chosen[T]) tick(keys []string, read func(string) (T, error)) error {
+func (c *selection[T]) tick(keys []string, read func(string) (T, error)) error {
 	if len(keys) == 0 {
 		return unprocessable("Nothing is chosen", "Go back and tick some %s, or the box for all that match.", c.nouns)
 	}
@@ -59,7 +59,7 @@ func (c *chosen[T]) tick(keys []string, read func(string) (T, error)) error {
 }
 
 // all selects the records that a filter has found.
-func (c *chosen[T]) all(list model.List[T], err error) error {
+func (c *selection[T]) all(list model.List[T], err error) error {
 	c.list = list.Items
 	switch {
 	case err != nil:
@@ -79,16 +79,16 @@ func (c *chosen[T]) all(list model.List[T], err error) error {
 }
 
 // single returns the only record, or nil for a bulk action.
-func (c *chosen[T]) single() *T {
+func (c *selection[T]) single() *T {
 	if c.one && len(c.list) == 1 {
 		return &c.list[0]
 	}
 	return nil
 }
 
-// question returns a confirmation that names a single record in its title, or several in a list.
-func (c *chosen[T]) question(button, title string) *question {
-	q := asking(button, say(title, counted(len(c.list), c.noun, c.nouns)))
+// confirmation returns a confirmation that names a single record in its title, or several in a list.
+func (c *selection[T]) confirmation(button, title string) *confirmation {
+	q := newConfirmation(button, say(title, counted(len(c.list), c.noun, c.nouns)))
 	keys := []string{}
 	for i := range c.list {
 		group, id, line := c.names(&c.list[i])
@@ -107,12 +107,12 @@ func (c *chosen[T]) question(button, title string) *question {
 	return q
 }
 
-// deed has the messages after an action: for one changed record, for one that needed no change, and for a count of
+// resultMessages has the messages after an action: for one changed record, for one that needed no change, and for a count of
 // changed ones.
-type deed struct{ done, same, many string }
+type resultMessages struct{ done, same, many string }
 
 // each applies a change to all records. It returns an error only if every change has failed.
-func (c *chosen[T]) each(d deed, change func(*T) (changed bool, err error)) (outcome, error) {
+func (c *selection[T]) each(d resultMessages, change func(*T) (changed bool, err error)) (outcome, error) {
 	idOf := func(i int) string { _, id, _ := c.names(&c.list[i]); return id }
 	if record := c.single(); record != nil {
 		changed, err := change(record)
@@ -122,7 +122,7 @@ func (c *chosen[T]) each(d deed, change func(*T) (changed bool, err error)) (out
 	changed := make([]bool, len(c.list))
 	errs := make([]error, len(c.list))
 	var workers errgroup.Group
-	workers.SetLimit(atOnce)
+	workers.SetLimit(maxConcurrentChanges)
 	for i := range c.list {
 		workers.Go(func() error { changed[i], errs[i] = change(&c.list[i]); return nil })
 	}
@@ -145,7 +145,7 @@ func (c *chosen[T]) each(d deed, change func(*T) (changed bool, err error)) (out
 		out.Text = fmt.Sprintf("%d needed no change. ", same)
 	}
 	if failed != nil {
-		_, why := inWords(errs[failed[0]])
+		_, why := describeError(errs[failed[0]])
 		out.Tone = views.ToneWarn
 		out.Text += fmt.Sprintf(
 			"%d failed, the first %s: %s",

@@ -13,17 +13,17 @@ import (
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
-func (f *form) askDrain() (*question, error) {
+func (f *form) askDrain() (*confirmation, error) {
 	c, err := f.choosePeers()
 	if err != nil || len(c.list) == 0 {
-		return nil, cmp.Or(err, noSuch("worker"))
+		return nil, cmp.Or(err, notFoundError("worker"))
 	}
-	q := c.question("Ask to drain", "Ask {} to drain?")
+	q := c.confirmation("Ask to drain", "Ask {} to drain?")
 	q.Fields = []views.Field{{Name: paramReason, Label: "Reason", Hint: "Optional; sent to the worker.", Max: "1024"}}
 	q.Effects = nodes(
 		"The answer to its next heartbeat asks a worker to announce its shutdown, finish its work and leave.",
 		"Its subscriptions become orphans, unless a healthy worker serves them too.",
-		say("A worker may ignore the request, which expires after {}.", length(f.DirectiveTTL)),
+		say("A worker may ignore the request, which expires after {}.", durationText(f.DirectiveTTL)),
 	)
 	emptied := f.emptiedGroups(c.list)
 	q.Warnings = append(emptied, q.Warnings...)
@@ -42,7 +42,7 @@ func (f *form) askDrain() (*question, error) {
 		}
 	}
 	q.do = func(ctx context.Context) (outcome, error) {
-		wording := deed{done: "%s is asked to drain", same: "%s was asked already", many: "%s asked to drain"}
+		wording := resultMessages{done: "%s is asked to drain", same: "%s was asked already", many: "%s asked to drain"}
 		return c.each(wording, func(x *query.Peer) (bool, error) {
 			_, created, err := f.Service.RequestDrain(ctx, keyOf(x), f.values.Get(paramReason))
 			return created, err
@@ -79,10 +79,10 @@ func drainState(x *query.Peer) []string {
 }
 
 // askWithdraw withdraws a request to drain.
-func (f *form) askWithdraw() (*question, error) {
+func (f *form) askWithdraw() (*confirmation, error) {
 	x, err := f.peerNamed(f.values.Get(paramPeer))
 	q := f.aboutPeer(
-		asking("Withdraw the request", say("No longer ask {} to drain?", x.InstanceID)),
+		newConfirmation("Withdraw the request", say("No longer ask {} to drain?", x.InstanceID)),
 		&x,
 		drainState(&x)...)
 	q.Effects = nodes(
@@ -98,15 +98,15 @@ func (f *form) askWithdraw() (*question, error) {
 		done := successOutcome(sayOf("%s is no longer asked to drain", x.InstanceID))
 		return done, f.Service.WithdrawDrain(ctx, keyOf(&x))
 	}
-	return q, missing(err, "worker")
+	return q, nameNotFound(err, "worker")
 }
 
 // askCancelDrain cancels a worker's shutdown notification.
-func (f *form) askCancelDrain() (*question, error) {
+func (f *form) askCancelDrain() (*confirmation, error) {
 	x, err := f.peerNamed(f.values.Get(paramPeer))
 	n := cmp.Or(x.Shutdown, &query.ShutdownView{})
 	q := f.aboutPeer(
-		asking("Cancel the drain", say("Cancel the drain of {}?", x.InstanceID)),
+		newConfirmation("Cancel the drain", say("Cancel the drain of {}?", x.InstanceID)),
 		&x,
 		n.ReceivedAt.String(),
 		n.Deadline.String(),
@@ -120,11 +120,11 @@ func (f *form) askCancelDrain() (*question, error) {
 	if x.Shutdown == nil {
 		q.already = sayOf("%s is not draining", x.InstanceID)
 	} else if x.Status == model.StatusTerminated {
-		_, q.Blocked = inWords(model.ErrPeerTerminated)
+		_, q.Blocked = describeError(model.ErrPeerTerminated)
 	}
 	q.do = func(ctx context.Context) (outcome, error) {
 		_, err := f.Service.CancelDrain(ctx, keyOf(&x))
 		return successOutcome(sayOf("The drain of %s is cancelled", x.InstanceID)), err
 	}
-	return q, missing(err, "worker")
+	return q, nameNotFound(err, "worker")
 }

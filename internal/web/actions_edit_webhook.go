@@ -18,7 +18,7 @@ const (
 
 const listSeparator = ", "
 
-func (f *form) askEditWebhook() (*question, error) {
+func (f *form) askEditWebhook() (*confirmation, error) {
 	q, w, err := f.aboutWebhook("Save", "Edit {}", "Its pending deliveries use the new settings.")
 	q.seen = digest(w.ID, w.UpdatedAt.String())
 	q.Facts = nil
@@ -85,7 +85,7 @@ func (f *form) changedList(param string, old []string) *[]string {
 	return new(slices.DeleteFunc(list, func(item string) bool { return item == "" }))
 }
 
-func (f *form) askRemoveWebhook() (*question, error) {
+func (f *form) askRemoveWebhook() (*confirmation, error) {
 	q, w, err := f.aboutWebhook("Remove", "Remove {}?",
 		"It is not called any more, and its pending deliveries are dropped.", "This cannot be undone.")
 	q.Danger = true

@@ -44,15 +44,15 @@ func readForm(w http.ResponseWriter, p *screen, name string) (*form, error) {
 		if kind, _, err := mime.ParseMediaType(p.r.Header.Get("Content-Type")); err != nil || kind != encoding {
 			return nil, model.Invalid("/form", "must be sent as "+encoding)
 		}
-		p.r.Body = http.MaxBytesReader(w, p.r.Body, maxAction)
+		p.r.Body = http.MaxBytesReader(w, p.r.Body, maxFormBytes)
 		if err := p.r.ParseForm(); err != nil {
-			return nil, model.Invalid("/form", fmt.Sprintf("cannot be read; it may have at most %d KiB", maxAction>>10))
+			return nil, model.Invalid("/form", fmt.Sprintf("cannot be read; it may have at most %d KiB", maxFormBytes>>10))
 		}
 		f.values = p.r.PostForm
 	}
 	f.back = localPath(f.values.Get(paramBack))
 	f.fixed = true
-	f.params = carried(
+	f.params = objectFields(
 		f.values,
 	).set(
 		paramBack,
@@ -63,10 +63,10 @@ func readForm(w http.ResponseWriter, p *screen, name string) (*form, error) {
 	return f, nil
 }
 
-// carried returns the form's fields that identify an action's objects.
-func carried(values url.Values) view {
+// objectFields returns the form's fields that identify an action's objects.
+func objectFields(values url.Values) view {
 	v := view{params: url.Values{}}
-	for _, name := range append(narrowing(), paramPeer, paramOrphan, paramSubscription, paramWebhook, paramMessage,
+	for _, name := range append(filterParams(), paramPeer, paramOrphan, paramSubscription, paramWebhook, paramMessage,
 		paramPlan, paramSilence, paramAll, paramTime) {
 		if values.Get(name) != "" {
 			v.params[name] = values[name]

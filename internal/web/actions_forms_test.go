@@ -90,7 +90,7 @@ func TestReadForm_FormsAreBounded(t *testing.T) {
 	action, form := asked(t, get(t, h, "/actions/drain?peer=orders%2Forders-worker-85c6d-kf8ww").Body.String())
 	assert.Equal(t, http.StatusBadRequest, post(t, h, action, form, "Content-Type", "application/json").Code)
 	assert.Equal(t, http.StatusBadRequest, post(t, h, action, form, "Content-Type", "text/plain").Code)
-	form.Set("reason", strings.Repeat("x", maxAction))
+	form.Set("reason", strings.Repeat("x", maxFormBytes))
 	assert.Equal(t, http.StatusBadRequest, post(t, h, action, form).Code)
 	assert.Equal(t, http.StatusBadRequest, get(t, h, "/actions/drain?peer=nonsense").Code)
 	assert.Equal(t, http.StatusBadRequest, get(t, h, "/actions/drain?peer=%25zz%2Fx").Code)

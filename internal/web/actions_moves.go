@@ -30,19 +30,19 @@ func (f *form) chosenPlacement() (query.Placement, error) {
 	}
 	x, err := f.Reader.Placement(model.SubscriptionKey{Group: group, Subscription: sub})
 	if err != nil {
-		return x, missing(err, "declared subscription")
+		return x, nameNotFound(err, "declared subscription")
 	}
 	return x, nil
 }
 
-func (f *form) askMove() (*question, error) {
+func (f *form) askMove() (*confirmation, error) {
 	x, err := f.chosenPlacement()
 	if err != nil {
 		return nil, err
 	}
 	group, sub := x.Group, x.Subscription
 	key := model.SubscriptionKey{Group: group, Subscription: sub}
-	q := asking("Move", say("Move {} to another worker?", name(sub)), group, sub, x.Owner.ID)
+	q := newConfirmation("Move", say("Move {} to another worker?", name(sub)), group, sub, x.Owner.ID)
 	q.Group = group
 	q.Facts = []views.Fact{
 		fact("Status", views.Badge(stateStatus(&x.Status))), fact("Runs on", f.peerLink(group, x.Owner.ID)),
@@ -67,12 +67,12 @@ func (f *form) askMove() (*question, error) {
 	return q, nil
 }
 
-func (f *form) askUnpin() (*question, error) {
+func (f *form) askUnpin() (*confirmation, error) {
 	x, err := f.chosenPlacement()
 	if err != nil {
 		return nil, err
 	}
-	q := asking("Unpin", say("Unpin {}?", name(x.Subscription)), x.Group, x.Subscription, x.PinnedTo)
+	q := newConfirmation("Unpin", say("Unpin {}?", name(x.Subscription)), x.Group, x.Subscription, x.PinnedTo)
 	q.Group = x.Group
 	q.Facts = []views.Fact{fact("Pinned to", f.peerLink(x.Group, x.PinnedTo))}
 	q.Effects = nodes("Balancing may move it again.")
@@ -97,9 +97,9 @@ func (p *screen) cordonAction(x *query.Peer) []views.Link {
 	return nil
 }
 
-func (f *form) askCordon() (*question, error) {
+func (f *form) askCordon() (*confirmation, error) {
 	x, err := f.peerNamed(f.values.Get(paramPeer))
-	q := f.aboutPeer(asking("Cordon", say("Cordon {}?", name(x.InstanceID))), &x)
+	q := f.aboutPeer(newConfirmation("Cordon", say("Cordon {}?", name(x.InstanceID))), &x)
 	q.Fields = []views.Field{{Name: paramReason, Label: "Reason", Hint: "Optional; for other operators.", Max: "1024"}}
 	q.Effects = nodes(
 		"It hands its subscriptions over, gets no others, and keeps running.",
@@ -113,12 +113,12 @@ func (f *form) askCordon() (*question, error) {
 		_, err := f.Service.Cordon(ctx, keyOf(&x), f.values.Get(paramReason))
 		return successOutcome(sayOf("%s is cordoned", x.InstanceID)), err
 	}
-	return q, missing(err, "worker")
+	return q, nameNotFound(err, "worker")
 }
 
-func (f *form) askUncordon() (*question, error) {
+func (f *form) askUncordon() (*confirmation, error) {
 	x, err := f.peerNamed(f.values.Get(paramPeer))
-	q := f.aboutPeer(asking("Uncordon", say("Let {} get work again?", name(x.InstanceID))), &x)
+	q := f.aboutPeer(newConfirmation("Uncordon", say("Let {} get work again?", name(x.InstanceID))), &x)
 	q.Facts = append(q.Facts, f.cordonFact(&x))
 	q.Effects = nodes("It takes waiting subscriptions at once. Balancing gives it its share once the group has settled.")
 	if x.Cordon == nil {
@@ -127,7 +127,7 @@ func (f *form) askUncordon() (*question, error) {
 	q.do = func(ctx context.Context) (outcome, error) {
 		return successOutcome(sayOf("%s is no longer cordoned", x.InstanceID)), f.Service.Uncordon(ctx, keyOf(&x))
 	}
-	return q, missing(err, "worker")
+	return q, nameNotFound(err, "worker")
 }
 
 func (m moment) cordonFact(x *query.Peer) views.Fact {

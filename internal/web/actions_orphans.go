@@ -11,8 +11,8 @@ import (
 )
 
 // chooseOrphans returns the orphans that a form selects. A bulk action skips resolved ones.
-func (f *form) chooseOrphans() (*chosen[query.Orphan], error) {
-	c := &chosen[query.Orphan]{
+func (f *form) chooseOrphans() (*selection[query.Orphan], error) {
+	c := &selection[query.Orphan]{
 		noun:  "orphan",
 		nouns: "orphans",
 		names: func(o *query.Orphan) (string, string, node) {
@@ -36,7 +36,7 @@ func (f *form) chooseOrphans() (*chosen[query.Orphan], error) {
 }
 
 // aboutOrphan adds an orphan to a confirmation. A change of its state or claim invalidates that confirmation.
-func (f *form) aboutOrphan(q *question, o *query.Orphan) *question {
+func (f *form) aboutOrphan(q *confirmation, o *query.Orphan) *confirmation {
 	claim := cmp.Or(o.Claim, &query.Claim{})
 	q.Group = o.Group
 	q.seen = digest(o.ID, string(o.State), claim.ID)
@@ -50,13 +50,13 @@ func (f *form) aboutOrphan(q *question, o *query.Orphan) *question {
 	return q
 }
 
-func (f *form) askDismiss() (*question, error) {
+func (f *form) askDismiss() (*confirmation, error) {
 	c, err := f.chooseOrphans()
 	if err != nil || len(c.list) == 0 {
-		err = cmp.Or(err, pick(f.posted && !c.one, nil, noSuch("orphan")))
-		return &question{already: "They are resolved already"}, err
+		err = cmp.Or(err, pick(f.posted && !c.one, nil, notFoundError("orphan")))
+		return &confirmation{already: "They are resolved already"}, err
 	}
-	q := c.question("Dismiss", "Dismiss {}?")
+	q := c.confirmation("Dismiss", "Dismiss {}?")
 	holders := []string{}
 	q.seen = digest(each(c.list, func(o query.Orphan) string { return o.ID })...)
 	for i := range c.list {
@@ -80,7 +80,7 @@ func (f *form) askDismiss() (*question, error) {
 		f.aboutOrphan(q, o)
 	}
 	q.do = func(ctx context.Context) (outcome, error) {
-		return c.each(deed{done: "%s is dismissed", many: "%s dismissed"}, func(o *query.Orphan) (bool, error) {
+		return c.each(resultMessages{done: "%s is dismissed", many: "%s dismissed"}, func(o *query.Orphan) (bool, error) {
 			_, err := f.Service.DismissOrphan(ctx, o.ID, f.values.Get(paramReason))
 			return true, err
 		})

@@ -11,7 +11,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
-type chosenPeers = chosen[query.Peer]
+type chosenPeers = selection[query.Peer]
 
 func keyOf(x *query.Peer) model.PeerKey {
 	return model.PeerKey{Group: x.Group, InstanceID: x.InstanceID}
@@ -42,7 +42,7 @@ func (f *form) choosePeers() (*chosenPeers, error) {
 
 // aboutPeer adds a worker to a confirmation. A restart of the worker, or a change of the given state, invalidates that
 // confirmation.
-func (f *form) aboutPeer(q *question, x *query.Peer, state ...string) *question {
+func (f *form) aboutPeer(q *confirmation, x *query.Peer, state ...string) *confirmation {
 	q.Group = x.Group
 	q.seen = digest(append(state, x.Group, x.InstanceID, x.Incarnation)...)
 	q.Facts = []views.Fact{
@@ -59,15 +59,15 @@ func hasEnded(x *query.Peer) bool {
 	return x.Status == model.StatusStale || x.Status == model.StatusTerminated && !x.Overdue
 }
 
-func (f *form) askForget() (*question, error) {
+func (f *form) askForget() (*confirmation, error) {
 	c, err := f.choosePeers()
 	if err != nil || len(c.list) == 0 {
-		return &question{already: "Forgotten already"}, cmp.Or(err, pick(f.posted, nil, noSuch("worker")))
+		return &confirmation{already: "Forgotten already"}, cmp.Or(err, pick(f.posted, nil, notFoundError("worker")))
 	}
 	chosen := len(c.list)
 	ended := slices.DeleteFunc(slices.Clone(c.list), func(x query.Peer) bool { return !hasEnded(&x) })
 	if len(ended) == 0 {
-		q := c.question("Forget", "Forget {}?")
+		q := c.confirmation("Forget", "Forget {}?")
 		q.Blocked = "Only a worker that has ended can be forgotten. To make a running one leave, ask it to drain."
 		return q, nil
 	}
@@ -76,7 +76,7 @@ func (f *form) askForget() (*question, error) {
 	for i := range ended {
 		orphans += ended[i].OpenOrphans
 	}
-	q := c.question("Forget", "Forget {}?")
+	q := c.confirmation("Forget", "Forget {}?")
 	q.Danger = true
 	q.Effects = nodes(
 		"Status, heartbeats and labels are deleted on every replica. You cannot undo this.",
@@ -91,7 +91,7 @@ func (f *form) askForget() (*question, error) {
 		f.aboutPeer(q, x, string(x.Status), strconv.Itoa(x.OpenOrphans))
 	}
 	q.do = func(ctx context.Context) (outcome, error) {
-		return c.each(deed{done: "%s is forgotten", many: "%s forgotten"}, func(x *query.Peer) (bool, error) {
+		return c.each(resultMessages{done: "%s is forgotten", many: "%s forgotten"}, func(x *query.Peer) (bool, error) {
 			return true, f.Service.RemovePeer(ctx, keyOf(x))
 		})
 	}

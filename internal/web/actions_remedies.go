@@ -109,28 +109,28 @@ func (p *screen) remediesOf(x *query.Placement) []views.Link {
 
 // askRemedy returns the confirmation for pausing, resuming, retrying or restarting. It applies to one subscription, to
 // those with the same problem, or to a whole group.
-func askRemedy(kind model.RemedyKind) func(*form) (*question, error) {
-	return func(f *form) (*question, error) {
+func askRemedy(kind model.RemedyKind) func(*form) (*confirmation, error) {
+	return func(f *form) (*confirmation, error) {
 		group, names, err := f.chosenSubscriptions()
 		if err != nil {
 			return nil, err
 		}
 		first, err := f.Reader.Placement(model.SubscriptionKey{Group: group, Subscription: names[0]})
 		if err != nil {
-			return nil, missing(err, "declared subscription")
+			return nil, nameNotFound(err, "declared subscription")
 		}
 		words := wordsOf(kind)
 		subject := pick(len(names) == 1, name(names[0]), say("{} subscriptions", len(names)))
-		q := asking(words.button, say(words.title, subject), append([]string{group}, names...)...)
+		q := newConfirmation(words.button, say(words.title, subject), append([]string{group}, names...)...)
 		q.Group = group
 		q.Danger = words.danger
 		q.Effects = nodes(words.effects...)
-		q.once = kind == model.RemedyRestart || kind == model.RemedyRun // the state would not show a repeat
+		q.needsToken = kind == model.RemedyRestart || kind == model.RemedyRun // the state would not show a repeat
 		if len(names) == 1 {
 			q.Facts = []views.Fact{
 				fact("Status", views.Badge(stateStatus(&first.Status))), fact("Cause", f.cause(&first)),
 			}
-			q.already = pointless(kind, &first)
+			q.already = whyNoEffect(kind, &first)
 		} else {
 			q.Facts = []views.Fact{fact("Subscriptions", few(names, len(names), namedInList, name))}
 		}
@@ -142,8 +142,8 @@ func askRemedy(kind model.RemedyKind) func(*form) (*question, error) {
 	}
 }
 
-// pointless says why a remedy would change nothing, or returns "".
-func pointless(kind model.RemedyKind, x *query.Placement) string {
+// whyNoEffect says why a remedy would change nothing, or returns "".
+func whyNoEffect(kind model.RemedyKind, x *query.Placement) string {
 	switch {
 	case kind == model.RemedyPause && x.Pause != nil:
 		return sayOf("%s is paused already", x.Subscription)
@@ -164,7 +164,7 @@ func (f *form) chosenSubscriptions() (group string, names []string, err error) {
 	group = f.values.Get(paramGroup)
 	if f.values.Get(paramAll) != "" {
 		if names, err = f.Reader.Names(group); len(names) == 0 {
-			return group, nil, missing(pick(err == nil, model.ErrNotFound, err), "declared subscription")
+			return group, nil, nameNotFound(pick(err == nil, model.ErrNotFound, err), "declared subscription")
 		}
 		return group, names, nil
 	}

@@ -11,20 +11,20 @@ import (
 )
 
 // aboutWebhook returns a confirmation about the webhook that the form names.
-func (f *form) aboutWebhook(button, title string, effects ...any) (*question, *webhook.Webhook, error) {
+func (f *form) aboutWebhook(button, title string, effects ...any) (*confirmation, *webhook.Webhook, error) {
 	w, err := f.Webhooks.Get(f.values.Get(paramWebhook))
-	q := asking(button, say(title, w.URL), w.ID, w.DisabledAt.String())
+	q := newConfirmation(button, say(title, w.URL), w.ID, w.DisabledAt.String())
 	q.Effects = nodes(effects...)
 	q.Facts = []views.Fact{
 		fact("State", f.endpointState(&w)), fact("Pending", w.Counts.Pending), fact("Description", name(w.Description)),
 	}
-	return q, &w, missing(err, "webhook")
+	return q, &w, nameNotFound(err, "webhook")
 }
 
-func (f *form) askTest() (*question, error) {
+func (f *form) askTest() (*confirmation, error) {
 	q, w, err := f.aboutWebhook("Send a test", "Send a test to {}?",
 		"One signed event of the type webhook.test is sent, without retries.", "The delivery log shows the answer.")
-	q.once = true
+	q.needsToken = true
 	q.do = func(ctx context.Context) (outcome, error) {
 		d, err := f.Webhooks.Test(ctx, w.ID)
 		out := successOutcome("A test is on its way")
@@ -35,13 +35,13 @@ func (f *form) askTest() (*question, error) {
 }
 
 // askRotate gives an endpoint a new secret, which is shown once.
-func (f *form) askRotate() (*question, error) {
+func (f *form) askRotate() (*confirmation, error) {
 	q, w, err := f.aboutWebhook("Rotate the secret", "Rotate the secret of {}?",
 		"The next page shows the new secret once. Give it to the receiver.",
 		"Until the overlap ends, every delivery carries the signatures of both secrets.")
 	// A form that is sent twice, even to another replica, must not discard a secret that still signs.
 	q.seen = digest(w.ID, w.UpdatedAt.String(), w.OldSecretExpiresAt.String())
-	q.once = true
+	q.needsToken = true
 	q.Danger = true
 	q.Fields = []views.Field{field(paramOverlap, "Overlap",
 		"24h", "24 hours", "1h", "1 hour", "168h", "7 days", "0s", "None: the old secret leaked")}
@@ -66,13 +66,13 @@ func (f *form) askRotate() (*question, error) {
 	return q, err
 }
 
-func (f *form) askEnable() (*question, error) {
+func (f *form) askEnable() (*confirmation, error) {
 	q, w, err := f.aboutWebhook("Enable", "Enable {}?", "It gets new events, and its pending deliveries.",
 		"It gets the open alarms, but no other event from the time while it was disabled.")
 	return f.switchWebhook(q, w, true), err
 }
 
-func (f *form) askDisable() (*question, error) {
+func (f *form) askDisable() (*confirmation, error) {
 	q, w, err := f.aboutWebhook(
 		"Disable",
 		"Disable {}?",
@@ -82,7 +82,7 @@ func (f *form) askDisable() (*question, error) {
 	return f.switchWebhook(q, w, false), err
 }
 
-func (f *form) switchWebhook(q *question, w *webhook.Webhook, on bool) *question {
+func (f *form) switchWebhook(q *confirmation, w *webhook.Webhook, on bool) *confirmation {
 	result := pick(on, "The webhook is enabled", "The webhook is disabled")
 	q.Danger = !on
 	q.already = pick(on && w.Enabled || !on && !mayDisable(w), result, "")
@@ -95,10 +95,10 @@ func (f *form) switchWebhook(q *question, w *webhook.Webhook, on bool) *question
 
 const retryEffect = "A retry is due at once, with a fresh schedule. It keeps its id, so the receiver can detect a duplicate."
 
-func (f *form) askRetry() (*question, error) {
+func (f *form) askRetry() (*confirmation, error) {
 	d, err := f.Webhooks.Delivery(f.values.Get(paramMessage))
 	w, gone := f.Webhooks.Get(d.WebhookID)
-	q := asking("Retry now", say("Deliver {} again?", string(d.EventType)), d.ID, d.Status())
+	q := newConfirmation("Retry now", say("Deliver {} again?", string(d.EventType)), d.ID, d.Status())
 	q.Effects = nodes(retryEffect)
 	q.Facts = []views.Fact{
 		fact(
@@ -110,17 +110,17 @@ func (f *form) askRetry() (*question, error) {
 		fact("Attempts", d.AttemptCount),
 	}
 	if !w.Enabled && !d.Test {
-		_, q.Blocked = inWords(webhook.ErrWebhookDisabled)
+		_, q.Blocked = describeError(webhook.ErrWebhookDisabled)
 	}
 	q.do = func(ctx context.Context) (outcome, error) {
 		_, err := f.Webhooks.Retry(ctx, d.ID)
 		return successOutcome("The delivery is due now"), err
 	}
-	return q, missing(cmp.Or(err, gone), "delivery")
+	return q, nameNotFound(cmp.Or(err, gone), "delivery")
 }
 
 // askRetryAll retries an endpoint's dead deliveries, up to listLimit in one step.
-func (f *form) askRetryAll() (*question, error) {
+func (f *form) askRetryAll() (*confirmation, error) {
 	q, w, err := f.aboutWebhook(
 		"Retry all dead",
 		"Retry the dead deliveries of {}?",
@@ -137,16 +137,16 @@ func (f *form) askRetryAll() (*question, error) {
 	q.Facts = append(q.Facts, fact("Dead", dead.Total))
 	q.Warnings = nodes(when(dead.Total > listLimit, say("One step retries {}. Repeat it for the rest.", listLimit)))
 	if !w.Enabled {
-		_, q.Blocked = inWords(webhook.ErrWebhookDisabled)
+		_, q.Blocked = describeError(webhook.ErrWebhookDisabled)
 	} else if len(dead.Items) == 0 {
 		q.already = "No delivery is dead"
 	}
-	c := chosen[state.Delivery]{
+	c := selection[state.Delivery]{
 		noun: "delivery", nouns: "deliveries", list: dead.Items,
 		names: func(d *state.Delivery) (string, string, node) { return "", d.ID, nil },
 	}
 	q.do = func(ctx context.Context) (outcome, error) {
-		return c.each(deed{many: "%s due now"}, func(d *state.Delivery) (bool, error) {
+		return c.each(resultMessages{many: "%s due now"}, func(d *state.Delivery) (bool, error) {
 			_, err := f.Webhooks.Retry(ctx, d.ID)
 			return true, err
 		})

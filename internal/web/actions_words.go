@@ -11,19 +11,19 @@ import (
 	"github.com/coordsvc/coordsvc/internal/webhook"
 )
 
-// refusal is an error whose text is ready for an error page.
-type refusal struct {
+// pageError is an error whose text is ready for an error page.
+type pageError struct {
 	status      int
 	title, text string
 }
 
-func (e *refusal) Error() string { return e.title + ": " + e.text }
+func (e *pageError) Error() string { return e.title + ": " + e.text }
 
-// inWords returns the status and the message for a failed action. The message says what to do, and reveals no
+// describeError returns the status and the message for a failed action. The message says what to do, and reveals no
 // internals.
-func inWords(err error) (status int, text string) {
+func describeError(err error) (status int, text string) {
 	var wrong *model.InvalidError
-	var gone *refusal
+	var gone *pageError
 	switch {
 	case errors.As(err, &wrong):
 		parts := make([]string, len(wrong.Fields))
@@ -66,18 +66,18 @@ func inWords(err error) (status int, text string) {
 	return http.StatusInternalServerError, "The service failed. Its log has the cause."
 }
 
-// noSuch returns the error for a record that does not exist.
-func noSuch(noun string) error {
-	return &refusal{
+// notFoundError returns the error for a record that does not exist.
+func notFoundError(noun string) error {
+	return &pageError{
 		http.StatusNotFound,
 		"No such " + noun,
 		"It never existed, or it was removed. Ended records are kept only for a while.",
 	}
 }
 
-// missing replaces ErrNotFound by an error that names the kind of record.
-func missing(err error, noun string) error {
-	return pick(errors.Is(err, model.ErrNotFound) || errors.Is(err, model.ErrOtherGroup), noSuch(noun), err)
+// nameNotFound replaces ErrNotFound by an error that names the kind of record.
+func nameNotFound(err error, noun string) error {
+	return pick(errors.Is(err, model.ErrNotFound) || errors.Is(err, model.ErrOtherGroup), notFoundError(noun), err)
 }
 
 // sayOf puts a name into a sentence of plain text.

@@ -30,13 +30,13 @@ func (p *screen) alarms() []node {
 		{Name: "Cause", Width: views.WidthOwner, Wide: true},
 		{Name: "For", Width: views.WidthShare},
 	}
-	t := extract(p, "alarms", "Open alarms", layout, listOf(open, alarmsShown), func(a *alarm) views.Row {
+	t := tableExcerpt(p, "alarms", "Open alarms", layout, listOf(open, alarmsShown), func(a *alarm) views.Row {
 		what := all(p.linkTo(p.troubleView(a.group, &a.Trouble), name(capital(a.What))), below(name(a.group)))
 		return row(elementID("al", a.group, string(a.Event)), what, views.Badge(levelStatus(a.level)),
 			all(name(a.Cause), below(withCommands(a.Advice))), p.age(a.Since))
 	})
 	none := pick(len(p.sum.ServiceAlarms) == 0, "Nothing needs attention.", "No group has an alarm.")
-	return columns([]node{t.or(none).note(p.unheard()), p.silences()}, p.events(eventsOf{
+	return columns([]node{t.or(none).note(p.noWebhookNote()), p.silences()}, p.events(eventFilter{
 		types: "subscription.* group.*", none: "No alarm was raised recently.",
 	}))
 }
@@ -56,8 +56,8 @@ func workerFlag(t *health.Trouble) string {
 	}[t.Event]
 }
 
-// unheard returns a note that no webhook passes the alarms on, or nil if there is a webhook.
-func (p *screen) unheard() node {
+// noWebhookNote returns a note that no webhook passes the alarms on, or nil if there is a webhook.
+func (p *screen) noWebhookNote() node {
 	if p.reader.bound() {
 		return nil
 	}

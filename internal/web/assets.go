@@ -9,7 +9,7 @@ import (
 )
 
 type assets struct {
-	byName map[string]func() picture
+	byName map[string]func() renderedPage
 	base   string
 }
 
@@ -24,7 +24,7 @@ func loadAssets(files fs.FS, base string) (*assets, error) {
 		if err != nil {
 			return nil, err
 		}
-		a.byName[name] = sync.OnceValue(func() picture { return pictureOf(body) })
+		a.byName[name] = sync.OnceValue(func() renderedPage { return newRenderedPage(body) })
 	}
 	return a, nil
 }

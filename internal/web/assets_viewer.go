@@ -10,26 +10,26 @@ import (
 )
 
 // viewerFiles are those of Swagger UI that /docs needs. Each is unpacked at its first use, because they take 2 MB.
-func viewerFiles() map[string]func() picture {
-	files := map[string]func() picture{}
+func viewerFiles() map[string]func() renderedPage {
+	files := map[string]func() renderedPage{}
 	for _, name := range []string{"swagger-ui-bundle.js", "swagger-ui.css"} {
-		files[name] = sync.OnceValue(func() picture { return unpackViewerFile(name) })
+		files[name] = sync.OnceValue(func() renderedPage { return unpackViewerFile(name) })
 	}
 	return files
 }
 
-func unpackViewerFile(name string) picture {
+func unpackViewerFile(name string) renderedPage {
 	packed, err := swaggerui.FS.ReadFile(name + ".gz")
 	if err != nil {
-		return picture{err: err}
+		return renderedPage{err: err}
 	}
 	unpacker, err := gzip.NewReader(bytes.NewReader(packed))
 	if err != nil {
-		return picture{err: err}
+		return renderedPage{err: err}
 	}
 	body, err := io.ReadAll(unpacker)
 	if err != nil {
-		return picture{err: err}
+		return renderedPage{err: err}
 	}
-	return pictureOf(body)
+	return newRenderedPage(body)
 }

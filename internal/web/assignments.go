@@ -44,7 +44,7 @@ func (p *screen) assignments() []node {
 		table(p, paramClaims, "Claims", claimColumns(), claims, p.claimRow).
 			or(pick(ended, "No claims are stored.", "No active claims.")),
 		p.planTable(),
-	}, p.events(eventsOf{types: "assignment.* orphan.claimed orphan.resolved"}))
+	}, p.events(eventFilter{types: "assignment.* orphan.claimed orphan.resolved"}))
 }
 
 func assignmentColumns() []views.Column {
@@ -72,8 +72,8 @@ func openAssignments() []model.AssignmentState {
 func (p *screen) assignmentRow(a *state.Assignment) views.Row {
 	return row(elementID("a", a.ID), all(p.subscriptionLinks(a.Group, a.Subscriptions, namesShown), p.inGroup(a.Group)),
 		all(badge(a.State, map[model.AssignmentState]string{
-			model.AssignmentPending: amber, model.AssignmentDelivered: blue, model.AssignmentCovered: green,
-			model.AssignmentAcknowledged: green, model.AssignmentExpired: grey,
+			model.AssignmentPending: toneAttention, model.AssignmentDelivered: toneChanging, model.AssignmentCovered: toneGood,
+			model.AssignmentAcknowledged: toneGood, model.AssignmentExpired: toneNeutral,
 		}), when(a.Priority != 0, below(say("priority {}", a.Priority)))),
 		all(p.peerLink(a.Group, a.Target),
 			below(pick(a.Source == model.PlanSource, say("by a plan"), say("from {}", p.peerLink(a.Group, a.Source))))),
@@ -83,11 +83,11 @@ func (p *screen) assignmentRow(a *state.Assignment) views.Row {
 
 func (p *screen) claimRow(c *query.Claim) views.Row {
 	st := badge(c.State, map[model.ClaimState]string{
-		model.ClaimDone: green, model.ClaimReleased: grey, model.ClaimExpired: grey, model.ClaimRevoked: grey,
+		model.ClaimDone: toneGood, model.ClaimReleased: toneNeutral, model.ClaimExpired: toneNeutral, model.ClaimRevoked: toneNeutral,
 	})
 	if c.Active() {
-		st = views.Badge(pick(p.isIdle(c), status(amber, "Not started"),
-			pick(c.Ready, status(green, "Ready"), status(amber, "Waiting"))))
+		st = views.Badge(pick(p.isIdle(c), status(toneAttention, "Not started"),
+			pick(c.Ready, status(toneGood, "Ready"), status(toneAttention, "Waiting"))))
 	}
 	return row(
 		elementID("c", c.ID),
@@ -110,9 +110,9 @@ func (p *screen) releaseAction(c *query.Claim) []views.Link {
 }
 
 // askRelease takes a claim from its holder.
-func (f *form) askRelease() (*question, error) {
+func (f *form) askRelease() (*confirmation, error) {
 	c, err := f.Reader.ClaimByID(f.values.Get(paramClaim))
-	q := asking("Release", say("Release the claim on {}?", c.Subscription), c.ID, strconv.FormatBool(c.Ready))
+	q := newConfirmation("Release", say("Release the claim on {}?", c.Subscription), c.ID, strconv.FormatBool(c.Ready))
 	q.Group = c.Group
 	q.Danger = true
 	q.Facts = []views.Fact{
@@ -129,5 +129,5 @@ func (f *form) askRelease() (*question, error) {
 		_, err := f.Service.ReleaseClaim(ctx, c.ID)
 		return successOutcome(sayOf("The claim on %s is released", c.Subscription)), err
 	}
-	return q, missing(err, "claim")
+	return q, nameNotFound(err, "claim")
 }

@@ -10,8 +10,8 @@ import (
 
 func banner(id, tone string, title, text node) node { return views.Banner("b-"+id, tone, title, text) }
 
-// whileDown says what still works while a dependency, such as the store, is unavailable.
-func whileDown(part string) string {
+// outageAdvice says what still works while a dependency, such as the store, is unavailable.
+func outageAdvice(part string) string {
 	return map[string]string{ //nolint:gosec // sentences, not credentials
 		"bus":         "HTTP still works. Workers that send heartbeats over the bus do not turn stale until it is back.",
 		"store":       "Changes such as shutdowns and claims get 503 until it is back.",
@@ -36,7 +36,7 @@ func (p *screen) banners() (list []node) {
 	for _, part := range p.sum.Parts {
 		if !part.Ready {
 			title := capital(part.Name) + pick(part.Name == "bus", " ("+part.Kind+")", "")
-			add(part.Name, say("{} unavailable", title), all(whileDown(part.Name), dim(name(part.Reason))))
+			add(part.Name, say("{} unavailable", title), all(outageAdvice(part.Name), dim(name(part.Reason))))
 		}
 		if warning := part.Fill.Warning(); warning != "" {
 			add("filling", say("The store is filling up"), name(warning))

@@ -17,7 +17,7 @@ const (
 	// seldom changes.
 	chartSteps = 240
 	// An outage covers at least these fractions of a chart's width and height, so that it stays visible.
-	leastWidth, leastHeight = 0.004, 0.03
+	minWidth, minHeight = 0.004, 0.03
 )
 
 // history has the data of a chart.
@@ -137,8 +137,8 @@ func (h *history) bands(top int) (bands []views.Band) {
 			bottom := below
 			below += height
 			if s.down {
-				width = max(width, leastWidth)
-				height = max(height, leastHeight)
+				width = max(width, minWidth)
+				height = max(height, minHeight)
 				bottom = min(bottom, 1-height)
 			}
 			if s.size() > 0 && width > 0 {

@@ -71,15 +71,15 @@ type replacement func(context.Context, model.SubscriptionKey) error
 
 // askCheckpoint returns the confirmation for changing a checkpoint. A new value does not invalidate it, because a
 // running handler keeps saving.
-func (f *form) askCheckpoint(button, title string, do replacement) (*question, error) {
+func (f *form) askCheckpoint(button, title string, do replacement) (*confirmation, error) {
 	x, err := f.chosenPlacement()
 	if err != nil {
 		return nil, err
 	}
-	q := asking(button, say(title, name(x.Subscription)), x.Group, x.Subscription)
+	q := newConfirmation(button, say(title, name(x.Subscription)), x.Group, x.Subscription)
 	q.Group = x.Group
 	q.Danger = true
-	q.once = true // the state would not show a repeat
+	q.needsToken = true // the state would not show a repeat
 	if x.Checkpoint != nil {
 		q.Facts = []views.Fact{fact("Now", span("long", name(x.Checkpoint.Value)))}
 	}
@@ -94,7 +94,7 @@ func (f *form) askCheckpoint(button, title string, do replacement) (*question, e
 	return q, nil
 }
 
-func (f *form) askSetCheckpoint() (*question, error) {
+func (f *form) askSetCheckpoint() (*confirmation, error) {
 	set := func(ctx context.Context, k model.SubscriptionKey) error {
 		text := strings.TrimSpace(f.values.Get(paramValue))
 		if text == "" || text == "null" {
@@ -113,7 +113,7 @@ func (f *form) askSetCheckpoint() (*question, error) {
 	return q, err
 }
 
-func (f *form) askClearCheckpoint() (*question, error) {
+func (f *form) askClearCheckpoint() (*confirmation, error) {
 	erase := func(ctx context.Context, k model.SubscriptionKey) error {
 		_, err := f.Service.SetCheckpoint(ctx, k, "")
 		return err
@@ -121,7 +121,7 @@ func (f *form) askClearCheckpoint() (*question, error) {
 	return f.askCheckpoint("Clear", "Clear the checkpoint of {}?", erase)
 }
 
-func (f *form) askUndoCheckpoint() (*question, error) {
+func (f *form) askUndoCheckpoint() (*confirmation, error) {
 	cause := model.FormerCause(f.values.Get(paramCause))
 	undo := func(ctx context.Context, k model.SubscriptionKey) error {
 		which := model.FormerFilter{Pattern: k.Subscription, Cause: cause}

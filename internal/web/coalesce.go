@@ -15,8 +15,8 @@ const (
 	// coalesceFor is the shortest time between two renderings of one page. Requests in between wait, and share the next
 	// rendering, so a hundred open dashboards cost little more than one.
 	coalesceFor = 250 * time.Millisecond
-	// turnsKept is the number of remembered pages above which idle ones are swept.
-	turnsKept = 512
+	// maxSlots is the number of remembered pages above which idle ones are swept.
+	maxSlots = 512
 )
 
 var errRenderPanic = errors.New("the request that rendered this page panicked")
@@ -25,31 +25,31 @@ var errRenderPanic = errors.New("the request that rendered this page panicked")
 // began before it arrived, so the page has the change that caused the request.
 type coalescer struct {
 	mu    sync.Mutex
-	turns map[string]*turn
+	turns map[string]*renderSlot
 }
 
-// turn has the state of one page: when its last rendering began, and the next rendering, if requests wait for one.
-type turn struct {
+// renderSlot has the state of one page: when its last rendering began, and the next rendering, if requests wait for one.
+type renderSlot struct {
 	began time.Time
 	next  *rendering
 }
 
 // rendering is a pending or running rendering, which several requests share.
 type rendering struct {
-	done    chan struct{}
-	picture picture
+	done         chan struct{}
+	renderedPage renderedPage
 }
 
 // get renders a page, or waits for another request's rendering. A rendering is shared, so it continues if its own
 // client disconnects.
-func (s *coalescer) get(ctx context.Context, key string, render func(context.Context) picture) picture {
+func (s *coalescer) get(ctx context.Context, key string, render func(context.Context) renderedPage) renderedPage {
 	r, mine, wait := s.join(key)
 	if !mine {
 		select {
 		case <-r.done:
-			return r.picture
+			return r.renderedPage
 		case <-ctx.Done():
-			return picture{err: ctx.Err()}
+			return renderedPage{err: ctx.Err()}
 		}
 	}
 	if wait > 0 {
@@ -57,9 +57,9 @@ func (s *coalescer) get(ctx context.Context, key string, render func(context.Con
 	}
 	s.begin(key)
 	defer close(r.done)
-	r.picture.err = errRenderPanic // the other requests get this if render panics
-	r.picture = render(context.WithoutCancel(ctx))
-	return r.picture
+	r.renderedPage.err = errRenderPanic // the other requests get this if render panics
+	r.renderedPage = render(context.WithoutCancel(ctx))
+	return r.renderedPage
 }
 
 // join returns the page's next rendering, whether the caller must run it, and how long to wait first.
@@ -69,7 +69,7 @@ func (s *coalescer) join(key string) (r *rendering, mine bool, wait time.Duratio
 	t := s.turns[key]
 	if t == nil {
 		s.sweep()
-		t = &turn{}
+		t = &renderSlot{}
 		s.turns[key] = t
 	}
 	if t.next != nil {
@@ -90,7 +90,7 @@ func (s *coalescer) begin(key string) {
 
 // sweep forgets the pages that nobody has requested lately.
 func (s *coalescer) sweep() {
-	if len(s.turns) < turnsKept {
+	if len(s.turns) < maxSlots {
 		return
 	}
 	for key, t := range s.turns {

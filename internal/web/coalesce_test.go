@@ -15,14 +15,14 @@ import (
 
 func TestSharing_WhoAsksAtOnceSharesOneRendering(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := coalescer{turns: map[string]*turn{}}
+		s := coalescer{turns: map[string]*renderSlot{}}
 		var rendered atomic.Int64
 		var state atomic.Value
 		state.Store("old")
-		render := func(context.Context) picture {
+		render := func(context.Context) renderedPage {
 			rendered.Add(1)
 			tag, _ := state.Load().(string)
-			return picture{tag: tag}
+			return renderedPage{tag: tag}
 		}
 		began := time.Now()
 		assert.Equal(t, "old", s.get(t.Context(), "a", render).tag)
@@ -46,16 +46,16 @@ func TestSharing_WhoAsksAtOnceSharesOneRendering(t *testing.T) {
 
 func TestSharing_WhoAsksWhileOneIsRenderedGetsTheNext(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := coalescer{turns: map[string]*turn{}}
+		s := coalescer{turns: map[string]*renderSlot{}}
 		hold := make(chan struct{})
 		var all sync.WaitGroup
 		all.Go(func() {
-			s.get(t.Context(), "a", func(context.Context) picture { <-hold; return picture{tag: "first"} })
+			s.get(t.Context(), "a", func(context.Context) renderedPage { <-hold; return renderedPage{tag: "first"} })
 		})
 		synctest.Wait()
 		all.Go(func() {
 			assert.Equal(t, "second", s.get(t.Context(), "a",
-				func(context.Context) picture { return picture{tag: "second"} }).tag)
+				func(context.Context) renderedPage { return renderedPage{tag: "second"} }).tag)
 		})
 		synctest.Wait()
 		close(hold)
@@ -65,14 +65,14 @@ func TestSharing_WhoAsksWhileOneIsRenderedGetsTheNext(t *testing.T) {
 
 func TestSharing_AReaderWhoLeavesDoesNotEndTheRenderingOfOthers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := coalescer{turns: map[string]*turn{}}
-		render := func(ctx context.Context) picture { return picture{tag: "there", err: ctx.Err()} }
+		s := coalescer{turns: map[string]*renderSlot{}}
+		render := func(ctx context.Context) renderedPage { return renderedPage{tag: "there", err: ctx.Err()} }
 		s.get(t.Context(), "a", render)
 		leaving, leave := context.WithCancel(t.Context())
 		var all sync.WaitGroup
 		all.Go(func() { s.get(leaving, "a", render) })
 		synctest.Wait()
-		all.Go(func() { assert.Equal(t, picture{tag: "there"}, s.get(t.Context(), "a", render)) })
+		all.Go(func() { assert.Equal(t, renderedPage{tag: "there"}, s.get(t.Context(), "a", render)) })
 		waiting, leaveToo := context.WithCancel(t.Context())
 		all.Go(func() { assert.ErrorIs(t, s.get(waiting, "a", render).err, context.Canceled) })
 		synctest.Wait()
@@ -84,14 +84,14 @@ func TestSharing_AReaderWhoLeavesDoesNotEndTheRenderingOfOthers(t *testing.T) {
 
 func TestSharing_PagesThatNobodyAsksForAreForgotten(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := coalescer{turns: map[string]*turn{}}
-		for i := range 3 * turnsKept {
-			s.get(t.Context(), decimal(uint64(i)), func(context.Context) picture { return picture{} })
+		s := coalescer{turns: map[string]*renderSlot{}}
+		for i := range 3 * maxSlots {
+			s.get(t.Context(), decimal(uint64(i)), func(context.Context) renderedPage { return renderedPage{} })
 			if i%100 == 99 {
 				time.Sleep(2 * coalesceFor) // virtual time
 			}
 		}
-		assert.LessOrEqual(t, len(s.turns), turnsKept)
+		assert.LessOrEqual(t, len(s.turns), maxSlots)
 	})
 }
 
@@ -111,9 +111,9 @@ func TestSharing_APageIsSharedBetweenEqualAddressesOnly(t *testing.T) {
 
 func TestSharingReportsAPanicToAllWhoWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := coalescer{turns: map[string]*turn{"a": {began: time.Now()}}}
+		s := coalescer{turns: map[string]*renderSlot{"a": {began: time.Now()}}}
 		go func() {
-			assert.Panics(t, func() { s.get(t.Context(), "a", func(context.Context) picture { panic("fault") }) })
+			assert.Panics(t, func() { s.get(t.Context(), "a", func(context.Context) renderedPage { panic("fault") }) })
 		}()
 		synctest.Wait()
 		assert.ErrorIs(t, s.get(t.Context(), "a", nil).err, errRenderPanic)

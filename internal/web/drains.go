@@ -26,7 +26,7 @@ func (p *screen) drains() []node {
 		t.links(p.to(grouped(g.Overdue)+" overdue", p.beside("/peers", paramFlag, flagOverdue)))
 	}
 	return columns([]node{p.filter("Search workers"), t},
-		p.events(eventsOf{types: "peer.terminated peer.rejoined", title: "Recent shutdowns"}))
+		p.events(eventFilter{types: "peer.terminated peer.rejoined", title: "Recent shutdowns"}))
 }
 
 // deadlinesShown is how many rows fit into the panel, whose height is fixed in app.css.
@@ -43,7 +43,7 @@ func (p *screen) drainsOf(group string) model.List[query.Peer] {
 
 // groupDrains renders a group's draining workers, one on each line.
 func (p *screen) groupDrains(list model.List[query.Peer]) node {
-	t := extract(p, "leaving", "Draining", nil, list, func(x *query.Peer) views.Row {
+	t := tableExcerpt(p, "leaving", "Draining", nil, list, func(x *query.Peer) views.Row {
 		r := row(elementID("d", x.Group, x.InstanceID), all(
 			span("who", p.peerLink(x.Group, x.InstanceID)), p.countdownBar(x.Shutdown), span("left", p.drainTime(x)),
 			span("dim flight", inFlightText(x)), span("names", p.subscriptionLinks(x.Group, x.Subscriptions, 1))))
@@ -77,7 +77,7 @@ func (m moment) countdownBar(n *query.ShutdownView) node {
 
 // nextDeadlines renders the overview's panel of the drains that end next.
 func (p *screen) nextDeadlines() node {
-	t := extract(p, "deadlines", "Draining", nil, p.drainsOf(p.group()), func(x *query.Peer) views.Row {
+	t := tableExcerpt(p, "deadlines", "Draining", nil, p.drainsOf(p.group()), func(x *query.Peer) views.Row {
 		r := row(elementID("d", x.Group, x.InstanceID),
 			all(p.shortPeerLink(x.Group, x.InstanceID), p.inGroup(x.Group), span("when", p.drainTime(x))))
 		r.Key = peerStatus(x).Key
@@ -98,7 +98,7 @@ func drainColumns() []views.Column {
 func (p *screen) drainRow(x *query.Peer) views.Row {
 	left := p.Reader.PeerOrphans(model.PeerKey{Group: x.Group, InstanceID: x.InstanceID}, workShown)
 	work := all(items("work", each(left.Items, func(o query.Orphan) node {
-		return all(p.subscriptionLink(o.Group, o.Subscription), p.fate(&o))
+		return all(p.subscriptionLink(o.Group, o.Subscription), p.orphanOutcome(&o))
 	})), below(p.linkTo(p.record("/peers", x.Group, x.InstanceID),
 		plural(left.Total-len(left.Items), "1 more", "{} more"))))
 	if left.Total == 0 && len(x.Subscriptions) > 0 {

@@ -16,82 +16,82 @@ type wording struct{ key, sentence string }
 
 // wordings has the wording of each type of event. The method sentence fills in the placeholders in braces.
 var wordings = map[model.EventType]wording{ //nolint:gochecknoglobals // constant
-	model.EventPeerJoined:            {green, "{worker} joined."},
-	model.EventPeerDraining:          {blue, "{worker} began to drain."},
-	model.EventPeerTerminated:        {grey, "{worker} shut down."},
-	model.EventPeerStale:             {amber, "{worker} stopped sending heartbeats."},
-	model.EventPeerRecovered:         {green, "{worker} resumed its heartbeats."},
-	model.EventPeerRejoined:          {green, "{worker} came back after its shutdown."},
-	model.EventPeerRemoved:           {grey, "{worker} was forgotten."},
-	model.EventPeerIDConflict:        {amber, "Two processes used the id {worker}."},
-	model.EventPeerStuck:             {amber, "{worker} stopped making progress."},
-	model.EventPeerStuckEnded:        {green, "{worker} is no longer stuck."},
-	model.EventPeerFlapping:          {amber, "{worker} keeps timing out and coming back."},
-	model.EventPeerFlappingEnded:     {green, "{worker} is steady again."},
-	model.EventPeerDrainRequested:    {blue, "{worker} was asked to drain."},
-	model.EventPeerDrainRequestEnded: {grey, "{worker} is no longer asked to drain."},
+	model.EventPeerJoined:            {toneGood, "{worker} joined."},
+	model.EventPeerDraining:          {toneChanging, "{worker} began to drain."},
+	model.EventPeerTerminated:        {toneNeutral, "{worker} shut down."},
+	model.EventPeerStale:             {toneAttention, "{worker} stopped sending heartbeats."},
+	model.EventPeerRecovered:         {toneGood, "{worker} resumed its heartbeats."},
+	model.EventPeerRejoined:          {toneGood, "{worker} came back after its shutdown."},
+	model.EventPeerRemoved:           {toneNeutral, "{worker} was forgotten."},
+	model.EventPeerIDConflict:        {toneAttention, "Two processes used the id {worker}."},
+	model.EventPeerStuck:             {toneAttention, "{worker} stopped making progress."},
+	model.EventPeerStuckEnded:        {toneGood, "{worker} is no longer stuck."},
+	model.EventPeerFlapping:          {toneAttention, "{worker} keeps timing out and coming back."},
+	model.EventPeerFlappingEnded:     {toneGood, "{worker} is steady again."},
+	model.EventPeerDrainRequested:    {toneChanging, "{worker} was asked to drain."},
+	model.EventPeerDrainRequestEnded: {toneNeutral, "{worker} is no longer asked to drain."},
 
-	model.EventOrphanDetected:  {amber, "{worker} left {uncovered} without a worker."},
-	model.EventOrphanEscalated: {grey, "{worker} ended before another worker had {uncovered}."},
-	model.EventOrphanClaimed:   {blue, "{successor} claimed {work} from {worker}."},
-	model.EventOrphanResolved:  {grey, "The wait for a new owner of {work} ended."},
+	model.EventOrphanDetected:  {toneAttention, "{worker} left {uncovered} without a worker."},
+	model.EventOrphanEscalated: {toneNeutral, "{worker} ended before another worker had {uncovered}."},
+	model.EventOrphanClaimed:   {toneChanging, "{successor} claimed {work} from {worker}."},
+	model.EventOrphanResolved:  {toneNeutral, "The wait for a new owner of {work} ended."},
 
-	model.EventSubscriptionConflict:         {amber, "Several workers reported {work}."},
-	model.EventSubscriptionConflictResolved: {green, "The conflict over {work} ended."},
-	model.EventSubscriptionUnserved:         {amber, "Alarm: {work} stayed without a worker."},
-	model.EventSubscriptionServed:           {green, "The alarm for {work} ended."},
-	model.EventSubscriptionStalled:          {amber, "{work} stalled on {worker}."},
-	model.EventSubscriptionStallEnded:       {green, "The stall of {work} ended."},
-	model.EventSubscriptionPaused:           {grey, "An operator paused {work}."},
-	model.EventSubscriptionResumed:          {green, "{work} may run again."},
-	model.EventSubscriptionOrphaned:         {amber, "Alarm: {work} stayed without a worker after {worker} left."},
-	model.EventSubscriptionOrphanedEnded:    {green, "The alarm for {work} ended."},
-	model.EventSubscriptionOverdue:          {amber, "Alarm: {worker} kept {work} past its deadline."},
-	model.EventSubscriptionOverdueEnded:     {green, "{worker} is no longer overdue."},
-	model.EventSubscriptionStuck:            {amber, "Alarm: {worker} was stuck with {work}."},
-	model.EventSubscriptionStuckEnded:       {green, "The alarm for {worker} ended."},
-	model.EventRolloutFailing:               {amber, "Alarm: {work} kept failing in the rollout."},
-	model.EventRolloutFailingEnded:          {green, "The rollout is no longer failing."},
-	model.EventSubscriptionRewound:          {red, "Alarm: {work} went back to an older checkpoint."},
-	model.EventSubscriptionRewoundEnded:     {green, "The alarm for the older checkpoint of {work} has ended."},
-	model.EventSubscriptionUnsaved:          {red, "Alarm: a limit refused the saves of {work}."},
-	model.EventSubscriptionUnsavedEnded:     {green, "The saves of {work} are no longer refused."},
-	model.EventRunFailed:                    {amber, "{work} {end} on {worker}."},
+	model.EventSubscriptionConflict:         {toneAttention, "Several workers reported {work}."},
+	model.EventSubscriptionConflictResolved: {toneGood, "The conflict over {work} ended."},
+	model.EventSubscriptionUnserved:         {toneAttention, "Alarm: {work} stayed without a worker."},
+	model.EventSubscriptionServed:           {toneGood, "The alarm for {work} ended."},
+	model.EventSubscriptionStalled:          {toneAttention, "{work} stalled on {worker}."},
+	model.EventSubscriptionStallEnded:       {toneGood, "The stall of {work} ended."},
+	model.EventSubscriptionPaused:           {toneNeutral, "An operator paused {work}."},
+	model.EventSubscriptionResumed:          {toneGood, "{work} may run again."},
+	model.EventSubscriptionOrphaned:         {toneAttention, "Alarm: {work} stayed without a worker after {worker} left."},
+	model.EventSubscriptionOrphanedEnded:    {toneGood, "The alarm for {work} ended."},
+	model.EventSubscriptionOverdue:          {toneAttention, "Alarm: {worker} kept {work} past its deadline."},
+	model.EventSubscriptionOverdueEnded:     {toneGood, "{worker} is no longer overdue."},
+	model.EventSubscriptionStuck:            {toneAttention, "Alarm: {worker} was stuck with {work}."},
+	model.EventSubscriptionStuckEnded:       {toneGood, "The alarm for {worker} ended."},
+	model.EventRolloutFailing:               {toneAttention, "Alarm: {work} kept failing in the rollout."},
+	model.EventRolloutFailingEnded:          {toneGood, "The rollout is no longer failing."},
+	model.EventSubscriptionRewound:          {toneAlarm, "Alarm: {work} went back to an older checkpoint."},
+	model.EventSubscriptionRewoundEnded:     {toneGood, "The alarm for the older checkpoint of {work} has ended."},
+	model.EventSubscriptionUnsaved:          {toneAlarm, "Alarm: a limit refused the saves of {work}."},
+	model.EventSubscriptionUnsavedEnded:     {toneGood, "The saves of {work} are no longer refused."},
+	model.EventRunFailed:                    {toneAttention, "{work} {end} on {worker}."},
 
-	model.EventAssignmentCreated:      {blue, "{worker} was asked to take {work}."},
-	model.EventAssignmentDelivered:    {blue, "{worker} received the request to take {work}."},
-	model.EventAssignmentAcknowledged: {blue, "{worker} acknowledged the request to take {work}."},
-	model.EventAssignmentExpired:      {grey, "{worker} did not answer the request to take {work}."},
+	model.EventAssignmentCreated:      {toneChanging, "{worker} was asked to take {work}."},
+	model.EventAssignmentDelivered:    {toneChanging, "{worker} received the request to take {work}."},
+	model.EventAssignmentAcknowledged: {toneChanging, "{worker} acknowledged the request to take {work}."},
+	model.EventAssignmentExpired:      {toneNeutral, "{worker} did not answer the request to take {work}."},
 
-	model.EventGroupMassStaleness:      {amber, "{stale} workers timed out together."},
-	model.EventGroupMassStalenessEnded: {grey, "The delay for {stale} workers ended."},
-	model.EventLeaderChanged:           {grey, "{leader} became the leader."},
-	model.EventStoreFilling:            {red, "Alarm: the store is filling up."},
-	model.EventStoreFillingEnded:       {green, "The store has room again."},
-	model.EventBusUnavailable:          {red, "Alarm: the bus is unavailable, so crashes go unnoticed."},
-	model.EventBusUnavailableEnded:     {green, "The bus is available again."},
-	model.EventStoreRolledBack:         {amber, "The store lost {changes}."},
-	model.EventDetectionSuspended:      {red, "Alarm: crash detection is suspended."},
-	model.EventDetectionSuspendedEnded: {green, "Crash detection works again."},
-	model.EventWebhookBroken:           {red, "Alarm: a webhook for people is broken."},
-	model.EventWebhookBrokenEnded:      {green, "A webhook is no longer broken."},
-	model.EventWebhookDisabled:         {amber, "The webhook {url} was disabled."},
+	model.EventGroupMassStaleness:      {toneAttention, "{stale} workers timed out together."},
+	model.EventGroupMassStalenessEnded: {toneNeutral, "The delay for {stale} workers ended."},
+	model.EventLeaderChanged:           {toneNeutral, "{leader} became the leader."},
+	model.EventStoreFilling:            {toneAlarm, "Alarm: the store is filling up."},
+	model.EventStoreFillingEnded:       {toneGood, "The store has room again."},
+	model.EventBusUnavailable:          {toneAlarm, "Alarm: the bus is unavailable, so crashes go unnoticed."},
+	model.EventBusUnavailableEnded:     {toneGood, "The bus is available again."},
+	model.EventStoreRolledBack:         {toneAttention, "The store lost {changes}."},
+	model.EventDetectionSuspended:      {toneAlarm, "Alarm: crash detection is suspended."},
+	model.EventDetectionSuspendedEnded: {toneGood, "Crash detection works again."},
+	model.EventWebhookBroken:           {toneAlarm, "Alarm: a webhook for people is broken."},
+	model.EventWebhookBrokenEnded:      {toneGood, "A webhook is no longer broken."},
+	model.EventWebhookDisabled:         {toneAttention, "The webhook {url} was disabled."},
 }
 
 func (p *screen) wordingOf(e *model.Event) wording {
 	switch {
 	case e.Type == model.EventPeerTerminated && p.stillLeaving(e):
-		return wording{amber, "{worker} passed its deadline, and may still be working."}
+		return wording{toneAttention, "{worker} passed its deadline, and may still be working."}
 	case e.Type == model.EventSubscriptionOrphaned && strings.HasPrefix(e.Data.Detail, state.CrashLoopDetail):
-		return wording{amber, "Alarm: {work} was in a crash loop on {worker}."}
+		return wording{toneAttention, "Alarm: {work} was in a crash loop on {worker}."}
 	case e.Type == model.EventOrphanDetected && e.Data.Cause == model.StatusDraining:
-		return wording{blue, "{worker} needed a successor for {uncovered}."}
+		return wording{toneChanging, "{worker} needed a successor for {uncovered}."}
 	case e.Data.Resolution == model.ResolvedTakenOver:
-		return wording{green, "{successor} took {work} over from {worker}."}
+		return wording{toneGood, "{successor} took {work} over from {worker}."}
 	case e.Data.Resolution == model.ResolvedRecovered:
-		return wording{green, "{worker} took {work} back."}
+		return wording{toneGood, "{worker} took {work} back."}
 	}
-	return cmp.Or(wordings[e.Type], wording{grey, string(e.Type)}) // a newer release may have written the journal
+	return cmp.Or(wordings[e.Type], wording{toneNeutral, string(e.Type)}) // a newer release may have written the journal
 }
 
 // stillLeaving reports whether the drain that an event is about goes on past its deadline.

@@ -20,8 +20,8 @@ func (p *screen) journal() []node {
 		Types: strings.Fields(p.get(paramType)), Since: period.From, Until: period.To,
 	})
 	p.failed(err)
-	rows := model.List[happening]{
-		Items: happenings(list.Items, p.get(paramInstance)), NextCursor: list.NextCursor, Partial: list.Partial,
+	rows := model.List[eventGroup]{
+		Items: groupEvents(list.Items, p.get(paramInstance)), NextCursor: list.NextCursor, Partial: list.Partial,
 	}
 	t := table(p, "events", "Events", nil, rows, p.journalRow)
 	t.Count = partOf(len(list.Items), list.Total)
@@ -36,8 +36,8 @@ func (p *screen) journal() []node {
 // some.
 const withoutOrphans = "peer.* subscription.* run.*"
 
-// eventsOf selects the events for a side panel.
-type eventsOf struct {
+// eventFilter selects the events for a side panel.
+type eventFilter struct {
 	// types are patterns with spaces between them.
 	types, instance, subscription string
 	title, none                   string
@@ -45,15 +45,15 @@ type eventsOf struct {
 	allGroups bool
 }
 
-func (p *screen) groupOf(only eventsOf) string { return pick(only.allGroups, "", p.group()) }
+func (p *screen) groupOf(only eventFilter) string { return pick(only.allGroups, "", p.group()) }
 
-func (p *screen) events(only eventsOf) node {
+func (p *screen) events(only eventFilter) node {
 	return p.eventPanel(only, p.newestEvents(only, journalPerPage))
 }
 
-func (p *screen) newestEvents(only eventsOf, most int) []query.JournalEntry {
+func (p *screen) newestEvents(only eventFilter, limit int) []query.JournalEntry {
 	list, err := p.Reader.Events(query.EventQuery{
-		Page: model.Page{Limit: most}, Group: p.groupOf(only), InstanceID: only.instance,
+		Page: model.Page{Limit: limit}, Group: p.groupOf(only), InstanceID: only.instance,
 		Subscription: only.subscription, Types: strings.Fields(only.types),
 	})
 	p.failed(err)
@@ -61,9 +61,9 @@ func (p *screen) newestEvents(only eventsOf, most int) []query.JournalEntry {
 }
 
 // eventPanel renders a side panel with the newest of some events.
-func (p *screen) eventPanel(only eventsOf, events []query.JournalEntry) node {
-	rows := listOf(p.foldRepeats(happenings(events, only.instance)), eventsPerPage)
-	t := extract(p, "events", cmp.Or(only.title, "Recent events"), nil, rows, p.briefEventRow)
+func (p *screen) eventPanel(only eventFilter, events []query.JournalEntry) node {
+	rows := listOf(p.foldRepeats(groupEvents(events, only.instance)), eventsPerPage)
+	t := tableExcerpt(p, "events", cmp.Or(only.title, "Recent events"), nil, rows, p.briefEventRow)
 	t.Count = ""
 	if len(events) > 0 {
 		journal := p.at("/events", paramGroup, p.groupOf(only), paramInstance, only.instance, paramQ, only.subscription)
@@ -72,9 +72,9 @@ func (p *screen) eventPanel(only eventsOf, events []query.JournalEntry) node {
 	return t.or(cmp.Or(only.none, "No events in the journal."))
 }
 
-// happenings turns events into rows. It folds each handover into one row, unless the list is filtered by a worker,
+// groupEvents turns events into rows. It folds each handover into one row, unless the list is filtered by a worker,
 // whose single events are then of interest.
-func happenings(entries []query.JournalEntry, instance string) []happening {
+func groupEvents(entries []query.JournalEntry, instance string) []eventGroup {
 	if instance != "" {
 		return oneByOne(entries)
 	}
@@ -82,7 +82,7 @@ func happenings(entries []query.JournalEntry, instance string) []happening {
 }
 
 // describe returns the wording of a row, and the event that fills it.
-func (p *screen) describe(h happening, brief bool) (wording, model.Event) {
+func (p *screen) describe(h eventGroup, brief bool) (wording, model.Event) {
 	if len(h) > 1 {
 		return p.handover(h, brief)
 	}
@@ -91,7 +91,7 @@ func (p *screen) describe(h happening, brief bool) (wording, model.Event) {
 
 // repeatedEvent is a row of a side panel, which also stands for older ones with the same wording.
 type repeatedEvent struct {
-	happening
+	eventGroup
 	wording
 
 	event   model.Event
@@ -99,14 +99,14 @@ type repeatedEvent struct {
 }
 
 // foldRepeats keeps the newest of a group's rows that have the same wording.
-func (p *screen) foldRepeats(newestFirst []happening) (rows []repeatedEvent) {
+func (p *screen) foldRepeats(newestFirst []eventGroup) (rows []repeatedEvent) {
 	for _, h := range newestFirst {
 		w, e := p.describe(h, true)
 		isAlike := func(r repeatedEvent) bool { return r.wording == w && r.event.Data.Group == e.Data.Group }
 		if i := slices.IndexFunc(rows, isAlike); i >= 0 {
 			rows[i].repeats++
 		} else {
-			rows = append(rows, repeatedEvent{happening: h, wording: w, event: e})
+			rows = append(rows, repeatedEvent{eventGroup: h, wording: w, event: e})
 		}
 	}
 	return rows
@@ -114,7 +114,7 @@ func (p *screen) foldRepeats(newestFirst []happening) (rows []repeatedEvent) {
 
 // briefEventRow fits into the two lines that a side panel gives it.
 func (p *screen) briefEventRow(x *repeatedEvent) views.Row {
-	first := x.happening[0]
+	first := x.eventGroup[0]
 	r := row(elementID("e", first.ID), all(
 		span("at", p.clock(first.Timestamp), below(plural(x.repeats, "+1 similar", "+{} similar"))),
 		span("event", p.sentence(x.sentence, &x.event.Data, true), dim(p.eventDetails(&x.event)))))
@@ -124,7 +124,7 @@ func (p *screen) briefEventRow(x *repeatedEvent) views.Row {
 
 // journalRow renders a row of the page of events. It ends with the event's type, or with a link to the events that the
 // row has folded.
-func (p *screen) journalRow(h *happening) views.Row {
+func (p *screen) journalRow(h *eventGroup) views.Row {
 	first := (*h)[0]
 	kind := nodeOf(first.Type)
 	if len(*h) > 1 {

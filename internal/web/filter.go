@@ -82,8 +82,8 @@ func (v view) allowed(name string) []string {
 	return nil
 }
 
-// chosenIn selects a value, and adds it as an option if it is missing.
-func chosenIn(f views.Field, value string) views.Field {
+// withSelected selects a value, and adds it as an option if it is missing.
+func withSelected(f views.Field, value string) views.Field {
 	f.Value = value
 	if f.Choices != nil && !slices.ContainsFunc(f.Choices, func(c views.Choice) bool { return c.Value == value }) {
 		f.Choices = append(f.Choices, views.Choice{Value: value, Label: value})
@@ -98,7 +98,7 @@ func (p *screen) filter(placeholder string, controls ...string) node {
 	f := views.Filter{Action: p.BasePath + p.route, Q: p.get(paramQ), Placeholder: placeholder}
 	keep := p.with(paramQ, "")
 	for _, name := range controls {
-		f.Fields = append(f.Fields, chosenIn(p.control(name), p.get(name)))
+		f.Fields = append(f.Fields, withSelected(p.control(name), p.get(name)))
 		keep = keep.set(name, "")
 	}
 	f.Keep = keep.hidden()
@@ -116,7 +116,7 @@ func (p *screen) keepsGroup() bool { return p.reader.bound() || p.isInGroup() }
 func (p *screen) unfiltered() view { return pick(p.keepsGroup(), p.beside(p.route), p.at(p.route)) }
 
 func (p *screen) filtered() bool {
-	return p.set(paramGroup, pick(p.keepsGroup(), "", p.group())).has(narrowing()...)
+	return p.set(paramGroup, pick(p.keepsGroup(), "", p.group())).has(filterParams()...)
 }
 
 // peerQuery returns the query for the list of workers. It hides those that have ended, unless the URL has a filter.

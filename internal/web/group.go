@@ -17,10 +17,10 @@ func (p *screen) groupPage() []node {
 		return p.overview()
 	}
 	p.title = group
-	p.look(p.set(paramGroup, group))
+	p.setView(p.set(paramGroup, group))
 	period, _ := p.period()
 	b, err := p.Reader.Board(group, period)
-	if p.failed(missing(err, "group")) {
+	if p.failed(nameNotFound(err, "group")) {
 		return nil
 	}
 	p.heading = views.Title(name(group), groupStatus(&b.Health, &b.Progress), p.groupSummary(&b),
@@ -29,7 +29,7 @@ func (p *screen) groupPage() []node {
 	drains := p.drainsOf(group)
 	// Work waits for a moment in any rollout, and that must not move the rollout's panel down the page.
 	urgent := b.Health.Level.NeedsPerson() || b.Current() == nil || b.Outlook() == model.OutlookFailing
-	attention := p.verdict(&b)
+	attention := p.attentionTable(&b)
 	return []node{
 		when(urgent, attention),
 		p.progress(&b),
@@ -37,7 +37,7 @@ func (p *screen) groupPage() []node {
 		block("pair", p.groupDrains(drains), p.withoutWorker(leaversInGroup)),
 		when(!urgent, attention),
 		p.steps(&b),
-		p.behind(p.lagPlot(group)),
+		p.lagTable(p.lagPlot(group)),
 		when(!b.Watched, p.seats(&b)), // for watched work, it would repeat the tiles
 		p.timeline("Who ran what", group, &b.Timeline, b.Declared),
 		p.groupSettings(&b),
@@ -72,7 +72,7 @@ func groupTotals(b *query.Board) node {
 	}
 	return join(" · ", nodes(
 		say("{} of {} running on {}", b.Health.Running(), counted(b.Health.Total, "subscription", "subscriptions"),
-			counted(working(b.Seats), "worker", "workers")),
+			counted(countActive(b.Seats), "worker", "workers")),
 		when(hasLimits(b), pick(room > 0, say("room for {} more", room), say("no room for more"))),
 		spareWorkers(b.Capacity.CanLose),
 	))
@@ -103,8 +103,8 @@ func (p *screen) groupActions(b *query.Board) []views.Link {
 	return p.action("Pause the group", string(model.RemedyPause), paramGroup, p.group(), paramAll, "1")
 }
 
-// verdict renders the table of everything that needs attention in a group.
-func (p *screen) verdict(b *query.Board) node {
+// attentionTable renders the table of everything that needs attention in a group.
+func (p *screen) attentionTable(b *query.Board) node {
 	var rows []views.Row
 	if len(b.Failing) > 0 {
 		rows = append(rows, p.versionRow(b))
@@ -126,7 +126,7 @@ func (p *screen) verdict(b *query.Board) node {
 		if flag := workerFlag(&t); flag != "" {
 			workers := p.linkTo(p.troubleView(b.Group, &t), counted(t.Count, "worker", "workers"))
 			rows = append(rows, row("t-"+flag, workers,
-				all(views.Badge(status(red, capital(flag))), below(say("for {}", p.age(t.Since)))),
+				all(views.Badge(status(toneAlarm, capital(flag))), below(say("for {}", p.age(t.Since)))),
 				all(name(t.Cause), below(withCommands(t.Advice))), views.Help(p.BasePath, flag)))
 		}
 	}
@@ -147,7 +147,7 @@ func (p *screen) versionRow(b *query.Board) views.Row {
 	drain := p.action("Drain its workers", "drain", paramGroup, p.group(), paramAll, "1",
 		paramStatus, string(model.StatusHealthy), paramLabel, model.VersionLabel+"="+version)
 	workers := p.at("/peers", paramGroup, p.group(), paramLabel, model.VersionLabel+"="+version)
-	return row("version", p.linkTo(workers, "version", versionName(version)), views.Badge(status(red, "Failing")),
+	return row("version", p.linkTo(workers, "version", versionName(version)), views.Badge(status(toneAlarm, "Failing")),
 		all(causes...), when(hasWorkers && version != "", rowActions(drain, version)))
 }
 
@@ -194,7 +194,7 @@ func (p *screen) groupSettings(w *query.Board) node {
 			facts = append(facts, fact(setting.Key, settingValue(value)))
 		}
 	}
-	facts = append(facts, fact("Heartbeat timeout", when(g.HeartbeatTimeout > 0, length(g.HeartbeatTimeout))),
+	facts = append(facts, fact("Heartbeat timeout", when(g.HeartbeatTimeout > 0, durationText(g.HeartbeatTimeout))),
 		fact("Changed", p.clock(w.UpdatedAt)))
 	return block("panel detail", section("Settings",
 		when(w.UpdatedAt.IsZero(), block("text dim", "No workload is declared, so these are the defaults.")),
@@ -205,7 +205,7 @@ func (p *screen) groupSettings(w *query.Board) node {
 func settingValue(value any) any {
 	switch v := value.(type) {
 	case time.Duration:
-		return pick(v == 0, "off", length(v))
+		return pick(v == 0, "off", durationText(v))
 	case *time.Duration:
 		return settingValue(*v)
 	case string:

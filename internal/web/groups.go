@@ -28,7 +28,7 @@ func (p *screen) groupTable() node {
 		})
 	}
 	list := listOf(groups, pick(p.has(paramShow), len(groups), groupsShown))
-	t := extract(p, "fleet", "Groups", groupColumns(), list, p.groupRow)
+	t := tableExcerpt(p, "fleet", "Groups", groupColumns(), list, p.groupRow)
 	if len(groups) > groupsShown {
 		t.links(p.toggle(paramShow, "all groups", "fewer groups"))
 	}
@@ -62,7 +62,7 @@ func (p *screen) groupRow(g *query.GroupSummary) views.Row {
 	r := row(elementID("g", g.Group),
 		all(p.groupLink(g.Group), below(join(" · ", nodes(reason, behind)))),
 		all(views.Badge(groupStatus(h, &progress)), below(say("for {}", p.age(h.Since)))),
-		views.DrawTrack(p.strip(p.Reader.LastHour(g.Group), h.Level)),
+		views.DrawTrack(p.healthStrip(p.Reader.LastHour(g.Group), h.Level)),
 		when(h.Total > 0, say("{} of {}", h.Running(), h.Total)), p.groupWorkers(g.Group),
 		p.versionCell(&progress))
 	r.Key = levelStatus(h.Level).Key
@@ -83,7 +83,7 @@ func (p *screen) versionCell(progress *query.Progress) node {
 	parts := segmentsOf(g, progress.Current())
 	share := all(parts[0].amount(parts), when(g.RoundedOff == 0, say("of {}", int(g.Total()))))
 	moved := pick(r.End == "", share, mark(badge.Key, badge.Label))
-	return all(span("tail", span("", p.linkTo(p.rolloutView(r), direction(r)))),
+	return all(span("tail", span("", p.linkTo(p.rolloutView(r), rolloutName(r)))),
 		below(segmentBar(parts), moved))
 }
 
@@ -91,14 +91,14 @@ func (p *screen) groupWorkers(group string) node {
 	g, _ := p.counts(group)
 	draining := g.Peers[model.StatusDraining]
 	return all(countWorking(&g), below(join(", ", []node{
-		mark(amber, plural(g.Peers[model.StatusStale]-g.Replaced, "1 stale", "{} stale")),
-		mark(warning, plural(g.Overdue, "1 overdue", "{} overdue")),
-		mark(blue, plural(draining, "1 draining", "{} draining")),
+		mark(toneAttention, plural(g.Peers[model.StatusStale]-g.Replaced, "1 stale", "{} stale")),
+		mark(toneWarning, plural(g.Overdue, "1 overdue", "{} overdue")),
+		mark(toneChanging, plural(draining, "1 draining", "{} draining")),
 	})))
 }
 
-// strip draws a group's health in each minute of the last hour.
-func (m moment) strip(hour query.Hour, now health.Level) (track views.Track) {
+// healthStrip draws a group's health in each minute of the last hour.
+func (m moment) healthStrip(hour query.Hour, now health.Level) (track views.Track) {
 	hour[len(hour)-1].Level = max(hour[len(hour)-1].Level, now)
 	var words []string
 	for from, to := 0, 0; from < len(hour); from = to {
@@ -107,7 +107,7 @@ func (m moment) strip(hour query.Hour, now health.Level) (track views.Track) {
 			to++
 		}
 		said := pick(level == health.Unknown, "no record", level.String()) + " for " +
-			length(time.Duration(to-from)*time.Minute)
+			durationText(time.Duration(to-from)*time.Minute)
 		began := m.now.Truncate(time.Minute).Add(time.Duration(from+1-len(hour)) * time.Minute)
 		words = append(words, said)
 		track.Stretches = append(track.Stretches, views.Stretch{

@@ -35,7 +35,7 @@ const headerNow = "X-Server-Now"
 func (s *site) handler() http.Handler {
 	loginHandlers := s.loginHandlers()
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		s.secure(w.Header())
+		s.setSecurityHeaders(w.Header())
 		p := r.URL.EscapedPath()
 		if rest, ok := strings.CutPrefix(p, s.BasePath); ok && s.BasePath != "" && (rest == "" || rest[0] == '/') {
 			p = rest
@@ -44,7 +44,7 @@ func (s *site) handler() http.Handler {
 			s.showManual(w, r, strings.TrimPrefix(p, "/"))
 			return
 		}
-		r, admitted := s.admit(w, r, p)
+		r, admitted := s.authenticate(w, r, p)
 		if !admitted {
 			return
 		}
@@ -66,7 +66,7 @@ func (s *site) handler() http.Handler {
 	})
 }
 
-func (s *site) secure(h http.Header) {
+func (s *site) setSecurityHeaders(h http.Header) {
 	h.Set("Content-Security-Policy", contentSecurityPolicy)
 	h.Set("X-Content-Type-Options", "nosniff")
 	h.Set("Referrer-Policy", "same-origin")
@@ -77,16 +77,16 @@ func (s *site) render(w http.ResponseWriter, r *http.Request, status int, c temp
 	s.send(w, r, status, draw(r.Context(), c))
 }
 
-func draw(ctx context.Context, c templ.Component) picture {
+func draw(ctx context.Context, c templ.Component) renderedPage {
 	var b bytes.Buffer
 	if err := c.Render(ctx, &b); err != nil {
-		return picture{err: err}
+		return renderedPage{err: err}
 	}
-	return pictureOf(b.Bytes())
+	return newRenderedPage(b.Bytes())
 }
 
-// picture is a rendered page or a static file with its ETag, or the error of its rendering.
-type picture struct {
+// renderedPage is a rendered page or a static file with its ETag, or the error of its rendering.
+type renderedPage struct {
 	body []byte
 	// zipped returns the body in gzip, which is compressed once for all clients.
 	zipped func() []byte
@@ -94,9 +94,9 @@ type picture struct {
 	err    error
 }
 
-func pictureOf(body []byte) picture {
+func newRenderedPage(body []byte) renderedPage {
 	sum := sha256.Sum256(body)
-	return picture{body: body, tag: hex.EncodeToString(sum[:8]), zipped: sync.OnceValue(func() []byte {
+	return renderedPage{body: body, tag: hex.EncodeToString(sum[:8]), zipped: sync.OnceValue(func() []byte {
 		var b bytes.Buffer
 		z := gzkp.NewWriter(&b, gzip.DefaultCompression) // from a pool
 		_, _ = z.Write(body)                             // a buffer cannot fail
@@ -112,7 +112,7 @@ func (s *site) renderOnce(w http.ResponseWriter, r *http.Request, status int, c 
 	templ.Handler(c, templ.WithStatus(status)).ServeHTTP(w, r)
 }
 
-func (s *site) send(w http.ResponseWriter, r *http.Request, status int, p picture) {
+func (s *site) send(w http.ResponseWriter, r *http.Request, status int, p renderedPage) {
 	if p.err != nil {
 		if r.Context().Err() == nil {
 			s.Logger.Error("rendering failed", slog.String("path", r.URL.Path), slog.Any("error", p.err))
@@ -132,7 +132,7 @@ func (s *site) send(w http.ResponseWriter, r *http.Request, status int, p pictur
 var acceptsGzip = regexp.MustCompile(`\bgzip\s*(,|$|;\s*q=[0.]*[1-9])`)
 
 // serve sends the body, or 304 if the client has it already.
-func (p picture) serve(w http.ResponseWriter, r *http.Request, status int) {
+func (p renderedPage) serve(w http.ResponseWriter, r *http.Request, status int) {
 	body := p.body
 	w.Header().Add("Vary", "Accept-Encoding")
 	if acceptsGzip.MatchString(r.Header.Get("Accept-Encoding")) {
@@ -169,7 +169,7 @@ func (s *site) fail(w http.ResponseWriter, r *http.Request, status int, title, t
 		(status == http.StatusNotFound || status >= http.StatusInternalServerError) &&
 		!strings.HasPrefix(path, actionsPrefix) && localPath(path) == path {
 		v, _ := parseView(path, r.URL.Query()) // parseView returns the valid parameters despite an error
-		p.look(v)
+		p.setView(v)
 		p.fixed = false
 		p.id = pick(strings.Count(path, "/") > 1, path, "")
 	}
@@ -180,7 +180,7 @@ func (s *site) fail(w http.ResponseWriter, r *http.Request, status int, title, t
 // failWith renders the error page for an error of the service.
 func (s *site) failWith(w http.ResponseWriter, r *http.Request, err error) {
 	var invalid *model.InvalidError
-	var no *refusal
+	var no *pageError
 	switch {
 	case errors.As(err, &no):
 		s.fail(w, r, no.status, no.title, no.text)

@@ -8,16 +8,16 @@ import (
 	"github.com/coordsvc/coordsvc/internal/query"
 )
 
-// happening is one row of the journal: an event, or the events of one orderly shutdown, the oldest first.
-type happening []*model.Event
+// eventGroup is one row of the journal: an event, or the events of one orderly shutdown, the oldest first.
+type eventGroup []*model.Event
 
-func oneByOne(entries []query.JournalEntry) []happening {
-	return each(entries, func(e query.JournalEntry) happening { return happening{&e.Event} })
+func oneByOne(entries []query.JournalEntry) []eventGroup {
+	return each(entries, func(e query.JournalEntry) eventGroup { return eventGroup{&e.Event} })
 }
 
 // foldHandovers joins the events of each orderly shutdown, at the place of its first. Any other event about that
 // worker, such as an alarm, ends the row.
-func foldHandovers(newestFirst []query.JournalEntry) (rows []happening) {
+func foldHandovers(newestFirst []query.JournalEntry) (rows []eventGroup) {
 	open := map[model.PeerKey]int{}
 	for i := range slices.Backward(newestFirst) {
 		e := &newestFirst[i].Event
@@ -30,7 +30,7 @@ func foldHandovers(newestFirst []query.JournalEntry) (rows []happening) {
 		if e.Type == model.EventPeerDraining || e.Type == model.EventPeerTerminated {
 			open[worker] = len(rows)
 		}
-		rows = append(rows, happening{e})
+		rows = append(rows, eventGroup{e})
 	}
 	slices.Reverse(rows)
 	return rows
@@ -47,7 +47,7 @@ func continuesHandover(e *model.Event) bool {
 
 // handover returns one wording and one event for all events of a shutdown. In that event, Subscriptions were handed
 // over, and Uncovered were not.
-func (p *screen) handover(events happening, brief bool) (wording, model.Event) {
+func (p *screen) handover(events eventGroup, brief bool) (wording, model.Event) {
 	last := events[0] // the newest event about the worker itself
 	waiting := map[string]bool{}
 	handed := map[string][]string{}
@@ -78,7 +78,7 @@ func (p *screen) handover(events happening, brief bool) (wording, model.Event) {
 	}
 	if len(waiting) > 0 {
 		w.sentence += " It needed a successor for {uncovered}."
-		w.key = pick(last.Type == model.EventPeerTerminated, amber, w.key)
+		w.key = pick(last.Type == model.EventPeerTerminated, toneAttention, w.key)
 	}
 	return w, sum
 }

@@ -13,17 +13,17 @@ import (
 // headline renders the health of the worst group in view, with links to problems on other pages.
 func (p *screen) headline() node {
 	groups := worstFirst(p.groups())
-	key := green
+	key := toneGood
 	var line node
 	var shown string
 	rolling := p.rollingGroups(groups)
 	struggling := p.strugglingRollout(groups)
 	switch {
 	case len(groups) == 0:
-		key = grey
+		key = toneNeutral
 		line = cmp.Or(say("{} has no workers and no subscriptions.", p.group()), say("No group is known yet."))
 	case struggling != nil:
-		key = warning
+		key = toneWarning
 		line = struggling
 	case len(groups) > 1 && !groups[0].Health.Level.NeedsPerson() && rolling != nil:
 		key = "moving"
@@ -65,7 +65,7 @@ func (p *screen) strugglingRollout(worstFirst []query.GroupSummary) node {
 			continue
 		}
 		if progress := p.Reader.Progress(g.Group); progress.Outlook().HasBadRuns() {
-			return mark(warning, say("The rollout of {} {}.", p.groupLink(g.Group), progress.Rollout.Phrase))
+			return mark(toneWarning, say("The rollout of {} {}.", p.groupLink(g.Group), progress.Rollout.Phrase))
 		}
 	}
 	return nil
@@ -110,9 +110,9 @@ func (p *screen) otherTroubles(shown string) node {
 	return all(
 		chip(levelStatus(worst).Key, p.at("/"), others, "1 more group needs attention",
 			"{} more groups need attention"),
-		chip(grey, p.beside("/subscriptions"), p.dismissed(""), "1 dismissed", "{} dismissed"),
-		chip(amber, p.beside("/elections"), p.countElections(model.ElectionExpired),
+		chip(toneNeutral, p.beside("/subscriptions"), p.dismissed(""), "1 dismissed", "{} dismissed"),
+		chip(toneAttention, p.beside("/elections"), p.countElections(model.ElectionExpired),
 			"1 election has no leader", "{} elections have no leader"),
-		chip(amber, p.at("/webhooks"), p.Webhooks.Failing(), "1 webhook is failing", "{} webhooks are failing"),
+		chip(toneAttention, p.at("/webhooks"), p.Webhooks.Failing(), "1 webhook is failing", "{} webhooks are failing"),
 	)
 }

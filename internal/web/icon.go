@@ -6,8 +6,8 @@ import (
 	"strconv"
 )
 
-// mostInIcon is the largest number that can be read in a tab's icon.
-const mostInIcon = 99
+// maxInIcon is the largest number that can be read in a tab's icon.
+const maxInIcon = 99
 
 // icon draws the browser tab's icon, with the number of alarms.
 func (s *site) icon(w http.ResponseWriter, r *http.Request) {
@@ -18,8 +18,8 @@ func (s *site) icon(w http.ResponseWriter, r *http.Request) {
 	}
 	text := strconv.Itoa(n)
 	size := 13
-	if n > mostInIcon {
-		text = strconv.Itoa(mostInIcon) + "+"
+	if n > maxInIcon {
+		text = strconv.Itoa(maxInIcon) + "+"
 	}
 	if len(text) > 2 {
 		size = 9

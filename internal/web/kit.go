@@ -132,12 +132,12 @@ func podName(id string) node {
 }
 
 // lastOf returns the end of a long name, for places that would cut that off.
-func lastOf(id string, most int) string {
+func lastOf(id string, limit int) string {
 	letters := []rune(id)
-	if len(letters) <= most {
+	if len(letters) <= limit {
 		return id
 	}
-	return "…" + string(letters[len(letters)-most+1:])
+	return "…" + string(letters[len(letters)-limit+1:])
 }
 
 func each[T, R any](list []T, convert func(T) R) (out []R) {
@@ -148,8 +148,8 @@ func each[T, R any](list []T, convert func(T) R) (out []R) {
 }
 
 // few renders the first names of a list, and "+N" for the rest of its total.
-func few(list []string, total, most int, show func(string) node) node {
-	list = list[:min(len(list), most)]
+func few(list []string, total, limit int, show func(string) node) node {
+	list = list[:min(len(list), limit)]
 	return all(join(", ", each(list, show)), dim(plural(max(total-len(list), 0), "+1", "+{}")))
 }
 
@@ -175,8 +175,8 @@ func code(raw []byte) node {
 
 // The tones of a status, which choose its colour and icon. Their values are the keys in app.css.
 const (
-	green, blue, amber, grey = "healthy", "draining", "stale", "terminated"
-	red, warning             = "orphan", "overdue"
+	toneGood, toneChanging, toneAttention, toneNeutral = "healthy", "draining", "stale", "terminated"
+	toneAlarm, toneWarning                             = "orphan", "overdue"
 )
 
 func status(key, label string) views.Status { return views.Status{Key: key, Label: label} }

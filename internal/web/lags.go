@@ -10,13 +10,13 @@ import (
 
 const lagsShown = 10
 
-// behind renders the table of the subscriptions with the largest lag. plot may be nil.
-func (p *screen) behind(plot node) node {
+// lagTable renders the table of the subscriptions with the largest lag. plot may be nil.
+func (p *screen) lagTable(plot node) node {
 	lags := slices.DeleteFunc(
 		slices.Clone(p.Reader.Lags(p.group(), lagsShown)),
 		func(l query.Lag) bool { return l.BehindSeconds <= 0 },
 	)
-	t := extract(p, "behind", "Furthest behind",
+	t := tableExcerpt(p, "behind", "Furthest behind",
 		lagColumns(), listOf(lags, lagsShown),
 		func(l *query.Lag) views.Row {
 			return row(
@@ -37,13 +37,13 @@ func (p *screen) behind(plot node) node {
 // lagPlot draws a group's largest lag in each minute of the last hour. It is nil if nothing was behind.
 func (p *screen) lagPlot(group string) node {
 	var values []float32
-	var most float32
+	var limit float32
 	for _, m := range p.Reader.LastHour(group) {
 		values = append(values, pick(m.Level == health.Unknown, unknownValue, m.BehindSeconds))
-		most = max(most, m.BehindSeconds)
+		limit = max(limit, m.BehindSeconds)
 	}
-	return when(most > 0, block("plot", drawing(curve(values)), block("axis", span("", "1 h ago"),
-		span("", say("at most {} behind", behindText(float64(most)))), span("", "now"))))
+	return when(limit > 0, block("plot", drawing(curve(values)), block("axis", span("", "1 h ago"),
+		span("", say("at most {} behind", behindText(float64(limit)))), span("", "now"))))
 }
 
 func lagColumns() []views.Column {

@@ -14,7 +14,7 @@ func (p *screen) withoutWorker(workers int) node {
 	segments := p.Reader.Progress(p.group()).Segments
 	list := p.Reader.LeftBehind(p.group(), workers)
 	rest := int(segments.WithoutWorker)
-	t := extract(p, "orphans", "Without a worker", nil, listOf(list, workers), func(left *query.LeftBehind) views.Row {
+	t := tableExcerpt(p, "orphans", "Without a worker", nil, listOf(list, workers), func(left *query.LeftBehind) views.Row {
 		rest -= len(left.Names)
 		return p.leftBehindRow(left)
 	})
@@ -59,7 +59,7 @@ func (p *screen) takeover(left *query.LeftBehind) node {
 	case !p.hadClaims(o.Group):
 		return when(o.Status.NeedsPerson, rowActions(dismiss, o.InstanceID))
 	case len(left.Names) == 1:
-		return all(p.fate(o), p.orphanActions(o))
+		return all(p.orphanOutcome(o), p.orphanActions(o))
 	}
 	unclaimed := len(left.Names) - left.Claimed
 	assign := pick(unclaimed > 0 && o.Claim == nil, p.action("Assign", "assign", paramOrphan, o.ID), nil)

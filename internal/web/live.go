@@ -18,8 +18,8 @@ import (
 const (
 	// pingEvery is the interval of keep-alives. A page takes a longer silence for a lost connection.
 	pingEvery = 10 * time.Second
-	// pace is the shortest time between two messages, which limits how often a page reloads under load.
-	pace = 400 * time.Millisecond
+	// minEventInterval is the shortest time between two messages, which limits how often a page reloads under load.
+	minEventInterval = 400 * time.Millisecond
 	// writeTimeout disconnects a client that does not read.
 	writeTimeout = 10 * time.Second
 
@@ -67,7 +67,7 @@ func (s *site) live(w http.ResponseWriter, r *http.Request) {
 		case <-ping:
 			message = fmt.Sprintf("event: ping\ndata: {\"now\":%d}\n\n", s.Now().UnixMilli())
 		}
-		if !s.knows(r) || flush(w, message) != nil {
+		if !s.isStillLoggedIn(r) || flush(w, message) != nil {
 			return
 		}
 	}
@@ -80,7 +80,7 @@ func (s *site) invalidations(ctx context.Context, r *http.Request, messages chan
 	return source.Invalidations(ctx, func(i query.Invalidation) error {
 		var b strings.Builder
 		id := s.boot + "-" + decimal(i.Revision)
-		pause := pace
+		pause := minEventInterval
 		if len(i.Scopes) == 0 { // the first one
 			missed := id != cmp.Or(r.Header.Get("Last-Event-ID"), r.URL.Query().Get(paramLastEventID))
 			fmt.Fprintf(&b, "id: %s\nevent: hello\ndata: {\"now\":%d,\"missed\":%t}\n\n", id, s.Now().UnixMilli(),
@@ -105,9 +105,9 @@ func (s *site) invalidations(ctx context.Context, r *http.Request, messages chan
 	})
 }
 
-// knows reports whether the stream's login is still valid. If it is not, the stream ends, and the page reconnects with
+// isStillLoggedIn reports whether the stream's login is still valid. If it is not, the stream ends, and the page reconnects with
 // its current cookie.
-func (s *site) knows(r *http.Request) bool {
+func (s *site) isStillLoggedIn(r *http.Request) bool {
 	if s.Login == nil {
 		return true
 	}

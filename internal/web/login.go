@@ -36,12 +36,12 @@ const (
 	maxLogin = 16 << 10
 )
 
-// admit authenticates a request, and returns it with its principal. If that fails, it sends the response itself. If
+// authenticate authenticates a request, and returns it with its principal. If that fails, it sends the response itself. If
 // logins are required, a request for a public path gets no principal.
-func (s *site) admit(w http.ResponseWriter, r *http.Request, p string) (*http.Request, bool) {
+func (s *site) authenticate(w http.ResponseWriter, r *http.Request, p string) (*http.Request, bool) {
 	if s.Login == nil {
 		r = r.WithContext(auth.With(r.Context(), auth.Unrestricted()))
-		return r, public(p) || !tooMany(w, s.Limiter.Request(r))
+		return r, public(p) || !sendRateLimited(w, s.Limiter.Request(r))
 	}
 	if public(p) {
 		return r, true
@@ -50,7 +50,7 @@ func (s *site) admit(w http.ResponseWriter, r *http.Request, p string) (*http.Re
 	known := err == nil
 	reader = reader.For(auth.Viewer)
 	switch {
-	case !known && r.Header.Get("Authorization") != "" && tooMany(w, s.Limiter.Stranger(r)):
+	case !known && r.Header.Get("Authorization") != "" && sendRateLimited(w, s.Limiter.Stranger(r)):
 		return r, false
 	case !known && r.Method == http.MethodGet && readsHTML(r) && !isUpdate(r):
 		w.Header().Set("Location", s.url(view{route: loginPath}.set(paramNext, view{p, r.URL.Query()}.String())))
@@ -72,12 +72,12 @@ func (s *site) admit(w http.ResponseWriter, r *http.Request, p string) (*http.Re
 	}
 	s.Login.Renew(w, r)
 	r = r.WithContext(auth.With(r.Context(), reader))
-	return r, !tooMany(w, s.Limiter.Request(r))
+	return r, !sendRateLimited(w, s.Limiter.Request(r))
 }
 
-// tooMany answers a request that the rate limit has refused. It renders no page, because rendering is the cost that
+// sendRateLimited answers a request that the rate limit has refused. It renders no page, because rendering is the cost that
 // the limit prevents.
-func tooMany(w http.ResponseWriter, limited *ratelimit.Error) bool {
+func sendRateLimited(w http.ResponseWriter, limited *ratelimit.Error) bool {
 	if limited == nil {
 		return false
 	}
@@ -124,7 +124,7 @@ func (s *site) finishLogin(w http.ResponseWriter, r *http.Request, p auth.Princi
 	default:
 		s.Logger.Info("login", slog.String("principal", p.Name), slog.String("scope", string(p.Scope)),
 			slog.String("remote", r.RemoteAddr))
-		s.goOn(w, next)
+		s.redirectToNext(w, next)
 	}
 }
 
@@ -139,8 +139,8 @@ func (s *site) refuseLogin(w http.ResponseWriter, r *http.Request, next, reason 
 	s.loginPageFor(w, r, http.StatusUnauthorized, next, reason)
 }
 
-// goOn redirects to the page that the user wanted before the login.
-func (s *site) goOn(w http.ResponseWriter, next string) {
+// redirectToNext redirects to the page that the user wanted before the login.
+func (s *site) redirectToNext(w http.ResponseWriter, next string) {
 	next = localPath(next)
 	if path, _, _ := strings.Cut(next, "?"); public(path) {
 		next = "/"

@@ -43,7 +43,7 @@ func (s *site) showManual(w http.ResponseWriter, r *http.Request, name string) {
 	}
 	key := [2]string{name, theme(r)}
 	kept, _ := s.manual.Load(key)
-	p, found := kept.(picture)
+	p, found := kept.(renderedPage)
 	if !found {
 		p = s.drawManual(context.WithoutCancel(r.Context()), name, theme(r))
 		s.manual.Store(key, p)
@@ -51,10 +51,10 @@ func (s *site) showManual(w http.ResponseWriter, r *http.Request, name string) {
 	s.send(w, r, http.StatusOK, p)
 }
 
-func (s *site) drawManual(ctx context.Context, name, theme string) picture {
+func (s *site) drawManual(ctx context.Context, name, theme string) renderedPage {
 	title, body, err := renderManual(name)
 	if err != nil {
-		return picture{err: err}
+		return renderedPage{err: err}
 	}
 	page := views.Page{Title: title + " · coordsvc", Theme: theme, Base: s.BasePath, Asset: s.assets.url}
 	return draw(ctx, views.Manual(page, body))

@@ -9,16 +9,16 @@ import (
 // onceKept is how long a form's outcome is remembered. A double click comes within seconds.
 const onceKept = time.Minute
 
-// once makes a form that is submitted twice act once. Both submissions get the same response, because a browser without
+// submissionLog makes a form that is submitted twice act once. Both submissions get the same response, because a browser without
 // JavaScript shows only the second. It lives in this replica's memory, and is for actions whose repeat the state would
 // not show.
-type once struct {
+type submissionLog struct {
 	mu   sync.Mutex
-	sent map[string]*sending
+	sent map[string]*submission
 }
 
-// sending is one submission of a form. out and err are set before ended is closed.
-type sending struct {
+// submission is one submission of a form. out and err are set before ended is closed.
+type submission struct {
 	ended chan struct{}
 	out   outcome
 	err   error
@@ -27,7 +27,7 @@ type sending struct {
 
 // do runs the action of a form, unless the form's token has been used. A failed action may be tried again. repeated is
 // true if another call has run it.
-func (o *once) do(
+func (o *submissionLog) do(
 	ctx context.Context, now time.Time, token string, act func(context.Context) (outcome, error),
 ) (out outcome, repeated bool, err error) {
 	d, mine := o.begin(now, token)
@@ -42,7 +42,7 @@ func (o *once) do(
 	defer close(d.ended)
 	d.err = errTooSlow // if act panics
 	// A second click cancels the first request, but its action must continue.
-	detached, cancel := context.WithTimeoutCause(context.WithoutCancel(ctx), actionLimit, errTooSlow)
+	detached, cancel := context.WithTimeoutCause(context.WithoutCancel(ctx), actionTimeout, errTooSlow)
 	defer cancel()
 	d.out, d.err = act(detached)
 	if d.err != nil {
@@ -52,7 +52,7 @@ func (o *once) do(
 }
 
 // begin returns the submission for a token, and whether the caller must run it.
-func (o *once) begin(now time.Time, token string) (d *sending, mine bool) {
+func (o *submissionLog) begin(now time.Time, token string) (d *submission, mine bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	for t, old := range o.sent {
@@ -63,20 +63,20 @@ func (o *once) begin(now time.Time, token string) (d *sending, mine bool) {
 	if d, known := o.sent[token]; known {
 		return d, false
 	}
-	d = &sending{ended: make(chan struct{}), began: now}
+	d = &submission{ended: make(chan struct{}), began: now}
 	o.sent[token] = d
 	return d, true
 }
 
 // known reports whether a form with this token is running or has run.
-func (o *once) known(token string) bool {
+func (o *submissionLog) known(token string) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	_, known := o.sent[token]
 	return known
 }
 
-func (o *once) forget(token string) {
+func (o *submissionLog) forget(token string) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	delete(o.sent, token)

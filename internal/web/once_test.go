@@ -54,7 +54,7 @@ func TestOnce_AFormThatFailedMayBeSentAgain(t *testing.T) {
 // The browser hangs up on the first of two clicks: what it began goes on, and the second waits for it.
 func TestOnce_ASecondClickWaitsForTheFirstAndGetsItsAnswer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		o := once{sent: map[string]*sending{}}
+		o := submissionLog{sent: map[string]*submission{}}
 		began, goOn := make(chan struct{}), make(chan struct{})
 		acts := 0
 		act := func(ctx context.Context) (outcome, error) {

@@ -96,10 +96,10 @@ func (o Options) withDefaults() Options {
 type site struct {
 	Options
 
-	assets    *assets
-	streams   chan struct{}
-	coalescer coalescer
-	once      once
+	assets        *assets
+	streams       chan struct{}
+	coalescer     coalescer
+	submissionLog submissionLog
 	// assigning serializes the creation of assignments.
 	assigning sync.Mutex
 	// boot is a random id of this process.
@@ -118,7 +118,7 @@ func New(o Options) (http.Handler, error) {
 	o.Logger = o.Logger.With(slog.String("component", "web"))
 	s := &site{
 		Options: o, assets: a, streams: make(chan struct{}, o.MaxStreams), boot: rand.Text()[:8],
-		coalescer: coalescer{turns: map[string]*turn{}}, once: once{sent: map[string]*sending{}},
+		coalescer: coalescer{turns: map[string]*renderSlot{}}, submissionLog: submissionLog{sent: map[string]*submission{}},
 	}
 	if s.Acted != nil {
 		for name := range actions() {

@@ -62,7 +62,7 @@ func (p *screen) orphans(id string) node {
 		State: pick(p.has(paramOrphans), nil, unresolved()),
 	})
 	p.failed(err)
-	t := extract(p, "orphans", "Orphans", nil, list, func(o *query.Orphan) views.Row {
+	t := tableExcerpt(p, "orphans", "Orphans", nil, list, func(o *query.Orphan) views.Row {
 		return orphanLook(o, row(
 			elementID("o", o.ID),
 			all(
@@ -71,7 +71,7 @@ func (p *screen) orphans(id string) node {
 				span("when", cmp.Or(say("drains {}", p.orphanDeadline(o)), p.orphanAge(o))),
 			),
 			all(views.Badge(causeOf(o)), p.peerLink(o.Group, o.InstanceID)),
-			all(p.fate(o), p.orphanActions(o)),
+			all(p.orphanOutcome(o), p.orphanActions(o)),
 		))
 	})
 	more := p.beside("/orphans", paramInstance, id, paramState, p.get(paramOrphans))
@@ -94,7 +94,7 @@ func (p *screen) dismissed(instance string) int {
 
 func (p *screen) dismissedNote(instance string) node {
 	return p.linkTo(p.beside("/subscriptions"),
-		mark(grey, plural(p.dismissed(instance), "1 dismissed subscription", "{} dismissed subscriptions")))
+		mark(toneNeutral, plural(p.dismissed(instance), "1 dismissed subscription", "{} dismissed subscriptions")))
 }
 
 func causeOf(o *query.Orphan) views.Status {
@@ -102,7 +102,7 @@ func causeOf(o *query.Orphan) views.Status {
 }
 
 func orphanStatus(o *query.Orphan) views.Status {
-	return pick(o.State == model.OrphanResolved, status(green, "Resolved"), stateStatus(&o.Status))
+	return pick(o.State == model.OrphanResolved, status(toneGood, "Resolved"), stateStatus(&o.Status))
 }
 
 func orphanLook(o *query.Orphan, r views.Row) views.Row {
@@ -125,7 +125,7 @@ func (p *screen) orphanRow(o *query.Orphan) views.Row {
 	return orphanLook(o, row(elementID("o", o.ID), all(p.subscriptionLink(o.Group, o.Subscription), p.inGroup(o.Group)),
 		views.Badge(orphanStatus(o)), p.orphanAge(o),
 		all(p.peerLink(o.Group, o.InstanceID), below(causeOf(o).Label, spaced(o.Intent), p.orphanDeadline(o))),
-		all(p.fate(o), below(name(o.DismissReason)), p.orphanActions(o))))
+		all(p.orphanOutcome(o), below(name(o.DismissReason)), p.orphanActions(o))))
 }
 
 func (p *screen) orphanActions(o *query.Orphan) node {
@@ -138,8 +138,8 @@ func (p *screen) orphanActions(o *query.Orphan) node {
 		o.Subscription))
 }
 
-// fate renders what has become of an orphan, or who is taking it over.
-func (p *screen) fate(o *query.Orphan) node {
+// orphanOutcome renders what has become of an orphan, or who is taking it over.
+func (p *screen) orphanOutcome(o *query.Orphan) node {
 	covered := p.peerLinks(o.Group, o.CoveredBy, len(o.CoveredBy))
 	var fate node
 	c := o.Claim
@@ -147,9 +147,9 @@ func (p *screen) fate(o *query.Orphan) node {
 	x := p.placed(o)
 	switch {
 	case o.State == model.OrphanResolved:
-		fate = all(mark(green, spaced(o.Resolution)), p.ago(o.ResolvedAt), say("now runs on {}", covered))
+		fate = all(mark(toneGood, spaced(o.Resolution)), p.ago(o.ResolvedAt), say("now runs on {}", covered))
 	case o.State == model.OrphanDelayed && p.hadClaims(o.Group):
-		fate = mark(amber, cmp.Or(say("claims wait until {}", p.clock(o.DelayedUntil)), say("claims wait")))
+		fate = mark(toneAttention, cmp.Or(say("claims wait until {}", p.clock(o.DelayedUntil)), say("claims wait")))
 	case c != nil:
 		fate = all(
 			say("claimed by {}", p.peerLink(o.Group, c.Holder)),
@@ -157,7 +157,7 @@ func (p *screen) fate(o *query.Orphan) node {
 			dim(say("token {}", c.Token)),
 		)
 	case a != nil:
-		fate = all(mark(amber, "asked"), p.peerLink(o.Group, a.Target),
+		fate = all(mark(toneAttention, "asked"), p.peerLink(o.Group, a.Target),
 			when(a.EndedAt.IsZero(), dim(say("valid {}", p.countdown(a.ExpiresAt, false)))))
 	case x != nil:
 		fate = cmp.Or(p.cause(x), say("It moves when another worker has room."))
@@ -177,9 +177,9 @@ func (m moment) isIdle(c *query.Claim) bool {
 func (m moment) claimProgress(c *query.Claim) node {
 	switch {
 	case m.isIdle(c):
-		return mark(amber, say("has not started for {}", m.age(c.ReadyAt)))
+		return mark(toneAttention, say("has not started for {}", m.age(c.ReadyAt)))
 	case c.Ready:
-		return mark(green, "ready")
+		return mark(toneGood, "ready")
 	}
 	return dim(cmp.Or(say("not before {}", m.clock(c.NotBefore)), say("waits for the old owner")))
 }

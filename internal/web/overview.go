@@ -23,7 +23,7 @@ const leaversInOverview = 3
 // overview renders the start page. Its rows and side panels have fixed heights, and panels that come and go stand below
 // them, so that nothing jumps during a rollout.
 func (p *screen) overview() []node {
-	if p.sum.TotalGroups == 0 && !p.has(narrowing()...) {
+	if p.sum.TotalGroups == 0 && !p.has(filterParams()...) {
 		return p.firstSteps()
 	}
 	p.isOverview = true
@@ -33,7 +33,7 @@ func (p *screen) overview() []node {
 	}
 	lead := []node{p.tiles(), p.groupTable(), p.filter(searchPeers, paramStatus), p.peers(peersInOverview)}
 	return []node{views.Block("overview", columns(lead, p.withoutWorker(leaversInOverview), p.nextDeadlines(),
-		p.massStaleness(), troubles, p.events(eventsOf{types: "peer.* group.* leader.* store.*"}))...)}
+		p.massStaleness(), troubles, p.events(eventFilter{types: "peer.* group.* leader.* store.*"}))...)}
 }
 
 // firstSteps renders instructions for the first heartbeat, while there is nothing else to show.
@@ -91,7 +91,7 @@ func (p *screen) tiles() node {
 	add("all", "Workers", countWorking(&g), p.beside(p.route), "")
 	only(paramStatus, string(model.StatusHealthy), g.Peers[model.StatusHealthy])
 	only(paramStatus, string(model.StatusDraining), g.Peers[model.StatusDraining])
-	add(amber, "Stale", g.Peers[model.StatusStale]-g.Replaced,
+	add(toneAttention, "Stale", g.Peers[model.StatusStale]-g.Replaced,
 		p.beside(p.route, paramStatus, string(model.StatusStale)),
 		pick(g.Replaced > 0, "+"+grouped(g.Replaced)+" replaced", ""))
 	only(paramStatus, string(model.StatusTerminated), g.Peers[model.StatusTerminated])

@@ -303,7 +303,7 @@ func TestIsWeb_OnlyTheWebBecomesALink(t *testing.T) {
 		"https://coordsvc-1.internal/": true, "http://10.0.0.1:8080/x": true, "javascript:alert(1)": false,
 		"//evil.example": false, "/peers": false, "https:evil": false, "ftp://x/": false, "": false, "http://[": false,
 	} {
-		assert.Equal(t, want, isWeb(text), text)
+		assert.Equal(t, want, isHTTPURL(text), text)
 	}
 }
 

@@ -54,8 +54,8 @@ func partOf(shown, total int) string {
 	return pick(shown == total, "", grouped(shown)+" of ") + grouped(total)
 }
 
-// extract is table without the links to further pages.
-func extract[R any](
+// tableExcerpt is table without the links to further pages.
+func tableExcerpt[R any](
 	p *screen, id, title string, columns []views.Column, list model.List[R], row func(*R) views.Row,
 ) *panel {
 	t := table(p, id, title, columns, list, row)
@@ -63,8 +63,8 @@ func extract[R any](
 	return t
 }
 
-func listOf[R any](records []R, most int) model.List[R] {
-	return model.List[R]{Items: records[:min(len(records), most)], Total: len(records)}
+func listOf[R any](records []R, limit int) model.List[R] {
+	return model.List[R]{Items: records[:min(len(records), limit)], Total: len(records)}
 }
 
 // row returns a table row whose cells are strings, numbers or nodes.

@@ -17,7 +17,7 @@ import (
 func (p *screen) peer() []node {
 	key := model.PeerKey{Group: cmp.Or(p.group(), model.DefaultGroup), InstanceID: p.id}
 	p.title = p.id
-	p.look(p.set(paramGroup, key.Group))
+	p.setView(p.set(paramGroup, key.Group))
 	x, err := p.Reader.Peer(key)
 	if errors.Is(err, model.ErrNotFound) {
 		return p.formerPeer(key)
@@ -29,14 +29,14 @@ func (p *screen) peer() []node {
 	var intervals node
 	if spark != nil {
 		intervals = section("Heartbeat intervals", block("wide", drawing(spark)),
-			block("dim", say("{}, timeout {}; newest at the right.", spark.Label, length(x.HeartbeatTimeout))))
+			block("dim", say("{}, timeout {}; newest at the right.", spark.Label, durationText(x.HeartbeatTimeout))))
 	}
 	subs := each(x.Subscriptions, func(s string) node { return p.subscriptionLink(x.Group, s) })
 	detail := views.Detail("peer", all(name(p.id), below(name(x.Group))),
 		block("state", views.Badge(peerStatus(&x)), span("big", p.drainTime(&x)), dim(spaced(n.Intent)),
 			span("", inFlightText(&x)), flags(&x)),
 		when(len(x.Refusals) > 0, banner("refusals", views.ToneWarn, say("Fix this worker"),
-			join("; ", each(x.Refusals, func(r *state.Refusal) node { return name(r.String()) })))),
+			join("; ", each(x.Refusals, func(r *state.RefusedMessage) node { return name(r.String()) })))),
 		when(len(x.Typos) > 0,
 			banner("typos", views.ToneWarn, say("Check its messages"), join(" ", each(x.Typos, name)))),
 		views.Buttons(p.peerActions(&x)), views.Facts(p.peerFacts(&x)...), intervals,
@@ -45,9 +45,9 @@ func (p *screen) peer() []node {
 		section("If it leaves", p.successors(key)), section("Labels", p.labelLinks(&x)),
 		section("Shutdown metadata", code(n.Metadata)))
 	if x.Placed {
-		return columns([]node{detail}, p.events(eventsOf{instance: p.id, types: withoutOrphans}))
+		return columns([]node{detail}, p.events(eventFilter{instance: p.id, types: withoutOrphans}))
 	}
-	return columns([]node{detail}, p.orphans(p.id), p.events(eventsOf{instance: p.id}))
+	return columns([]node{detail}, p.orphans(p.id), p.events(eventFilter{instance: p.id}))
 }
 
 // labelLinks lead to the workers of the group that have the same value.
@@ -77,7 +77,7 @@ func (m moment) peerFacts(x *query.Peer) []views.Fact {
 		)
 	}
 	if d := x.CrashDetection; d.By != "" {
-		list = append(list, fact("A crash shows after", all(length(d.After), below(d.Reason))))
+		list = append(list, fact("A crash shows after", all(durationText(d.After), below(d.Reason))))
 	}
 	if x.ClockSkew != nil {
 		list = append(list, fact("Clock skew", signed(*x.ClockSkew)))
@@ -128,10 +128,10 @@ func (p *screen) peerActions(x *query.Peer) (list []views.Link) {
 
 // formerPeer renders the page of a forgotten worker, from its events in the journal.
 func (p *screen) formerPeer(key model.PeerKey) []node {
-	only := eventsOf{instance: key.InstanceID}
+	only := eventFilter{instance: key.InstanceID}
 	events := p.newestEvents(only, journalPerPage)
 	if len(events) == 0 {
-		p.failed(noSuch("worker"))
+		p.failed(notFoundError("worker"))
 		return nil
 	}
 	var subs []string
@@ -143,7 +143,7 @@ func (p *screen) formerPeer(key model.PeerKey) []node {
 	slices.Sort(subs)
 	return columns([]node{
 		views.Detail("peer", all(name(p.id), below(name(key.Group))),
-			block("state", views.Badge(status(grey, "Gone")), dim("This page is made from its last events.")),
+			block("state", views.Badge(status(toneNeutral, "Gone")), dim("This page is made from its last events.")),
 			views.Facts(fact("Joined", p.clock(last[model.EventPeerJoined])),
 				fact("Shutdown announced", p.clock(last[model.EventPeerDraining])),
 				fact("Turned stale", p.clock(last[model.EventPeerStale])),

@@ -20,7 +20,7 @@ const (
 
 func (p *screen) peerList() []node {
 	switch {
-	case p.sum.TotalPeers == 0 && !p.has(narrowing()...):
+	case p.sum.TotalPeers == 0 && !p.has(filterParams()...):
 		return p.firstSteps()
 	case p.has(paramBy):
 		filter := p.filter(searchPeers, paramStatus, paramFlag, paramBy)
@@ -29,9 +29,9 @@ func (p *screen) peerList() []node {
 	return []node{p.tiles(), p.filter(searchPeers, paramStatus, paramFlag, paramBy, paramSort), p.peers(peersPerPage)}
 }
 
-func (p *screen) peers(most int) node {
+func (p *screen) peers(limit int) node {
 	q := p.peerQuery()
-	q.Limit = most
+	q.Limit = limit
 	list, err := p.Reader.Peers(q)
 	p.failed(err)
 	t := table(p, "peers", "Workers", peerColumns(), list, p.peerRow)
@@ -81,7 +81,7 @@ func (p *screen) peerRow(x *query.Peer) views.Row {
 	r := row(elementID("p", x.Group, x.InstanceID),
 		all(pick(p.isOverview, p.shortPeerLink, p.peerLink)(x.Group, x.InstanceID),
 			below(p.inGroup(x.Group), flags(x))),
-		all(views.Badge(st), below(mark(pick(isLeaving(x), blue, amber), plural(orphans, "1 orphan", "{} orphans")))),
+		all(views.Badge(st), below(mark(pick(isLeaving(x), toneChanging, toneAttention), plural(orphans, "1 orphan", "{} orphans")))),
 		cmp.Or(p.age(x.LastSeen), dim("never")), all(p.drainTime(x), below(inFlightText(x))),
 		span("subs", p.subscriptionLinks(x.Group, subs, 1)),
 		load, span("ver tail", p.labelLink(x, model.VersionLabel)), drawing(sparkline(x.Intervals, x.HeartbeatTimeout)))
@@ -111,9 +111,9 @@ func peerStatus(x *query.Peer) views.Status {
 func leavingStatus(st model.Status, due, overdue bool) views.Status {
 	switch {
 	case overdue:
-		return status(warning, "Overdue")
+		return status(toneWarning, "Overdue")
 	case due:
-		return status(blue, "Draining")
+		return status(toneChanging, "Draining")
 	}
 	return status(string(st), capital(string(st)))
 }
@@ -182,7 +182,7 @@ func (p *screen) labelTable() node {
 	by := p.get(paramBy)
 	counts, others := p.Reader.LabelCounts(p.group(), by, labelValuesShown)
 	_, total := p.counts(p.group())
-	t := extract(p, "labels", "", labelColumns(), listOf(counts, len(counts)), func(c *query.LabelCount) views.Row {
+	t := tableExcerpt(p, "labels", "", labelColumns(), listOf(counts, len(counts)), func(c *query.LabelCount) views.Row {
 		value := pick(c.Without, dim(say("without {}", by)),
 			p.linkTo(p.with(paramLabel, by+"="+c.Value), name(cmp.Or(c.Value, `""`))))
 		cells := []any{value, all(c.Total, bar(c.Total, total, false))}
@@ -190,7 +190,7 @@ func (p *screen) labelTable() node {
 			cells = append(cells, tally(string(st), c.Peers[st]))
 		}
 		return row(elementID("l", c.Value, strconv.FormatBool(c.Without)),
-			append(cells, tally(warning, c.Overdue), tally(amber, c.Orphaned))...)
+			append(cells, tally(toneWarning, c.Overdue), tally(toneAttention, c.Orphaned))...)
 	})
 	t.Title = say("By {}", by)
 	t.Count = ""

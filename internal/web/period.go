@@ -80,7 +80,7 @@ func (p *screen) periodForm() node {
 	return block("period", views.FilterForm(views.Filter{
 		Action: p.BasePath + p.route, Keep: whole.hidden(), Clear: pick(p.has(paramFrom, paramTo), p.url(whole), ""),
 		Fields: []views.Field{
-			chosenIn(p.control(paramFrom), p.get(paramFrom)), chosenIn(p.control(paramTo), p.get(paramTo)),
+			withSelected(p.control(paramFrom), p.get(paramFrom)), withSelected(p.control(paramTo), p.get(paramTo)),
 		},
 	}), periodFault(fault))
 }

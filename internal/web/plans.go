@@ -20,7 +20,7 @@ func planRoute(id string) string { return "/plans/" + url.PathEscape(id) }
 // plan is the page of one plan: who is to take what, and why.
 func (p *screen) plan() []node {
 	plan, err := p.Reader.PlanByID(p.id)
-	if p.failed(missing(err, "plan")) {
+	if p.failed(nameNotFound(err, "plan")) {
 		return nil
 	}
 	p.about("Plan for "+plan.Group, "Assignments", p.at("/assignments"))
@@ -38,7 +38,7 @@ func (p *screen) plan() []node {
 			),
 			views.Facts(p.planFacts(&plan)...),
 		),
-		extract(
+		tableExcerpt(
 			p,
 			"choices",
 			"Takeovers",
@@ -68,8 +68,8 @@ func (m moment) isOpen(plan *state.Plan) bool {
 }
 
 func (m moment) planBadge(plan *state.Plan) node {
-	over := pick(plan.AppliedAt.IsZero(), status(grey, "Expired"), status(green, "Applied"))
-	return views.Badge(pick(m.isOpen(plan), status(blue, "Proposed"), over))
+	over := pick(plan.AppliedAt.IsZero(), status(toneNeutral, "Expired"), status(toneGood, "Applied"))
+	return views.Badge(pick(m.isOpen(plan), status(toneChanging, "Proposed"), over))
 }
 
 func (m moment) planFacts(plan *state.Plan) []views.Fact {
@@ -86,7 +86,7 @@ func (m moment) planFacts(plan *state.Plan) []views.Fact {
 }
 
 func (p *screen) planTable() node {
-	return extract(
+	return tableExcerpt(
 		p,
 		"plans",
 		"Plans",
@@ -131,14 +131,14 @@ func planContent(plan *state.Plan) string {
 }
 
 // askPlan makes a plan. Applying it is another step.
-func (f *form) askPlan() (*question, error) {
-	q := asking("Make the plan", say("Plan takeovers for the open orphans?"))
+func (f *form) askPlan() (*confirmation, error) {
+	q := newConfirmation("Make the plan", say("Plan takeovers for the open orphans?"))
 	group := f.groupField(paramIn, "", func(g query.GroupSummary) string {
 		return " · " + counted(g.OpenOrphans, "open orphan", "open orphans")
 	})
 	group.Required = true
 	group.Value = f.values.Get(paramGroup)
-	q.once = true
+	q.needsToken = true
 	q.Effects = nodes("A plan is a proposal. Nothing is assigned until you apply it.",
 		"It gives a group's unclaimed, unassigned orphans to healthy workers that are neither stuck nor asked to drain.")
 	q.Fields = []views.Field{group, field(paramStrategy, "Strategy",
@@ -161,9 +161,9 @@ func (f *form) askPlan() (*question, error) {
 }
 
 // askApply turns a plan into assignments.
-func (f *form) askApply() (*question, error) {
+func (f *form) askApply() (*confirmation, error) {
 	plan, err := f.Reader.PlanByID(f.values.Get(paramPlan))
-	q := asking("Apply the plan", say("Assign {}?", planContent(&plan)), plan.ID)
+	q := newConfirmation("Apply the plan", say("Assign {}?", planContent(&plan)), plan.ID)
 	q.Group = plan.Group
 	q.Facts = f.planFacts(&plan)
 	q.count = len(plan.Choices)
@@ -184,5 +184,5 @@ func (f *form) askApply() (*question, error) {
 		out.objects = len(applied.Choices)
 		return out, err
 	}
-	return q, missing(err, "plan")
+	return q, nameNotFound(err, "plan")
 }

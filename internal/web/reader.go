@@ -34,8 +34,8 @@ func (s *site) sourcesFor(r reader) (Reader, Webhooks) {
 	return query.Narrow(s.Reader, r.groups), s.Webhooks.For(r.groups)
 }
 
-// needed returns the scope that an action needs. Only an admin may change where events are sent.
-func needed(action string) auth.Scope {
+// requiredScope returns the scope that an action needs. Only an admin may change where events are sent.
+func requiredScope(action string) auth.Scope {
 	switch action {
 	case "add-webhook", "edit-webhook", "remove-webhook", "rotate-secret", "enable", "disable":
 		return auth.Admin
@@ -45,7 +45,7 @@ func needed(action string) auth.Scope {
 
 // refusesAction reports whether the reader's binding excludes an action, because it concerns all groups.
 func (r reader) refusesAction(action string) bool {
-	return action == "hand-over" && r.rights.For(needed(action)).Team().Bound()
+	return action == "hand-over" && r.rights.For(requiredScope(action)).Team().Bound()
 }
 
 // refusesPage reports whether the reader's binding excludes a page. group is the one that the address names, or "".
@@ -55,7 +55,7 @@ func (r reader) refusesPage(page route, group string) bool {
 
 // mayDo reports whether the user may do an action. An empty action stands for any action of an operator.
 func (p *screen) mayDo(action string) bool {
-	need := needed(action)
+	need := requiredScope(action)
 	return !p.reader.readOnly && p.reader.rights.For(need).Scope.Allows(need) && !p.reader.refusesAction(action)
 }
 
@@ -65,7 +65,7 @@ func (p *screen) mayDoTo(action string, pairs ...string) bool {
 	if may := p.mayDo(action); !may || !p.reader.rights.AddsUp || len(pairs) == 0 {
 		return may
 	}
-	groups := p.reader.rights.For(needed(action)).Team()
+	groups := p.reader.rights.For(requiredScope(action)).Team()
 	records, webhooks := p.sourcesFor(reader{groups: groups})
 	var err error
 	switch id := pairs[1]; pairs[0] {
@@ -94,7 +94,7 @@ func (p *screen) mayDoTo(action string, pairs ...string) bool {
 // actingAs narrows a request to the groups in which its caller may do an action.
 func actingAs(r *http.Request, action string) *http.Request {
 	if p := auth.From(r.Context()); p.AddsUp {
-		return r.WithContext(auth.With(r.Context(), p.For(needed(action))))
+		return r.WithContext(auth.With(r.Context(), p.For(requiredScope(action))))
 	}
 	return r
 }

@@ -17,30 +17,30 @@ import (
 func rolloutBadge(r *query.RolloutRecord) views.Status {
 	switch r.Outlook {
 	case model.OutlookRolledBack:
-		return status(amber, "Rolled back")
+		return status(toneAttention, "Rolled back")
 	case model.OutlookFailing:
-		return status(red, "Failing")
+		return status(toneAlarm, "Failing")
 	case model.OutlookPaused:
-		return status(warning, "Runs failing")
+		return status(toneWarning, "Runs failing")
 	case model.OutlookCrashing:
-		return status(warning, "Crashing")
+		return status(toneWarning, "Crashing")
 	case model.OutlookErring:
-		return status(warning, "Failed runs")
+		return status(toneWarning, "Failed runs")
 	case model.OutlookUndone:
-		return status(amber, "No new worker")
+		return status(toneAttention, "No new worker")
 	case model.OutlookTroubled:
-		return status(warning, "Rolling out")
+		return status(toneWarning, "Rolling out")
 	case model.OutlookOnHold:
-		return status(grey, "On hold")
+		return status(toneNeutral, "On hold")
 	case model.OutlookWell, model.NoOutlook:
 	}
 	switch r.End {
 	case state.RolloutComplete:
-		return status(green, "Complete")
+		return status(toneGood, "Complete")
 	case state.RolloutFailing:
-		return status(amber, "Failed")
+		return status(toneAttention, "Failed")
 	case state.RolloutAbandoned:
-		return status(grey, "Abandoned")
+		return status(toneNeutral, "Abandoned")
 	}
 	return status("moving", "Rolling out")
 }
@@ -91,7 +91,7 @@ func (p *screen) rolloutSentence(r *query.RolloutRecord, now *query.Progress) no
 	if r.End != "" {
 		times = say("ended {}, after {}", p.ago(r.EndedAt), roughly(r, r.EndedAt.Sub(r.Start())))
 	}
-	return all(span("big", direction(r), mark(rolloutBadge(r).Key, r.Phrase)), span("sub", join(" · ", nodes(
+	return all(span("big", rolloutName(r), mark(rolloutBadge(r).Key, r.Phrase)), span("sub", join(" · ", nodes(
 		name(r.Detail), times, restOf(now.Rest),
 		when(r.Outlook == model.OutlookOnHold, say("last change {}", p.ago(now.MovedAt))),
 		pick(r.LongestGap > 0, say("longest gap {}", roughly(r, r.LongestGap)), when(!r.Uncertain, "no gap")),
@@ -104,7 +104,7 @@ func (p *screen) rolloutSentence(r *query.RolloutRecord, now *query.Progress) no
 
 // roughly writes one of a rollout's figures, with a question mark if it is uncertain.
 func roughly(r *query.RolloutRecord, d time.Duration) string {
-	return length(d) + pick(r.Uncertain, "?", "")
+	return durationText(d) + pick(r.Uncertain, "?", "")
 }
 
 func restOf(rest time.Duration) node {
@@ -114,7 +114,7 @@ func restOf(rest time.Duration) node {
 	case rest < 45*time.Second:
 		return say("under a minute left")
 	}
-	return say("about {} left", length(time.Duration(math.Round(rest.Minutes()))*time.Minute))
+	return say("about {} left", durationText(time.Duration(math.Round(rest.Minutes()))*time.Minute))
 }
 
 // crashesOf renders a rollout's count of crashes. It is nil for a rollout that an older version recorded without one.
@@ -125,9 +125,9 @@ func crashesOf(r *query.RolloutRecord, none string) node {
 
 // rolloutList has a group's rollouts, the newest first.
 func (p *screen) rolloutList() []node {
-	p.look(p.set(paramGroup, cmp.Or(p.group(), model.DefaultGroup)))
+	p.setView(p.set(paramGroup, cmp.Or(p.group(), model.DefaultGroup)))
 	records, err := p.Reader.Rollouts(p.group())
-	p.failed(missing(err, "group"))
+	p.failed(nameNotFound(err, "group"))
 	columns := []views.Column{
 		{Name: "Rollout"},
 		{Name: "Verdict", Width: views.WidthState},
@@ -137,10 +137,10 @@ func (p *screen) rolloutList() []node {
 		{Name: "Longest gap", Width: views.WidthShare},
 		{Name: "Crashes", Width: views.WidthShare},
 	}
-	return []node{extract(p, "rollouts", "Rollouts", columns, listOf(records, len(records)),
+	return []node{tableExcerpt(p, "rollouts", "Rollouts", columns, listOf(records, len(records)),
 		func(r *query.RolloutRecord) views.Row {
 			return row("rollout-"+decimal(r.Number),
-				all(p.linkTo(p.rolloutView(r), direction(r)), below(name(r.Detail))),
+				all(p.linkTo(p.rolloutView(r), rolloutName(r)), below(name(r.Detail))),
 				views.Badge(rolloutBadge(r)), p.clock(r.Start()),
 				when(r.End != "", roughly(r, r.EndedAt.Sub(r.Start()))),
 				r.Moves, roughly(r, r.LongestGap), crashesOf(r, "none"))
@@ -151,11 +151,11 @@ func (p *screen) rolloutList() []node {
 // rolloutPage shows one rollout, also after its end.
 func (p *screen) rolloutPage() []node {
 	group := cmp.Or(p.group(), model.DefaultGroup)
-	p.look(p.set(paramGroup, group))
+	p.setView(p.set(paramGroup, group))
 	records, err := p.Reader.Rollouts(group)
 	i := slices.IndexFunc(records, func(r query.RolloutRecord) bool { return decimal(r.Number) == p.id })
 	if err != nil || i < 0 {
-		p.failed(missing(cmp.Or(err, model.ErrNotFound), "rollout"))
+		p.failed(nameNotFound(cmp.Or(err, model.ErrNotFound), "rollout"))
 		return nil
 	}
 	r := &records[i]
@@ -200,16 +200,16 @@ func (p *screen) rolloutCrashes(r *query.RolloutRecord) node {
 	}
 	list := model.List[state.Crash]{Items: crashes, Total: r.Log.CrashCount}
 	n := 0
-	return extract(p, "crashes", "Crashes of the new version", columns, list, func(c *state.Crash) views.Row {
+	return tableExcerpt(p, "crashes", "Crashes of the new version", columns, list, func(c *state.Crash) views.Row {
 		n++ // workers without an incarnation may crash twice under one name
 		return row("crash-"+strconv.Itoa(list.Total-n), p.peerLink(r.Group, c.ID), p.clock(c.EndedAt),
-			length(c.EndedAt.Sub(c.BeganAt)))
+			durationText(c.EndedAt.Sub(c.BeganAt)))
 	}).or("No worker of the new version has crashed.")
 }
 
 func (p *screen) rolloutGaps(r *query.RolloutRecord) node {
 	columns := []views.Column{{Name: "Subscription"}, {Name: "Did not run for", Width: views.WidthFate}}
-	t := extract(p, "gaps", "Longest gaps", columns, listOf(r.Log.Gaps, state.MostGapsKept),
+	t := tableExcerpt(p, "gaps", "Longest gaps", columns, listOf(r.Log.Gaps, state.MaxGapsKept),
 		func(g *state.WorkGap) views.Row {
 			return row(elementID("gap", g.Subscription), p.subscriptionLink(r.Group, g.Subscription),
 				roughly(r, g.Length))

@@ -123,22 +123,22 @@ func (s *site) show(w http.ResponseWriter, r *http.Request, page route, id strin
 	if s.switchTheme(w, r, v) {
 		return
 	}
-	render := func(ctx context.Context) picture {
+	render := func(ctx context.Context) renderedPage {
 		p := s.screen(r, v)
 		if reader.bound() && id == "" && !v.has(paramGroup) { // its lists show one group at a time
-			p.look(v.set(paramGroup, p.firstGroup()))
+			p.setView(v.set(paramGroup, p.firstGroup()))
 		}
 		p.id = id
 		p.tab = page.tab
 		p.title = pick(page.path == "/", "", page.label)
 		parts := page.parts(p)
 		if p.err != nil {
-			return picture{err: p.err}
+			return renderedPage{err: p.err}
 		}
 		first := pick(id == "" && p.heading == nil, views.Heading(page.label), p.crumb)
 		return draw(ctx, p.frame(append([]node{first}, parts...)...))
 	}
-	var p picture
+	var p renderedPage
 	if isUpdate(r) {
 		p = s.coalescer.get(r.Context(), s.coalesceKey(r), render)
 	} else {

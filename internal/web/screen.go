@@ -53,8 +53,8 @@ func (p *screen) readCounts(group string) {
 	p.now = p.sum.Now
 }
 
-// look changes the view. It reads the summary again if the group has changed.
-func (p *screen) look(v view) {
+// setView changes the view. It reads the summary again if the group has changed.
+func (p *screen) setView(v view) {
 	if v.group() != p.group() {
 		p.readCounts(v.group())
 	}
@@ -143,7 +143,7 @@ func (p *screen) vitals() node {
 	l := p.sum.Leader
 	leader := say("leader {}", span("name", name(l.Identity)))
 	if leader == nil {
-		leader = span("no-leader", mark(warning, "no leader"))
+		leader = span("no-leader", mark(toneWarning, "no leader"))
 	}
 	return block("vital", leader)
 }
@@ -161,7 +161,7 @@ func (p *screen) groupSwitch() node {
 		return nil
 	}
 	f := p.groupField(paramGroup, "All groups", func(query.GroupSummary) string { return "" })
-	return views.GroupSwitch(p.BasePath+"/groups", p.at("").hidden(), chosenIn(f, p.group()))
+	return views.GroupSwitch(p.BasePath+"/groups", p.at("").hidden(), withSelected(f, p.group()))
 }
 
 // groupField returns a select element for a group. If none is not "", it labels a choice for all groups. With too many
@@ -222,6 +222,6 @@ func (p *screen) peerLinks(group string, ids []string, total int) node {
 	return few(ids, total, namesShown, func(id string) node { return p.peerLink(group, id) })
 }
 
-func (p *screen) subscriptionLinks(group string, ids []string, most int) node {
-	return few(ranges.First(ids, most), len(ids), most, func(id string) node { return p.subscriptionLink(group, id) })
+func (p *screen) subscriptionLinks(group string, ids []string, limit int) node {
+	return few(ranges.First(ids, limit), len(ids), limit, func(id string) node { return p.subscriptionLink(group, id) })
 }

@@ -17,10 +17,10 @@ const (
 	seatsShown = 24
 	// namedSquares is the largest group whose squares are large and have tooltips.
 	namedSquares = 1000
-	// mostSquares bounds the squares of a page. In a larger group, one square stands for several subscriptions.
-	mostSquares = 5000
-	// leastRoomShown is how many free places a row draws at least. It draws no more than its subscriptions otherwise.
-	leastRoomShown = 24
+	// maxSquares bounds the squares of a page. In a larger group, one square stands for several subscriptions.
+	maxSquares = 5000
+	// minRoomShown is how many free places a row draws at least. It draws no more than its subscriptions otherwise.
+	minRoomShown = 24
 	// room is the kind of a square that stands for unused capacity.
 	room = "room"
 )
@@ -37,7 +37,7 @@ func scaleOf(b *query.Board) scale {
 	for i := range b.Seats {
 		total += len(b.Seats[i].Squares)
 	}
-	return scale{named: total <= namedSquares, per: 1 + (total-1)/mostSquares}
+	return scale{named: total <= namedSquares, per: 1 + (total-1)/maxSquares}
 }
 
 // seats renders the panel "Where it runs": a row for each worker, with a square for each of its subscriptions.
@@ -109,9 +109,9 @@ func (p *screen) seatSection(seats []query.Seat, sc scale) (section views.MapSec
 		total += len(seats[i].Squares)
 	}
 	section.Title = all(when(version == seats[len(seats)-1].Version, name(version)),
-		dim(counted(working(seats), "worker,", "workers,"), counted(total, "subscription", "subscriptions")))
+		dim(counted(countActive(seats), "worker,", "workers,"), counted(total, "subscription", "subscriptions")))
 	if len(seats) > seatsShown {
-		seats = eventfulFirst(seats)
+		seats = troubledFirst(seats)
 	}
 	shown := min(len(seats), seatsShown)
 	for i := range seats[:shown] {
@@ -138,16 +138,16 @@ func (p *screen) seatSection(seats []query.Seat, sc scale) (section views.MapSec
 	return section
 }
 
-// working counts the workers that are healthy or draining.
-func working(seats []query.Seat) (n int) {
+// countActive counts the workers that are healthy or draining.
+func countActive(seats []query.Seat) (n int) {
 	for i := range seats {
 		n += pick(seats[i].Status == model.StatusHealthy || seats[i].Status == model.StatusDraining, 1, 0)
 	}
 	return n
 }
 
-// eventfulFirst sorts the workers with problems or changes before the others.
-func eventfulFirst(seats []query.Seat) []query.Seat {
+// troubledFirst sorts the workers with problems or changes before the others.
+func troubledFirst(seats []query.Seat) []query.Seat {
 	unusual := func(q query.Square) bool { return q.State != health.Served }
 	var eventful []query.Seat
 	calm := make([]query.Seat, 0, len(seats))
@@ -165,14 +165,14 @@ func eventfulFirst(seats []query.Seat) []query.Seat {
 // seatNote says in words what the row's squares show.
 func (p *screen) seatNote(s *query.Seat) node {
 	return join(" · ", nodes(
-		when(s.Status == model.StatusDraining, mark(blue, "drains", p.countdown(s.Deadline, false))),
-		when(s.Status == model.StatusStale || s.Status == model.StatusTerminated, mark(amber, s.Status)),
-		when(s.Cordoned, mark(amber, "cordoned")),
+		when(s.Status == model.StatusDraining, mark(toneChanging, "drains", p.countdown(s.Deadline, false))),
+		when(s.Status == model.StatusStale || s.Status == model.StatusTerminated, mark(toneAttention, s.Status)),
+		when(s.Cordoned, mark(toneAttention, "cordoned")),
 		stateCounts(s.Squares),
 		when(s.Load > 0, dim(fmt.Sprintf("load %.2f×", s.Load))),
-		when(s.TooLarge != nil, mark(amber, p.subscriptionLinks(p.group(), s.TooLarge, 1), "outweighs a fair share")),
+		when(s.TooLarge != nil, mark(toneAttention, p.subscriptionLinks(p.group(), s.TooLarge, 1), "outweighs a fair share")),
 		when(s.Capacity > 0, dim(pick(roomOf(s) > 0, say("room for {}", roomOf(s)), say("full")))),
-		when(s.Preparing != nil, mark(blue, "prepares", p.subscriptionLinks(p.group(), s.Preparing, 2))),
+		when(s.Preparing != nil, mark(toneChanging, "prepares", p.subscriptionLinks(p.group(), s.Preparing, 2))),
 		say("{} pinned here", p.subscriptionLinks(p.group(), s.Pinned, 2)),
 		say("{} failed here", p.subscriptionLinks(p.group(), s.FailedHere, 1)),
 	))
@@ -218,7 +218,7 @@ func (sc scale) squares(list []query.Square, free int) (squares []views.Squares)
 			squares = sc.add(squares, kindOf(s), counts[s])
 		}
 	}
-	return sc.add(squares, room, min(free, max(len(list), leastRoomShown)))
+	return sc.add(squares, room, min(free, max(len(list), minRoomShown)))
 }
 
 func (sc scale) add(squares []views.Squares, kind string, n int) []views.Squares {

@@ -66,17 +66,17 @@ func oldVersions(r *query.RolloutRecord) node {
 
 func versionName(version string) node { return pick(version == "", say("no version"), name(version)) }
 
-// direction renders a rollout's name, such as "v1 → v2".
-func direction(r *query.RolloutRecord) node {
+// rolloutName renders a rollout's name, such as "v1 → v2".
+func rolloutName(r *query.RolloutRecord) node {
 	return pick(r.Unlabelled(), say("The restart of the workers"), say("{} → {}", oldVersions(r), newVersion(r)))
 }
 
 func segmentBar(parts []segment) node {
-	const leastShare = 0.012
+	const minShare = 0.012
 	var shares []float64
 	var sum float64
 	for _, s := range parts {
-		share := pick(s.size() > 0, max(s.size()/sizeOf(parts), leastShare), 0)
+		share := pick(s.size() > 0, max(s.size()/sizeOf(parts), minShare), 0)
 		shares = append(shares, share)
 		sum += share
 	}

@@ -27,7 +27,7 @@ func silenceScope(one *state.Silence) string {
 
 func (p *screen) silences() node {
 	active := p.Webhooks.ActiveSilences()
-	return extract(p, "silences", "Silences", silenceColumns(), listOf(active, len(active)),
+	return tableExcerpt(p, "silences", "Silences", silenceColumns(), listOf(active, len(active)),
 		func(s *state.Silence) views.Row {
 			return row(elementID("si", s.ID), span("name", name(silenceScope(s))), name(s.Reason), s.Silenced,
 				all(p.clock(s.Until), rowActions(p.action("End", "end-silence", paramSilence, s.ID), silenceScope(s))))
@@ -45,9 +45,9 @@ func silenceColumns() []views.Column {
 
 const afterSilence = "When the silence ends, each silenced alarm or orphan that still lasts is sent once. Nothing else is."
 
-func (f *form) askSilence() (*question, error) {
-	q := asking("Silence deliveries", say("Silence deliveries for maintenance?"))
-	q.once = true
+func (f *form) askSilence() (*confirmation, error) {
+	q := newConfirmation("Silence deliveries", say("Silence deliveries for maintenance?"))
+	q.needsToken = true
 	q.Effects = nodes("Choose a group, workers or subscriptions. To silence everything, enter * for workers.",
 		"No webhook is called about them. Orphans are still detected, shown and claimed.", afterSilence)
 	q.Fields = []views.Field{
@@ -90,9 +90,9 @@ func (f *form) askSilence() (*question, error) {
 	return q, nil
 }
 
-func (f *form) askEndSilence() (*question, error) {
+func (f *form) askEndSilence() (*confirmation, error) {
 	s, err := f.Webhooks.Silence(f.values.Get(paramSilence))
-	q := asking("End the silence", say("End the silence for {}?", silenceScope(&s)), s.ID)
+	q := newConfirmation("End the silence", say("End the silence for {}?", silenceScope(&s)), s.ID)
 	q.Facts = []views.Fact{
 		fact("Reason", name(s.Reason)),
 		fact("Until", f.clock(s.Until)),
@@ -105,5 +105,5 @@ func (f *form) askEndSilence() (*question, error) {
 	q.do = func(ctx context.Context) (outcome, error) {
 		return successOutcome("The silence has ended"), f.Webhooks.EndSilence(ctx, s.ID)
 	}
-	return q, missing(err, "silence")
+	return q, nameNotFound(err, "silence")
 }

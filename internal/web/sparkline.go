@@ -73,7 +73,7 @@ func (b *bars) add(x, h int) {
 
 func sparkText(intervals []time.Duration) string {
 	sorted := slices.Sorted(slices.Values(intervals))
-	return "median " + length(sorted[len(sorted)/2]) + ", longest " + length(sorted[len(sorted)-1])
+	return "median " + durationText(sorted[len(sorted)/2]) + ", longest " + durationText(sorted[len(sorted)-1])
 }
 
 // unknownValue leaves a gap in a curve.

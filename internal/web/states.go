@@ -9,25 +9,25 @@ import (
 
 func levelStatus(l health.Level) views.Status {
 	keys := map[health.Level]string{
-		health.Fine: green, health.Changing: "moving", health.Degraded: warning, health.Down: red,
+		health.Fine: toneGood, health.Changing: "moving", health.Degraded: toneWarning, health.Down: toneAlarm,
 	}
 	return status(keys[l], capital(l.String()))
 }
 
 // stateStatus is red if no worker runs the subscription, or if a person is needed.
 func stateStatus(s *health.Status) views.Status {
-	key := blue
+	key := toneChanging
 	switch {
 	case s.State == health.Waiting && s.Since.IsZero(): // nobody expects it to run
-		return status(grey, "Not reported")
+		return status(toneNeutral, "Not reported")
 	case s.NeedsPerson, s.State == health.Waiting:
-		key = red
+		key = toneAlarm
 	case s.State == health.Served:
-		key = green
+		key = toneGood
 	case s.State == health.Paused:
-		key = grey
+		key = toneNeutral
 	case s.State == health.Failing, s.State == health.Resting, s.StopsLate:
-		key = amber
+		key = toneAttention
 	}
 	return status(key, capital(s.Word()))
 }
@@ -76,5 +76,5 @@ func (p *screen) lastBadRun(x *query.Placement) node {
 }
 
 func logsLink(run *query.Run) node {
-	return when(isWeb(run.LogsURL), views.Away(run.LogsURL, say("logs")))
+	return when(isHTTPURL(run.LogsURL), views.Away(run.LogsURL, say("logs")))
 }

@@ -21,7 +21,7 @@ func (p *screen) stepOf(x *query.Placement) node {
 		fact("Last success", p.lastSuccess(s)),
 		fact("Took", durationOf(s)),
 		fact("Next", p.nextStep(x)),
-		fact("Timeout", when(s.Timeout > 0, length(s.Timeout))),
+		fact("Timeout", when(s.Timeout > 0, durationText(s.Timeout))),
 		fact("Last error", span("long", p.lastError(s))),
 	))
 }
@@ -36,13 +36,15 @@ func (p *screen) steps(b *query.Board) node {
 		{Name: "Next", Width: views.WidthWhen},
 		{Name: "Last error", Wide: true},
 	}
-	return when(b.Steps.Total > 0, extract(p, "steps", "Steps", layout, b.Steps, func(x *query.Placement) views.Row {
+	return when(b.Steps.Total > 0, tableExcerpt(p, "steps", "Steps", layout, b.Steps, func(x *query.Placement) views.Row {
 		return row(elementID("step", x.Subscription), p.subscriptionLink(x.Group, x.Subscription), periodOf(x.Step),
 			p.lastSuccess(x.Step), durationOf(x.Step), p.nextStep(x), p.lastError(x.Step))
 	}))
 }
 
-func periodOf(s *state.Step) node { return pick(s.Periodic(), all(length(s.Every)), dim("no period")) }
+func periodOf(s *state.Step) node {
+	return pick(s.Periodic(), all(durationText(s.Every)), dim("no period"))
+}
 
 func durationOf(s *state.Step) node {
 	return when(!s.SucceededAt.IsZero(), behindText(s.Took.Seconds()))

@@ -15,23 +15,23 @@ import (
 func (p *screen) subscription() []node {
 	key := model.SubscriptionKey{Group: cmp.Or(p.group(), model.DefaultGroup), Subscription: p.id}
 	p.title = p.id
-	p.look(p.set(paramGroup, key.Group))
+	p.setView(p.set(paramGroup, key.Group))
 	former, err := p.Reader.Orphans(query.OrphanQuery{
 		Page: model.Page{Limit: orphansPerPage}, Group: key.Group, Subscription: p.id,
 	})
 	p.failed(err)
 	s, err := p.Reader.Subscription(key)
 	x := cmp.Or(s.Placement, &query.Placement{})
-	only := eventsOf{subscription: p.id, types: pick(x.Placed, withoutOrphans, "")}
+	only := eventFilter{subscription: p.id, types: pick(x.Placed, withoutOrphans, "")}
 	events := p.newestEvents(only, journalPerPage)
 	if err != nil && s.Placement == nil && former.Total+len(events) == 0 {
-		p.failed(missing(err, "subscription"))
+		p.failed(nameNotFound(err, "subscription"))
 		return nil
 	}
 	st := stateStatus(&s.Status)
 	why := p.whyNotServed(&s)
 	if s.Placement == nil && s.Serving == 0 && former.Total > 0 && former.Items[0].Resolution == model.ResolvedRetired {
-		st = status(grey, "Retired")
+		st = status(toneNeutral, "Retired")
 		why = nil
 	}
 	owner := ownerOf(&s)
@@ -65,14 +65,14 @@ func (p *screen) subscription() []node {
 		p.formersOf(x),
 		when(x.Step == nil || x.Lag != nil,
 			section("Behind", p.lagOf(model.PeerKey{Group: s.Group, InstanceID: owner}))),
-		p.outlook(&s),
+		p.explanation(&s),
 	)
-	owners := extract(p, "orphans", "Earlier owners", formerOwnerColumns(), former,
+	owners := tableExcerpt(p, "orphans", "Earlier owners", formerOwnerColumns(), former,
 		func(o *query.Orphan) views.Row {
 			return orphanLook(
 				o,
 				row(elementID("o", o.ID), all(p.peerLink(o.Group, o.InstanceID), below(causeOf(o).Label)),
-					views.Badge(orphanStatus(o)), p.clock(o.OpenedAt), all(p.fate(o), p.orphanActions(o))),
+					views.Badge(orphanStatus(o)), p.clock(o.OpenedAt), all(p.orphanOutcome(o), p.orphanActions(o))),
 			)
 		})
 	history := all(p.runs(key), when(!x.Placed && former.Total > 0, owners))
@@ -138,10 +138,10 @@ func (p *screen) lagOf(owner model.PeerKey) node {
 	)
 }
 
-// outlook explains a placed subscription. In a group with claims, it names peers that could take it over.
-func (p *screen) outlook(s *query.Subscription) node {
+// explanation explains a placed subscription. In a group with claims, it names peers that could take it over.
+func (p *screen) explanation(s *query.Subscription) node {
 	if s.Placement == nil || !s.Placement.Placed {
-		return when(p.hadClaims(s.Group), section("Possible successors", p.standIns(s)))
+		return when(p.hadClaims(s.Group), section("Possible successors", p.successorCandidates(s)))
 	}
 	e, err := p.Reader.Explain(model.SubscriptionKey{Group: s.Group, Subscription: s.Name})
 	if err != nil { // it has been retired meanwhile
@@ -162,8 +162,8 @@ func (p *screen) outlook(s *query.Subscription) node {
 
 const workersExplained = 10
 
-// standIns renders the least loaded workers, which could take a subscription over.
-func (p *screen) standIns(s *query.Subscription) node {
+// successorCandidates renders the least loaded workers, which could take a subscription over.
+func (p *screen) successorCandidates(s *query.Subscription) node {
 	peers, err := p.candidates(s.Group, candidatesOffered)
 	p.failed(err)
 	peers = slices.DeleteFunc(peers, func(x query.Peer) bool { return slices.Contains(s.ServedBy, x.InstanceID) })

@@ -31,14 +31,14 @@ func (p *screen) subscriptions() []node {
 			)
 		}))
 		list.Total = max(list.Total, len(list.Items))
-		parts = append(parts, p.worstTroubles(p.groups(), true), p.behind(nil))
+		parts = append(parts, p.worstTroubles(p.groups(), true), p.lagTable(nil))
 	}
 	t := table(p, "subscriptions", "Subscriptions", subscriptionColumns(), list,
 		func(s *query.Subscription) views.Row {
 			r := row(elementID("s", s.Group, s.Name), all(p.subscriptionLink(s.Group, s.Name), p.inGroup(s.Group)),
 				p.state(&s.Status), p.servedBy(s), p.whyNotServed(s))
 			r.Key = stateStatus(&s.Status).Key
-			r.Urgent = r.Key != green && r.Key != grey
+			r.Urgent = r.Key != toneGood && r.Key != toneNeutral
 			return r
 		})
 	return append(parts, t.or(p.unmatched("No subscription matches.", "No worker reports a subscription.")))
@@ -88,7 +88,7 @@ func byUrgency(a, b query.Subscription) int {
 func (p *screen) whyNotServed(s *query.Subscription) node {
 	switch o := s.Orphan; {
 	case o != nil && (s.Placement == nil || !s.Placement.Placed):
-		return all(s.Status.Cause, below(say("left by {}", p.peerLink(o.Group, o.InstanceID)), "·", p.fate(o)))
+		return all(s.Status.Cause, below(say("left by {}", p.peerLink(o.Group, o.InstanceID)), "·", p.orphanOutcome(o)))
 	case s.Placement != nil:
 		return p.cause(s.Placement)
 	}

@@ -12,7 +12,7 @@ import (
 // system renders the page with the replicas, the dependencies, the build and the settings.
 func (p *screen) system() []node {
 	l := p.sum.Leader
-	leader := extract(
+	leader := tableExcerpt(
 		p,
 		"leader",
 		"Leader",
@@ -27,7 +27,7 @@ func (p *screen) system() []node {
 	if l.IsLeader {
 		leader.links(p.action("Hand leadership over", "hand-over")...)
 	}
-	parts := extract(
+	parts := tableExcerpt(
 		p,
 		"parts",
 		"Parts",
@@ -38,7 +38,7 @@ func (p *screen) system() []node {
 				"part-row-"+h.Name,
 				all(span("name", h.Name), below(h.Kind)),
 				views.Badge(
-					pick(h.Ready, status(green, "Ready"), status(warning, "Unavailable")),
+					pick(h.Ready, status(toneGood, "Ready"), status(toneWarning, "Unavailable")),
 				),
 				all(name(cmp.Or(h.Reason, h.OverloadWarning(), h.Caution)),
 					when(h.Fill.Limit > 0, below(say("{}% full", h.Fill.Percent())))),
@@ -46,16 +46,16 @@ func (p *screen) system() []node {
 			)
 		},
 	)
-	settings := extract(p, "settings", "Settings of the leader", settingColumns(),
+	settings := tableExcerpt(p, "settings", "Settings of the leader", settingColumns(),
 		listOf(p.Settings, len(p.Settings)), func(s *model.Setting) views.Row {
 			r := row(elementID("t", s.Name), s.Name, name(s.Value), dim(name(s.Origin)))
 			r.Done = s.Origin == "default"
 			return r
 		})
-	return columns([]node{leader, parts, p.shares(), when(len(p.Settings) > 0, settings)},
+	return columns([]node{leader, parts, p.usageTable(), when(len(p.Settings) > 0, settings)},
 		block("panel detail", section("This build",
 			views.Facts(fact("Version", p.Version), fact("Revision", p.Revision), fact("Built with", p.GoVersion)))),
-		p.events(eventsOf{types: "leader.* group.* store.*", allGroups: true}))
+		p.events(eventFilter{types: "leader.* group.* store.*", allGroups: true}))
 }
 
 func replicaColumns() []views.Column {
@@ -89,21 +89,21 @@ func (m moment) replicaRow(r *model.ReplicaView) views.Row {
 	reasons := each(r.Parts, func(h model.PartHealth) node { return when(!h.Ready, below(name(h.Reason))) })
 	return row(elementID("r", r.Identity),
 		all(span("name", name(r.Identity)), span("flag", when(r.Self, "answered")),
-			below(pick(isWeb(r.URL), views.Away(r.URL, name(r.URL)), name(r.URL)))),
-		views.Badge(pick(r.Leading, status(green, "Leads"), status("follows", "Follows"))),
+			below(pick(isHTTPURL(r.URL), views.Away(r.URL, name(r.URL)), name(r.URL)))),
+		views.Badge(pick(r.Leading, status(toneGood, "Leads"), status("follows", "Follows"))),
 		all(partsOf(r.Parts), join("", reasons)), span("ver", name(r.Version)),
 		all(say("last seen {}", m.ago(r.SeenAt)), below(say("started {}", m.clock(r.StartedAt)))))
 }
 
-// isWeb reports whether a URL is http or https. No other scheme may become a link.
-func isWeb(text string) bool {
+// isHTTPURL reports whether a URL is http or https. No other scheme may become a link.
+func isHTTPURL(text string) bool {
 	u, err := url.Parse(text)
 	return err == nil && u.Host != "" && (u.Scheme == "http" || u.Scheme == "https")
 }
 
-func (f *form) askHandOver() (*question, error) {
+func (f *form) askHandOver() (*confirmation, error) {
 	l := f.sum.Leader
-	q := asking(
+	q := newConfirmation(
 		"Hand over",
 		say("Hand leadership over from {}?", cmp.Or(l.Replica, f.Identity)),
 		l.Identity,

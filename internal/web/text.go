@@ -29,8 +29,8 @@ func clockText(now, t time.Time) string {
 	return t.UTC().Format(pick(today, time.TimeOnly, "2 Jan 15:04"))
 }
 
-// length is a duration for people: "850 ms", "5.2 s", "12 s", "3 min 20 s", "1 h 5 min".
-func length(d time.Duration) string {
+// durationText is a duration for people: "850 ms", "5.2 s", "12 s", "3 min 20 s", "1 h 5 min".
+func durationText(d time.Duration) string {
 	switch {
 	case d < time.Second:
 		return strconv.FormatInt(d.Milliseconds(), 10) + " ms"
@@ -54,9 +54,9 @@ func two(d, big time.Duration, bigName string, small time.Duration, smallName st
 
 func signed(d time.Duration) string {
 	if d <= -time.Millisecond {
-		return "−" + length(-d)
+		return "−" + durationText(-d)
 	}
-	return "+" + length(max(d, 0))
+	return "+" + durationText(max(d, 0))
 }
 
 // capital capitalizes the first letter. It is only for our own words, which are ASCII.
@@ -89,7 +89,7 @@ func spaced[S ~string](value S) string { return strings.ReplaceAll(string(value)
 func decimal(n uint64) string { return strconv.FormatUint(n, 10) }
 
 func behindText(seconds float64) string {
-	return length(time.Duration(min(seconds, 9e9) * float64(time.Second)))
+	return durationText(time.Duration(min(seconds, 9e9) * float64(time.Second)))
 }
 
 // These Unicode isolates keep a right-to-left name from reordering its sentence, where <bdi> is not available.

@@ -40,7 +40,7 @@ func TestLengths(t *testing.T) {
 		{26*time.Hour + 5*time.Minute, "26 h 5 min"},
 	}
 	for _, test := range tests {
-		assert.Equal(t, test.want, length(test.d), test.d.String())
+		assert.Equal(t, test.want, durationText(test.d), test.d.String())
 	}
 	assert.Equal(t, "+0 ms", signed(-time.Microsecond))
 	assert.Equal(t, "+1 h", signed(time.Hour))

@@ -17,12 +17,12 @@ import (
 )
 
 const (
-	// leastGap is the shortest gap that is drawn. A shorter one is an ordinary handover.
-	leastGap = time.Second
-	// leastPercent keeps a short gap visible, and labelPercent is the room that a label needs.
-	leastPercent, labelPercent = 0.4, 8
-	labelLetters               = 18
-	axisTicks                  = 4
+	// minGap is the shortest gap that is drawn. A shorter one is an ordinary handover.
+	minGap = time.Second
+	// minPercent keeps a short gap visible, and labelPercent is the room that a label needs.
+	minPercent, labelPercent = 0.4, 8
+	labelLetters             = 18
+	axisTicks                = 4
 )
 
 // timeline draws who ran some of a group's subscriptions. total counts them all.
@@ -31,14 +31,14 @@ func (p *screen) timeline(title, group string, t *query.Timeline, total int) nod
 		return nil
 	}
 	colours := workerColours(t)
-	tracks := extract(p, "timeline", title, timelineColumns(), listOf(t.Tracks, len(t.Tracks)),
+	tracks := tableExcerpt(p, "timeline", title, timelineColumns(), listOf(t.Tracks, len(t.Tracks)),
 		func(track *query.Track) views.Row {
 			return row(elementID("k", track.Subscription), p.subscriptionLink(group, track.Subscription),
 				all(views.DrawTrack(drawTrack(t, track, colours)), below(p.lastGap(track))), trackTotals(track))
 		})
 	tracks.Form = p.periodForm()
 	tracks.links(p.to("events", p.beside("/events", paramFrom, p.get(paramFrom), paramTo, p.get(paramTo))))
-	tracks.Count = pick(p.has(paramTo), "", "last ") + length(t.To.Sub(t.From)) +
+	tracks.Count = pick(p.has(paramTo), "", "last ") + durationText(t.To.Sub(t.From)) +
 		pick(len(t.Tracks) > 1, ", the longest down first", "")
 	var ticks []any
 	for at := t.From; !at.After(t.To); at = at.Add(t.To.Sub(t.From) / axisTicks) {
@@ -92,10 +92,10 @@ func drawTrack(t *query.Timeline, track *query.Track, colours map[string]int) (d
 	var above []views.Stretch
 	var words []string
 	for _, s := range track.Spans {
-		if s.Kind == query.SpanGap && s.To.Sub(s.From) < leastGap {
+		if s.Kind == query.SpanGap && s.To.Sub(s.From) < minGap {
 			continue
 		}
-		width := max(percent(s.To.Sub(s.From)), leastPercent)
+		width := max(percent(s.To.Sub(s.From)), minPercent)
 		label := map[query.SpanKind]string{
 			query.SpanRun: s.Run.ID, query.SpanGap: "down", query.SpanPause: "paused", query.SpanStalled: "stalled",
 		}[s.Kind]
@@ -103,7 +103,7 @@ func drawTrack(t *query.Timeline, track *query.Track, colours map[string]int) (d
 			Kind: string(s.Kind), X: percentText(min(percent(s.From.Sub(t.From)), 100-width)),
 			Width: percentText(width),
 			Label: pick(width >= labelPercent, lastOf(label, labelLetters), ""),
-			Title: fmt.Sprintf("%s for %s", strings.TrimSpace(label+" "+versionOf(&s)), length(s.To.Sub(s.From))),
+			Title: fmt.Sprintf("%s for %s", strings.TrimSpace(label+" "+versionOf(&s)), durationText(s.To.Sub(s.From))),
 		}
 		words = append(words, stretch.Title)
 		if s.Kind == query.SpanRun {
@@ -125,7 +125,7 @@ func versionOf(s *query.Span) string {
 // lastGap says what caused the newest gap.
 func (p *screen) lastGap(track *query.Track) (cause node) {
 	for i := range track.Spans {
-		if s := &track.Spans[i]; s.Kind == query.SpanGap && s.To.Sub(s.From) >= leastGap && s.Run.End != "" {
+		if s := &track.Spans[i]; s.Kind == query.SpanGap && s.To.Sub(s.From) >= minGap && s.Run.End != "" {
 			cause = all(p.clock(s.Run.EndedAt), p.runEnd(&s.Run))
 		}
 	}
@@ -139,7 +139,7 @@ func trackTotals(track *query.Track) node {
 			owners[s.Run.ID] = true
 		}
 	}
-	down := pick(track.Down >= leastGap, mark(red, length(track.Down)), dim(length(track.Down)))
+	down := pick(track.Down >= minGap, mark(toneAlarm, durationText(track.Down)), dim(durationText(track.Down)))
 	return join(" · ", nodes(down, dim(counted(len(owners), "owner", "owners"))))
 }
 
@@ -153,9 +153,9 @@ func (p *screen) runEnd(run *state.Run) node {
 // runs lists the runs of a subscription, the newest first.
 func (p *screen) runs(key model.SubscriptionKey) node {
 	runs := p.Reader.Runs(key)
-	return when(len(runs) > 0, extract(p, "runs", "Runs", runColumns(), listOf(runs, len(runs)),
+	return when(len(runs) > 0, tableExcerpt(p, "runs", "Runs", runColumns(), listOf(runs, len(runs)),
 		func(run *query.Run) views.Row {
-			ended := all(mark(pick(run.End.Bad(), amber, ""), spaced(run.End)), below(name(run.Detail)))
+			ended := all(mark(pick(run.End.Bad(), toneAttention, ""), spaced(run.End)), below(name(run.Detail)))
 			id := elementID("run", decimal(run.Token), run.ID, run.Incarnation, run.GrantedAt.String())
 			return row(id, all(p.peerLink(run.Group, run.ID), below(name(run.Version))),
 				p.clock(run.GrantedAt), p.clock(run.EndedAt), cmp.Or(ended, dim("open")), logsLink(run))

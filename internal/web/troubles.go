@@ -121,10 +121,10 @@ func (p *screen) orphanTroubles(group string, h *health.Group) (rows []views.Row
 		}
 		subject := counted(t.Count, "subscription", "subscriptions")
 		r := row(elementID("t", group, "orphaned"), p.linkTo(p.at("/subscriptions", paramGroup, group), subject),
-			all(views.Badge(status(red, label)), below(say("for {}", p.age(t.Since)))),
+			all(views.Badge(status(toneAlarm, label)), below(say("for {}", p.age(t.Since)))),
 			all(name(t.Cause), below(withCommands(t.Advice))),
 			all(rowActions(remedies, subject), below(views.Help(p.BasePath, section))))
-		r.Key = red
+		r.Key = toneAlarm
 		r.Urgent = true
 		rows = append(rows, r)
 	}
@@ -140,7 +140,7 @@ func (p *screen) checkpointTroubles(group string, h *health.Group) (rows []views
 		kind := strings.TrimPrefix(string(t.Event), "subscription.")
 		events := p.at("/events", paramGroup, group, paramType, string(t.Event))
 		r := row(elementID("t", group, kind), p.linkTo(events, counted(t.Count, "checkpoint", "checkpoints")),
-			all(views.Badge(status(red, capital(kind))), below(say("for {}", p.age(t.Since)))), name(t.Cause),
+			all(views.Badge(status(toneAlarm, capital(kind))), below(say("for {}", p.age(t.Since)))), name(t.Cause),
 			views.Help(p.BasePath, kind))
 		r.Urgent = true
 		rows = append(rows, r)

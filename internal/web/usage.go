@@ -10,8 +10,8 @@ import (
 
 const largestPerResource, sharesShown = 2, 50
 
-// shares renders the groups that use most of each resource, and would be refused or trimmed first.
-func (p *screen) shares() node {
+// usageTable renders the groups that use most of each resource, and would be refused or trimmed first.
+func (p *screen) usageTable() node {
 	layout := []views.Column{
 		{Name: "Resource", Width: views.WidthPart},
 		{Name: "Group"},
@@ -19,11 +19,11 @@ func (p *screen) shares() node {
 		{Name: "Of all in use", Width: views.WidthState},
 	}
 	list := listOf(p.Reader.Usages(model.Team{}, largestPerResource), sharesShown)
-	t := extract(p, "shares", "Largest groups", layout, list, func(s *query.Usage) views.Row {
+	t := tableExcerpt(p, "shares", "Largest groups", layout, list, func(s *query.Usage) views.Row {
 		return row(elementID("sh", string(s.Resource), s.Group),
 			pick(s.Resource == model.ResourcePeers, "Workers", capital(string(s.Resource))),
 			all(p.linkTo(p.groupView(s.Group), name(s.Group)),
-				below(mark(warning, say("refused {}", p.ago(s.RefusedAt))))),
+				below(mark(toneWarning, say("refused {}", p.ago(s.RefusedAt))))),
 			all(amountText(s.Resource, s.Amount), when(s.Quota > 0, below("quota", amountText(s.Resource, s.Quota)))),
 			fmt.Sprintf("%d%%", 100*s.Amount/s.Total))
 	})

@@ -30,8 +30,8 @@ type view struct {
 	params url.Values
 }
 
-// narrowing returns the query parameters that filter a list.
-func narrowing() []string {
+// filterParams returns the query parameters that filter a list.
+func filterParams() []string {
 	return []string{
 		paramGroup, paramQ, paramStatus, paramFlag, paramLabel, paramType, paramInstance, paramState, paramClaim,
 		paramCause, paramWork, paramFrom, paramTo,
@@ -47,7 +47,7 @@ func parseView(route string, q url.Values) (view, error) {
 			wrong.Fields = append(wrong.Fields, model.FieldError{Pointer: "/" + name, Detail: "must be " + allowed})
 		}
 	}
-	for _, name := range slices.Concat(narrowing(), []string{paramCursor, paramClaims, paramSort, paramBy}) {
+	for _, name := range slices.Concat(filterParams(), []string{paramCursor, paramClaims, paramSort, paramBy}) {
 		v = v.set(name, q.Get(name))
 		if values := v.allowed(name); values != nil {
 			last := len(values) - 1

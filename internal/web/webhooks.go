@@ -40,8 +40,8 @@ func (p *screen) webhooks() []node {
 						w.Enabled,
 						below(p.nextAttempt(c.NextAttemptAt)),
 					),
-					below(mark(warning, plural(c.Dead, "1 dead", "{} dead"))),
-					below(mark(warning, plural(c.Dropped, "1 dropped", "{} dropped"))),
+					below(mark(toneWarning, plural(c.Dead, "1 dead", "{} dead"))),
+					below(mark(toneWarning, plural(c.Dropped, "1 dropped", "{} dropped"))),
 					rowActions(slices.Concat(p.retryAllAction(w), edit, test), w.URL),
 				),
 			)
@@ -52,7 +52,7 @@ func (p *screen) webhooks() []node {
 		return []node{t.note(dim("These are your team's. The service's admin may have registered more."))}
 	}
 	return columns([]node{t},
-		p.events(eventsOf{types: "webhook.*", none: "No webhook was disabled recently.", allGroups: true}))
+		p.events(eventFilter{types: "webhook.*", none: "No webhook was disabled recently.", allGroups: true}))
 }
 
 func endpointColumns() []views.Column {
@@ -71,13 +71,13 @@ func (m moment) nextAttempt(at time.Time) node { return say("next attempt {}", m
 func (m moment) endpointState(w *webhook.Webhook) node {
 	switch {
 	case !w.BrokenSince.IsZero():
-		return all(views.Badge(status(red, "Broken")), below(name(w.DisabledReason)), below(m.ago(w.BrokenSince)))
+		return all(views.Badge(status(toneAlarm, "Broken")), below(name(w.DisabledReason)), below(m.ago(w.BrokenSince)))
 	case !w.Enabled:
-		return all(views.Badge(status(grey, "Disabled")), below(name(w.DisabledReason)), below(m.ago(w.DisabledAt)))
+		return all(views.Badge(status(toneNeutral, "Disabled")), below(name(w.DisabledReason)), below(m.ago(w.DisabledAt)))
 	case !w.Counts.FailingSince.IsZero():
-		return all(views.Badge(status(warning, "Failing")), below(say("for {}", m.age(w.Counts.FailingSince))))
+		return all(views.Badge(status(toneWarning, "Failing")), below(say("for {}", m.age(w.Counts.FailingSince))))
 	}
-	return views.Badge(status(green, "Enabled"))
+	return views.Badge(status(toneGood, "Enabled"))
 }
 
 // mayDisable is also true for a webhook that the service has disabled, if doing so by hand would end its alarm.
@@ -90,7 +90,7 @@ func (p *screen) retryAllAction(w *webhook.Webhook) []views.Link {
 // endpoint is the page of one endpoint with its deliveries.
 func (p *screen) endpoint() []node {
 	w, err := p.Webhooks.Get(p.id)
-	if p.failed(missing(err, "webhook")) {
+	if p.failed(nameNotFound(err, "webhook")) {
 		return nil
 	}
 	list, err := p.Webhooks.Deliveries(
@@ -122,7 +122,7 @@ func (p *screen) endpoint() []node {
 				),
 				fact("Dropped", when(w.Counts.Dropped > 0, say("{}, because the queue was full", w.Counts.Dropped))),
 				fact("Calls at once", when(w.Concurrency > 0, w.Concurrency)),
-				fact("Reminders", when(w.RemindEvery > 0, say("every {}", length(w.RemindEvery)))),
+				fact("Reminders", when(w.RemindEvery > 0, say("every {}", durationText(w.RemindEvery)))),
 				fact("Last ping", p.clock(w.PingedAt)),
 				fact("Registered", p.clock(w.CreatedAt)),
 				fact("Changed", p.clock(w.UpdatedAt)),
@@ -176,14 +176,14 @@ func (p *screen) subjectOf(d *state.Delivery) node {
 
 func deliveryBadge(d *state.Delivery) node {
 	return badge(d.Status(), map[string]string{
-		state.DeliveryPending: amber, state.DeliveryDelivered: green, state.DeliveryDead: warning,
+		state.DeliveryPending: toneAttention, state.DeliveryDelivered: toneGood, state.DeliveryDead: toneWarning,
 	})
 }
 
 func attemptText(a *state.Attempt) node {
 	good := a.Status >= 200 && a.Status < 300 && a.Error == ""
 	return mark(
-		pick(good, green, warning),
+		pick(good, toneGood, toneWarning),
 		pick(a.Status == 0, name(a.Error), all(a.Status, http.StatusText(a.Status))),
 	)
 }
@@ -192,7 +192,7 @@ func attemptText(a *state.Attempt) node {
 func (p *screen) delivery() []node {
 	d, err := p.Webhooks.Delivery(p.id)
 	w, gone := p.Webhooks.Get(d.WebhookID)
-	if p.failed(missing(cmp.Or(err, gone), "delivery")) {
+	if p.failed(nameNotFound(cmp.Or(err, gone), "delivery")) {
 		return nil
 	}
 	p.about(string(d.EventType), "All deliveries of this webhook", p.endpointAt(w.ID))
@@ -203,8 +203,8 @@ func (p *screen) delivery() []node {
 			"",
 			all(
 				attemptText(&a),
-				dim(length(a.Duration)),
-				when(a.RetryAfter > 0, dim(say("asked to wait {}", length(a.RetryAfter)))),
+				dim(durationText(a.Duration)),
+				when(a.RetryAfter > 0, dim(say("asked to wait {}", durationText(a.RetryAfter)))),
 			),
 			when(a.Status != 0, block("late", name(hint))),
 			when(a.Response != "", views.Code(a.Response)),

@@ -72,9 +72,9 @@ func (p *screen) workerTiles(b *query.Board) node {
 		crashed[crash.ID] = true
 	}
 	parts := byVersion(b)
-	most := pick(len(b.Seats) <= tilesShown, tilesShown, tilesShown/max(len(parts), 1)-4) // the link needs room too
+	limit := pick(len(b.Seats) <= tilesShown, tilesShown, tilesShown/max(len(parts), 1)-4) // the link needs room too
 	sections := each(parts, func(seats []query.Seat) views.WorkerSection {
-		return p.tileSection(b, seats, crashed, most)
+		return p.tileSection(b, seats, crashed, limit)
 	})
 	if sections == nil {
 		return views.WorkerTiles([]views.WorkerSection{{Title: dim("No worker is running.")}}, nil)
@@ -109,7 +109,7 @@ func (p *screen) tileSection(
 		byState[is] = append(byState[is], &seats[i])
 	}
 	slices.SortStableFunc(byState[workerDraining], func(x, y *query.Seat) int { return x.Deadline.Compare(y.Deadline) })
-	counts := nodes(counted(working(seats), "worker", "workers"))
+	counts := nodes(counted(countActive(seats), "worker", "workers"))
 	shown := map[*query.Seat]bool{}
 	for is, alike := range byState {
 		if word := workerState(is).look().word; word != "" && len(alike) > 0 {

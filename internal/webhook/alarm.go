@@ -57,13 +57,13 @@ type alarmState struct {
 	now                         time.Time
 }
 
-func alarmStateOf(v *state.State, d *state.Delivery, topic state.Topic, now time.Time) *alarmState {
-	a := &alarmState{Alarm: notify.AlarmOf(topic.Alarm), group: topic.Group, delivery: d, view: v, now: now}
-	a.health = health.OfGroup(v, now, topic.Group)
-	a.trouble = health.OfAlarm(v, now, a.Alarm, topic.Group)
+func alarmStateOf(v *state.State, d *state.Delivery, alarmKey state.AlarmKey, now time.Time) *alarmState {
+	a := &alarmState{Alarm: notify.AlarmOf(alarmKey.Alarm), group: alarmKey.Group, delivery: d, view: v, now: now}
+	a.health = health.OfGroup(v, now, alarmKey.Group)
+	a.trouble = health.OfAlarm(v, now, a.Alarm, alarmKey.Group)
 	cutOff := d.CreatedAt.Before(v.Terms.BeganAt())
 	a.mayHaveArrived = cutOff || slices.ContainsFunc(d.Attempts, func(x state.Attempt) bool { return x.TimedOut })
-	last := v.Deliveries.About(d.WebhookID, topic, state.DeliveryDelivered)
+	last := v.Deliveries.About(d.WebhookID, alarmKey, state.DeliveryDelivered)
 	a.escalated = d.Escalated || last != nil && last.Escalated
 	a.mayHaveEscalated = last == nil && d.EventType == a.Ended || last != nil && last.Degraded && cutOff
 	// The end of an earlier alarm may not have been sent.
@@ -159,20 +159,20 @@ func (a *alarmState) isNeedless(w *state.Webhook) bool {
 }
 
 // notBefore is zero unless a delivery is a message about an alarm.
-func (c *choice) notBefore(d *state.Delivery) time.Time {
-	if d.Topic.IsZero() {
+func (c *scheduler) notBefore(d *state.Delivery) time.Time {
+	if d.AlarmKey.IsZero() {
 		return time.Time{}
 	}
-	return alarmStateOf(c.v, d, d.Topic, c.now).notBefore(c.v)
+	return alarmStateOf(c.v, d, d.AlarmKey, c.now).notBefore(c.v)
 }
 
 // nextMessage returns the message about an alarm whose turn it is, or nil.
-func (c *choice) nextMessage() (next *turn) {
+func (c *scheduler) nextMessage() (next *turn) {
 	if c.w.Format == "" {
 		return nil
 	}
-	waiting := slices.Collect(c.v.Deliveries.WithTopic(c.w.ID))
-	for place := range c.v.Unsent.WithTopic(c.w.ID) {
+	waiting := slices.Collect(c.v.Deliveries.WithAlarmKey(c.w.ID))
+	for place := range c.v.Unsent.WithAlarmKey(c.w.ID) {
 		waiting = append(waiting, notify.FirstDelivery(c.v, c.w.ID, place))
 	}
 	slices.SortStableFunc(waiting, func(a, b *state.Delivery) int { return a.NextAttemptAt.Compare(b.NextAttemptAt) })
@@ -180,7 +180,7 @@ func (c *choice) nextMessage() (next *turn) {
 		if c.waitFor(d.NextAttemptAt) {
 			continue
 		}
-		switch a := alarmStateOf(c.v, d, d.Topic, c.now); {
+		switch a := alarmStateOf(c.v, d, d.AlarmKey, c.now); {
 		case c.waitFor(a.notBefore(c.v)):
 		case !a.isUpdate():
 			return &turn{Delivery: d}

@@ -22,8 +22,8 @@ func slack(_ *state.Webhook, m *message) []any {
 	}
 	link := object{"type": "mrkdwn", "text": "<" + escaped(m.link) + "|" + linkLabel + ">", "verbatim": true}
 	// Other chats that take Slack's webhooks show only the text, and find mentions in it.
-	const mostBytes = 2500
-	whole := cutText(defuse(escaped(strings.Join(m.lines, "\n"))), mostBytes) + "\n" + escaped(m.link)
+	const maxBytes = 2500
+	whole := cutText(defuse(escaped(strings.Join(m.lines, "\n"))), maxBytes) + "\n" + escaped(m.link)
 	return []any{object{
 		"text": whole, "mrkdwn": false, "unfurl_links": false, "unfurl_media": false,
 		"blocks": append(blocks, object{"type": "section", "text": link}),

@@ -28,10 +28,10 @@ const (
 	excerptBytes = 1024
 	// drainBytes of an answer are read so that its connection can be used again; bodyTimeout bounds the time for it:
 	// the status line has decided already, a dribbling body must not hold the slot.
-	drainBytes       = 64 << 10
-	bodyTimeout      = time.Second
-	maxErrorBytes    = 512
-	maxAnswerHeaders = 64 << 10
+	drainBytes         = 64 << 10
+	bodyTimeout        = time.Second
+	maxErrorBytes      = 512
+	maxResponseHeaders = 64 << 10
 )
 
 // errCut ends attempts when stopping or when the term is lost: they were not made.
@@ -80,7 +80,7 @@ func newClient(o *Options, g guard) *client {
 		MaxIdleConnsPerHost:    256, // endpoints often share a host
 		IdleConnTimeout:        90 * time.Second,
 		TLSHandshakeTimeout:    o.Timeout,
-		MaxResponseHeaderBytes: maxAnswerHeaders,
+		MaxResponseHeaderBytes: maxResponseHeaders,
 		// Endpoints share a connection, so one slow endpoint must not close it. Pings find a silent one.
 		HTTP2: &http.HTTP2Config{SendPingTimeout: o.Timeout / 2, PingTimeout: o.Timeout / 2},
 	}
@@ -110,17 +110,17 @@ func (c *client) send(
 	at := c.now()
 	ctx, span := c.beginAttempt(ctx, w.URL, d)
 	defer span.End()
-	answer, v, err := c.exchange(ctx, w, d, body, at)
-	if errors.Is(context.Cause(ctx), errCut) && answer.Status == 0 {
+	response, v, err := c.exchange(ctx, w, d, body, at)
+	if errors.Is(context.Cause(ctx), errCut) && response.Status == 0 {
 		return state.Attempt{}, verdict{outcome: OutcomeCut}, errCut
 	}
-	answer.At = at
-	answer.Duration = time.Since(started)
+	response.At = at
+	response.Duration = time.Since(started)
 	if err != nil {
-		answer.Error = escape(errorText(err), maxErrorBytes)
+		response.Error = escape(errorText(err), maxErrorBytes)
 	}
-	describe(span, &answer, v.outcome)
-	return answer, v, nil
+	describe(span, &response, v.outcome)
+	return response, v, nil
 }
 
 func (c *client) exchange(
@@ -246,8 +246,8 @@ func excerpt(body io.Reader) string {
 
 // escape makes a receiver's text harmless to show: control, format and invalid characters become escapes. A rune that
 // the cut at most bytes splits is dropped.
-func escape(s string, most int) string {
-	s = cutText(s, most)
+func escape(s string, limit int) string {
+	s = cutText(s, limit)
 	var b strings.Builder
 	for i, r := range s {
 		switch {
@@ -262,11 +262,11 @@ func escape(s string, most int) string {
 	return b.String()
 }
 
-func cutText(s string, most int) string {
-	if len(s) < most {
+func cutText(s string, limit int) string {
+	if len(s) < limit {
 		return s
 	}
-	s = s[:most]
+	s = s[:limit]
 	for back := 1; back < utf8.UTFMax && back <= len(s); back++ {
 		if tail := s[len(s)-back:]; utf8.RuneStart(tail[0]) {
 			if !utf8.FullRuneInString(tail) {

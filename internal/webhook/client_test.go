@@ -31,7 +31,7 @@ func sendOnce(t *testing.T, url string, adapt func(*Options)) (state.Attempt, ve
 
 func TestAttempt_AnswersAreJudged(t *testing.T) {
 	t.Parallel()
-	answer := func(status int, header ...string) func(int, http.ResponseWriter, *http.Request) {
+	response := func(status int, header ...string) func(int, http.ResponseWriter, *http.Request) {
 		return func(_ int, w http.ResponseWriter, _ *http.Request) {
 			for i := 0; i < len(header); i += 2 {
 				w.Header().Set(header[i], header[i+1])
@@ -48,23 +48,23 @@ func TestAttempt_AnswersAreJudged(t *testing.T) {
 		verdict verdict
 		errText string
 	}{
-		"200": {answer(200), 200, verdict{outcome: OutcomeSuccess, success: true}, ""},
-		"204": {answer(204), 204, verdict{outcome: OutcomeSuccess, success: true}, ""},
-		"299": {answer(299), 299, verdict{outcome: OutcomeSuccess, success: true}, ""},
-		"300": {answer(300), 300, verdict{outcome: OutcomeStatus}, "redirects are not followed"},
-		"400": {answer(400), 400, verdict{outcome: OutcomeStatus}, "answered 400"},
-		"410": {answer(410), 410, verdict{outcome: OutcomeStatus, gone: true}, "answered 410"},
+		"200": {response(200), 200, verdict{outcome: OutcomeSuccess, success: true}, ""},
+		"204": {response(204), 204, verdict{outcome: OutcomeSuccess, success: true}, ""},
+		"299": {response(299), 299, verdict{outcome: OutcomeSuccess, success: true}, ""},
+		"300": {response(300), 300, verdict{outcome: OutcomeStatus}, "redirects are not followed"},
+		"400": {response(400), 400, verdict{outcome: OutcomeStatus}, "answered 400"},
+		"410": {response(410), 410, verdict{outcome: OutcomeStatus, gone: true}, "answered 410"},
 		"429, seconds": {
-			answer(429, "Retry-After", "7"), 429, verdict{outcome: OutcomeStatus, retryAfter: 7 * time.Second}, "429",
+			response(429, "Retry-After", "7"), 429, verdict{outcome: OutcomeStatus, retryAfter: 7 * time.Second}, "429",
 		},
 		"503, beyond the cap": {
-			answer(503, "Retry-After", "86400"), 503, verdict{outcome: OutcomeStatus, retryAfter: time.Hour}, "503",
+			response(503, "Retry-After", "86400"), 503, verdict{outcome: OutcomeStatus, retryAfter: time.Hour}, "503",
 		},
 		"504 with Retry-After": {
-			answer(504, "Retry-After", "7"), 504, verdict{outcome: OutcomeStatus, retryAfter: 7 * time.Second}, "504",
+			response(504, "Retry-After", "7"), 504, verdict{outcome: OutcomeStatus, retryAfter: 7 * time.Second}, "504",
 		},
-		"500 has no Retry-After":  {answer(500, "Retry-After", "7"), 500, verdict{outcome: OutcomeStatus}, "500"},
-		"503 without Retry-After": {answer(503), 503, verdict{outcome: OutcomeStatus}, "503"},
+		"500 has no Retry-After":  {response(500, "Retry-After", "7"), 500, verdict{outcome: OutcomeStatus}, "500"},
+		"503 without Retry-After": {response(503), 503, verdict{outcome: OutcomeStatus}, "503"},
 	} {
 		rc := newReceiver(t, c.script)
 		a, v := sendOnce(t, rc.URL, nil)

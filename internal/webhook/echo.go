@@ -18,14 +18,14 @@ const recognised = 8
 var jsonValue = regexp.MustCompile(`":\s*"((?:\\.|[^"\\])*)"`)
 
 // withoutSecrets cuts a receiver's answer off where it begins to repeat a secret of the request.
-func withoutSecrets(w *state.Webhook, answer string) string {
+func withoutSecrets(w *state.Webhook, response string) string {
 	secrets := strings.Join(sentSecrets(w), "\n")
-	for at := 0; at+recognised <= len(answer); at++ {
-		if strings.Contains(secrets, answer[at:at+recognised]) {
-			return strings.ToValidUTF8(answer[:at], "") + redacted
+	for at := 0; at+recognised <= len(response); at++ {
+		if strings.Contains(secrets, response[at:at+recognised]) {
+			return strings.ToValidUTF8(response[:at], "") + redacted
 		}
 	}
-	return answer
+	return response
 }
 
 func sentSecrets(w *state.Webhook) []string {

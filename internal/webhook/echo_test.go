@@ -15,7 +15,7 @@ func TestWithoutSecrets_CutsAnAnswerInWhateverFormItRepeatsOne(t *testing.T) {
 		Headers:  map[string]string{"X-Key": "a1b2c3d4e5", "Authorization": "Bearer Zq/8Lw/0pRt5Xy2v"},
 		Template: `{"topic": "tenant-7f3k9", "message": "{{text}}"}`,
 	}
-	for answer, want := range map[string]string{
+	for response, want := range map[string]string{
 		"wrong key a1b2c3d4e5":             "wrong key [redacted]",
 		"message for tenant-7f3k9":         "message for [redacted]",
 		"bad Zq/8Lw/0pRt5Xy2v":             "bad[redacted]",
@@ -24,6 +24,6 @@ func TestWithoutSecrets_CutsAnAnswerInWhateverFormItRepeatsOne(t *testing.T) {
 		"Basic YW5uOm9wZW4tc2VzYW1l":       "Basic [redacted]",
 		"no signature at /coordination: 1": "no signature at /coordination: 1",
 	} {
-		assert.Equal(t, want, withoutSecrets(w, answer))
+		assert.Equal(t, want, withoutSecrets(w, response))
 	}
 }

@@ -78,8 +78,8 @@ func compose(v *state.State, w *state.Webhook, d *state.Delivery, dashboard stri
 	if encode == nil {
 		return composed{err: fmt.Errorf("this version cannot send the format %q", w.Format)}
 	}
-	if topic := notify.TopicOf(w, e.Type, e.Data.Group); !topic.IsZero() {
-		c.alarm = alarmStateOf(v, d, topic, now)
+	if alarmKey := notify.AlarmKeyOf(w, e.Type, e.Data.Group); !alarmKey.IsZero() {
+		c.alarm = alarmStateOf(v, d, alarmKey, now)
 		if c.alarm.isNeedless(w) {
 			return c
 		}
@@ -108,7 +108,7 @@ func pauseAfter(format state.Format, status int) time.Duration {
 // MaxConcurrency limits the calls at once that a webhook can choose.
 const MaxConcurrency = 64
 
-const leastReminder, mostReminder = time.Minute, 7 * 24 * time.Hour
+const minReminder, maxReminder = time.Minute, 7 * 24 * time.Hour
 
 // checkFormat checks the fields that depend on a webhook's format.
 func checkFormat(w *state.Webhook, f *fields) {
@@ -122,7 +122,7 @@ func checkFormat(w *state.Webhook, f *fields) {
 		f.add("/template", `needs "format": "template"`)
 	case w.RemindEvery != 0 && !format.reminds:
 		f.add("/remind_every_seconds", "is only for a chat or a template")
-	case w.RemindEvery != 0 && (w.RemindEvery < leastReminder || w.RemindEvery > mostReminder):
+	case w.RemindEvery != 0 && (w.RemindEvery < minReminder || w.RemindEvery > maxReminder):
 		f.add("/remind_every_seconds", "must be between a minute and a week, or 0 for no reminders")
 	case w.Concurrency < 0 || w.Concurrency > MaxConcurrency:
 		f.add("/concurrency", "must be 1 to %d, or 0 for the default", MaxConcurrency)

@@ -48,7 +48,7 @@ func withAllAlarms(text string) *state.State {
 
 func TestCompose_EveryEventFitsEachServiceAndUsersTextStaysText(t *testing.T) {
 	t.Parallel()
-	for format, mostBytes := range map[state.Format]int{
+	for format, maxBytes := range map[state.Format]int{
 		state.FormatSlack: 40_000, state.FormatTeams: 28_000, state.FormatPagerDuty: 512_000,
 	} {
 		schema := schemaOf(t, format)
@@ -74,7 +74,7 @@ func TestCompose_EveryEventFitsEachServiceAndUsersTextStaysText(t *testing.T) {
 					var payload any
 					require.NoError(t, json.Unmarshal(body, &payload))
 					require.NoError(t, schema.Validate(payload), "%s %s", format, body)
-					require.Less(t, len(body), mostBytes)
+					require.Less(t, len(body), maxBytes)
 				}
 			}
 		}

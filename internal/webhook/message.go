@@ -194,12 +194,12 @@ func some(names []string, total int) string {
 }
 
 // clip puts a user's text on one line of at most the given bytes.
-func clip(text string, most int) string {
+func clip(text string, limit int) string {
 	text = escape(text, len(text)+1)
-	if len(text) <= most {
+	if len(text) <= limit {
 		return text
 	}
-	return cutText(text, most-len("…")) + "…"
+	return cutText(text, limit-len("…")) + "…"
 }
 
 // clipName is clip for a name, which keeps its end.

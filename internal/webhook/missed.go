@@ -75,7 +75,7 @@ func isBusy(status int) bool {
 
 // goodAt is the last reason to think that the endpoint works. A receiver that is back may reject the very deliveries
 // that probe it, so a new kind of rejection is such a reason too.
-func (c *choice) goodAt() time.Time {
+func (c *scheduler) goodAt() time.Time {
 	at := model.Later(c.workedAt, c.w.UpdatedAt)
 	if c.probes {
 		return model.Later(at, c.changedAt)
@@ -86,15 +86,15 @@ func (c *choice) goodAt() time.Time {
 func triedAt(d *state.Delivery) time.Time { return model.Later(d.CreatedAt, d.LastAttempt().At) }
 
 // waitsForRetry is false for a delivery that is due, and for a reminder whose time has not come.
-func (c *choice) waitsForRetry(d *state.Delivery) bool {
+func (c *scheduler) waitsForRetry(d *state.Delivery) bool {
 	return d != nil && d.NextAttemptAt.After(c.now) && (!d.Reminder || d.AttemptCount > 0)
 }
 
-func (c *choice) hasMissed(d *state.Delivery) bool {
+func (c *scheduler) hasMissed(d *state.Delivery) bool {
 	return c.waitsForRetry(d) && triedAt(d).Before(c.goodAt())
 }
 
-func (c *choice) classOf(d *state.Delivery) int {
+func (c *scheduler) classOf(d *state.Delivery) int {
 	switch {
 	case !d.ExtraAt.IsZero() && d.ExtraAt.Equal(d.LastAttempt().At) && c.isRejected(d):
 		return missedRejected
@@ -107,7 +107,7 @@ func (c *choice) classOf(d *state.Delivery) int {
 }
 
 // listMissed makes new lists if the endpoint has worked since the last ones, and they are used up or incomplete.
-func (c *choice) listMissed() {
+func (c *scheduler) listMissed() {
 	usedUp := !slices.ContainsFunc(c.missed[:], func(ids []string) bool { return len(ids) > 0 })
 	worked := c.goodAt().After(c.listedFor) && (usedUp || c.failedSinceList)
 	waited := !c.listAgainAt.IsZero() && !c.waitFor(c.listAgainAt)
@@ -143,16 +143,16 @@ func compareAge(a, b *state.Delivery) int {
 }
 
 // nextMissed returns the first turn of a class, and removes from the head of its list what needs none.
-func (c *choice) nextMissed(class int) *turn {
+func (c *scheduler) nextMissed(class int) *turn {
 	underWay := 0
-	for ids := &c.missed[class]; underWay < min(len(*ids), mostPassed); {
+	for ids := &c.missed[class]; underWay < min(len(*ids), maxPassed); {
 		d := c.v.Deliveries.Get((*ids)[underWay])
 		if c.hasMissed(d) && !c.extraAllowedAt(d).After(c.now) {
-			skipped := c.skipped[d.Matter]
+			skipped := c.skipped[d.OrderKey]
 			if t := c.inOrder(d, extra); t != nil {
 				return t
 			}
-			if c.busy[d.ID] || skipped > 0 || c.skipped[d.Matter] > 0 {
+			if c.busy[d.ID] || skipped > 0 || c.skipped[d.OrderKey] > 0 {
 				underWay++
 				continue
 			}
@@ -165,7 +165,7 @@ func (c *choice) nextMissed(class int) *turn {
 
 // nextProbe tries the most urgent delivery. If that fails, it also tries the one that has waited longest, because the
 // first may fail for a reason of its own.
-func (c *choice) nextProbe() *turn {
+func (c *scheduler) nextProbe() *turn {
 	if !c.probes || len(c.busy) > 0 || c.v.Deliveries.Count(c.w.ID, state.DeliveryPending) == 0 {
 		return nil
 	}
@@ -186,7 +186,7 @@ func (c *choice) nextProbe() *turn {
 	return nil
 }
 
-func (c *choice) chooseProbes() []string {
+func (c *scheduler) chooseProbes() []string {
 	var failed []*state.Delivery
 	for d := range c.v.Deliveries.Waiting(c.w.ID) {
 		if d.AttemptCount > 0 && !c.askedFor(d).After(c.now) && !c.notBefore(d).After(c.now) {

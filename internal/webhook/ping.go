@@ -14,7 +14,7 @@ const (
 	pingID = "ping"
 )
 
-func (c *choice) isPingDue() bool {
+func (c *scheduler) isPingDue() bool {
 	stepsBack := c.w.PingedAt.After(c.now) // the clock, or the last leader's was ahead
 	return c.w.Format == state.FormatPing && c.w.Enabled && notify.CanWarnPeople(c.v) &&
 		!c.waitFor(c.pausedUntil) && (stepsBack || !c.waitFor(c.w.PingedAt.Add(pingEvery)))

@@ -116,7 +116,7 @@ func (s *sender) start(ctx context.Context, v *state.State) time.Duration {
 	return max(wait, shortestNap)
 }
 
-func (s *sender) choose(v *state.State, w *state.Webhook) *choice {
+func (s *sender) choose(v *state.State, w *state.Webhook) *scheduler {
 	now := s.e.opts.Now()
 	e := s.endpoints[w.ID]
 	if e == nil {
@@ -126,7 +126,7 @@ func (s *sender) choose(v *state.State, w *state.Webhook) *choice {
 		}
 		s.endpoints[w.ID] = e
 	}
-	return &choice{
+	return &scheduler{
 		endpoint: e, v: v, w: w, now: now, probes: s.e.probes, wait: longestNap,
 		pausedUntil: model.Later(e.pacedUntil, w.PausedUntil),
 	}

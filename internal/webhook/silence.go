@@ -126,15 +126,15 @@ func checkUntil(now time.Time, req *SilenceCreate, f *fields) time.Time {
 func checkSilence(s *SilenceCreate, f *fields) {
 	for _, name := range []struct {
 		pointer, text string
-		most          int
+		limit         int
 	}{
 		{"/group", s.Group, maxNameBytes},
 		{"/instance_id", s.InstanceID, maxNameBytes},
 		{"/subscription", s.Subscription, maxSubscription},
 	} {
 		switch {
-		case len(name.text) > name.most:
-			f.add(name.pointer, "has %d bytes, at most %d are allowed", len(name.text), name.most)
+		case len(name.text) > name.limit:
+			f.add(name.pointer, "has %d bytes, at most %d are allowed", len(name.text), name.limit)
 		case !utf8.ValidString(name.text) || strings.ContainsFunc(name.text, unicode.IsControl):
 			f.add(name.pointer, "is not plain text")
 		}

@@ -27,8 +27,8 @@ const (
 	extraEvery = time.Minute
 	// overtakeAfter is how long a receiver must reject an event before a later one of its matter may pass it.
 	overtakeAfter = 20 * time.Second
-	// mostPassed bounds the search past the deliveries that are under way, or wait for one that is.
-	mostPassed = 4 * MaxConcurrency
+	// maxPassed bounds the search past the deliveries that are under way, or wait for one that is.
+	maxPassed = 4 * MaxConcurrency
 	// freshFor is how long a rejection shows what the receiver does now.
 	freshFor = 2 * time.Second
 )
@@ -44,8 +44,8 @@ type turn struct {
 	overtaken []string
 }
 
-// choice finds an endpoint's next turn at one moment.
-type choice struct {
+// scheduler finds an endpoint's next turn at one moment.
+type scheduler struct {
 	*endpoint
 
 	v   *state.State
@@ -62,7 +62,7 @@ type choice struct {
 }
 
 // next returns the first of these that is due: what an operator waits for, alarms, crashes, and then the oldest.
-func (c *choice) next() *turn {
+func (c *scheduler) next() *turn {
 	for d := range c.v.Deliveries.Manual(c.w.ID) {
 		if !c.busy[d.ID] && (c.w.Enabled || d.Test) {
 			return &turn{Delivery: d}
@@ -91,13 +91,13 @@ func (c *choice) next() *turn {
 }
 
 // waitFor reports whether a time is still to come, and then has the sender wake up at that time.
-func (c *choice) waitFor(at time.Time) (mustWait bool) {
+func (c *scheduler) waitFor(at time.Time) (mustWait bool) {
 	c.wakeAt(at)
 	return at.After(c.now)
 }
 
 // wakeAt has the sender look for work again at a time, unless that has passed.
-func (c *choice) wakeAt(at time.Time) {
+func (c *scheduler) wakeAt(at time.Time) {
 	if at.After(c.now) {
 		c.wait = min(c.wait, at.Sub(c.now))
 	}
@@ -105,7 +105,7 @@ func (c *choice) wakeAt(at time.Time) {
 
 // nextOf returns the turn that has been due longest, among some unsent events and the retries of some ranks. It leaves
 // the messages about alarms to nextMessage.
-func (c *choice) nextOf(unsent iter.Seq[string], ranks ...state.Rank) (next *turn) {
+func (c *scheduler) nextOf(unsent iter.Seq[string], ranks ...state.Rank) (next *turn) {
 	var due time.Time
 	passed := 0
 	offer := func(d *state.Delivery) bool {
@@ -117,17 +117,17 @@ func (c *choice) nextOf(unsent iter.Seq[string], ranks ...state.Rank) (next *tur
 		if t == nil {
 			passed++
 		}
-		return t != nil || passed%mostPassed == 0
+		return t != nil || passed%maxPassed == 0
 	}
 	for eventKey := range unsent {
-		isMessage := c.w.Format != "" && c.v.Unsent.HasTopic(eventKey)
+		isMessage := c.w.Format != "" && c.v.Unsent.HasAlarmKey(eventKey)
 		if !isMessage && offer(notify.FirstDelivery(c.v, c.w.ID, eventKey)) {
 			break
 		}
 	}
 	for _, rank := range ranks {
 		for d := range c.v.Deliveries.OfRank(c.w.ID, rank) {
-			if d.Topic.IsZero() && (c.waitFor(d.NextAttemptAt) || offer(d)) {
+			if d.AlarmKey.IsZero() && (c.waitFor(d.NextAttemptAt) || offer(d)) {
 				break
 			}
 		}
@@ -137,9 +137,9 @@ func (c *choice) nextOf(unsent iter.Seq[string], ranks ...state.Rank) (next *tur
 
 // inOrder returns a delivery's turn, or that of an earlier one which must arrive first. It returns nil while one of
 // them is under way.
-func (c *choice) inOrder(d *state.Delivery, why reason) *turn {
-	const mostSkipped = 8 // so a long chain of one matter costs little
-	if c.busy[d.ID] || c.isBeingOvertaken(d) || c.skipped[d.Matter] >= mostSkipped {
+func (c *scheduler) inOrder(d *state.Delivery, why reason) *turn {
+	const maxSkipped = 8 // so a long chain of one matter costs little
+	if c.busy[d.ID] || c.isBeingOvertaken(d) || c.skipped[d.OrderKey] >= maxSkipped {
 		return nil
 	}
 	earlier, complete := notify.Predecessors(c.v, d)
@@ -156,7 +156,7 @@ func (c *choice) inOrder(d *state.Delivery, why reason) *turn {
 		if c.skipped == nil {
 			c.skipped = map[string]int{}
 		}
-		c.skipped[d.Matter]++
+		c.skipped[d.OrderKey]++
 		return nil
 	case !first.NextAttemptAt.After(c.now):
 		return c.inOrder(first, scheduled)
@@ -169,7 +169,7 @@ func (c *choice) inOrder(d *state.Delivery, why reason) *turn {
 }
 
 // isBeingOvertaken reports whether a later delivery is under way, after which this one must not arrive.
-func (c *choice) isBeingOvertaken(d *state.Delivery) bool {
+func (c *scheduler) isBeingOvertaken(d *state.Delivery) bool {
 	for _, ids := range c.overtaking {
 		if slices.Contains(ids, d.ID) {
 			return true
@@ -179,7 +179,7 @@ func (c *choice) isBeingOvertaken(d *state.Delivery) bool {
 }
 
 // triedAgainAt returns the next attempt of a delivery for which a later one waits.
-func (c *choice) triedAgainAt(d *state.Delivery) time.Time {
+func (c *scheduler) triedAgainAt(d *state.Delivery) time.Time {
 	switch {
 	case c.hasMissed(d):
 		return model.Earlier(d.NextAttemptAt, c.extraAllowedAt(d))
@@ -189,19 +189,19 @@ func (c *choice) triedAgainAt(d *state.Delivery) time.Time {
 	return d.NextAttemptAt
 }
 
-func (c *choice) extraAllowedAt(d *state.Delivery) time.Time {
+func (c *scheduler) extraAllowedAt(d *state.Delivery) time.Time {
 	return model.Later(d.ExtraAt.Add(extraEvery), c.askedFor(d))
 }
 
 // askedFor returns the time that the receiver's Retry-After has set for a delivery, or an earlier one. A new URL ends
 // the webhook's pause, and with it each delivery's.
-func (c *choice) askedFor(d *state.Delivery) time.Time {
+func (c *scheduler) askedFor(d *state.Delivery) time.Time {
 	last := d.LastAttempt()
 	return model.Earlier(last.At.Add(last.RetryAfter), model.Later(last.At, c.w.PausedUntil))
 }
 
 // isRejected reports whether the receiver seems to refuse this one event, and not to be down or busy.
-func (c *choice) isRejected(d *state.Delivery) bool {
+func (c *scheduler) isRejected(d *state.Delivery) bool {
 	switch last := d.LastAttempt(); {
 	case last.Status == 0, isBusy(last.Status), last.RetryAfter > 0:
 		return false
@@ -215,7 +215,7 @@ func (c *choice) isRejected(d *state.Delivery) bool {
 // obstacle returns the earlier delivery for which d must wait, or nil. It may pass those that the receiver keeps
 // rejecting. The last of them must have been rejected just now, because an outage can look the same, and may have
 // ended. The same rule has applied to that attempt, so the freshness carries through the whole chain.
-func (c *choice) obstacle(d *state.Delivery, earlier []*state.Delivery, complete bool) *state.Delivery {
+func (c *scheduler) obstacle(d *state.Delivery, earlier []*state.Delivery, complete bool) *state.Delivery {
 	if len(earlier) == 0 {
 		return nil
 	}

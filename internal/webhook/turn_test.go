@@ -266,9 +266,9 @@ func (p *program) rollOutWithCrashes() (latest time.Duration) {
 func TestNext_ARolloutCrowdsOutNoCrash(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
-		slowness          time.Duration
-		concurrency, most int
-		drops             bool
+		slowness           time.Duration
+		concurrency, limit int
+		drops              bool
 	}{{time.Second, 0, 4, true}, {100 * time.Millisecond, 0, 4, true}, {100 * time.Millisecond, 32, 32, false}} {
 		withProgram(t, func(o *Options) { o.QueueLimit = 200 }, func(t *testing.T, p *program) {
 			p.slowness = c.slowness
@@ -282,7 +282,7 @@ func TestNext_ARolloutCrowdsOutNoCrash(t *testing.T) {
 			time.Sleep(time.Second)
 			p.mu.Lock()
 			defer p.mu.Unlock()
-			assert.LessOrEqual(t, p.busiest, c.most)
+			assert.LessOrEqual(t, p.busiest, c.limit)
 		})
 	}
 }

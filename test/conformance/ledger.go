@@ -135,9 +135,9 @@ func largestEntriesFit(t *testing.T, b LedgerBackend) {
 	t.Helper()
 	w := b.lead(t)
 	large := map[string][]byte{}
-	for i := range ledger.MostRecords {
+	for i := range ledger.MaxRecords {
 		large[fmt.Sprintf("peer/%03d", i)] = bytes.Repeat([]byte{byte(i)},
-			ledger.MostBytes/ledger.MostRecords-len("peer/000"))
+			ledger.MaxBytes/ledger.MaxRecords-len("peer/000"))
 	}
 	w.write(large)
 	assert.True(t, maps.EqualFunc(large, b.lead(t).found, bytes.Equal))

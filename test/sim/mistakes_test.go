@@ -113,7 +113,7 @@ var mistakes = []mistake{
 	},
 	{
 		"an end does not wait for its beginning", "rules/notify/order.go",
-		"	return earlier, len(earlier) < mostPredecessors", "	return nil, true",
+		"	return earlier, len(earlier) < maxPredecessors", "	return nil, true",
 	},
 	{
 		"a webhook is tried again as if it were new", "rules/notify/attempt.go",

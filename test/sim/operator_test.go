@@ -80,7 +80,7 @@ func (f *fleet) imbalance() string {
 	}
 	least := slices.Max(slices.Collect(maps.Values(loads)))
 	for id, load := range loads {
-		if p := s.Peers.Get(state.Name("g", id)); !p.Placed() || s.Placements.Count("g", id) < p.Worker.Capacity {
+		if p := s.Peers.Get(state.Name("g", id)); !p.Placed() || s.Placements.Count("g", id) < p.Placement.Capacity {
 			least = min(least, load)
 		}
 	}

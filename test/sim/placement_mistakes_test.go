@@ -107,7 +107,7 @@ var placementMistakes = []mistake{
 	},
 	{
 		"a failed preparation is no mark", prepare,
-		"o.judgeVersion(o.NewConfig && now.Sub(o.Run.ReadyAt) < failures.LeastProof)", "",
+		"o.judgeVersion(o.NewConfig && now.Sub(o.Run.ReadyAt) < failures.MinProof)", "",
 	},
 	{"preparations do not count as moving", "state/placement_table.go", " || x.Preparation != nil) {", ") {"},
 	{"an old token starts with a new config", "rules/placement/serve.go", "case !configOutdated(s, x):", "default:"},
@@ -164,7 +164,7 @@ var runMistakes = []mistake{
 		"time alone ends a streak", streak,
 		"Prove(owner.LastSeen,", "Prove(model.Later(owner.LastSeen, o.d.Now),",
 	},
-	{"ten seconds always end a streak", "failures/proof.go", "max(proof, 2*run.Lasted)", "LeastProof"},
+	{"ten seconds always end a streak", "failures/proof.go", "max(proof, 2*run.Lasted)", "MinProof"},
 	{"an unchanged heartbeat ends no streak", "rules/placement/serve.go", " || provesRun(s, now, hb)", ""},
 	{"a process that is back has crashed", ownership, "	o.pardonReturned()\n", ""},
 	{
@@ -204,11 +204,11 @@ var runMistakes = []mistake{
 		"a run on an old version clears the marks", "failures/proof.go",
 		"s.TriesAgain() && arrived", "s.Marks != nil && arrived",
 	},
-	{"balancing ignores kinds", balance, "&& lead > mostLead", "&& lead > mostLead+1000"},
+	{"balancing ignores kinds", balance, "&& lead > maxLead", "&& lead > maxLead+1000"},
 	{"no subscription moves to make room", "rules/placement/room.go", "&& displace(", "&& false && displace("},
 	{
 		"a stopping subscription takes no place", "rules/choice/room.go",
-		" || names >= p.Worker.Capacity", " || names < 0",
+		" || names >= p.Placement.Capacity", " || names < 0",
 	},
 	{"a bad move is no setback", balance, "!reason.Elective()", "true"},
 	{

@@ -77,11 +77,11 @@ func (s *engine) checkSize(e ledger.Entry) {
 	size := 0
 	for key, value := range e.Writes {
 		size += len(key) + len(value)
-		if len(key)+len(value) > ledger.MostBytes {
+		if len(key)+len(value) > ledger.MaxBytes {
 			s.w.failf("the record %s of entry %d has %d bytes", key, e.Number, len(value))
 		}
 	}
-	if s.size != ledger.LargeEntries && (len(e.Writes) > ledger.MostRecords || size > ledger.MostBytes) {
+	if s.size != ledger.LargeEntries && (len(e.Writes) > ledger.MaxRecords || size > ledger.MaxBytes) {
 		s.w.failf("entry %d has %d records and %d bytes", e.Number, len(e.Writes), size)
 	}
 }

@@ -11,10 +11,10 @@ import (
 )
 
 const (
-	connectTimeout = time.Second
-	answerTimeout  = 2 * time.Second
-	// maxAnswer is more than any of the answers has.
-	maxAnswer = 256 << 10
+	connectTimeout  = time.Second
+	responseTimeout = 2 * time.Second
+	// maxResponse is more than any of the answers has.
+	maxResponse = 256 << 10
 )
 
 // transport never asks a proxy: what it would answer is about another machine.
@@ -63,7 +63,7 @@ func (a *asker) ask(ctx context.Context, within time.Duration, method, path stri
 		return nil, err
 	}
 	defer resp.Body.Close()
-	body, err := io.ReadAll(io.LimitReader(resp.Body, maxAnswer))
+	body, err := io.ReadAll(io.LimitReader(resp.Body, maxResponse))
 	if err != nil {
 		return nil, fmt.Errorf("%s %s: read the answer: %w", method, req.URL, err)
 	}

@@ -109,11 +109,11 @@ func (a *aws) getOnce(ctx context.Context, path string) (*reply, error) {
 			return nil, err
 		}
 	}
-	return a.ask.ask(ctx, answerTimeout, http.MethodGet, path, header{awsTokenHeader, a.token})
+	return a.ask.ask(ctx, responseTimeout, http.MethodGet, path, header{awsTokenHeader, a.token})
 }
 
 func (a *aws) newToken(ctx context.Context) error {
-	r, err := a.ask.ask(ctx, answerTimeout, http.MethodPut, awsToken, header{
+	r, err := a.ask.ask(ctx, responseTimeout, http.MethodPut, awsToken, header{
 		awsTTLHeader, strconv.Itoa(int(awsTTL.Seconds())),
 	})
 	if err != nil {

@@ -86,7 +86,7 @@ func soonest(events []azureEvent, name string, now time.Time) (*Notice, error) {
 }
 
 func (a *azure) get(ctx context.Context, path string) (*reply, error) {
-	within := answerTimeout
+	within := responseTimeout
 	if !a.asked { // the first request switches scheduled events on, which may take two minutes
 		within = 150 * time.Second
 		a.asked = true

@@ -29,13 +29,13 @@ func (g *gcp) pause() time.Duration { return time.Second }
 
 func (g *gcp) poll(ctx context.Context) (*Notice, error) {
 	path := gcpPreempted
-	within := answerTimeout
+	within := responseTimeout
 	if g.seen != "" {
 		wait := url.Values{
 			"wait_for_change": {"true"}, "last_etag": {g.seen}, "timeout_sec": {strconv.Itoa(int(gcpPoll.Seconds()))},
 		}
 		path += "?" + wait.Encode()
-		within = gcpPoll + answerTimeout
+		within = gcpPoll + responseTimeout
 	}
 	r, err := g.ask.ask(ctx, within, http.MethodGet, path, header{"Metadata-Flavor", "Google"})
 	switch {

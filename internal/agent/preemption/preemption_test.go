@@ -43,10 +43,10 @@ func TestWatch_TheTokenIsRenewedBeforeItExpiresAndWhenItIsRefused(t *testing.T) 
 		var refused int
 		var mu sync.Mutex
 		w := watch(t, http.HandlerFunc(func(rw http.ResponseWriter, r *http.Request) {
-			answer := &noting{ResponseWriter: rw}
-			service.ServeHTTP(answer, r)
+			response := &noting{ResponseWriter: rw}
+			service.ServeHTTP(response, r)
 			mu.Lock()
-			if answer.status == http.StatusUnauthorized {
+			if response.status == http.StatusUnauthorized {
 				refused++
 			}
 			mu.Unlock()

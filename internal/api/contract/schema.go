@@ -53,8 +53,8 @@ func (c *Call) Query() []*Parameter {
 	return slices.DeleteFunc(slices.Clone(c.Parameters), func(p *Parameter) bool { return p.In != "query" })
 }
 
-// AnsweredKeys returns the keys of the call's successful responses.
-func (c *Call) AnsweredKeys() (keys []string) {
+// ResponseKeys returns the keys of the call's successful responses.
+func (c *Call) ResponseKeys() (keys []string) {
 	for status, response := range c.Responses {
 		if strings.HasPrefix(status, "2") {
 			keys = append(keys, response.JSON().Keys()...)

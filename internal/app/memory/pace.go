@@ -41,10 +41,10 @@ const (
 	// smoothing is the time constant of the allocation rate's average, in paces.
 	smoothing = 6
 	// These bound GOGC.
-	leastPercent, mostPercent = 20, 300
+	minPercent, maxPercent = 20, 300
 	// A heap may grow by half, within these bounds, or by a third. More would scatter its live objects over pages that
 	// then stay in use.
-	leastGrowth, mostGrowth = 64 << 20, 256 << 20
+	minGrowth, maxGrowth = 64 << 20, 256 << 20
 )
 
 // pacer chooses by how much the heap may grow between two collections. Go's default doubles it. For a large fleet at
@@ -63,17 +63,17 @@ type pacer struct {
 func (p *pacer) next(u usage, threshold int64) (percent int, burstEnded bool) {
 	p.rate += (u.allocated - p.allocated - p.rate) / smoothing
 	p.allocated = u.allocated
-	most := max(min(max(u.live/2, leastGrowth), mostGrowth), u.live/3)
-	growth := min(p.rate*collectEvery, most)
-	atRest := growth < most/2
+	limit := max(min(max(u.live/2, minGrowth), maxGrowth), u.live/3)
+	growth := min(p.rate*collectEvery, limit)
+	atRest := growth < limit/2
 	burstEnded = p.grown && atRest
-	p.grown = u.live > leastGrowth && (growth == most || p.grown && !atRest)
+	p.grown = u.live > minGrowth && (growth == limit || p.grown && !atRest)
 	if threshold > 0 { // only a collection shows what is live, so one must run before the threshold is far behind
 		growth = min(growth, max(threshold-u.needed(), threshold/10))
 	}
 	const step = 10 // each change stops the world
-	percent = int(min(100*growth/max(u.live, 1), mostPercent))
-	return max(percent/step*step, leastPercent), burstEnded
+	percent = int(min(100*growth/max(u.live, 1), maxPercent))
+	return max(percent/step*step, minPercent), burstEnded
 }
 
 func (p *pacer) apply(u usage, threshold int64) {

@@ -16,7 +16,7 @@ import (
 
 const (
 	requestTimeout = 10 * time.Second
-	maxAnswer      = 1 << 20
+	maxResponse    = 1 << 20
 )
 
 // keySet is an issuer's discovery document, and its keys.
@@ -86,15 +86,15 @@ func (s *Source) get(ctx context.Context, address string, into any) error {
 	if err != nil {
 		return err
 	}
-	answer, err := s.client.Do(request)
+	response, err := s.client.Do(request)
 	if err != nil {
 		return err
 	}
-	defer answer.Body.Close()
-	if answer.StatusCode != http.StatusOK {
-		return fmt.Errorf("%s answered %s", address, answer.Status)
+	defer response.Body.Close()
+	if response.StatusCode != http.StatusOK {
+		return fmt.Errorf("%s answered %s", address, response.Status)
 	}
-	return json.NewDecoder(answer.Body).Decode(into)
+	return json.NewDecoder(response.Body).Decode(into)
 }
 
 // guardedTransport demands TLS of every address that a document or a redirect names, and bounds the answers.
@@ -107,9 +107,9 @@ func (t guardedTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 	r = r.Clone(r.Context())
 	r.Close = true // requests are minutes apart
-	answer, err := t.next.RoundTrip(r)
+	response, err := t.next.RoundTrip(r)
 	if err == nil {
-		answer.Body = http.MaxBytesReader(nil, answer.Body, maxAnswer)
+		response.Body = http.MaxBytesReader(nil, response.Body, maxResponse)
 	}
-	return answer, err
+	return response, err
 }

@@ -71,12 +71,12 @@ func (r *rig) loginAt(provider shape) (string, error) {
 		}
 		tokens := object{"access_token": "a", "id_token": r.person(c)}
 		r.with(func() { r.answers = map[string]object{"/token": tokens, "/me": provider.userInfo} })
-		answer := "code=c"
+		response := "code=c"
 		if slices.Contains(scopes, provider.refused) {
-			answer = provider.refusal
+			response = provider.refusal
 		}
 		request := httptest.NewRequestWithContext(r.t.Context(), http.MethodGet,
-			callback+"?"+answer+"&state="+asked.Query().Get("state"), http.NoBody)
+			callback+"?"+response+"&state="+asked.Query().Get("state"), http.NoBody)
 		cookies := w.Result().Cookies()
 		request.AddCookie(cookies[len(cookies)-1])
 		w = httptest.NewRecorder()

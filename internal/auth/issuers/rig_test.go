@@ -92,12 +92,12 @@ func (r *rig) get(_ context.Context, path string, into any) error {
 	if r.down {
 		return errors.New("connection refused")
 	}
-	answer := object{"issuer": "https://ours"}
+	response := object{"issuer": "https://ours"}
 	if path == "/openid/v1/jwks" {
 		r.reads++
-		answer = object{"keys": []any{r.key.Public()}}
+		response = object{"keys": []any{r.key.Public()}}
 	}
-	text, err := json.Marshal(answer)
+	text, err := json.Marshal(response)
 	return errors.Join(err, json.Unmarshal(text, into))
 }
 
@@ -109,20 +109,20 @@ func (r *rig) RoundTrip(request *http.Request) (*http.Response, error) {
 		return nil, errors.New("connection refused")
 	}
 	base := "https://" + request.URL.Host
-	answer := r.answers[request.URL.Path]
+	response := r.answers[request.URL.Path]
 	switch request.URL.Path {
 	case "/.well-known/openid-configuration":
-		answer = object{
+		response = object{
 			"issuer": strings.Replace(base, "login", "login/", 1), "jwks_uri": base + "/keys",
 			"authorization_endpoint": base + "/auth", "token_endpoint": base + "/token",
 			"userinfo_endpoint": base + "/me", "scopes_supported": r.scopes,
 		}
 	case "/keys":
-		answer = object{"keys": []any{object{"kty": "of the future"}, r.public.Public()}}
+		response = object{"keys": []any{object{"kty": "of the future"}, r.public.Public()}}
 	}
 	w := httptest.NewRecorder()
 	w.Header().Set("Content-Type", "application/json")
-	err := json.NewEncoder(w).Encode(answer)
+	err := json.NewEncoder(w).Encode(response)
 	return w.Result(), err
 }
 

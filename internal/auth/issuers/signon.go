@@ -73,24 +73,24 @@ func (s *Source) beginLogin(w http.ResponseWriter, r *http.Request, callback, ne
 // FinishLogin answers the request to callback. It returns an id for Lookup, and the page that BeginLogin got. The
 // person may read its errors.
 func (s *Source) FinishLogin(w http.ResponseWriter, r *http.Request, callback string) (id, next string, _ error) {
-	answer := r.URL.Query()
-	cookie, err := r.Cookie(loginCookieName(r, answer.Get("state")))
+	response := r.URL.Query()
+	cookie, err := r.Cookie(loginCookieName(r, response.Get("state")))
 	if err != nil {
 		return "", "", errors.New("this browser has no login with that state; it may be finished, or too old")
 	}
 	http.SetCookie(w, auth.Cookie(r, cookie.Name, "", -1))
 	login, _ := url.ParseQuery(cookie.Value) // a damaged one fails below
 	next = login.Get("next")
-	if answer.Get("error") == invalidScope || answer.Get("error_description") == invalidScope { // the latter: Cognito
+	if response.Get("error") == invalidScope || response.Get("error_description") == invalidScope { // the latter: Cognito
 		try, _ := strconv.Atoi(login.Get("try"))
 		if page, _ := s.beginLogin(w, r, callback, next, try+1); page != "" {
 			return "", next, &auth.LoginAgainError{Page: page}
 		}
 	}
-	if answer.Has("error") {
-		return "", next, refusedByIssuer(answer.Get("error"), answer.Get("error_description"))
+	if response.Has("error") {
+		return "", next, refusedByIssuer(response.Get("error"), response.Get("error_description"))
 	}
-	t, err := s.redeem(oidc.ClientContext(r.Context(), s.client), callback, answer.Get("code"), login)
+	t, err := s.redeem(oidc.ClientContext(r.Context(), s.client), callback, response.Get("code"), login)
 	if err != nil {
 		return "", next, err
 	}

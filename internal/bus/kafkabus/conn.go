@@ -35,9 +35,9 @@ type conn struct {
 	admin  *kadm.Client
 	// topics has the reserved topics by their names here.
 	topics map[string]string
-	// layout and leastInSync are those at the time of connecting.
-	layout      layout
-	leastInSync map[string]int
+	// layout and minInSync are those at the time of connecting.
+	layout    layout
+	minInSync map[string]int
 	// checkAs is the replica id that the broker accepts.
 	checkAs int32
 	// read has the offset that Live hands over next.
@@ -83,12 +83,12 @@ func (c *conn) ends(ctx context.Context, replicaID int32) (map[partition]int64, 
 		}
 		request.Topics = append(request.Topics, asked)
 	}
-	answer, err := request.RequestWith(ctx, c.client)
+	response, err := request.RequestWith(ctx, c.client)
 	if err != nil {
 		return nil, fmt.Errorf("find the ends of the topics: %w", err)
 	}
 	ends := map[partition]int64{}
-	for _, topic := range answer.Topics {
+	for _, topic := range response.Topics {
 		for _, p := range topic.Partitions {
 			if err := kerr.ErrorForCode(p.ErrorCode); err != nil {
 				return nil, fmt.Errorf("find the end of topic %s: %w", topic.Topic, err)

@@ -32,12 +32,12 @@ func (c *conn) describe(ctx context.Context, create bool, names ...string) (layo
 	for _, name := range names {
 		request.Topics = append(request.Topics, kmsg.MetadataRequestTopic{Topic: &name})
 	}
-	answer, err := request.RequestWith(ctx, c.client)
+	response, err := request.RequestWith(ctx, c.client)
 	if err != nil {
 		return nil, err
 	}
 	topics := layout{}
-	for _, topic := range answer.Topics {
+	for _, topic := range response.Topics {
 		if topic.Topic != nil {
 			topics[*topic.Topic] = topic
 		}
@@ -68,8 +68,8 @@ func (c *conn) findTopics(ctx context.Context) error {
 		}
 	}
 	c.layout = topics
-	c.leastInSync = c.readLeastInSync(ctx, names)
-	return topics.check(c.leastInSync)
+	c.minInSync = c.readLeastInSync(ctx, names)
+	return topics.check(c.minInSync)
 }
 
 // create leaves an application's topic to the broker's own policy, as that application's first message would.
@@ -106,7 +106,7 @@ func (c *conn) readLeastInSync(ctx context.Context, names []string) map[string]i
 }
 
 // check returns why workers cannot write to a partition, or nil.
-func (l layout) check(leastInSync map[string]int) error {
+func (l layout) check(minInSync map[string]int) error {
 	for _, name := range slices.Sorted(maps.Keys(l)) {
 		if err := kerr.ErrorForCode(l[name].ErrorCode); err != nil {
 			return fmt.Errorf("topic %s: %w", name, err)
@@ -115,9 +115,9 @@ func (l layout) check(leastInSync map[string]int) error {
 			if p.Leader < 0 {
 				return fmt.Errorf("partition %d of topic %s has no leader", p.Partition, name)
 			}
-			if len(p.ISR) < min(leastInSync[name], len(p.Replicas)) {
+			if len(p.ISR) < min(minInSync[name], len(p.Replicas)) {
 				return fmt.Errorf("partition %d of topic %s has %d replicas in sync, and needs %d",
-					p.Partition, name, len(p.ISR), leastInSync[name])
+					p.Partition, name, len(p.ISR), minInSync[name])
 			}
 		}
 	}
@@ -130,7 +130,7 @@ func (c *conn) checkTopics(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := topics.check(c.leastInSync); err != nil {
+	if err := topics.check(c.minInSync); err != nil {
 		return err
 	}
 	for name, was := range c.layout {

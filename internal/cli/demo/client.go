@@ -18,10 +18,10 @@ var ErrConflict = errors.New("conflict")
 
 type object = map[string]any
 
-func (c Caller) call(ctx context.Context, method, path string, body, answer any) error {
+func (c Caller) call(ctx context.Context, method, path string, body, response any) error {
 	text, err := c(ctx, method, path, body)
-	if err == nil && answer != nil && len(text) > 0 {
-		err = json.Unmarshal(text, answer)
+	if err == nil && response != nil && len(text) > 0 {
+		err = json.Unmarshal(text, response)
 	}
 	if err != nil {
 		return fmt.Errorf("%s %s: %w", method, path, err)
@@ -76,11 +76,11 @@ func (c Caller) claimable(ctx context.Context, group string) ([]orphan, error) {
 
 // health returns a group's state, or "" if the service does not tell.
 func (c Caller) health(ctx context.Context, group string) string {
-	var answer struct {
+	var response struct {
 		Health struct {
 			State string `json:"state"`
 		} `json:"health"`
 	}
-	_ = c.call(ctx, http.MethodGet, "/v1/groups/"+group, nil, &answer) // the workers report a service that is away
-	return answer.Health.State
+	_ = c.call(ctx, http.MethodGet, "/v1/groups/"+group, nil, &response) // the workers report a service that is away
+	return response.Health.State
 }

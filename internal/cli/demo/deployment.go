@@ -108,11 +108,11 @@ func (d *deployment) rollOut(ctx context.Context, version string) {
 
 // rollOutAndBack deploys a version that keeps crashing, and undoes that a little after its alarm.
 func (d *deployment) rollOutAndBack(ctx context.Context, version string) {
-	const mostCrashes, crashesInAlarm = 15, 2
+	const maxCrashes, crashesInAlarm = 15, 2
 	d.printf("%s rolls out %s, which crashes %s after each start", podGroup, version, badLife)
 	d.replace(ctx, 0, d.release(version))
 	pause(ctx, badLife)
-	for crashes, alarmed := 0, 0; crashes < mostCrashes && alarmed < crashesInAlarm; crashes++ {
+	for crashes, alarmed := 0, 0; crashes < maxCrashes && alarmed < crashesInAlarm; crashes++ {
 		for _, p := range d.slots[:podsAtOnce] {
 			p.crash()
 		}

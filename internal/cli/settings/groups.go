@@ -91,17 +91,17 @@ func quotaSetting(resource model.Resource) groupSetting {
 		}
 	}
 	s.set = func(g *app.GroupOptions, text string) error {
-		most, err := read(text)
+		limit, err := read(text)
 		if err != nil {
 			return err
 		}
-		if most < 1 {
+		if limit < 1 {
 			return errors.New("must be above 0; leave it out for no quota")
 		}
 		if g.Quotas == nil {
 			g.Quotas = map[model.Resource]int{}
 		}
-		g.Quotas[resource] = most
+		g.Quotas[resource] = limit
 		return nil
 	}
 	return s

@@ -94,11 +94,11 @@ func groupValues(g app.GroupOptions) [][2]string {
 		values = append(values, [2]string{"stuck_after", durationOrOffText(*g.StuckAfter)})
 	}
 	for _, resource := range slices.Sorted(maps.Keys(g.Quotas)) {
-		most := strconv.Itoa(g.Quotas[resource])
+		limit := strconv.Itoa(g.Quotas[resource])
 		if resource == model.ResourceMemory {
-			most = parse.FormatSize(int64(g.Quotas[resource]))
+			limit = parse.FormatSize(int64(g.Quotas[resource]))
 		}
-		values = append(values, [2]string{"max_" + string(resource), most})
+		values = append(values, [2]string{"max_" + string(resource), limit})
 	}
 	return values
 }

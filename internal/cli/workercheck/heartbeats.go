@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// During an outage a worker may send mostRetries heartbeats.
-const outage, mostRetries = 2 * time.Second, 50
+// During an outage a worker may send maxRetries heartbeats.
+const outage, maxRetries = 2 * time.Second, 50
 
 // secondLook is how long the first story waits for a program to show what else it does.
 const secondLook = time.Second
@@ -44,11 +44,11 @@ func (s *scene) start(ctx context.Context) error {
 
 func isBeat(m *message) bool { return m.kind == heartbeat }
 
-func (s *scene) lostAnswer(ctx context.Context) error {
+func (s *scene) lostResponse(ctx context.Context) error {
 	if err := s.begin(ctx); err != nil {
 		return err
 	}
-	lost, err := s.inflict(ctx, loseAnswer, isBeat)
+	lost, err := s.inflict(ctx, loseResponse, isBeat)
 	if err != nil {
 		return fmt.Errorf("no further heartbeat arrived: %w. Send one every next_heartbeat_seconds", err)
 	}
@@ -79,7 +79,7 @@ func (s *scene) outage(ctx context.Context) error {
 		return fmt.Errorf("%w after an answer of 503. Keep working, and retry", err)
 	}
 	s.proxy.set(noFault)
-	if n := len(s.peerMessages(refused.at)); n > mostRetries {
+	if n := len(s.peerMessages(refused.at)); n > maxRetries {
 		return fmt.Errorf("it sent %d heartbeats in %s of 503. Wait longer after each failure", n, outage)
 	}
 	back, err := s.awaitMessage(ctx, refused.at, Timeout, answeredBeat)

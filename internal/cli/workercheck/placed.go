@@ -45,8 +45,8 @@ func (s *scene) revocation(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	s.proxy.edit(func() { s.proxy.repeated = old.answer })
-	repeated, err := s.inflict(ctx, repeatAnswer, isBeat)
+	s.proxy.edit(func() { s.proxy.repeated = old.response })
+	repeated, err := s.inflict(ctx, repeatResponse, isBeat)
 	if err == nil {
 		_, err = s.awaitMessage(ctx, repeated.at, Timeout, answeredBeat)
 	}

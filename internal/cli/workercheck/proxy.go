@@ -56,8 +56,8 @@ type message struct {
 	fault fault
 	hit   time.Time
 	// status is 0 until the service's answer has been forwarded.
-	status int
-	answer []byte
+	status   int
+	response []byte
 }
 
 func (m *message) runs(sub string) bool {
@@ -109,8 +109,8 @@ type fault int
 const (
 	noFault fault = iota
 	// These hit one heartbeat, or one attempt to lead.
-	loseAnswer
-	repeatAnswer
+	loseResponse
+	repeatResponse
 	loseWin
 	// These hit every new request.
 	unavailable
@@ -156,7 +156,7 @@ type proxy struct {
 	messages []*message
 	fault    fault
 	began    time.Time
-	// repeated is the answer of repeatAnswer, and hung the replica of hanging.
+	// repeated is the answer of repeatResponse, and hung the replica of hanging.
 	repeated []byte
 	hung     int
 	pages    int
@@ -220,7 +220,7 @@ func (p *proxy) admit(m *message, cancel context.CancelFunc) (fault, page) {
 		p.hung = m.replica
 	}
 	switch f := p.fault; {
-	case f == loseWin && m.kind == acquire, (f == loseAnswer || f == repeatAnswer) && m.kind == heartbeat:
+	case f == loseWin && m.kind == acquire, (f == loseResponse || f == repeatResponse) && m.kind == heartbeat:
 		m.suffer(f)
 		p.fault = noFault
 	case f == hanging && m.replica != p.hung:
@@ -233,7 +233,7 @@ func (p *proxy) admit(m *message, cancel context.CancelFunc) (fault, page) {
 	switch m.fault { //nolint:exhaustive // the others have no page
 	case unavailable:
 		return m.fault, page{http.StatusServiceUnavailable, "text/plain", "no replica is available"}
-	case repeatAnswer:
+	case repeatResponse:
 		return m.fault, page{http.StatusOK, "application/json", string(p.repeated)}
 	case foreignSuccess:
 		return m.fault, pages[len(pages)-1]
@@ -277,7 +277,7 @@ func (p *proxy) replica(index int) http.HandlerFunc {
 // record keeps the service's answer, unless a fault withholds it.
 func (p *proxy) record(ctx context.Context, m *message, resp *http.Response) error {
 	defer resp.Body.Close()
-	answer, err := io.ReadAll(resp.Body)
+	response, err := io.ReadAll(resp.Body)
 	var f fault
 	p.edit(func() {
 		if p.fault == silent || (p.fault == hanging && p.hung == m.replica) {
@@ -286,7 +286,7 @@ func (p *proxy) record(ctx context.Context, m *message, resp *http.Response) err
 		f = m.fault
 	})
 	switch f { //nolint:exhaustive // the others never reach the service
-	case loseAnswer, loseWin, deaf, silent, cut:
+	case loseResponse, loseWin, deaf, silent, cut:
 		<-ctx.Done()
 		return ctx.Err()
 	case late:
@@ -295,10 +295,10 @@ func (p *proxy) record(ctx context.Context, m *message, resp *http.Response) err
 		case <-ctx.Done():
 		}
 	}
-	resp.Body = io.NopCloser(bytes.NewReader(answer))
+	resp.Body = io.NopCloser(bytes.NewReader(response))
 	p.edit(func() {
 		m.status = resp.StatusCode
-		m.answer = answer
+		m.response = response
 	})
 	return err
 }

@@ -92,7 +92,7 @@ func (s *scene) survivable(d time.Duration) time.Duration {
 	return d
 }
 
-func (s *scene) lateAnswers(ctx context.Context) error {
+func (s *scene) lateResponses(ctx context.Context) error {
 	if lease := s.program.lease(); lease > 0 && lease < 4*lateBy {
 		return skipError("its lease is too short")
 	}
@@ -108,7 +108,7 @@ func (s *scene) lateAnswers(ctx context.Context) error {
 	return nil
 }
 
-func (s *scene) foreignAnswers(ctx context.Context) error {
+func (s *scene) foreignResponses(ctx context.Context) error {
 	const advice = "An answer without a type urn:coordsvc:problem: or without the expected fields is an outage"
 	s.proxy.set(foreign)
 	if err := s.launch(ctx, startWithin, (*message).vital); err != nil {

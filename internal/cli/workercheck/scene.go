@@ -172,7 +172,7 @@ func (s *scene) refusal() error {
 		return nil
 	}
 	what := map[kind]string{heartbeat: "heartbeat", shutdown: "notification", acquire: "attempt to lead"}[m.kind]
-	return fmt.Errorf("the service refused the %s: %s", what, bytes.TrimSpace(m.answer))
+	return fmt.Errorf("the service refused the %s: %s", what, bytes.TrimSpace(m.response))
 }
 
 // await waits for something that the program must do within a deadline.

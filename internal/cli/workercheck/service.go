@@ -38,7 +38,7 @@ type item struct {
 }
 
 // call returns an empty answer if the request fails.
-func (s service) call(ctx context.Context, method, path string, body object) (answer reply) {
+func (s service) call(ctx context.Context, method, path string, body object) (response reply) {
 	var content io.Reader
 	if body != nil {
 		text, _ := json.Marshal(body) // strings and numbers only
@@ -46,14 +46,14 @@ func (s service) call(ctx context.Context, method, path string, body object) (an
 	}
 	req, err := http.NewRequestWithContext(ctx, method, s.url+path, content)
 	if err != nil {
-		return answer
+		return response
 	}
 	req.Header.Set("Content-Type", "application/json")
 	if resp, err := s.client.Do(req); err == nil {
 		defer resp.Body.Close()
-		_ = json.NewDecoder(resp.Body).Decode(&answer)
+		_ = json.NewDecoder(resp.Body).Decode(&response)
 	}
-	return answer
+	return response
 }
 
 func (s service) post(ctx context.Context, path string, body object) reply {

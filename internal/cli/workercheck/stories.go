@@ -49,14 +49,14 @@ func stories() []story {
 	prints := unless("it does not print when its work starts", func(p *profile) bool { return p.prints })
 	return []story{
 		{"start", true, Timeout, nil, (*scene).start},
-		{"lost answer", true, Timeout, []need{beats}, (*scene).lostAnswer},
+		{"lost answer", true, Timeout, []need{beats}, (*scene).lostResponse},
 		{"outage", true, Timeout, []need{beats}, (*scene).outage},
 		{"drain", true, Timeout, []need{beats}, (*scene).drain},
 		{"restart", true, Timeout, []need{beats}, (*scene).restart},
 		{"loss", true, Timeout, []need{beats}, (*scene).loss},
 		{"directive", false, Timeout, []need{beats}, (*scene).directive},
-		{"late answers", false, Timeout, []need{brief}, (*scene).lateAnswers},
-		{"foreign answers", false, Timeout, []need{brief}, (*scene).foreignAnswers},
+		{"late answers", false, Timeout, []need{brief}, (*scene).lateResponses},
+		{"foreign answers", false, Timeout, []need{brief}, (*scene).foreignResponses},
 		{"hanging replica", false, shortestTimeout, []need{brief}, (*scene).hangingReplica},
 		{"hanging replica and stop", false, shortestTimeout, []need{placed}, (*scene).hangingReplicaAndStop},
 		{"short cut", false, defaultTimeout, []need{holds}, (*scene).shortCut},

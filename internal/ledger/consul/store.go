@@ -169,7 +169,7 @@ func (s *Store) transact(ctx context.Context, ops api.TxnOps) (api.TxnResults, e
 		op.KV.Namespace = s.opts.Namespace
 		op.KV.Partition = s.opts.Partition
 	}
-	done, answer, _, err := s.opts.Client.Txn().Txn(ops, consistent(ctx))
+	done, response, _, err := s.opts.Client.Txn().Txn(ops, consistent(ctx))
 	switch {
 	case err != nil && (strings.Contains(err.Error(), "too many operations") ||
 		strings.Contains(strings.ToLower(err.Error()), "too large")):
@@ -179,12 +179,12 @@ func (s *Store) transact(ctx context.Context, ops api.TxnOps) (api.TxnResults, e
 	case err != nil:
 		return nil, unavailable(err)
 	case done:
-		return answer.Results, nil
-	case strings.Contains(answer.Errors[0].What, "Permission denied"):
+		return response.Results, nil
+	case strings.Contains(response.Errors[0].What, "Permission denied"):
 		return nil, fmt.Errorf("%w: Consul's token needs write access to %s: %s", ledger.ErrUnavailable,
-			s.opts.Prefix, answer.Errors[0].What)
+			s.opts.Prefix, response.Errors[0].What)
 	}
-	return nil, fmt.Errorf("%w: %s", ledger.ErrDeposed, answer.Errors[0].What)
+	return nil, fmt.Errorf("%w: %s", ledger.ErrDeposed, response.Errors[0].What)
 }
 
 // there returns the index of next if it is the newest entry, and else why it is not.

@@ -34,9 +34,9 @@ func (e *engine) Take(ctx context.Context, holder string) (session string, taken
 		}
 		session = fmt.Sprintf(sessionForm, lease.ID, -1) // enough for Free
 		put := clientv3.OpPut(e.lock, holder, clientv3.WithLease(lease.ID))
-		answer, err := c.Txn(ctx).If(absent(e.lock)).Then(put).Commit()
-		if err == nil && answer.Succeeded {
-			session = fmt.Sprintf(sessionForm, lease.ID, answer.Header.GetRevision())
+		response, err := c.Txn(ctx).If(absent(e.lock)).Then(put).Commit()
+		if err == nil && response.Succeeded {
+			session = fmt.Sprintf(sessionForm, lease.ID, response.Header.GetRevision())
 			taken = true
 		}
 		return explain(err)
@@ -55,8 +55,8 @@ func (e *engine) Hold(ctx context.Context, session, holder string) (held bool, e
 		if err := c.renew(ctx, lease); err != nil {
 			return unlessExpired(err)
 		}
-		answer, err := c.Txn(ctx).If(holds...).Then(then).Commit()
-		held = err == nil && answer.Succeeded
+		response, err := c.Txn(ctx).If(holds...).Then(then).Commit()
+		held = err == nil && response.Succeeded
 		return explain(err)
 	})
 	return held, err
@@ -80,14 +80,14 @@ func (c *client) renew(ctx context.Context, lease clientv3.LeaseID) (err error) 
 	if err := stream.Send(&etcdserverpb.LeaseKeepAliveRequest{ID: int64(lease)}); err != nil {
 		return err
 	}
-	answer, err := stream.Recv()
+	response, err := stream.Recv()
 	if err != nil {
 		return err
 	}
 	if keep() {
 		c.renewals = stream
 	}
-	if answer.GetTTL() <= 0 {
+	if response.GetTTL() <= 0 {
 		return rpctypes.ErrLeaseNotFound
 	}
 	return nil

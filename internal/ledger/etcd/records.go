@@ -19,8 +19,8 @@ import (
 const pageSize = 5000
 
 // found returns what a transaction's operation has read, or nil.
-func found(answer *clientv3.TxnResponse, operation int) *mvccpb.KeyValue {
-	if all := answer.Responses[operation].GetResponseRange().GetKvs(); len(all) > 0 {
+func found(response *clientv3.TxnResponse, operation int) *mvccpb.KeyValue {
+	if all := response.Responses[operation].GetResponseRange().GetKvs(); len(all) > 0 {
 		return all[0]
 	}
 	return nil
@@ -29,12 +29,12 @@ func found(answer *clientv3.TxnResponse, operation int) *mvccpb.KeyValue {
 // Look implements kv.Engine.
 func (e *engine) Look(ctx context.Context) (s kv.Snapshot, err error) {
 	err = e.Do(ctx, func(ctx context.Context, c *client) error {
-		answer, err := c.Txn(ctx).
+		response, err := c.Txn(ctx).
 			Then(clientv3.OpGet(e.lock), clientv3.OpGet(e.head), clientv3.OpGet(e.missed)).Commit()
 		if err != nil {
 			return explain(err)
 		}
-		lock, head, missed := found(answer, 0), found(answer, 1), found(answer, 2)
+		lock, head, missed := found(response, 0), found(response, 1), found(response, 2)
 		s = kv.Snapshot{
 			Holder: string(lock.GetValue()), Head: string(head.GetValue()), Missed: string(missed.GetValue()),
 		}
@@ -63,8 +63,8 @@ func (e *engine) Commit(ctx context.Context, commit kv.Commit) (done bool, err e
 		}
 	}
 	err = e.Do(ctx, func(ctx context.Context, c *client) error {
-		answer, err := c.Txn(ctx).If(append(holds, follows)...).Then(writes...).Else(clientv3.OpGet(e.head)).Commit()
-		done = err == nil && (answer.Succeeded || string(found(answer, 0).GetValue()) == commit.Head)
+		response, err := c.Txn(ctx).If(append(holds, follows)...).Then(writes...).Else(clientv3.OpGet(e.head)).Commit()
+		done = err == nil && (response.Succeeded || string(found(response, 0).GetValue()) == commit.Head)
 		return explain(err)
 	})
 	return done, err

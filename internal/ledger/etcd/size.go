@@ -78,13 +78,13 @@ func (c *client) readMetrics(ctx context.Context) (size, quota int64) {
 		return 0, 0
 	}
 	transport := http.Transport{TLSClientConfig: c.tls, DialContext: endpoint.DialAnyAddress, DisableKeepAlives: true}
-	answer, err := transport.RoundTrip(request)
+	response, err := transport.RoundTrip(request)
 	if err != nil {
 		return 0, 0
 	}
-	defer answer.Body.Close()
+	defer response.Body.Close()
 	wanted := map[string]*int64{"etcd_mvcc_db_total_size_in_bytes": &size, "etcd_server_quota_backend_bytes": &quota}
-	for lines := bufio.NewScanner(answer.Body); lines.Scan(); {
+	for lines := bufio.NewScanner(response.Body); lines.Scan(); {
 		if name, text, _ := strings.Cut(lines.Text(), " "); wanted[name] != nil {
 			value, _ := strconv.ParseFloat(text, 64)
 			*wanted[name] = int64(value)

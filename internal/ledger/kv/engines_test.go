@@ -118,9 +118,9 @@ func commandsTo(t *testing.T, url string) func(string) string {
 		for word := range strings.FieldsSeq(command) {
 			words = append(words, word)
 		}
-		answer := admin.Do(t.Context(), words...)
-		require.NoError(t, answer.Err())
-		return answer.String()
+		response := admin.Do(t.Context(), words...)
+		require.NoError(t, response.Err())
+		return response.String()
 	}
 }
 

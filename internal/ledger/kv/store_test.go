@@ -105,12 +105,12 @@ func loadsPagesOverTLS(t *testing.T, server engine.Store) {
 	const entries = 41
 	for n := range entries {
 		e := ledger.Entry{Number: w.number + 1 + uint64(n), Writes: map[string][]byte{}}
-		for i := range ledger.MostRecords {
+		for i := range ledger.MaxRecords {
 			e.Writes[strconv.Itoa(1000*n+i)] = []byte{}
 		}
 		require.NoError(t, w.Append(t.Context(), w.session, e))
 	}
-	assert.Len(t, p.lead().found, entries*ledger.MostRecords)
+	assert.Len(t, p.lead().found, entries*ledger.MaxRecords)
 }
 
 // unanswered loses the answer to its next commit.

@@ -35,8 +35,8 @@ func (e *engine) onLock(ctx context.Context, p *primary, action string, args ...
 		return nil, errors.New("this server is a replica, and no primary")
 	}
 	c := call{action: action, history: cmp.Or(fieldOf(info, "master_replid"), "unnamed"), expiring: !settings.evicts}
-	answer := e.run(ctx, conn, c, args...)
-	return answer, redisdial.ExplainMoved(answer.Err())
+	response := e.run(ctx, conn, c, args...)
+	return response, redisdial.ExplainMoved(response.Err())
 }
 
 // stamps are those of the keys lock and waiting: see store.lua.
@@ -45,11 +45,11 @@ type stamps struct{ lock, wait string }
 // look deletes the keys that still have the stale stamps. It returns the stamps that are stale now.
 func (e *engine) look(ctx context.Context, p *primary, stale stamps) (kv.Snapshot, stamps, error) {
 	asked := elector.Elapsed()
-	answer, err := e.onLock(ctx, p, "look", stale.lock, stale.wait)
+	response, err := e.onLock(ctx, p, "look", stale.lock, stale.wait)
 	if err != nil {
 		return kv.Snapshot{}, stamps{}, err
 	}
-	found, err := answer.StringSlice()
+	found, err := response.StringSlice()
 	if err != nil {
 		return kv.Snapshot{}, stamps{}, err
 	}
@@ -82,9 +82,9 @@ func (e *engine) Look(ctx context.Context) (s kv.Snapshot, err error) {
 
 func (e *engine) changeLock(ctx context.Context, action, session, holder string) (done bool, err error) {
 	err = e.Do(ctx, func(ctx context.Context, p *primary) error {
-		answer, err := e.onLock(ctx, p, action, session, holder)
+		response, err := e.onLock(ctx, p, action, session, holder)
 		if err == nil {
-			done, err = answer.Bool()
+			done, err = response.Bool()
 		}
 		return err
 	})

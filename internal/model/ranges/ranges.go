@@ -48,8 +48,8 @@ func cutEnds(ends string) (first, last string, exact bool) {
 }
 
 func isNumber(text string) bool {
-	const mostDigits = 9
-	return text != "" && len(text) <= mostDigits && strings.Trim(text, "0123456789") == ""
+	const maxDigits = 9
+	return text != "" && len(text) <= maxDigits && strings.Trim(text, "0123456789") == ""
 }
 
 func newRange(prefix, ends, suffix string) (Range, error) {

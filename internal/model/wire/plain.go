@@ -199,11 +199,11 @@ func (p *plain) escapedText() string {
 
 // members calls read for each key of an object, unless its value is null.
 func (p *plain) members(read func(key []byte)) {
-	const mostKeys = 24
-	seen := make([][]byte, 0, mostKeys)
+	const maxKeys = 24
+	seen := make([][]byte, 0, maxKeys)
 	for more := p.open('{', '}'); more; more = p.next('}') {
 		key := p.key()
-		p.need(len(seen) < mostKeys)
+		p.need(len(seen) < maxKeys)
 		p.need(!slices.ContainsFunc(seen, func(earlier []byte) bool { return bytes.Equal(key, earlier) }))
 		seen = append(seen, key)
 		if !p.word("null") {

@@ -65,13 +65,13 @@ func lenientDecoder(data []byte) *jsontext.Decoder {
 	return jsontext.NewDecoder(bytes.NewBuffer(data), jsontext.AllowDuplicateNames(true))
 }
 
-// mostCompared bounds the work for an object with very many keys.
-const mostCompared = 40
+// maxCompared bounds the work for an object with very many keys.
+const maxCompared = 40
 
 func typosInObject(dec *jsontext.Decoder, f *form) (typos []string) {
 	var given []string
 	_, _ = dec.ReadToken()
-	for i := 0; i < mostCompared && dec.PeekKind() == '"'; i++ {
+	for i := 0; i < maxCompared && dec.PeekKind() == '"'; i++ {
 		token, err := dec.ReadToken()
 		if err != nil {
 			return nil
@@ -114,7 +114,7 @@ func formOf(t reflect.Type) *form {
 }
 
 func (f *form) typosAmong(given []string) []string {
-	const mostSets, longestSet = 256, 1024
+	const maxSets, longestSet = 256, 1024
 	slices.Sort(given)
 	set := strings.Join(given, "\x00")
 	f.mu.Lock()
@@ -133,7 +133,7 @@ func (f *form) typosAmong(given []string) []string {
 			typos = append(typos, spelling.IgnoredKey(key, meant))
 		}
 	}
-	if len(f.judged) == mostSets {
+	if len(f.judged) == maxSets {
 		clear(f.judged)
 	}
 	if len(set) <= longestSet {

@@ -45,8 +45,8 @@ func Record(d *state.Draft, by *model.Author, command func() error) error {
 }
 
 // ForgetOldest deletes old records until the audit is within its limits.
-func ForgetOldest(d *state.Draft, most int) {
-	records := quota.Limit{Resource: model.ResourceAudit, Most: most}
+func ForgetOldest(d *state.Draft, limit int) {
+	records := quota.Limit{Resource: model.ResourceAudit, Most: limit}
 	bytes := quota.Limit{Resource: model.ResourceAuditBytes, Most: maxAuditBytes}
 	for cut := range quota.Trim(d, d.Audit.History(), records, bytes) {
 		d.ForgetAudit(cut.Record)

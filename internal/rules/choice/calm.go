@@ -46,7 +46,7 @@ func SetbackAfter(s *state.State, now time.Time, p *state.Peer, run *state.Run) 
 		return nil
 	}
 	count := InGroup(s, now, p.Group).setbacks(p)
-	return &state.Setback{Count: min(count+1, state.MostSetbacks), At: run.EndedAt}
+	return &state.Setback{Count: min(count+1, state.MaxSetbacks), At: run.EndedAt}
 }
 
 // setbacks includes those of the workers that were lost before this process started. It may be one of them, under a
@@ -81,7 +81,7 @@ func (c *Choice) calmTimes(p *state.Peer) (settled, recovered time.Time) {
 // worksAt returns when a worker's oldest run has lasted long enough to show that the worker can work.
 func (c *Choice) worksAt(p *state.Peer) (at time.Time, found bool) {
 	since, found := c.Placements.ServingSince(p.Group, p.ID)
-	return since.Add(failures.LeastProof), found
+	return since.Add(failures.MinProof), found
 }
 
 func (c *Choice) works(p *state.Peer) bool {

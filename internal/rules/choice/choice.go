@@ -60,7 +60,7 @@ type Choice struct {
 	fleet        *state.Fleet
 	rollout      rollout
 	attempts     []failures.BadRun
-	lostSetbacks [state.MostSetbacks + 1]time.Time
+	lostSetbacks [state.MaxSetbacks + 1]time.Time
 	// trialEnds is zero unless the subscription's trial limits the choice.
 	trialEnds time.Time
 	// trialWaits is true if a less suspected subscription has yet to get its trial.
@@ -142,8 +142,8 @@ func (j *judgement) compare(other *judgement) int {
 	return cmp.Or(slices.Compare(j.costs[:], other.costs[:]), cmp.Compare(j.worker.ID, other.worker.ID))
 }
 
-// mostRanked limits the search in a set of equivalent workers if all have a flaw, as in an outage.
-const mostRanked = 100
+// maxRanked limits the search in a set of equivalent workers if all have a flaw, as in an outage.
+const maxRanked = 100
 
 // Best returns the best worker, or nil if all are forbidden. It also returns nil while a new group waits for more
 // workers.
@@ -156,7 +156,7 @@ func (c *Choice) Best() *state.Peer {
 	}
 	var best, lightest judgement
 	for equivalent := range c.Candidates(c.x.Group, c.x.Subscription) {
-		left := mostRanked
+		left := maxRanked
 		for p := range equivalent {
 			j := c.judge(p)
 			if !isOwner(c, p) && (lightest.worker == nil || load(c, p) < load(c, lightest.worker)) {

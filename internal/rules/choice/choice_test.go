@@ -25,7 +25,7 @@ func newGroup(ids ...string) group {
 	for _, id := range ids {
 		g.PutPeer(&state.Peer{
 			Group: "g", ID: id, Status: model.StatusHealthy, StartedAt: now.Add(-time.Hour),
-			Worker: &state.Worker{OfferID: state.OfferID([]string{"s{1..9}"}), Capacity: 5},
+			Placement: &state.PlacedWorker{OfferID: state.OfferID([]string{"s{1..9}"}), Capacity: 5},
 		})
 	}
 	return g
@@ -35,7 +35,7 @@ func (g group) worker(id string) *state.Peer { return g.Peers.Get(state.Name("g"
 
 func (g group) edit(id string, change func(*state.Peer)) {
 	p := *g.worker(id)
-	p.Worker = new(*p.Worker)
+	p.Placement = new(*p.Placement)
 	change(&p)
 	g.PutPeer(&p)
 }
@@ -51,9 +51,9 @@ func TestRefusal_NamesWhatKeepsAWorkerFromAMove(t *testing.T) {
 		"is stale":             func(p *state.Peer) { p.Status = model.StatusStale },
 		"is cordoned":          func(p *state.Peer) { p.Cordon = &state.Cordon{} },
 		"is stuck":             func(p *state.Peer) { p.Stuck = &state.Stuck{} },
-		"does not offer it":    func(p *state.Peer) { p.Worker = nil },
-		"refuses it: no table": func(p *state.Peer) { p.Worker.Refusals = map[string]string{"s1": "no table"} },
-		"is full":              func(p *state.Peer) { p.Worker.Capacity = 0 },
+		"does not offer it":    func(p *state.Peer) { p.Placement = nil },
+		"refuses it: no table": func(p *state.Peer) { p.Placement.Refusals = map[string]string{"s1": "no table"} },
+		"is full":              func(p *state.Peer) { p.Placement.Capacity = 0 },
 	} {
 		g := newGroup("a")
 		g.edit("a", change)
@@ -148,7 +148,7 @@ func TestBest_JudgesOneWorkerOfAnOpenRangeWhateverElseTheyOffer(t *testing.T) {
 	offerOf := func(id string) *state.Offer { return state.NewOffer("g", []string{"t-{..}", "inbox-" + id}) }
 	g.PutOffer(offerOf("b")) // before its worker, unlike the others
 	for _, id := range []string{"b", "c", "d"} {
-		g.edit(id, func(p *state.Peer) { p.Worker.OfferID = offerOf(id).ID })
+		g.edit(id, func(p *state.Peer) { p.Placement.OfferID = offerOf(id).ID })
 	}
 	g.PutOffer(offerOf("c"))
 	g.PutOffer(offerOf("d"))
@@ -161,7 +161,7 @@ func TestBest_JudgesOneWorkerOfAnOpenRangeWhateverElseTheyOffer(t *testing.T) {
 	}
 	assert.Equal(t, "d", best("inbox-d"))
 	assert.Equal(t, "b", best("t-1"))
-	g.edit("b", func(p *state.Peer) { p.Worker.Capacity = 0 })
+	g.edit("b", func(p *state.Peer) { p.Placement.Capacity = 0 })
 	assert.Equal(t, "c", best("t-1"))
 	g.ForgetOffer(offerOf("c"))
 	assert.Equal(t, "d", best("t-1"))

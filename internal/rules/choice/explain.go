@@ -38,7 +38,7 @@ func (j *judgement) against(best *judgement) *objection {
 func (c *Choice) Explain() []Standing {
 	var all []judgement
 	for _, p := range c.Peers.All(c.group) {
-		if p.Placed() || p.Worker != nil && p.Status == model.StatusStale {
+		if p.Placed() || p.Placement != nil && p.Status == model.StatusStale {
 			all = append(all, c.judge(p))
 		}
 	}

@@ -25,15 +25,15 @@ func MayKeep(s *state.State, p *state.Peer, x *state.Placement) bool {
 }
 
 func lacksOffer(c *Choice, p *state.Peer) bool {
-	return p.Worker == nil || !c.Offered(p.Group, p.Worker.OfferID, c.x.Subscription)
+	return p.Placement == nil || !c.Offered(p.Group, p.Placement.OfferID, c.x.Subscription)
 }
 
 func refuses(c *Choice, p *state.Peer) bool {
-	_, found := p.Worker.Refusals[c.x.Subscription]
+	_, found := p.Placement.Refusals[c.x.Subscription]
 	return found
 }
 
-func refusal(c *Choice, p *state.Peer) string { return ": " + p.Worker.Refusals[c.x.Subscription] }
+func refusal(c *Choice, p *state.Peer) string { return ": " + p.Placement.Refusals[c.x.Subscription] }
 
 // isFull counts the subscriptions that the worker is still stopping too. The worker's list must also stay within the
 // size limits of a heartbeat.
@@ -50,6 +50,6 @@ func isFull(c *Choice, p *state.Peer) bool {
 		names--
 		bytes -= len(c.x.Subscription)
 	}
-	return count >= p.Worker.Capacity || names >= p.Worker.Capacity ||
+	return count >= p.Placement.Capacity || names >= p.Placement.Capacity ||
 		bytes+len(c.x.Subscription) > model.DefaultLimits().SubscriptionsBytes
 }

@@ -35,8 +35,8 @@ func trialUntil(s *state.State, now time.Time, x *state.Placement) time.Time {
 
 func trialEnds(c *Choice, _ *state.Peer) time.Time { return c.trialEnds }
 
-// mostBlame is a half, with room for bystanders. Their least blame keeps them apart only from a lone suspect.
-const mostBlame = failures.WholeBlame/2 + failures.WholeBlame/1000
+// maxBlame is a half, with room for bystanders. Their least blame keeps them apart only from a lone suspect.
+const maxBlame = failures.WholeBlame/2 + failures.WholeBlame/1000
 
 func hasEnoughSuspects(c *Choice, p *state.Peer) bool {
 	if c.trialEnds.IsZero() {
@@ -46,7 +46,7 @@ func hasEnoughSuspects(c *Choice, p *state.Peer) bool {
 	if c.x.Next == p.ID {
 		others -= c.x.Blame()
 	}
-	return others > 0 && others+c.x.Blame() > mostBlame
+	return others > 0 && others+c.x.Blame() > maxBlame
 }
 
 func waitsForLessSuspected(c *Choice, _ *state.Peer) bool { return c.trialWaits }

@@ -6,8 +6,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// leastLateness is more than a result needs to reach the service, and than the usual spread of durations.
-const leastLateness = 5 * time.Second
+// minLateness is more than a result needs to reach the service, and than the usual spread of durations.
+const minLateness = 5 * time.Second
 
 // Lateness returns for how long a periodic step should have ended, or 0. x may be nil.
 func Lateness(s *state.State, now time.Time, x *state.Placement) time.Duration {
@@ -22,7 +22,7 @@ func Lateness(s *state.State, now time.Time, x *state.Placement) time.Duration {
 	if n := len(x.PastPauses); n > 0 { // it was not due before its pause ended
 		from = from.Add(max(x.PastPauses[n-1].To.Sub(step.DueAt), 0))
 	}
-	if now.Sub(from) < leastLateness {
+	if now.Sub(from) < minLateness {
 		return 0
 	}
 	return now.Sub(from)
@@ -47,7 +47,7 @@ func (l LateSteps) Qualifier() string {
 
 func lateStepsOf(s *state.State, now time.Time, group string) (all LateSteps) {
 	read := 0
-	for name := range s.Checkpoints.LateBy(group, now.Add(-leastLateness)) {
+	for name := range s.Checkpoints.LateBy(group, now.Add(-minLateness)) {
 		if late := Lateness(s, now, s.Placements.Get(name)); late > 0 {
 			all.Count++
 			all.Longest = max(all.Longest, late)

@@ -49,14 +49,14 @@ func whyBroken(w *state.Webhook) string {
 // alarmWaitsSince returns that field of a webhook after an attempt.
 func alarmWaitsSince(d *state.Draft, w *state.Webhook, one *state.Delivery, s *AttemptResult) time.Time {
 	switch {
-	case !s.Success && !one.Topic.IsZero():
+	case !s.Success && !one.AlarmKey.IsZero():
 		return cmp.Or(w.AlarmWaitsSince, d.Now.UTC())
 	case !s.Success || w.AlarmWaitsSince.IsZero():
 		return w.AlarmWaitsSince
 	case one.Test:
 		return time.Time{}
 	}
-	for message := range d.Deliveries.WithTopic(w.ID) {
+	for message := range d.Deliveries.WithAlarmKey(w.ID) {
 		if message.AttemptCount > 0 {
 			return w.AlarmWaitsSince
 		}
@@ -82,8 +82,8 @@ func hearsOfBroken(s *state.State, w *state.Webhook, e *model.Event) bool {
 		return true
 	}
 	// A webhook hears of its own repair only if it must catch up on the others.
-	topic := state.Topic{Alarm: model.EventWebhookBroken, Group: e.Data.Group}
-	return !w.Broken() && (knowsOf(s, w.ID, topic) || s.Webhooks.BrokenOf(e.Data.Group).Len > 0)
+	alarmKey := state.AlarmKey{Alarm: model.EventWebhookBroken, Group: e.Data.Group}
+	return !w.Broken() && (knowsOf(s, w.ID, alarmKey) || s.Webhooks.BrokenOf(e.Data.Group).Len > 0)
 }
 
 func isAboutBroken(t model.EventType) bool {

@@ -13,8 +13,8 @@ import (
 // CatchUpWebhooks queues those messages. If the ledger entry fills up, the next one continues.
 func (r Rules) CatchUpWebhooks(d *state.Draft) {
 	for w := range state.Consume(d, d.Webhooks.FirstBehind) {
-		for _, topic := range missedTopics(&d.State, w) {
-			r.catchUp(d, w, topic)
+		for _, alarmKey := range missedAlarms(&d.State, w) {
+			r.catchUp(d, w, alarmKey)
 			if d.Full() {
 				return
 			}
@@ -26,12 +26,12 @@ func (r Rules) CatchUpWebhooks(d *state.Draft) {
 	}
 }
 
-func missedTopics(s *state.State, w *state.Webhook) []state.Topic {
-	topics := s.Deliveries.ToldOpen(w.ID)
+func missedAlarms(s *state.State, w *state.Webhook) []state.AlarmKey {
+	alarmKeys := s.Deliveries.ToldOpen(w.ID)
 	addOpen := func(group string) {
 		for i := range alarms {
 			if a := &alarms[i]; (a.OfService() == (group == "") || isAboutBroken(a.Raised)) && a.Open(s, group) > 0 {
-				topics = append(topics, state.Topic{Alarm: a.Raised, Group: group})
+				alarmKeys = append(alarmKeys, state.AlarmKey{Alarm: a.Raised, Group: group})
 			}
 		}
 	}
@@ -39,25 +39,25 @@ func missedTopics(s *state.State, w *state.Webhook) []state.Topic {
 	for _, group := range s.Groups().From("") {
 		addOpen(group)
 	}
-	return topics
+	return alarmKeys
 }
 
-func (r Rules) catchUp(d *state.Draft, w *state.Webhook, topic state.Topic) {
-	alarm := AlarmOf(topic.Alarm)
-	open := alarm.Open(&d.State, topic.Group) > 0
+func (r Rules) catchUp(d *state.Draft, w *state.Webhook, alarmKey state.AlarmKey) {
+	alarm := AlarmOf(alarmKey.Alarm)
+	open := alarm.Open(&d.State, alarmKey.Group) > 0
 	kind := alarm.Ended
 	if open {
 		kind = alarm.Raised
 	}
-	e := newestEvent(d, kind, topic.Group)
-	waits := d.HasUnsent(w.ID, topic) || d.Deliveries.About(w.ID, topic, state.DeliveryPending) != nil
+	e := newestEvent(d, kind, alarmKey.Group)
+	waits := d.HasUnsent(w.ID, alarmKey) || d.Deliveries.About(w.ID, alarmKey, state.DeliveryPending) != nil
 	if waits || !wants(&d.State, w, &e) || !r.hasRoom(d, w.ID, state.RankAlarm) {
 		return
 	}
 	message := NewDelivery(d.Now, w.ID, &e, encode(&e), "")
 	message.ID = DeliveryID(e.ID+"/"+strconv.FormatUint(d.Number, 10), w.ID)
 	message.CreatedAt = d.Now.UTC()
-	message.Topic = topic
+	message.AlarmKey = alarmKey
 	message.CatchesUp = true
 	message.Manual = open && w.NewReceiver
 	d.PutDelivery(message)

@@ -62,12 +62,12 @@ func (r Rules) Recipients(d *state.Draft, e *model.Event, text json.RawMessage, 
 	order := orderOf(e)
 	d.SetOrder(order)
 	return slices.DeleteFunc(to, func(id string) bool {
-		topic := TopicOf(d.Webhooks.Get(id), e.Type, e.Data.Group)
-		if joinWaiting(d, id, topic) {
+		alarmKey := AlarmKeyOf(d.Webhooks.Get(id), e.Type, e.Data.Group)
+		if joinWaiting(d, id, alarmKey) {
 			return true
 		}
-		if !topic.IsZero() {
-			d.SetTopic(topic)
+		if !alarmKey.IsZero() {
+			d.SetAlarmKey(alarmKey)
 			noteWaitForPause(d, d.Webhooks.Get(id))
 		}
 		full := !r.hasRoom(d, id, order.Rank)
@@ -157,10 +157,10 @@ func finish(d *state.Draft, r *state.Delivery, dead string) {
 // trimLog deletes a webhook's oldest finished deliveries beyond the limit, until the ledger entry is full.
 func (r Rules) trimLog(d *state.Draft, id string) {
 	log := &d.Deliveries
-	most := partOf(d, id, r.Log)
-	mostBytes := partOf(d, id, byteBudget(r.Log))
-	for !d.Full() && (log.Count(id, state.DeliveryDelivered)+log.Count(id, state.DeliveryDead) > most ||
-		log.Bytes(id, state.DeliveryDelivered)+log.Bytes(id, state.DeliveryDead) > mostBytes) {
+	limit := partOf(d, id, r.Log)
+	maxBytes := partOf(d, id, byteBudget(r.Log))
+	for !d.Full() && (log.Count(id, state.DeliveryDelivered)+log.Count(id, state.DeliveryDead) > limit ||
+		log.Bytes(id, state.DeliveryDelivered)+log.Bytes(id, state.DeliveryDead) > maxBytes) {
 		oldest := cmp.Or(log.OldestUnneeded(id), log.Oldest(id, state.DeliveryDelivered))
 		d.ForgetDelivery(oldest.ID)
 	}
@@ -172,7 +172,7 @@ func FirstDelivery(s *state.State, webhook, eventKey string) *state.Delivery {
 	e := model.Event{ID: emitted.ID, Type: emitted.Type, Timestamp: emitted.Timestamp}
 	first := NewDelivery(e.Timestamp, webhook, &e, emitted.JSON, eventKey)
 	first.Order = s.Unsent.OrderOf(eventKey)
-	first.Topic = TopicOf(s.Webhooks.Get(webhook), emitted.Type, emitted.Group)
+	first.AlarmKey = AlarmKeyOf(s.Webhooks.Get(webhook), emitted.Type, emitted.Group)
 	return first
 }
 
@@ -215,9 +215,9 @@ func ForgetWebhooks(d *state.Draft) {
 }
 
 // ForgetEvents deletes old events until the journal is within its limit.
-func ForgetEvents(d *state.Draft, most int) {
-	events := quota.Limit{Resource: model.ResourceEvents, Most: most}
-	bytes := quota.Limit{Resource: model.ResourceEventBytes, Most: byteBudget(most)}
+func ForgetEvents(d *state.Draft, limit int) {
+	events := quota.Limit{Resource: model.ResourceEvents, Most: limit}
+	bytes := quota.Limit{Resource: model.ResourceEventBytes, Most: byteBudget(limit)}
 	for cut := range quota.Trim(d, d.Events.History(), events, bytes) {
 		if !copyUnsent(d, cut.Record) {
 			return

@@ -63,8 +63,8 @@ func (a *Alarm) NewestNames(s *state.State, group string, n int) []string {
 
 // hasNews reports whether a part of an alarm was raised after a message had been worded.
 func hasNews(d *state.Draft, sent *state.Delivery) bool {
-	topic := sent.Topic
-	raises := func(e state.Event) bool { return e.Type == topic.Alarm && e.Group == topic.Group }
+	alarmKey := sent.AlarmKey
+	raises := func(e state.Event) bool { return e.Type == alarmKey.Alarm && e.Group == alarmKey.Group }
 	return slices.ContainsFunc(d.Emitted(), raises) ||
-		sent.ToldThrough > 0 && len(AlarmOf(topic.Alarm).RaisedAfter(&d.State, topic.Group, sent.ToldThrough, 1)) > 0
+		sent.ToldThrough > 0 && len(AlarmOf(alarmKey.Alarm).RaisedAfter(&d.State, alarmKey.Group, sent.ToldThrough, 1)) > 0
 }

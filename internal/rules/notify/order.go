@@ -19,7 +19,7 @@ func orderOf(e *model.Event) state.Order {
 	if family := familyOf(e.Type); family != "" {
 		sum := fnv.New64a()
 		sum.Write([]byte(state.Name(family, e.Data.Group, e.Data.InstanceID)))
-		o.Matter = strconv.FormatUint(sum.Sum64(), 36)
+		o.OrderKey = strconv.FormatUint(sum.Sum64(), 36)
 	}
 	return o
 }
@@ -77,26 +77,26 @@ func EventOf(d *state.Delivery) (e model.Event, err error) {
 	return e, err
 }
 
-// mostPredecessors bounds the list for one delivery.
-const mostPredecessors = 32
+// maxPredecessors bounds the list for one delivery.
+const maxPredecessors = 32
 
 // Predecessors returns the pending deliveries that must arrive before one, the oldest first. If complete is false,
 // there may be more.
 func Predecessors(s *state.State, d *state.Delivery) (earlier []*state.Delivery, complete bool) {
-	if d.Matter == "" || !d.Topic.IsZero() {
+	if d.OrderKey == "" || !d.AlarmKey.IsZero() {
 		return nil, true
 	}
 	r := relation{of: d}
-	for one := range s.Deliveries.OfMatter(d.WebhookID, d.Matter) {
-		if one.At >= d.At || len(earlier) == mostPredecessors {
+	for one := range s.Deliveries.OfOrderKey(d.WebhookID, d.OrderKey) {
+		if one.At >= d.At || len(earlier) == maxPredecessors {
 			break
 		}
 		if r.includes(one.Event) {
 			earlier = append(earlier, one)
 		}
 	}
-	for eventKey := range s.Unsent.OfMatter(d.WebhookID, d.Matter) {
-		if eventKey >= d.At || len(earlier) == mostPredecessors {
+	for eventKey := range s.Unsent.OfOrderKey(d.WebhookID, d.OrderKey) {
+		if eventKey >= d.At || len(earlier) == maxPredecessors {
 			break
 		}
 		if r.includes(s.Event(eventKey).JSON) {
@@ -104,7 +104,7 @@ func Predecessors(s *state.State, d *state.Delivery) (earlier []*state.Delivery,
 		}
 	}
 	slices.SortFunc(earlier, func(a, b *state.Delivery) int { return strings.Compare(a.At, b.At) })
-	return earlier, len(earlier) < mostPredecessors
+	return earlier, len(earlier) < maxPredecessors
 }
 
 // relation finds the events of a matter that share a part with one delivery's. It decodes as few as it can.
@@ -139,10 +139,10 @@ func (r *relation) includes(event json.RawMessage) bool {
 
 // IsOpen reports whether a delivery tells of an alarm that lasts, or of a crash whose work still needs an owner.
 func IsOpen(s *state.State, d *state.Delivery) bool {
-	if !d.Topic.IsZero() {
-		return AlarmOf(d.Topic.Alarm).Open(s, d.Topic.Group) > 0
+	if !d.AlarmKey.IsZero() {
+		return AlarmOf(d.AlarmKey.Alarm).Open(s, d.AlarmKey.Group) > 0
 	}
-	if d.Rank >= state.RankOrdinary || d.Matter == "" {
+	if d.Rank >= state.RankOrdinary || d.OrderKey == "" {
 		return false
 	}
 	e, err := EventOf(d)

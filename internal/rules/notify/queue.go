@@ -43,14 +43,14 @@ func leastUrgent(s *state.State, webhook string, beyond state.Rank) *state.Deliv
 
 // newestOrdinary needs no index, because a queue without routine events has mostly ordinary ones.
 func newestOrdinary(s *state.State, webhook string) string {
-	const mostRead = 1000
+	const maxRead = 1000
 	read := 0
 	for eventKey := range s.Unsent.Before(webhook, "\xff") {
 		if s.Unsent.OrderOf(eventKey).Rank == state.RankOrdinary {
 			return eventKey
 		}
 		read++
-		if read == mostRead {
+		if read == maxRead {
 			break
 		}
 	}

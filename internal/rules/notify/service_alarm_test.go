@@ -62,13 +62,13 @@ func TestNoteBusTrouble_RaisesAfter30SecondsThatBriefReturnsDoNotRestart(t *test
 func TestAlarms_AStoredTopicShowsVersionC0572bfOnlyThoseThatItKnows(t *testing.T) {
 	t.Parallel()
 	for _, a := range Alarms() {
-		topic := state.Topic{Alarm: a.Raised, Group: "g"}
-		text, err := json.Marshal(topic)
+		alarmKey := state.AlarmKey{Alarm: a.Raised, Group: "g"}
+		text, err := json.Marshal(alarmKey)
 		require.NoError(t, err)
-		var now state.Topic
+		var now state.AlarmKey
 		var then struct{ Alarm, Group string }
 		require.NoError(t, errors.Join(json.Unmarshal(text, &now), json.Unmarshal(text, &then)))
-		assert.Equal(t, topic, now)
+		assert.Equal(t, alarmKey, now)
 		assert.Equal(t, !a.OfService() && a.Noun != checkpoint, then.Alarm+then.Group != "", a.Raised)
 	}
 }

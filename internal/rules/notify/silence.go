@@ -193,13 +193,13 @@ func sendWithheld(d *state.Draft, w *state.Withheld) {
 	}
 	for i, id := range to {
 		late := NewDelivery(d.Now, id, &e, text, w.At)
-		late.Topic = TopicOf(d.Webhooks.Get(id), e.Type, e.Data.Group)
+		late.AlarmKey = AlarmKeyOf(d.Webhooks.Get(id), e.Type, e.Data.Group)
 		wanted := text != nil
-		if w.End && !late.Topic.IsZero() {
-			wanted = knowsOf(&d.State, id, late.Topic)
+		if w.End && !late.AlarmKey.IsZero() {
+			wanted = knowsOf(&d.State, id, late.AlarmKey)
 			late.Event = w.Event
 		}
-		if wanted && !joinWaiting(d, id, late.Topic) {
+		if wanted && !joinWaiting(d, id, late.AlarmKey) {
 			d.PutDelivery(late)
 		}
 		if d.Full() && i+1 < len(to) {

@@ -103,7 +103,7 @@ func lateEnd(s *state.State, w *state.Withheld) json.RawMessage {
 }
 
 // knowsOf reports whether people's last message about a topic says that its alarm is open.
-func knowsOf(s *state.State, webhook string, topic state.Topic) bool {
-	last := s.Deliveries.About(webhook, topic, state.DeliveryDelivered)
+func knowsOf(s *state.State, webhook string, alarmKey state.AlarmKey) bool {
+	last := s.Deliveries.About(webhook, alarmKey, state.DeliveryDelivered)
 	return last != nil && last.Told > 0
 }

@@ -8,31 +8,31 @@ import (
 // People get the state of an alarm, and not each of its events. So an event adds no message while one about its topic
 // waits: that one is worded only when it is sent.
 
-// TopicOf returns the topic of an event for a webhook. It is zero unless the webhook has a format, and the event raises
+// AlarmKeyOf returns the topic of an event for a webhook. It is zero unless the webhook has a format, and the event raises
 // or ends an alarm.
-func TopicOf(w *state.Webhook, t model.EventType, group string) state.Topic {
+func AlarmKeyOf(w *state.Webhook, t model.EventType, group string) state.AlarmKey {
 	if w == nil || w.Format == "" {
-		return state.Topic{}
+		return state.AlarmKey{}
 	}
 	if alarm := AlarmOf(t); alarm != nil {
-		return state.Topic{Alarm: alarm.Raised, Group: group}
+		return state.AlarmKey{Alarm: alarm.Raised, Group: group}
 	}
-	return state.Topic{}
+	return state.AlarmKey{}
 }
 
 // joinWaiting reports whether a message about a topic waits. If that message has failed, it gets a fresh schedule, as a
 // message of its own would have.
-func joinWaiting(d *state.Draft, webhook string, topic state.Topic) (joined bool) {
-	if topic.IsZero() {
+func joinWaiting(d *state.Draft, webhook string, alarmKey state.AlarmKey) (joined bool) {
+	if alarmKey.IsZero() {
 		return false
 	}
-	old := d.Deliveries.About(webhook, topic, state.DeliveryPending)
+	old := d.Deliveries.About(webhook, alarmKey, state.DeliveryPending)
 	if old != nil && old.Reminder { // the event's own message replaces it
 		d.ForgetDelivery(old.ID)
 		old = nil
 	}
 	if old == nil {
-		return d.HasUnsent(webhook, topic)
+		return d.HasUnsent(webhook, alarmKey)
 	}
 	if old.NextAttemptAt.After(d.Now) && !d.Full() {
 		sooner := *old
@@ -45,10 +45,10 @@ func joinWaiting(d *state.Draft, webhook string, topic state.Topic) (joined bool
 
 // replaceMessage makes a new message about a topic the only one that says whether a second incident is open.
 func replaceMessage(d *state.Draft, sent *state.Delivery) {
-	if sent.Topic.IsZero() {
+	if sent.AlarmKey.IsZero() {
 		return
 	}
-	if last := d.Deliveries.About(sent.WebhookID, sent.Topic, state.DeliveryDelivered); last != nil && last.Escalated {
+	if last := d.Deliveries.About(sent.WebhookID, sent.AlarmKey, state.DeliveryDelivered); last != nil && last.Escalated {
 		earlier := *last
 		earlier.Escalated = false
 		d.PutDelivery(&earlier)
@@ -58,22 +58,22 @@ func replaceMessage(d *state.Draft, sent *state.Delivery) {
 // followUp queues another message if the alarm has changed while one was under way. Those events have joined it too
 // late. Otherwise it queues the reminder, if the webhook wants one.
 func followUp(d *state.Draft, sent *state.Delivery) {
-	topic := sent.Topic
-	if topic.IsZero() {
+	alarmKey := sent.AlarmKey
+	if alarmKey.IsZero() {
 		return
 	}
 	next := &state.Delivery{
-		ID: DeliveryID(sent.ID, sent.WebhookID), WebhookID: sent.WebhookID, Topic: topic, At: sent.At,
+		ID: DeliveryID(sent.ID, sent.WebhookID), WebhookID: sent.WebhookID, AlarmKey: alarmKey, At: sent.At,
 		EventID: sent.EventID, EventType: sent.EventType, EventTimestamp: sent.EventTimestamp, Event: sent.Event,
 		Order: sent.Order, CreatedAt: d.Now.UTC(), NextAttemptAt: d.Now.UTC(),
 	}
 	switch every := d.Webhooks.Get(sent.WebhookID).RemindEvery; {
-	case AlarmOf(topic.Alarm).Open(&d.State, topic.Group) != sent.Told, sent.Told > 0 && hasNews(d, sent):
-		if !joinWaiting(d, sent.WebhookID, topic) {
+	case AlarmOf(alarmKey.Alarm).Open(&d.State, alarmKey.Group) != sent.Told, sent.Told > 0 && hasNews(d, sent):
+		if !joinWaiting(d, sent.WebhookID, alarmKey) {
 			d.PutDelivery(next)
 		}
-	case every > 0 && sent.Told > 0 && !d.HasUnsent(sent.WebhookID, topic) &&
-		d.Deliveries.About(sent.WebhookID, topic, state.DeliveryPending) == nil:
+	case every > 0 && sent.Told > 0 && !d.HasUnsent(sent.WebhookID, alarmKey) &&
+		d.Deliveries.About(sent.WebhookID, alarmKey, state.DeliveryPending) == nil:
 		next.Reminder = true
 		next.NextAttemptAt = next.NextAttemptAt.Add(every)
 		d.PutDelivery(next)

@@ -55,7 +55,7 @@ func (r Rules) AnnounceConflicts(d *state.Draft) {
 
 // longestOverlap returns the longest time in a conflict during which two of its peers have both sent heartbeats.
 func longestOverlap(d *state.Draft, c *state.Conflict) (longest time.Duration) {
-	runners := d.Peers.Serving(c.Group, c.Subscription).First(mostRunners)
+	runners := d.Peers.Serving(c.Group, c.Subscription).First(maxRunners)
 	began := make(map[*state.Peer]time.Time, len(runners))
 	for _, p := range runners {
 		began[p] = model.Later(c.Since, p.FirstSeen)

@@ -19,8 +19,8 @@ import (
 const (
 	// longestPause limits the wait for a crashed version's next start, and is the time for which a streak is dormant.
 	longestPause = 15 * time.Minute
-	// mostRunners bounds the search for a lasting worker among those that share a subscription.
-	mostRunners = 200
+	// maxRunners bounds the search for a lasting worker among those that share a subscription.
+	maxRunners = 200
 	// sampledOfVersion bounds that search among the workers of one version.
 	sampledOfVersion = 5
 )
@@ -108,7 +108,7 @@ func anyHasLasted(d *state.Draft, workers []*state.Peer, version string) bool {
 func workersOf(d *state.Draft, streak *state.CrashStreak) (workers []*state.Peer) {
 	group := streak.Group
 	if streak.Subscription != state.AnyWork {
-		return d.Peers.Serving(group, streak.Subscription).First(mostRunners)
+		return d.Peers.Serving(group, streak.Subscription).First(maxRunners)
 	}
 	for _, version := range versionsOf(&d.State, group) {
 		workers = slices.Concat(workers, oldestWorkers(&d.State, group, version),

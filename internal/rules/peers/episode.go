@@ -38,7 +38,7 @@ func (r Rules) markDeparted(d *state.Draft, p *state.Peer, as model.Status, even
 	escalates := as == model.StatusTerminated && a.Cause != "" && a.Cause != as
 	a.Cause = as
 	a.LastSeen = p.LastSeen
-	if from == model.StatusHealthy && p.Worker == nil {
+	if from == model.StatusHealthy && p.Placement == nil {
 		a.Version = p.Version()
 	}
 	if p.Drain != nil {
@@ -146,7 +146,7 @@ func orphanData(d *state.Draft, p *state.Peer, subs []string) model.EventData {
 		Intent: p.Episode.Intent, Deadline: model.OptionalTime(p.Episode.Deadline),
 		LastSeen: model.OptionalTime(p.Episode.LastSeen),
 	}
-	most := max(1, maxNamedInAll/max(1, len(subs)))
+	limit := max(1, maxNamedInAll/max(1, len(subs)))
 	room := maxNamedBytes
 	for _, sub := range subs {
 		o := p.Episode.Find(sub)
@@ -160,7 +160,7 @@ func orphanData(d *state.Draft, p *state.Peer, subs []string) model.EventData {
 			if data.CoveredBy == nil {
 				data.CoveredBy = map[string][]string{}
 			}
-			by = by[:min(len(by), most)]
+			by = by[:min(len(by), limit)]
 			data.CoveredBy[sub] = by
 			for _, id := range by {
 				room -= len(id)
@@ -195,7 +195,7 @@ func ServingIDs(d *state.Draft, group, sub, except string) (ids []string) {
 // noteAbsence keeps the time at which a returning peer had stopped. Otherwise the alarm for an orphan that it has not
 // resumed yet would count from the start of its drain. Placed work has its runs for that.
 func noteAbsence(d *state.Draft, p *state.Peer) {
-	if p.Episode == nil || p.Worker != nil {
+	if p.Episode == nil || p.Placement != nil {
 		return
 	}
 	a := &state.Absence{Status: p.Status, LeftAt: p.Episode.OpenedAt, StoppedAt: p.Since, ReturnedAt: d.Now.UTC()}

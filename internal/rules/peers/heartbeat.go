@@ -76,7 +76,7 @@ func (r Rules) ApplyHeartbeat(d *state.Draft, hb *model.Heartbeat, alive bool, s
 			awaitReplaced(d, &p, old.Incarnation)
 		}
 		seen = model.Seen{Newest: true}
-	} else if hb.CanServe != nil && p.Worker != nil && uint64(hb.Follows) < p.Worker.SeenRevision {
+	} else if hb.CanServe != nil && p.Placement != nil && uint64(hb.Follows) < p.Placement.SeenRevision {
 		// The worker has already acknowledged a newer revision of its subscription list. So this heartbeat is out of
 		// order, whatever its timestamp says.
 		seen.Newest = false
@@ -124,7 +124,7 @@ func (r Rules) applyReport(d *state.Draft, p *state.Peer, hb *model.Heartbeat, n
 	if newest {
 		p.Reported = hb.Subscriptions
 		p.Labels = hb.Labels
-		p.Worker = r.WorkerOf(hb)
+		p.Placement = r.WorkerOf(hb)
 		p.Pending = hb.Pending
 		p.HandsOver = handsOver(p, hb)
 	}
@@ -188,11 +188,11 @@ func NoteDisconnect(d *state.Draft, old *state.Peer, at time.Time) {
 
 // WorkerOf extracts the subscriptions that a worker can serve, and its capacity, from a heartbeat. It returns nil if
 // the sender picks its subscriptions itself.
-func (r Rules) WorkerOf(hb *model.Heartbeat) *state.Worker {
+func (r Rules) WorkerOf(hb *model.Heartbeat) *state.PlacedWorker {
 	if hb.CanServe == nil {
 		return nil
 	}
-	w := &state.Worker{
+	w := &state.PlacedWorker{
 		OfferID: state.OfferID(hb.CanServe), Capacity: r.MaxServed(), Refusals: hb.Cannot,
 		SeenRevision: uint64(hb.Follows), Prepares: hb.Prepared != nil, Prepared: hb.Prepared, Unproved: hb.Unproved,
 	}

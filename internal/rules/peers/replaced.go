@@ -22,8 +22,8 @@ import (
 // If the old process sends no heartbeat before its Deadline, the rules treat it as crashed. Under
 // when_cut_off: stop, the next owner waits until the old process has stopped, or was silent for two timeouts and 2 s.
 
-// answerWithin is how long a replaced process has for its first heartbeat. A connected one needs milliseconds.
-const answerWithin = 3 * time.Second
+// respondWithin is how long a replaced process has for its first heartbeat. A connected one needs milliseconds.
+const respondWithin = 3 * time.Second
 
 // awaitReplaced makes the subscriptions of a replaced process wait for it, unless they already do. p is a copy of the
 // new process's record.
@@ -36,7 +36,7 @@ func awaitReplaced(d *state.Draft, p *state.Peer, incarnation string) {
 		owns[x.Owner.Incarnation] = true
 	}
 	all := append(slices.Clone(p.Replaced), state.Replaced{
-		Incarnation: incarnation, Revision: d.Number, Deadline: d.Now.Add(answerWithin).UTC(),
+		Incarnation: incarnation, Revision: d.Number, Deadline: d.Now.Add(respondWithin).UTC(),
 	})
 	all = slices.DeleteFunc(all,
 		func(r state.Replaced) bool { return !owns[r.Incarnation] || d.Now.After(ReplacedDeadline(d, &r)) })

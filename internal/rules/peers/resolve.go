@@ -126,7 +126,7 @@ func (r Rules) resolveTakenOver(d *state.Draft, p *state.Peer, dirty func(string
 // run.
 func whyNotWanted(d *state.Draft, former *state.Peer, sub string) model.Resolution {
 	switch x := d.Placements.Get(state.Name(former.Group, sub)); {
-	case x == nil && former.Worker != nil && wasMember(&d.State, former.Group, sub):
+	case x == nil && former.Placement != nil && wasMember(&d.State, former.Group, sub):
 		return model.ResolvedRetired // a worker that was frozen or cut off reports it after its removal
 	case x == nil || x.Owned():
 	case x.Pause != nil:
@@ -146,7 +146,7 @@ func wasMember(s *state.State, group, sub string) bool {
 
 // resolveWithdrawn resolves a peer's orphans whose subscriptions are paused or no longer needed.
 func resolveWithdrawn(d *state.Draft, p *state.Peer, dirty func(string) bool) (changed bool) {
-	if p.Episode == nil || p.Worker == nil && d.Placements.CountIn(p.Group, "") == 0 {
+	if p.Episode == nil || p.Placement == nil && d.Placements.CountIn(p.Group, "") == 0 {
 		return false
 	}
 	for _, how := range []model.Resolution{model.ResolvedPaused, model.ResolvedRetired} {

@@ -35,8 +35,8 @@ func ForgetEpisodes(d *state.Draft) {
 	}
 }
 
-// leastRetention is how long a departed peer is kept while memory is short. Its last messages may still arrive.
-const leastRetention = time.Minute
+// minRetention is how long a departed peer is kept while memory is short. Its last messages may still arrive.
+const minRetention = time.Minute
 
 // desperateFill is where half of the memory's reserve is gone.
 const desperateFill = 1.5
@@ -55,17 +55,17 @@ func (r Rules) spareForMemory(d *state.Draft) *state.Peer {
 		spares = append(spares, d.Peers.OldestRemovable(largest))
 	}
 	for _, p := range spares {
-		if p != nil && d.Now.Sub(p.Since) > leastRetention {
+		if p != nil && d.Now.Sub(p.Since) > minRetention {
 			return p
 		}
 	}
 	// A peer's orphans take more memory than it was admitted with. So a crash loop grows on after its refusal, and
-	// would pass the limit within leastRetention. A small group is not the cause, even if it is the largest.
+	// would pass the limit within minRetention. A small group is not the cause, even if it is the largest.
 	largest, bytes := d.Usage.Largest(model.ResourceMemory)
 	if use.Fill > desperateFill && int64(bytes) > use.Limit/10 {
 		return oldestCrashed(d, largest, func(p *state.Peer) bool {
-			mayBeLate := p.Worker != nil || p.LastSeen.Sub(p.FirstSeen) > r.Timeout(p.Group)/2
-			return !mayBeLate || d.Now.Sub(p.Since) > leastRetention
+			mayBeLate := p.Placement != nil || p.LastSeen.Sub(p.FirstSeen) > r.Timeout(p.Group)/2
+			return !mayBeLate || d.Now.Sub(p.Since) > minRetention
 		})
 	}
 	return nil
@@ -120,7 +120,7 @@ func (r Rules) admit(d *state.Draft, group string) error {
 // replaceWorker makes room by removing a placed worker that has left orphans, or else returns the refusal. Only a
 // replacement resolves those orphans, and placement needs none of them.
 func replaceWorker(d *state.Draft, group string, refusal error) error {
-	spare := oldestCrashed(d, group, func(p *state.Peer) bool { return p.Worker != nil })
+	spare := oldestCrashed(d, group, func(p *state.Peer) bool { return p.Placement != nil })
 	if spare == nil {
 		return refusal
 	}

@@ -36,8 +36,8 @@ const (
 	longestRecreate = time.Hour
 	// judgeEvery is how often the current rollouts are judged, because an unchanged heartbeat can complete one.
 	judgeEvery = time.Second
-	// mostVersions bounds the cost of a label that differs for each worker.
-	mostVersions = 50
+	// maxVersions bounds the cost of a label that differs for each worker.
+	maxVersions = 50
 
 	replacedBy = "it was replaced by "
 )
@@ -61,7 +61,7 @@ func (r Rules) FollowRollouts(d *state.Draft) {
 func versionsOf(s *state.State, group string) (versions []string) {
 	for version := range s.Peers.WatchedVersions(group) {
 		versions = append(versions, version)
-		if len(versions) == mostVersions {
+		if len(versions) == maxVersions {
 			break
 		}
 	}
@@ -93,7 +93,7 @@ func (r Rules) followRollout(d *state.Draft, group string) {
 
 // beginRollout is given the group's versions before and after some changes.
 func beginRollout(d *state.Draft, group string, before, versions []string, changes []state.RunChange) {
-	if d.Peers.Workers(group) > 0 || len(before) == mostVersions {
+	if d.Peers.Workers(group) > 0 || len(before) == maxVersions {
 		return
 	}
 	last := d.WatchedRollouts.Newest(group)
@@ -125,7 +125,7 @@ func beginRollout(d *state.Draft, group string, before, versions []string, chang
 	}
 	rollout := &state.Rollout{
 		Group: group, Number: d.Number, NewVersion: failures.NewVersion{Version: version},
-		From: from[:min(len(from), state.MostFrom)], BeganAt: began, MovedAt: d.Now.UTC(),
+		From: from[:min(len(from), state.MaxFrom)], BeganAt: began, MovedAt: d.Now.UTC(),
 	}
 	d.PutWatchedRollout(rollout)
 	d.AdoptPrelude(rollout)

@@ -16,28 +16,28 @@ const (
 	RefusalKeptFor = 5 * time.Minute
 	// refreshRefusalAfter limits the writes for a worker that repeats its mistake.
 	refreshRefusalAfter = time.Minute
-	// mostUnlisted limits a group's refusals of workers without a record, because each start may have a new id.
-	mostUnlisted = 8
+	// maxUnlisted limits a group's refusals of workers without a record, because each start may have a new id.
+	maxUnlisted = 8
 )
 
 // IsNewRefusal reports whether NoteRefusal would write a record. A group without workers or subscriptions gets none, so
 // refused messages cannot create groups.
-func IsNewRefusal(s *state.State, now time.Time, r *model.Refusal) bool {
+func IsNewRefusal(s *state.State, now time.Time, r *model.MessageError) bool {
 	k := model.PeerKey{Group: r.Group, InstanceID: r.InstanceID}
 	if old := s.Refusals.Of(k, r.Message); old != nil {
 		return now.Sub(old.At) >= refreshRefusalAfter
 	}
 	return s.Peers.Get(state.PeerName(k)) != nil ||
-		s.HasGroup(k.Group) && s.Refusals.Unlisted(k.Group).Len < mostUnlisted
+		s.HasGroup(k.Group) && s.Refusals.Unlisted(k.Group).Len < maxUnlisted
 }
 
 // NoteRefusal remembers why a worker's message was refused.
-func (r Rules) NoteRefusal(d *state.Draft, refused *model.Refusal) {
+func (r Rules) NoteRefusal(d *state.Draft, refused *model.MessageError) {
 	if !IsNewRefusal(&d.State, d.Now, refused) {
 		return
 	}
-	record := &state.Refusal{
-		Refusal: *refused, At: d.Now.UTC(), Until: d.Now.Add(r.Timeout(refused.Group) + RefusalKeptFor).UTC(),
+	record := &state.RefusedMessage{
+		MessageError: *refused, At: d.Now.UTC(), Until: d.Now.Add(r.Timeout(refused.Group) + RefusalKeptFor).UTC(),
 		Unlisted: d.Peers.Get(state.Name(refused.Group, refused.InstanceID)) == nil,
 	}
 	d.PutRefusal(record.Name(), record)

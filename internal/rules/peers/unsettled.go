@@ -36,8 +36,8 @@ func Unsettled(s *state.State, group, version string, heard func(*state.Peer) ti
 		case len(p.Drops) > 0: // it becomes an orphan after a timeout
 			return "a worker that reports " + p.Drops[0].Subscription
 		case p.Gone(), len(p.Serves) == 0:
-		case heard(p).Sub(model.Later(p.WorksSince(), p.Since)) < failures.LeastProof:
-			return fmt.Sprintf("%s to send heartbeats for %s without a restart", p.ID, failures.LeastProof)
+		case heard(p).Sub(model.Later(p.WorksSince(), p.Since)) < failures.MinProof:
+			return fmt.Sprintf("%s to send heartbeats for %s without a restart", p.ID, failures.MinProof)
 		}
 	}
 	return ""

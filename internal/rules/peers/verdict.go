@@ -174,7 +174,7 @@ func (j *judge) isComplete() bool {
 	if j.s.Tally(j.Group).Missing() == 0 && j.runsAgain && j.crashedAt.IsZero() {
 		return true
 	}
-	return j.now.Sub(cmp.Or(j.ReplacedAt, j.BeganAt)) >= failures.LeastProof &&
+	return j.now.Sub(cmp.Or(j.ReplacedAt, j.BeganAt)) >= failures.MinProof &&
 		j.now.Sub(j.failedStartAt) >= state.SteadyAfter && Unsettled(j.s, j.Group, j.Version, j.heard) == ""
 }
 

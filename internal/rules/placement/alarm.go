@@ -55,7 +55,7 @@ func isProgress(s *state.State, x *state.Placement, old, c *state.Checkpoint) bo
 	// A step of version c0572bf sends no results. It has a period, or its first heartbeat has called it unproved.
 	owner := s.Peers.LookUp(x.Group, x.Last)
 	isLoop := c.SteppedAt.IsZero() && x.Phase == model.PhaseServing && owner.Placed() &&
-		!slices.Contains(owner.Worker.Unproved, x.Subscription)
+		!slices.Contains(owner.Placement.Unproved, x.Subscription)
 	return isLoop && c.Value != cmp.Or(old, &state.Checkpoint{}).Value
 }
 

@@ -7,7 +7,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// Balancing moves a subscription only if its receiver then stays below the load that the giver had: see mostWeight.
+// Balancing moves a subscription only if its receiver then stays below the load that the giver had: see maxWeight.
 // Each such move lowers the sum of the squared loads. So while the weights stay the same, balancing comes to an end.
 
 // balance moves one subscription away from a group's most loaded worker that has one to give. Each move is an
@@ -49,8 +49,8 @@ func (o *ownership) noteSetback(run *state.Run, reason state.Reason) {
 // one moves more on noise, and a higher one leaves the busiest worker busier.
 const slackPercent = 28
 
-// mostWeight returns the largest weight that may move between two workers with the given loads. It may be negative.
-func mostWeight(d *state.Draft, group string, from, to int) int {
+// maxWeight returns the largest weight that may move between two workers with the given loads. It may be negative.
+func maxWeight(d *state.Draft, group string, from, to int) int {
 	gap := from - to
 	workers := d.Peers.Sharing(group)
 	switch {
@@ -71,7 +71,7 @@ func findMove(d *state.Draft, group string, immovable map[string]bool) (*state.P
 	least := d.LeastLoad(group)
 	var receiver *state.Peer
 	for from := range d.WorkersByLoad(group) {
-		if mostWeight(d, group, d.Placements.Load(group, from.ID), least) <= 0 {
+		if maxWeight(d, group, d.Placements.Load(group, from.ID), least) <= 0 {
 			break
 		}
 		if receiver == nil { // while no worker is calm, this saves a search for each subscription
@@ -96,13 +96,13 @@ func findMove(d *state.Draft, group string, immovable map[string]bool) (*state.P
 
 func findMoveFrom(d *state.Draft, from *state.Peer, least int) (*state.Placement, *state.Peer) {
 	working, load := workingOn(d, from)
-	heaviest := mostWeight(d, from.Group, load, least)
+	heaviest := maxWeight(d, from.Group, load, least)
 	working = slices.DeleteFunc(working, func(x *state.Placement) bool {
 		return !x.PrepareAfter.IsZero() || x.PinnedTo != "" || x.Weight() > heaviest
 	})
 	for i, x := range working {
 		to := bestInGroup(d, x, choice.ToBalance)
-		if to != nil && x.Weight() <= mostWeight(d, from.Group, load, d.Placements.Load(from.Group, to.ID)) {
+		if to != nil && x.Weight() <= maxWeight(d, from.Group, load, d.Placements.Load(from.Group, to.ID)) {
 			return chooseSurplus(d, working[i:], load, to), to
 		}
 	}
@@ -128,7 +128,7 @@ func workingOn(d *state.Draft, p *state.Peer) (working []*state.Placement, load 
 func chooseSurplus(d *state.Draft, owned []*state.Placement, fromLoad int, to *state.Peer) *state.Placement {
 	from := owned[0].Owner
 	toLoad := d.Placements.Load(to.Group, to.ID)
-	heaviest := mostWeight(d, to.Group, fromLoad, toLoad)
+	heaviest := maxWeight(d, to.Group, fromLoad, toLoad)
 	gap := fromLoad - toLoad
 	gapAfter := func(x *state.Placement) int { return max(gap-2*x.Weight(), 2*x.Weight()-gap) }
 	leads := map[string]int{}
@@ -141,14 +141,14 @@ func chooseSurplus(d *state.Draft, owned []*state.Placement, fromLoad int, to *s
 		return leads[kind]
 	}
 	chosen := owned[0]
-	mostLead := leadOf(chosen)
+	maxLead := leadOf(chosen)
 	for _, x := range owned[1:] {
 		lead := leadOf(x)
 		// Prefer the weight that evens the loads best, and then the kind of which the giver has most.
-		better := gapAfter(x) < gapAfter(chosen) || gapAfter(x) == gapAfter(chosen) && lead > mostLead
+		better := gapAfter(x) < gapAfter(chosen) || gapAfter(x) == gapAfter(chosen) && lead > maxLead
 		if better && x.Weight() <= heaviest && choose(d, x, choice.ToBalance).Allows(to) {
 			chosen = x
-			mostLead = lead
+			maxLead = lead
 		}
 	}
 	return chosen

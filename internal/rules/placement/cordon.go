@@ -15,7 +15,7 @@ func Cordon(d *state.Draft, k model.PeerKey, reason string) (*state.Peer, error)
 	switch {
 	case old == nil:
 		return nil, model.NotFound("peer", k.Group+"/"+k.InstanceID)
-	case old.Worker == nil || d.Workloads.Of(k.Group).WatchOnly:
+	case old.Placement == nil || d.Workloads.Of(k.Group).WatchOnly:
 		return nil, model.ErrNotPlaced
 	}
 	cordon := *cmp.Or(old.Cordon, &state.Cordon{Since: d.Now.UTC()})

@@ -130,7 +130,7 @@ func balanceSummary(d *state.Draft, group string) (words string, until time.Time
 	}
 	uneven := false
 	for busiest := range d.WorkersByLoad(group) {
-		uneven = mostWeight(d, group, d.Placements.Load(group, busiest.ID), d.LeastLoad(group)) > 0
+		uneven = maxWeight(d, group, d.Placements.Load(group, busiest.ID), d.LeastLoad(group)) > 0
 		break
 	}
 	words, until = choice.BalanceWait(&d.State, d.Now, group)

@@ -25,8 +25,8 @@ func (o *ownership) fail(reason string) {
 // crash records that the owner crashed.
 func (o *ownership) crash(p *state.Peer) {
 	cause := ""
-	if p.Worker != nil && p.Process() != o.Owner {
-		cause = p.Worker.CrashCause
+	if p.Placement != nil && p.Process() != o.Owner {
+		cause = p.Placement.CrashCause
 	}
 	o.noteEnd(model.RunCrashed, cause)
 	run := o.recordRun(model.Later(p.LastSeen, p.DisconnectedAt))
@@ -57,7 +57,7 @@ func (o *ownership) neighbours(at time.Time) iter.Seq[failures.Neighbour] {
 // heldBefore looks at the workers at the first crash of a series. Later crashes inherit its number.
 func (o *ownership) heldBefore(crash *failures.BadRun) int {
 	held, found := o.d.Placements.HeldBefore(o.Group, o.d.Now.Add(-failures.LoopWindow))
-	if found || crash.Lasted < failures.LeastProof {
+	if found || crash.Lasted < failures.MinProof {
 		return held
 	}
 	held = o.d.Placements.Count(o.Group, o.Owner.ID)

@@ -110,12 +110,12 @@ func (r Rules) sizeBeforeCrash(d *state.Draft, group string) int {
 		if !p.Gone() && p.FirstSeen.Before(leftAt(last)) { // it is back, as the first one after a network's outage
 			left = leftAt(last)
 		}
-		if p.Worker != nil && leftAt(last).Sub(left) < r.Timeout(group) {
+		if p.Placement != nil && leftAt(last).Sub(left) < r.Timeout(group) {
 			joins = append(joins, p.FirstSeen)
 			leaves = append(leaves, left)
 		}
 	}
-	return mostAtOnce(joins, leaves)
+	return maxAtOnce(joins, leaves)
 }
 
 // leftAt returns when a peer left. If its id is back, that is known only after a crash, and otherwise zero.
@@ -126,15 +126,15 @@ func leftAt(p *state.Peer) time.Time {
 	return p.DisconnectedAt
 }
 
-// mostAtOnce counts a worker and its replacement under a new id as one.
-func mostAtOnce(joins, leaves []time.Time) (most int) {
+// maxAtOnce counts a worker and its replacement under a new id as one.
+func maxAtOnce(joins, leaves []time.Time) (limit int) {
 	slices.SortFunc(joins, time.Time.Compare)
 	slices.SortFunc(leaves, time.Time.Compare)
 	for i, at := range joins {
 		left, _ := slices.BinarySearchFunc(leaves, at, time.Time.Compare)
-		most = max(most, i+1-left)
+		limit = max(limit, i+1-left)
 	}
-	return most
+	return limit
 }
 
 // awaitUnknownWorkers holds back the names that no worker has reported, until each worker that was running at the given
@@ -149,7 +149,7 @@ func (r Rules) awaitUnknownWorkers(d *state.Draft, f *state.Fleet, since time.Ti
 // means that the store was emptied or restored. The group's other workers may then be running subscriptions of which
 // the store has no record.
 func isForgotten(joined *state.Peer) bool {
-	return joined.Worker.SeenRevision > 0 && joined.FirstSeen.Equal(joined.Since)
+	return joined.Placement.SeenRevision > 0 && joined.FirstSeen.Equal(joined.Since)
 }
 
 // putFleet stores a group's Fleet record, and schedules its next check. A new group first waits for more workers to

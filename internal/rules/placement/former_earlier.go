@@ -11,9 +11,9 @@ import (
 // A person tries a wrong command again, and a job repeats it every night. The good value is then the one from before
 // the first of that series.
 const (
-	// A subscription keeps mostEarlier values for each cause, which always include the newestKept.
-	mostEarlier = 5
-	newestKept  = 2
+	// A subscription keeps maxEarlier values for each cause, which always include the newestKept.
+	maxEarlier = 5
+	newestKept = 2
 	// sameSeries is the longest time between two losses of a series.
 	sameSeries = 26 * time.Hour
 )
@@ -34,7 +34,7 @@ func keepEarlier(d *state.Draft, f state.Former) {
 	for _, earlier := range d.EarlierFormers.All(f.Group, f.Subscription, string(f.Cause)) {
 		all = append(all, earlier)
 	}
-	if len(all) > mostEarlier {
+	if len(all) > maxEarlier {
 		d.DeleteFormer(leastUseful(all[:len(all)-newestKept]))
 	}
 }

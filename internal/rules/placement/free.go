@@ -20,7 +20,7 @@ func (o *ownership) place() {
 		// A peer is running the subscription without owning it. That peer may become the owner. No other worker may
 		// start meanwhile.
 		to = o.noteChoice(adopter(s, o.d.Now, o.Placement, runners), state.ForAdoption)
-		o.Waiting = runners[0].Worker != nil
+		o.Waiting = runners[0].Placement != nil
 	case o.waitsUntil(s.UnknownUntil(o.Placement), "It is placed, unless a worker reports that it runs it."):
 	case o.AwaitsReturn:
 		o.Waiting = true
@@ -58,10 +58,10 @@ func (o *ownership) place() {
 // successor is full only because it is still stopping a subscription, and no other worker is available.
 func (o *ownership) successorIsStopping() bool {
 	next := o.peer(o.Next)
-	if !choice.Offers(&o.d.State, next, o.Placement) || o.d.Placements.Count(o.Group, o.Next) > next.Worker.Capacity {
+	if !choice.Offers(&o.d.State, next, o.Placement) || o.d.Placements.Count(o.Group, o.Next) > next.Placement.Capacity {
 		return false
 	}
-	if owned, _ := o.d.Placements.ListSize(o.Group, o.Next); owned < next.Worker.Capacity {
+	if owned, _ := o.d.Placements.ListSize(o.Group, o.Next); owned < next.Placement.Capacity {
 		return false
 	}
 	return o.choose(choice.ToSwap).Best() == nil

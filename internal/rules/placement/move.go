@@ -76,13 +76,13 @@ func (o *ownership) obstacleOn(id string) string {
 }
 
 // MoveTargets returns up to so many other workers that can take a subscription, the least loaded first.
-func (r Rules) MoveTargets(d *state.Draft, k model.SubscriptionKey, most int) (ids []string) {
+func (r Rules) MoveTargets(d *state.Draft, k model.SubscriptionKey, limit int) (ids []string) {
 	o := ownership{Placement: placementOf(d, k.Group, k.Subscription), r: r, d: d}
 	if o.Placement == nil {
 		return nil
 	}
 	for _, p := range slices.Backward(slices.Collect(d.WorkersByLoad(k.Group))) {
-		if len(ids) < most && p.ID != o.Owner.ID && o.obstacleOn(p.ID) == "" {
+		if len(ids) < limit && p.ID != o.Owner.ID && o.obstacleOn(p.ID) == "" {
 			ids = append(ids, p.ID)
 		}
 	}

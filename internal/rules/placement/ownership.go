@@ -132,12 +132,12 @@ func (o *ownership) checkOwner() {
 		return
 	}
 	o.StoppedBy = time.Time{} // the owner is reachable, so it will report its stop
-	informed := p.Worker.SeenRevision >= o.ListRevision
+	informed := p.Placement.SeenRevision >= o.ListRevision
 	if informed {
 		o.CutOff = state.Holder{}
 	}
 	reported := slices.Contains(p.Reported, o.Subscription)
-	reason, refuses := p.Worker.Refusals[o.Subscription]
+	reason, refuses := p.Placement.Refusals[o.Subscription]
 	unfit, why := o.ownerUnfit(p)
 	o.dropExtraStep()
 	switch {
@@ -208,15 +208,15 @@ func (o *ownership) ownerUnfit(p *state.Peer) (end model.RunEnd, detail string) 
 	if o.removed() {
 		return model.RunRemoved, memberRemoved
 	}
-	offerKnown := !p.Gone() && o.d.Offers.Get(state.Name(o.Group, p.Worker.OfferID)) != nil
-	if offerKnown && !o.d.Offered(o.Group, p.Worker.OfferID, o.Subscription) {
+	offerKnown := !p.Gone() && o.d.Offers.Get(state.Name(o.Group, p.Placement.OfferID)) != nil
+	if offerKnown && !o.d.Offered(o.Group, p.Placement.OfferID, o.Subscription) {
 		return model.RunRemoved, "the worker no longer offers it"
 	}
-	if o.d.Placements.Count(o.Group, p.ID) > p.Worker.Capacity {
+	if o.d.Placements.Count(o.Group, p.ID) > p.Placement.Capacity {
 		return model.RunMoved, "the worker is over its capacity"
 	}
 	servesByRight := func(by *state.Peer) bool {
-		return by.Worker == nil && peers.Serves(by, o.Subscription) && by.YieldRanks[o.Subscription] == 0
+		return by.Placement == nil && peers.Serves(by, o.Subscription) && by.YieldRanks[o.Subscription] == 0
 	}
 	if o.d.Peers.Choosers(o.Group) > 0 && slices.ContainsFunc(runnersOf(&o.d.State, o.Placement), servesByRight) {
 		return model.RunMoved, "a worker without can_serve serves it"
@@ -237,7 +237,7 @@ func (o *ownership) handOver(owner *state.Peer) {
 	}
 	to := o.best(choice.ToRun)
 	switch {
-	case to != nil && (!to.Worker.Prepares || o.mustLeave(owner)):
+	case to != nil && (!to.Placement.Prepares || o.mustLeave(owner)):
 		o.revoke(to.ID, model.RunDrained, "")
 	case to != nil && o.PrepareAfter.IsZero():
 		o.moveTo(to, "")

@@ -68,10 +68,10 @@ func storeWeights(d *state.Draft) (done bool) {
 // fillWorker gives waiting subscriptions to a worker until it has no capacity left. It returns false if the work must
 // continue in the next ledger entry.
 func fillWorker(d *state.Draft, p *state.Peer, unneeded map[string]bool, reconcile func() bool) (done bool) {
-	if !p.Eligible() || d.Fleets.Gathering(p.Group) || unneeded[state.Name(p.Group, p.Worker.OfferID)] {
+	if !p.Eligible() || d.Fleets.Gathering(p.Group) || unneeded[state.Name(p.Group, p.Placement.OfferID)] {
 		return true
 	}
-	isFull := func() bool { return d.Placements.Count(p.Group, p.ID) >= p.Worker.Capacity }
+	isFull := func() bool { return d.Placements.Count(p.Group, p.ID) >= p.Placement.Capacity }
 	if isFull() {
 		return true
 	}
@@ -80,7 +80,7 @@ func fillWorker(d *state.Draft, p *state.Peer, unneeded map[string]bool, reconci
 		if isFull() {
 			return true
 		}
-		if !d.Offered(p.Group, p.Worker.OfferID, x.Subscription) {
+		if !d.Offered(p.Group, p.Placement.OfferID, x.Subscription) {
 			continue
 		}
 		needed = true
@@ -96,7 +96,7 @@ func fillWorker(d *state.Draft, p *state.Peer, unneeded map[string]bool, reconci
 			return false
 		}
 	}
-	unneeded[state.Name(p.Group, p.Worker.OfferID)] = !needed
+	unneeded[state.Name(p.Group, p.Placement.OfferID)] = !needed
 	return true
 }
 

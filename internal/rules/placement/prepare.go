@@ -27,7 +27,7 @@ import (
 // moveTo begins a planned move. cause is "" for a drain.
 func (o *ownership) moveTo(to *state.Peer, cause string) {
 	// A run that has yet to prove healthy is not worth keeping alive while its successor loads.
-	if !to.Worker.Prepares || o.Phase != model.PhaseServing || o.Streak > 0 {
+	if !to.Placement.Prepares || o.Phase != model.PhaseServing || o.Streak > 0 {
 		o.revokeFor(to.ID, cause)
 		return
 	}
@@ -61,10 +61,10 @@ func (o *ownership) checkPreparer() {
 	switch {
 	case p != nil && (p.Status == model.StatusStale || p.Process() != o.Preparation.By):
 		o.failPreparation(model.RunCrashed, "its worker was lost")
-	case !p.Eligible() || !p.Worker.Prepares || !o.d.Offered(o.Group, p.Worker.OfferID, o.Subscription):
+	case !p.Eligible() || !p.Placement.Prepares || !o.d.Offered(o.Group, p.Placement.OfferID, o.Subscription):
 		o.cancelPreparation()
 	default:
-		if reason, refuses := p.Worker.Refusals[o.Subscription]; refuses {
+		if reason, refuses := p.Placement.Refusals[o.Subscription]; refuses {
 			o.failPreparation(model.RunFailed, reason)
 		}
 	}
@@ -82,7 +82,7 @@ func (o *ownership) followPreparation(owner *state.Peer) {
 	if o.Preparation == nil {
 		return
 	}
-	prepared := slices.Contains(o.peer(o.Next).Worker.Prepared, o.Subscription)
+	prepared := slices.Contains(o.peer(o.Next).Placement.Prepared, o.Subscription)
 	timeout := model.Later(o.Preparation.Since.Add(o.workload.StartWithin), o.d.QuietUntil)
 	switch {
 	case o.Preparation.Cause == cordonCause && owner.Eligible():
@@ -128,5 +128,5 @@ func (o *ownership) failPreparation(end model.RunEnd, reason string) {
 		Process: failed.By, At: now, Version: failed.Version, StartedAt: failed.StartedAt, Token: failed.Revision,
 		Failed: end == model.RunFailed, Preparing: true,
 	})
-	o.judgeVersion(o.NewConfig && now.Sub(o.Run.ReadyAt) < failures.LeastProof)
+	o.judgeVersion(o.NewConfig && now.Sub(o.Run.ReadyAt) < failures.MinProof)
 }

@@ -28,7 +28,7 @@ func needsNewToken(s *state.State, x *state.Placement, p *state.Peer, reported b
 	}
 	// The worker has not learned of its ownership yet, so its start is still to come. A SeenRevision of 0 means that
 	// the worker does not report revisions.
-	if p.Worker.SeenRevision != 0 && p.Worker.SeenRevision < x.ListRevision {
+	if p.Placement.SeenRevision != 0 && p.Placement.SeenRevision < x.ListRevision {
 		return true
 	}
 	// If the subscription is not running, it needs a new token, unless its start is already under way. With

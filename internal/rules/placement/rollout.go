@@ -95,16 +95,16 @@ func otherVersions(d *state.Draft, c state.FleetChange) []string {
 		from = append(from, current.Version) // its crashed workers may yet restart
 	}
 	from = slices.DeleteFunc(from, func(version string) bool { return version == c.After.Version() })
-	return from[:min(len(from), state.MostFrom)]
+	return from[:min(len(from), state.MaxFrom)]
 }
 
 // lastWorker returns the record of the worker that has left last, or that a joining worker had under its id.
 func lastWorker(d *state.Draft, c state.FleetChange) (last *state.Peer) {
-	if c.Before != nil && c.Before.Worker != nil {
+	if c.Before != nil && c.Before.Placement != nil {
 		last = c.Before
 	}
 	for _, p := range d.Peers.All(c.Group) {
-		if p.Worker != nil && p.Gone() && (last == nil || last.Gone() && p.Since.After(last.Since)) {
+		if p.Placement != nil && p.Gone() && (last == nil || last.Gone() && p.Since.After(last.Since)) {
 			last = p
 		}
 	}
@@ -143,7 +143,7 @@ func unrecordedRollout(d *state.Draft, group string) *state.Rollout {
 	}
 	from := slices.Collect(d.Peers.Versions(group))
 	from = slices.DeleteFunc(from, func(v string) bool { return v == f.NewestVersion })
-	from = from[:min(len(from), state.MostFrom)]
+	from = from[:min(len(from), state.MaxFrom)]
 	return &state.Rollout{Group: group, NewVersion: failures.NewVersion{Version: f.NewestVersion}, From: from}
 }
 
@@ -218,7 +218,7 @@ func WorkedAt(s *state.State, x *state.Placement) time.Time {
 	readyAt := x.CurrentRun().ReadyAt
 	// A periodic step has proved nothing until it has run on the new version.
 	if !awaitsStep(x, s.Checkpoints.Get(x.Name())) {
-		return readyAt.Add(failures.LeastProof)
+		return readyAt.Add(failures.MinProof)
 	}
 	if step := s.StepOfRun(x); step != nil && step.Failed > 0 { // its retries may still fail the run
 		return step.ErrorAt.Add(stepWithin)

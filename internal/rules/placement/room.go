@@ -21,7 +21,7 @@ func makeRoom(d *state.Draft, group string, crowded map[string]bool) bool {
 	var needy []*state.Placement
 	unneededOffers := map[string]bool{}
 	for full := range d.FullWorkers(group) {
-		if crowded[full.Name()] || unneededOffers[full.Worker.OfferID] {
+		if crowded[full.Name()] || unneededOffers[full.Placement.OfferID] {
 			crowded[full.Name()] = true
 			continue
 		}
@@ -32,7 +32,7 @@ func makeRoom(d *state.Draft, group string, crowded map[string]bool) bool {
 			return false
 		}
 		if !slices.ContainsFunc(needy, func(x *state.Placement) bool { return choice.Offers(&d.State, full, x) }) {
-			unneededOffers[full.Worker.OfferID] = len(full.Worker.Refusals) == 0
+			unneededOffers[full.Placement.OfferID] = len(full.Placement.Refusals) == 0
 		} else if x := firstSuited(d, needy, full); x != nil && displace(d, full) {
 			reserve(d, x, full)
 			return true

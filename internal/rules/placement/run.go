@@ -33,7 +33,7 @@ func (o *ownership) recordRun(endedAt time.Time) state.Run {
 	if run.End == "" { // version e4b7771 told the owner to stop, and kept no cause
 		run.End = model.RunMoved
 	}
-	if run.Token >= o.ConfigRevision && !run.ReadyAt.IsZero() && run.EndedAt.Sub(run.ReadyAt) >= failures.LeastProof {
+	if run.Token >= o.ConfigRevision && !run.ReadyAt.IsZero() && run.EndedAt.Sub(run.ReadyAt) >= failures.MinProof {
 		o.NewConfig = false
 	}
 	o.d.EndRun(&run)

@@ -25,18 +25,18 @@ func (r Rules) ServiceLimit(s *state.State, group string) int {
 // streak.
 func (r Rules) OfferUnchanged(s *state.State, now time.Time, p *state.Peer, hb *model.Heartbeat) bool {
 	w := r.peers().WorkerOf(hb)
-	if w == nil || !w.SameOffer(p.Worker) {
-		return w == p.Worker
+	if w == nil || !w.SameOffer(p.Placement) {
+		return w == p.Placement
 	}
-	if w.Prepares != p.Worker.Prepares || !slices.Equal(w.Prepared, p.Worker.Prepared) ||
-		!slices.Equal(w.Unproved, p.Worker.Unproved) {
+	if w.Prepares != p.Placement.Prepares || !slices.Equal(w.Prepared, p.Placement.Prepared) ||
+		!slices.Equal(w.Unproved, p.Placement.Unproved) {
 		return false
 	}
 	if RevealsRestore(s, hb) || provesRun(s, now, hb) {
 		return false
 	}
 	return (p.Gone() || s.Offers.Get(state.Name(p.Group, w.OfferID)) != nil) &&
-		!s.Placements.ConfirmsChange(p.Group, p.ID, p.Worker.SeenRevision, w.SeenRevision)
+		!s.Placements.ConfirmsChange(p.Group, p.ID, p.Placement.SeenRevision, w.SeenRevision)
 }
 
 // NewOffer returns the record for a heartbeat's can_serve list, or nil if that record already exists.
@@ -56,7 +56,7 @@ func StoreOffer(d *state.Draft, hb *model.Heartbeat, offer *state.Offer) {
 	if offer == nil {
 		return
 	}
-	if p := d.Peers.Get(state.PeerName(hb.Key())); p.Placed() && !p.Gone() && p.Worker.OfferID == offer.ID {
+	if p := d.Peers.Get(state.PeerName(hb.Key())); p.Placed() && !p.Gone() && p.Placement.OfferID == offer.ID {
 		d.PutOffer(offer)
 	}
 }
@@ -123,7 +123,7 @@ func (r Rules) stopOf(s *state.State, x *state.Placement) model.Stop {
 }
 
 func addPreparations(s *state.State, p *state.Peer, list *model.ServeList) {
-	if !p.Worker.Prepares {
+	if !p.Placement.Prepares {
 		return
 	}
 	for _, x := range s.Placements.PreparedBy(p.Group, p.Process()) {
@@ -135,7 +135,7 @@ func addPreparations(s *state.State, p *state.Peer, list *model.ServeList) {
 func willAdopt(s *state.State, now time.Time, p *state.Peer, sub string) bool {
 	x := s.Placements.Get(state.Name(p.Group, sub))
 	if x == nil {
-		return s.Offered(p.Group, p.Worker.OfferID, sub)
+		return s.Offered(p.Group, p.Placement.OfferID, sub)
 	}
 	return s.Void(x) || !x.Owned() && adopter(s, now, x, runnersOf(s, x)) == p
 }

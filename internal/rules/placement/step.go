@@ -22,8 +22,8 @@ import (
 // These keep a worker's numbers within what a time can hold, and what every client can count on from.
 const (
 	longestLength = 100 * 365 * 24 * time.Hour
-	mostErrors    = 1 << 30
-	mostSteps     = 1 << 48
+	maxErrors     = 1 << 30
+	maxSteps      = 1 << 48
 )
 
 func offsetOf(seconds float64) time.Duration {
@@ -72,11 +72,11 @@ func recordStep(d *state.Draft, x *state.Placement, old, c *state.Checkpoint, re
 func applyReport(step *state.Step, report *model.StepReport, now time.Time) (news model.StepCounts) {
 	step.Schedule = model.Schedule{
 		Every: lengthOf(report.EverySeconds), DueAt: timeIn(now, report.DueInSeconds),
-		Errors: min(max(report.Errors, 0), mostErrors),
+		Errors: min(max(report.Errors, 0), maxErrors),
 	}
 	step.Timeout = lengthOf(report.TimeoutSeconds)
 	step.StopBy = timeIn(now, report.StopInSeconds)
-	if succeeded := min(report.Succeeded, mostSteps); succeeded > step.Succeeded {
+	if succeeded := min(report.Succeeded, maxSteps); succeeded > step.Succeeded {
 		news.Succeeded = succeeded - step.Succeeded
 		step.Succeeded = succeeded
 		step.SucceededAt = now.Add(-lengthOf(report.SuccessAgeSeconds)).UTC()
@@ -84,7 +84,7 @@ func applyReport(step *state.Step, report *model.StepReport, now time.Time) (new
 		step.NotRunYet = false
 		news.Seconds = float64(news.Succeeded) * step.Took.Seconds()
 	}
-	if failed := min(report.Failed, mostSteps); failed > step.Failed {
+	if failed := min(report.Failed, maxSteps); failed > step.Failed {
 		news.Failed = failed - step.Failed
 		step.Failed = failed
 		step.Error = model.ClipDetail(report.Error)
@@ -154,7 +154,7 @@ func (o *ownership) overtakeMove(end model.RunEnd, detail string) {
 // dropExtraStep forgets a request that the owner cannot read. It would otherwise run after the next upgrade.
 func (o *ownership) dropExtraStep() {
 	unreported := o.ExtraStep != 0 && o.Phase == model.PhaseServing && o.d.StepOfRun(o.Placement) == nil
-	if unreported && !o.waitsUntil(o.Since.Add(failures.LeastProof), housekeeping) {
+	if unreported && !o.waitsUntil(o.Since.Add(failures.MinProof), housekeeping) {
 		o.ExtraStep = 0
 	}
 }

@@ -30,7 +30,7 @@ func (o *ownership) addBadRun(run *state.Run) {
 func (o *ownership) checkProof(owner *state.Peer) {
 	succeeded := o.Standing().Unproved() && o.hasSucceeded()
 	// A periodic step does nothing between its runs, so lasting proves nothing.
-	if o.Standing().Unproved() && !succeeded && slices.Contains(owner.Worker.Unproved, o.Subscription) {
+	if o.Standing().Unproved() && !succeeded && slices.Contains(owner.Placement.Unproved, o.Subscription) {
 		o.expects(time.Time{}, "Its run can prove healthy only after a step has succeeded.")
 		return
 	}

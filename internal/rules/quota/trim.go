@@ -65,13 +65,13 @@ func MakeRoom(d *state.Draft, at model.UsageKey, deletion func()) {
 }
 
 // Level returns how much each group may keep, if the largest are trimmed until all amounts together fit.
-func Level(amounts []int, most int) int {
-	left := most
+func Level(amounts []int, limit int) int {
+	left := limit
 	for i, amount := range slices.Sorted(slices.Values(amounts)) {
 		if even := left / (len(amounts) - i); amount > even {
 			return even
 		}
 		left -= amount
 	}
-	return most
+	return limit
 }

@@ -79,7 +79,7 @@ func (r Rules) findVacancies(
 }
 
 func canTakeOver(s *state.State, p *state.Peer) bool {
-	return p != nil && p.Status == model.StatusHealthy && p.Stuck == nil && p.Worker == nil &&
+	return p != nil && p.Status == model.StatusHealthy && p.Stuck == nil && p.Placement == nil &&
 		s.Directives.Get(state.Name(p.Group, p.ID, string(model.DirectiveDrain))) == nil
 }
 

@@ -30,8 +30,8 @@ var (
 const (
 	// SilenceLimit ends a connection to a dead server. HTTP/2 would otherwise send every retry on it.
 	SilenceLimit = time.Second
-	// maxAnswer is above the largest Secret.
-	maxAnswer = 4 << 20
+	// maxResponse is above the largest Secret.
+	maxResponse = 4 << 20
 )
 
 // Client is safe for concurrent use.
@@ -103,7 +103,7 @@ func (c *Client) Do(ctx context.Context, method, path string, in, out any) error
 		return fmt.Errorf("no answer from the API server at %s: %w", c.url, err)
 	}
 	defer response.Body.Close()
-	answer := json.NewDecoder(io.LimitReader(response.Body, maxAnswer))
+	answer := json.NewDecoder(io.LimitReader(response.Body, maxResponse))
 	if response.StatusCode >= http.StatusMultipleChoices {
 		return refusal(response, answer)
 	}

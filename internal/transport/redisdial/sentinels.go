@@ -61,11 +61,11 @@ func (s *Sentinels) poll(ctx context.Context) (vote, error) {
 	for address, client := range s.clients {
 		go func() {
 			named, err := client.GetMasterAddrByName(ctx, s.master).Result()
-			answer := vote{sentinel: address, err: err}
+			response := vote{sentinel: address, err: err}
 			if len(named) == 2 {
-				answer.master = net.JoinHostPort(named[0], named[1])
+				response.master = net.JoinHostPort(named[0], named[1])
 			}
-			answers <- answer
+			answers <- response
 		}()
 	}
 	return count(ctx, answers, len(s.clients))
@@ -84,14 +84,14 @@ func count(ctx context.Context, answers <-chan vote, voters int) (winner vote, e
 			return vote{}, fmt.Errorf("ask the sentinels: %w", context.Cause(ctx))
 		case <-late:
 			return winner, nil
-		case answer := <-answers:
-			err = errors.Join(err, answer.err)
-			if answer.master == "" {
+		case response := <-answers:
+			err = errors.Join(err, response.err)
+			if response.master == "" {
 				continue
 			}
-			votes[answer.master]++
-			if votes[answer.master] > votes[winner.master] {
-				winner = answer
+			votes[response.master]++
+			if votes[response.master] > votes[winner.master] {
+				winner = response
 			}
 			late = time.After(stragglers)
 		}

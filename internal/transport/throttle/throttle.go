@@ -12,8 +12,8 @@ const (
 	usualPause = 50 * time.Millisecond
 	// defaultTimeout applies to a request without a deadline.
 	defaultTimeout = 10 * time.Second
-	// leastTries shortens the server's pause. Kubernetes asks for a second or more, and a lease would end meanwhile.
-	leastTries = 20
+	// minTries shortens the server's pause. Kubernetes asks for a second or more, and a lease would end meanwhile.
+	minTries = 20
 )
 
 // Repeat calls try until it is not refused, or until the deadline of ctx leaves no time for another call. try returns
@@ -23,7 +23,7 @@ func Repeat(ctx context.Context, try func() (refused bool, asked time.Duration))
 	if !has {
 		deadline = time.Now().Add(defaultTimeout)
 	}
-	longest := time.Until(deadline) / leastTries
+	longest := time.Until(deadline) / minTries
 	for unasked := usualPause; ; unasked = min(2*unasked, longest) {
 		refused, asked := try()
 		pause := min(cmp.Or(asked, unasked), longest)
