@@ -59,7 +59,10 @@ func (c *consumer) consume(ctx context.Context) (worked bool, err error) {
 		return false, err
 	}
 	defer func() { _ = conn.CloseDeadline(time.Now().Add(closeTimeout)) }()
-	c.bus.setConsumeErr(cmp.Or(t.unavailable[c.bus.shutdownQueue()], t.unavailable[c.bus.deadLetterQueue()]))
+	if err = cmp.Or(t.unavailable[c.bus.shutdownQueue()], t.unavailable[c.bus.deadLetterQueue()]); err != nil {
+		err = fmt.Errorf("%w; heartbeats are still received", err)
+	}
+	c.bus.setConsumeErr(err)
 	c.outages.Consuming()
 	c.lacksShutdownQueue = shared == nil
 

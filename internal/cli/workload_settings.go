@@ -111,10 +111,8 @@ func unknownSetting(key string) error {
 // readSetting returns a pointer to the value in the API's form. It is nil for null, which means the default.
 func readSetting(s *model.WorkloadSetting, node *yaml.Node) (any, error) {
 	switch s.Of(&model.Workload{}).(type) {
-	case time.Duration:
-		return decodeYAML[fileDuration](node)
-	case *time.Duration:
-		if node.Value == "off" && s.Key == "stuck_after" {
+	case time.Duration, *time.Duration:
+		if node.Value == "off" && slices.Contains([]string{"stuck_after", "dismiss_after", "report_within"}, s.Key) {
 			return new(fileDuration), nil
 		}
 		return decodeYAML[fileDuration](node)

@@ -335,3 +335,19 @@ func TestReviewStreak_ALoopOnAPodsOwnWorkEndsWithDismissAfter(t *testing.T) {
 			[]model.EventType{model.EventSubscriptionOrphaned, model.EventSubscriptionOrphanedEnded}, c.alarms())
 	})
 }
+
+func TestUpdateAlarms_ALongerAlertAfterEndsTheAlarmUntilItHasPassed(t *testing.T) {
+	withChoosers(t, func(c *choosers) {
+		raised, ended := model.EventSubscriptionOrphaned, model.EventSubscriptionOrphanedEnded
+		c.finish("old")
+		c.live(60)
+		w := model.DefaultWorkload("g")
+		w.AlertAfter = 5 * time.Minute
+		_, err := c.Declare(c.t.Context(), w, false)
+		require.NoError(c.t, err)
+		c.live(235)
+		assert.Equal(c.t, []model.EventType{raised, ended}, c.alarms())
+		c.live(10)
+		assert.Equal(c.t, []model.EventType{raised, ended, raised}, c.alarms())
+	})
+}

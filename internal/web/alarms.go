@@ -25,9 +25,9 @@ func (p *screen) alarms() []node {
 		}
 	}
 	layout := []views.Column{
-		{Name: "Alarm"},
+		{Name: "Alarm", Width: views.WidthFate},
 		{Name: "Health", Width: views.WidthStatus},
-		{Name: "Cause", Width: views.WidthOwner, Wide: true},
+		{Name: "Cause", Wide: true},
 		{Name: "For", Width: views.WidthShare},
 	}
 	t := tableExcerpt(p, "alarms", "Open alarms", layout, listOf(open, alarmsShown), func(a *alarm) views.Row {

@@ -68,11 +68,11 @@ func (p *screen) serviceAlarms() (list []node) {
 		switch t.Event { //nolint:exhaustive // see above
 		case model.EventDetectionSuspended:
 			list = append(list, banner(id, views.ToneWarn, say("Crash detection is suspended"),
-				all("Workers that are shown as healthy may be down.", dim(name(t.Cause)))))
+				all("Workers that are shown as healthy may be down.", dim(withCommands(t.Cause)))))
 		case model.EventWebhookBroken:
 			list = append(list, banner(id, views.ToneWarn,
 				say(pick(p.sum.ReachesNobody, "Alarms reach nobody", "A webhook for people is broken")),
-				all(name(t.Cause), p.linkTo(p.at("/webhooks"), "Show the webhooks"))))
+				all(withCommands(t.Cause), p.linkTo(p.at("/webhooks"), "Show the webhooks"))))
 		}
 	}
 	return list[:min(len(list), namesShown)]
@@ -82,7 +82,7 @@ func (p *screen) massStaleness() node {
 	const text = "At least half of its workers timed out together, so check the network. Orphan events wait until {}."
 	var list []node
 	for _, g := range p.groups() {
-		if !g.MassStaleUntil.IsZero() {
+		if !g.MassStaleUntil.IsZero() && g.InCrashLoops == 0 { // a crash loop explains the timeouts
 			list = append(list, banner(elementID("mass", g.Group), views.ToneWarn, say("Mass staleness in {}", g.Group),
 				say(text, p.clock(g.MassStaleUntil))))
 		}

@@ -139,12 +139,13 @@ func (p *screen) phrase(place string, d *model.EventData, brief bool) node {
 func (p *screen) eventDetails(e *model.Event) node {
 	d := &e.Data
 	resolutionSaid := d.Resolution == model.ResolvedTakenOver || d.Resolution == model.ResolvedRecovered
+	shortLink := func(id string) node { return p.shortPeerLink(d.Group, id) }
 	busy := e.Type != model.EventPeerTerminated && d.InFlightCount != nil && *d.InFlightCount > 0
 	return join(" · ", nodes(
 		p.inGroup(d.Group), when(!resolutionSaid, spaced(d.Resolution)),
 		when(d.Intent != model.IntentGraceful, spaced(d.Intent)), name(d.Reason),
 		say("version {}", name(d.Version)), name(d.Detail),
-		say("on {}", p.peerLinks(d.Group, d.Peers, len(d.Peers))),
+		say("on {}", few(d.Peers, len(d.Peers), namesShown, shortLink)),
 		say("incarnations {}", some(d.Incarnations, 2)),
 		when(busy, say("{} in flight", given(d.InFlightCount))),
 		when(d.BehindSeconds > 0, say("{} behind", behindText(d.BehindSeconds))), say("by {}", d.By)))

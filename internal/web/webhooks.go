@@ -28,7 +28,7 @@ func (p *screen) webhooks() []node {
 			edit := p.action("Edit", "edit-webhook", paramWebhook, w.ID)
 			return row(
 				elementID("w", w.ID),
-				all(p.linkTo(p.endpointAt(w.ID), name(w.URL)), below(w.Format, name(w.Description))),
+				all(p.linkTo(p.endpointAt(w.ID), name(w.URL)), below(w.ID, w.Format, name(w.Description))),
 				p.endpointState(
 					w,
 				),
@@ -175,6 +175,10 @@ func (p *screen) subjectOf(d *state.Delivery) node {
 }
 
 func deliveryBadge(d *state.Delivery) node {
+	// A message about an alarm also counts as delivered if it has become needless before it arrived.
+	if n := len(d.Attempts); d.Status() == state.DeliveryDelivered && n > 0 && d.Attempts[n-1].Error != "" {
+		return views.Badge(status(toneNeutral, "No longer needed"))
+	}
 	return badge(d.Status(), map[string]string{
 		state.DeliveryPending: toneAttention, state.DeliveryDelivered: toneGood, state.DeliveryDead: toneWarning,
 	})

@@ -99,7 +99,7 @@ var placementMistakes = []mistake{
 		"o.revokeFor(o.Next, o.Preparation.Cause)",
 		"o.makeFree()",
 	},
-	{"a lost successor is awaited", prepare, "case !p.Eligible() ||", "case p == nil || p.Worker == nil ||"},
+	{"a lost successor is awaited", prepare, "case !p.Eligible() ||", "case p == nil || p.Placement == nil ||"},
 	{"a preparation outlasts the drain", prepare, ", o.mustLeave(owner):", ":"},
 	{
 		"a failed preparation is repeated at once", prepare,

@@ -149,9 +149,12 @@ func (t *Trouble) addDepartures(s *state.State, now time.Time, group string) {
 	declared := t.Event == model.EventSubscriptionUnserved
 	switch {
 	case !slices.ContainsFunc(all, func(d departure) bool { return !d.hasFinished() }):
-		t.Advice = adviceAfterFinish(s.Workloads.Of(group).AlertAfter, group, declared)
+		t.Advice = adviceAfterFinish(s.Workloads.Of(group).AlertAfter, now.Sub(all[0].at), group, declared)
 	case declared:
 		t.Advice = "Start a worker for this work, or remove the work from the workload."
+	case t.Count > 1:
+		t.Advice = "Start a worker for this work. If the work is no longer needed, list it with " +
+			command("orphans", group) + ", and pass its names to " + command("orphans dismiss --group", group) + "."
 	default:
 		t.Advice = "Start a worker for this work. If the work is no longer needed, run " +
 			command("orphans dismiss --group", group, all[0].Subscription) + "."
@@ -159,8 +162,11 @@ func (t *Trouble) addDepartures(s *state.State, now time.Time, group string) {
 }
 
 // adviceAfterFinish is for work whose workers have finished in order, which may be what the team wants.
-func adviceAfterFinish(alertAfter time.Duration, group string, declared bool) string {
+func adviceAfterFinish(alertAfter, age time.Duration, group string, declared bool) string {
 	if alertAfter > 10*time.Minute { // the team has already allowed for a job's period
+		if age < alertAfter {
+			return "If this is a job, the alarm ends with its next run. Otherwise, start a worker."
+		}
 		return "If this is a job, its next run is overdue, so check its scheduler. Otherwise, start a worker."
 	}
 	advice := "Start a worker, unless this is intended. For a job, set alert_after above its period, such as " +

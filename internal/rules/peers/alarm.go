@@ -105,12 +105,19 @@ func (a *alarm) findStuck(p *state.Peer) {
 
 // isLate reports whether a cause has lasted long enough. If not, it notes when it will have.
 func (a *alarm) isLate(since time.Time, raised bool) bool {
-	due := model.Later(since.Add(a.d.Workloads.Of(a.Group).AlertAfter), a.d.QuietUntil).UTC()
-	if raised || !a.d.Now.Before(due) {
+	alertAfter := a.d.Workloads.Of(a.Group).AlertAfter
+	due := model.Later(since.Add(alertAfter), a.d.QuietUntil).UTC()
+	if raised && !a.isAllowedAgain(alertAfter) || !a.d.Now.Before(due) {
 		return true
 	}
 	a.checkAgainAt(due)
 	return false
+}
+
+// isAllowedAgain reports whether a team has raised alert_after above the age of an open alarm's cause.
+func (a *alarm) isAllowedAgain(alertAfter time.Duration) bool {
+	w := a.d.Workloads.Get(a.Group)
+	return w != nil && w.UpdatedAt.After(a.old.Since) && a.d.Now.Before(a.old.Since.Add(alertAfter))
 }
 
 func (a *alarm) checkAgainAt(due time.Time) {
