@@ -3,41 +3,50 @@ info:
   title: coordsvc
   version: 1.0.0
   description: |
-    coordsvc tracks worker processes that share subscriptions. It detects workers that crash or shut down. It lets
-    exactly one survivor take over each of their subscriptions, and calls your webhooks.
+    coordsvc watches the worker processes that share a workload. It notices when a worker crashes or shuts down, and
+    tells you when a subscription, which is a named piece of work, is left without a worker.
 
-    **Bodies** are JSON in snake_case. The service ignores unknown fields, so a newer worker works with an older
-    service. `null` in an optional field counts as absent. `3.0` counts as an integer. A wrong type gets 400, and a
-    wrong value 422. Both name the field by JSON pointer. By default, a body has at most 1 MiB and 32 levels. A batch of
-    heartbeats may have 8 MiB. A worker's message may also have a few forms that the schemas do not list, such as a number
-    as an id or a label, or `[]` as an empty map.
+    **A worker needs two requests.** It sends `POST /v1/heartbeats` every few seconds, and `POST /v1/shutdowns` when it
+    begins to shut down. Paths and fields call a worker a *peer*, and name it by its `instance_id`.
 
-    **Warnings.** An answer has a `Warning` header, such as `299 - "grop is not known; did you mean group? It was
-    ignored."`, if the request may not do what was meant. A call with `x-coordsvc-strict` refuses such a name instead.
-    The answer to a heartbeat or a shutdown notification also has its mistyped keys in `warnings`.
+    **Watched work** is chosen by the workers themselves. Each heartbeat lists the worker's `subscriptions`, and
+    coordsvc reports those that lose their worker as orphans, on its dashboard and through webhooks. Workers can use
+    claims to agree on who takes an orphan over.
 
-    **Errors** are `application/problem+json` (RFC 9457). Match on `type`. The Problem schema lists its values.
+    **Placed work** is assigned by coordsvc. A heartbeat lists what the worker `can_serve`, and the response says which
+    subscriptions it must run. coordsvc gives each subscription one owner, and moves it when that worker crashes or
+    leaves.
 
-    **Names** of groups, peers, subscriptions and incarnations are 1 to 255 bytes of UTF-8 without control characters.
+    **Bodies** are JSON in snake_case. The service ignores unknown fields, so that a newer worker works with an older
+    service, and your client must ignore unknown fields too. `null` in an optional field counts as absent, and `3.0`
+    counts as an integer. A wrong type gets 400 and a wrong value gets 422, and both name the field by a JSON pointer.
+    By default, a body may have 1 MiB and 32 levels, and a batch of heartbeats may have 8 MiB. A worker's message may
+    also use a few forms that the schemas do not list, such as a number as an id or a label, or `[]` as an empty map.
+
+    **Warnings.** If a request may not do what you meant, its response has a `Warning` header, such as `299 - "grop is
+    not known; did you mean group? It was ignored."`. A call with `x-coordsvc-strict` fails instead. The response to a
+    heartbeat or a shutdown notification also lists mistyped keys in `warnings`.
+
+    **Errors** are `application/problem+json` (RFC 9457). Match on `type`, whose values the schema Problem lists.
+
+    **Names** of groups, workers, subscriptions and incarnations are 1 to 255 bytes of UTF-8 without control characters.
     Percent-encode them in a path, and write a slash as `%2F`.
 
-    **Times** are RFC 3339 with an offset, as Python's `isoformat()` prints them for an aware datetime. The service
-    refuses a time without an offset. It returns UTC, with microseconds at most. Durations are seconds.
+    **Times** are RFC 3339 and must have an offset, as Python's `isoformat()` prints for an aware datetime. The service
+    returns UTC, with microseconds at most. Durations are in seconds.
 
-    **Lists** return `{items, next_cursor, total}`. They cover all groups unless you set `group`. For the next page,
-    pass `next_cursor` as `cursor`. It is null on the last page. `total` counts all records that match the filters. A
-    cursor is opaque, and stays valid when records are added or removed.
+    **Lists** return `{items, next_cursor, total}`, and cover all groups unless you set `group`. For the next page, pass
+    `next_cursor` as `cursor`; it is null on the last page. `total` counts all records that match the filters. A cursor
+    is opaque, and stays valid when records are added or removed.
 
     **Durability.** After a 2xx, a shutdown notification, claim, assignment, webhook, dismissal or change of an election
-    is durable. A 2xx on a heartbeat does not promise that.
+    is durable. A 2xx for a heartbeat does not promise that.
 
     **Credentials.** With a token file (`--auth-file`), the service requires `Authorization: Bearer coordsvc_…`, or the
-    token of an OpenID Connect issuer or a Kubernetes ServiceAccount that the file admits.
-    A token has the scope worker, members, viewer, operator or
-    admin, and may be bound to groups and instances. For a bound token, a list of all groups has only its own.
-    A missing, invalid or expired token gets 401. A token that does not allow
-    the call gets 403. Only `/livez`, `/healthz` and `/readyz` without `verbose` need no token. With `--rate-limit`,
-    any other call may get 429.
+    token of an OpenID Connect issuer or a Kubernetes ServiceAccount that the file admits. A token has the scope worker,
+    members, viewer, operator or admin. It may be bound to groups and instances, and lists then have only its own
+    groups. A missing, invalid or expired token gets 401, and a token that does not allow the call gets 403. Only
+    `/livez`, `/healthz` and `/readyz` without `verbose` need no token. With `--rate-limit`, any other call may get 429.
   license:
     name: Apache-2.0
     url: https://www.apache.org/licenses/LICENSE-2.0
@@ -59,9 +68,9 @@ tags:
   - name: peers
     description: Worker processes and their status.
   - name: claims
-    description: One peer's exclusive right to take over one subscription.
+    description: One worker's exclusive right to take over one subscription.
   - name: assignments
-    description: Requests to one peer to serve subscriptions.
+    description: Requests to one worker to serve subscriptions.
   - name: plans
     description: Proposed owners for orphans. Nothing happens until you apply a plan.
   - name: elections
@@ -87,14 +96,20 @@ paths:
       x-coordsvc-binding: {covers: instance, group: body.group, default: default, instance: body.instance_id}
       x-coordsvc-repeatable: true
       x-coordsvc-audit: none
-      summary: Report that a peer is alive
+      summary: Send a heartbeat
       description: |
-        The service measures liveness from the heartbeat's arrival. It uses `timestamp` only to order one peer's
-        heartbeats, and to show clock skew. Send the next heartbeat after `next_heartbeat_seconds`, which is about a
-        third of the timeout. Keep sending while you drain. If the peer reported work before, `"in_flight_count": 0`
-        together with `"subscriptions": []` ends its drain early.
+        A worker sends this every few seconds, with the subscriptions that it is running. Send the next one after
+        `next_heartbeat_seconds`, which is about a third of the timeout. A worker whose heartbeats stop turns `stale`,
+        and its subscriptions become orphans.
 
-        The answer has the worker's claims, pending assignments and directives.
+        The timeout counts from a heartbeat's arrival, so the worker's clock does not matter. The service uses
+        `timestamp` only to order one worker's heartbeats, and to show clock skew.
+
+        Keep sending heartbeats during a drain. If the worker has reported work before, `"in_flight_count": 0` together
+        with `"subscriptions": []` ends its drain early.
+
+        The response has the worker's claims, pending assignments and directives. For placed work, it also lists the
+        subscriptions to run.
       requestBody:
         required: true
         content:
@@ -165,16 +180,20 @@ paths:
       x-coordsvc-binding: {covers: instance, group: body.group, default: default, instance: body.instance_id}
       x-coordsvc-repeatable: true
       x-coordsvc-audit: peer.shut_down
-      summary: Announce that a peer is leaving
+      summary: Announce that a worker is shutting down
       description: |
-        After a 2xx, the notification is durable. The peer is `draining` until its deadline, and then `terminated`. When
-        the work has stopped, send `finished: true`, so that the next owner can begin at once. The peer is `healthy`
-        again if another `incarnation` sends a heartbeat, or if the process outlives its announcement.
+        Send this when the worker begins to shut down, so that its departure does not count as a crash. The worker is
+        then `draining` until its deadline, and `terminated` afterwards. When its work has stopped, send another
+        notification with `finished: true`, so that the next owner can begin at once. After a 2xx, the notification is
+        durable.
 
-        Send at most one of `expected_completion_at` and `drain_timeout_seconds`. A drain of 0 s terminates the peer at
-        once. A further notification during the drain continues the same episode. The newest `initiated_at` sets the
-        window and the counts, and the most urgent intent stays. If `subscriptions` is present, even empty, it replaces
-        the list from the heartbeats.
+        Give the deadline as `drain_timeout_seconds` or as `expected_completion_at`, but not both. A drain of 0 seconds
+        terminates the worker at once. If `subscriptions` is present, even as an empty list, it replaces the list from
+        the heartbeats.
+
+        Another notification during the drain updates that drain: the one with the newest `initiated_at` sets the
+        deadline and the counts, and the most urgent intent is kept. The worker becomes `healthy` again if another
+        `incarnation` sends a heartbeat, or if the same process keeps working long after its drain.
       requestBody:
         required: true
         content:
@@ -240,32 +259,33 @@ paths:
       x-coordsvc-binding: {covers: instance, group: body.group, default: default, instance: body.instance_id}
       x-coordsvc-repeatable: true
       x-coordsvc-audit: none
-      summary: Report that a peer is alive, and wait for changes
+      summary: Send a heartbeat, and wait for changes
       description: |
-        The service answers as soon as the answer's `etag` differs from `seen`. Otherwise it answers within
-        `next_heartbeat_seconds`, at most 50. Send the next heartbeat at once after each answer.
+        This is a long poll. The service responds as soon as the response's `etag` would differ from `seen`, and
+        otherwise within `next_heartbeat_seconds`, which is at most 50. Send the next heartbeat right after each
+        response.
 
-        To report a change, send another heartbeat and leave the first open. The service then answers the first. If the
-        connection breaks, the peer must reconnect within `disconnect_timeout_seconds`, instead of the heartbeat timeout.
-        After an error, retry at once without `seen`.
+        To report a change, send another heartbeat while the first is still open, and the service then responds to the
+        first. If the connection breaks, the worker must reconnect within `disconnect_timeout_seconds`, which replaces
+        the heartbeat timeout. After an error, retry at once without `seen`.
       parameters:
         - name: seen
           in: query
-          description: The `etag` of the newest answer. Without it, the service answers at once.
+          description: The `etag` of the newest response. Without it, the service responds at once.
           schema: {type: string}
           example: 1x9k2m0q7c3ab
         - name: Coordsvc-Keep-Alive
           in: header
           x-go-name: KeepAlive
           description: |
-            Send `true` if the peer keeps its connections open between requests. If the connection then closes within 1 s
-            after the answer, and before the next heartbeat, it counts as broken.
+            Send `true` if the worker keeps its connections open between requests. If the connection then closes within 1 s
+            after the response, and before the next heartbeat, it counts as broken.
           schema: {type: boolean}
           example: true
         - name: Prefer
           in: header
           description: |
-            With `return=minimal`, the answer may leave out a long `serve` list that has not changed since `seen`.
+            With `return=minimal`, the response may leave out a long `serve` list that has not changed since `seen`.
             It then has only the list's new `revision`, which the worker must send as `follows`.
           schema: {type: string}
           example: return=minimal
@@ -327,11 +347,13 @@ paths:
       x-coordsvc-audit: none
       summary: Hold a connection open, so that coordsvc detects a crash when it closes
       description: |
-        Send this on a new HTTP/1.1 connection with `Connection: close`, if a held heartbeat's answer has `lifeline`.
-        Then only read from that connection, without a timeout. Never close it first while the peer runs.
+        If the response to a long-polling heartbeat has `lifeline`, send this request on a new HTTP/1.1 connection with
+        `Connection: close`. Then only read from that connection, without a timeout, and never close it while the worker
+        runs.
 
-        If the connection is direct, the service keeps it open after the answer. When the peer's kernel closes it, the
-        peer turns stale after 1 s, unless its heartbeats go on. A reset has no effect.
+        If no proxy is in between, the service keeps the connection open after its response. When the worker's process
+        dies, its kernel closes the connection, and the worker turns stale after 1 second unless its heartbeats
+        continue. A TCP reset has no effect.
       requestBody:
         required: true
         content:
@@ -368,8 +390,9 @@ paths:
       x-coordsvc-audit: none
       summary: Save checkpoints and the results of steps
       description: |
-        Saves as a heartbeat's `checkpoints` do, but without the worker's lists. It counts as no heartbeat, and does not end
-        a held one. Use it while the heartbeats' answers have `takes_results`, one call at a time.
+        This saves checkpoints like the field `checkpoints` of a heartbeat, but without the worker's lists of
+        subscriptions. It does not count as a heartbeat, and does not end a long poll. Use it while the heartbeats'
+        responses have `takes_results`, and send one request at a time.
       requestBody:
         required: true
         content:
@@ -404,11 +427,11 @@ paths:
       x-coordsvc-binding: {covers: nothing}
       x-coordsvc-repeatable: true
       x-coordsvc-audit: none
-      summary: Report many heartbeats at once
+      summary: Send many heartbeats at once
       description: |
-        Use this in a sidecar or gateway that reports for many peers. The service lists refused heartbeats in
-        `rejected`, and applies the others. It refuses the whole body if that is not JSON. By default, a batch has at
-        most 10,000 heartbeats and 8 MiB.
+        Use this in a sidecar or gateway that reports for many workers. The service lists the invalid heartbeats in
+        `rejected`, and applies the others, so the whole request fails only if its body is not JSON. By default, a batch
+        may have 10,000 heartbeats and 8 MiB.
       requestBody:
         required: true
         content:
@@ -455,13 +478,13 @@ paths:
       x-coordsvc-scopes: [operator]
       x-coordsvc-binding: {covers: group, group: body.group}
       x-coordsvc-audit: node.terminate
-      summary: Drain the peers of a node that AWS terminates
+      summary: Drain the workers of a node that AWS terminates
       description: |
         The AWS Node Termination Handler calls this. docs/integrate/aws.md has its template, and the intent and drain
-        window of each `kind`. The service announces a shutdown for each peer whose label `node` is the node's name.
-        Peers that are already leaving stay unchanged. After a 2xx, the announcements are durable.
+        window of each `kind`. The service announces a shutdown for each worker whose label `node` is the node's name.
+        Workers that are already leaving stay unchanged. After a 2xx, the announcements are durable.
 
-        One call announces at most 250 peers. If `more` is true, call again. `group` narrows the search.
+        One call announces at most 250 workers. If `more` is true, call again. `group` narrows the search.
       requestBody:
         required: true
         content:
@@ -678,7 +701,7 @@ paths:
       parameters:
         - name: subscription
           in: query
-          description: The subscription to explain. Without it, the answer says why balancing waits.
+          description: The subscription to explain. Without it, the response says why balancing waits.
           schema: {type: string}
           example: stock
       responses:
@@ -1003,7 +1026,7 @@ paths:
       parameters:
         - name: version
           in: query
-          description: With `wait`, the `version` of the last answer, or 0. The service answers when it has another.
+          description: With `wait`, the `version` of the last response, or 0. The service responds when it has another.
           schema: {type: integer, format: int64, minimum: 0}
           example: 57
         - name: wait
@@ -1418,7 +1441,7 @@ paths:
       x-coordsvc-scopes: [viewer, worker]
       x-coordsvc-binding: {covers: peers, group: path.group}
       summary: Read a subscription, with its runs
-      description: A run is one grant to one worker. The answer has the open run, if any, and the 20 that ended last.
+      description: A run is one grant to one worker. The response has the open run, if any, and the 20 that ended last.
       responses:
         '200':
           description: The subscription, with `runs`.
@@ -1482,7 +1505,7 @@ paths:
       description: Its owner stops it, and its checkpoint becomes a former value, unless the workload or a worker lists it by name too.
       responses:
         '204':
-          description: The member is removed. Its handler has stopped when the subscription answers 404.
+          description: The member is removed. Its handler has stopped when the subscription gets a 404.
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -1574,7 +1597,7 @@ paths:
       x-coordsvc-audit: subscription.move
       summary: Move a subscription to another worker, and keep it there
       description: |
-        The answer comes when the move has begun. A staged worker prepares first. Balancing then leaves the subscription
+        The response comes when the move has begun. A staged worker prepares first. Balancing then leaves the subscription
         alone, until it next loses its owner or you resume it. With its owner as `to`, it only stays there. If the move is
         impossible, the request gets 409 `unmovable`.
       requestBody:
@@ -1641,13 +1664,13 @@ paths:
       operationId: listPeers
       x-coordsvc-scopes: [viewer, worker]
       x-coordsvc-binding: {covers: peers, group: query.group, narrows: true}
-      summary: List peers
+      summary: List workers
       description: Ordered by group, then instance id, byte by byte.
       parameters:
         - {$ref: '#/components/parameters/GroupFilter'}
         - name: status
           in: query
-          description: Only peers with one of these statuses. Repeat it for several.
+          description: Only workers with one of these statuses. Repeat it for several.
           schema:
             type: array
             items: {$ref: '#/components/schemas/PeerStatus'}
@@ -1656,20 +1679,20 @@ paths:
           example: [draining, terminated]
         - name: subscription
           in: query
-          description: Only peers that report this subscription.
+          description: Only workers that report this subscription.
           schema: {type: string}
           example: order-projection
         - name: q
           in: query
           description: |
-            Only peers whose instance id contains this text, in any case. One request reads at most 20,000 peers. In a
+            Only workers whose instance id contains this text, in any case. One request reads at most 20,000 workers. In a
             larger fleet, a page may have fewer records than `limit`, and `total` counts only the matches among those. A
-            peer with exactly this id is on the first page.
+            worker with exactly this id is on the first page.
           schema: {type: string}
           example: worker-
         - name: label
           in: query
-          description: Only peers with this label, as `key=value`. Repeat it; all must match.
+          description: Only workers with this label, as `key=value`. Repeat it; all must match.
           schema:
             type: array
             items: {type: string}
@@ -1678,24 +1701,24 @@ paths:
           example: [zone=eu-1a]
         - name: overdue
           in: query
-          description: Only peers past their drain deadline that still report work in flight.
+          description: Only workers past their drain deadline that still report work in flight.
           schema: {type: boolean}
           example: false
         - name: stuck
           in: query
-          description: Only peers whose work in flight makes no progress.
+          description: Only workers whose work in flight makes no progress.
           schema: {type: boolean}
           example: false
         - name: flapping
           in: query
-          description: Only peers that repeatedly turned stale and recovered.
+          description: Only workers that repeatedly turned stale and recovered.
           schema: {type: boolean}
           example: false
         - {$ref: '#/components/parameters/Limit'}
         - {$ref: '#/components/parameters/Cursor'}
       responses:
         '200':
-          description: A page of peers.
+          description: A page of workers.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/PeerList'}
@@ -1748,10 +1771,10 @@ paths:
       operationId: getPeer
       x-coordsvc-scopes: [viewer, worker]
       x-coordsvc-binding: {covers: peers, group: query.group, default: default}
-      summary: Read one peer
+      summary: Get one worker
       responses:
         '200':
-          description: The peer.
+          description: The worker.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Peer'}
@@ -1809,13 +1832,13 @@ paths:
       x-coordsvc-scopes: [operator]
       x-coordsvc-binding: {covers: instance, group: query.group, default: default, instance: path.instance_id}
       x-coordsvc-audit: peer.forget
-      summary: Forget a peer
+      summary: Forget a worker
       description: >-
-        The service deletes the peer, and resolves its open orphans as `removed`. A later heartbeat registers it again.
+        The service deletes the worker, and resolves its open orphans as `removed`. A later heartbeat registers it again.
         Its placed subscriptions move once it has stopped them, or has sent no heartbeat for the group's timeout.
       responses:
         '204':
-          description: The peer is forgotten.
+          description: The worker is forgotten.
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -1836,8 +1859,8 @@ paths:
       x-coordsvc-audit: peer.cancel_drain
       summary: Cancel a drain
       description: |
-        The service withdraws the notification, and the peer's heartbeats decide its status again. A terminated peer
-        gets 409 `peer-terminated`. A peer without a drain gets 409 `not-draining`.
+        The service withdraws the notification, and the worker's heartbeats decide its status again. A terminated worker
+        gets 409 `peer-terminated`. A worker without a drain gets 409 `not-draining`.
       responses:
         '200':
           description: The drain is cancelled.
@@ -1888,8 +1911,8 @@ paths:
       summary: Take a worker's subscriptions away, and leave it running
       description: |
         The worker gets nothing new, and hands over as in a drain. It keeps each subscription that no other worker
-        can safely take. The cordon outlasts a restart under the same id. It ends when you withdraw it, or the peer is forgotten.
-        A peer that chooses its own work gets 409 `not-placed`.
+        can safely take. The cordon outlasts a restart under the same id. It ends when you withdraw it, or the worker is forgotten.
+        A worker that chooses its own work gets 409 `not-placed`.
       requestBody:
         required: false
         content:
@@ -1948,10 +1971,10 @@ paths:
       x-coordsvc-scopes: [operator]
       x-coordsvc-binding: {covers: instance, group: query.group, default: default, instance: path.instance_id}
       x-coordsvc-audit: peer.drain
-      summary: Ask a peer to drain
+      summary: Ask a worker to drain
       description: |
-        After a 2xx, the directive is durable. The service returns it in the peer's heartbeat answers. It ends when the
-        peer announces its shutdown, restarts or is forgotten. It also ends when you withdraw it, or after
+        After a 2xx, the directive is durable. The service returns it in the worker's heartbeat responses. It ends when the
+        worker announces its shutdown, restarts or is forgotten. It also ends when you withdraw it, or after
         `--directive-ttl` (ten minutes). The worker may ignore it. If a directive is open, the service returns that one
         with 200.
       requestBody:
@@ -1964,7 +1987,7 @@ paths:
                 value: {type: drain, reason: node pool is replaced}
       responses:
         '200':
-          description: The peer already has an open directive.
+          description: The worker already has an open directive.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Directive'}
@@ -2000,7 +2023,7 @@ paths:
       operationId: getDirective
       x-coordsvc-scopes: [viewer, worker]
       x-coordsvc-binding: {covers: instance, group: query.group, default: default, instance: path.instance_id}
-      summary: Read a peer's directive
+      summary: Read a worker's directive
       responses:
         '200':
           description: The open directive.
@@ -2023,7 +2046,7 @@ paths:
       x-coordsvc-scopes: [operator]
       x-coordsvc-binding: {covers: instance, group: query.group, default: default, instance: path.instance_id}
       x-coordsvc-audit: peer.withdraw_drain
-      summary: Withdraw a peer's directive
+      summary: Withdraw a worker's directive
       description: A worker that has received it may still drain. If no directive is open, the request gets 404.
       responses:
         '204':
@@ -2043,8 +2066,10 @@ paths:
       operationId: listOrphans
       x-coordsvc-scopes: [viewer, worker]
       x-coordsvc-binding: {covers: peers, group: query.group, narrows: true}
-      summary: List orphan records
-      description: One record per group, subscription and episode of a peer, newest first.
+      summary: List orphans
+      description: |
+        An orphan is the record that a worker has left a subscription, or is leaving it. Each departure of a worker
+        creates one for each of its subscriptions. The newest come first.
       parameters:
         - {$ref: '#/components/parameters/GroupFilter'}
         - name: state
@@ -2064,7 +2089,7 @@ paths:
         - {$ref: '#/components/parameters/SubscriptionFilter'}
         - name: instance_id
           in: query
-          description: Only records that this peer left.
+          description: Only records that this worker left.
           schema: {type: string}
           example: worker-3
         - name: claimable
@@ -2084,7 +2109,7 @@ paths:
         - name: version
           in: query
           description: |
-            With `wait`: the `version` of the previous answer, or `0` at first. The request also waits while the page has the
+            With `wait`: the `version` of the previous response, or `0` at first. The request also waits while the page has the
             same records. Use it if you leave some orphans to others.
           schema: {type: string}
           example: '0'
@@ -2143,7 +2168,7 @@ paths:
       operationId: getOrphan
       x-coordsvc-scopes: [viewer, worker]
       x-coordsvc-binding: {covers: peers, record: orphan}
-      summary: Read one orphan record
+      summary: Get an orphan
       responses:
         '200':
           description: The record.
@@ -2188,9 +2213,9 @@ paths:
       x-coordsvc-audit: orphan.dismiss
       summary: Dismiss an orphan
       description: |
-        Declares that this subscription needs no takeover. The record resolves as `dismissed`, and an active claim on it
-        ends as `revoked`. A repeat returns the same answer. If the orphan has resolved in another way, the request gets
-        409 `ended`. The body is optional.
+        Use this if the subscription needs no new worker. The orphan is resolved as `dismissed`, which ends its alarm,
+        and an active claim on it ends as `revoked`. The call is idempotent, and its body is optional. If the orphan was
+        already resolved in another way, the request gets 409 `ended`.
       requestBody:
         required: false
         content:
@@ -2244,13 +2269,14 @@ paths:
       x-coordsvc-binding: {covers: peers, group: query.group, default: default}
       summary: List orphans in eventsource-py's format
       description: |
-        Maps the id of each draining, terminated or stale peer in one group to its subscriptions. It includes
-        subscriptions that another peer covers, and omits peers without any. `GET /v1/orphans` has the details.
+        The response maps the id of each draining, terminated or stale worker of one group to its subscriptions. It
+        includes the subscriptions that another worker has taken over, and omits workers that had none. For more detail,
+        use `GET /v1/orphans`.
       parameters:
         - {$ref: '#/components/parameters/GroupOfPath'}
       responses:
         '200':
-          description: The map. It is empty if no such peer has subscriptions.
+          description: The map. It is empty if no such worker has subscriptions.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/OrphanedSubscriptions'}
@@ -2274,17 +2300,17 @@ paths:
       x-coordsvc-audit: claim.create
       summary: Claim a subscription
       description: |
-        If several peers claim one subscription, exactly one gets it. Its fencing token is larger than every earlier one
+        If several workers claim one subscription, exactly one gets it. Its fencing token is larger than every earlier one
         for that subscription. A repeat by the holder gets 200 with the same token. You can claim a subscription that no
-        peer has ever served.
+        worker has ever served.
 
         Start the work when the claim has `ready: true`. Read that here, in `GET /v1/claims?wait=30s` or in a
-        heartbeat's answer. `not_before` is an estimate. Send the fencing token with every write.
+        heartbeat's response. `not_before` is an estimate. Send the fencing token with every write.
 
         A claim is `done` when its holder reports the subscription. It is `expired` if its holder leaves, turns stale or
         never sent a heartbeat. It is `revoked` if the orphan ends in another way. The holder can also release it.
 
-        With 409 `claim-held` or `subscription-served`, `holder` names the other peer. During mass staleness, or if the
+        With 409 `claim-held` or `subscription-served`, `holder` names the other worker. During mass staleness, or if the
         former owner flaps, the request gets 409 `held` with Retry-After.
         So does a claim on a paused or resting subscription.
       requestBody:
@@ -2297,14 +2323,14 @@ paths:
                 value: {subscription: order-projection, instance_id: worker-1, group: orders}
       responses:
         '200':
-          description: The peer already held the claim.
+          description: The worker already held the claim.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Claim'}
               examples:
                 again: {$ref: '#/components/examples/Claim'}
         '201':
-          description: The peer now holds the claim.
+          description: The worker now holds the claim.
           headers:
             Location: {$ref: '#/components/headers/Location'}
           content:
@@ -2393,7 +2419,7 @@ paths:
       operationId: getClaim
       x-coordsvc-scopes: [viewer, worker]
       x-coordsvc-binding: {covers: peers, record: claim}
-      summary: Read one claim
+      summary: Get one claim
       responses:
         '200':
           description: The claim.
@@ -2418,7 +2444,7 @@ paths:
       x-coordsvc-audit: claim.release
       summary: Release a claim
       description: |
-        If the orphan is still open, a peer can claim it again, with a larger token. A repeat returns the same answer.
+        If the orphan is still open, a worker can claim it again, with a larger token. A repeat returns the same response.
         If the claim has ended in another way, the request gets 409 `ended`.
       responses:
         '200':
@@ -2455,10 +2481,10 @@ paths:
       x-coordsvc-scopes: [operator]
       x-coordsvc-binding: {covers: instance, group: body.group, default: default, instance: body.target_instance_id}
       x-coordsvc-audit: assignment.create
-      summary: Assign subscriptions to a peer
+      summary: Assign subscriptions to a worker
       description: |
         After a 2xx, the assignment is durable. The service publishes it on the reserved topic, and returns it in the
-        target's heartbeat answers. It ends when the target acknowledges it or reports all its subscriptions, or when it
+        target's heartbeat responses. It ends when the target acknowledges it or reports all its subscriptions, or when it
         expires. An assignment is only a request. For exclusive ownership, the target must claim. A target that sends
         `can_serve` would ignore it, so the request gets 422.
       requestBody:
@@ -2514,7 +2540,7 @@ paths:
           example: [pending, delivered]
         - name: target_instance_id
           in: query
-          description: Only assignments to this peer.
+          description: Only assignments to this worker.
           schema: {type: string}
           example: worker-2
         - {$ref: '#/components/parameters/Limit'}
@@ -2543,7 +2569,7 @@ paths:
       operationId: getAssignment
       x-coordsvc-scopes: [viewer, worker]
       x-coordsvc-binding: {covers: peers, record: assignment}
-      summary: Read one assignment
+      summary: Get one assignment
       responses:
         '200':
           description: The assignment.
@@ -2571,7 +2597,7 @@ paths:
       summary: Acknowledge an assignment
       description: |
         The target confirms that it took the work, and the service stops returning the assignment. A repeat returns the
-        same answer. If the assignment has expired, the request gets 409 `ended`. Takes no body.
+        same response. If the assignment has expired, the request gets 409 `ended`. Takes no body.
       responses:
         '200':
           description: The assignment, acknowledged.
@@ -2608,11 +2634,11 @@ paths:
       x-coordsvc-scopes: [operator]
       x-coordsvc-binding: {covers: group, group: body.group, default: default}
       x-coordsvc-audit: plan.create
-      summary: Propose a peer for each open orphan
+      summary: Propose a worker for each open orphan
       description: |
         Plans are frozen: they keep working, and get no new features. For new workers, use placement (`can_serve`).
 
-        The plan distributes a group's open orphans that are unclaimed, unserved and unassigned. It uses healthy peers
+        The plan distributes a group's open orphans that are unclaimed, unserved and unassigned. It uses healthy workers
         that are neither stuck nor asked to drain, and that send no `can_serve`.
         It gives a reason for each choice. It assigns nothing, and moves no
         served subscription. The same state gives the same choices.
@@ -2679,7 +2705,7 @@ paths:
       operationId: getPlan
       x-coordsvc-scopes: [viewer]
       x-coordsvc-binding: {covers: group, record: plan}
-      summary: Read one plan
+      summary: Get one plan
       responses:
         '200':
           description: The plan.
@@ -2706,8 +2732,8 @@ paths:
       x-coordsvc-audit: plan.apply
       summary: Turn a plan into assignments
       description: |
-        Creates one assignment for each chosen peer. If peers or orphans have changed, the request gets 409
-        `plan-changed` with the change. Make a new plan then. A repeat returns the same answer. A target must still
+        Creates one assignment for each chosen worker. If workers or orphans have changed, the request gets 409
+        `plan-changed` with the change. Make a new plan then. A repeat returns the same response. A target must still
         claim before it starts. Takes no body.
       responses:
         '200':
@@ -2748,11 +2774,11 @@ paths:
       x-coordsvc-audit: silence.create
       summary: Silence deliveries for planned maintenance
       description: |
-        A silence stops the webhook deliveries of matching events. The journal and the streams still get them, and peers
-        can still claim orphans. An event about a peer or subscription matches if it fits `group` and both patterns. In
+        A silence stops the webhook deliveries of matching events. The journal and the streams still get them, and workers
+        can still claim orphans. An event about a worker or subscription matches if it fits `group` and both patterns. In
         a pattern, `*` is any text, and `?` one character. An event about several subscriptions matches only if
         `subscription` fits all of them. Set at least one of the three fields. `"instance_id": "*"` matches every event
-        about a peer.
+        about a worker.
 
         At the end, the service delivers each silenced alarm that still lasts: `subscription.unserved`, `.stalled`,
         `.conflict` and `orphan.detected`. It never delivers the other silenced events. Up to 1,000 silences may exist. They stay listed for a day after their end.
@@ -2814,7 +2840,7 @@ paths:
       operationId: getSilence
       x-coordsvc-scopes: [viewer]
       x-coordsvc-binding: {covers: group, record: silence}
-      summary: Read one silence
+      summary: Get one silence
       responses:
         '200':
           description: The silence.
@@ -2918,8 +2944,8 @@ paths:
       x-coordsvc-binding: {covers: peers, group: query.group, default: default}
       summary: Read an election, or wait for its next change
       description: |
-        With `wait`, the service answers when the holder changes, the term ends or the time is up. A renewal is no
-        change. To miss no change, pass the previous answer's `version`. If that is outdated, the service answers at
+        With `wait`, the service responds when the holder changes, the term ends or the time is up. A renewal is no
+        change. To miss no change, pass the previous response's `version`. If that is outdated, the service responds at
         once.
       parameters:
         - name: wait
@@ -2930,7 +2956,7 @@ paths:
           example: 30s
         - name: version
           in: query
-          description: The `version` of the previous answer. The default is the version at the start of the request.
+          description: The `version` of the previous response. The default is the version at the start of the request.
           schema: {type: string}
           example: 7-held
       responses:
@@ -3063,7 +3089,7 @@ paths:
       x-coordsvc-audit: election.release
       summary: Release an election
       description: |
-        Stop leading *before* you send this. The next candidate can then lead at once. A repeat returns the same answer.
+        Stop leading *before* you send this. The next candidate can then lead at once. A repeat returns the same response.
         If the lease ran out or another identity leads, the request gets 409 `not-holder`.
       requestBody:
         required: true
@@ -3312,7 +3338,7 @@ paths:
       x-coordsvc-scopes: [viewer]
       x-coordsvc-binding: {covers: group, narrows: true}
       summary: Read the counts of all groups
-      description: Lists every group. Its cost does not depend on the number of peers. `GET /v1/groups` has pages.
+      description: Lists every group. Its cost does not depend on the number of workers. `GET /v1/groups` has pages.
       responses:
         '200':
           description: Counts by group and status, open orphans, and the health of the parts.
@@ -3382,7 +3408,7 @@ paths:
         - {$ref: '#/components/parameters/GroupFilter'}
         - name: instance_id
           in: query
-          description: Only events about this peer.
+          description: Only events about this worker.
           schema: {type: string}
           example: worker-3
         - name: subscription
@@ -3549,11 +3575,12 @@ paths:
       x-coordsvc-audit: webhook.create
       summary: Register a webhook
       description: |
-        After a 2xx, the webhook is durable. Only this answer has the secret. Delivery is at least once, so deduplicate
-        by `webhook-id`. The service refuses link-local, multicast and unspecified addresses.
+        The webhook's secret is only in this response, so store it now. After a 2xx, the webhook is durable. Each event
+        is delivered at least once, so deduplicate by the header `webhook-id`. The URL must not have a link-local,
+        multicast or unspecified address.
 
-        A token that is bound to groups registers a webhook for those, and reaches only such webhooks. They get no
-        event without a group.
+        If your token is limited to some groups, the webhook gets only those groups' events, and no event about the
+        service itself. Such a token also sees only webhooks of that kind.
       requestBody:
         required: true
         content:
@@ -3608,7 +3635,7 @@ paths:
               summary: The request that your endpoint receives
               description: |
                 The body is the event. Return 2xx within 15 s. 410 disables the webhook. The service retries after any
-                other answer, including a redirect. By default it waits 1 s, 5 s, 15 s, 30 s, 1 min, 5 min, 30 min, 2 h,
+                other response, including a redirect. By default it waits 1 s, 5 s, 15 s, 30 s, 1 min, 5 min, 30 min, 2 h,
                 5 h, 10 h, 14 h, 20 h and 24 h, with jitter. 429 and 502 to 504 may carry Retry-After.
               parameters:
                 - name: webhook-id
@@ -3678,7 +3705,7 @@ paths:
       operationId: getWebhook
       x-coordsvc-scopes: [viewer]
       x-coordsvc-binding: {covers: group, narrows: true}
-      summary: Read one webhook
+      summary: Get a webhook
       responses:
         '200':
           description: The webhook, without its secret.
@@ -3701,7 +3728,8 @@ paths:
       x-coordsvc-binding: {covers: group, narrows: true}
       x-coordsvc-audit: webhook.update
       summary: Change a webhook
-      description: Only the fields present change. Enabling one that was disabled clears its failure state.
+      description: |
+        Only the fields in the request change. Enabling a disabled webhook also clears the record of its failures.
       requestBody:
         required: true
         content:
@@ -3737,7 +3765,7 @@ paths:
       x-coordsvc-binding: {covers: group, narrows: true}
       x-coordsvc-audit: webhook.delete
       summary: Delete a webhook
-      description: The service also deletes its delivery log and its pending deliveries.
+      description: This also deletes the webhook's log of deliveries, and drops its pending deliveries.
       responses:
         '204':
           description: The webhook is deleted.
@@ -3759,8 +3787,8 @@ paths:
       x-coordsvc-audit: webhook.test
       summary: Send a test event
       description: |
-        Queues one `webhook.test` event, even for a disabled webhook. The service makes one attempt, and signs and
-        records it like any other. `GET /v1/deliveries/{id}` shows the result. Takes no body.
+        This queues one `webhook.test` event, even for a disabled webhook, and takes no body. The service makes a single
+        attempt, which it signs and records like any other. `GET /v1/deliveries/{id}` shows the result.
       responses:
         '202':
           description: The delivery as queued.
@@ -3789,8 +3817,8 @@ paths:
       x-coordsvc-audit: webhook.rotate_secret
       summary: Replace a webhook's secret
       description: |
-        Only this answer has the new secret. Until the overlap ends, the service signs each attempt with both secrets.
-        The body is optional.
+        The new secret is only in this response. Until the overlap ends, the service signs each attempt with both
+        secrets, so that you have time to update the receiver. The body is optional.
       requestBody:
         required: false
         content:
@@ -3841,7 +3869,7 @@ paths:
       x-coordsvc-scopes: [viewer]
       x-coordsvc-binding: {covers: group, narrows: true}
       summary: List a webhook's deliveries
-      description: Newest first.
+      description: The newest deliveries come first.
       parameters:
         - name: status
           in: query
@@ -3875,7 +3903,7 @@ paths:
       operationId: getDelivery
       x-coordsvc-scopes: [viewer]
       x-coordsvc-binding: {covers: group, narrows: true}
-      summary: Read one delivery
+      summary: Get a delivery
       responses:
         '200':
           description: The delivery with its attempts.
@@ -3902,8 +3930,8 @@ paths:
       x-coordsvc-audit: delivery.retry
       summary: Retry a delivery now
       description: |
-        The delivery is due at once, with a new retry schedule and the same `webhook-id`. If its webhook is disabled,
-        the request gets 409 `webhook-disabled`. Takes no body.
+        The delivery becomes due at once, with a new schedule of retries and the same `webhook-id`. The request takes no
+        body. If the webhook is disabled, it gets 409 `webhook-disabled`.
       responses:
         '202':
           description: The delivery, due now.
@@ -4124,7 +4152,7 @@ components:
       name: instance_id
       in: path
       required: true
-      description: The peer's id, percent-encoded (a slash as `%2F`).
+      description: The worker's id, percent-encoded (a slash as `%2F`).
       schema: {type: string, minLength: 1, maxLength: 255}
       example: worker-3
     DirectiveTypePath:
@@ -4266,7 +4294,7 @@ components:
                 status: 405
                 detail: PUT is not among GET, HEAD, OPTIONS.
     Conflict:
-      description: The request conflicts with the current state. `type` names the rule, and `holder` the other peer.
+      description: The request conflicts with the current state. `type` names the rule, and `holder` the other worker.
       headers:
         Retry-After: {$ref: '#/components/headers/Retry-After'}
       content:
@@ -4359,7 +4387,7 @@ components:
                 status: 500
                 detail: The cause is in the service's log.
     Unavailable:
-      description: A part is unavailable, so the service cannot store or answer the request now.
+      description: A dependency is unavailable, so the service cannot store or handle the request now.
       headers:
         Retry-After: {$ref: '#/components/headers/Retry-After'}
       content:
@@ -4395,7 +4423,7 @@ components:
           type: array
           description: The fields that are wrong.
           items: {$ref: '#/components/schemas/FieldError'}
-        holder: {type: string, description: 'With 409, the peer that holds the claim or serves the subscription, or the identity that holds the election.'}
+        holder: {type: string, description: 'With 409, the worker that holds the claim or serves the subscription, or the identity that holds the election.'}
     FieldError:
       type: object
       required: [pointer, detail]
@@ -4406,19 +4434,19 @@ components:
         detail: {type: string, description: 'The fault in this field.'}
     CrashDetection:
       type: object
-      description: How soon the death of the peer's process would be noticed. A machine that vanishes always takes the heartbeat timeout. A peer that is gone has none.
+      description: How soon the death of the worker's process would be noticed. A machine that vanishes always takes the heartbeat timeout. A worker that is gone has none.
       required: [seconds, by, reason]
       properties:
-        seconds: {type: number, format: double, description: 'The time from the death until the peer is stale.'}
+        seconds: {type: number, format: double, description: 'The time from the death until the worker is stale.'}
         by: {type: string, description: 'Today `lifeline`, `connection` or `timeout`.'}
         reason: {type: string}
     PeerStatus:
       type: string
       description: |
-        A `healthy` peer sends heartbeats. A `stale` one has sent none for longer than the timeout. A `draining` one has
+        A `healthy` worker sends heartbeats. A `stale` one has sent none for longer than the timeout. A `draining` one has
         announced its shutdown. A `terminated` one is past its drain deadline, finished early, or sent `can_serve` and
-        timed out in its drain. After a restart of the service, peers keep their status and get a full timeout.
-        `unknown` appears only in the answer to an outdated shutdown notification about an unknown peer.
+        timed out in its drain. After a restart of the service, workers keep their status and get a full timeout.
+        `unknown` appears only in the response to an outdated shutdown notification about an unknown worker.
       enum: [healthy, stale, draining, terminated, unknown]
     Intent:
       type: string
@@ -4432,14 +4460,14 @@ components:
           type: string
           minLength: 1
           maxLength: 255
-          description: The peer's id, unique within its group.
+          description: The worker's id, unique within its group.
         group:
           type: string
           nullable: true
           minLength: 1
           maxLength: 255
           default: default
-          description: The group of peers that share subscriptions.
+          description: The group of workers that share subscriptions.
         timestamp:
           type: string
           format: date-time
@@ -4451,7 +4479,7 @@ components:
           nullable: true
           maxItems: 1000
           description: >-
-            The subscriptions that the peer serves now, at most 56 KiB together. The service keeps the first of any
+            The subscriptions that the worker serves now, at most 56 KiB together. The service keeps the first of any
             duplicates. The default is none.
           items: {type: string, minLength: 1, maxLength: 255}
         pending:
@@ -4459,7 +4487,7 @@ components:
           nullable: true
           maxItems: 1000
           description: |
-            The subscriptions that the peer is starting or stopping. If a draining peer sends both lists, even empty
+            The subscriptions that the worker is starting or stopping. If a draining worker sends both lists, even empty
             ones, claims on all other subscriptions become ready. Without `pending`, they wait for the end of the drain.
             The two lists share the limits of `subscriptions`.
           items: {type: string, minLength: 1, maxLength: 255}
@@ -4468,7 +4496,7 @@ components:
           format: int64
           nullable: true
           minimum: 0
-          description: Units of work that the peer is busy with. Leave it out if unknown, because 0 can end a drain.
+          description: Units of work that the worker is busy with. Leave it out if unknown, because 0 can end a drain.
         is_leader:
           type: boolean
           nullable: true
@@ -4480,7 +4508,7 @@ components:
           nullable: true
           minimum: 0
           default: 0
-          description: The peer's load, as a finite number where 1 is full. The service only shows it.
+          description: The worker's load, as a finite number where 1 is full. The service only shows it.
         progress:
           type: integer
           format: int64
@@ -4489,7 +4517,7 @@ components:
           maximum: 9007199254740991
           description: |
             A number that changes whenever the process makes progress, such as the count of handled messages. Without
-            it, a peer is never `stuck`.
+            it, a worker is never `stuck`.
         transient:
           type: boolean
           nullable: true
@@ -4513,7 +4541,7 @@ components:
           nullable: true
           maxItems: 1000
           description: |
-            The subscriptions that the worker could run. With it, the answer has `serve`. Send names, or ranges such as
+            The subscriptions that the worker could run. With it, the response has `serve`. Send names, or ranges such as
             `invoices-{0..15}`, for up to 10,000 names in 32 KiB. An open range such as `tenant-{..}` offers every
             declared name with that prefix. It requires `incarnation`. `subscriptions` and `pending` must list everything that runs.
           items: {type: string, minLength: 1, maxLength: 255}
@@ -4551,7 +4579,7 @@ components:
           nullable: true
           minimum: 0
           description: |
-            In a held heartbeat without `seen`, the time since the worker sent the last heartbeat that was answered. If it
+            In a long-polling heartbeat without `seen`, the time since the worker sent the last heartbeat that was answered. If it
             reaches the heartbeat timeout although the service has answered, the worker times out as if it were cut off.
         work:
           type: object
@@ -4573,13 +4601,13 @@ components:
           nullable: true
           maxItems: 6000
           description: |
-            With `can_serve`, the checkpoints that no answer has confirmed yet, in at most 256 KiB. The service stores
+            With `can_serve`, the checkpoints that no response has confirmed yet, in at most 256 KiB. The service stores
             them before it applies the rest of the heartbeat. One that it cannot store does not fail the heartbeat.
           items: {$ref: '#/components/schemas/CheckpointSave'}
         flush:
           type: boolean
           nullable: true
-          description: In a held heartbeat with `checkpoints`, asks for the answer as soon as they are stored.
+          description: In a long-polling heartbeat with `checkpoints`, asks for the response as soon as they are stored.
     Work:
       type: object
       properties:
@@ -4627,7 +4655,7 @@ components:
         heartbeat_timeout_seconds:
           type: number
           format: double
-          description: A peer turns stale after this time without a heartbeat.
+          description: A worker turns stale after this time without a heartbeat.
         next_heartbeat_seconds:
           type: number
           format: double
@@ -4637,15 +4665,15 @@ components:
         leader: {type: string, nullable: true, description: 'The identity of the replica that leads; null if there is no leader.'}
         claims:
           type: array
-          description: This peer's active claims.
+          description: This worker's active claims.
           items: {$ref: '#/components/schemas/Claim'}
         assignments:
           type: array
-          description: This peer's assignments that it has neither acknowledged nor reported.
+          description: This worker's assignments that it has neither acknowledged nor reported.
           items: {$ref: '#/components/schemas/Assignment'}
         directives:
           type: array
-          description: Operators' requests to this peer.
+          description: Operators' requests to this worker.
           items: {$ref: '#/components/schemas/Directive'}
         lost:
           type: array
@@ -4675,7 +4703,7 @@ components:
         saved:
           type: array
           description: |
-            The answer to `checkpoints`. Send again those that it lacks. If the key is absent although the heartbeat had
+            The response to `checkpoints`. Send again those that it lacks. If the key is absent although the heartbeat had
             checkpoints, this version of the service keeps none.
           items: {$ref: '#/components/schemas/CheckpointReceipt'}
         takes_results: {type: boolean, description: 'Beside `serve`: the leader has `POST /v1/results`, and reads the `step` of a checkpoint.'}
@@ -4696,17 +4724,17 @@ components:
           description: >-
             True if runs keep failing on the sender's version during its rollout, and otherwise absent. Fail a readiness
             probe then, so that the rollout pauses.
-        etag: {type: string, description: 'In the answer to a held heartbeat. Send it as `seen` with the next one.'}
+        etag: {type: string, description: 'In the response to a long-polling heartbeat. Send it as `seen` with the next one.'}
         disconnect_timeout_seconds:
           type: number
           format: double
           description: |
-            In the answer to a held heartbeat. If the connection breaks, send another within this time. Absent if
+            In the response to a long-polling heartbeat. If the connection breaks, send another within this time. Absent if
             the service ignores all broken connections.
         lifeline:
           type: boolean
           description: >-
-            True if `POST /v1/lifelines` may show this peer's crash sooner, and otherwise absent. Only held heartbeats
+            True if `POST /v1/lifelines` may show this worker's crash sooner, and otherwise absent. Only long-polling heartbeats
             with `Coordsvc-Keep-Alive` get it.
         warnings:
           type: array
@@ -4716,10 +4744,10 @@ components:
       type: object
       required: [instance_id, incarnation, local_ip, local_port]
       properties:
-        instance_id: {type: string, minLength: 1, maxLength: 255, description: As in the peer's heartbeats.}
-        group: {type: string, nullable: true, minLength: 1, maxLength: 255, default: default, description: As in the peer's heartbeats.}
-        incarnation: {type: string, minLength: 1, maxLength: 255, description: As in the peer's heartbeats.}
-        local_ip: {type: string, maxLength: 255, description: "The IP address of the peer's end of this connection, without brackets."}
+        instance_id: {type: string, minLength: 1, maxLength: 255, description: As in the worker's heartbeats.}
+        group: {type: string, nullable: true, minLength: 1, maxLength: 255, default: default, description: As in the worker's heartbeats.}
+        incarnation: {type: string, minLength: 1, maxLength: 255, description: As in the worker's heartbeats.}
+        local_ip: {type: string, maxLength: 255, description: "The IP address of the worker's end of this connection, without brackets."}
         local_port: {type: integer, minimum: 1, maximum: 65535, description: The port of that end.}
     Lifeline:
       type: object
@@ -4774,7 +4802,7 @@ components:
         last:
           type: boolean
           description: True in a drain if no other worker offers the subscription. Stop within 7 s of the drain's start then.
-        patience_seconds: {type: number, format: double, description: 'The move is in no hurry, so a running step may go on for this long. A later answer may withdraw it.'}
+        patience_seconds: {type: number, format: double, description: 'The move is in no hurry, so a running step may go on for this long. A later response may withdraw it.'}
 
     CheckpointSave:
       type: object
@@ -4849,9 +4877,9 @@ components:
       type: object
       required: [instance_id, checkpoints]
       properties:
-        instance_id: {type: string, minLength: 1, maxLength: 255, description: As in the peer's heartbeats.}
-        group: {type: string, nullable: true, minLength: 1, maxLength: 255, default: default, description: As in the peer's heartbeats.}
-        follows: {type: integer, format: int64, description: "As in the peer's heartbeats. It reveals a restore of the store."}
+        instance_id: {type: string, minLength: 1, maxLength: 255, description: As in the worker's heartbeats.}
+        group: {type: string, nullable: true, minLength: 1, maxLength: 255, default: default, description: As in the worker's heartbeats.}
+        follows: {type: integer, format: int64, description: "As in the worker's heartbeats. It reveals a restore of the store."}
         checkpoints:
           type: array
           maxItems: 10000
@@ -5099,7 +5127,7 @@ components:
     WhenCutOff:
       type: string
       description: |
-        A worker's behaviour while its heartbeats get no answer. With `continue` (the default), it keeps working, and
+        A worker's behaviour while its heartbeats get no response. With `continue` (the default), it keeps working, and
         the fencing token protects the data. With `stop`, it stops everything one heartbeat timeout after it sent the
         last heartbeat that was answered.
       enum: [continue, stop]
@@ -5442,7 +5470,7 @@ components:
         next_owner: {type: string, nullable: true, description: 'The worker that gets it after the stop. While it is still `serving`, that worker prepares it.'}
         served_by:
           type: array
-          description: Up to 20 healthy peers that report it.
+          description: Up to 20 healthy workers that report it.
           items: {type: string}
         missing_since: {type: string, format: date-time, nullable: true, description: 'Null while it is served or paused.'}
         reason:
@@ -5558,7 +5586,7 @@ components:
           minimum: 0
           description: >-
             How many workers can go, the largest first, before a subscription lacks a place. Absent without workers,
-            if they offer different names, or beside peers that choose their own.
+            if they offer different names, or beside workers that choose their own.
     PauseRequest:
       type: object
       required: [reason]
@@ -5582,7 +5610,7 @@ components:
       required: [subscription, holder, fencing_token]
       properties:
         subscription: {type: string}
-        holder: {type: string, description: 'The peer that has it now. The sender''s own id means a newer process under that id.'}
+        holder: {type: string, description: 'The worker that has it now. The sender''s own id means a newer process under that id.'}
         fencing_token:
           type: integer
           format: int64
@@ -5656,7 +5684,7 @@ components:
           type: string
           minLength: 1
           maxLength: 255
-          description: The peer that leaves.
+          description: The worker that leaves.
         intent: {$ref: '#/components/schemas/Intent'}
         expected_completion_at:
           type: string
@@ -5664,7 +5692,7 @@ components:
           nullable: true
           x-go-type: string
           description: |
-            The end of the drain, by the peer's clock, with an offset. Do not send it with `drain_timeout_seconds`.
+            The end of the drain, by the worker's clock, with an offset. Do not send it with `drain_timeout_seconds`.
             The drain ends at most `--max-drain` after the notification arrives.
         drain_timeout_seconds:
           type: number
@@ -5680,12 +5708,12 @@ components:
           format: date-time
           nullable: true
           x-go-type: string
-          description: The start of the drain, by the peer's clock. The default is the time of arrival.
+          description: The start of the drain, by the worker's clock. The default is the time of arrival.
         subscriptions:
           type: array
           nullable: true
           maxItems: 1000
-          description: The subscriptions that the peer leaves. The default is the list in its last heartbeat.
+          description: The subscriptions that the worker leaves. The default is the list in its last heartbeat.
           items: {type: string, minLength: 1, maxLength: 255}
         in_flight_count:
           type: integer
@@ -5705,7 +5733,7 @@ components:
           minLength: 1
           maxLength: 255
           default: default
-          description: The peer's group.
+          description: The worker's group.
         incarnation:
           type: string
           nullable: true
@@ -5719,7 +5747,7 @@ components:
           nullable: true
           description: |
             The process has stopped all its work, so the drain ends. Its subscriptions become orphans, unless another
-            peer serves them. Claims on them become ready. No earlier notification is needed. The default is false.
+            worker serves them. Claims on them become ready. No earlier notification is needed. The default is false.
         transient:
           type: boolean
           nullable: true
@@ -5744,7 +5772,7 @@ components:
           description: Until the deadline, in the service's clock; null when there is no drain.
         never_seen:
           type: boolean
-          description: True if the service has no heartbeat from this peer. Its `group` or `instance_id` may be wrong.
+          description: True if the service has no heartbeat from this worker. Its `group` or `instance_id` may be wrong.
         warnings:
           type: array
           description: A warning for each ignored key that looks mistyped, and if the worker runs in another group. Absent if there is none.
@@ -5762,7 +5790,7 @@ components:
           type: string
           minLength: 1
           maxLength: 255
-          description: The node's name in Kubernetes, which its peers have as their label `node`.
+          description: The node's name in Kubernetes, which its workers have as their label `node`.
         event_id:
           type: string
           nullable: true
@@ -5786,20 +5814,20 @@ components:
           nullable: true
           minLength: 1
           maxLength: 255
-          description: Only peers of this group; all groups when absent.
+          description: Only workers of this group; all groups when absent.
     NodeTerminationReply:
       type: object
       required: [drained, total, more]
       properties:
         drained:
           type: array
-          description: The peers whose shutdown was announced.
+          description: The workers whose shutdown was announced.
           items: {$ref: '#/components/schemas/DrainedPeer'}
         total:
           type: integer
           minimum: 0
-          description: The number of the node's peers that were found, and were not already leaving.
-        more: {type: boolean, description: 'The node may have further peers.'}
+          description: The number of the node's workers that were found, and were not already leaving.
+        more: {type: boolean, description: 'The node may have further workers.'}
     DrainedPeer:
       type: object
       required: [group, instance_id, deadline]
@@ -5822,7 +5850,7 @@ components:
         in_flight_count: {type: integer, format: int64, minimum: 0}
         is_leader: {type: boolean}
         load_factor: {type: number, format: double, minimum: 0}
-        progress: {type: integer, format: int64, minimum: 0, nullable: true, description: 'Null if the peer sends none.'}
+        progress: {type: integer, format: int64, minimum: 0, nullable: true, description: 'Null if the worker sends none.'}
     ShutdownNotification:
       type: object
       description: The message as eventsource-py defines it, with its defaults filled in.
@@ -5856,27 +5884,27 @@ components:
         group: {type: string}
         instance_id: {type: string}
         status: {$ref: '#/components/schemas/PeerStatus'}
-        overdue: {type: boolean, description: 'The peer is past its drain deadline and still reports work. That is work in flight, `pending` work, or subscriptions without a count.'}
+        overdue: {type: boolean, description: 'The worker is past its drain deadline and still reports work. That is work in flight, `pending` work, or subscriptions without a count.'}
         crash_detection: {$ref: '#/components/schemas/CrashDetection'}
-        end_uncertain: {type: boolean, description: 'The peer is past its drain deadline, and has neither reported its end nor timed out. It may still work.'}
-        stuck: {type: boolean, description: 'The peer has work in flight, and its `progress` has not changed for the group''s `stuck_after`.'}
+        end_uncertain: {type: boolean, description: 'The worker is past its drain deadline, and has neither reported its end nor timed out. It may still work.'}
+        stuck: {type: boolean, description: 'The worker has work in flight, and its `progress` has not changed for the group''s `stuck_after`.'}
         progress_at:
           type: string
           format: date-time
           nullable: true
           description: When `progress` last changed, or the work began. Null without work in flight, or without `progress`.
-        flapping: {type: boolean, description: 'The peer turned stale and recovered three times within ten minutes. The service then holds its orphans for a while.'}
-        flapping_until: {type: string, format: date-time, nullable: true, description: 'When the flag ends, unless the peer turns stale and recovers again.'}
+        flapping: {type: boolean, description: 'The worker turned stale and recovered three times within ten minutes. The service then holds its orphans for a while.'}
+        flapping_until: {type: string, format: date-time, nullable: true, description: 'When the flag ends, unless the worker turns stale and recovers again.'}
         incarnation: {type: string, nullable: true}
         first_seen: {type: string, format: date-time, nullable: true, description: 'When its first message arrived.'}
         last_seen: {type: string, format: date-time, nullable: true, description: 'When the service received the last heartbeat; null before the first.'}
         last_heartbeat:
-          description: 'The peer''s newest heartbeat, or null.'
+          description: 'The worker''s newest heartbeat, or null.'
           x-go-type: '*HeartbeatMessage'
           x-go-type-skip-optional-pointer: true
           anyOf: [{$ref: '#/components/schemas/HeartbeatMessage'}, {type: object, nullable: true, enum: [null]}]
         shutdown:
-          description: 'The peer''s shutdown notification, or null.'
+          description: 'The worker''s shutdown notification, or null.'
           x-go-type: '*ShutdownNotification'
           x-go-type-skip-optional-pointer: true
           anyOf: [{$ref: '#/components/schemas/ShutdownNotification'}, {type: object, nullable: true, enum: [null]}]
@@ -5900,7 +5928,7 @@ components:
           additionalProperties: {type: string}
         directives:
           type: array
-          description: Operators' requests to this peer.
+          description: Operators' requests to this worker.
           items: {$ref: '#/components/schemas/Directive'}
         cordon: {$ref: '#/components/schemas/Cordon'}
         refusals:
@@ -5940,19 +5968,19 @@ components:
       type: string
       description: |
         An `open` orphan waits for a successor. A `held` one is not yet announced or claimable, because of mass
-        staleness or a flapping peer. A `resolved` one has ended.
+        staleness or a flapping worker. A `resolved` one has ended.
       enum: [open, held, resolved]
     OrphanCause:
       type: string
       description: |
-        The peer's status, or `dropped`. A dropped subscription is one that a live peer stopped reporting, or claimed
+        The status of the worker that has left, or `dropped`. A dropped subscription is one that a live worker stopped reporting, or claimed
         and never started.
       enum: [draining, terminated, stale, dropped]
     OrphanResolution:
       type: string
       description: |
-        With `recovered`, its peer came back. With `taken_over`, a healthy peer serves it. With `dismissed` or `paused`,
-        an operator did that. With `removed`, its peer was forgotten. With `retired`, it is no longer declared or
+        With `recovered`, its worker came back. With `taken_over`, a healthy worker serves it. With `dismissed` or `paused`,
+        an operator did that. With `removed`, its worker was forgotten. With `retired`, it is no longer declared or
         offered.
       enum: [recovered, taken_over, dismissed, removed, retired, paused]
     Orphan:
@@ -5962,8 +5990,8 @@ components:
         id: {type: string, description: 'The record''s id.'}
         group: {type: string}
         subscription: {type: string}
-        instance_id: {type: string, description: 'The peer that left.'}
-        episode: {type: integer, format: int64, minimum: 0, description: 'The number of this absence of the peer. All its orphans share it.'}
+        instance_id: {type: string, description: 'The worker that left.'}
+        episode: {type: integer, format: int64, minimum: 0, description: 'The number of this absence of the worker. All its orphans share it.'}
         cause: {$ref: '#/components/schemas/OrphanCause'}
         intent:
           x-go-type: '*Intent'
@@ -5975,15 +6003,15 @@ components:
           x-go-type-skip-optional-pointer: true
           anyOf: [{$ref: '#/components/schemas/OrphanResolution'}, {type: object, nullable: true, enum: [null]}]
         dismiss_reason: {type: string, nullable: true, description: 'The reason that the operator gave.'}
-        opened_at: {type: string, format: date-time, description: 'When its peer left.'}
+        opened_at: {type: string, format: date-time, description: 'When its worker left.'}
         resolved_at: {type: string, format: date-time, nullable: true, description: 'When it was resolved.'}
         deadline: {type: string, format: date-time, nullable: true, description: 'The end of the drain window.'}
         last_seen: {type: string, format: date-time, nullable: true, description: 'When the last heartbeat arrived.'}
         covered_by:
           type: array
-          description: The healthy peers of the group that report the subscription.
+          description: The healthy workers of the group that report the subscription.
           items: {type: string}
-        held_until: {type: string, format: date-time, nullable: true, description: 'When a held record is announced, if its peer is still stale.'}
+        held_until: {type: string, format: date-time, nullable: true, description: 'When a held record is announced, if its worker is still stale.'}
         claim:
           description: 'The claim on the orphan, or null.'
           x-go-type: '*Claim'
@@ -6009,14 +6037,14 @@ components:
       required: [subscription, instance_id]
       properties:
         subscription: {type: string, minLength: 1, maxLength: 255, description: 'The subscription to take over.'}
-        instance_id: {type: string, minLength: 1, maxLength: 255, description: 'The peer that takes it over.'}
+        instance_id: {type: string, minLength: 1, maxLength: 255, description: 'The worker that takes it over.'}
         group:
           type: string
           nullable: true
           minLength: 1
           maxLength: 255
           default: default
-          description: The group of the peer and the subscription.
+          description: The group of the worker and the subscription.
         starting:
           type: boolean
           nullable: true
@@ -6072,7 +6100,7 @@ components:
       type: object
       required: [target_instance_id, subscriptions]
       properties:
-        target_instance_id: {type: string, minLength: 1, maxLength: 255, description: 'The peer that should take the work.'}
+        target_instance_id: {type: string, minLength: 1, maxLength: 255, description: 'The worker that should take the work.'}
         subscriptions:
           type: array
           maxItems: 1000
@@ -6106,7 +6134,7 @@ components:
     AssignmentState:
       type: string
       description: |
-        A `pending` assignment is not yet `delivered` in a heartbeat's answer. The target ends it as `acknowledged`, or
+        A `pending` assignment is not yet `delivered` in a heartbeat's response. The target ends it as `acknowledged`, or
         as `covered` by reporting all its subscriptions. It is `expired` after its time, or if a plan made it and the
         target left.
       enum: [pending, delivered, acknowledged, expired, covered]
@@ -6142,9 +6170,9 @@ components:
       type: string
       enum: [least_loaded, rendezvous, sticky]
       description: |
-        `least_loaded` chooses the peer with the fewest subscriptions, counting those that the plan gives it.
-        `rendezvous` chooses the peer with the highest hash with the subscription, so few move when peers join or leave.
-        `sticky` chooses the peer that last claimed the subscription, or else the least loaded.
+        `least_loaded` chooses the worker with the fewest subscriptions, counting those that the plan gives it.
+        `rendezvous` chooses the worker with the highest hash with the subscription, so few move when workers join or leave.
+        `sticky` chooses the worker that last claimed the subscription, or else the least loaded.
     PlanRequest:
       type: object
       properties:
@@ -6165,7 +6193,7 @@ components:
       properties:
         subscription: {type: string}
         orphan_id: {type: string, description: 'The newest open orphan of the subscription.'}
-        target_instance_id: {type: string, description: 'The chosen peer.'}
+        target_instance_id: {type: string, description: 'The chosen worker.'}
         reason: {type: string, description: 'The reason for the choice, as text for people.'}
     Plan:
       type: object
@@ -6176,7 +6204,7 @@ components:
         strategy: {$ref: '#/components/schemas/PlanStrategy'}
         choices:
           type: array
-          description: Ordered by subscription. Empty if there is no orphan to assign, or no peer to take one.
+          description: Ordered by subscription. Empty if there is no orphan to assign, or no worker to take one.
           items: {$ref: '#/components/schemas/PlanChoice'}
         omitted: {type: integer, minimum: 0, description: 'Subscriptions beyond what one plan takes. Above 500 it may include some that are assigned already.'}
         created_at: {type: string, format: date-time}
@@ -6252,7 +6280,7 @@ components:
             Send `true` while the candidate does not lead. It then never wins an epoch from before the service's last
             restart or failover. After a restore of the store, such an epoch can be below one that is in use.
             From a third of a lease after a win, the holder may send `true` only once more in that term. Later such
-            attempts lose until the lease has run out, because the holder evidently receives no answers.
+            attempts lose until the lease has run out, because the holder evidently receives no responses.
         group:
           type: string
           nullable: true
@@ -6326,7 +6354,7 @@ components:
           description: The groups of this page.
           items: {$ref: '#/components/schemas/GroupSummary'}
         next_cursor: {type: string, nullable: true, description: 'Pass it as `cursor` for the next page; null on the last.'}
-        total: {type: integer, minimum: 0, description: 'How many groups have peers.'}
+        total: {type: integer, minimum: 0, description: 'How many groups have workers.'}
     ElectionList:
       type: object
       required: [items, next_cursor, total]
@@ -6344,7 +6372,7 @@ components:
         identity: {type: string, nullable: true, description: 'The leader''s identity; null if there is no leader.'}
         is_leader: {type: boolean, description: 'Whether this replica leads.'}
         epoch: {type: integer, format: int64, minimum: 0, description: 'The fencing token of the term; it only grows. 0 before the first.'}
-        replica: {type: string, description: 'The identity of the replica that answers.'}
+        replica: {type: string, description: 'The identity of the replica that responses.'}
     HandoffReply:
       type: object
       required: [released]
@@ -6354,15 +6382,15 @@ components:
       type: object
       required: [healthy, stale, draining, terminated, unknown, total, overdue, stuck, flapping]
       properties:
-        healthy: {type: integer, minimum: 0, description: 'Peers that send heartbeats.'}
-        stale: {type: integer, minimum: 0, description: 'Peers without a heartbeat for longer than the timeout.'}
-        draining: {type: integer, minimum: 0, description: 'Peers that announced their shutdown.'}
-        terminated: {type: integer, minimum: 0, description: 'Peers past their drain deadline or finished early.'}
+        healthy: {type: integer, minimum: 0, description: 'Workers that send heartbeats.'}
+        stale: {type: integer, minimum: 0, description: 'Workers without a heartbeat for longer than the timeout.'}
+        draining: {type: integer, minimum: 0, description: 'Workers that announced their shutdown.'}
+        terminated: {type: integer, minimum: 0, description: 'Workers past their drain deadline or finished early.'}
         unknown: {type: integer, minimum: 0, description: 'Always 0.'}
         total: {type: integer, minimum: 0, description: 'All of these.'}
-        overdue: {type: integer, minimum: 0, description: 'Terminated peers that still report work.'}
-        stuck: {type: integer, minimum: 0, description: 'Peers whose work in flight makes no progress.'}
-        flapping: {type: integer, minimum: 0, description: 'Peers that repeatedly turned stale and recovered.'}
+        overdue: {type: integer, minimum: 0, description: 'Terminated workers that still report work.'}
+        stuck: {type: integer, minimum: 0, description: 'Workers whose work in flight makes no progress.'}
+        flapping: {type: integer, minimum: 0, description: 'Workers that repeatedly turned stale and recovered.'}
     GroupSummary:
       type: object
       required: [group, peers, open_orphans, conflicts, heartbeat_timeout_seconds, mass_staleness_until, shared_subscriptions]
@@ -6370,16 +6398,16 @@ components:
         group: {type: string, description: 'The group''s name.'}
         peers: {$ref: '#/components/schemas/PeerCounts'}
         open_orphans: {type: integer, minimum: 0, description: 'Open and held orphans.'}
-        conflicts: {type: integer, minimum: 0, description: 'Subscriptions that more than one healthy peer reports.'}
-        heartbeat_timeout_seconds: {type: number, format: double, description: 'A peer turns stale after this time without a heartbeat.'}
+        conflicts: {type: integer, minimum: 0, description: 'Subscriptions that more than one healthy worker reports.'}
+        heartbeat_timeout_seconds: {type: number, format: double, description: 'A worker turns stale after this time without a heartbeat.'}
         mass_staleness_until:
           type: string
           format: date-time
           nullable: true
           description: >-
-            The service holds further orphans until then, because at least half of four or more healthy peers turned
+            The service holds further orphans until then, because at least half of four or more healthy workers turned
             stale together. Otherwise null.
-        shared_subscriptions: {type: boolean, description: 'Whether several peers may report one subscription without a conflict.'}
+        shared_subscriptions: {type: boolean, description: 'Whether several workers may report one subscription without a conflict.'}
         health: {$ref: '#/components/schemas/GroupHealth'}
         subscriptions: {$ref: '#/components/schemas/WorkloadCounts'}
         can_lose: {type: integer, minimum: 0, description: 'How many workers the group can lose, as in a workload''s `capacity`.'}
@@ -6427,8 +6455,8 @@ components:
           format: date-time
           nullable: true
           description: |
-            After a restart, a change of leader or a pause, no known peer turns stale before this. After an outage of
-            the bus, that holds for the peers that publish there. Otherwise null.
+            After a restart, a change of leader or a pause, no known worker turns stale before this. After an outage of
+            the bus, that holds for the workers that publish there. Otherwise null.
         leader: {$ref: '#/components/schemas/Leader'}
         alarms:
           type: array
@@ -6453,7 +6481,7 @@ components:
           items: {$ref: '#/components/schemas/Replica'}
         crash_detection_suspended:
           type: boolean
-          description: The bus is unavailable. Peers that use it do not turn stale until it is back; peers on HTTP do.
+          description: The bus is unavailable. Workers that use it do not turn stale until it is back; workers on HTTP do.
     Event:
       type: object
       description: An event has the same form in pages, streams, webhooks and the log.
@@ -6493,7 +6521,7 @@ components:
       required: [epoch]
       properties:
         group: {type: string}
-        instance_id: {type: string, nullable: true, description: 'The event''s peer. In `orphan.*`, it is the peer that left, or null.'}
+        instance_id: {type: string, nullable: true, description: 'The event''s worker. In `orphan.*`, it is the worker that left, or null.'}
         epoch: {type: integer, format: int64, minimum: 0, description: 'The term of the leader that emitted the event.'}
         status: {$ref: '#/components/schemas/PeerStatus'}
         previous_status: {$ref: '#/components/schemas/PeerStatus'}
@@ -6503,7 +6531,7 @@ components:
           x-go-type-skip-optional-pointer: true
           anyOf: [{$ref: '#/components/schemas/OrphanCause'}, {type: object, nullable: true, enum: [null]}]
         intent:
-          description: Null in `orphan.*` of a peer that announced nothing.
+          description: Null in `orphan.*` of a worker that announced nothing.
           x-go-type: '*Intent'
           x-go-type-skip-optional-pointer: true
           anyOf: [{$ref: '#/components/schemas/Intent'}, {type: object, nullable: true, enum: [null]}]
@@ -6513,12 +6541,12 @@ components:
           items: {type: string}
         uncovered:
           type: array
-          description: The subscriptions that no healthy peer serves.
+          description: The subscriptions that no healthy worker serves.
           items: {type: string}
         covered_by:
           type: object
           description: >-
-            Maps a subscription to the healthy peers that report it. It names at most 20, and fewer if there are many
+            Maps a subscription to the healthy workers that report it. It names at most 20, and fewer if there are many
             subscriptions.
           additionalProperties:
             type: array
@@ -6540,7 +6568,7 @@ components:
         subscription: {type: string, description: 'In `subscription.conflict`, `subscription.stalled` and their ends.'}
         peers:
           type: array
-          description: All peers that report the subscription.
+          description: All workers that report the subscription.
           items: {type: string}
         incarnations:
           type: array
@@ -6550,9 +6578,9 @@ components:
         source_instance_id: {type: string}
         priority: {type: integer, format: int64}
         stale_count: {type: integer, minimum: 0, description: 'In `group.mass_staleness`.'}
-        peer_count: {type: integer, minimum: 0, description: 'Peers of the group, in `group.mass_staleness`.'}
+        peer_count: {type: integer, minimum: 0, description: 'Workers of the group, in `group.mass_staleness`.'}
         held_until: {type: string, format: date-time}
-        progress: {type: integer, format: int64, minimum: 0, description: 'The peer''s count, in `peer.stuck` and `peer.stuck_ended`.'}
+        progress: {type: integer, format: int64, minimum: 0, description: 'The worker''s count, in `peer.stuck` and `peer.stuck_ended`.'}
         progress_at: {type: string, format: date-time, description: 'When that count last moved or the work began, in `peer.stuck`.'}
         behind_seconds: {type: number, format: double, description: 'In `subscription.stalled`.'}
         position: {type: integer, format: int64, description: 'In `subscription.stalled`.'}
@@ -6764,7 +6792,7 @@ components:
           nullable: true
           description: Until then each attempt is signed with the old secret too; null with one secret.
         counts: {$ref: '#/components/schemas/WebhookCounts'}
-        secret: {type: string, description: 'Only the answers to a registration and a rotation have it, so store it.'}
+        secret: {type: string, description: 'Only the responses to a registration and a rotation have it, so store it.'}
     WebhookList:
       type: object
       required: [items, next_cursor, total]
@@ -6802,10 +6830,10 @@ components:
       required: [at, status, duration_seconds, error, response, retry_after_seconds]
       properties:
         at: {type: string, format: date-time, description: 'When it began.'}
-        status: {type: integer, nullable: true, description: 'The HTTP status; null when no answer came.'}
+        status: {type: integer, nullable: true, description: 'The HTTP status; null when no response came.'}
         duration_seconds: {type: number, format: double, minimum: 0, description: 'How long it took.'}
-        error: {type: string, nullable: true, description: 'Why no answer came.'}
-        response: {type: string, nullable: true, description: 'The first kilobyte of the answer''s body.'}
+        error: {type: string, nullable: true, description: 'Why no response came.'}
+        response: {type: string, nullable: true, description: 'The first kilobyte of the response''s body.'}
         retry_after_seconds: {type: number, format: double, minimum: 0, nullable: true, description: 'The wait that the receiver asked for.'}
     Delivery:
       type: object
@@ -6929,7 +6957,7 @@ components:
         acknowledged_at: null
         ended_at: null
     Plan:
-      summary: One subscription for the least loaded of two peers
+      summary: One subscription for the least loaded of two workers
       value:
         id: pln_01j3t0zk4p
         group: orders

@@ -449,7 +449,7 @@ type AcquireRequest struct {
 	// Starting Send `true` while the candidate does not lead. It then never wins an epoch from before the service's last
 	// restart or failover. After a restore of the store, such an epoch can be below one that is in use.
 	// From a third of a lease after a win, the holder may send `true` only once more in that term. Later such
-	// attempts lose until the lease has run out, because the holder evidently receives no answers.
+	// attempts lose until the lease has run out, because the holder evidently receives no responses.
 	Starting *bool `json:"starting,omitempty"`
 
 	// TTLSeconds How long the lease lasts from each acquire and renew.
@@ -495,7 +495,7 @@ type Assignment struct {
 	Priority         int64   `json:"priority"`
 	SourceInstanceID *string `json:"source_instance_id"`
 
-	// State A `pending` assignment is not yet `delivered` in a heartbeat's answer. The target ends it as `acknowledged`, or
+	// State A `pending` assignment is not yet `delivered` in a heartbeat's response. The target ends it as `acknowledged`, or
 	// as `covered` by reporting all its subscriptions. It is `expired` after its time, or if a plan made it and the
 	// target left.
 	State            AssignmentState `json:"state"`
@@ -532,11 +532,11 @@ type AssignmentRequest struct {
 	// Subscriptions The subscriptions to take. The service removes duplicates.
 	Subscriptions []string `json:"subscriptions"`
 
-	// TargetInstanceID The peer that should take the work.
+	// TargetInstanceID The worker that should take the work.
 	TargetInstanceID string `json:"target_instance_id"`
 }
 
-// AssignmentState A `pending` assignment is not yet `delivered` in a heartbeat's answer. The target ends it as `acknowledged`, or
+// AssignmentState A `pending` assignment is not yet `delivered` in a heartbeat's response. The target ends it as `acknowledged`, or
 // as `covered` by reporting all its subscriptions. It is `expired` after its time, or if a plan made it and the
 // target left.
 type AssignmentState string
@@ -607,7 +607,7 @@ type AuditRecord struct {
 
 // Capacity defines model for Capacity.
 type Capacity struct {
-	// CanLose How many workers can go, the largest first, before a subscription lacks a place. Absent without workers, if they offer different names, or beside peers that choose their own.
+	// CanLose How many workers can go, the largest first, before a subscription lacks a place. Absent without workers, if they offer different names, or beside workers that choose their own.
 	CanLose *int `json:"can_lose,omitempty"`
 
 	// Places The sum of their capacities. One without a limit has `--max-subscriptions`.
@@ -735,10 +735,10 @@ type ClaimList struct {
 
 // ClaimRequest defines model for ClaimRequest.
 type ClaimRequest struct {
-	// Group The group of the peer and the subscription.
+	// Group The group of the worker and the subscription.
 	Group *string `json:"group,omitempty"`
 
-	// InstanceID The peer that takes it over.
+	// InstanceID The worker that takes it over.
 	InstanceID string `json:"instance_id"`
 
 	// Starting Send `true` to get a new `fencing_token` for your own claim that is `inherited`.
@@ -768,13 +768,13 @@ type CordonRequest struct {
 	Reason *string `json:"reason,omitempty"`
 }
 
-// CrashDetection How soon the death of the peer's process would be noticed. A machine that vanishes always takes the heartbeat timeout. A peer that is gone has none.
+// CrashDetection How soon the death of the worker's process would be noticed. A machine that vanishes always takes the heartbeat timeout. A worker that is gone has none.
 type CrashDetection struct {
 	// By Today `lifeline`, `connection` or `timeout`.
 	By     string `json:"by"`
 	Reason string `json:"reason"`
 
-	// Seconds The time from the death until the peer is stale.
+	// Seconds The time from the death until the worker is stale.
 	Seconds float64 `json:"seconds"`
 }
 
@@ -828,16 +828,16 @@ type DeliveryAttempt struct {
 	// DurationSeconds How long it took.
 	DurationSeconds float64 `json:"duration_seconds"`
 
-	// Error Why no answer came.
+	// Error Why no response came.
 	Error *string `json:"error"`
 
-	// Response The first kilobyte of the answer's body.
+	// Response The first kilobyte of the response's body.
 	Response *string `json:"response"`
 
 	// RetryAfterSeconds The wait that the receiver asked for.
 	RetryAfterSeconds *float64 `json:"retry_after_seconds"`
 
-	// Status The HTTP status; null when no answer came.
+	// Status The HTTP status; null when no response came.
 	Status *int `json:"status"`
 }
 
@@ -1000,7 +1000,7 @@ type EventData struct {
 	// Claimant In `orphan.claimed` and `orphan.resolved`.
 	Claimant *string `json:"claimant,omitempty"`
 
-	// CoveredBy Maps a subscription to the healthy peers that report it. It names at most 20, and fewer if there are many subscriptions.
+	// CoveredBy Maps a subscription to the healthy workers that report it. It names at most 20, and fewer if there are many subscriptions.
 	CoveredBy *map[string][]string `json:"covered_by,omitempty"`
 
 	// Deadline The end of the drain window.
@@ -1026,10 +1026,10 @@ type EventData struct {
 	// Incarnations In `peer.id_conflict`.
 	Incarnations *[]string `json:"incarnations,omitempty"`
 
-	// InstanceID The event's peer. In `orphan.*`, it is the peer that left, or null.
+	// InstanceID The event's worker. In `orphan.*`, it is the worker that left, or null.
 	InstanceID *string `json:"instance_id,omitempty"`
 
-	// Intent Null in `orphan.*` of a peer that announced nothing.
+	// Intent Null in `orphan.*` of a worker that announced nothing.
 	Intent *Intent `json:"intent,omitempty"`
 
 	// LastKept The newest entry that is left, in `store.rolled_back`.
@@ -1046,10 +1046,10 @@ type EventData struct {
 	// OrphanIds The orphan records of this event.
 	OrphanIds *[]string `json:"orphan_ids,omitempty"`
 
-	// PeerCount Peers of the group, in `group.mass_staleness`.
+	// PeerCount Workers of the group, in `group.mass_staleness`.
 	PeerCount *int `json:"peer_count,omitempty"`
 
-	// Peers All peers that report the subscription.
+	// Peers All workers that report the subscription.
 	Peers *[]string `json:"peers,omitempty"`
 
 	// Position In `subscription.stalled`.
@@ -1058,22 +1058,22 @@ type EventData struct {
 	// PreviousIdentity The previous leader, in `leader.changed`.
 	PreviousIdentity *string `json:"previous_identity,omitempty"`
 
-	// PreviousStatus A `healthy` peer sends heartbeats. A `stale` one has sent none for longer than the timeout. A `draining` one has
+	// PreviousStatus A `healthy` worker sends heartbeats. A `stale` one has sent none for longer than the timeout. A `draining` one has
 	// announced its shutdown. A `terminated` one is past its drain deadline, finished early, or sent `can_serve` and
-	// timed out in its drain. After a restart of the service, peers keep their status and get a full timeout.
-	// `unknown` appears only in the answer to an outdated shutdown notification about an unknown peer.
+	// timed out in its drain. After a restart of the service, workers keep their status and get a full timeout.
+	// `unknown` appears only in the response to an outdated shutdown notification about an unknown worker.
 	PreviousStatus *PeerStatus `json:"previous_status,omitempty"`
 	Priority       *int64      `json:"priority,omitempty"`
 
-	// Progress The peer's count, in `peer.stuck` and `peer.stuck_ended`.
+	// Progress The worker's count, in `peer.stuck` and `peer.stuck_ended`.
 	Progress *int64 `json:"progress,omitempty"`
 
 	// ProgressAt When that count last moved or the work began, in `peer.stuck`.
 	ProgressAt *time.Time `json:"progress_at,omitempty"`
 	Reason     *string    `json:"reason,omitempty"`
 
-	// Resolution With `recovered`, its peer came back. With `taken_over`, a healthy peer serves it. With `dismissed` or `paused`,
-	// an operator did that. With `removed`, its peer was forgotten. With `retired`, it is no longer declared or
+	// Resolution With `recovered`, its worker came back. With `taken_over`, a healthy worker serves it. With `dismissed` or `paused`,
+	// an operator did that. With `removed`, its worker was forgotten. With `retired`, it is no longer declared or
 	// offered.
 	Resolution       *OrphanResolution `json:"resolution,omitempty"`
 	SourceInstanceID *string           `json:"source_instance_id,omitempty"`
@@ -1081,10 +1081,10 @@ type EventData struct {
 	// StaleCount In `group.mass_staleness`.
 	StaleCount *int `json:"stale_count,omitempty"`
 
-	// Status A `healthy` peer sends heartbeats. A `stale` one has sent none for longer than the timeout. A `draining` one has
+	// Status A `healthy` worker sends heartbeats. A `stale` one has sent none for longer than the timeout. A `draining` one has
 	// announced its shutdown. A `terminated` one is past its drain deadline, finished early, or sent `can_serve` and
-	// timed out in its drain. After a restart of the service, peers keep their status and get a full timeout.
-	// `unknown` appears only in the answer to an outdated shutdown notification about an unknown peer.
+	// timed out in its drain. After a restart of the service, workers keep their status and get a full timeout.
+	// `unknown` appears only in the response to an outdated shutdown notification about an unknown worker.
 	Status *PeerStatus `json:"status,omitempty"`
 
 	// Subscription In `subscription.conflict`, `subscription.stalled` and their ends.
@@ -1096,7 +1096,7 @@ type EventData struct {
 	// Swings The number of recoveries from staleness, in `peer.flapping`.
 	Swings *int `json:"swings,omitempty"`
 
-	// Uncovered The subscriptions that no healthy peer serves.
+	// Uncovered The subscriptions that no healthy worker serves.
 	Uncovered *[]string `json:"uncovered,omitempty"`
 
 	// URL Without credentials and query.
@@ -1367,7 +1367,7 @@ type GroupList struct {
 	// NextCursor Pass it as `cursor` for the next page; null on the last.
 	NextCursor *string `json:"next_cursor"`
 
-	// Total How many groups have peers.
+	// Total How many groups have workers.
 	Total int `json:"total"`
 }
 
@@ -1376,24 +1376,24 @@ type GroupSummary struct {
 	// CanLose How many workers the group can lose, as in a workload's `capacity`.
 	CanLose *int `json:"can_lose,omitempty"`
 
-	// Conflicts Subscriptions that more than one healthy peer reports.
+	// Conflicts Subscriptions that more than one healthy worker reports.
 	Conflicts int `json:"conflicts"`
 
 	// Group The group's name.
 	Group  string       `json:"group"`
 	Health *GroupHealth `json:"health,omitempty"`
 
-	// HeartbeatTimeoutSeconds A peer turns stale after this time without a heartbeat.
+	// HeartbeatTimeoutSeconds A worker turns stale after this time without a heartbeat.
 	HeartbeatTimeoutSeconds float64 `json:"heartbeat_timeout_seconds"`
 
-	// MassStalenessUntil The service holds further orphans until then, because at least half of four or more healthy peers turned stale together. Otherwise null.
+	// MassStalenessUntil The service holds further orphans until then, because at least half of four or more healthy workers turned stale together. Otherwise null.
 	MassStalenessUntil *time.Time `json:"mass_staleness_until"`
 
 	// OpenOrphans Open and held orphans.
 	OpenOrphans int        `json:"open_orphans"`
 	Peers       PeerCounts `json:"peers"`
 
-	// SharedSubscriptions Whether several peers may report one subscription without a conflict.
+	// SharedSubscriptions Whether several workers may report one subscription without a conflict.
 	SharedSubscriptions bool            `json:"shared_subscriptions"`
 	Subscriptions       *WorkloadCounts `json:"subscriptions,omitempty"`
 }
@@ -1427,7 +1427,7 @@ type HeartbeatMessage struct {
 	IsLeader      bool    `json:"is_leader"`
 	LoadFactor    float64 `json:"load_factor"`
 
-	// Progress Null if the peer sends none.
+	// Progress Null if the worker sends none.
 	Progress *int64 `json:"progress"`
 
 	// ReceivedAt The service's clock.
@@ -1440,32 +1440,32 @@ type HeartbeatMessage struct {
 
 // HeartbeatReply defines model for HeartbeatReply.
 type HeartbeatReply struct {
-	// Assignments This peer's assignments that it has neither acknowledged nor reported.
+	// Assignments This worker's assignments that it has neither acknowledged nor reported.
 	Assignments []Assignment `json:"assignments"`
 
 	// CheckpointWaitSeconds Beside `saved`, after a flush or if the store limits its writes. For this time, send only the checkpoints of stopped handlers.
 	CheckpointWaitSeconds *float64 `json:"checkpoint_wait_seconds,omitempty"`
 
-	// Claims This peer's active claims.
+	// Claims This worker's active claims.
 	Claims []Claim `json:"claims"`
 
-	// Directives Operators' requests to this peer.
+	// Directives Operators' requests to this worker.
 	Directives []Directive `json:"directives"`
 
-	// DisconnectTimeoutSeconds In the answer to a held heartbeat. If the connection breaks, send another within this time. Absent if
+	// DisconnectTimeoutSeconds In the response to a long-polling heartbeat. If the connection breaks, send another within this time. Absent if
 	// the service ignores all broken connections.
 	DisconnectTimeoutSeconds *float64 `json:"disconnect_timeout_seconds,omitempty"`
 
-	// Etag In the answer to a held heartbeat. Send it as `seen` with the next one.
+	// Etag In the response to a long-polling heartbeat. Send it as `seen` with the next one.
 	Etag *string `json:"etag,omitempty"`
 
-	// HeartbeatTimeoutSeconds A peer turns stale after this time without a heartbeat.
+	// HeartbeatTimeoutSeconds A worker turns stale after this time without a heartbeat.
 	HeartbeatTimeoutSeconds float64 `json:"heartbeat_timeout_seconds"`
 
 	// Leader The identity of the replica that leads; null if there is no leader.
 	Leader *string `json:"leader"`
 
-	// Lifeline True if `POST /v1/lifelines` may show this peer's crash sooner, and otherwise absent. Only held heartbeats with `Coordsvc-Keep-Alive` get it.
+	// Lifeline True if `POST /v1/lifelines` may show this worker's crash sooner, and otherwise absent. Only long-polling heartbeats with `Coordsvc-Keep-Alive` get it.
 	Lifeline *bool `json:"lifeline,omitempty"`
 
 	// Lost Subscriptions of this heartbeat that another process has taken over. Stop that work, and stop reporting it.
@@ -1492,7 +1492,7 @@ type HeartbeatReply struct {
 	// Without `serve`, it is the new revision of the list that you have.
 	Revision *int64 `json:"revision,omitempty"`
 
-	// Saved The answer to `checkpoints`. Send again those that it lacks. If the key is absent although the heartbeat had
+	// Saved The response to `checkpoints`. Send again those that it lacks. If the key is absent although the heartbeat had
 	// checkpoints, this version of the service keeps none.
 	Saved *[]CheckpointReceipt `json:"saved,omitempty"`
 
@@ -1500,10 +1500,10 @@ type HeartbeatReply struct {
 	// unlisted ones. Restart those that run under another token. If the key is absent, change nothing.
 	Serve *[]Grant `json:"serve,omitempty"`
 
-	// Status A `healthy` peer sends heartbeats. A `stale` one has sent none for longer than the timeout. A `draining` one has
+	// Status A `healthy` worker sends heartbeats. A `stale` one has sent none for longer than the timeout. A `draining` one has
 	// announced its shutdown. A `terminated` one is past its drain deadline, finished early, or sent `can_serve` and
-	// timed out in its drain. After a restart of the service, peers keep their status and get a full timeout.
-	// `unknown` appears only in the answer to an outdated shutdown notification about an unknown peer.
+	// timed out in its drain. After a restart of the service, workers keep their status and get a full timeout.
+	// `unknown` appears only in the response to an outdated shutdown notification about an unknown worker.
 	Status PeerStatus `json:"status"`
 
 	// Stop Beside `serve`, the subscriptions that the worker still owns and is asked to stop. Their next owners wait, so
@@ -1519,7 +1519,7 @@ type HeartbeatReply struct {
 	// Warnings One sentence for each ignored key that looks mistyped. Absent if there is none.
 	Warnings *[]string `json:"warnings,omitempty"`
 
-	// WhenCutOff A worker's behaviour while its heartbeats get no answer. With `continue` (the default), it keeps working, and
+	// WhenCutOff A worker's behaviour while its heartbeats get no response. With `continue` (the default), it keeps working, and
 	// the fencing token protects the data. With `stop`, it stops everything one heartbeat timeout after it sent the
 	// last heartbeat that was answered.
 	WhenCutOff *WhenCutOff `json:"when_cut_off,omitempty"`
@@ -1532,7 +1532,7 @@ type HeartbeatReplyOutcome string
 
 // HeartbeatRequest defines model for HeartbeatRequest.
 type HeartbeatRequest struct {
-	// CanServe The subscriptions that the worker could run. With it, the answer has `serve`. Send names, or ranges such as
+	// CanServe The subscriptions that the worker could run. With it, the response has `serve`. Send names, or ranges such as
 	// `invoices-{0..15}`, for up to 10,000 names in 32 KiB. An open range such as `tenant-{..}` offers every
 	// declared name with that prefix. It requires `incarnation`. `subscriptions` and `pending` must list everything that runs.
 	CanServe *[]string `json:"can_serve,omitempty"`
@@ -1544,29 +1544,29 @@ type HeartbeatRequest struct {
 	// Capacity With `can_serve`, the most subscriptions that the worker takes. 0 or absent means 1,000.
 	Capacity *int64 `json:"capacity,omitempty"`
 
-	// Checkpoints With `can_serve`, the checkpoints that no answer has confirmed yet, in at most 256 KiB. The service stores
+	// Checkpoints With `can_serve`, the checkpoints that no response has confirmed yet, in at most 256 KiB. The service stores
 	// them before it applies the rest of the heartbeat. One that it cannot store does not fail the heartbeat.
 	Checkpoints *[]CheckpointSave `json:"checkpoints,omitempty"`
 
 	// CrashCause With `can_serve`, why the previous incarnation has crashed. Its runs keep 200 bytes of it.
 	CrashCause *string `json:"crash_cause,omitempty"`
 
-	// Flush In a held heartbeat with `checkpoints`, asks for the answer as soon as they are stored.
+	// Flush In a long-polling heartbeat with `checkpoints`, asks for the response as soon as they are stored.
 	Flush *bool `json:"flush,omitempty"`
 
 	// Follows With `can_serve`, the `revision` of the newest list that the worker has applied.
 	Follows *int64 `json:"follows,omitempty"`
 
-	// Group The group of peers that share subscriptions.
+	// Group The group of workers that share subscriptions.
 	Group *string `json:"group,omitempty"`
 
-	// InFlightCount Units of work that the peer is busy with. Leave it out if unknown, because 0 can end a drain.
+	// InFlightCount Units of work that the worker is busy with. Leave it out if unknown, because 0 can end a drain.
 	InFlightCount *int64 `json:"in_flight_count,omitempty"`
 
 	// Incarnation A value that is new at each start of the process, such as a UUID. It reveals a restart under the same id.
 	Incarnation *string `json:"incarnation,omitempty"`
 
-	// InstanceID The peer's id, unique within its group.
+	// InstanceID The worker's id, unique within its group.
 	InstanceID string `json:"instance_id"`
 
 	// IsLeader Whether the worker leads its own group. The service only shows it.
@@ -1575,10 +1575,10 @@ type HeartbeatRequest struct {
 	// Labels Values to filter by, such as version or zone.
 	Labels *map[string]string `json:"labels,omitempty"`
 
-	// LoadFactor The peer's load, as a finite number where 1 is full. The service only shows it.
+	// LoadFactor The worker's load, as a finite number where 1 is full. The service only shows it.
 	LoadFactor *float64 `json:"load_factor,omitempty"`
 
-	// Pending The subscriptions that the peer is starting or stopping. If a draining peer sends both lists, even empty
+	// Pending The subscriptions that the worker is starting or stopping. If a draining worker sends both lists, even empty
 	// ones, claims on all other subscriptions become ready. Without `pending`, they wait for the end of the drain.
 	// The two lists share the limits of `subscriptions`.
 	Pending *[]string `json:"pending,omitempty"`
@@ -1588,10 +1588,10 @@ type HeartbeatRequest struct {
 	Prepared *[]string `json:"prepared,omitempty"`
 
 	// Progress A number that changes whenever the process makes progress, such as the count of handled messages. Without
-	// it, a peer is never `stuck`.
+	// it, a worker is never `stuck`.
 	Progress *int64 `json:"progress,omitempty"`
 
-	// Subscriptions The subscriptions that the peer serves now, at most 56 KiB together. The service keeps the first of any duplicates. The default is none.
+	// Subscriptions The subscriptions that the worker serves now, at most 56 KiB together. The service keeps the first of any duplicates. The default is none.
 	Subscriptions *[]string `json:"subscriptions,omitempty"`
 
 	// Timestamp The sender's clock, with an offset. The default is the time of arrival.
@@ -1601,7 +1601,7 @@ type HeartbeatRequest struct {
 	// forgets it 15 s after it has finished. Send it in every message. The default is false.
 	Transient *bool `json:"transient,omitempty"`
 
-	// UnansweredSeconds In a held heartbeat without `seen`, the time since the worker sent the last heartbeat that was answered. If it
+	// UnansweredSeconds In a long-polling heartbeat without `seen`, the time since the worker sent the last heartbeat that was answered. If it
 	// reaches the heartbeat timeout although the service has answered, the worker times out as if it were cut off.
 	UnansweredSeconds *float64 `json:"unanswered_seconds,omitempty"`
 
@@ -1663,7 +1663,7 @@ type Leader struct {
 	// IsLeader Whether this replica leads.
 	IsLeader bool `json:"is_leader"`
 
-	// Replica The identity of the replica that answers.
+	// Replica The identity of the replica that responses.
 	Replica string `json:"replica"`
 }
 
@@ -1678,16 +1678,16 @@ type Lifeline struct {
 
 // LifelineRequest defines model for LifelineRequest.
 type LifelineRequest struct {
-	// Group As in the peer's heartbeats.
+	// Group As in the worker's heartbeats.
 	Group *string `json:"group,omitempty"`
 
-	// Incarnation As in the peer's heartbeats.
+	// Incarnation As in the worker's heartbeats.
 	Incarnation string `json:"incarnation"`
 
-	// InstanceID As in the peer's heartbeats.
+	// InstanceID As in the worker's heartbeats.
 	InstanceID string `json:"instance_id"`
 
-	// LocalIP The IP address of the peer's end of this connection, without brackets.
+	// LocalIP The IP address of the worker's end of this connection, without brackets.
 	LocalIP string `json:"local_ip"`
 
 	// LocalPort The port of that end.
@@ -1707,7 +1707,7 @@ type Loss struct {
 	// FencingToken The token of the holder's claim; 0 if the service knows of no such claim.
 	FencingToken int64 `json:"fencing_token"`
 
-	// Holder The peer that has it now. The sender's own id means a newer process under that id.
+	// Holder The worker that has it now. The sender's own id means a newer process under that id.
 	Holder       string `json:"holder"`
 	Subscription string `json:"subscription"`
 }
@@ -1776,13 +1776,13 @@ type NodeTermination struct {
 	// EventID The handler's name of the event; shown in the notifications' metadata.
 	EventID *string `json:"event_id,omitempty"`
 
-	// Group Only peers of this group; all groups when absent.
+	// Group Only workers of this group; all groups when absent.
 	Group *string `json:"group,omitempty"`
 
 	// Kind The handler's kind of event.
 	Kind NodeTerminationKind `json:"kind"`
 
-	// NodeName The node's name in Kubernetes, which its peers have as their label `node`.
+	// NodeName The node's name in Kubernetes, which its workers have as their label `node`.
 	NodeName string `json:"node_name"`
 
 	// StartTime The time of the interruption. In the handler's queue mode, it is the time of the notice. 0001-01-01T00:00:00Z counts as absent.
@@ -1794,26 +1794,26 @@ type NodeTerminationKind string
 
 // NodeTerminationReply defines model for NodeTerminationReply.
 type NodeTerminationReply struct {
-	// Drained The peers whose shutdown was announced.
+	// Drained The workers whose shutdown was announced.
 	Drained []DrainedPeer `json:"drained"`
 
-	// More The node may have further peers.
+	// More The node may have further workers.
 	More bool `json:"more"`
 
-	// Total The number of the node's peers that were found, and were not already leaving.
+	// Total The number of the node's workers that were found, and were not already leaving.
 	Total int `json:"total"`
 }
 
 // Orphan defines model for Orphan.
 type Orphan struct {
-	// Cause The peer's status, or `dropped`. A dropped subscription is one that a live peer stopped reporting, or claimed
+	// Cause The status of the worker that has left, or `dropped`. A dropped subscription is one that a live worker stopped reporting, or claimed
 	// and never started.
 	Cause OrphanCause `json:"cause"`
 
 	// Claim The claim on the orphan, or null.
 	Claim *Claim `json:"claim"`
 
-	// CoveredBy The healthy peers of the group that report the subscription.
+	// CoveredBy The healthy workers of the group that report the subscription.
 	CoveredBy []string `json:"covered_by"`
 
 	// Deadline The end of the drain window.
@@ -1822,24 +1822,24 @@ type Orphan struct {
 	// DismissReason The reason that the operator gave.
 	DismissReason *string `json:"dismiss_reason"`
 
-	// Episode The number of this absence of the peer. All its orphans share it.
+	// Episode The number of this absence of the worker. All its orphans share it.
 	Episode int64  `json:"episode"`
 	Group   string `json:"group"`
 
-	// HeldUntil When a held record is announced, if its peer is still stale.
+	// HeldUntil When a held record is announced, if its worker is still stale.
 	HeldUntil *time.Time `json:"held_until"`
 
 	// ID The record's id.
 	ID string `json:"id"`
 
-	// InstanceID The peer that left.
+	// InstanceID The worker that left.
 	InstanceID string  `json:"instance_id"`
 	Intent     *Intent `json:"intent"`
 
 	// LastSeen When the last heartbeat arrived.
 	LastSeen *time.Time `json:"last_seen"`
 
-	// OpenedAt When its peer left.
+	// OpenedAt When its worker left.
 	OpenedAt   time.Time         `json:"opened_at"`
 	Resolution *OrphanResolution `json:"resolution"`
 
@@ -1847,12 +1847,12 @@ type Orphan struct {
 	ResolvedAt *time.Time `json:"resolved_at"`
 
 	// State An `open` orphan waits for a successor. A `held` one is not yet announced or claimable, because of mass
-	// staleness or a flapping peer. A `resolved` one has ended.
+	// staleness or a flapping worker. A `resolved` one has ended.
 	State        OrphanState `json:"state"`
 	Subscription string      `json:"subscription"`
 }
 
-// OrphanCause The peer's status, or `dropped`. A dropped subscription is one that a live peer stopped reporting, or claimed
+// OrphanCause The status of the worker that has left, or `dropped`. A dropped subscription is one that a live worker stopped reporting, or claimed
 // and never started.
 type OrphanCause string
 
@@ -1871,13 +1871,13 @@ type OrphanList struct {
 	Version *string `json:"version,omitempty"`
 }
 
-// OrphanResolution With `recovered`, its peer came back. With `taken_over`, a healthy peer serves it. With `dismissed` or `paused`,
-// an operator did that. With `removed`, its peer was forgotten. With `retired`, it is no longer declared or
+// OrphanResolution With `recovered`, its worker came back. With `taken_over`, a healthy worker serves it. With `dismissed` or `paused`,
+// an operator did that. With `removed`, its worker was forgotten. With `retired`, it is no longer declared or
 // offered.
 type OrphanResolution string
 
 // OrphanState An `open` orphan waits for a successor. A `held` one is not yet announced or claimable, because of mass
-// staleness or a flapping peer. A `resolved` one has ended.
+// staleness or a flapping worker. A `resolved` one has ended.
 type OrphanState string
 
 // OrphanedSubscriptions defines model for OrphanedSubscriptions.
@@ -1964,35 +1964,35 @@ type Peer struct {
 	ClockSkewSeconds *float64 `json:"clock_skew_seconds"`
 	Cordon           *Cordon  `json:"cordon,omitempty"`
 
-	// CrashDetection How soon the death of the peer's process would be noticed. A machine that vanishes always takes the heartbeat timeout. A peer that is gone has none.
+	// CrashDetection How soon the death of the worker's process would be noticed. A machine that vanishes always takes the heartbeat timeout. A worker that is gone has none.
 	CrashDetection *CrashDetection `json:"crash_detection,omitempty"`
 
-	// Directives Operators' requests to this peer.
+	// Directives Operators' requests to this worker.
 	Directives []Directive `json:"directives"`
 
-	// EndUncertain The peer is past its drain deadline, and has neither reported its end nor timed out. It may still work.
+	// EndUncertain The worker is past its drain deadline, and has neither reported its end nor timed out. It may still work.
 	EndUncertain *bool `json:"end_uncertain,omitempty"`
 
 	// FirstSeen When its first message arrived.
 	FirstSeen *time.Time `json:"first_seen"`
 
-	// Flapping The peer turned stale and recovered three times within ten minutes. The service then holds its orphans for a while.
+	// Flapping The worker turned stale and recovered three times within ten minutes. The service then holds its orphans for a while.
 	Flapping bool `json:"flapping"`
 
-	// FlappingUntil When the flag ends, unless the peer turns stale and recovers again.
+	// FlappingUntil When the flag ends, unless the worker turns stale and recovers again.
 	FlappingUntil *time.Time        `json:"flapping_until"`
 	Group         string            `json:"group"`
 	Incarnation   *string           `json:"incarnation"`
 	InstanceID    string            `json:"instance_id"`
 	Labels        map[string]string `json:"labels"`
 
-	// LastHeartbeat The peer's newest heartbeat, or null.
+	// LastHeartbeat The worker's newest heartbeat, or null.
 	LastHeartbeat *HeartbeatMessage `json:"last_heartbeat"`
 
 	// LastSeen When the service received the last heartbeat; null before the first.
 	LastSeen *time.Time `json:"last_seen"`
 
-	// Overdue The peer is past its drain deadline and still reports work. That is work in flight, `pending` work, or subscriptions without a count.
+	// Overdue The worker is past its drain deadline and still reports work. That is work in flight, `pending` work, or subscriptions without a count.
 	Overdue bool `json:"overdue"`
 
 	// ProgressAt When `progress` last changed, or the work began. Null without work in flight, or without `progress`.
@@ -2001,16 +2001,16 @@ type Peer struct {
 	// Refusals Why its recent heartbeats, or its shutdown notification, were refused. Absent if none was.
 	Refusals *[]RefusedMessage `json:"refusals,omitempty"`
 
-	// Shutdown The peer's shutdown notification, or null.
+	// Shutdown The worker's shutdown notification, or null.
 	Shutdown *ShutdownNotification `json:"shutdown"`
 
-	// Status A `healthy` peer sends heartbeats. A `stale` one has sent none for longer than the timeout. A `draining` one has
+	// Status A `healthy` worker sends heartbeats. A `stale` one has sent none for longer than the timeout. A `draining` one has
 	// announced its shutdown. A `terminated` one is past its drain deadline, finished early, or sent `can_serve` and
-	// timed out in its drain. After a restart of the service, peers keep their status and get a full timeout.
-	// `unknown` appears only in the answer to an outdated shutdown notification about an unknown peer.
+	// timed out in its drain. After a restart of the service, workers keep their status and get a full timeout.
+	// `unknown` appears only in the response to an outdated shutdown notification about an unknown worker.
 	Status PeerStatus `json:"status"`
 
-	// Stuck The peer has work in flight, and its `progress` has not changed for the group's `stuck_after`.
+	// Stuck The worker has work in flight, and its `progress` has not changed for the group's `stuck_after`.
 	Stuck bool `json:"stuck"`
 
 	// Subscriptions The list from the shutdown notification if that applies, otherwise from the last heartbeat.
@@ -2022,25 +2022,25 @@ type Peer struct {
 
 // PeerCounts defines model for PeerCounts.
 type PeerCounts struct {
-	// Draining Peers that announced their shutdown.
+	// Draining Workers that announced their shutdown.
 	Draining int `json:"draining"`
 
-	// Flapping Peers that repeatedly turned stale and recovered.
+	// Flapping Workers that repeatedly turned stale and recovered.
 	Flapping int `json:"flapping"`
 
-	// Healthy Peers that send heartbeats.
+	// Healthy Workers that send heartbeats.
 	Healthy int `json:"healthy"`
 
-	// Overdue Terminated peers that still report work.
+	// Overdue Terminated workers that still report work.
 	Overdue int `json:"overdue"`
 
-	// Stale Peers without a heartbeat for longer than the timeout.
+	// Stale Workers without a heartbeat for longer than the timeout.
 	Stale int `json:"stale"`
 
-	// Stuck Peers whose work in flight makes no progress.
+	// Stuck Workers whose work in flight makes no progress.
 	Stuck int `json:"stuck"`
 
-	// Terminated Peers past their drain deadline or finished early.
+	// Terminated Workers past their drain deadline or finished early.
 	Terminated int `json:"terminated"`
 
 	// Total All of these.
@@ -2065,10 +2065,10 @@ type PeerList struct {
 	UnlistedRefusals *[]RefusedMessage `json:"unlisted_refusals,omitempty"`
 }
 
-// PeerStatus A `healthy` peer sends heartbeats. A `stale` one has sent none for longer than the timeout. A `draining` one has
+// PeerStatus A `healthy` worker sends heartbeats. A `stale` one has sent none for longer than the timeout. A `draining` one has
 // announced its shutdown. A `terminated` one is past its drain deadline, finished early, or sent `can_serve` and
-// timed out in its drain. After a restart of the service, peers keep their status and get a full timeout.
-// `unknown` appears only in the answer to an outdated shutdown notification about an unknown peer.
+// timed out in its drain. After a restart of the service, workers keep their status and get a full timeout.
+// `unknown` appears only in the response to an outdated shutdown notification about an unknown worker.
 type PeerStatus string
 
 // Placement defines model for Placement.
@@ -2124,7 +2124,7 @@ type Placement struct {
 	// Runs The newest first. Only the call that reads one subscription has it.
 	Runs *[]Run `json:"runs,omitempty"`
 
-	// ServedBy Up to 20 healthy peers that report it.
+	// ServedBy Up to 20 healthy workers that report it.
 	ServedBy []string `json:"served_by"`
 
 	// Since When the phase began.
@@ -2171,7 +2171,7 @@ type Plan struct {
 	// AssignmentIds The assignments that it created.
 	AssignmentIds []string `json:"assignment_ids"`
 
-	// Choices Ordered by subscription. Empty if there is no orphan to assign, or no peer to take one.
+	// Choices Ordered by subscription. Empty if there is no orphan to assign, or no worker to take one.
 	Choices   []PlanChoice `json:"choices"`
 	CreatedAt time.Time    `json:"created_at"`
 
@@ -2185,9 +2185,9 @@ type Plan struct {
 	// Omitted Subscriptions beyond what one plan takes. Above 500 it may include some that are assigned already.
 	Omitted int `json:"omitted"`
 
-	// Strategy `least_loaded` chooses the peer with the fewest subscriptions, counting those that the plan gives it.
-	// `rendezvous` chooses the peer with the highest hash with the subscription, so few move when peers join or leave.
-	// `sticky` chooses the peer that last claimed the subscription, or else the least loaded.
+	// Strategy `least_loaded` chooses the worker with the fewest subscriptions, counting those that the plan gives it.
+	// `rendezvous` chooses the worker with the highest hash with the subscription, so few move when workers join or leave.
+	// `sticky` chooses the worker that last claimed the subscription, or else the least loaded.
 	Strategy PlanStrategy `json:"strategy"`
 }
 
@@ -2200,7 +2200,7 @@ type PlanChoice struct {
 	Reason       string `json:"reason"`
 	Subscription string `json:"subscription"`
 
-	// TargetInstanceID The chosen peer.
+	// TargetInstanceID The chosen worker.
 	TargetInstanceID string `json:"target_instance_id"`
 }
 
@@ -2224,9 +2224,9 @@ type PlanRequest struct {
 	Strategy *PlanStrategy `json:"strategy,omitempty"`
 }
 
-// PlanStrategy `least_loaded` chooses the peer with the fewest subscriptions, counting those that the plan gives it.
-// `rendezvous` chooses the peer with the highest hash with the subscription, so few move when peers join or leave.
-// `sticky` chooses the peer that last claimed the subscription, or else the least loaded.
+// PlanStrategy `least_loaded` chooses the worker with the fewest subscriptions, counting those that the plan gives it.
+// `rendezvous` chooses the worker with the highest hash with the subscription, so few move when workers join or leave.
+// `sticky` chooses the worker that last claimed the subscription, or else the least loaded.
 type PlanStrategy string
 
 // Problem An RFC 9457 problem. `type` is `urn:coordsvc:problem:` and one of `malformed-json`, `wrong-type`, `bad-parameter`
@@ -2243,7 +2243,7 @@ type Problem struct {
 	// Errors The fields that are wrong.
 	Errors *[]FieldError `json:"errors,omitempty"`
 
-	// Holder With 409, the peer that holds the claim or serves the subscription, or the identity that holds the election.
+	// Holder With 409, the worker that holds the claim or serves the subscription, or the identity that holds the election.
 	Holder *string `json:"holder,omitempty"`
 
 	// Status The HTTP status.
@@ -2352,13 +2352,13 @@ type ResultsRequest struct {
 	// Checkpoints Those with news, up to 256 KiB.
 	Checkpoints []CheckpointSave `json:"checkpoints"`
 
-	// Follows As in the peer's heartbeats. It reveals a restore of the store.
+	// Follows As in the worker's heartbeats. It reveals a restore of the store.
 	Follows *int64 `json:"follows,omitempty"`
 
-	// Group As in the peer's heartbeats.
+	// Group As in the worker's heartbeats.
 	Group *string `json:"group,omitempty"`
 
-	// InstanceID As in the peer's heartbeats.
+	// InstanceID As in the worker's heartbeats.
 	InstanceID string `json:"instance_id"`
 }
 
@@ -2554,7 +2554,7 @@ type ShutdownNotification struct {
 
 // ShutdownReply defines model for ShutdownReply.
 type ShutdownReply struct {
-	// NeverSeen True if the service has no heartbeat from this peer. Its `group` or `instance_id` may be wrong.
+	// NeverSeen True if the service has no heartbeat from this worker. Its `group` or `instance_id` may be wrong.
 	NeverSeen *bool `json:"never_seen,omitempty"`
 
 	// Notification The message as eventsource-py defines it, with its defaults filled in.
@@ -2564,10 +2564,10 @@ type ShutdownReply struct {
 	// recorded.
 	Outcome ShutdownReplyOutcome `json:"outcome"`
 
-	// Status A `healthy` peer sends heartbeats. A `stale` one has sent none for longer than the timeout. A `draining` one has
+	// Status A `healthy` worker sends heartbeats. A `stale` one has sent none for longer than the timeout. A `draining` one has
 	// announced its shutdown. A `terminated` one is past its drain deadline, finished early, or sent `can_serve` and
-	// timed out in its drain. After a restart of the service, peers keep their status and get a full timeout.
-	// `unknown` appears only in the answer to an outdated shutdown notification about an unknown peer.
+	// timed out in its drain. After a restart of the service, workers keep their status and get a full timeout.
+	// `unknown` appears only in the response to an outdated shutdown notification about an unknown worker.
 	Status PeerStatus `json:"status"`
 
 	// TimeRemainingSeconds Until the deadline, in the service's clock; null when there is no drain.
@@ -2587,15 +2587,15 @@ type ShutdownRequest struct {
 	// `expected_completion_at` is given, the drain takes 30 s.
 	DrainTimeoutSeconds *float64 `json:"drain_timeout_seconds,omitempty"`
 
-	// ExpectedCompletionAt The end of the drain, by the peer's clock, with an offset. Do not send it with `drain_timeout_seconds`.
+	// ExpectedCompletionAt The end of the drain, by the worker's clock, with an offset. Do not send it with `drain_timeout_seconds`.
 	// The drain ends at most `--max-drain` after the notification arrives.
 	ExpectedCompletionAt *string `json:"expected_completion_at,omitempty"`
 
 	// Finished The process has stopped all its work, so the drain ends. Its subscriptions become orphans, unless another
-	// peer serves them. Claims on them become ready. No earlier notification is needed. The default is false.
+	// worker serves them. Claims on them become ready. No earlier notification is needed. The default is false.
 	Finished *bool `json:"finished,omitempty"`
 
-	// Group The peer's group.
+	// Group The worker's group.
 	Group *string `json:"group,omitempty"`
 
 	// InFlightCount Units of work still to finish. The default is the count in its last heartbeat.
@@ -2605,10 +2605,10 @@ type ShutdownRequest struct {
 	// heartbeat after `initiated_at`, the outcome is `ignored_stale` instead.
 	Incarnation *string `json:"incarnation,omitempty"`
 
-	// InitiatedAt The start of the drain, by the peer's clock. The default is the time of arrival.
+	// InitiatedAt The start of the drain, by the worker's clock. The default is the time of arrival.
 	InitiatedAt *string `json:"initiated_at,omitempty"`
 
-	// InstanceID The peer that leaves.
+	// InstanceID The worker that leaves.
 	InstanceID string `json:"instance_id"`
 
 	// Intent The reason for a shutdown, from least to most urgent.
@@ -2617,7 +2617,7 @@ type ShutdownRequest struct {
 	// Metadata Any other data, at most 16 KiB. The service stores and shows it unchanged.
 	Metadata *json.RawMessage `json:"metadata,omitempty"`
 
-	// Subscriptions The subscriptions that the peer leaves. The default is the list in its last heartbeat.
+	// Subscriptions The subscriptions that the worker leaves. The default is the list in its last heartbeat.
 	Subscriptions *[]string `json:"subscriptions,omitempty"`
 
 	// Transient As in a heartbeat.
@@ -2768,7 +2768,7 @@ type Stop struct {
 	// Last True in a drain if no other worker offers the subscription. Stop within 7 s of the drain's start then.
 	Last *bool `json:"last,omitempty"`
 
-	// PatienceSeconds The move is in no hurry, so a running step may go on for this long. A later answer may withdraw it.
+	// PatienceSeconds The move is in no hurry, so a running step may go on for this long. A later response may withdraw it.
 	PatienceSeconds *float64 `json:"patience_seconds,omitempty"`
 
 	// Reason `moved`, `drained`, `paused`, `removed`, `restarted` or `failed`. More may be added.
@@ -2781,14 +2781,14 @@ type Summary struct {
 	// Alarms The open alarms about coordsvc itself. Absent if there are none. A token that is bound to groups gets only `detection.suspended`, and `webhook.broken` for its own webhooks.
 	Alarms *[]Alarm `json:"alarms,omitempty"`
 
-	// CrashDetectionSuspended The bus is unavailable. Peers that use it do not turn stale until it is back; peers on HTTP do.
+	// CrashDetectionSuspended The bus is unavailable. Workers that use it do not turn stale until it is back; workers on HTTP do.
 	CrashDetectionSuspended bool `json:"crash_detection_suspended"`
 
 	// FailingWebhooks How many webhooks are failing or were disabled by the service, apart from the broken ones. Absent if none.
 	FailingWebhooks *int `json:"failing_webhooks,omitempty"`
 
-	// GraceUntil After a restart, a change of leader or a pause, no known peer turns stale before this. After an outage of
-	// the bus, that holds for the peers that publish there. Otherwise null.
+	// GraceUntil After a restart, a change of leader or a pause, no known worker turns stale before this. After an outage of
+	// the bus, that holds for the workers that publish there. Otherwise null.
 	GraceUntil *time.Time `json:"grace_until"`
 
 	// Groups Ordered by name.
@@ -2925,7 +2925,7 @@ type Webhook struct {
 	// RemindEverySeconds The time between reminders, if it has any.
 	RemindEverySeconds *float64 `json:"remind_every_seconds,omitempty"`
 
-	// Secret Only the answers to a registration and a rotation have it, so store it.
+	// Secret Only the responses to a registration and a rotation have it, so store it.
 	Secret *string `json:"secret,omitempty"`
 
 	// Template The body of the format `template`. Only an admin sees it.
@@ -3046,7 +3046,7 @@ type WebhookRequest struct {
 	URL string `json:"url"`
 }
 
-// WhenCutOff A worker's behaviour while its heartbeats get no answer. With `continue` (the default), it keeps working, and
+// WhenCutOff A worker's behaviour while its heartbeats get no response. With `continue` (the default), it keeps working, and
 // the fencing token protects the data. With `stop`, it stops everything one heartbeat timeout after it sent the
 // last heartbeat that was answered.
 type WhenCutOff string
@@ -3108,7 +3108,7 @@ type Workload struct {
 	// Warnings The settings that have no effect, because the service's file sets them for this group. Absent for none.
 	Warnings *[]string `json:"warnings,omitempty"`
 
-	// WhenCutOff A worker's behaviour while its heartbeats get no answer. With `continue` (the default), it keeps working, and
+	// WhenCutOff A worker's behaviour while its heartbeats get no response. With `continue` (the default), it keeps working, and
 	// the fencing token protects the data. With `stop`, it stops everything one heartbeat timeout after it sent the
 	// last heartbeat that was answered.
 	WhenCutOff WhenCutOff `json:"when_cut_off"`
@@ -3182,7 +3182,7 @@ type WorkloadRequest struct {
 	// Subscriptions Names, or ranges such as `invoices-{0..15}`, for up to 10,000 names in 32 KiB. It may be empty.
 	Subscriptions []string `json:"subscriptions"`
 
-	// WhenCutOff A worker's behaviour while its heartbeats get no answer. With `continue` (the default), it keeps working, and
+	// WhenCutOff A worker's behaviour while its heartbeats get no response. With `continue` (the default), it keeps working, and
 	// the fencing token protects the data. With `stop`, it stops everything one heartbeat timeout after it sent the
 	// last heartbeat that was answered.
 	WhenCutOff *WhenCutOff `json:"when_cut_off,omitempty"`
@@ -3334,7 +3334,7 @@ type ListAssignmentsParams struct {
 	// State Only assignments in one of these states. Repeat it for several.
 	State *[]AssignmentState `form:"state,omitempty" json:"state,omitempty"`
 
-	// TargetInstanceID Only assignments to this peer.
+	// TargetInstanceID Only assignments to this worker.
 	TargetInstanceID *string `form:"target_instance_id,omitempty" json:"target_instance_id,omitempty"`
 
 	// Limit The most records in a page.
@@ -3422,7 +3422,7 @@ type GetElectionParams struct {
 	// Wait How long to wait for a change. Seconds (`30`) or with a unit (`30s`, `1m`), at most a minute.
 	Wait *string `form:"wait,omitempty" json:"wait,omitempty"`
 
-	// Version The `version` of the previous answer. The default is the version at the start of the request.
+	// Version The `version` of the previous response. The default is the version at the start of the request.
 	Version *string `form:"version,omitempty" json:"version,omitempty"`
 
 	// Group The group that the name in the path belongs to.
@@ -3455,7 +3455,7 @@ type ListEventsParams struct {
 	// Group Only this group; all groups when absent.
 	Group *GroupFilter `form:"group,omitempty" json:"group,omitempty"`
 
-	// InstanceID Only events about this peer.
+	// InstanceID Only events about this worker.
 	InstanceID *string `form:"instance_id,omitempty" json:"instance_id,omitempty"`
 
 	// Subscription Only events that name this subscription. A page can then be short although more follow.
@@ -3506,14 +3506,14 @@ type ListGroupSubscriptionsParams struct {
 
 // PostHeldHeartbeatParams defines parameters for PostHeldHeartbeat.
 type PostHeldHeartbeatParams struct {
-	// Seen The `etag` of the newest answer. Without it, the service answers at once.
+	// Seen The `etag` of the newest response. Without it, the service responds at once.
 	Seen *string `form:"seen,omitempty" json:"seen,omitempty"`
 
-	// KeepAlive Send `true` if the peer keeps its connections open between requests. If the connection then closes within 1 s
-	// after the answer, and before the next heartbeat, it counts as broken.
+	// KeepAlive Send `true` if the worker keeps its connections open between requests. If the connection then closes within 1 s
+	// after the response, and before the next heartbeat, it counts as broken.
 	KeepAlive *bool `json:"Coordsvc-Keep-Alive,omitempty"`
 
-	// Prefer With `return=minimal`, the answer may leave out a long `serve` list that has not changed since `seen`.
+	// Prefer With `return=minimal`, the response may leave out a long `serve` list that has not changed since `seen`.
 	// It then has only the list's new `revision`, which the worker must send as `follows`.
 	Prefer *string `json:"Prefer,omitempty"`
 }
@@ -3538,7 +3538,7 @@ type ListOrphansParams struct {
 	// Subscription Only records of this subscription.
 	Subscription *SubscriptionFilter `form:"subscription,omitempty" json:"subscription,omitempty"`
 
-	// InstanceID Only records that this peer left.
+	// InstanceID Only records that this worker left.
 	InstanceID *string `form:"instance_id,omitempty" json:"instance_id,omitempty"`
 
 	// Claimable Only open, unclaimed records. `false` is the same as leaving it out.
@@ -3554,7 +3554,7 @@ type ListOrphansParams struct {
 	// Cursor `next_cursor` of the previous page.
 	Cursor *Cursor `form:"cursor,omitempty" json:"cursor,omitempty"`
 
-	// Version With `wait`: the `version` of the previous answer, or `0` at first. The request also waits while the page has the
+	// Version With `wait`: the `version` of the previous response, or `0` at first. The request also waits while the page has the
 	// same records. Use it if you leave some orphans to others.
 	Version *string `form:"version,omitempty" json:"version,omitempty"`
 }
@@ -3564,27 +3564,27 @@ type ListPeersParams struct {
 	// Group Only this group; all groups when absent.
 	Group *GroupFilter `form:"group,omitempty" json:"group,omitempty"`
 
-	// Status Only peers with one of these statuses. Repeat it for several.
+	// Status Only workers with one of these statuses. Repeat it for several.
 	Status *[]PeerStatus `form:"status,omitempty" json:"status,omitempty"`
 
-	// Subscription Only peers that report this subscription.
+	// Subscription Only workers that report this subscription.
 	Subscription *string `form:"subscription,omitempty" json:"subscription,omitempty"`
 
-	// Q Only peers whose instance id contains this text, in any case. One request reads at most 20,000 peers. In a
+	// Q Only workers whose instance id contains this text, in any case. One request reads at most 20,000 workers. In a
 	// larger fleet, a page may have fewer records than `limit`, and `total` counts only the matches among those. A
-	// peer with exactly this id is on the first page.
+	// worker with exactly this id is on the first page.
 	Q *string `form:"q,omitempty" json:"q,omitempty"`
 
-	// Label Only peers with this label, as `key=value`. Repeat it; all must match.
+	// Label Only workers with this label, as `key=value`. Repeat it; all must match.
 	Label *[]string `form:"label,omitempty" json:"label,omitempty"`
 
-	// Overdue Only peers past their drain deadline that still report work in flight.
+	// Overdue Only workers past their drain deadline that still report work in flight.
 	Overdue *bool `form:"overdue,omitempty" json:"overdue,omitempty"`
 
-	// Stuck Only peers whose work in flight makes no progress.
+	// Stuck Only workers whose work in flight makes no progress.
 	Stuck *bool `form:"stuck,omitempty" json:"stuck,omitempty"`
 
-	// Flapping Only peers that repeatedly turned stale and recovered.
+	// Flapping Only workers that repeatedly turned stale and recovered.
 	Flapping *bool `form:"flapping,omitempty" json:"flapping,omitempty"`
 
 	// Limit The most records in a page.
@@ -3686,7 +3686,7 @@ type ListCheckpointsParams struct {
 
 // GetExplanationParams defines parameters for GetExplanation.
 type GetExplanationParams struct {
-	// Subscription The subscription to explain. Without it, the answer says why balancing waits.
+	// Subscription The subscription to explain. Without it, the response says why balancing waits.
 	Subscription *string `form:"subscription,omitempty" json:"subscription,omitempty"`
 }
 
@@ -3725,7 +3725,7 @@ type ListMembersParams struct {
 
 // GetOwnersParams defines parameters for GetOwners.
 type GetOwnersParams struct {
-	// Version With `wait`, the `version` of the last answer, or 0. The service answers when it has another.
+	// Version With `wait`, the `version` of the last response, or 0. The service responds when it has another.
 	Version *int64 `form:"version,omitempty" json:"version,omitempty"`
 
 	// Wait Waits for a change for at most this long, such as `30s`; up to a minute.
@@ -3970,10 +3970,10 @@ type ClientInterface interface {
 	// Corresponds with GET /v1/assignments (the `ListAssignments` operationId).
 	ListAssignments(ctx context.Context, params *ListAssignmentsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// CreateAssignmentWithBody Assign subscriptions to a peer
+	// CreateAssignmentWithBody Assign subscriptions to a worker
 	//
 	// After a 2xx, the assignment is durable. The service publishes it on the reserved topic, and returns it in the
-	// target's heartbeat answers. It ends when the target acknowledges it or reports all its subscriptions, or when it
+	// target's heartbeat responses. It ends when the target acknowledges it or reports all its subscriptions, or when it
 	// expires. An assignment is only a request. For exclusive ownership, the target must claim. A target that sends
 	// `can_serve` would ignore it, so the request gets 422.
 	//
@@ -3982,10 +3982,10 @@ type ClientInterface interface {
 	// Corresponds with POST /v1/assignments (the `CreateAssignment` operationId).
 	CreateAssignmentWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// CreateAssignment Assign subscriptions to a peer
+	// CreateAssignment Assign subscriptions to a worker
 	//
 	// After a 2xx, the assignment is durable. The service publishes it on the reserved topic, and returns it in the
-	// target's heartbeat answers. It ends when the target acknowledges it or reports all its subscriptions, or when it
+	// target's heartbeat responses. It ends when the target acknowledges it or reports all its subscriptions, or when it
 	// expires. An assignment is only a request. For exclusive ownership, the target must claim. A target that sends
 	// `can_serve` would ignore it, so the request gets 422.
 	//
@@ -3994,7 +3994,7 @@ type ClientInterface interface {
 	// Corresponds with POST /v1/assignments (the `CreateAssignment` operationId).
 	CreateAssignment(ctx context.Context, body CreateAssignmentJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetAssignment Read one assignment
+	// GetAssignment Get one assignment
 	//
 	// Corresponds with GET /v1/assignments/{id} (the `GetAssignment` operationId).
 	GetAssignment(ctx context.Context, id IDPath, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -4002,7 +4002,7 @@ type ClientInterface interface {
 	// AcknowledgeAssignment Acknowledge an assignment
 	//
 	// The target confirms that it took the work, and the service stops returning the assignment. A repeat returns the
-	// same answer. If the assignment has expired, the request gets 409 `ended`. Takes no body.
+	// same response. If the assignment has expired, the request gets 409 `ended`. Takes no body.
 	//
 	// Corresponds with POST /v1/assignments/{id}/ack (the `AcknowledgeAssignment` operationId).
 	AcknowledgeAssignment(ctx context.Context, id IDPath, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -4032,17 +4032,17 @@ type ClientInterface interface {
 
 	// CreateClaimWithBody Claim a subscription
 	//
-	// If several peers claim one subscription, exactly one gets it. Its fencing token is larger than every earlier one
+	// If several workers claim one subscription, exactly one gets it. Its fencing token is larger than every earlier one
 	// for that subscription. A repeat by the holder gets 200 with the same token. You can claim a subscription that no
-	// peer has ever served.
+	// worker has ever served.
 	//
 	// Start the work when the claim has `ready: true`. Read that here, in `GET /v1/claims?wait=30s` or in a
-	// heartbeat's answer. `not_before` is an estimate. Send the fencing token with every write.
+	// heartbeat's response. `not_before` is an estimate. Send the fencing token with every write.
 	//
 	// A claim is `done` when its holder reports the subscription. It is `expired` if its holder leaves, turns stale or
 	// never sent a heartbeat. It is `revoked` if the orphan ends in another way. The holder can also release it.
 	//
-	// With 409 `claim-held` or `subscription-served`, `holder` names the other peer. During mass staleness, or if the
+	// With 409 `claim-held` or `subscription-served`, `holder` names the other worker. During mass staleness, or if the
 	// former owner flaps, the request gets 409 `held` with Retry-After.
 	// So does a claim on a paused or resting subscription.
 	//
@@ -4053,17 +4053,17 @@ type ClientInterface interface {
 
 	// CreateClaim Claim a subscription
 	//
-	// If several peers claim one subscription, exactly one gets it. Its fencing token is larger than every earlier one
+	// If several workers claim one subscription, exactly one gets it. Its fencing token is larger than every earlier one
 	// for that subscription. A repeat by the holder gets 200 with the same token. You can claim a subscription that no
-	// peer has ever served.
+	// worker has ever served.
 	//
 	// Start the work when the claim has `ready: true`. Read that here, in `GET /v1/claims?wait=30s` or in a
-	// heartbeat's answer. `not_before` is an estimate. Send the fencing token with every write.
+	// heartbeat's response. `not_before` is an estimate. Send the fencing token with every write.
 	//
 	// A claim is `done` when its holder reports the subscription. It is `expired` if its holder leaves, turns stale or
 	// never sent a heartbeat. It is `revoked` if the orphan ends in another way. The holder can also release it.
 	//
-	// With 409 `claim-held` or `subscription-served`, `holder` names the other peer. During mass staleness, or if the
+	// With 409 `claim-held` or `subscription-served`, `holder` names the other worker. During mass staleness, or if the
 	// former owner flaps, the request gets 409 `held` with Retry-After.
 	// So does a claim on a paused or resting subscription.
 	//
@@ -4074,26 +4074,26 @@ type ClientInterface interface {
 
 	// ReleaseClaim Release a claim
 	//
-	// If the orphan is still open, a peer can claim it again, with a larger token. A repeat returns the same answer.
+	// If the orphan is still open, a worker can claim it again, with a larger token. A repeat returns the same response.
 	// If the claim has ended in another way, the request gets 409 `ended`.
 	//
 	// Corresponds with DELETE /v1/claims/{id} (the `ReleaseClaim` operationId).
 	ReleaseClaim(ctx context.Context, id IDPath, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetClaim Read one claim
+	// GetClaim Get one claim
 	//
 	// Corresponds with GET /v1/claims/{id} (the `GetClaim` operationId).
 	GetClaim(ctx context.Context, id IDPath, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetDelivery Read one delivery
+	// GetDelivery Get a delivery
 	//
 	// Corresponds with GET /v1/deliveries/{id} (the `GetDelivery` operationId).
 	GetDelivery(ctx context.Context, id IDPath, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// RetryDelivery Retry a delivery now
 	//
-	// The delivery is due at once, with a new retry schedule and the same `webhook-id`. If its webhook is disabled,
-	// the request gets 409 `webhook-disabled`. Takes no body.
+	// The delivery becomes due at once, with a new schedule of retries and the same `webhook-id`. The request takes no
+	// body. If the webhook is disabled, it gets 409 `webhook-disabled`.
 	//
 	// Corresponds with POST /v1/deliveries/{id}/retry (the `RetryDelivery` operationId).
 	RetryDelivery(ctx context.Context, id IDPath, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -4108,8 +4108,8 @@ type ClientInterface interface {
 
 	// GetElection Read an election, or wait for its next change
 	//
-	// With `wait`, the service answers when the holder changes, the term ends or the time is up. A renewal is no
-	// change. To miss no change, pass the previous answer's `version`. If that is outdated, the service answers at
+	// With `wait`, the service responds when the holder changes, the term ends or the time is up. A renewal is no
+	// change. To miss no change, pass the previous response's `version`. If that is outdated, the service responds at
 	// once.
 	//
 	// Corresponds with GET /v1/elections/{name} (the `GetElection` operationId).
@@ -4151,7 +4151,7 @@ type ClientInterface interface {
 
 	// ReleaseElectionWithBody Release an election
 	//
-	// Stop leading *before* you send this. The next candidate can then lead at once. A repeat returns the same answer.
+	// Stop leading *before* you send this. The next candidate can then lead at once. A repeat returns the same response.
 	// If the lease ran out or another identity leads, the request gets 409 `not-holder`.
 	//
 	// Takes any type of body and a specified content type.
@@ -4161,7 +4161,7 @@ type ClientInterface interface {
 
 	// ReleaseElection Release an election
 	//
-	// Stop leading *before* you send this. The next candidate can then lead at once. A repeat returns the same answer.
+	// Stop leading *before* you send this. The next candidate can then lead at once. A repeat returns the same response.
 	// If the lease ran out or another identity leads, the request gets 409 `not-holder`.
 	//
 	// Takes a body of the `application/json` content type.
@@ -4238,104 +4238,118 @@ type ClientInterface interface {
 	// Corresponds with GET /v1/groups/{group}/subscriptions/{name} (the `GetGroupSubscription` operationId).
 	GetGroupSubscription(ctx context.Context, group GroupPath, name SubscriptionPath, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostHeartbeatWithBody Report that a peer is alive
+	// PostHeartbeatWithBody Send a heartbeat
 	//
-	// The service measures liveness from the heartbeat's arrival. It uses `timestamp` only to order one peer's
-	// heartbeats, and to show clock skew. Send the next heartbeat after `next_heartbeat_seconds`, which is about a
-	// third of the timeout. Keep sending while you drain. If the peer reported work before, `"in_flight_count": 0`
-	// together with `"subscriptions": []` ends its drain early.
+	// A worker sends this every few seconds, with the subscriptions that it is running. Send the next one after
+	// `next_heartbeat_seconds`, which is about a third of the timeout. A worker whose heartbeats stop turns `stale`,
+	// and its subscriptions become orphans.
 	//
-	// The answer has the worker's claims, pending assignments and directives.
+	// The timeout counts from a heartbeat's arrival, so the worker's clock does not matter. The service uses
+	// `timestamp` only to order one worker's heartbeats, and to show clock skew.
+	//
+	// Keep sending heartbeats during a drain. If the worker has reported work before, `"in_flight_count": 0` together
+	// with `"subscriptions": []` ends its drain early.
+	//
+	// The response has the worker's claims, pending assignments and directives. For placed work, it also lists the
+	// subscriptions to run.
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /v1/heartbeats (the `PostHeartbeat` operationId).
 	PostHeartbeatWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostHeartbeat Report that a peer is alive
+	// PostHeartbeat Send a heartbeat
 	//
-	// The service measures liveness from the heartbeat's arrival. It uses `timestamp` only to order one peer's
-	// heartbeats, and to show clock skew. Send the next heartbeat after `next_heartbeat_seconds`, which is about a
-	// third of the timeout. Keep sending while you drain. If the peer reported work before, `"in_flight_count": 0`
-	// together with `"subscriptions": []` ends its drain early.
+	// A worker sends this every few seconds, with the subscriptions that it is running. Send the next one after
+	// `next_heartbeat_seconds`, which is about a third of the timeout. A worker whose heartbeats stop turns `stale`,
+	// and its subscriptions become orphans.
 	//
-	// The answer has the worker's claims, pending assignments and directives.
+	// The timeout counts from a heartbeat's arrival, so the worker's clock does not matter. The service uses
+	// `timestamp` only to order one worker's heartbeats, and to show clock skew.
+	//
+	// Keep sending heartbeats during a drain. If the worker has reported work before, `"in_flight_count": 0` together
+	// with `"subscriptions": []` ends its drain early.
+	//
+	// The response has the worker's claims, pending assignments and directives. For placed work, it also lists the
+	// subscriptions to run.
 	//
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with POST /v1/heartbeats (the `PostHeartbeat` operationId).
 	PostHeartbeat(ctx context.Context, body PostHeartbeatJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostHeartbeatBatchWithBody Report many heartbeats at once
+	// PostHeartbeatBatchWithBody Send many heartbeats at once
 	//
-	// Use this in a sidecar or gateway that reports for many peers. The service lists refused heartbeats in
-	// `rejected`, and applies the others. It refuses the whole body if that is not JSON. By default, a batch has at
-	// most 10,000 heartbeats and 8 MiB.
+	// Use this in a sidecar or gateway that reports for many workers. The service lists the invalid heartbeats in
+	// `rejected`, and applies the others, so the whole request fails only if its body is not JSON. By default, a batch
+	// may have 10,000 heartbeats and 8 MiB.
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /v1/heartbeats/batch (the `PostHeartbeatBatch` operationId).
 	PostHeartbeatBatchWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostHeartbeatBatch Report many heartbeats at once
+	// PostHeartbeatBatch Send many heartbeats at once
 	//
-	// Use this in a sidecar or gateway that reports for many peers. The service lists refused heartbeats in
-	// `rejected`, and applies the others. It refuses the whole body if that is not JSON. By default, a batch has at
-	// most 10,000 heartbeats and 8 MiB.
+	// Use this in a sidecar or gateway that reports for many workers. The service lists the invalid heartbeats in
+	// `rejected`, and applies the others, so the whole request fails only if its body is not JSON. By default, a batch
+	// may have 10,000 heartbeats and 8 MiB.
 	//
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with POST /v1/heartbeats/batch (the `PostHeartbeatBatch` operationId).
 	PostHeartbeatBatch(ctx context.Context, body PostHeartbeatBatchJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostHeldHeartbeatWithBody Report that a peer is alive, and wait for changes
+	// PostHeldHeartbeatWithBody Send a heartbeat, and wait for changes
 	//
-	// The service answers as soon as the answer's `etag` differs from `seen`. Otherwise it answers within
-	// `next_heartbeat_seconds`, at most 50. Send the next heartbeat at once after each answer.
+	// This is a long poll. The service responds as soon as the response's `etag` would differ from `seen`, and
+	// otherwise within `next_heartbeat_seconds`, which is at most 50. Send the next heartbeat right after each
+	// response.
 	//
-	// To report a change, send another heartbeat and leave the first open. The service then answers the first. If the
-	// connection breaks, the peer must reconnect within `disconnect_timeout_seconds`, instead of the heartbeat timeout.
-	// After an error, retry at once without `seen`.
+	// To report a change, send another heartbeat while the first is still open, and the service then responds to the
+	// first. If the connection breaks, the worker must reconnect within `disconnect_timeout_seconds`, which replaces
+	// the heartbeat timeout. After an error, retry at once without `seen`.
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /v1/heartbeats/held (the `PostHeldHeartbeat` operationId).
 	PostHeldHeartbeatWithBody(ctx context.Context, params *PostHeldHeartbeatParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostHeldHeartbeat Report that a peer is alive, and wait for changes
+	// PostHeldHeartbeat Send a heartbeat, and wait for changes
 	//
-	// The service answers as soon as the answer's `etag` differs from `seen`. Otherwise it answers within
-	// `next_heartbeat_seconds`, at most 50. Send the next heartbeat at once after each answer.
+	// This is a long poll. The service responds as soon as the response's `etag` would differ from `seen`, and
+	// otherwise within `next_heartbeat_seconds`, which is at most 50. Send the next heartbeat right after each
+	// response.
 	//
-	// To report a change, send another heartbeat and leave the first open. The service then answers the first. If the
-	// connection breaks, the peer must reconnect within `disconnect_timeout_seconds`, instead of the heartbeat timeout.
-	// After an error, retry at once without `seen`.
+	// To report a change, send another heartbeat while the first is still open, and the service then responds to the
+	// first. If the connection breaks, the worker must reconnect within `disconnect_timeout_seconds`, which replaces
+	// the heartbeat timeout. After an error, retry at once without `seen`.
 	//
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with POST /v1/heartbeats/held (the `PostHeldHeartbeat` operationId).
 	PostHeldHeartbeat(ctx context.Context, params *PostHeldHeartbeatParams, body PostHeldHeartbeatJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostNodeTerminationWithBody Drain the peers of a node that AWS terminates
+	// PostNodeTerminationWithBody Drain the workers of a node that AWS terminates
 	//
 	// The AWS Node Termination Handler calls this. docs/integrate/aws.md has its template, and the intent and drain
-	// window of each `kind`. The service announces a shutdown for each peer whose label `node` is the node's name.
-	// Peers that are already leaving stay unchanged. After a 2xx, the announcements are durable.
+	// window of each `kind`. The service announces a shutdown for each worker whose label `node` is the node's name.
+	// Workers that are already leaving stay unchanged. After a 2xx, the announcements are durable.
 	//
-	// One call announces at most 250 peers. If `more` is true, call again. `group` narrows the search.
+	// One call announces at most 250 workers. If `more` is true, call again. `group` narrows the search.
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /v1/integrations/aws-nth (the `PostNodeTermination` operationId).
 	PostNodeTerminationWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostNodeTermination Drain the peers of a node that AWS terminates
+	// PostNodeTermination Drain the workers of a node that AWS terminates
 	//
 	// The AWS Node Termination Handler calls this. docs/integrate/aws.md has its template, and the intent and drain
-	// window of each `kind`. The service announces a shutdown for each peer whose label `node` is the node's name.
-	// Peers that are already leaving stay unchanged. After a 2xx, the announcements are durable.
+	// window of each `kind`. The service announces a shutdown for each worker whose label `node` is the node's name.
+	// Workers that are already leaving stay unchanged. After a 2xx, the announcements are durable.
 	//
-	// One call announces at most 250 peers. If `more` is true, call again. `group` narrows the search.
+	// One call announces at most 250 workers. If `more` is true, call again. `group` narrows the search.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -4357,11 +4371,13 @@ type ClientInterface interface {
 
 	// OpenLifelineWithBody Hold a connection open, so that coordsvc detects a crash when it closes
 	//
-	// Send this on a new HTTP/1.1 connection with `Connection: close`, if a held heartbeat's answer has `lifeline`.
-	// Then only read from that connection, without a timeout. Never close it first while the peer runs.
+	// If the response to a long-polling heartbeat has `lifeline`, send this request on a new HTTP/1.1 connection with
+	// `Connection: close`. Then only read from that connection, without a timeout, and never close it while the worker
+	// runs.
 	//
-	// If the connection is direct, the service keeps it open after the answer. When the peer's kernel closes it, the
-	// peer turns stale after 1 s, unless its heartbeats go on. A reset has no effect.
+	// If no proxy is in between, the service keeps the connection open after its response. When the worker's process
+	// dies, its kernel closes the connection, and the worker turns stale after 1 second unless its heartbeats
+	// continue. A TCP reset has no effect.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -4370,11 +4386,13 @@ type ClientInterface interface {
 
 	// OpenLifeline Hold a connection open, so that coordsvc detects a crash when it closes
 	//
-	// Send this on a new HTTP/1.1 connection with `Connection: close`, if a held heartbeat's answer has `lifeline`.
-	// Then only read from that connection, without a timeout. Never close it first while the peer runs.
+	// If the response to a long-polling heartbeat has `lifeline`, send this request on a new HTTP/1.1 connection with
+	// `Connection: close`. Then only read from that connection, without a timeout, and never close it while the worker
+	// runs.
 	//
-	// If the connection is direct, the service keeps it open after the answer. When the peer's kernel closes it, the
-	// peer turns stale after 1 s, unless its heartbeats go on. A reset has no effect.
+	// If no proxy is in between, the service keeps the connection open after its response. When the worker's process
+	// dies, its kernel closes the connection, and the worker turns stale after 1 second unless its heartbeats
+	// continue. A TCP reset has no effect.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -4383,29 +4401,31 @@ type ClientInterface interface {
 
 	// GetOrphanedSubscriptions List orphans in eventsource-py's format
 	//
-	// Maps the id of each draining, terminated or stale peer in one group to its subscriptions. It includes
-	// subscriptions that another peer covers, and omits peers without any. `GET /v1/orphans` has the details.
+	// The response maps the id of each draining, terminated or stale worker of one group to its subscriptions. It
+	// includes the subscriptions that another worker has taken over, and omits workers that had none. For more detail,
+	// use `GET /v1/orphans`.
 	//
 	// Corresponds with GET /v1/orphaned-subscriptions (the `GetOrphanedSubscriptions` operationId).
 	GetOrphanedSubscriptions(ctx context.Context, params *GetOrphanedSubscriptionsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// ListOrphans List orphan records
+	// ListOrphans List orphans
 	//
-	// One record per group, subscription and episode of a peer, newest first.
+	// An orphan is the record that a worker has left a subscription, or is leaving it. Each departure of a worker
+	// creates one for each of its subscriptions. The newest come first.
 	//
 	// Corresponds with GET /v1/orphans (the `ListOrphans` operationId).
 	ListOrphans(ctx context.Context, params *ListOrphansParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetOrphan Read one orphan record
+	// GetOrphan Get an orphan
 	//
 	// Corresponds with GET /v1/orphans/{id} (the `GetOrphan` operationId).
 	GetOrphan(ctx context.Context, id IDPath, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// DismissOrphanWithBody Dismiss an orphan
 	//
-	// Declares that this subscription needs no takeover. The record resolves as `dismissed`, and an active claim on it
-	// ends as `revoked`. A repeat returns the same answer. If the orphan has resolved in another way, the request gets
-	// 409 `ended`. The body is optional.
+	// Use this if the subscription needs no new worker. The orphan is resolved as `dismissed`, which ends its alarm,
+	// and an active claim on it ends as `revoked`. The call is idempotent, and its body is optional. If the orphan was
+	// already resolved in another way, the request gets 409 `ended`.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -4414,30 +4434,30 @@ type ClientInterface interface {
 
 	// DismissOrphan Dismiss an orphan
 	//
-	// Declares that this subscription needs no takeover. The record resolves as `dismissed`, and an active claim on it
-	// ends as `revoked`. A repeat returns the same answer. If the orphan has resolved in another way, the request gets
-	// 409 `ended`. The body is optional.
+	// Use this if the subscription needs no new worker. The orphan is resolved as `dismissed`, which ends its alarm,
+	// and an active claim on it ends as `revoked`. The call is idempotent, and its body is optional. If the orphan was
+	// already resolved in another way, the request gets 409 `ended`.
 	//
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with POST /v1/orphans/{id}/dismiss (the `DismissOrphan` operationId).
 	DismissOrphan(ctx context.Context, id IDPath, body DismissOrphanJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// ListPeers List peers
+	// ListPeers List workers
 	//
 	// Ordered by group, then instance id, byte by byte.
 	//
 	// Corresponds with GET /v1/peers (the `ListPeers` operationId).
 	ListPeers(ctx context.Context, params *ListPeersParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// DeletePeer Forget a peer
+	// DeletePeer Forget a worker
 	//
-	// The service deletes the peer, and resolves its open orphans as `removed`. A later heartbeat registers it again. Its placed subscriptions move once it has stopped them, or has sent no heartbeat for the group's timeout.
+	// The service deletes the worker, and resolves its open orphans as `removed`. A later heartbeat registers it again. Its placed subscriptions move once it has stopped them, or has sent no heartbeat for the group's timeout.
 	//
 	// Corresponds with DELETE /v1/peers/{instance_id} (the `DeletePeer` operationId).
 	DeletePeer(ctx context.Context, instanceID InstanceIDPath, params *DeletePeerParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetPeer Read one peer
+	// GetPeer Get one worker
 	//
 	// Corresponds with GET /v1/peers/{instance_id} (the `GetPeer` operationId).
 	GetPeer(ctx context.Context, instanceID InstanceIDPath, params *GetPeerParams, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -4452,8 +4472,8 @@ type ClientInterface interface {
 	// CordonPeerWithBody Take a worker's subscriptions away, and leave it running
 	//
 	// The worker gets nothing new, and hands over as in a drain. It keeps each subscription that no other worker
-	// can safely take. The cordon outlasts a restart under the same id. It ends when you withdraw it, or the peer is forgotten.
-	// A peer that chooses its own work gets 409 `not-placed`.
+	// can safely take. The cordon outlasts a restart under the same id. It ends when you withdraw it, or the worker is forgotten.
+	// A worker that chooses its own work gets 409 `not-placed`.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -4463,18 +4483,18 @@ type ClientInterface interface {
 	// CordonPeer Take a worker's subscriptions away, and leave it running
 	//
 	// The worker gets nothing new, and hands over as in a drain. It keeps each subscription that no other worker
-	// can safely take. The cordon outlasts a restart under the same id. It ends when you withdraw it, or the peer is forgotten.
-	// A peer that chooses its own work gets 409 `not-placed`.
+	// can safely take. The cordon outlasts a restart under the same id. It ends when you withdraw it, or the worker is forgotten.
+	// A worker that chooses its own work gets 409 `not-placed`.
 	//
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with PUT /v1/peers/{instance_id}/cordon (the `CordonPeer` operationId).
 	CordonPeer(ctx context.Context, instanceID InstanceIDPath, params *CordonPeerParams, body CordonPeerJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// CreateDirectiveWithBody Ask a peer to drain
+	// CreateDirectiveWithBody Ask a worker to drain
 	//
-	// After a 2xx, the directive is durable. The service returns it in the peer's heartbeat answers. It ends when the
-	// peer announces its shutdown, restarts or is forgotten. It also ends when you withdraw it, or after
+	// After a 2xx, the directive is durable. The service returns it in the worker's heartbeat responses. It ends when the
+	// worker announces its shutdown, restarts or is forgotten. It also ends when you withdraw it, or after
 	// `--directive-ttl` (ten minutes). The worker may ignore it. If a directive is open, the service returns that one
 	// with 200.
 	//
@@ -4483,10 +4503,10 @@ type ClientInterface interface {
 	// Corresponds with POST /v1/peers/{instance_id}/directives (the `CreateDirective` operationId).
 	CreateDirectiveWithBody(ctx context.Context, instanceID InstanceIDPath, params *CreateDirectiveParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// CreateDirective Ask a peer to drain
+	// CreateDirective Ask a worker to drain
 	//
-	// After a 2xx, the directive is durable. The service returns it in the peer's heartbeat answers. It ends when the
-	// peer announces its shutdown, restarts or is forgotten. It also ends when you withdraw it, or after
+	// After a 2xx, the directive is durable. The service returns it in the worker's heartbeat responses. It ends when the
+	// worker announces its shutdown, restarts or is forgotten. It also ends when you withdraw it, or after
 	// `--directive-ttl` (ten minutes). The worker may ignore it. If a directive is open, the service returns that one
 	// with 200.
 	//
@@ -4495,22 +4515,22 @@ type ClientInterface interface {
 	// Corresponds with POST /v1/peers/{instance_id}/directives (the `CreateDirective` operationId).
 	CreateDirective(ctx context.Context, instanceID InstanceIDPath, params *CreateDirectiveParams, body CreateDirectiveJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// WithdrawDirective Withdraw a peer's directive
+	// WithdrawDirective Withdraw a worker's directive
 	//
 	// A worker that has received it may still drain. If no directive is open, the request gets 404.
 	//
 	// Corresponds with DELETE /v1/peers/{instance_id}/directives/{type} (the `WithdrawDirective` operationId).
 	WithdrawDirective(ctx context.Context, instanceID InstanceIDPath, pType DirectiveTypePath, params *WithdrawDirectiveParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetDirective Read a peer's directive
+	// GetDirective Read a worker's directive
 	//
 	// Corresponds with GET /v1/peers/{instance_id}/directives/{type} (the `GetDirective` operationId).
 	GetDirective(ctx context.Context, instanceID InstanceIDPath, pType DirectiveTypePath, params *GetDirectiveParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// CancelShutdown Cancel a drain
 	//
-	// The service withdraws the notification, and the peer's heartbeats decide its status again. A terminated peer
-	// gets 409 `peer-terminated`. A peer without a drain gets 409 `not-draining`.
+	// The service withdraws the notification, and the worker's heartbeats decide its status again. A terminated worker
+	// gets 409 `peer-terminated`. A worker without a drain gets 409 `not-draining`.
 	//
 	// Corresponds with DELETE /v1/peers/{instance_id}/shutdown (the `CancelShutdown` operationId).
 	CancelShutdown(ctx context.Context, instanceID InstanceIDPath, params *CancelShutdownParams, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -4522,11 +4542,11 @@ type ClientInterface interface {
 	// Corresponds with GET /v1/plans (the `ListPlans` operationId).
 	ListPlans(ctx context.Context, params *ListPlansParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// CreatePlanWithBody Propose a peer for each open orphan
+	// CreatePlanWithBody Propose a worker for each open orphan
 	//
 	// Plans are frozen: they keep working, and get no new features. For new workers, use placement (`can_serve`).
 	//
-	// The plan distributes a group's open orphans that are unclaimed, unserved and unassigned. It uses healthy peers
+	// The plan distributes a group's open orphans that are unclaimed, unserved and unassigned. It uses healthy workers
 	// that are neither stuck nor asked to drain, and that send no `can_serve`.
 	// It gives a reason for each choice. It assigns nothing, and moves no
 	// served subscription. The same state gives the same choices.
@@ -4539,11 +4559,11 @@ type ClientInterface interface {
 	// Corresponds with POST /v1/plans (the `CreatePlan` operationId).
 	CreatePlanWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// CreatePlan Propose a peer for each open orphan
+	// CreatePlan Propose a worker for each open orphan
 	//
 	// Plans are frozen: they keep working, and get no new features. For new workers, use placement (`can_serve`).
 	//
-	// The plan distributes a group's open orphans that are unclaimed, unserved and unassigned. It uses healthy peers
+	// The plan distributes a group's open orphans that are unclaimed, unserved and unassigned. It uses healthy workers
 	// that are neither stuck nor asked to drain, and that send no `can_serve`.
 	// It gives a reason for each choice. It assigns nothing, and moves no
 	// served subscription. The same state gives the same choices.
@@ -4556,15 +4576,15 @@ type ClientInterface interface {
 	// Corresponds with POST /v1/plans (the `CreatePlan` operationId).
 	CreatePlan(ctx context.Context, body CreatePlanJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetPlan Read one plan
+	// GetPlan Get one plan
 	//
 	// Corresponds with GET /v1/plans/{id} (the `GetPlan` operationId).
 	GetPlan(ctx context.Context, id IDPath, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ApplyPlan Turn a plan into assignments
 	//
-	// Creates one assignment for each chosen peer. If peers or orphans have changed, the request gets 409
-	// `plan-changed` with the change. Make a new plan then. A repeat returns the same answer. A target must still
+	// Creates one assignment for each chosen worker. If workers or orphans have changed, the request gets 409
+	// `plan-changed` with the change. Make a new plan then. A repeat returns the same response. A target must still
 	// claim before it starts. Takes no body.
 	//
 	// Corresponds with POST /v1/plans/{id}/apply (the `ApplyPlan` operationId).
@@ -4572,8 +4592,9 @@ type ClientInterface interface {
 
 	// PostResultsWithBody Save checkpoints and the results of steps
 	//
-	// Saves as a heartbeat's `checkpoints` do, but without the worker's lists. It counts as no heartbeat, and does not end
-	// a held one. Use it while the heartbeats' answers have `takes_results`, one call at a time.
+	// This saves checkpoints like the field `checkpoints` of a heartbeat, but without the worker's lists of
+	// subscriptions. It does not count as a heartbeat, and does not end a long poll. Use it while the heartbeats'
+	// responses have `takes_results`, and send one request at a time.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -4582,40 +4603,49 @@ type ClientInterface interface {
 
 	// PostResults Save checkpoints and the results of steps
 	//
-	// Saves as a heartbeat's `checkpoints` do, but without the worker's lists. It counts as no heartbeat, and does not end
-	// a held one. Use it while the heartbeats' answers have `takes_results`, one call at a time.
+	// This saves checkpoints like the field `checkpoints` of a heartbeat, but without the worker's lists of
+	// subscriptions. It does not count as a heartbeat, and does not end a long poll. Use it while the heartbeats'
+	// responses have `takes_results`, and send one request at a time.
 	//
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with POST /v1/results (the `PostResults` operationId).
 	PostResults(ctx context.Context, body PostResultsJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostShutdownWithBody Announce that a peer is leaving
+	// PostShutdownWithBody Announce that a worker is shutting down
 	//
-	// After a 2xx, the notification is durable. The peer is `draining` until its deadline, and then `terminated`. When
-	// the work has stopped, send `finished: true`, so that the next owner can begin at once. The peer is `healthy`
-	// again if another `incarnation` sends a heartbeat, or if the process outlives its announcement.
+	// Send this when the worker begins to shut down, so that its departure does not count as a crash. The worker is
+	// then `draining` until its deadline, and `terminated` afterwards. When its work has stopped, send another
+	// notification with `finished: true`, so that the next owner can begin at once. After a 2xx, the notification is
+	// durable.
 	//
-	// Send at most one of `expected_completion_at` and `drain_timeout_seconds`. A drain of 0 s terminates the peer at
-	// once. A further notification during the drain continues the same episode. The newest `initiated_at` sets the
-	// window and the counts, and the most urgent intent stays. If `subscriptions` is present, even empty, it replaces
-	// the list from the heartbeats.
+	// Give the deadline as `drain_timeout_seconds` or as `expected_completion_at`, but not both. A drain of 0 seconds
+	// terminates the worker at once. If `subscriptions` is present, even as an empty list, it replaces the list from
+	// the heartbeats.
+	//
+	// Another notification during the drain updates that drain: the one with the newest `initiated_at` sets the
+	// deadline and the counts, and the most urgent intent is kept. The worker becomes `healthy` again if another
+	// `incarnation` sends a heartbeat, or if the same process keeps working long after its drain.
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /v1/shutdowns (the `PostShutdown` operationId).
 	PostShutdownWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostShutdown Announce that a peer is leaving
+	// PostShutdown Announce that a worker is shutting down
 	//
-	// After a 2xx, the notification is durable. The peer is `draining` until its deadline, and then `terminated`. When
-	// the work has stopped, send `finished: true`, so that the next owner can begin at once. The peer is `healthy`
-	// again if another `incarnation` sends a heartbeat, or if the process outlives its announcement.
+	// Send this when the worker begins to shut down, so that its departure does not count as a crash. The worker is
+	// then `draining` until its deadline, and `terminated` afterwards. When its work has stopped, send another
+	// notification with `finished: true`, so that the next owner can begin at once. After a 2xx, the notification is
+	// durable.
 	//
-	// Send at most one of `expected_completion_at` and `drain_timeout_seconds`. A drain of 0 s terminates the peer at
-	// once. A further notification during the drain continues the same episode. The newest `initiated_at` sets the
-	// window and the counts, and the most urgent intent stays. If `subscriptions` is present, even empty, it replaces
-	// the list from the heartbeats.
+	// Give the deadline as `drain_timeout_seconds` or as `expected_completion_at`, but not both. A drain of 0 seconds
+	// terminates the worker at once. If `subscriptions` is present, even as an empty list, it replaces the list from
+	// the heartbeats.
+	//
+	// Another notification during the drain updates that drain: the one with the newest `initiated_at` sets the
+	// deadline and the counts, and the most urgent intent is kept. The worker becomes `healthy` again if another
+	// `incarnation` sends a heartbeat, or if the same process keeps working long after its drain.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -4631,11 +4661,11 @@ type ClientInterface interface {
 
 	// CreateSilenceWithBody Silence deliveries for planned maintenance
 	//
-	// A silence stops the webhook deliveries of matching events. The journal and the streams still get them, and peers
-	// can still claim orphans. An event about a peer or subscription matches if it fits `group` and both patterns. In
+	// A silence stops the webhook deliveries of matching events. The journal and the streams still get them, and workers
+	// can still claim orphans. An event about a worker or subscription matches if it fits `group` and both patterns. In
 	// a pattern, `*` is any text, and `?` one character. An event about several subscriptions matches only if
 	// `subscription` fits all of them. Set at least one of the three fields. `"instance_id": "*"` matches every event
-	// about a peer.
+	// about a worker.
 	//
 	// At the end, the service delivers each silenced alarm that still lasts: `subscription.unserved`, `.stalled`,
 	// `.conflict` and `orphan.detected`. It never delivers the other silenced events. Up to 1,000 silences may exist. They stay listed for a day after their end.
@@ -4647,11 +4677,11 @@ type ClientInterface interface {
 
 	// CreateSilence Silence deliveries for planned maintenance
 	//
-	// A silence stops the webhook deliveries of matching events. The journal and the streams still get them, and peers
-	// can still claim orphans. An event about a peer or subscription matches if it fits `group` and both patterns. In
+	// A silence stops the webhook deliveries of matching events. The journal and the streams still get them, and workers
+	// can still claim orphans. An event about a worker or subscription matches if it fits `group` and both patterns. In
 	// a pattern, `*` is any text, and `?` one character. An event about several subscriptions matches only if
 	// `subscription` fits all of them. Set at least one of the three fields. `"instance_id": "*"` matches every event
-	// about a peer.
+	// about a worker.
 	//
 	// At the end, the service delivers each silenced alarm that still lasts: `subscription.unserved`, `.stalled`,
 	// `.conflict` and `orphan.detected`. It never delivers the other silenced events. Up to 1,000 silences may exist. They stay listed for a day after their end.
@@ -4668,14 +4698,14 @@ type ClientInterface interface {
 	// Corresponds with DELETE /v1/silences/{id} (the `EndSilence` operationId).
 	EndSilence(ctx context.Context, id IDPath, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetSilence Read one silence
+	// GetSilence Get one silence
 	//
 	// Corresponds with GET /v1/silences/{id} (the `GetSilence` operationId).
 	GetSilence(ctx context.Context, id IDPath, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// GetSummary Read the counts of all groups
 	//
-	// Lists every group. Its cost does not depend on the number of peers. `GET /v1/groups` has pages.
+	// Lists every group. Its cost does not depend on the number of workers. `GET /v1/groups` has pages.
 	//
 	// Corresponds with GET /v1/summary (the `GetSummary` operationId).
 	GetSummary(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -4687,11 +4717,12 @@ type ClientInterface interface {
 
 	// CreateWebhookWithBody Register a webhook
 	//
-	// After a 2xx, the webhook is durable. Only this answer has the secret. Delivery is at least once, so deduplicate
-	// by `webhook-id`. The service refuses link-local, multicast and unspecified addresses.
+	// The webhook's secret is only in this response, so store it now. After a 2xx, the webhook is durable. Each event
+	// is delivered at least once, so deduplicate by the header `webhook-id`. The URL must not have a link-local,
+	// multicast or unspecified address.
 	//
-	// A token that is bound to groups registers a webhook for those, and reaches only such webhooks. They get no
-	// event without a group.
+	// If your token is limited to some groups, the webhook gets only those groups' events, and no event about the
+	// service itself. Such a token also sees only webhooks of that kind.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -4700,11 +4731,12 @@ type ClientInterface interface {
 
 	// CreateWebhook Register a webhook
 	//
-	// After a 2xx, the webhook is durable. Only this answer has the secret. Delivery is at least once, so deduplicate
-	// by `webhook-id`. The service refuses link-local, multicast and unspecified addresses.
+	// The webhook's secret is only in this response, so store it now. After a 2xx, the webhook is durable. Each event
+	// is delivered at least once, so deduplicate by the header `webhook-id`. The URL must not have a link-local,
+	// multicast or unspecified address.
 	//
-	// A token that is bound to groups registers a webhook for those, and reaches only such webhooks. They get no
-	// event without a group.
+	// If your token is limited to some groups, the webhook gets only those groups' events, and no event about the
+	// service itself. Such a token also sees only webhooks of that kind.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -4713,19 +4745,19 @@ type ClientInterface interface {
 
 	// DeleteWebhook Delete a webhook
 	//
-	// The service also deletes its delivery log and its pending deliveries.
+	// This also deletes the webhook's log of deliveries, and drops its pending deliveries.
 	//
 	// Corresponds with DELETE /v1/webhooks/{id} (the `DeleteWebhook` operationId).
 	DeleteWebhook(ctx context.Context, id IDPath, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetWebhook Read one webhook
+	// GetWebhook Get a webhook
 	//
 	// Corresponds with GET /v1/webhooks/{id} (the `GetWebhook` operationId).
 	GetWebhook(ctx context.Context, id IDPath, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// UpdateWebhookWithBody Change a webhook
 	//
-	// Only the fields present change. Enabling one that was disabled clears its failure state.
+	// Only the fields in the request change. Enabling a disabled webhook also clears the record of its failures.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -4734,7 +4766,7 @@ type ClientInterface interface {
 
 	// UpdateWebhook Change a webhook
 	//
-	// Only the fields present change. Enabling one that was disabled clears its failure state.
+	// Only the fields in the request change. Enabling a disabled webhook also clears the record of its failures.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -4743,15 +4775,15 @@ type ClientInterface interface {
 
 	// ListDeliveries List a webhook's deliveries
 	//
-	// Newest first.
+	// The newest deliveries come first.
 	//
 	// Corresponds with GET /v1/webhooks/{id}/deliveries (the `ListDeliveries` operationId).
 	ListDeliveries(ctx context.Context, id IDPath, params *ListDeliveriesParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// RotateWebhookSecretWithBody Replace a webhook's secret
 	//
-	// Only this answer has the new secret. Until the overlap ends, the service signs each attempt with both secrets.
-	// The body is optional.
+	// The new secret is only in this response. Until the overlap ends, the service signs each attempt with both
+	// secrets, so that you have time to update the receiver. The body is optional.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -4760,8 +4792,8 @@ type ClientInterface interface {
 
 	// RotateWebhookSecret Replace a webhook's secret
 	//
-	// Only this answer has the new secret. Until the overlap ends, the service signs each attempt with both secrets.
-	// The body is optional.
+	// The new secret is only in this response. Until the overlap ends, the service signs each attempt with both
+	// secrets, so that you have time to update the receiver. The body is optional.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -4770,8 +4802,8 @@ type ClientInterface interface {
 
 	// TestWebhook Send a test event
 	//
-	// Queues one `webhook.test` event, even for a disabled webhook. The service makes one attempt, and signs and
-	// records it like any other. `GET /v1/deliveries/{id}` shows the result. Takes no body.
+	// This queues one `webhook.test` event, even for a disabled webhook, and takes no body. The service makes a single
+	// attempt, which it signs and records like any other. `GET /v1/deliveries/{id}` shows the result.
 	//
 	// Corresponds with POST /v1/webhooks/{id}/test (the `TestWebhook` operationId).
 	TestWebhook(ctx context.Context, id IDPath, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -5102,7 +5134,7 @@ type ClientInterface interface {
 
 	// GetPlacement Read a subscription, with its runs
 	//
-	// A run is one grant to one worker. The answer has the open run, if any, and the 20 that ended last.
+	// A run is one grant to one worker. The response has the open run, if any, and the 20 that ended last.
 	//
 	// Corresponds with GET /v1/workloads/{group}/subscriptions/{name} (the `GetPlacement` operationId).
 	GetPlacement(ctx context.Context, group GroupPath, name SubscriptionPath, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -5137,7 +5169,7 @@ type ClientInterface interface {
 
 	// MoveSubscriptionWithBody Move a subscription to another worker, and keep it there
 	//
-	// The answer comes when the move has begun. A staged worker prepares first. Balancing then leaves the subscription
+	// The response comes when the move has begun. A staged worker prepares first. Balancing then leaves the subscription
 	// alone, until it next loses its owner or you resume it. With its owner as `to`, it only stays there. If the move is
 	// impossible, the request gets 409 `unmovable`.
 	//
@@ -5148,7 +5180,7 @@ type ClientInterface interface {
 
 	// MoveSubscription Move a subscription to another worker, and keep it there
 	//
-	// The answer comes when the move has begun. A staged worker prepares first. Balancing then leaves the subscription
+	// The response comes when the move has begun. A staged worker prepares first. Balancing then leaves the subscription
 	// alone, until it next loses its owner or you resume it. With its owner as `to`, it only stays there. If the move is
 	// impossible, the request gets 409 `unmovable`.
 	//
@@ -5253,10 +5285,10 @@ func (c *Client) ListAssignments(ctx context.Context, params *ListAssignmentsPar
 	return c.Client.Do(req)
 }
 
-// CreateAssignmentWithBody Assign subscriptions to a peer
+// CreateAssignmentWithBody Assign subscriptions to a worker
 //
 // After a 2xx, the assignment is durable. The service publishes it on the reserved topic, and returns it in the
-// target's heartbeat answers. It ends when the target acknowledges it or reports all its subscriptions, or when it
+// target's heartbeat responses. It ends when the target acknowledges it or reports all its subscriptions, or when it
 // expires. An assignment is only a request. For exclusive ownership, the target must claim. A target that sends
 // `can_serve` would ignore it, so the request gets 422.
 //
@@ -5275,10 +5307,10 @@ func (c *Client) CreateAssignmentWithBody(ctx context.Context, contentType strin
 	return c.Client.Do(req)
 }
 
-// CreateAssignment Assign subscriptions to a peer
+// CreateAssignment Assign subscriptions to a worker
 //
 // After a 2xx, the assignment is durable. The service publishes it on the reserved topic, and returns it in the
-// target's heartbeat answers. It ends when the target acknowledges it or reports all its subscriptions, or when it
+// target's heartbeat responses. It ends when the target acknowledges it or reports all its subscriptions, or when it
 // expires. An assignment is only a request. For exclusive ownership, the target must claim. A target that sends
 // `can_serve` would ignore it, so the request gets 422.
 //
@@ -5297,7 +5329,7 @@ func (c *Client) CreateAssignment(ctx context.Context, body CreateAssignmentJSON
 	return c.Client.Do(req)
 }
 
-// GetAssignment Read one assignment
+// GetAssignment Get one assignment
 //
 // Corresponds with GET /v1/assignments/{id} (the `GetAssignment` operationId).
 func (c *Client) GetAssignment(ctx context.Context, id IDPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -5315,7 +5347,7 @@ func (c *Client) GetAssignment(ctx context.Context, id IDPath, reqEditors ...Req
 // AcknowledgeAssignment Acknowledge an assignment
 //
 // The target confirms that it took the work, and the service stops returning the assignment. A repeat returns the
-// same answer. If the assignment has expired, the request gets 409 `ended`. Takes no body.
+// same response. If the assignment has expired, the request gets 409 `ended`. Takes no body.
 //
 // Corresponds with POST /v1/assignments/{id}/ack (the `AcknowledgeAssignment` operationId).
 func (c *Client) AcknowledgeAssignment(ctx context.Context, id IDPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -5385,17 +5417,17 @@ func (c *Client) ListClaims(ctx context.Context, params *ListClaimsParams, reqEd
 
 // CreateClaimWithBody Claim a subscription
 //
-// If several peers claim one subscription, exactly one gets it. Its fencing token is larger than every earlier one
+// If several workers claim one subscription, exactly one gets it. Its fencing token is larger than every earlier one
 // for that subscription. A repeat by the holder gets 200 with the same token. You can claim a subscription that no
-// peer has ever served.
+// worker has ever served.
 //
 // Start the work when the claim has `ready: true`. Read that here, in `GET /v1/claims?wait=30s` or in a
-// heartbeat's answer. `not_before` is an estimate. Send the fencing token with every write.
+// heartbeat's response. `not_before` is an estimate. Send the fencing token with every write.
 //
 // A claim is `done` when its holder reports the subscription. It is `expired` if its holder leaves, turns stale or
 // never sent a heartbeat. It is `revoked` if the orphan ends in another way. The holder can also release it.
 //
-// With 409 `claim-held` or `subscription-served`, `holder` names the other peer. During mass staleness, or if the
+// With 409 `claim-held` or `subscription-served`, `holder` names the other worker. During mass staleness, or if the
 // former owner flaps, the request gets 409 `held` with Retry-After.
 // So does a claim on a paused or resting subscription.
 //
@@ -5416,17 +5448,17 @@ func (c *Client) CreateClaimWithBody(ctx context.Context, contentType string, bo
 
 // CreateClaim Claim a subscription
 //
-// If several peers claim one subscription, exactly one gets it. Its fencing token is larger than every earlier one
+// If several workers claim one subscription, exactly one gets it. Its fencing token is larger than every earlier one
 // for that subscription. A repeat by the holder gets 200 with the same token. You can claim a subscription that no
-// peer has ever served.
+// worker has ever served.
 //
 // Start the work when the claim has `ready: true`. Read that here, in `GET /v1/claims?wait=30s` or in a
-// heartbeat's answer. `not_before` is an estimate. Send the fencing token with every write.
+// heartbeat's response. `not_before` is an estimate. Send the fencing token with every write.
 //
 // A claim is `done` when its holder reports the subscription. It is `expired` if its holder leaves, turns stale or
 // never sent a heartbeat. It is `revoked` if the orphan ends in another way. The holder can also release it.
 //
-// With 409 `claim-held` or `subscription-served`, `holder` names the other peer. During mass staleness, or if the
+// With 409 `claim-held` or `subscription-served`, `holder` names the other worker. During mass staleness, or if the
 // former owner flaps, the request gets 409 `held` with Retry-After.
 // So does a claim on a paused or resting subscription.
 //
@@ -5447,7 +5479,7 @@ func (c *Client) CreateClaim(ctx context.Context, body CreateClaimJSONRequestBod
 
 // ReleaseClaim Release a claim
 //
-// If the orphan is still open, a peer can claim it again, with a larger token. A repeat returns the same answer.
+// If the orphan is still open, a worker can claim it again, with a larger token. A repeat returns the same response.
 // If the claim has ended in another way, the request gets 409 `ended`.
 //
 // Corresponds with DELETE /v1/claims/{id} (the `ReleaseClaim` operationId).
@@ -5463,7 +5495,7 @@ func (c *Client) ReleaseClaim(ctx context.Context, id IDPath, reqEditors ...Requ
 	return c.Client.Do(req)
 }
 
-// GetClaim Read one claim
+// GetClaim Get one claim
 //
 // Corresponds with GET /v1/claims/{id} (the `GetClaim` operationId).
 func (c *Client) GetClaim(ctx context.Context, id IDPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -5478,7 +5510,7 @@ func (c *Client) GetClaim(ctx context.Context, id IDPath, reqEditors ...RequestE
 	return c.Client.Do(req)
 }
 
-// GetDelivery Read one delivery
+// GetDelivery Get a delivery
 //
 // Corresponds with GET /v1/deliveries/{id} (the `GetDelivery` operationId).
 func (c *Client) GetDelivery(ctx context.Context, id IDPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -5495,8 +5527,8 @@ func (c *Client) GetDelivery(ctx context.Context, id IDPath, reqEditors ...Reque
 
 // RetryDelivery Retry a delivery now
 //
-// The delivery is due at once, with a new retry schedule and the same `webhook-id`. If its webhook is disabled,
-// the request gets 409 `webhook-disabled`. Takes no body.
+// The delivery becomes due at once, with a new schedule of retries and the same `webhook-id`. The request takes no
+// body. If the webhook is disabled, it gets 409 `webhook-disabled`.
 //
 // Corresponds with POST /v1/deliveries/{id}/retry (the `RetryDelivery` operationId).
 func (c *Client) RetryDelivery(ctx context.Context, id IDPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -5531,8 +5563,8 @@ func (c *Client) ListElections(ctx context.Context, params *ListElectionsParams,
 
 // GetElection Read an election, or wait for its next change
 //
-// With `wait`, the service answers when the holder changes, the term ends or the time is up. A renewal is no
-// change. To miss no change, pass the previous answer's `version`. If that is outdated, the service answers at
+// With `wait`, the service responds when the holder changes, the term ends or the time is up. A renewal is no
+// change. To miss no change, pass the previous response's `version`. If that is outdated, the service responds at
 // once.
 //
 // Corresponds with GET /v1/elections/{name} (the `GetElection` operationId).
@@ -5604,7 +5636,7 @@ func (c *Client) AcquireElection(ctx context.Context, name ElectionPath, params 
 
 // ReleaseElectionWithBody Release an election
 //
-// Stop leading *before* you send this. The next candidate can then lead at once. A repeat returns the same answer.
+// Stop leading *before* you send this. The next candidate can then lead at once. A repeat returns the same response.
 // If the lease ran out or another identity leads, the request gets 409 `not-holder`.
 //
 // Takes any type of body and a specified content type.
@@ -5624,7 +5656,7 @@ func (c *Client) ReleaseElectionWithBody(ctx context.Context, name ElectionPath,
 
 // ReleaseElection Release an election
 //
-// Stop leading *before* you send this. The next candidate can then lead at once. A repeat returns the same answer.
+// Stop leading *before* you send this. The next candidate can then lead at once. A repeat returns the same response.
 // If the lease ran out or another identity leads, the request gets 409 `not-holder`.
 //
 // Takes a body of the `application/json` content type.
@@ -5781,14 +5813,20 @@ func (c *Client) GetGroupSubscription(ctx context.Context, group GroupPath, name
 	return c.Client.Do(req)
 }
 
-// PostHeartbeatWithBody Report that a peer is alive
+// PostHeartbeatWithBody Send a heartbeat
 //
-// The service measures liveness from the heartbeat's arrival. It uses `timestamp` only to order one peer's
-// heartbeats, and to show clock skew. Send the next heartbeat after `next_heartbeat_seconds`, which is about a
-// third of the timeout. Keep sending while you drain. If the peer reported work before, `"in_flight_count": 0`
-// together with `"subscriptions": []` ends its drain early.
+// A worker sends this every few seconds, with the subscriptions that it is running. Send the next one after
+// `next_heartbeat_seconds`, which is about a third of the timeout. A worker whose heartbeats stop turns `stale`,
+// and its subscriptions become orphans.
 //
-// The answer has the worker's claims, pending assignments and directives.
+// The timeout counts from a heartbeat's arrival, so the worker's clock does not matter. The service uses
+// `timestamp` only to order one worker's heartbeats, and to show clock skew.
+//
+// Keep sending heartbeats during a drain. If the worker has reported work before, `"in_flight_count": 0` together
+// with `"subscriptions": []` ends its drain early.
+//
+// The response has the worker's claims, pending assignments and directives. For placed work, it also lists the
+// subscriptions to run.
 //
 // Takes any type of body and a specified content type.
 //
@@ -5805,14 +5843,20 @@ func (c *Client) PostHeartbeatWithBody(ctx context.Context, contentType string, 
 	return c.Client.Do(req)
 }
 
-// PostHeartbeat Report that a peer is alive
+// PostHeartbeat Send a heartbeat
 //
-// The service measures liveness from the heartbeat's arrival. It uses `timestamp` only to order one peer's
-// heartbeats, and to show clock skew. Send the next heartbeat after `next_heartbeat_seconds`, which is about a
-// third of the timeout. Keep sending while you drain. If the peer reported work before, `"in_flight_count": 0`
-// together with `"subscriptions": []` ends its drain early.
+// A worker sends this every few seconds, with the subscriptions that it is running. Send the next one after
+// `next_heartbeat_seconds`, which is about a third of the timeout. A worker whose heartbeats stop turns `stale`,
+// and its subscriptions become orphans.
 //
-// The answer has the worker's claims, pending assignments and directives.
+// The timeout counts from a heartbeat's arrival, so the worker's clock does not matter. The service uses
+// `timestamp` only to order one worker's heartbeats, and to show clock skew.
+//
+// Keep sending heartbeats during a drain. If the worker has reported work before, `"in_flight_count": 0` together
+// with `"subscriptions": []` ends its drain early.
+//
+// The response has the worker's claims, pending assignments and directives. For placed work, it also lists the
+// subscriptions to run.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -5829,11 +5873,11 @@ func (c *Client) PostHeartbeat(ctx context.Context, body PostHeartbeatJSONReques
 	return c.Client.Do(req)
 }
 
-// PostHeartbeatBatchWithBody Report many heartbeats at once
+// PostHeartbeatBatchWithBody Send many heartbeats at once
 //
-// Use this in a sidecar or gateway that reports for many peers. The service lists refused heartbeats in
-// `rejected`, and applies the others. It refuses the whole body if that is not JSON. By default, a batch has at
-// most 10,000 heartbeats and 8 MiB.
+// Use this in a sidecar or gateway that reports for many workers. The service lists the invalid heartbeats in
+// `rejected`, and applies the others, so the whole request fails only if its body is not JSON. By default, a batch
+// may have 10,000 heartbeats and 8 MiB.
 //
 // Takes any type of body and a specified content type.
 //
@@ -5850,11 +5894,11 @@ func (c *Client) PostHeartbeatBatchWithBody(ctx context.Context, contentType str
 	return c.Client.Do(req)
 }
 
-// PostHeartbeatBatch Report many heartbeats at once
+// PostHeartbeatBatch Send many heartbeats at once
 //
-// Use this in a sidecar or gateway that reports for many peers. The service lists refused heartbeats in
-// `rejected`, and applies the others. It refuses the whole body if that is not JSON. By default, a batch has at
-// most 10,000 heartbeats and 8 MiB.
+// Use this in a sidecar or gateway that reports for many workers. The service lists the invalid heartbeats in
+// `rejected`, and applies the others, so the whole request fails only if its body is not JSON. By default, a batch
+// may have 10,000 heartbeats and 8 MiB.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -5871,14 +5915,15 @@ func (c *Client) PostHeartbeatBatch(ctx context.Context, body PostHeartbeatBatch
 	return c.Client.Do(req)
 }
 
-// PostHeldHeartbeatWithBody Report that a peer is alive, and wait for changes
+// PostHeldHeartbeatWithBody Send a heartbeat, and wait for changes
 //
-// The service answers as soon as the answer's `etag` differs from `seen`. Otherwise it answers within
-// `next_heartbeat_seconds`, at most 50. Send the next heartbeat at once after each answer.
+// This is a long poll. The service responds as soon as the response's `etag` would differ from `seen`, and
+// otherwise within `next_heartbeat_seconds`, which is at most 50. Send the next heartbeat right after each
+// response.
 //
-// To report a change, send another heartbeat and leave the first open. The service then answers the first. If the
-// connection breaks, the peer must reconnect within `disconnect_timeout_seconds`, instead of the heartbeat timeout.
-// After an error, retry at once without `seen`.
+// To report a change, send another heartbeat while the first is still open, and the service then responds to the
+// first. If the connection breaks, the worker must reconnect within `disconnect_timeout_seconds`, which replaces
+// the heartbeat timeout. After an error, retry at once without `seen`.
 //
 // Takes any type of body and a specified content type.
 //
@@ -5895,14 +5940,15 @@ func (c *Client) PostHeldHeartbeatWithBody(ctx context.Context, params *PostHeld
 	return c.Client.Do(req)
 }
 
-// PostHeldHeartbeat Report that a peer is alive, and wait for changes
+// PostHeldHeartbeat Send a heartbeat, and wait for changes
 //
-// The service answers as soon as the answer's `etag` differs from `seen`. Otherwise it answers within
-// `next_heartbeat_seconds`, at most 50. Send the next heartbeat at once after each answer.
+// This is a long poll. The service responds as soon as the response's `etag` would differ from `seen`, and
+// otherwise within `next_heartbeat_seconds`, which is at most 50. Send the next heartbeat right after each
+// response.
 //
-// To report a change, send another heartbeat and leave the first open. The service then answers the first. If the
-// connection breaks, the peer must reconnect within `disconnect_timeout_seconds`, instead of the heartbeat timeout.
-// After an error, retry at once without `seen`.
+// To report a change, send another heartbeat while the first is still open, and the service then responds to the
+// first. If the connection breaks, the worker must reconnect within `disconnect_timeout_seconds`, which replaces
+// the heartbeat timeout. After an error, retry at once without `seen`.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -5919,13 +5965,13 @@ func (c *Client) PostHeldHeartbeat(ctx context.Context, params *PostHeldHeartbea
 	return c.Client.Do(req)
 }
 
-// PostNodeTerminationWithBody Drain the peers of a node that AWS terminates
+// PostNodeTerminationWithBody Drain the workers of a node that AWS terminates
 //
 // The AWS Node Termination Handler calls this. docs/integrate/aws.md has its template, and the intent and drain
-// window of each `kind`. The service announces a shutdown for each peer whose label `node` is the node's name.
-// Peers that are already leaving stay unchanged. After a 2xx, the announcements are durable.
+// window of each `kind`. The service announces a shutdown for each worker whose label `node` is the node's name.
+// Workers that are already leaving stay unchanged. After a 2xx, the announcements are durable.
 //
-// One call announces at most 250 peers. If `more` is true, call again. `group` narrows the search.
+// One call announces at most 250 workers. If `more` is true, call again. `group` narrows the search.
 //
 // Takes any type of body and a specified content type.
 //
@@ -5942,13 +5988,13 @@ func (c *Client) PostNodeTerminationWithBody(ctx context.Context, contentType st
 	return c.Client.Do(req)
 }
 
-// PostNodeTermination Drain the peers of a node that AWS terminates
+// PostNodeTermination Drain the workers of a node that AWS terminates
 //
 // The AWS Node Termination Handler calls this. docs/integrate/aws.md has its template, and the intent and drain
-// window of each `kind`. The service announces a shutdown for each peer whose label `node` is the node's name.
-// Peers that are already leaving stay unchanged. After a 2xx, the announcements are durable.
+// window of each `kind`. The service announces a shutdown for each worker whose label `node` is the node's name.
+// Workers that are already leaving stay unchanged. After a 2xx, the announcements are durable.
 //
-// One call announces at most 250 peers. If `more` is true, call again. `group` narrows the search.
+// One call announces at most 250 workers. If `more` is true, call again. `group` narrows the search.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -6000,11 +6046,13 @@ func (c *Client) HandOffLeadership(ctx context.Context, reqEditors ...RequestEdi
 
 // OpenLifelineWithBody Hold a connection open, so that coordsvc detects a crash when it closes
 //
-// Send this on a new HTTP/1.1 connection with `Connection: close`, if a held heartbeat's answer has `lifeline`.
-// Then only read from that connection, without a timeout. Never close it first while the peer runs.
+// If the response to a long-polling heartbeat has `lifeline`, send this request on a new HTTP/1.1 connection with
+// `Connection: close`. Then only read from that connection, without a timeout, and never close it while the worker
+// runs.
 //
-// If the connection is direct, the service keeps it open after the answer. When the peer's kernel closes it, the
-// peer turns stale after 1 s, unless its heartbeats go on. A reset has no effect.
+// If no proxy is in between, the service keeps the connection open after its response. When the worker's process
+// dies, its kernel closes the connection, and the worker turns stale after 1 second unless its heartbeats
+// continue. A TCP reset has no effect.
 //
 // Takes any type of body and a specified content type.
 //
@@ -6023,11 +6071,13 @@ func (c *Client) OpenLifelineWithBody(ctx context.Context, contentType string, b
 
 // OpenLifeline Hold a connection open, so that coordsvc detects a crash when it closes
 //
-// Send this on a new HTTP/1.1 connection with `Connection: close`, if a held heartbeat's answer has `lifeline`.
-// Then only read from that connection, without a timeout. Never close it first while the peer runs.
+// If the response to a long-polling heartbeat has `lifeline`, send this request on a new HTTP/1.1 connection with
+// `Connection: close`. Then only read from that connection, without a timeout, and never close it while the worker
+// runs.
 //
-// If the connection is direct, the service keeps it open after the answer. When the peer's kernel closes it, the
-// peer turns stale after 1 s, unless its heartbeats go on. A reset has no effect.
+// If no proxy is in between, the service keeps the connection open after its response. When the worker's process
+// dies, its kernel closes the connection, and the worker turns stale after 1 second unless its heartbeats
+// continue. A TCP reset has no effect.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -6046,8 +6096,9 @@ func (c *Client) OpenLifeline(ctx context.Context, body OpenLifelineJSONRequestB
 
 // GetOrphanedSubscriptions List orphans in eventsource-py's format
 //
-// Maps the id of each draining, terminated or stale peer in one group to its subscriptions. It includes
-// subscriptions that another peer covers, and omits peers without any. `GET /v1/orphans` has the details.
+// The response maps the id of each draining, terminated or stale worker of one group to its subscriptions. It
+// includes the subscriptions that another worker has taken over, and omits workers that had none. For more detail,
+// use `GET /v1/orphans`.
 //
 // Corresponds with GET /v1/orphaned-subscriptions (the `GetOrphanedSubscriptions` operationId).
 func (c *Client) GetOrphanedSubscriptions(ctx context.Context, params *GetOrphanedSubscriptionsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -6062,9 +6113,10 @@ func (c *Client) GetOrphanedSubscriptions(ctx context.Context, params *GetOrphan
 	return c.Client.Do(req)
 }
 
-// ListOrphans List orphan records
+// ListOrphans List orphans
 //
-// One record per group, subscription and episode of a peer, newest first.
+// An orphan is the record that a worker has left a subscription, or is leaving it. Each departure of a worker
+// creates one for each of its subscriptions. The newest come first.
 //
 // Corresponds with GET /v1/orphans (the `ListOrphans` operationId).
 func (c *Client) ListOrphans(ctx context.Context, params *ListOrphansParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -6079,7 +6131,7 @@ func (c *Client) ListOrphans(ctx context.Context, params *ListOrphansParams, req
 	return c.Client.Do(req)
 }
 
-// GetOrphan Read one orphan record
+// GetOrphan Get an orphan
 //
 // Corresponds with GET /v1/orphans/{id} (the `GetOrphan` operationId).
 func (c *Client) GetOrphan(ctx context.Context, id IDPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -6096,9 +6148,9 @@ func (c *Client) GetOrphan(ctx context.Context, id IDPath, reqEditors ...Request
 
 // DismissOrphanWithBody Dismiss an orphan
 //
-// Declares that this subscription needs no takeover. The record resolves as `dismissed`, and an active claim on it
-// ends as `revoked`. A repeat returns the same answer. If the orphan has resolved in another way, the request gets
-// 409 `ended`. The body is optional.
+// Use this if the subscription needs no new worker. The orphan is resolved as `dismissed`, which ends its alarm,
+// and an active claim on it ends as `revoked`. The call is idempotent, and its body is optional. If the orphan was
+// already resolved in another way, the request gets 409 `ended`.
 //
 // Takes any type of body and a specified content type.
 //
@@ -6117,9 +6169,9 @@ func (c *Client) DismissOrphanWithBody(ctx context.Context, id IDPath, contentTy
 
 // DismissOrphan Dismiss an orphan
 //
-// Declares that this subscription needs no takeover. The record resolves as `dismissed`, and an active claim on it
-// ends as `revoked`. A repeat returns the same answer. If the orphan has resolved in another way, the request gets
-// 409 `ended`. The body is optional.
+// Use this if the subscription needs no new worker. The orphan is resolved as `dismissed`, which ends its alarm,
+// and an active claim on it ends as `revoked`. The call is idempotent, and its body is optional. If the orphan was
+// already resolved in another way, the request gets 409 `ended`.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -6136,7 +6188,7 @@ func (c *Client) DismissOrphan(ctx context.Context, id IDPath, body DismissOrpha
 	return c.Client.Do(req)
 }
 
-// ListPeers List peers
+// ListPeers List workers
 //
 // Ordered by group, then instance id, byte by byte.
 //
@@ -6153,9 +6205,9 @@ func (c *Client) ListPeers(ctx context.Context, params *ListPeersParams, reqEdit
 	return c.Client.Do(req)
 }
 
-// DeletePeer Forget a peer
+// DeletePeer Forget a worker
 //
-// The service deletes the peer, and resolves its open orphans as `removed`. A later heartbeat registers it again. Its placed subscriptions move once it has stopped them, or has sent no heartbeat for the group's timeout.
+// The service deletes the worker, and resolves its open orphans as `removed`. A later heartbeat registers it again. Its placed subscriptions move once it has stopped them, or has sent no heartbeat for the group's timeout.
 //
 // Corresponds with DELETE /v1/peers/{instance_id} (the `DeletePeer` operationId).
 func (c *Client) DeletePeer(ctx context.Context, instanceID InstanceIDPath, params *DeletePeerParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -6170,7 +6222,7 @@ func (c *Client) DeletePeer(ctx context.Context, instanceID InstanceIDPath, para
 	return c.Client.Do(req)
 }
 
-// GetPeer Read one peer
+// GetPeer Get one worker
 //
 // Corresponds with GET /v1/peers/{instance_id} (the `GetPeer` operationId).
 func (c *Client) GetPeer(ctx context.Context, instanceID InstanceIDPath, params *GetPeerParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -6205,8 +6257,8 @@ func (c *Client) UncordonPeer(ctx context.Context, instanceID InstanceIDPath, pa
 // CordonPeerWithBody Take a worker's subscriptions away, and leave it running
 //
 // The worker gets nothing new, and hands over as in a drain. It keeps each subscription that no other worker
-// can safely take. The cordon outlasts a restart under the same id. It ends when you withdraw it, or the peer is forgotten.
-// A peer that chooses its own work gets 409 `not-placed`.
+// can safely take. The cordon outlasts a restart under the same id. It ends when you withdraw it, or the worker is forgotten.
+// A worker that chooses its own work gets 409 `not-placed`.
 //
 // Takes any type of body and a specified content type.
 //
@@ -6226,8 +6278,8 @@ func (c *Client) CordonPeerWithBody(ctx context.Context, instanceID InstanceIDPa
 // CordonPeer Take a worker's subscriptions away, and leave it running
 //
 // The worker gets nothing new, and hands over as in a drain. It keeps each subscription that no other worker
-// can safely take. The cordon outlasts a restart under the same id. It ends when you withdraw it, or the peer is forgotten.
-// A peer that chooses its own work gets 409 `not-placed`.
+// can safely take. The cordon outlasts a restart under the same id. It ends when you withdraw it, or the worker is forgotten.
+// A worker that chooses its own work gets 409 `not-placed`.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -6244,10 +6296,10 @@ func (c *Client) CordonPeer(ctx context.Context, instanceID InstanceIDPath, para
 	return c.Client.Do(req)
 }
 
-// CreateDirectiveWithBody Ask a peer to drain
+// CreateDirectiveWithBody Ask a worker to drain
 //
-// After a 2xx, the directive is durable. The service returns it in the peer's heartbeat answers. It ends when the
-// peer announces its shutdown, restarts or is forgotten. It also ends when you withdraw it, or after
+// After a 2xx, the directive is durable. The service returns it in the worker's heartbeat responses. It ends when the
+// worker announces its shutdown, restarts or is forgotten. It also ends when you withdraw it, or after
 // `--directive-ttl` (ten minutes). The worker may ignore it. If a directive is open, the service returns that one
 // with 200.
 //
@@ -6266,10 +6318,10 @@ func (c *Client) CreateDirectiveWithBody(ctx context.Context, instanceID Instanc
 	return c.Client.Do(req)
 }
 
-// CreateDirective Ask a peer to drain
+// CreateDirective Ask a worker to drain
 //
-// After a 2xx, the directive is durable. The service returns it in the peer's heartbeat answers. It ends when the
-// peer announces its shutdown, restarts or is forgotten. It also ends when you withdraw it, or after
+// After a 2xx, the directive is durable. The service returns it in the worker's heartbeat responses. It ends when the
+// worker announces its shutdown, restarts or is forgotten. It also ends when you withdraw it, or after
 // `--directive-ttl` (ten minutes). The worker may ignore it. If a directive is open, the service returns that one
 // with 200.
 //
@@ -6288,7 +6340,7 @@ func (c *Client) CreateDirective(ctx context.Context, instanceID InstanceIDPath,
 	return c.Client.Do(req)
 }
 
-// WithdrawDirective Withdraw a peer's directive
+// WithdrawDirective Withdraw a worker's directive
 //
 // A worker that has received it may still drain. If no directive is open, the request gets 404.
 //
@@ -6305,7 +6357,7 @@ func (c *Client) WithdrawDirective(ctx context.Context, instanceID InstanceIDPat
 	return c.Client.Do(req)
 }
 
-// GetDirective Read a peer's directive
+// GetDirective Read a worker's directive
 //
 // Corresponds with GET /v1/peers/{instance_id}/directives/{type} (the `GetDirective` operationId).
 func (c *Client) GetDirective(ctx context.Context, instanceID InstanceIDPath, pType DirectiveTypePath, params *GetDirectiveParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -6322,8 +6374,8 @@ func (c *Client) GetDirective(ctx context.Context, instanceID InstanceIDPath, pT
 
 // CancelShutdown Cancel a drain
 //
-// The service withdraws the notification, and the peer's heartbeats decide its status again. A terminated peer
-// gets 409 `peer-terminated`. A peer without a drain gets 409 `not-draining`.
+// The service withdraws the notification, and the worker's heartbeats decide its status again. A terminated worker
+// gets 409 `peer-terminated`. A worker without a drain gets 409 `not-draining`.
 //
 // Corresponds with DELETE /v1/peers/{instance_id}/shutdown (the `CancelShutdown` operationId).
 func (c *Client) CancelShutdown(ctx context.Context, instanceID InstanceIDPath, params *CancelShutdownParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -6355,11 +6407,11 @@ func (c *Client) ListPlans(ctx context.Context, params *ListPlansParams, reqEdit
 	return c.Client.Do(req)
 }
 
-// CreatePlanWithBody Propose a peer for each open orphan
+// CreatePlanWithBody Propose a worker for each open orphan
 //
 // Plans are frozen: they keep working, and get no new features. For new workers, use placement (`can_serve`).
 //
-// The plan distributes a group's open orphans that are unclaimed, unserved and unassigned. It uses healthy peers
+// The plan distributes a group's open orphans that are unclaimed, unserved and unassigned. It uses healthy workers
 // that are neither stuck nor asked to drain, and that send no `can_serve`.
 // It gives a reason for each choice. It assigns nothing, and moves no
 // served subscription. The same state gives the same choices.
@@ -6382,11 +6434,11 @@ func (c *Client) CreatePlanWithBody(ctx context.Context, contentType string, bod
 	return c.Client.Do(req)
 }
 
-// CreatePlan Propose a peer for each open orphan
+// CreatePlan Propose a worker for each open orphan
 //
 // Plans are frozen: they keep working, and get no new features. For new workers, use placement (`can_serve`).
 //
-// The plan distributes a group's open orphans that are unclaimed, unserved and unassigned. It uses healthy peers
+// The plan distributes a group's open orphans that are unclaimed, unserved and unassigned. It uses healthy workers
 // that are neither stuck nor asked to drain, and that send no `can_serve`.
 // It gives a reason for each choice. It assigns nothing, and moves no
 // served subscription. The same state gives the same choices.
@@ -6409,7 +6461,7 @@ func (c *Client) CreatePlan(ctx context.Context, body CreatePlanJSONRequestBody,
 	return c.Client.Do(req)
 }
 
-// GetPlan Read one plan
+// GetPlan Get one plan
 //
 // Corresponds with GET /v1/plans/{id} (the `GetPlan` operationId).
 func (c *Client) GetPlan(ctx context.Context, id IDPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -6426,8 +6478,8 @@ func (c *Client) GetPlan(ctx context.Context, id IDPath, reqEditors ...RequestEd
 
 // ApplyPlan Turn a plan into assignments
 //
-// Creates one assignment for each chosen peer. If peers or orphans have changed, the request gets 409
-// `plan-changed` with the change. Make a new plan then. A repeat returns the same answer. A target must still
+// Creates one assignment for each chosen worker. If workers or orphans have changed, the request gets 409
+// `plan-changed` with the change. Make a new plan then. A repeat returns the same response. A target must still
 // claim before it starts. Takes no body.
 //
 // Corresponds with POST /v1/plans/{id}/apply (the `ApplyPlan` operationId).
@@ -6445,8 +6497,9 @@ func (c *Client) ApplyPlan(ctx context.Context, id IDPath, reqEditors ...Request
 
 // PostResultsWithBody Save checkpoints and the results of steps
 //
-// Saves as a heartbeat's `checkpoints` do, but without the worker's lists. It counts as no heartbeat, and does not end
-// a held one. Use it while the heartbeats' answers have `takes_results`, one call at a time.
+// This saves checkpoints like the field `checkpoints` of a heartbeat, but without the worker's lists of
+// subscriptions. It does not count as a heartbeat, and does not end a long poll. Use it while the heartbeats'
+// responses have `takes_results`, and send one request at a time.
 //
 // Takes any type of body and a specified content type.
 //
@@ -6465,8 +6518,9 @@ func (c *Client) PostResultsWithBody(ctx context.Context, contentType string, bo
 
 // PostResults Save checkpoints and the results of steps
 //
-// Saves as a heartbeat's `checkpoints` do, but without the worker's lists. It counts as no heartbeat, and does not end
-// a held one. Use it while the heartbeats' answers have `takes_results`, one call at a time.
+// This saves checkpoints like the field `checkpoints` of a heartbeat, but without the worker's lists of
+// subscriptions. It does not count as a heartbeat, and does not end a long poll. Use it while the heartbeats'
+// responses have `takes_results`, and send one request at a time.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -6483,16 +6537,20 @@ func (c *Client) PostResults(ctx context.Context, body PostResultsJSONRequestBod
 	return c.Client.Do(req)
 }
 
-// PostShutdownWithBody Announce that a peer is leaving
+// PostShutdownWithBody Announce that a worker is shutting down
 //
-// After a 2xx, the notification is durable. The peer is `draining` until its deadline, and then `terminated`. When
-// the work has stopped, send `finished: true`, so that the next owner can begin at once. The peer is `healthy`
-// again if another `incarnation` sends a heartbeat, or if the process outlives its announcement.
+// Send this when the worker begins to shut down, so that its departure does not count as a crash. The worker is
+// then `draining` until its deadline, and `terminated` afterwards. When its work has stopped, send another
+// notification with `finished: true`, so that the next owner can begin at once. After a 2xx, the notification is
+// durable.
 //
-// Send at most one of `expected_completion_at` and `drain_timeout_seconds`. A drain of 0 s terminates the peer at
-// once. A further notification during the drain continues the same episode. The newest `initiated_at` sets the
-// window and the counts, and the most urgent intent stays. If `subscriptions` is present, even empty, it replaces
-// the list from the heartbeats.
+// Give the deadline as `drain_timeout_seconds` or as `expected_completion_at`, but not both. A drain of 0 seconds
+// terminates the worker at once. If `subscriptions` is present, even as an empty list, it replaces the list from
+// the heartbeats.
+//
+// Another notification during the drain updates that drain: the one with the newest `initiated_at` sets the
+// deadline and the counts, and the most urgent intent is kept. The worker becomes `healthy` again if another
+// `incarnation` sends a heartbeat, or if the same process keeps working long after its drain.
 //
 // Takes any type of body and a specified content type.
 //
@@ -6509,16 +6567,20 @@ func (c *Client) PostShutdownWithBody(ctx context.Context, contentType string, b
 	return c.Client.Do(req)
 }
 
-// PostShutdown Announce that a peer is leaving
+// PostShutdown Announce that a worker is shutting down
 //
-// After a 2xx, the notification is durable. The peer is `draining` until its deadline, and then `terminated`. When
-// the work has stopped, send `finished: true`, so that the next owner can begin at once. The peer is `healthy`
-// again if another `incarnation` sends a heartbeat, or if the process outlives its announcement.
+// Send this when the worker begins to shut down, so that its departure does not count as a crash. The worker is
+// then `draining` until its deadline, and `terminated` afterwards. When its work has stopped, send another
+// notification with `finished: true`, so that the next owner can begin at once. After a 2xx, the notification is
+// durable.
 //
-// Send at most one of `expected_completion_at` and `drain_timeout_seconds`. A drain of 0 s terminates the peer at
-// once. A further notification during the drain continues the same episode. The newest `initiated_at` sets the
-// window and the counts, and the most urgent intent stays. If `subscriptions` is present, even empty, it replaces
-// the list from the heartbeats.
+// Give the deadline as `drain_timeout_seconds` or as `expected_completion_at`, but not both. A drain of 0 seconds
+// terminates the worker at once. If `subscriptions` is present, even as an empty list, it replaces the list from
+// the heartbeats.
+//
+// Another notification during the drain updates that drain: the one with the newest `initiated_at` sets the
+// deadline and the counts, and the most urgent intent is kept. The worker becomes `healthy` again if another
+// `incarnation` sends a heartbeat, or if the same process keeps working long after its drain.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -6554,11 +6616,11 @@ func (c *Client) ListSilences(ctx context.Context, reqEditors ...RequestEditorFn
 
 // CreateSilenceWithBody Silence deliveries for planned maintenance
 //
-// A silence stops the webhook deliveries of matching events. The journal and the streams still get them, and peers
-// can still claim orphans. An event about a peer or subscription matches if it fits `group` and both patterns. In
+// A silence stops the webhook deliveries of matching events. The journal and the streams still get them, and workers
+// can still claim orphans. An event about a worker or subscription matches if it fits `group` and both patterns. In
 // a pattern, `*` is any text, and `?` one character. An event about several subscriptions matches only if
 // `subscription` fits all of them. Set at least one of the three fields. `"instance_id": "*"` matches every event
-// about a peer.
+// about a worker.
 //
 // At the end, the service delivers each silenced alarm that still lasts: `subscription.unserved`, `.stalled`,
 // `.conflict` and `orphan.detected`. It never delivers the other silenced events. Up to 1,000 silences may exist. They stay listed for a day after their end.
@@ -6580,11 +6642,11 @@ func (c *Client) CreateSilenceWithBody(ctx context.Context, contentType string, 
 
 // CreateSilence Silence deliveries for planned maintenance
 //
-// A silence stops the webhook deliveries of matching events. The journal and the streams still get them, and peers
-// can still claim orphans. An event about a peer or subscription matches if it fits `group` and both patterns. In
+// A silence stops the webhook deliveries of matching events. The journal and the streams still get them, and workers
+// can still claim orphans. An event about a worker or subscription matches if it fits `group` and both patterns. In
 // a pattern, `*` is any text, and `?` one character. An event about several subscriptions matches only if
 // `subscription` fits all of them. Set at least one of the three fields. `"instance_id": "*"` matches every event
-// about a peer.
+// about a worker.
 //
 // At the end, the service delivers each silenced alarm that still lasts: `subscription.unserved`, `.stalled`,
 // `.conflict` and `orphan.detected`. It never delivers the other silenced events. Up to 1,000 silences may exist. They stay listed for a day after their end.
@@ -6621,7 +6683,7 @@ func (c *Client) EndSilence(ctx context.Context, id IDPath, reqEditors ...Reques
 	return c.Client.Do(req)
 }
 
-// GetSilence Read one silence
+// GetSilence Get one silence
 //
 // Corresponds with GET /v1/silences/{id} (the `GetSilence` operationId).
 func (c *Client) GetSilence(ctx context.Context, id IDPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -6638,7 +6700,7 @@ func (c *Client) GetSilence(ctx context.Context, id IDPath, reqEditors ...Reques
 
 // GetSummary Read the counts of all groups
 //
-// Lists every group. Its cost does not depend on the number of peers. `GET /v1/groups` has pages.
+// Lists every group. Its cost does not depend on the number of workers. `GET /v1/groups` has pages.
 //
 // Corresponds with GET /v1/summary (the `GetSummary` operationId).
 func (c *Client) GetSummary(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -6670,11 +6732,12 @@ func (c *Client) ListWebhooks(ctx context.Context, params *ListWebhooksParams, r
 
 // CreateWebhookWithBody Register a webhook
 //
-// After a 2xx, the webhook is durable. Only this answer has the secret. Delivery is at least once, so deduplicate
-// by `webhook-id`. The service refuses link-local, multicast and unspecified addresses.
+// The webhook's secret is only in this response, so store it now. After a 2xx, the webhook is durable. Each event
+// is delivered at least once, so deduplicate by the header `webhook-id`. The URL must not have a link-local,
+// multicast or unspecified address.
 //
-// A token that is bound to groups registers a webhook for those, and reaches only such webhooks. They get no
-// event without a group.
+// If your token is limited to some groups, the webhook gets only those groups' events, and no event about the
+// service itself. Such a token also sees only webhooks of that kind.
 //
 // Takes any type of body and a specified content type.
 //
@@ -6693,11 +6756,12 @@ func (c *Client) CreateWebhookWithBody(ctx context.Context, contentType string, 
 
 // CreateWebhook Register a webhook
 //
-// After a 2xx, the webhook is durable. Only this answer has the secret. Delivery is at least once, so deduplicate
-// by `webhook-id`. The service refuses link-local, multicast and unspecified addresses.
+// The webhook's secret is only in this response, so store it now. After a 2xx, the webhook is durable. Each event
+// is delivered at least once, so deduplicate by the header `webhook-id`. The URL must not have a link-local,
+// multicast or unspecified address.
 //
-// A token that is bound to groups registers a webhook for those, and reaches only such webhooks. They get no
-// event without a group.
+// If your token is limited to some groups, the webhook gets only those groups' events, and no event about the
+// service itself. Such a token also sees only webhooks of that kind.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -6716,7 +6780,7 @@ func (c *Client) CreateWebhook(ctx context.Context, body CreateWebhookJSONReques
 
 // DeleteWebhook Delete a webhook
 //
-// The service also deletes its delivery log and its pending deliveries.
+// This also deletes the webhook's log of deliveries, and drops its pending deliveries.
 //
 // Corresponds with DELETE /v1/webhooks/{id} (the `DeleteWebhook` operationId).
 func (c *Client) DeleteWebhook(ctx context.Context, id IDPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -6731,7 +6795,7 @@ func (c *Client) DeleteWebhook(ctx context.Context, id IDPath, reqEditors ...Req
 	return c.Client.Do(req)
 }
 
-// GetWebhook Read one webhook
+// GetWebhook Get a webhook
 //
 // Corresponds with GET /v1/webhooks/{id} (the `GetWebhook` operationId).
 func (c *Client) GetWebhook(ctx context.Context, id IDPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -6748,7 +6812,7 @@ func (c *Client) GetWebhook(ctx context.Context, id IDPath, reqEditors ...Reques
 
 // UpdateWebhookWithBody Change a webhook
 //
-// Only the fields present change. Enabling one that was disabled clears its failure state.
+// Only the fields in the request change. Enabling a disabled webhook also clears the record of its failures.
 //
 // Takes any type of body and a specified content type.
 //
@@ -6767,7 +6831,7 @@ func (c *Client) UpdateWebhookWithBody(ctx context.Context, id IDPath, contentTy
 
 // UpdateWebhook Change a webhook
 //
-// Only the fields present change. Enabling one that was disabled clears its failure state.
+// Only the fields in the request change. Enabling a disabled webhook also clears the record of its failures.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -6786,7 +6850,7 @@ func (c *Client) UpdateWebhook(ctx context.Context, id IDPath, body UpdateWebhoo
 
 // ListDeliveries List a webhook's deliveries
 //
-// Newest first.
+// The newest deliveries come first.
 //
 // Corresponds with GET /v1/webhooks/{id}/deliveries (the `ListDeliveries` operationId).
 func (c *Client) ListDeliveries(ctx context.Context, id IDPath, params *ListDeliveriesParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -6803,8 +6867,8 @@ func (c *Client) ListDeliveries(ctx context.Context, id IDPath, params *ListDeli
 
 // RotateWebhookSecretWithBody Replace a webhook's secret
 //
-// Only this answer has the new secret. Until the overlap ends, the service signs each attempt with both secrets.
-// The body is optional.
+// The new secret is only in this response. Until the overlap ends, the service signs each attempt with both
+// secrets, so that you have time to update the receiver. The body is optional.
 //
 // Takes any type of body and a specified content type.
 //
@@ -6823,8 +6887,8 @@ func (c *Client) RotateWebhookSecretWithBody(ctx context.Context, id IDPath, con
 
 // RotateWebhookSecret Replace a webhook's secret
 //
-// Only this answer has the new secret. Until the overlap ends, the service signs each attempt with both secrets.
-// The body is optional.
+// The new secret is only in this response. Until the overlap ends, the service signs each attempt with both
+// secrets, so that you have time to update the receiver. The body is optional.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -6843,8 +6907,8 @@ func (c *Client) RotateWebhookSecret(ctx context.Context, id IDPath, body Rotate
 
 // TestWebhook Send a test event
 //
-// Queues one `webhook.test` event, even for a disabled webhook. The service makes one attempt, and signs and
-// records it like any other. `GET /v1/deliveries/{id}` shows the result. Takes no body.
+// This queues one `webhook.test` event, even for a disabled webhook, and takes no body. The service makes a single
+// attempt, which it signs and records like any other. `GET /v1/deliveries/{id}` shows the result.
 //
 // Corresponds with POST /v1/webhooks/{id}/test (the `TestWebhook` operationId).
 func (c *Client) TestWebhook(ctx context.Context, id IDPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -7555,7 +7619,7 @@ func (c *Client) DeleteMember(ctx context.Context, group GroupPath, name Subscri
 
 // GetPlacement Read a subscription, with its runs
 //
-// A run is one grant to one worker. The answer has the open run, if any, and the 20 that ended last.
+// A run is one grant to one worker. The response has the open run, if any, and the 20 that ended last.
 //
 // Corresponds with GET /v1/workloads/{group}/subscriptions/{name} (the `GetPlacement` operationId).
 func (c *Client) GetPlacement(ctx context.Context, group GroupPath, name SubscriptionPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -7630,7 +7694,7 @@ func (c *Client) ForceHandover(ctx context.Context, group GroupPath, name Subscr
 
 // MoveSubscriptionWithBody Move a subscription to another worker, and keep it there
 //
-// The answer comes when the move has begun. A staged worker prepares first. Balancing then leaves the subscription
+// The response comes when the move has begun. A staged worker prepares first. Balancing then leaves the subscription
 // alone, until it next loses its owner or you resume it. With its owner as `to`, it only stays there. If the move is
 // impossible, the request gets 409 `unmovable`.
 //
@@ -7651,7 +7715,7 @@ func (c *Client) MoveSubscriptionWithBody(ctx context.Context, group GroupPath, 
 
 // MoveSubscription Move a subscription to another worker, and keep it there
 //
-// The answer comes when the move has begun. A staged worker prepares first. Balancing then leaves the subscription
+// The response comes when the move has begun. A staged worker prepares first. Balancing then leaves the subscription
 // alone, until it next loses its owner or you resume it. With its owner as `to`, it only stays there. If the move is
 // impossible, the request gets 409 `unmovable`.
 //
@@ -13177,10 +13241,10 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /v1/assignments (the `ListAssignments` operationId).
 	ListAssignmentsWithResponse(ctx context.Context, params *ListAssignmentsParams, reqEditors ...RequestEditorFn) (*ListAssignmentsResponse, error)
 
-	// CreateAssignmentWithBodyWithResponse Assign subscriptions to a peer
+	// CreateAssignmentWithBodyWithResponse Assign subscriptions to a worker
 	//
 	// After a 2xx, the assignment is durable. The service publishes it on the reserved topic, and returns it in the
-	// target's heartbeat answers. It ends when the target acknowledges it or reports all its subscriptions, or when it
+	// target's heartbeat responses. It ends when the target acknowledges it or reports all its subscriptions, or when it
 	// expires. An assignment is only a request. For exclusive ownership, the target must claim. A target that sends
 	// `can_serve` would ignore it, so the request gets 422.
 	//
@@ -13189,10 +13253,10 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /v1/assignments (the `CreateAssignment` operationId).
 	CreateAssignmentWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*CreateAssignmentResponse, error)
 
-	// CreateAssignmentWithResponse Assign subscriptions to a peer
+	// CreateAssignmentWithResponse Assign subscriptions to a worker
 	//
 	// After a 2xx, the assignment is durable. The service publishes it on the reserved topic, and returns it in the
-	// target's heartbeat answers. It ends when the target acknowledges it or reports all its subscriptions, or when it
+	// target's heartbeat responses. It ends when the target acknowledges it or reports all its subscriptions, or when it
 	// expires. An assignment is only a request. For exclusive ownership, the target must claim. A target that sends
 	// `can_serve` would ignore it, so the request gets 422.
 	//
@@ -13201,7 +13265,7 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /v1/assignments (the `CreateAssignment` operationId).
 	CreateAssignmentWithResponse(ctx context.Context, body CreateAssignmentJSONRequestBody, reqEditors ...RequestEditorFn) (*CreateAssignmentResponse, error)
 
-	// GetAssignmentWithResponse Read one assignment
+	// GetAssignmentWithResponse Get one assignment
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -13211,7 +13275,7 @@ type ClientWithResponsesInterface interface {
 	// AcknowledgeAssignmentWithResponse Acknowledge an assignment
 	//
 	// The target confirms that it took the work, and the service stops returning the assignment. A repeat returns the
-	// same answer. If the assignment has expired, the request gets 409 `ended`. Takes no body.
+	// same response. If the assignment has expired, the request gets 409 `ended`. Takes no body.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -13249,17 +13313,17 @@ type ClientWithResponsesInterface interface {
 
 	// CreateClaimWithBodyWithResponse Claim a subscription
 	//
-	// If several peers claim one subscription, exactly one gets it. Its fencing token is larger than every earlier one
+	// If several workers claim one subscription, exactly one gets it. Its fencing token is larger than every earlier one
 	// for that subscription. A repeat by the holder gets 200 with the same token. You can claim a subscription that no
-	// peer has ever served.
+	// worker has ever served.
 	//
 	// Start the work when the claim has `ready: true`. Read that here, in `GET /v1/claims?wait=30s` or in a
-	// heartbeat's answer. `not_before` is an estimate. Send the fencing token with every write.
+	// heartbeat's response. `not_before` is an estimate. Send the fencing token with every write.
 	//
 	// A claim is `done` when its holder reports the subscription. It is `expired` if its holder leaves, turns stale or
 	// never sent a heartbeat. It is `revoked` if the orphan ends in another way. The holder can also release it.
 	//
-	// With 409 `claim-held` or `subscription-served`, `holder` names the other peer. During mass staleness, or if the
+	// With 409 `claim-held` or `subscription-served`, `holder` names the other worker. During mass staleness, or if the
 	// former owner flaps, the request gets 409 `held` with Retry-After.
 	// So does a claim on a paused or resting subscription.
 	//
@@ -13270,17 +13334,17 @@ type ClientWithResponsesInterface interface {
 
 	// CreateClaimWithResponse Claim a subscription
 	//
-	// If several peers claim one subscription, exactly one gets it. Its fencing token is larger than every earlier one
+	// If several workers claim one subscription, exactly one gets it. Its fencing token is larger than every earlier one
 	// for that subscription. A repeat by the holder gets 200 with the same token. You can claim a subscription that no
-	// peer has ever served.
+	// worker has ever served.
 	//
 	// Start the work when the claim has `ready: true`. Read that here, in `GET /v1/claims?wait=30s` or in a
-	// heartbeat's answer. `not_before` is an estimate. Send the fencing token with every write.
+	// heartbeat's response. `not_before` is an estimate. Send the fencing token with every write.
 	//
 	// A claim is `done` when its holder reports the subscription. It is `expired` if its holder leaves, turns stale or
 	// never sent a heartbeat. It is `revoked` if the orphan ends in another way. The holder can also release it.
 	//
-	// With 409 `claim-held` or `subscription-served`, `holder` names the other peer. During mass staleness, or if the
+	// With 409 `claim-held` or `subscription-served`, `holder` names the other worker. During mass staleness, or if the
 	// former owner flaps, the request gets 409 `held` with Retry-After.
 	// So does a claim on a paused or resting subscription.
 	//
@@ -13291,7 +13355,7 @@ type ClientWithResponsesInterface interface {
 
 	// ReleaseClaimWithResponse Release a claim
 	//
-	// If the orphan is still open, a peer can claim it again, with a larger token. A repeat returns the same answer.
+	// If the orphan is still open, a worker can claim it again, with a larger token. A repeat returns the same response.
 	// If the claim has ended in another way, the request gets 409 `ended`.
 	//
 	// Returns a wrapper object for the known response body format(s).
@@ -13299,14 +13363,14 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with DELETE /v1/claims/{id} (the `ReleaseClaim` operationId).
 	ReleaseClaimWithResponse(ctx context.Context, id IDPath, reqEditors ...RequestEditorFn) (*ReleaseClaimResponse, error)
 
-	// GetClaimWithResponse Read one claim
+	// GetClaimWithResponse Get one claim
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /v1/claims/{id} (the `GetClaim` operationId).
 	GetClaimWithResponse(ctx context.Context, id IDPath, reqEditors ...RequestEditorFn) (*GetClaimResponse, error)
 
-	// GetDeliveryWithResponse Read one delivery
+	// GetDeliveryWithResponse Get a delivery
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -13315,8 +13379,8 @@ type ClientWithResponsesInterface interface {
 
 	// RetryDeliveryWithResponse Retry a delivery now
 	//
-	// The delivery is due at once, with a new retry schedule and the same `webhook-id`. If its webhook is disabled,
-	// the request gets 409 `webhook-disabled`. Takes no body.
+	// The delivery becomes due at once, with a new schedule of retries and the same `webhook-id`. The request takes no
+	// body. If the webhook is disabled, it gets 409 `webhook-disabled`.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -13335,8 +13399,8 @@ type ClientWithResponsesInterface interface {
 
 	// GetElectionWithResponse Read an election, or wait for its next change
 	//
-	// With `wait`, the service answers when the holder changes, the term ends or the time is up. A renewal is no
-	// change. To miss no change, pass the previous answer's `version`. If that is outdated, the service answers at
+	// With `wait`, the service responds when the holder changes, the term ends or the time is up. A renewal is no
+	// change. To miss no change, pass the previous response's `version`. If that is outdated, the service responds at
 	// once.
 	//
 	// Returns a wrapper object for the known response body format(s).
@@ -13380,7 +13444,7 @@ type ClientWithResponsesInterface interface {
 
 	// ReleaseElectionWithBodyWithResponse Release an election
 	//
-	// Stop leading *before* you send this. The next candidate can then lead at once. A repeat returns the same answer.
+	// Stop leading *before* you send this. The next candidate can then lead at once. A repeat returns the same response.
 	// If the lease ran out or another identity leads, the request gets 409 `not-holder`.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
@@ -13390,7 +13454,7 @@ type ClientWithResponsesInterface interface {
 
 	// ReleaseElectionWithResponse Release an election
 	//
-	// Stop leading *before* you send this. The next candidate can then lead at once. A repeat returns the same answer.
+	// Stop leading *before* you send this. The next candidate can then lead at once. A repeat returns the same response.
 	// If the lease ran out or another identity leads, the request gets 409 `not-holder`.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
@@ -13477,104 +13541,118 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /v1/groups/{group}/subscriptions/{name} (the `GetGroupSubscription` operationId).
 	GetGroupSubscriptionWithResponse(ctx context.Context, group GroupPath, name SubscriptionPath, reqEditors ...RequestEditorFn) (*GetGroupSubscriptionResponse, error)
 
-	// PostHeartbeatWithBodyWithResponse Report that a peer is alive
+	// PostHeartbeatWithBodyWithResponse Send a heartbeat
 	//
-	// The service measures liveness from the heartbeat's arrival. It uses `timestamp` only to order one peer's
-	// heartbeats, and to show clock skew. Send the next heartbeat after `next_heartbeat_seconds`, which is about a
-	// third of the timeout. Keep sending while you drain. If the peer reported work before, `"in_flight_count": 0`
-	// together with `"subscriptions": []` ends its drain early.
+	// A worker sends this every few seconds, with the subscriptions that it is running. Send the next one after
+	// `next_heartbeat_seconds`, which is about a third of the timeout. A worker whose heartbeats stop turns `stale`,
+	// and its subscriptions become orphans.
 	//
-	// The answer has the worker's claims, pending assignments and directives.
+	// The timeout counts from a heartbeat's arrival, so the worker's clock does not matter. The service uses
+	// `timestamp` only to order one worker's heartbeats, and to show clock skew.
+	//
+	// Keep sending heartbeats during a drain. If the worker has reported work before, `"in_flight_count": 0` together
+	// with `"subscriptions": []` ends its drain early.
+	//
+	// The response has the worker's claims, pending assignments and directives. For placed work, it also lists the
+	// subscriptions to run.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v1/heartbeats (the `PostHeartbeat` operationId).
 	PostHeartbeatWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostHeartbeatResponse, error)
 
-	// PostHeartbeatWithResponse Report that a peer is alive
+	// PostHeartbeatWithResponse Send a heartbeat
 	//
-	// The service measures liveness from the heartbeat's arrival. It uses `timestamp` only to order one peer's
-	// heartbeats, and to show clock skew. Send the next heartbeat after `next_heartbeat_seconds`, which is about a
-	// third of the timeout. Keep sending while you drain. If the peer reported work before, `"in_flight_count": 0`
-	// together with `"subscriptions": []` ends its drain early.
+	// A worker sends this every few seconds, with the subscriptions that it is running. Send the next one after
+	// `next_heartbeat_seconds`, which is about a third of the timeout. A worker whose heartbeats stop turns `stale`,
+	// and its subscriptions become orphans.
 	//
-	// The answer has the worker's claims, pending assignments and directives.
+	// The timeout counts from a heartbeat's arrival, so the worker's clock does not matter. The service uses
+	// `timestamp` only to order one worker's heartbeats, and to show clock skew.
+	//
+	// Keep sending heartbeats during a drain. If the worker has reported work before, `"in_flight_count": 0` together
+	// with `"subscriptions": []` ends its drain early.
+	//
+	// The response has the worker's claims, pending assignments and directives. For placed work, it also lists the
+	// subscriptions to run.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v1/heartbeats (the `PostHeartbeat` operationId).
 	PostHeartbeatWithResponse(ctx context.Context, body PostHeartbeatJSONRequestBody, reqEditors ...RequestEditorFn) (*PostHeartbeatResponse, error)
 
-	// PostHeartbeatBatchWithBodyWithResponse Report many heartbeats at once
+	// PostHeartbeatBatchWithBodyWithResponse Send many heartbeats at once
 	//
-	// Use this in a sidecar or gateway that reports for many peers. The service lists refused heartbeats in
-	// `rejected`, and applies the others. It refuses the whole body if that is not JSON. By default, a batch has at
-	// most 10,000 heartbeats and 8 MiB.
+	// Use this in a sidecar or gateway that reports for many workers. The service lists the invalid heartbeats in
+	// `rejected`, and applies the others, so the whole request fails only if its body is not JSON. By default, a batch
+	// may have 10,000 heartbeats and 8 MiB.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v1/heartbeats/batch (the `PostHeartbeatBatch` operationId).
 	PostHeartbeatBatchWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostHeartbeatBatchResponse, error)
 
-	// PostHeartbeatBatchWithResponse Report many heartbeats at once
+	// PostHeartbeatBatchWithResponse Send many heartbeats at once
 	//
-	// Use this in a sidecar or gateway that reports for many peers. The service lists refused heartbeats in
-	// `rejected`, and applies the others. It refuses the whole body if that is not JSON. By default, a batch has at
-	// most 10,000 heartbeats and 8 MiB.
+	// Use this in a sidecar or gateway that reports for many workers. The service lists the invalid heartbeats in
+	// `rejected`, and applies the others, so the whole request fails only if its body is not JSON. By default, a batch
+	// may have 10,000 heartbeats and 8 MiB.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v1/heartbeats/batch (the `PostHeartbeatBatch` operationId).
 	PostHeartbeatBatchWithResponse(ctx context.Context, body PostHeartbeatBatchJSONRequestBody, reqEditors ...RequestEditorFn) (*PostHeartbeatBatchResponse, error)
 
-	// PostHeldHeartbeatWithBodyWithResponse Report that a peer is alive, and wait for changes
+	// PostHeldHeartbeatWithBodyWithResponse Send a heartbeat, and wait for changes
 	//
-	// The service answers as soon as the answer's `etag` differs from `seen`. Otherwise it answers within
-	// `next_heartbeat_seconds`, at most 50. Send the next heartbeat at once after each answer.
+	// This is a long poll. The service responds as soon as the response's `etag` would differ from `seen`, and
+	// otherwise within `next_heartbeat_seconds`, which is at most 50. Send the next heartbeat right after each
+	// response.
 	//
-	// To report a change, send another heartbeat and leave the first open. The service then answers the first. If the
-	// connection breaks, the peer must reconnect within `disconnect_timeout_seconds`, instead of the heartbeat timeout.
-	// After an error, retry at once without `seen`.
+	// To report a change, send another heartbeat while the first is still open, and the service then responds to the
+	// first. If the connection breaks, the worker must reconnect within `disconnect_timeout_seconds`, which replaces
+	// the heartbeat timeout. After an error, retry at once without `seen`.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v1/heartbeats/held (the `PostHeldHeartbeat` operationId).
 	PostHeldHeartbeatWithBodyWithResponse(ctx context.Context, params *PostHeldHeartbeatParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostHeldHeartbeatResponse, error)
 
-	// PostHeldHeartbeatWithResponse Report that a peer is alive, and wait for changes
+	// PostHeldHeartbeatWithResponse Send a heartbeat, and wait for changes
 	//
-	// The service answers as soon as the answer's `etag` differs from `seen`. Otherwise it answers within
-	// `next_heartbeat_seconds`, at most 50. Send the next heartbeat at once after each answer.
+	// This is a long poll. The service responds as soon as the response's `etag` would differ from `seen`, and
+	// otherwise within `next_heartbeat_seconds`, which is at most 50. Send the next heartbeat right after each
+	// response.
 	//
-	// To report a change, send another heartbeat and leave the first open. The service then answers the first. If the
-	// connection breaks, the peer must reconnect within `disconnect_timeout_seconds`, instead of the heartbeat timeout.
-	// After an error, retry at once without `seen`.
+	// To report a change, send another heartbeat while the first is still open, and the service then responds to the
+	// first. If the connection breaks, the worker must reconnect within `disconnect_timeout_seconds`, which replaces
+	// the heartbeat timeout. After an error, retry at once without `seen`.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v1/heartbeats/held (the `PostHeldHeartbeat` operationId).
 	PostHeldHeartbeatWithResponse(ctx context.Context, params *PostHeldHeartbeatParams, body PostHeldHeartbeatJSONRequestBody, reqEditors ...RequestEditorFn) (*PostHeldHeartbeatResponse, error)
 
-	// PostNodeTerminationWithBodyWithResponse Drain the peers of a node that AWS terminates
+	// PostNodeTerminationWithBodyWithResponse Drain the workers of a node that AWS terminates
 	//
 	// The AWS Node Termination Handler calls this. docs/integrate/aws.md has its template, and the intent and drain
-	// window of each `kind`. The service announces a shutdown for each peer whose label `node` is the node's name.
-	// Peers that are already leaving stay unchanged. After a 2xx, the announcements are durable.
+	// window of each `kind`. The service announces a shutdown for each worker whose label `node` is the node's name.
+	// Workers that are already leaving stay unchanged. After a 2xx, the announcements are durable.
 	//
-	// One call announces at most 250 peers. If `more` is true, call again. `group` narrows the search.
+	// One call announces at most 250 workers. If `more` is true, call again. `group` narrows the search.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v1/integrations/aws-nth (the `PostNodeTermination` operationId).
 	PostNodeTerminationWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostNodeTerminationResponse, error)
 
-	// PostNodeTerminationWithResponse Drain the peers of a node that AWS terminates
+	// PostNodeTerminationWithResponse Drain the workers of a node that AWS terminates
 	//
 	// The AWS Node Termination Handler calls this. docs/integrate/aws.md has its template, and the intent and drain
-	// window of each `kind`. The service announces a shutdown for each peer whose label `node` is the node's name.
-	// Peers that are already leaving stay unchanged. After a 2xx, the announcements are durable.
+	// window of each `kind`. The service announces a shutdown for each worker whose label `node` is the node's name.
+	// Workers that are already leaving stay unchanged. After a 2xx, the announcements are durable.
 	//
-	// One call announces at most 250 peers. If `more` is true, call again. `group` narrows the search.
+	// One call announces at most 250 workers. If `more` is true, call again. `group` narrows the search.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -13600,11 +13678,13 @@ type ClientWithResponsesInterface interface {
 
 	// OpenLifelineWithBodyWithResponse Hold a connection open, so that coordsvc detects a crash when it closes
 	//
-	// Send this on a new HTTP/1.1 connection with `Connection: close`, if a held heartbeat's answer has `lifeline`.
-	// Then only read from that connection, without a timeout. Never close it first while the peer runs.
+	// If the response to a long-polling heartbeat has `lifeline`, send this request on a new HTTP/1.1 connection with
+	// `Connection: close`. Then only read from that connection, without a timeout, and never close it while the worker
+	// runs.
 	//
-	// If the connection is direct, the service keeps it open after the answer. When the peer's kernel closes it, the
-	// peer turns stale after 1 s, unless its heartbeats go on. A reset has no effect.
+	// If no proxy is in between, the service keeps the connection open after its response. When the worker's process
+	// dies, its kernel closes the connection, and the worker turns stale after 1 second unless its heartbeats
+	// continue. A TCP reset has no effect.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -13613,11 +13693,13 @@ type ClientWithResponsesInterface interface {
 
 	// OpenLifelineWithResponse Hold a connection open, so that coordsvc detects a crash when it closes
 	//
-	// Send this on a new HTTP/1.1 connection with `Connection: close`, if a held heartbeat's answer has `lifeline`.
-	// Then only read from that connection, without a timeout. Never close it first while the peer runs.
+	// If the response to a long-polling heartbeat has `lifeline`, send this request on a new HTTP/1.1 connection with
+	// `Connection: close`. Then only read from that connection, without a timeout, and never close it while the worker
+	// runs.
 	//
-	// If the connection is direct, the service keeps it open after the answer. When the peer's kernel closes it, the
-	// peer turns stale after 1 s, unless its heartbeats go on. A reset has no effect.
+	// If no proxy is in between, the service keeps the connection open after its response. When the worker's process
+	// dies, its kernel closes the connection, and the worker turns stale after 1 second unless its heartbeats
+	// continue. A TCP reset has no effect.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -13626,24 +13708,26 @@ type ClientWithResponsesInterface interface {
 
 	// GetOrphanedSubscriptionsWithResponse List orphans in eventsource-py's format
 	//
-	// Maps the id of each draining, terminated or stale peer in one group to its subscriptions. It includes
-	// subscriptions that another peer covers, and omits peers without any. `GET /v1/orphans` has the details.
+	// The response maps the id of each draining, terminated or stale worker of one group to its subscriptions. It
+	// includes the subscriptions that another worker has taken over, and omits workers that had none. For more detail,
+	// use `GET /v1/orphans`.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /v1/orphaned-subscriptions (the `GetOrphanedSubscriptions` operationId).
 	GetOrphanedSubscriptionsWithResponse(ctx context.Context, params *GetOrphanedSubscriptionsParams, reqEditors ...RequestEditorFn) (*GetOrphanedSubscriptionsResponse, error)
 
-	// ListOrphansWithResponse List orphan records
+	// ListOrphansWithResponse List orphans
 	//
-	// One record per group, subscription and episode of a peer, newest first.
+	// An orphan is the record that a worker has left a subscription, or is leaving it. Each departure of a worker
+	// creates one for each of its subscriptions. The newest come first.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /v1/orphans (the `ListOrphans` operationId).
 	ListOrphansWithResponse(ctx context.Context, params *ListOrphansParams, reqEditors ...RequestEditorFn) (*ListOrphansResponse, error)
 
-	// GetOrphanWithResponse Read one orphan record
+	// GetOrphanWithResponse Get an orphan
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -13652,9 +13736,9 @@ type ClientWithResponsesInterface interface {
 
 	// DismissOrphanWithBodyWithResponse Dismiss an orphan
 	//
-	// Declares that this subscription needs no takeover. The record resolves as `dismissed`, and an active claim on it
-	// ends as `revoked`. A repeat returns the same answer. If the orphan has resolved in another way, the request gets
-	// 409 `ended`. The body is optional.
+	// Use this if the subscription needs no new worker. The orphan is resolved as `dismissed`, which ends its alarm,
+	// and an active claim on it ends as `revoked`. The call is idempotent, and its body is optional. If the orphan was
+	// already resolved in another way, the request gets 409 `ended`.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -13663,16 +13747,16 @@ type ClientWithResponsesInterface interface {
 
 	// DismissOrphanWithResponse Dismiss an orphan
 	//
-	// Declares that this subscription needs no takeover. The record resolves as `dismissed`, and an active claim on it
-	// ends as `revoked`. A repeat returns the same answer. If the orphan has resolved in another way, the request gets
-	// 409 `ended`. The body is optional.
+	// Use this if the subscription needs no new worker. The orphan is resolved as `dismissed`, which ends its alarm,
+	// and an active claim on it ends as `revoked`. The call is idempotent, and its body is optional. If the orphan was
+	// already resolved in another way, the request gets 409 `ended`.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v1/orphans/{id}/dismiss (the `DismissOrphan` operationId).
 	DismissOrphanWithResponse(ctx context.Context, id IDPath, body DismissOrphanJSONRequestBody, reqEditors ...RequestEditorFn) (*DismissOrphanResponse, error)
 
-	// ListPeersWithResponse List peers
+	// ListPeersWithResponse List workers
 	//
 	// Ordered by group, then instance id, byte by byte.
 	//
@@ -13681,16 +13765,16 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /v1/peers (the `ListPeers` operationId).
 	ListPeersWithResponse(ctx context.Context, params *ListPeersParams, reqEditors ...RequestEditorFn) (*ListPeersResponse, error)
 
-	// DeletePeerWithResponse Forget a peer
+	// DeletePeerWithResponse Forget a worker
 	//
-	// The service deletes the peer, and resolves its open orphans as `removed`. A later heartbeat registers it again. Its placed subscriptions move once it has stopped them, or has sent no heartbeat for the group's timeout.
+	// The service deletes the worker, and resolves its open orphans as `removed`. A later heartbeat registers it again. Its placed subscriptions move once it has stopped them, or has sent no heartbeat for the group's timeout.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with DELETE /v1/peers/{instance_id} (the `DeletePeer` operationId).
 	DeletePeerWithResponse(ctx context.Context, instanceID InstanceIDPath, params *DeletePeerParams, reqEditors ...RequestEditorFn) (*DeletePeerResponse, error)
 
-	// GetPeerWithResponse Read one peer
+	// GetPeerWithResponse Get one worker
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -13709,8 +13793,8 @@ type ClientWithResponsesInterface interface {
 	// CordonPeerWithBodyWithResponse Take a worker's subscriptions away, and leave it running
 	//
 	// The worker gets nothing new, and hands over as in a drain. It keeps each subscription that no other worker
-	// can safely take. The cordon outlasts a restart under the same id. It ends when you withdraw it, or the peer is forgotten.
-	// A peer that chooses its own work gets 409 `not-placed`.
+	// can safely take. The cordon outlasts a restart under the same id. It ends when you withdraw it, or the worker is forgotten.
+	// A worker that chooses its own work gets 409 `not-placed`.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -13720,18 +13804,18 @@ type ClientWithResponsesInterface interface {
 	// CordonPeerWithResponse Take a worker's subscriptions away, and leave it running
 	//
 	// The worker gets nothing new, and hands over as in a drain. It keeps each subscription that no other worker
-	// can safely take. The cordon outlasts a restart under the same id. It ends when you withdraw it, or the peer is forgotten.
-	// A peer that chooses its own work gets 409 `not-placed`.
+	// can safely take. The cordon outlasts a restart under the same id. It ends when you withdraw it, or the worker is forgotten.
+	// A worker that chooses its own work gets 409 `not-placed`.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with PUT /v1/peers/{instance_id}/cordon (the `CordonPeer` operationId).
 	CordonPeerWithResponse(ctx context.Context, instanceID InstanceIDPath, params *CordonPeerParams, body CordonPeerJSONRequestBody, reqEditors ...RequestEditorFn) (*CordonPeerResponse, error)
 
-	// CreateDirectiveWithBodyWithResponse Ask a peer to drain
+	// CreateDirectiveWithBodyWithResponse Ask a worker to drain
 	//
-	// After a 2xx, the directive is durable. The service returns it in the peer's heartbeat answers. It ends when the
-	// peer announces its shutdown, restarts or is forgotten. It also ends when you withdraw it, or after
+	// After a 2xx, the directive is durable. The service returns it in the worker's heartbeat responses. It ends when the
+	// worker announces its shutdown, restarts or is forgotten. It also ends when you withdraw it, or after
 	// `--directive-ttl` (ten minutes). The worker may ignore it. If a directive is open, the service returns that one
 	// with 200.
 	//
@@ -13740,10 +13824,10 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /v1/peers/{instance_id}/directives (the `CreateDirective` operationId).
 	CreateDirectiveWithBodyWithResponse(ctx context.Context, instanceID InstanceIDPath, params *CreateDirectiveParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*CreateDirectiveResponse, error)
 
-	// CreateDirectiveWithResponse Ask a peer to drain
+	// CreateDirectiveWithResponse Ask a worker to drain
 	//
-	// After a 2xx, the directive is durable. The service returns it in the peer's heartbeat answers. It ends when the
-	// peer announces its shutdown, restarts or is forgotten. It also ends when you withdraw it, or after
+	// After a 2xx, the directive is durable. The service returns it in the worker's heartbeat responses. It ends when the
+	// worker announces its shutdown, restarts or is forgotten. It also ends when you withdraw it, or after
 	// `--directive-ttl` (ten minutes). The worker may ignore it. If a directive is open, the service returns that one
 	// with 200.
 	//
@@ -13752,7 +13836,7 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /v1/peers/{instance_id}/directives (the `CreateDirective` operationId).
 	CreateDirectiveWithResponse(ctx context.Context, instanceID InstanceIDPath, params *CreateDirectiveParams, body CreateDirectiveJSONRequestBody, reqEditors ...RequestEditorFn) (*CreateDirectiveResponse, error)
 
-	// WithdrawDirectiveWithResponse Withdraw a peer's directive
+	// WithdrawDirectiveWithResponse Withdraw a worker's directive
 	//
 	// A worker that has received it may still drain. If no directive is open, the request gets 404.
 	//
@@ -13761,7 +13845,7 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with DELETE /v1/peers/{instance_id}/directives/{type} (the `WithdrawDirective` operationId).
 	WithdrawDirectiveWithResponse(ctx context.Context, instanceID InstanceIDPath, pType DirectiveTypePath, params *WithdrawDirectiveParams, reqEditors ...RequestEditorFn) (*WithdrawDirectiveResponse, error)
 
-	// GetDirectiveWithResponse Read a peer's directive
+	// GetDirectiveWithResponse Read a worker's directive
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -13770,8 +13854,8 @@ type ClientWithResponsesInterface interface {
 
 	// CancelShutdownWithResponse Cancel a drain
 	//
-	// The service withdraws the notification, and the peer's heartbeats decide its status again. A terminated peer
-	// gets 409 `peer-terminated`. A peer without a drain gets 409 `not-draining`.
+	// The service withdraws the notification, and the worker's heartbeats decide its status again. A terminated worker
+	// gets 409 `peer-terminated`. A worker without a drain gets 409 `not-draining`.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -13787,11 +13871,11 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /v1/plans (the `ListPlans` operationId).
 	ListPlansWithResponse(ctx context.Context, params *ListPlansParams, reqEditors ...RequestEditorFn) (*ListPlansResponse, error)
 
-	// CreatePlanWithBodyWithResponse Propose a peer for each open orphan
+	// CreatePlanWithBodyWithResponse Propose a worker for each open orphan
 	//
 	// Plans are frozen: they keep working, and get no new features. For new workers, use placement (`can_serve`).
 	//
-	// The plan distributes a group's open orphans that are unclaimed, unserved and unassigned. It uses healthy peers
+	// The plan distributes a group's open orphans that are unclaimed, unserved and unassigned. It uses healthy workers
 	// that are neither stuck nor asked to drain, and that send no `can_serve`.
 	// It gives a reason for each choice. It assigns nothing, and moves no
 	// served subscription. The same state gives the same choices.
@@ -13804,11 +13888,11 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /v1/plans (the `CreatePlan` operationId).
 	CreatePlanWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*CreatePlanResponse, error)
 
-	// CreatePlanWithResponse Propose a peer for each open orphan
+	// CreatePlanWithResponse Propose a worker for each open orphan
 	//
 	// Plans are frozen: they keep working, and get no new features. For new workers, use placement (`can_serve`).
 	//
-	// The plan distributes a group's open orphans that are unclaimed, unserved and unassigned. It uses healthy peers
+	// The plan distributes a group's open orphans that are unclaimed, unserved and unassigned. It uses healthy workers
 	// that are neither stuck nor asked to drain, and that send no `can_serve`.
 	// It gives a reason for each choice. It assigns nothing, and moves no
 	// served subscription. The same state gives the same choices.
@@ -13821,7 +13905,7 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /v1/plans (the `CreatePlan` operationId).
 	CreatePlanWithResponse(ctx context.Context, body CreatePlanJSONRequestBody, reqEditors ...RequestEditorFn) (*CreatePlanResponse, error)
 
-	// GetPlanWithResponse Read one plan
+	// GetPlanWithResponse Get one plan
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -13830,8 +13914,8 @@ type ClientWithResponsesInterface interface {
 
 	// ApplyPlanWithResponse Turn a plan into assignments
 	//
-	// Creates one assignment for each chosen peer. If peers or orphans have changed, the request gets 409
-	// `plan-changed` with the change. Make a new plan then. A repeat returns the same answer. A target must still
+	// Creates one assignment for each chosen worker. If workers or orphans have changed, the request gets 409
+	// `plan-changed` with the change. Make a new plan then. A repeat returns the same response. A target must still
 	// claim before it starts. Takes no body.
 	//
 	// Returns a wrapper object for the known response body format(s).
@@ -13841,8 +13925,9 @@ type ClientWithResponsesInterface interface {
 
 	// PostResultsWithBodyWithResponse Save checkpoints and the results of steps
 	//
-	// Saves as a heartbeat's `checkpoints` do, but without the worker's lists. It counts as no heartbeat, and does not end
-	// a held one. Use it while the heartbeats' answers have `takes_results`, one call at a time.
+	// This saves checkpoints like the field `checkpoints` of a heartbeat, but without the worker's lists of
+	// subscriptions. It does not count as a heartbeat, and does not end a long poll. Use it while the heartbeats'
+	// responses have `takes_results`, and send one request at a time.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -13851,40 +13936,49 @@ type ClientWithResponsesInterface interface {
 
 	// PostResultsWithResponse Save checkpoints and the results of steps
 	//
-	// Saves as a heartbeat's `checkpoints` do, but without the worker's lists. It counts as no heartbeat, and does not end
-	// a held one. Use it while the heartbeats' answers have `takes_results`, one call at a time.
+	// This saves checkpoints like the field `checkpoints` of a heartbeat, but without the worker's lists of
+	// subscriptions. It does not count as a heartbeat, and does not end a long poll. Use it while the heartbeats'
+	// responses have `takes_results`, and send one request at a time.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v1/results (the `PostResults` operationId).
 	PostResultsWithResponse(ctx context.Context, body PostResultsJSONRequestBody, reqEditors ...RequestEditorFn) (*PostResultsResponse, error)
 
-	// PostShutdownWithBodyWithResponse Announce that a peer is leaving
+	// PostShutdownWithBodyWithResponse Announce that a worker is shutting down
 	//
-	// After a 2xx, the notification is durable. The peer is `draining` until its deadline, and then `terminated`. When
-	// the work has stopped, send `finished: true`, so that the next owner can begin at once. The peer is `healthy`
-	// again if another `incarnation` sends a heartbeat, or if the process outlives its announcement.
+	// Send this when the worker begins to shut down, so that its departure does not count as a crash. The worker is
+	// then `draining` until its deadline, and `terminated` afterwards. When its work has stopped, send another
+	// notification with `finished: true`, so that the next owner can begin at once. After a 2xx, the notification is
+	// durable.
 	//
-	// Send at most one of `expected_completion_at` and `drain_timeout_seconds`. A drain of 0 s terminates the peer at
-	// once. A further notification during the drain continues the same episode. The newest `initiated_at` sets the
-	// window and the counts, and the most urgent intent stays. If `subscriptions` is present, even empty, it replaces
-	// the list from the heartbeats.
+	// Give the deadline as `drain_timeout_seconds` or as `expected_completion_at`, but not both. A drain of 0 seconds
+	// terminates the worker at once. If `subscriptions` is present, even as an empty list, it replaces the list from
+	// the heartbeats.
+	//
+	// Another notification during the drain updates that drain: the one with the newest `initiated_at` sets the
+	// deadline and the counts, and the most urgent intent is kept. The worker becomes `healthy` again if another
+	// `incarnation` sends a heartbeat, or if the same process keeps working long after its drain.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v1/shutdowns (the `PostShutdown` operationId).
 	PostShutdownWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostShutdownResponse, error)
 
-	// PostShutdownWithResponse Announce that a peer is leaving
+	// PostShutdownWithResponse Announce that a worker is shutting down
 	//
-	// After a 2xx, the notification is durable. The peer is `draining` until its deadline, and then `terminated`. When
-	// the work has stopped, send `finished: true`, so that the next owner can begin at once. The peer is `healthy`
-	// again if another `incarnation` sends a heartbeat, or if the process outlives its announcement.
+	// Send this when the worker begins to shut down, so that its departure does not count as a crash. The worker is
+	// then `draining` until its deadline, and `terminated` afterwards. When its work has stopped, send another
+	// notification with `finished: true`, so that the next owner can begin at once. After a 2xx, the notification is
+	// durable.
 	//
-	// Send at most one of `expected_completion_at` and `drain_timeout_seconds`. A drain of 0 s terminates the peer at
-	// once. A further notification during the drain continues the same episode. The newest `initiated_at` sets the
-	// window and the counts, and the most urgent intent stays. If `subscriptions` is present, even empty, it replaces
-	// the list from the heartbeats.
+	// Give the deadline as `drain_timeout_seconds` or as `expected_completion_at`, but not both. A drain of 0 seconds
+	// terminates the worker at once. If `subscriptions` is present, even as an empty list, it replaces the list from
+	// the heartbeats.
+	//
+	// Another notification during the drain updates that drain: the one with the newest `initiated_at` sets the
+	// deadline and the counts, and the most urgent intent is kept. The worker becomes `healthy` again if another
+	// `incarnation` sends a heartbeat, or if the same process keeps working long after its drain.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -13902,11 +13996,11 @@ type ClientWithResponsesInterface interface {
 
 	// CreateSilenceWithBodyWithResponse Silence deliveries for planned maintenance
 	//
-	// A silence stops the webhook deliveries of matching events. The journal and the streams still get them, and peers
-	// can still claim orphans. An event about a peer or subscription matches if it fits `group` and both patterns. In
+	// A silence stops the webhook deliveries of matching events. The journal and the streams still get them, and workers
+	// can still claim orphans. An event about a worker or subscription matches if it fits `group` and both patterns. In
 	// a pattern, `*` is any text, and `?` one character. An event about several subscriptions matches only if
 	// `subscription` fits all of them. Set at least one of the three fields. `"instance_id": "*"` matches every event
-	// about a peer.
+	// about a worker.
 	//
 	// At the end, the service delivers each silenced alarm that still lasts: `subscription.unserved`, `.stalled`,
 	// `.conflict` and `orphan.detected`. It never delivers the other silenced events. Up to 1,000 silences may exist. They stay listed for a day after their end.
@@ -13918,11 +14012,11 @@ type ClientWithResponsesInterface interface {
 
 	// CreateSilenceWithResponse Silence deliveries for planned maintenance
 	//
-	// A silence stops the webhook deliveries of matching events. The journal and the streams still get them, and peers
-	// can still claim orphans. An event about a peer or subscription matches if it fits `group` and both patterns. In
+	// A silence stops the webhook deliveries of matching events. The journal and the streams still get them, and workers
+	// can still claim orphans. An event about a worker or subscription matches if it fits `group` and both patterns. In
 	// a pattern, `*` is any text, and `?` one character. An event about several subscriptions matches only if
 	// `subscription` fits all of them. Set at least one of the three fields. `"instance_id": "*"` matches every event
-	// about a peer.
+	// about a worker.
 	//
 	// At the end, the service delivers each silenced alarm that still lasts: `subscription.unserved`, `.stalled`,
 	// `.conflict` and `orphan.detected`. It never delivers the other silenced events. Up to 1,000 silences may exist. They stay listed for a day after their end.
@@ -13941,7 +14035,7 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with DELETE /v1/silences/{id} (the `EndSilence` operationId).
 	EndSilenceWithResponse(ctx context.Context, id IDPath, reqEditors ...RequestEditorFn) (*EndSilenceResponse, error)
 
-	// GetSilenceWithResponse Read one silence
+	// GetSilenceWithResponse Get one silence
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -13950,7 +14044,7 @@ type ClientWithResponsesInterface interface {
 
 	// GetSummaryWithResponse Read the counts of all groups
 	//
-	// Lists every group. Its cost does not depend on the number of peers. `GET /v1/groups` has pages.
+	// Lists every group. Its cost does not depend on the number of workers. `GET /v1/groups` has pages.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -13966,11 +14060,12 @@ type ClientWithResponsesInterface interface {
 
 	// CreateWebhookWithBodyWithResponse Register a webhook
 	//
-	// After a 2xx, the webhook is durable. Only this answer has the secret. Delivery is at least once, so deduplicate
-	// by `webhook-id`. The service refuses link-local, multicast and unspecified addresses.
+	// The webhook's secret is only in this response, so store it now. After a 2xx, the webhook is durable. Each event
+	// is delivered at least once, so deduplicate by the header `webhook-id`. The URL must not have a link-local,
+	// multicast or unspecified address.
 	//
-	// A token that is bound to groups registers a webhook for those, and reaches only such webhooks. They get no
-	// event without a group.
+	// If your token is limited to some groups, the webhook gets only those groups' events, and no event about the
+	// service itself. Such a token also sees only webhooks of that kind.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -13979,11 +14074,12 @@ type ClientWithResponsesInterface interface {
 
 	// CreateWebhookWithResponse Register a webhook
 	//
-	// After a 2xx, the webhook is durable. Only this answer has the secret. Delivery is at least once, so deduplicate
-	// by `webhook-id`. The service refuses link-local, multicast and unspecified addresses.
+	// The webhook's secret is only in this response, so store it now. After a 2xx, the webhook is durable. Each event
+	// is delivered at least once, so deduplicate by the header `webhook-id`. The URL must not have a link-local,
+	// multicast or unspecified address.
 	//
-	// A token that is bound to groups registers a webhook for those, and reaches only such webhooks. They get no
-	// event without a group.
+	// If your token is limited to some groups, the webhook gets only those groups' events, and no event about the
+	// service itself. Such a token also sees only webhooks of that kind.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -13992,14 +14088,14 @@ type ClientWithResponsesInterface interface {
 
 	// DeleteWebhookWithResponse Delete a webhook
 	//
-	// The service also deletes its delivery log and its pending deliveries.
+	// This also deletes the webhook's log of deliveries, and drops its pending deliveries.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with DELETE /v1/webhooks/{id} (the `DeleteWebhook` operationId).
 	DeleteWebhookWithResponse(ctx context.Context, id IDPath, reqEditors ...RequestEditorFn) (*DeleteWebhookResponse, error)
 
-	// GetWebhookWithResponse Read one webhook
+	// GetWebhookWithResponse Get a webhook
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -14008,7 +14104,7 @@ type ClientWithResponsesInterface interface {
 
 	// UpdateWebhookWithBodyWithResponse Change a webhook
 	//
-	// Only the fields present change. Enabling one that was disabled clears its failure state.
+	// Only the fields in the request change. Enabling a disabled webhook also clears the record of its failures.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -14017,7 +14113,7 @@ type ClientWithResponsesInterface interface {
 
 	// UpdateWebhookWithResponse Change a webhook
 	//
-	// Only the fields present change. Enabling one that was disabled clears its failure state.
+	// Only the fields in the request change. Enabling a disabled webhook also clears the record of its failures.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -14026,7 +14122,7 @@ type ClientWithResponsesInterface interface {
 
 	// ListDeliveriesWithResponse List a webhook's deliveries
 	//
-	// Newest first.
+	// The newest deliveries come first.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -14035,8 +14131,8 @@ type ClientWithResponsesInterface interface {
 
 	// RotateWebhookSecretWithBodyWithResponse Replace a webhook's secret
 	//
-	// Only this answer has the new secret. Until the overlap ends, the service signs each attempt with both secrets.
-	// The body is optional.
+	// The new secret is only in this response. Until the overlap ends, the service signs each attempt with both
+	// secrets, so that you have time to update the receiver. The body is optional.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -14045,8 +14141,8 @@ type ClientWithResponsesInterface interface {
 
 	// RotateWebhookSecretWithResponse Replace a webhook's secret
 	//
-	// Only this answer has the new secret. Until the overlap ends, the service signs each attempt with both secrets.
-	// The body is optional.
+	// The new secret is only in this response. Until the overlap ends, the service signs each attempt with both
+	// secrets, so that you have time to update the receiver. The body is optional.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -14055,8 +14151,8 @@ type ClientWithResponsesInterface interface {
 
 	// TestWebhookWithResponse Send a test event
 	//
-	// Queues one `webhook.test` event, even for a disabled webhook. The service makes one attempt, and signs and
-	// records it like any other. `GET /v1/deliveries/{id}` shows the result. Takes no body.
+	// This queues one `webhook.test` event, even for a disabled webhook, and takes no body. The service makes a single
+	// attempt, which it signs and records like any other. `GET /v1/deliveries/{id}` shows the result.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -14419,7 +14515,7 @@ type ClientWithResponsesInterface interface {
 
 	// GetPlacementWithResponse Read a subscription, with its runs
 	//
-	// A run is one grant to one worker. The answer has the open run, if any, and the 20 that ended last.
+	// A run is one grant to one worker. The response has the open run, if any, and the 20 that ended last.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -14458,7 +14554,7 @@ type ClientWithResponsesInterface interface {
 
 	// MoveSubscriptionWithBodyWithResponse Move a subscription to another worker, and keep it there
 	//
-	// The answer comes when the move has begun. A staged worker prepares first. Balancing then leaves the subscription
+	// The response comes when the move has begun. A staged worker prepares first. Balancing then leaves the subscription
 	// alone, until it next loses its owner or you resume it. With its owner as `to`, it only stays there. If the move is
 	// impossible, the request gets 409 `unmovable`.
 	//
@@ -14469,7 +14565,7 @@ type ClientWithResponsesInterface interface {
 
 	// MoveSubscriptionWithResponse Move a subscription to another worker, and keep it there
 	//
-	// The answer comes when the move has begun. A staged worker prepares first. Balancing then leaves the subscription
+	// The response comes when the move has begun. A staged worker prepares first. Balancing then leaves the subscription
 	// alone, until it next loses its owner or you resume it. With its owner as `to`, it only stays there. If the move is
 	// impossible, the request gets 409 `unmovable`.
 	//
@@ -25994,10 +26090,10 @@ func (c *ClientWithResponses) ListAssignmentsWithResponse(ctx context.Context, p
 	return ParseListAssignmentsResponse(rsp)
 }
 
-// CreateAssignmentWithBodyWithResponse Assign subscriptions to a peer
+// CreateAssignmentWithBodyWithResponse Assign subscriptions to a worker
 //
 // After a 2xx, the assignment is durable. The service publishes it on the reserved topic, and returns it in the
-// target's heartbeat answers. It ends when the target acknowledges it or reports all its subscriptions, or when it
+// target's heartbeat responses. It ends when the target acknowledges it or reports all its subscriptions, or when it
 // expires. An assignment is only a request. For exclusive ownership, the target must claim. A target that sends
 // `can_serve` would ignore it, so the request gets 422.
 //
@@ -26012,10 +26108,10 @@ func (c *ClientWithResponses) CreateAssignmentWithBodyWithResponse(ctx context.C
 	return ParseCreateAssignmentResponse(rsp)
 }
 
-// CreateAssignmentWithResponse Assign subscriptions to a peer
+// CreateAssignmentWithResponse Assign subscriptions to a worker
 //
 // After a 2xx, the assignment is durable. The service publishes it on the reserved topic, and returns it in the
-// target's heartbeat answers. It ends when the target acknowledges it or reports all its subscriptions, or when it
+// target's heartbeat responses. It ends when the target acknowledges it or reports all its subscriptions, or when it
 // expires. An assignment is only a request. For exclusive ownership, the target must claim. A target that sends
 // `can_serve` would ignore it, so the request gets 422.
 //
@@ -26030,7 +26126,7 @@ func (c *ClientWithResponses) CreateAssignmentWithResponse(ctx context.Context, 
 	return ParseCreateAssignmentResponse(rsp)
 }
 
-// GetAssignmentWithResponse Read one assignment
+// GetAssignmentWithResponse Get one assignment
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -26046,7 +26142,7 @@ func (c *ClientWithResponses) GetAssignmentWithResponse(ctx context.Context, id 
 // AcknowledgeAssignmentWithResponse Acknowledge an assignment
 //
 // The target confirms that it took the work, and the service stops returning the assignment. A repeat returns the
-// same answer. If the assignment has expired, the request gets 409 `ended`. Takes no body.
+// same response. If the assignment has expired, the request gets 409 `ended`. Takes no body.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -26108,17 +26204,17 @@ func (c *ClientWithResponses) ListClaimsWithResponse(ctx context.Context, params
 
 // CreateClaimWithBodyWithResponse Claim a subscription
 //
-// If several peers claim one subscription, exactly one gets it. Its fencing token is larger than every earlier one
+// If several workers claim one subscription, exactly one gets it. Its fencing token is larger than every earlier one
 // for that subscription. A repeat by the holder gets 200 with the same token. You can claim a subscription that no
-// peer has ever served.
+// worker has ever served.
 //
 // Start the work when the claim has `ready: true`. Read that here, in `GET /v1/claims?wait=30s` or in a
-// heartbeat's answer. `not_before` is an estimate. Send the fencing token with every write.
+// heartbeat's response. `not_before` is an estimate. Send the fencing token with every write.
 //
 // A claim is `done` when its holder reports the subscription. It is `expired` if its holder leaves, turns stale or
 // never sent a heartbeat. It is `revoked` if the orphan ends in another way. The holder can also release it.
 //
-// With 409 `claim-held` or `subscription-served`, `holder` names the other peer. During mass staleness, or if the
+// With 409 `claim-held` or `subscription-served`, `holder` names the other worker. During mass staleness, or if the
 // former owner flaps, the request gets 409 `held` with Retry-After.
 // So does a claim on a paused or resting subscription.
 //
@@ -26135,17 +26231,17 @@ func (c *ClientWithResponses) CreateClaimWithBodyWithResponse(ctx context.Contex
 
 // CreateClaimWithResponse Claim a subscription
 //
-// If several peers claim one subscription, exactly one gets it. Its fencing token is larger than every earlier one
+// If several workers claim one subscription, exactly one gets it. Its fencing token is larger than every earlier one
 // for that subscription. A repeat by the holder gets 200 with the same token. You can claim a subscription that no
-// peer has ever served.
+// worker has ever served.
 //
 // Start the work when the claim has `ready: true`. Read that here, in `GET /v1/claims?wait=30s` or in a
-// heartbeat's answer. `not_before` is an estimate. Send the fencing token with every write.
+// heartbeat's response. `not_before` is an estimate. Send the fencing token with every write.
 //
 // A claim is `done` when its holder reports the subscription. It is `expired` if its holder leaves, turns stale or
 // never sent a heartbeat. It is `revoked` if the orphan ends in another way. The holder can also release it.
 //
-// With 409 `claim-held` or `subscription-served`, `holder` names the other peer. During mass staleness, or if the
+// With 409 `claim-held` or `subscription-served`, `holder` names the other worker. During mass staleness, or if the
 // former owner flaps, the request gets 409 `held` with Retry-After.
 // So does a claim on a paused or resting subscription.
 //
@@ -26162,7 +26258,7 @@ func (c *ClientWithResponses) CreateClaimWithResponse(ctx context.Context, body 
 
 // ReleaseClaimWithResponse Release a claim
 //
-// If the orphan is still open, a peer can claim it again, with a larger token. A repeat returns the same answer.
+// If the orphan is still open, a worker can claim it again, with a larger token. A repeat returns the same response.
 // If the claim has ended in another way, the request gets 409 `ended`.
 //
 // Returns a wrapper object for the known response body format(s).
@@ -26176,7 +26272,7 @@ func (c *ClientWithResponses) ReleaseClaimWithResponse(ctx context.Context, id I
 	return ParseReleaseClaimResponse(rsp)
 }
 
-// GetClaimWithResponse Read one claim
+// GetClaimWithResponse Get one claim
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -26189,7 +26285,7 @@ func (c *ClientWithResponses) GetClaimWithResponse(ctx context.Context, id IDPat
 	return ParseGetClaimResponse(rsp)
 }
 
-// GetDeliveryWithResponse Read one delivery
+// GetDeliveryWithResponse Get a delivery
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -26204,8 +26300,8 @@ func (c *ClientWithResponses) GetDeliveryWithResponse(ctx context.Context, id ID
 
 // RetryDeliveryWithResponse Retry a delivery now
 //
-// The delivery is due at once, with a new retry schedule and the same `webhook-id`. If its webhook is disabled,
-// the request gets 409 `webhook-disabled`. Takes no body.
+// The delivery becomes due at once, with a new schedule of retries and the same `webhook-id`. The request takes no
+// body. If the webhook is disabled, it gets 409 `webhook-disabled`.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -26236,8 +26332,8 @@ func (c *ClientWithResponses) ListElectionsWithResponse(ctx context.Context, par
 
 // GetElectionWithResponse Read an election, or wait for its next change
 //
-// With `wait`, the service answers when the holder changes, the term ends or the time is up. A renewal is no
-// change. To miss no change, pass the previous answer's `version`. If that is outdated, the service answers at
+// With `wait`, the service responds when the holder changes, the term ends or the time is up. A renewal is no
+// change. To miss no change, pass the previous response's `version`. If that is outdated, the service responds at
 // once.
 //
 // Returns a wrapper object for the known response body format(s).
@@ -26299,7 +26395,7 @@ func (c *ClientWithResponses) AcquireElectionWithResponse(ctx context.Context, n
 
 // ReleaseElectionWithBodyWithResponse Release an election
 //
-// Stop leading *before* you send this. The next candidate can then lead at once. A repeat returns the same answer.
+// Stop leading *before* you send this. The next candidate can then lead at once. A repeat returns the same response.
 // If the lease ran out or another identity leads, the request gets 409 `not-holder`.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
@@ -26315,7 +26411,7 @@ func (c *ClientWithResponses) ReleaseElectionWithBodyWithResponse(ctx context.Co
 
 // ReleaseElectionWithResponse Release an election
 //
-// Stop leading *before* you send this. The next candidate can then lead at once. A repeat returns the same answer.
+// Stop leading *before* you send this. The next candidate can then lead at once. A repeat returns the same response.
 // If the lease ran out or another identity leads, the request gets 409 `not-holder`.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
@@ -26450,14 +26546,20 @@ func (c *ClientWithResponses) GetGroupSubscriptionWithResponse(ctx context.Conte
 	return ParseGetGroupSubscriptionResponse(rsp)
 }
 
-// PostHeartbeatWithBodyWithResponse Report that a peer is alive
+// PostHeartbeatWithBodyWithResponse Send a heartbeat
 //
-// The service measures liveness from the heartbeat's arrival. It uses `timestamp` only to order one peer's
-// heartbeats, and to show clock skew. Send the next heartbeat after `next_heartbeat_seconds`, which is about a
-// third of the timeout. Keep sending while you drain. If the peer reported work before, `"in_flight_count": 0`
-// together with `"subscriptions": []` ends its drain early.
+// A worker sends this every few seconds, with the subscriptions that it is running. Send the next one after
+// `next_heartbeat_seconds`, which is about a third of the timeout. A worker whose heartbeats stop turns `stale`,
+// and its subscriptions become orphans.
 //
-// The answer has the worker's claims, pending assignments and directives.
+// The timeout counts from a heartbeat's arrival, so the worker's clock does not matter. The service uses
+// `timestamp` only to order one worker's heartbeats, and to show clock skew.
+//
+// Keep sending heartbeats during a drain. If the worker has reported work before, `"in_flight_count": 0` together
+// with `"subscriptions": []` ends its drain early.
+//
+// The response has the worker's claims, pending assignments and directives. For placed work, it also lists the
+// subscriptions to run.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -26470,14 +26572,20 @@ func (c *ClientWithResponses) PostHeartbeatWithBodyWithResponse(ctx context.Cont
 	return ParsePostHeartbeatResponse(rsp)
 }
 
-// PostHeartbeatWithResponse Report that a peer is alive
+// PostHeartbeatWithResponse Send a heartbeat
 //
-// The service measures liveness from the heartbeat's arrival. It uses `timestamp` only to order one peer's
-// heartbeats, and to show clock skew. Send the next heartbeat after `next_heartbeat_seconds`, which is about a
-// third of the timeout. Keep sending while you drain. If the peer reported work before, `"in_flight_count": 0`
-// together with `"subscriptions": []` ends its drain early.
+// A worker sends this every few seconds, with the subscriptions that it is running. Send the next one after
+// `next_heartbeat_seconds`, which is about a third of the timeout. A worker whose heartbeats stop turns `stale`,
+// and its subscriptions become orphans.
 //
-// The answer has the worker's claims, pending assignments and directives.
+// The timeout counts from a heartbeat's arrival, so the worker's clock does not matter. The service uses
+// `timestamp` only to order one worker's heartbeats, and to show clock skew.
+//
+// Keep sending heartbeats during a drain. If the worker has reported work before, `"in_flight_count": 0` together
+// with `"subscriptions": []` ends its drain early.
+//
+// The response has the worker's claims, pending assignments and directives. For placed work, it also lists the
+// subscriptions to run.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -26490,11 +26598,11 @@ func (c *ClientWithResponses) PostHeartbeatWithResponse(ctx context.Context, bod
 	return ParsePostHeartbeatResponse(rsp)
 }
 
-// PostHeartbeatBatchWithBodyWithResponse Report many heartbeats at once
+// PostHeartbeatBatchWithBodyWithResponse Send many heartbeats at once
 //
-// Use this in a sidecar or gateway that reports for many peers. The service lists refused heartbeats in
-// `rejected`, and applies the others. It refuses the whole body if that is not JSON. By default, a batch has at
-// most 10,000 heartbeats and 8 MiB.
+// Use this in a sidecar or gateway that reports for many workers. The service lists the invalid heartbeats in
+// `rejected`, and applies the others, so the whole request fails only if its body is not JSON. By default, a batch
+// may have 10,000 heartbeats and 8 MiB.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -26507,11 +26615,11 @@ func (c *ClientWithResponses) PostHeartbeatBatchWithBodyWithResponse(ctx context
 	return ParsePostHeartbeatBatchResponse(rsp)
 }
 
-// PostHeartbeatBatchWithResponse Report many heartbeats at once
+// PostHeartbeatBatchWithResponse Send many heartbeats at once
 //
-// Use this in a sidecar or gateway that reports for many peers. The service lists refused heartbeats in
-// `rejected`, and applies the others. It refuses the whole body if that is not JSON. By default, a batch has at
-// most 10,000 heartbeats and 8 MiB.
+// Use this in a sidecar or gateway that reports for many workers. The service lists the invalid heartbeats in
+// `rejected`, and applies the others, so the whole request fails only if its body is not JSON. By default, a batch
+// may have 10,000 heartbeats and 8 MiB.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -26524,14 +26632,15 @@ func (c *ClientWithResponses) PostHeartbeatBatchWithResponse(ctx context.Context
 	return ParsePostHeartbeatBatchResponse(rsp)
 }
 
-// PostHeldHeartbeatWithBodyWithResponse Report that a peer is alive, and wait for changes
+// PostHeldHeartbeatWithBodyWithResponse Send a heartbeat, and wait for changes
 //
-// The service answers as soon as the answer's `etag` differs from `seen`. Otherwise it answers within
-// `next_heartbeat_seconds`, at most 50. Send the next heartbeat at once after each answer.
+// This is a long poll. The service responds as soon as the response's `etag` would differ from `seen`, and
+// otherwise within `next_heartbeat_seconds`, which is at most 50. Send the next heartbeat right after each
+// response.
 //
-// To report a change, send another heartbeat and leave the first open. The service then answers the first. If the
-// connection breaks, the peer must reconnect within `disconnect_timeout_seconds`, instead of the heartbeat timeout.
-// After an error, retry at once without `seen`.
+// To report a change, send another heartbeat while the first is still open, and the service then responds to the
+// first. If the connection breaks, the worker must reconnect within `disconnect_timeout_seconds`, which replaces
+// the heartbeat timeout. After an error, retry at once without `seen`.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -26544,14 +26653,15 @@ func (c *ClientWithResponses) PostHeldHeartbeatWithBodyWithResponse(ctx context.
 	return ParsePostHeldHeartbeatResponse(rsp)
 }
 
-// PostHeldHeartbeatWithResponse Report that a peer is alive, and wait for changes
+// PostHeldHeartbeatWithResponse Send a heartbeat, and wait for changes
 //
-// The service answers as soon as the answer's `etag` differs from `seen`. Otherwise it answers within
-// `next_heartbeat_seconds`, at most 50. Send the next heartbeat at once after each answer.
+// This is a long poll. The service responds as soon as the response's `etag` would differ from `seen`, and
+// otherwise within `next_heartbeat_seconds`, which is at most 50. Send the next heartbeat right after each
+// response.
 //
-// To report a change, send another heartbeat and leave the first open. The service then answers the first. If the
-// connection breaks, the peer must reconnect within `disconnect_timeout_seconds`, instead of the heartbeat timeout.
-// After an error, retry at once without `seen`.
+// To report a change, send another heartbeat while the first is still open, and the service then responds to the
+// first. If the connection breaks, the worker must reconnect within `disconnect_timeout_seconds`, which replaces
+// the heartbeat timeout. After an error, retry at once without `seen`.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -26564,13 +26674,13 @@ func (c *ClientWithResponses) PostHeldHeartbeatWithResponse(ctx context.Context,
 	return ParsePostHeldHeartbeatResponse(rsp)
 }
 
-// PostNodeTerminationWithBodyWithResponse Drain the peers of a node that AWS terminates
+// PostNodeTerminationWithBodyWithResponse Drain the workers of a node that AWS terminates
 //
 // The AWS Node Termination Handler calls this. docs/integrate/aws.md has its template, and the intent and drain
-// window of each `kind`. The service announces a shutdown for each peer whose label `node` is the node's name.
-// Peers that are already leaving stay unchanged. After a 2xx, the announcements are durable.
+// window of each `kind`. The service announces a shutdown for each worker whose label `node` is the node's name.
+// Workers that are already leaving stay unchanged. After a 2xx, the announcements are durable.
 //
-// One call announces at most 250 peers. If `more` is true, call again. `group` narrows the search.
+// One call announces at most 250 workers. If `more` is true, call again. `group` narrows the search.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -26583,13 +26693,13 @@ func (c *ClientWithResponses) PostNodeTerminationWithBodyWithResponse(ctx contex
 	return ParsePostNodeTerminationResponse(rsp)
 }
 
-// PostNodeTerminationWithResponse Drain the peers of a node that AWS terminates
+// PostNodeTerminationWithResponse Drain the workers of a node that AWS terminates
 //
 // The AWS Node Termination Handler calls this. docs/integrate/aws.md has its template, and the intent and drain
-// window of each `kind`. The service announces a shutdown for each peer whose label `node` is the node's name.
-// Peers that are already leaving stay unchanged. After a 2xx, the announcements are durable.
+// window of each `kind`. The service announces a shutdown for each worker whose label `node` is the node's name.
+// Workers that are already leaving stay unchanged. After a 2xx, the announcements are durable.
 //
-// One call announces at most 250 peers. If `more` is true, call again. `group` narrows the search.
+// One call announces at most 250 workers. If `more` is true, call again. `group` narrows the search.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -26633,11 +26743,13 @@ func (c *ClientWithResponses) HandOffLeadershipWithResponse(ctx context.Context,
 
 // OpenLifelineWithBodyWithResponse Hold a connection open, so that coordsvc detects a crash when it closes
 //
-// Send this on a new HTTP/1.1 connection with `Connection: close`, if a held heartbeat's answer has `lifeline`.
-// Then only read from that connection, without a timeout. Never close it first while the peer runs.
+// If the response to a long-polling heartbeat has `lifeline`, send this request on a new HTTP/1.1 connection with
+// `Connection: close`. Then only read from that connection, without a timeout, and never close it while the worker
+// runs.
 //
-// If the connection is direct, the service keeps it open after the answer. When the peer's kernel closes it, the
-// peer turns stale after 1 s, unless its heartbeats go on. A reset has no effect.
+// If no proxy is in between, the service keeps the connection open after its response. When the worker's process
+// dies, its kernel closes the connection, and the worker turns stale after 1 second unless its heartbeats
+// continue. A TCP reset has no effect.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -26652,11 +26764,13 @@ func (c *ClientWithResponses) OpenLifelineWithBodyWithResponse(ctx context.Conte
 
 // OpenLifelineWithResponse Hold a connection open, so that coordsvc detects a crash when it closes
 //
-// Send this on a new HTTP/1.1 connection with `Connection: close`, if a held heartbeat's answer has `lifeline`.
-// Then only read from that connection, without a timeout. Never close it first while the peer runs.
+// If the response to a long-polling heartbeat has `lifeline`, send this request on a new HTTP/1.1 connection with
+// `Connection: close`. Then only read from that connection, without a timeout, and never close it while the worker
+// runs.
 //
-// If the connection is direct, the service keeps it open after the answer. When the peer's kernel closes it, the
-// peer turns stale after 1 s, unless its heartbeats go on. A reset has no effect.
+// If no proxy is in between, the service keeps the connection open after its response. When the worker's process
+// dies, its kernel closes the connection, and the worker turns stale after 1 second unless its heartbeats
+// continue. A TCP reset has no effect.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -26671,8 +26785,9 @@ func (c *ClientWithResponses) OpenLifelineWithResponse(ctx context.Context, body
 
 // GetOrphanedSubscriptionsWithResponse List orphans in eventsource-py's format
 //
-// Maps the id of each draining, terminated or stale peer in one group to its subscriptions. It includes
-// subscriptions that another peer covers, and omits peers without any. `GET /v1/orphans` has the details.
+// The response maps the id of each draining, terminated or stale worker of one group to its subscriptions. It
+// includes the subscriptions that another worker has taken over, and omits workers that had none. For more detail,
+// use `GET /v1/orphans`.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -26685,9 +26800,10 @@ func (c *ClientWithResponses) GetOrphanedSubscriptionsWithResponse(ctx context.C
 	return ParseGetOrphanedSubscriptionsResponse(rsp)
 }
 
-// ListOrphansWithResponse List orphan records
+// ListOrphansWithResponse List orphans
 //
-// One record per group, subscription and episode of a peer, newest first.
+// An orphan is the record that a worker has left a subscription, or is leaving it. Each departure of a worker
+// creates one for each of its subscriptions. The newest come first.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -26700,7 +26816,7 @@ func (c *ClientWithResponses) ListOrphansWithResponse(ctx context.Context, param
 	return ParseListOrphansResponse(rsp)
 }
 
-// GetOrphanWithResponse Read one orphan record
+// GetOrphanWithResponse Get an orphan
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -26715,9 +26831,9 @@ func (c *ClientWithResponses) GetOrphanWithResponse(ctx context.Context, id IDPa
 
 // DismissOrphanWithBodyWithResponse Dismiss an orphan
 //
-// Declares that this subscription needs no takeover. The record resolves as `dismissed`, and an active claim on it
-// ends as `revoked`. A repeat returns the same answer. If the orphan has resolved in another way, the request gets
-// 409 `ended`. The body is optional.
+// Use this if the subscription needs no new worker. The orphan is resolved as `dismissed`, which ends its alarm,
+// and an active claim on it ends as `revoked`. The call is idempotent, and its body is optional. If the orphan was
+// already resolved in another way, the request gets 409 `ended`.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -26732,9 +26848,9 @@ func (c *ClientWithResponses) DismissOrphanWithBodyWithResponse(ctx context.Cont
 
 // DismissOrphanWithResponse Dismiss an orphan
 //
-// Declares that this subscription needs no takeover. The record resolves as `dismissed`, and an active claim on it
-// ends as `revoked`. A repeat returns the same answer. If the orphan has resolved in another way, the request gets
-// 409 `ended`. The body is optional.
+// Use this if the subscription needs no new worker. The orphan is resolved as `dismissed`, which ends its alarm,
+// and an active claim on it ends as `revoked`. The call is idempotent, and its body is optional. If the orphan was
+// already resolved in another way, the request gets 409 `ended`.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -26747,7 +26863,7 @@ func (c *ClientWithResponses) DismissOrphanWithResponse(ctx context.Context, id 
 	return ParseDismissOrphanResponse(rsp)
 }
 
-// ListPeersWithResponse List peers
+// ListPeersWithResponse List workers
 //
 // Ordered by group, then instance id, byte by byte.
 //
@@ -26762,9 +26878,9 @@ func (c *ClientWithResponses) ListPeersWithResponse(ctx context.Context, params 
 	return ParseListPeersResponse(rsp)
 }
 
-// DeletePeerWithResponse Forget a peer
+// DeletePeerWithResponse Forget a worker
 //
-// The service deletes the peer, and resolves its open orphans as `removed`. A later heartbeat registers it again. Its placed subscriptions move once it has stopped them, or has sent no heartbeat for the group's timeout.
+// The service deletes the worker, and resolves its open orphans as `removed`. A later heartbeat registers it again. Its placed subscriptions move once it has stopped them, or has sent no heartbeat for the group's timeout.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -26777,7 +26893,7 @@ func (c *ClientWithResponses) DeletePeerWithResponse(ctx context.Context, instan
 	return ParseDeletePeerResponse(rsp)
 }
 
-// GetPeerWithResponse Read one peer
+// GetPeerWithResponse Get one worker
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -26808,8 +26924,8 @@ func (c *ClientWithResponses) UncordonPeerWithResponse(ctx context.Context, inst
 // CordonPeerWithBodyWithResponse Take a worker's subscriptions away, and leave it running
 //
 // The worker gets nothing new, and hands over as in a drain. It keeps each subscription that no other worker
-// can safely take. The cordon outlasts a restart under the same id. It ends when you withdraw it, or the peer is forgotten.
-// A peer that chooses its own work gets 409 `not-placed`.
+// can safely take. The cordon outlasts a restart under the same id. It ends when you withdraw it, or the worker is forgotten.
+// A worker that chooses its own work gets 409 `not-placed`.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -26825,8 +26941,8 @@ func (c *ClientWithResponses) CordonPeerWithBodyWithResponse(ctx context.Context
 // CordonPeerWithResponse Take a worker's subscriptions away, and leave it running
 //
 // The worker gets nothing new, and hands over as in a drain. It keeps each subscription that no other worker
-// can safely take. The cordon outlasts a restart under the same id. It ends when you withdraw it, or the peer is forgotten.
-// A peer that chooses its own work gets 409 `not-placed`.
+// can safely take. The cordon outlasts a restart under the same id. It ends when you withdraw it, or the worker is forgotten.
+// A worker that chooses its own work gets 409 `not-placed`.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -26839,10 +26955,10 @@ func (c *ClientWithResponses) CordonPeerWithResponse(ctx context.Context, instan
 	return ParseCordonPeerResponse(rsp)
 }
 
-// CreateDirectiveWithBodyWithResponse Ask a peer to drain
+// CreateDirectiveWithBodyWithResponse Ask a worker to drain
 //
-// After a 2xx, the directive is durable. The service returns it in the peer's heartbeat answers. It ends when the
-// peer announces its shutdown, restarts or is forgotten. It also ends when you withdraw it, or after
+// After a 2xx, the directive is durable. The service returns it in the worker's heartbeat responses. It ends when the
+// worker announces its shutdown, restarts or is forgotten. It also ends when you withdraw it, or after
 // `--directive-ttl` (ten minutes). The worker may ignore it. If a directive is open, the service returns that one
 // with 200.
 //
@@ -26857,10 +26973,10 @@ func (c *ClientWithResponses) CreateDirectiveWithBodyWithResponse(ctx context.Co
 	return ParseCreateDirectiveResponse(rsp)
 }
 
-// CreateDirectiveWithResponse Ask a peer to drain
+// CreateDirectiveWithResponse Ask a worker to drain
 //
-// After a 2xx, the directive is durable. The service returns it in the peer's heartbeat answers. It ends when the
-// peer announces its shutdown, restarts or is forgotten. It also ends when you withdraw it, or after
+// After a 2xx, the directive is durable. The service returns it in the worker's heartbeat responses. It ends when the
+// worker announces its shutdown, restarts or is forgotten. It also ends when you withdraw it, or after
 // `--directive-ttl` (ten minutes). The worker may ignore it. If a directive is open, the service returns that one
 // with 200.
 //
@@ -26875,7 +26991,7 @@ func (c *ClientWithResponses) CreateDirectiveWithResponse(ctx context.Context, i
 	return ParseCreateDirectiveResponse(rsp)
 }
 
-// WithdrawDirectiveWithResponse Withdraw a peer's directive
+// WithdrawDirectiveWithResponse Withdraw a worker's directive
 //
 // A worker that has received it may still drain. If no directive is open, the request gets 404.
 //
@@ -26890,7 +27006,7 @@ func (c *ClientWithResponses) WithdrawDirectiveWithResponse(ctx context.Context,
 	return ParseWithdrawDirectiveResponse(rsp)
 }
 
-// GetDirectiveWithResponse Read a peer's directive
+// GetDirectiveWithResponse Read a worker's directive
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -26905,8 +27021,8 @@ func (c *ClientWithResponses) GetDirectiveWithResponse(ctx context.Context, inst
 
 // CancelShutdownWithResponse Cancel a drain
 //
-// The service withdraws the notification, and the peer's heartbeats decide its status again. A terminated peer
-// gets 409 `peer-terminated`. A peer without a drain gets 409 `not-draining`.
+// The service withdraws the notification, and the worker's heartbeats decide its status again. A terminated worker
+// gets 409 `peer-terminated`. A worker without a drain gets 409 `not-draining`.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -26934,11 +27050,11 @@ func (c *ClientWithResponses) ListPlansWithResponse(ctx context.Context, params 
 	return ParseListPlansResponse(rsp)
 }
 
-// CreatePlanWithBodyWithResponse Propose a peer for each open orphan
+// CreatePlanWithBodyWithResponse Propose a worker for each open orphan
 //
 // Plans are frozen: they keep working, and get no new features. For new workers, use placement (`can_serve`).
 //
-// The plan distributes a group's open orphans that are unclaimed, unserved and unassigned. It uses healthy peers
+// The plan distributes a group's open orphans that are unclaimed, unserved and unassigned. It uses healthy workers
 // that are neither stuck nor asked to drain, and that send no `can_serve`.
 // It gives a reason for each choice. It assigns nothing, and moves no
 // served subscription. The same state gives the same choices.
@@ -26957,11 +27073,11 @@ func (c *ClientWithResponses) CreatePlanWithBodyWithResponse(ctx context.Context
 	return ParseCreatePlanResponse(rsp)
 }
 
-// CreatePlanWithResponse Propose a peer for each open orphan
+// CreatePlanWithResponse Propose a worker for each open orphan
 //
 // Plans are frozen: they keep working, and get no new features. For new workers, use placement (`can_serve`).
 //
-// The plan distributes a group's open orphans that are unclaimed, unserved and unassigned. It uses healthy peers
+// The plan distributes a group's open orphans that are unclaimed, unserved and unassigned. It uses healthy workers
 // that are neither stuck nor asked to drain, and that send no `can_serve`.
 // It gives a reason for each choice. It assigns nothing, and moves no
 // served subscription. The same state gives the same choices.
@@ -26980,7 +27096,7 @@ func (c *ClientWithResponses) CreatePlanWithResponse(ctx context.Context, body C
 	return ParseCreatePlanResponse(rsp)
 }
 
-// GetPlanWithResponse Read one plan
+// GetPlanWithResponse Get one plan
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -26995,8 +27111,8 @@ func (c *ClientWithResponses) GetPlanWithResponse(ctx context.Context, id IDPath
 
 // ApplyPlanWithResponse Turn a plan into assignments
 //
-// Creates one assignment for each chosen peer. If peers or orphans have changed, the request gets 409
-// `plan-changed` with the change. Make a new plan then. A repeat returns the same answer. A target must still
+// Creates one assignment for each chosen worker. If workers or orphans have changed, the request gets 409
+// `plan-changed` with the change. Make a new plan then. A repeat returns the same response. A target must still
 // claim before it starts. Takes no body.
 //
 // Returns a wrapper object for the known response body format(s).
@@ -27012,8 +27128,9 @@ func (c *ClientWithResponses) ApplyPlanWithResponse(ctx context.Context, id IDPa
 
 // PostResultsWithBodyWithResponse Save checkpoints and the results of steps
 //
-// Saves as a heartbeat's `checkpoints` do, but without the worker's lists. It counts as no heartbeat, and does not end
-// a held one. Use it while the heartbeats' answers have `takes_results`, one call at a time.
+// This saves checkpoints like the field `checkpoints` of a heartbeat, but without the worker's lists of
+// subscriptions. It does not count as a heartbeat, and does not end a long poll. Use it while the heartbeats'
+// responses have `takes_results`, and send one request at a time.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -27028,8 +27145,9 @@ func (c *ClientWithResponses) PostResultsWithBodyWithResponse(ctx context.Contex
 
 // PostResultsWithResponse Save checkpoints and the results of steps
 //
-// Saves as a heartbeat's `checkpoints` do, but without the worker's lists. It counts as no heartbeat, and does not end
-// a held one. Use it while the heartbeats' answers have `takes_results`, one call at a time.
+// This saves checkpoints like the field `checkpoints` of a heartbeat, but without the worker's lists of
+// subscriptions. It does not count as a heartbeat, and does not end a long poll. Use it while the heartbeats'
+// responses have `takes_results`, and send one request at a time.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -27042,16 +27160,20 @@ func (c *ClientWithResponses) PostResultsWithResponse(ctx context.Context, body 
 	return ParsePostResultsResponse(rsp)
 }
 
-// PostShutdownWithBodyWithResponse Announce that a peer is leaving
+// PostShutdownWithBodyWithResponse Announce that a worker is shutting down
 //
-// After a 2xx, the notification is durable. The peer is `draining` until its deadline, and then `terminated`. When
-// the work has stopped, send `finished: true`, so that the next owner can begin at once. The peer is `healthy`
-// again if another `incarnation` sends a heartbeat, or if the process outlives its announcement.
+// Send this when the worker begins to shut down, so that its departure does not count as a crash. The worker is
+// then `draining` until its deadline, and `terminated` afterwards. When its work has stopped, send another
+// notification with `finished: true`, so that the next owner can begin at once. After a 2xx, the notification is
+// durable.
 //
-// Send at most one of `expected_completion_at` and `drain_timeout_seconds`. A drain of 0 s terminates the peer at
-// once. A further notification during the drain continues the same episode. The newest `initiated_at` sets the
-// window and the counts, and the most urgent intent stays. If `subscriptions` is present, even empty, it replaces
-// the list from the heartbeats.
+// Give the deadline as `drain_timeout_seconds` or as `expected_completion_at`, but not both. A drain of 0 seconds
+// terminates the worker at once. If `subscriptions` is present, even as an empty list, it replaces the list from
+// the heartbeats.
+//
+// Another notification during the drain updates that drain: the one with the newest `initiated_at` sets the
+// deadline and the counts, and the most urgent intent is kept. The worker becomes `healthy` again if another
+// `incarnation` sends a heartbeat, or if the same process keeps working long after its drain.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -27064,16 +27186,20 @@ func (c *ClientWithResponses) PostShutdownWithBodyWithResponse(ctx context.Conte
 	return ParsePostShutdownResponse(rsp)
 }
 
-// PostShutdownWithResponse Announce that a peer is leaving
+// PostShutdownWithResponse Announce that a worker is shutting down
 //
-// After a 2xx, the notification is durable. The peer is `draining` until its deadline, and then `terminated`. When
-// the work has stopped, send `finished: true`, so that the next owner can begin at once. The peer is `healthy`
-// again if another `incarnation` sends a heartbeat, or if the process outlives its announcement.
+// Send this when the worker begins to shut down, so that its departure does not count as a crash. The worker is
+// then `draining` until its deadline, and `terminated` afterwards. When its work has stopped, send another
+// notification with `finished: true`, so that the next owner can begin at once. After a 2xx, the notification is
+// durable.
 //
-// Send at most one of `expected_completion_at` and `drain_timeout_seconds`. A drain of 0 s terminates the peer at
-// once. A further notification during the drain continues the same episode. The newest `initiated_at` sets the
-// window and the counts, and the most urgent intent stays. If `subscriptions` is present, even empty, it replaces
-// the list from the heartbeats.
+// Give the deadline as `drain_timeout_seconds` or as `expected_completion_at`, but not both. A drain of 0 seconds
+// terminates the worker at once. If `subscriptions` is present, even as an empty list, it replaces the list from
+// the heartbeats.
+//
+// Another notification during the drain updates that drain: the one with the newest `initiated_at` sets the
+// deadline and the counts, and the most urgent intent is kept. The worker becomes `healthy` again if another
+// `incarnation` sends a heartbeat, or if the same process keeps working long after its drain.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -27103,11 +27229,11 @@ func (c *ClientWithResponses) ListSilencesWithResponse(ctx context.Context, reqE
 
 // CreateSilenceWithBodyWithResponse Silence deliveries for planned maintenance
 //
-// A silence stops the webhook deliveries of matching events. The journal and the streams still get them, and peers
-// can still claim orphans. An event about a peer or subscription matches if it fits `group` and both patterns. In
+// A silence stops the webhook deliveries of matching events. The journal and the streams still get them, and workers
+// can still claim orphans. An event about a worker or subscription matches if it fits `group` and both patterns. In
 // a pattern, `*` is any text, and `?` one character. An event about several subscriptions matches only if
 // `subscription` fits all of them. Set at least one of the three fields. `"instance_id": "*"` matches every event
-// about a peer.
+// about a worker.
 //
 // At the end, the service delivers each silenced alarm that still lasts: `subscription.unserved`, `.stalled`,
 // `.conflict` and `orphan.detected`. It never delivers the other silenced events. Up to 1,000 silences may exist. They stay listed for a day after their end.
@@ -27125,11 +27251,11 @@ func (c *ClientWithResponses) CreateSilenceWithBodyWithResponse(ctx context.Cont
 
 // CreateSilenceWithResponse Silence deliveries for planned maintenance
 //
-// A silence stops the webhook deliveries of matching events. The journal and the streams still get them, and peers
-// can still claim orphans. An event about a peer or subscription matches if it fits `group` and both patterns. In
+// A silence stops the webhook deliveries of matching events. The journal and the streams still get them, and workers
+// can still claim orphans. An event about a worker or subscription matches if it fits `group` and both patterns. In
 // a pattern, `*` is any text, and `?` one character. An event about several subscriptions matches only if
 // `subscription` fits all of them. Set at least one of the three fields. `"instance_id": "*"` matches every event
-// about a peer.
+// about a worker.
 //
 // At the end, the service delivers each silenced alarm that still lasts: `subscription.unserved`, `.stalled`,
 // `.conflict` and `orphan.detected`. It never delivers the other silenced events. Up to 1,000 silences may exist. They stay listed for a day after their end.
@@ -27160,7 +27286,7 @@ func (c *ClientWithResponses) EndSilenceWithResponse(ctx context.Context, id IDP
 	return ParseEndSilenceResponse(rsp)
 }
 
-// GetSilenceWithResponse Read one silence
+// GetSilenceWithResponse Get one silence
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -27175,7 +27301,7 @@ func (c *ClientWithResponses) GetSilenceWithResponse(ctx context.Context, id IDP
 
 // GetSummaryWithResponse Read the counts of all groups
 //
-// Lists every group. Its cost does not depend on the number of peers. `GET /v1/groups` has pages.
+// Lists every group. Its cost does not depend on the number of workers. `GET /v1/groups` has pages.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -27203,11 +27329,12 @@ func (c *ClientWithResponses) ListWebhooksWithResponse(ctx context.Context, para
 
 // CreateWebhookWithBodyWithResponse Register a webhook
 //
-// After a 2xx, the webhook is durable. Only this answer has the secret. Delivery is at least once, so deduplicate
-// by `webhook-id`. The service refuses link-local, multicast and unspecified addresses.
+// The webhook's secret is only in this response, so store it now. After a 2xx, the webhook is durable. Each event
+// is delivered at least once, so deduplicate by the header `webhook-id`. The URL must not have a link-local,
+// multicast or unspecified address.
 //
-// A token that is bound to groups registers a webhook for those, and reaches only such webhooks. They get no
-// event without a group.
+// If your token is limited to some groups, the webhook gets only those groups' events, and no event about the
+// service itself. Such a token also sees only webhooks of that kind.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -27222,11 +27349,12 @@ func (c *ClientWithResponses) CreateWebhookWithBodyWithResponse(ctx context.Cont
 
 // CreateWebhookWithResponse Register a webhook
 //
-// After a 2xx, the webhook is durable. Only this answer has the secret. Delivery is at least once, so deduplicate
-// by `webhook-id`. The service refuses link-local, multicast and unspecified addresses.
+// The webhook's secret is only in this response, so store it now. After a 2xx, the webhook is durable. Each event
+// is delivered at least once, so deduplicate by the header `webhook-id`. The URL must not have a link-local,
+// multicast or unspecified address.
 //
-// A token that is bound to groups registers a webhook for those, and reaches only such webhooks. They get no
-// event without a group.
+// If your token is limited to some groups, the webhook gets only those groups' events, and no event about the
+// service itself. Such a token also sees only webhooks of that kind.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -27241,7 +27369,7 @@ func (c *ClientWithResponses) CreateWebhookWithResponse(ctx context.Context, bod
 
 // DeleteWebhookWithResponse Delete a webhook
 //
-// The service also deletes its delivery log and its pending deliveries.
+// This also deletes the webhook's log of deliveries, and drops its pending deliveries.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -27254,7 +27382,7 @@ func (c *ClientWithResponses) DeleteWebhookWithResponse(ctx context.Context, id 
 	return ParseDeleteWebhookResponse(rsp)
 }
 
-// GetWebhookWithResponse Read one webhook
+// GetWebhookWithResponse Get a webhook
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -27269,7 +27397,7 @@ func (c *ClientWithResponses) GetWebhookWithResponse(ctx context.Context, id IDP
 
 // UpdateWebhookWithBodyWithResponse Change a webhook
 //
-// Only the fields present change. Enabling one that was disabled clears its failure state.
+// Only the fields in the request change. Enabling a disabled webhook also clears the record of its failures.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -27284,7 +27412,7 @@ func (c *ClientWithResponses) UpdateWebhookWithBodyWithResponse(ctx context.Cont
 
 // UpdateWebhookWithResponse Change a webhook
 //
-// Only the fields present change. Enabling one that was disabled clears its failure state.
+// Only the fields in the request change. Enabling a disabled webhook also clears the record of its failures.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -27299,7 +27427,7 @@ func (c *ClientWithResponses) UpdateWebhookWithResponse(ctx context.Context, id 
 
 // ListDeliveriesWithResponse List a webhook's deliveries
 //
-// Newest first.
+// The newest deliveries come first.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -27314,8 +27442,8 @@ func (c *ClientWithResponses) ListDeliveriesWithResponse(ctx context.Context, id
 
 // RotateWebhookSecretWithBodyWithResponse Replace a webhook's secret
 //
-// Only this answer has the new secret. Until the overlap ends, the service signs each attempt with both secrets.
-// The body is optional.
+// The new secret is only in this response. Until the overlap ends, the service signs each attempt with both
+// secrets, so that you have time to update the receiver. The body is optional.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -27330,8 +27458,8 @@ func (c *ClientWithResponses) RotateWebhookSecretWithBodyWithResponse(ctx contex
 
 // RotateWebhookSecretWithResponse Replace a webhook's secret
 //
-// Only this answer has the new secret. Until the overlap ends, the service signs each attempt with both secrets.
-// The body is optional.
+// The new secret is only in this response. Until the overlap ends, the service signs each attempt with both
+// secrets, so that you have time to update the receiver. The body is optional.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -27346,8 +27474,8 @@ func (c *ClientWithResponses) RotateWebhookSecretWithResponse(ctx context.Contex
 
 // TestWebhookWithResponse Send a test event
 //
-// Queues one `webhook.test` event, even for a disabled webhook. The service makes one attempt, and signs and
-// records it like any other. `GET /v1/deliveries/{id}` shows the result. Takes no body.
+// This queues one `webhook.test` event, even for a disabled webhook, and takes no body. The service makes a single
+// attempt, which it signs and records like any other. `GET /v1/deliveries/{id}` shows the result.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -27938,7 +28066,7 @@ func (c *ClientWithResponses) DeleteMemberWithResponse(ctx context.Context, grou
 
 // GetPlacementWithResponse Read a subscription, with its runs
 //
-// A run is one grant to one worker. The answer has the open run, if any, and the 20 that ended last.
+// A run is one grant to one worker. The response has the open run, if any, and the 20 that ended last.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -28001,7 +28129,7 @@ func (c *ClientWithResponses) ForceHandoverWithResponse(ctx context.Context, gro
 
 // MoveSubscriptionWithBodyWithResponse Move a subscription to another worker, and keep it there
 //
-// The answer comes when the move has begun. A staged worker prepares first. Balancing then leaves the subscription
+// The response comes when the move has begun. A staged worker prepares first. Balancing then leaves the subscription
 // alone, until it next loses its owner or you resume it. With its owner as `to`, it only stays there. If the move is
 // impossible, the request gets 409 `unmovable`.
 //
@@ -28018,7 +28146,7 @@ func (c *ClientWithResponses) MoveSubscriptionWithBodyWithResponse(ctx context.C
 
 // MoveSubscriptionWithResponse Move a subscription to another worker, and keep it there
 //
-// The answer comes when the move has begun. A staged worker prepares first. Balancing then leaves the subscription
+// The response comes when the move has begun. A staged worker prepares first. Balancing then leaves the subscription
 // alone, until it next loses its owner or you resume it. With its owner as `to`, it only stays there. If the move is
 // impossible, the request gets 409 `unmovable`.
 //

@@ -449,7 +449,7 @@ type AcquireRequest struct {
 	// Starting Send `true` while the candidate does not lead. It then never wins an epoch from before the service's last
 	// restart or failover. After a restore of the store, such an epoch can be below one that is in use.
 	// From a third of a lease after a win, the holder may send `true` only once more in that term. Later such
-	// attempts lose until the lease has run out, because the holder evidently receives no answers.
+	// attempts lose until the lease has run out, because the holder evidently receives no responses.
 	Starting *bool `json:"starting,omitempty"`
 
 	// TTLSeconds How long the lease lasts from each acquire and renew.
@@ -495,7 +495,7 @@ type Assignment struct {
 	Priority         int64   `json:"priority"`
 	SourceInstanceID *string `json:"source_instance_id"`
 
-	// State A `pending` assignment is not yet `delivered` in a heartbeat's answer. The target ends it as `acknowledged`, or
+	// State A `pending` assignment is not yet `delivered` in a heartbeat's response. The target ends it as `acknowledged`, or
 	// as `covered` by reporting all its subscriptions. It is `expired` after its time, or if a plan made it and the
 	// target left.
 	State            AssignmentState `json:"state"`
@@ -532,11 +532,11 @@ type AssignmentRequest struct {
 	// Subscriptions The subscriptions to take. The service removes duplicates.
 	Subscriptions []string `json:"subscriptions"`
 
-	// TargetInstanceID The peer that should take the work.
+	// TargetInstanceID The worker that should take the work.
 	TargetInstanceID string `json:"target_instance_id"`
 }
 
-// AssignmentState A `pending` assignment is not yet `delivered` in a heartbeat's answer. The target ends it as `acknowledged`, or
+// AssignmentState A `pending` assignment is not yet `delivered` in a heartbeat's response. The target ends it as `acknowledged`, or
 // as `covered` by reporting all its subscriptions. It is `expired` after its time, or if a plan made it and the
 // target left.
 type AssignmentState string
@@ -607,7 +607,7 @@ type AuditRecord struct {
 
 // Capacity defines model for Capacity.
 type Capacity struct {
-	// CanLose How many workers can go, the largest first, before a subscription lacks a place. Absent without workers, if they offer different names, or beside peers that choose their own.
+	// CanLose How many workers can go, the largest first, before a subscription lacks a place. Absent without workers, if they offer different names, or beside workers that choose their own.
 	CanLose *int `json:"can_lose,omitempty"`
 
 	// Places The sum of their capacities. One without a limit has `--max-subscriptions`.
@@ -735,10 +735,10 @@ type ClaimList struct {
 
 // ClaimRequest defines model for ClaimRequest.
 type ClaimRequest struct {
-	// Group The group of the peer and the subscription.
+	// Group The group of the worker and the subscription.
 	Group *string `json:"group,omitempty"`
 
-	// InstanceID The peer that takes it over.
+	// InstanceID The worker that takes it over.
 	InstanceID string `json:"instance_id"`
 
 	// Starting Send `true` to get a new `fencing_token` for your own claim that is `inherited`.
@@ -768,13 +768,13 @@ type CordonRequest struct {
 	Reason *string `json:"reason,omitempty"`
 }
 
-// CrashDetection How soon the death of the peer's process would be noticed. A machine that vanishes always takes the heartbeat timeout. A peer that is gone has none.
+// CrashDetection How soon the death of the worker's process would be noticed. A machine that vanishes always takes the heartbeat timeout. A worker that is gone has none.
 type CrashDetection struct {
 	// By Today `lifeline`, `connection` or `timeout`.
 	By     string `json:"by"`
 	Reason string `json:"reason"`
 
-	// Seconds The time from the death until the peer is stale.
+	// Seconds The time from the death until the worker is stale.
 	Seconds float64 `json:"seconds"`
 }
 
@@ -828,16 +828,16 @@ type DeliveryAttempt struct {
 	// DurationSeconds How long it took.
 	DurationSeconds float64 `json:"duration_seconds"`
 
-	// Error Why no answer came.
+	// Error Why no response came.
 	Error *string `json:"error"`
 
-	// Response The first kilobyte of the answer's body.
+	// Response The first kilobyte of the response's body.
 	Response *string `json:"response"`
 
 	// RetryAfterSeconds The wait that the receiver asked for.
 	RetryAfterSeconds *float64 `json:"retry_after_seconds"`
 
-	// Status The HTTP status; null when no answer came.
+	// Status The HTTP status; null when no response came.
 	Status *int `json:"status"`
 }
 
@@ -1000,7 +1000,7 @@ type EventData struct {
 	// Claimant In `orphan.claimed` and `orphan.resolved`.
 	Claimant *string `json:"claimant,omitempty"`
 
-	// CoveredBy Maps a subscription to the healthy peers that report it. It names at most 20, and fewer if there are many subscriptions.
+	// CoveredBy Maps a subscription to the healthy workers that report it. It names at most 20, and fewer if there are many subscriptions.
 	CoveredBy *map[string][]string `json:"covered_by,omitempty"`
 
 	// Deadline The end of the drain window.
@@ -1026,10 +1026,10 @@ type EventData struct {
 	// Incarnations In `peer.id_conflict`.
 	Incarnations *[]string `json:"incarnations,omitempty"`
 
-	// InstanceID The event's peer. In `orphan.*`, it is the peer that left, or null.
+	// InstanceID The event's worker. In `orphan.*`, it is the worker that left, or null.
 	InstanceID *string `json:"instance_id,omitempty"`
 
-	// Intent Null in `orphan.*` of a peer that announced nothing.
+	// Intent Null in `orphan.*` of a worker that announced nothing.
 	Intent *Intent `json:"intent,omitempty"`
 
 	// LastKept The newest entry that is left, in `store.rolled_back`.
@@ -1046,10 +1046,10 @@ type EventData struct {
 	// OrphanIds The orphan records of this event.
 	OrphanIds *[]string `json:"orphan_ids,omitempty"`
 
-	// PeerCount Peers of the group, in `group.mass_staleness`.
+	// PeerCount Workers of the group, in `group.mass_staleness`.
 	PeerCount *int `json:"peer_count,omitempty"`
 
-	// Peers All peers that report the subscription.
+	// Peers All workers that report the subscription.
 	Peers *[]string `json:"peers,omitempty"`
 
 	// Position In `subscription.stalled`.
@@ -1058,22 +1058,22 @@ type EventData struct {
 	// PreviousIdentity The previous leader, in `leader.changed`.
 	PreviousIdentity *string `json:"previous_identity,omitempty"`
 
-	// PreviousStatus A `healthy` peer sends heartbeats. A `stale` one has sent none for longer than the timeout. A `draining` one has
+	// PreviousStatus A `healthy` worker sends heartbeats. A `stale` one has sent none for longer than the timeout. A `draining` one has
 	// announced its shutdown. A `terminated` one is past its drain deadline, finished early, or sent `can_serve` and
-	// timed out in its drain. After a restart of the service, peers keep their status and get a full timeout.
-	// `unknown` appears only in the answer to an outdated shutdown notification about an unknown peer.
+	// timed out in its drain. After a restart of the service, workers keep their status and get a full timeout.
+	// `unknown` appears only in the response to an outdated shutdown notification about an unknown worker.
 	PreviousStatus *PeerStatus `json:"previous_status,omitempty"`
 	Priority       *int64      `json:"priority,omitempty"`
 
-	// Progress The peer's count, in `peer.stuck` and `peer.stuck_ended`.
+	// Progress The worker's count, in `peer.stuck` and `peer.stuck_ended`.
 	Progress *int64 `json:"progress,omitempty"`
 
 	// ProgressAt When that count last moved or the work began, in `peer.stuck`.
 	ProgressAt *time.Time `json:"progress_at,omitempty"`
 	Reason     *string    `json:"reason,omitempty"`
 
-	// Resolution With `recovered`, its peer came back. With `taken_over`, a healthy peer serves it. With `dismissed` or `paused`,
-	// an operator did that. With `removed`, its peer was forgotten. With `retired`, it is no longer declared or
+	// Resolution With `recovered`, its worker came back. With `taken_over`, a healthy worker serves it. With `dismissed` or `paused`,
+	// an operator did that. With `removed`, its worker was forgotten. With `retired`, it is no longer declared or
 	// offered.
 	Resolution       *OrphanResolution `json:"resolution,omitempty"`
 	SourceInstanceID *string           `json:"source_instance_id,omitempty"`
@@ -1081,10 +1081,10 @@ type EventData struct {
 	// StaleCount In `group.mass_staleness`.
 	StaleCount *int `json:"stale_count,omitempty"`
 
-	// Status A `healthy` peer sends heartbeats. A `stale` one has sent none for longer than the timeout. A `draining` one has
+	// Status A `healthy` worker sends heartbeats. A `stale` one has sent none for longer than the timeout. A `draining` one has
 	// announced its shutdown. A `terminated` one is past its drain deadline, finished early, or sent `can_serve` and
-	// timed out in its drain. After a restart of the service, peers keep their status and get a full timeout.
-	// `unknown` appears only in the answer to an outdated shutdown notification about an unknown peer.
+	// timed out in its drain. After a restart of the service, workers keep their status and get a full timeout.
+	// `unknown` appears only in the response to an outdated shutdown notification about an unknown worker.
 	Status *PeerStatus `json:"status,omitempty"`
 
 	// Subscription In `subscription.conflict`, `subscription.stalled` and their ends.
@@ -1096,7 +1096,7 @@ type EventData struct {
 	// Swings The number of recoveries from staleness, in `peer.flapping`.
 	Swings *int `json:"swings,omitempty"`
 
-	// Uncovered The subscriptions that no healthy peer serves.
+	// Uncovered The subscriptions that no healthy worker serves.
 	Uncovered *[]string `json:"uncovered,omitempty"`
 
 	// URL Without credentials and query.
@@ -1367,7 +1367,7 @@ type GroupList struct {
 	// NextCursor Pass it as `cursor` for the next page; null on the last.
 	NextCursor *string `json:"next_cursor"`
 
-	// Total How many groups have peers.
+	// Total How many groups have workers.
 	Total int `json:"total"`
 }
 
@@ -1376,24 +1376,24 @@ type GroupSummary struct {
 	// CanLose How many workers the group can lose, as in a workload's `capacity`.
 	CanLose *int `json:"can_lose,omitempty"`
 
-	// Conflicts Subscriptions that more than one healthy peer reports.
+	// Conflicts Subscriptions that more than one healthy worker reports.
 	Conflicts int `json:"conflicts"`
 
 	// Group The group's name.
 	Group  string       `json:"group"`
 	Health *GroupHealth `json:"health,omitempty"`
 
-	// HeartbeatTimeoutSeconds A peer turns stale after this time without a heartbeat.
+	// HeartbeatTimeoutSeconds A worker turns stale after this time without a heartbeat.
 	HeartbeatTimeoutSeconds float64 `json:"heartbeat_timeout_seconds"`
 
-	// MassStalenessUntil The service holds further orphans until then, because at least half of four or more healthy peers turned stale together. Otherwise null.
+	// MassStalenessUntil The service holds further orphans until then, because at least half of four or more healthy workers turned stale together. Otherwise null.
 	MassStalenessUntil *time.Time `json:"mass_staleness_until"`
 
 	// OpenOrphans Open and held orphans.
 	OpenOrphans int        `json:"open_orphans"`
 	Peers       PeerCounts `json:"peers"`
 
-	// SharedSubscriptions Whether several peers may report one subscription without a conflict.
+	// SharedSubscriptions Whether several workers may report one subscription without a conflict.
 	SharedSubscriptions bool            `json:"shared_subscriptions"`
 	Subscriptions       *WorkloadCounts `json:"subscriptions,omitempty"`
 }
@@ -1427,7 +1427,7 @@ type HeartbeatMessage struct {
 	IsLeader      bool    `json:"is_leader"`
 	LoadFactor    float64 `json:"load_factor"`
 
-	// Progress Null if the peer sends none.
+	// Progress Null if the worker sends none.
 	Progress *int64 `json:"progress"`
 
 	// ReceivedAt The service's clock.
@@ -1440,32 +1440,32 @@ type HeartbeatMessage struct {
 
 // HeartbeatReply defines model for HeartbeatReply.
 type HeartbeatReply struct {
-	// Assignments This peer's assignments that it has neither acknowledged nor reported.
+	// Assignments This worker's assignments that it has neither acknowledged nor reported.
 	Assignments []Assignment `json:"assignments"`
 
 	// CheckpointWaitSeconds Beside `saved`, after a flush or if the store limits its writes. For this time, send only the checkpoints of stopped handlers.
 	CheckpointWaitSeconds *float64 `json:"checkpoint_wait_seconds,omitempty"`
 
-	// Claims This peer's active claims.
+	// Claims This worker's active claims.
 	Claims []Claim `json:"claims"`
 
-	// Directives Operators' requests to this peer.
+	// Directives Operators' requests to this worker.
 	Directives []Directive `json:"directives"`
 
-	// DisconnectTimeoutSeconds In the answer to a held heartbeat. If the connection breaks, send another within this time. Absent if
+	// DisconnectTimeoutSeconds In the response to a long-polling heartbeat. If the connection breaks, send another within this time. Absent if
 	// the service ignores all broken connections.
 	DisconnectTimeoutSeconds *float64 `json:"disconnect_timeout_seconds,omitempty"`
 
-	// Etag In the answer to a held heartbeat. Send it as `seen` with the next one.
+	// Etag In the response to a long-polling heartbeat. Send it as `seen` with the next one.
 	Etag *string `json:"etag,omitempty"`
 
-	// HeartbeatTimeoutSeconds A peer turns stale after this time without a heartbeat.
+	// HeartbeatTimeoutSeconds A worker turns stale after this time without a heartbeat.
 	HeartbeatTimeoutSeconds float64 `json:"heartbeat_timeout_seconds"`
 
 	// Leader The identity of the replica that leads; null if there is no leader.
 	Leader *string `json:"leader"`
 
-	// Lifeline True if `POST /v1/lifelines` may show this peer's crash sooner, and otherwise absent. Only held heartbeats with `Coordsvc-Keep-Alive` get it.
+	// Lifeline True if `POST /v1/lifelines` may show this worker's crash sooner, and otherwise absent. Only long-polling heartbeats with `Coordsvc-Keep-Alive` get it.
 	Lifeline *bool `json:"lifeline,omitempty"`
 
 	// Lost Subscriptions of this heartbeat that another process has taken over. Stop that work, and stop reporting it.
@@ -1492,7 +1492,7 @@ type HeartbeatReply struct {
 	// Without `serve`, it is the new revision of the list that you have.
 	Revision *int64 `json:"revision,omitempty"`
 
-	// Saved The answer to `checkpoints`. Send again those that it lacks. If the key is absent although the heartbeat had
+	// Saved The response to `checkpoints`. Send again those that it lacks. If the key is absent although the heartbeat had
 	// checkpoints, this version of the service keeps none.
 	Saved *[]CheckpointReceipt `json:"saved,omitempty"`
 
@@ -1500,10 +1500,10 @@ type HeartbeatReply struct {
 	// unlisted ones. Restart those that run under another token. If the key is absent, change nothing.
 	Serve *[]Grant `json:"serve,omitempty"`
 
-	// Status A `healthy` peer sends heartbeats. A `stale` one has sent none for longer than the timeout. A `draining` one has
+	// Status A `healthy` worker sends heartbeats. A `stale` one has sent none for longer than the timeout. A `draining` one has
 	// announced its shutdown. A `terminated` one is past its drain deadline, finished early, or sent `can_serve` and
-	// timed out in its drain. After a restart of the service, peers keep their status and get a full timeout.
-	// `unknown` appears only in the answer to an outdated shutdown notification about an unknown peer.
+	// timed out in its drain. After a restart of the service, workers keep their status and get a full timeout.
+	// `unknown` appears only in the response to an outdated shutdown notification about an unknown worker.
 	Status PeerStatus `json:"status"`
 
 	// Stop Beside `serve`, the subscriptions that the worker still owns and is asked to stop. Their next owners wait, so
@@ -1519,7 +1519,7 @@ type HeartbeatReply struct {
 	// Warnings One sentence for each ignored key that looks mistyped. Absent if there is none.
 	Warnings *[]string `json:"warnings,omitempty"`
 
-	// WhenCutOff A worker's behaviour while its heartbeats get no answer. With `continue` (the default), it keeps working, and
+	// WhenCutOff A worker's behaviour while its heartbeats get no response. With `continue` (the default), it keeps working, and
 	// the fencing token protects the data. With `stop`, it stops everything one heartbeat timeout after it sent the
 	// last heartbeat that was answered.
 	WhenCutOff *WhenCutOff `json:"when_cut_off,omitempty"`
@@ -1532,7 +1532,7 @@ type HeartbeatReplyOutcome string
 
 // HeartbeatRequest defines model for HeartbeatRequest.
 type HeartbeatRequest struct {
-	// CanServe The subscriptions that the worker could run. With it, the answer has `serve`. Send names, or ranges such as
+	// CanServe The subscriptions that the worker could run. With it, the response has `serve`. Send names, or ranges such as
 	// `invoices-{0..15}`, for up to 10,000 names in 32 KiB. An open range such as `tenant-{..}` offers every
 	// declared name with that prefix. It requires `incarnation`. `subscriptions` and `pending` must list everything that runs.
 	CanServe *[]string `json:"can_serve,omitempty"`
@@ -1544,29 +1544,29 @@ type HeartbeatRequest struct {
 	// Capacity With `can_serve`, the most subscriptions that the worker takes. 0 or absent means 1,000.
 	Capacity *int64 `json:"capacity,omitempty"`
 
-	// Checkpoints With `can_serve`, the checkpoints that no answer has confirmed yet, in at most 256 KiB. The service stores
+	// Checkpoints With `can_serve`, the checkpoints that no response has confirmed yet, in at most 256 KiB. The service stores
 	// them before it applies the rest of the heartbeat. One that it cannot store does not fail the heartbeat.
 	Checkpoints *[]CheckpointSave `json:"checkpoints,omitempty"`
 
 	// CrashCause With `can_serve`, why the previous incarnation has crashed. Its runs keep 200 bytes of it.
 	CrashCause *string `json:"crash_cause,omitempty"`
 
-	// Flush In a held heartbeat with `checkpoints`, asks for the answer as soon as they are stored.
+	// Flush In a long-polling heartbeat with `checkpoints`, asks for the response as soon as they are stored.
 	Flush *bool `json:"flush,omitempty"`
 
 	// Follows With `can_serve`, the `revision` of the newest list that the worker has applied.
 	Follows *int64 `json:"follows,omitempty"`
 
-	// Group The group of peers that share subscriptions.
+	// Group The group of workers that share subscriptions.
 	Group *string `json:"group,omitempty"`
 
-	// InFlightCount Units of work that the peer is busy with. Leave it out if unknown, because 0 can end a drain.
+	// InFlightCount Units of work that the worker is busy with. Leave it out if unknown, because 0 can end a drain.
 	InFlightCount *int64 `json:"in_flight_count,omitempty"`
 
 	// Incarnation A value that is new at each start of the process, such as a UUID. It reveals a restart under the same id.
 	Incarnation *string `json:"incarnation,omitempty"`
 
-	// InstanceID The peer's id, unique within its group.
+	// InstanceID The worker's id, unique within its group.
 	InstanceID string `json:"instance_id"`
 
 	// IsLeader Whether the worker leads its own group. The service only shows it.
@@ -1575,10 +1575,10 @@ type HeartbeatRequest struct {
 	// Labels Values to filter by, such as version or zone.
 	Labels *map[string]string `json:"labels,omitempty"`
 
-	// LoadFactor The peer's load, as a finite number where 1 is full. The service only shows it.
+	// LoadFactor The worker's load, as a finite number where 1 is full. The service only shows it.
 	LoadFactor *float64 `json:"load_factor,omitempty"`
 
-	// Pending The subscriptions that the peer is starting or stopping. If a draining peer sends both lists, even empty
+	// Pending The subscriptions that the worker is starting or stopping. If a draining worker sends both lists, even empty
 	// ones, claims on all other subscriptions become ready. Without `pending`, they wait for the end of the drain.
 	// The two lists share the limits of `subscriptions`.
 	Pending *[]string `json:"pending,omitempty"`
@@ -1588,10 +1588,10 @@ type HeartbeatRequest struct {
 	Prepared *[]string `json:"prepared,omitempty"`
 
 	// Progress A number that changes whenever the process makes progress, such as the count of handled messages. Without
-	// it, a peer is never `stuck`.
+	// it, a worker is never `stuck`.
 	Progress *int64 `json:"progress,omitempty"`
 
-	// Subscriptions The subscriptions that the peer serves now, at most 56 KiB together. The service keeps the first of any duplicates. The default is none.
+	// Subscriptions The subscriptions that the worker serves now, at most 56 KiB together. The service keeps the first of any duplicates. The default is none.
 	Subscriptions *[]string `json:"subscriptions,omitempty"`
 
 	// Timestamp The sender's clock, with an offset. The default is the time of arrival.
@@ -1601,7 +1601,7 @@ type HeartbeatRequest struct {
 	// forgets it 15 s after it has finished. Send it in every message. The default is false.
 	Transient *bool `json:"transient,omitempty"`
 
-	// UnansweredSeconds In a held heartbeat without `seen`, the time since the worker sent the last heartbeat that was answered. If it
+	// UnansweredSeconds In a long-polling heartbeat without `seen`, the time since the worker sent the last heartbeat that was answered. If it
 	// reaches the heartbeat timeout although the service has answered, the worker times out as if it were cut off.
 	UnansweredSeconds *float64 `json:"unanswered_seconds,omitempty"`
 
@@ -1663,7 +1663,7 @@ type Leader struct {
 	// IsLeader Whether this replica leads.
 	IsLeader bool `json:"is_leader"`
 
-	// Replica The identity of the replica that answers.
+	// Replica The identity of the replica that responses.
 	Replica string `json:"replica"`
 }
 
@@ -1678,16 +1678,16 @@ type Lifeline struct {
 
 // LifelineRequest defines model for LifelineRequest.
 type LifelineRequest struct {
-	// Group As in the peer's heartbeats.
+	// Group As in the worker's heartbeats.
 	Group *string `json:"group,omitempty"`
 
-	// Incarnation As in the peer's heartbeats.
+	// Incarnation As in the worker's heartbeats.
 	Incarnation string `json:"incarnation"`
 
-	// InstanceID As in the peer's heartbeats.
+	// InstanceID As in the worker's heartbeats.
 	InstanceID string `json:"instance_id"`
 
-	// LocalIP The IP address of the peer's end of this connection, without brackets.
+	// LocalIP The IP address of the worker's end of this connection, without brackets.
 	LocalIP string `json:"local_ip"`
 
 	// LocalPort The port of that end.
@@ -1707,7 +1707,7 @@ type Loss struct {
 	// FencingToken The token of the holder's claim; 0 if the service knows of no such claim.
 	FencingToken int64 `json:"fencing_token"`
 
-	// Holder The peer that has it now. The sender's own id means a newer process under that id.
+	// Holder The worker that has it now. The sender's own id means a newer process under that id.
 	Holder       string `json:"holder"`
 	Subscription string `json:"subscription"`
 }
@@ -1776,13 +1776,13 @@ type NodeTermination struct {
 	// EventID The handler's name of the event; shown in the notifications' metadata.
 	EventID *string `json:"event_id,omitempty"`
 
-	// Group Only peers of this group; all groups when absent.
+	// Group Only workers of this group; all groups when absent.
 	Group *string `json:"group,omitempty"`
 
 	// Kind The handler's kind of event.
 	Kind NodeTerminationKind `json:"kind"`
 
-	// NodeName The node's name in Kubernetes, which its peers have as their label `node`.
+	// NodeName The node's name in Kubernetes, which its workers have as their label `node`.
 	NodeName string `json:"node_name"`
 
 	// StartTime The time of the interruption. In the handler's queue mode, it is the time of the notice. 0001-01-01T00:00:00Z counts as absent.
@@ -1794,26 +1794,26 @@ type NodeTerminationKind string
 
 // NodeTerminationReply defines model for NodeTerminationReply.
 type NodeTerminationReply struct {
-	// Drained The peers whose shutdown was announced.
+	// Drained The workers whose shutdown was announced.
 	Drained []DrainedPeer `json:"drained"`
 
-	// More The node may have further peers.
+	// More The node may have further workers.
 	More bool `json:"more"`
 
-	// Total The number of the node's peers that were found, and were not already leaving.
+	// Total The number of the node's workers that were found, and were not already leaving.
 	Total int `json:"total"`
 }
 
 // Orphan defines model for Orphan.
 type Orphan struct {
-	// Cause The peer's status, or `dropped`. A dropped subscription is one that a live peer stopped reporting, or claimed
+	// Cause The status of the worker that has left, or `dropped`. A dropped subscription is one that a live worker stopped reporting, or claimed
 	// and never started.
 	Cause OrphanCause `json:"cause"`
 
 	// Claim The claim on the orphan, or null.
 	Claim *Claim `json:"claim"`
 
-	// CoveredBy The healthy peers of the group that report the subscription.
+	// CoveredBy The healthy workers of the group that report the subscription.
 	CoveredBy []string `json:"covered_by"`
 
 	// Deadline The end of the drain window.
@@ -1822,24 +1822,24 @@ type Orphan struct {
 	// DismissReason The reason that the operator gave.
 	DismissReason *string `json:"dismiss_reason"`
 
-	// Episode The number of this absence of the peer. All its orphans share it.
+	// Episode The number of this absence of the worker. All its orphans share it.
 	Episode int64  `json:"episode"`
 	Group   string `json:"group"`
 
-	// HeldUntil When a held record is announced, if its peer is still stale.
+	// HeldUntil When a held record is announced, if its worker is still stale.
 	HeldUntil *time.Time `json:"held_until"`
 
 	// ID The record's id.
 	ID string `json:"id"`
 
-	// InstanceID The peer that left.
+	// InstanceID The worker that left.
 	InstanceID string  `json:"instance_id"`
 	Intent     *Intent `json:"intent"`
 
 	// LastSeen When the last heartbeat arrived.
 	LastSeen *time.Time `json:"last_seen"`
 
-	// OpenedAt When its peer left.
+	// OpenedAt When its worker left.
 	OpenedAt   time.Time         `json:"opened_at"`
 	Resolution *OrphanResolution `json:"resolution"`
 
@@ -1847,12 +1847,12 @@ type Orphan struct {
 	ResolvedAt *time.Time `json:"resolved_at"`
 
 	// State An `open` orphan waits for a successor. A `held` one is not yet announced or claimable, because of mass
-	// staleness or a flapping peer. A `resolved` one has ended.
+	// staleness or a flapping worker. A `resolved` one has ended.
 	State        OrphanState `json:"state"`
 	Subscription string      `json:"subscription"`
 }
 
-// OrphanCause The peer's status, or `dropped`. A dropped subscription is one that a live peer stopped reporting, or claimed
+// OrphanCause The status of the worker that has left, or `dropped`. A dropped subscription is one that a live worker stopped reporting, or claimed
 // and never started.
 type OrphanCause string
 
@@ -1871,13 +1871,13 @@ type OrphanList struct {
 	Version *string `json:"version,omitempty"`
 }
 
-// OrphanResolution With `recovered`, its peer came back. With `taken_over`, a healthy peer serves it. With `dismissed` or `paused`,
-// an operator did that. With `removed`, its peer was forgotten. With `retired`, it is no longer declared or
+// OrphanResolution With `recovered`, its worker came back. With `taken_over`, a healthy worker serves it. With `dismissed` or `paused`,
+// an operator did that. With `removed`, its worker was forgotten. With `retired`, it is no longer declared or
 // offered.
 type OrphanResolution string
 
 // OrphanState An `open` orphan waits for a successor. A `held` one is not yet announced or claimable, because of mass
-// staleness or a flapping peer. A `resolved` one has ended.
+// staleness or a flapping worker. A `resolved` one has ended.
 type OrphanState string
 
 // OrphanedSubscriptions defines model for OrphanedSubscriptions.
@@ -1964,35 +1964,35 @@ type Peer struct {
 	ClockSkewSeconds *float64 `json:"clock_skew_seconds"`
 	Cordon           *Cordon  `json:"cordon,omitempty"`
 
-	// CrashDetection How soon the death of the peer's process would be noticed. A machine that vanishes always takes the heartbeat timeout. A peer that is gone has none.
+	// CrashDetection How soon the death of the worker's process would be noticed. A machine that vanishes always takes the heartbeat timeout. A worker that is gone has none.
 	CrashDetection *CrashDetection `json:"crash_detection,omitempty"`
 
-	// Directives Operators' requests to this peer.
+	// Directives Operators' requests to this worker.
 	Directives []Directive `json:"directives"`
 
-	// EndUncertain The peer is past its drain deadline, and has neither reported its end nor timed out. It may still work.
+	// EndUncertain The worker is past its drain deadline, and has neither reported its end nor timed out. It may still work.
 	EndUncertain *bool `json:"end_uncertain,omitempty"`
 
 	// FirstSeen When its first message arrived.
 	FirstSeen *time.Time `json:"first_seen"`
 
-	// Flapping The peer turned stale and recovered three times within ten minutes. The service then holds its orphans for a while.
+	// Flapping The worker turned stale and recovered three times within ten minutes. The service then holds its orphans for a while.
 	Flapping bool `json:"flapping"`
 
-	// FlappingUntil When the flag ends, unless the peer turns stale and recovers again.
+	// FlappingUntil When the flag ends, unless the worker turns stale and recovers again.
 	FlappingUntil *time.Time        `json:"flapping_until"`
 	Group         string            `json:"group"`
 	Incarnation   *string           `json:"incarnation"`
 	InstanceID    string            `json:"instance_id"`
 	Labels        map[string]string `json:"labels"`
 
-	// LastHeartbeat The peer's newest heartbeat, or null.
+	// LastHeartbeat The worker's newest heartbeat, or null.
 	LastHeartbeat *HeartbeatMessage `json:"last_heartbeat"`
 
 	// LastSeen When the service received the last heartbeat; null before the first.
 	LastSeen *time.Time `json:"last_seen"`
 
-	// Overdue The peer is past its drain deadline and still reports work. That is work in flight, `pending` work, or subscriptions without a count.
+	// Overdue The worker is past its drain deadline and still reports work. That is work in flight, `pending` work, or subscriptions without a count.
 	Overdue bool `json:"overdue"`
 
 	// ProgressAt When `progress` last changed, or the work began. Null without work in flight, or without `progress`.
@@ -2001,16 +2001,16 @@ type Peer struct {
 	// Refusals Why its recent heartbeats, or its shutdown notification, were refused. Absent if none was.
 	Refusals *[]RefusedMessage `json:"refusals,omitempty"`
 
-	// Shutdown The peer's shutdown notification, or null.
+	// Shutdown The worker's shutdown notification, or null.
 	Shutdown *ShutdownNotification `json:"shutdown"`
 
-	// Status A `healthy` peer sends heartbeats. A `stale` one has sent none for longer than the timeout. A `draining` one has
+	// Status A `healthy` worker sends heartbeats. A `stale` one has sent none for longer than the timeout. A `draining` one has
 	// announced its shutdown. A `terminated` one is past its drain deadline, finished early, or sent `can_serve` and
-	// timed out in its drain. After a restart of the service, peers keep their status and get a full timeout.
-	// `unknown` appears only in the answer to an outdated shutdown notification about an unknown peer.
+	// timed out in its drain. After a restart of the service, workers keep their status and get a full timeout.
+	// `unknown` appears only in the response to an outdated shutdown notification about an unknown worker.
 	Status PeerStatus `json:"status"`
 
-	// Stuck The peer has work in flight, and its `progress` has not changed for the group's `stuck_after`.
+	// Stuck The worker has work in flight, and its `progress` has not changed for the group's `stuck_after`.
 	Stuck bool `json:"stuck"`
 
 	// Subscriptions The list from the shutdown notification if that applies, otherwise from the last heartbeat.
@@ -2022,25 +2022,25 @@ type Peer struct {
 
 // PeerCounts defines model for PeerCounts.
 type PeerCounts struct {
-	// Draining Peers that announced their shutdown.
+	// Draining Workers that announced their shutdown.
 	Draining int `json:"draining"`
 
-	// Flapping Peers that repeatedly turned stale and recovered.
+	// Flapping Workers that repeatedly turned stale and recovered.
 	Flapping int `json:"flapping"`
 
-	// Healthy Peers that send heartbeats.
+	// Healthy Workers that send heartbeats.
 	Healthy int `json:"healthy"`
 
-	// Overdue Terminated peers that still report work.
+	// Overdue Terminated workers that still report work.
 	Overdue int `json:"overdue"`
 
-	// Stale Peers without a heartbeat for longer than the timeout.
+	// Stale Workers without a heartbeat for longer than the timeout.
 	Stale int `json:"stale"`
 
-	// Stuck Peers whose work in flight makes no progress.
+	// Stuck Workers whose work in flight makes no progress.
 	Stuck int `json:"stuck"`
 
-	// Terminated Peers past their drain deadline or finished early.
+	// Terminated Workers past their drain deadline or finished early.
 	Terminated int `json:"terminated"`
 
 	// Total All of these.
@@ -2065,10 +2065,10 @@ type PeerList struct {
 	UnlistedRefusals *[]RefusedMessage `json:"unlisted_refusals,omitempty"`
 }
 
-// PeerStatus A `healthy` peer sends heartbeats. A `stale` one has sent none for longer than the timeout. A `draining` one has
+// PeerStatus A `healthy` worker sends heartbeats. A `stale` one has sent none for longer than the timeout. A `draining` one has
 // announced its shutdown. A `terminated` one is past its drain deadline, finished early, or sent `can_serve` and
-// timed out in its drain. After a restart of the service, peers keep their status and get a full timeout.
-// `unknown` appears only in the answer to an outdated shutdown notification about an unknown peer.
+// timed out in its drain. After a restart of the service, workers keep their status and get a full timeout.
+// `unknown` appears only in the response to an outdated shutdown notification about an unknown worker.
 type PeerStatus string
 
 // Placement defines model for Placement.
@@ -2124,7 +2124,7 @@ type Placement struct {
 	// Runs The newest first. Only the call that reads one subscription has it.
 	Runs *[]Run `json:"runs,omitempty"`
 
-	// ServedBy Up to 20 healthy peers that report it.
+	// ServedBy Up to 20 healthy workers that report it.
 	ServedBy []string `json:"served_by"`
 
 	// Since When the phase began.
@@ -2171,7 +2171,7 @@ type Plan struct {
 	// AssignmentIds The assignments that it created.
 	AssignmentIds []string `json:"assignment_ids"`
 
-	// Choices Ordered by subscription. Empty if there is no orphan to assign, or no peer to take one.
+	// Choices Ordered by subscription. Empty if there is no orphan to assign, or no worker to take one.
 	Choices   []PlanChoice `json:"choices"`
 	CreatedAt time.Time    `json:"created_at"`
 
@@ -2185,9 +2185,9 @@ type Plan struct {
 	// Omitted Subscriptions beyond what one plan takes. Above 500 it may include some that are assigned already.
 	Omitted int `json:"omitted"`
 
-	// Strategy `least_loaded` chooses the peer with the fewest subscriptions, counting those that the plan gives it.
-	// `rendezvous` chooses the peer with the highest hash with the subscription, so few move when peers join or leave.
-	// `sticky` chooses the peer that last claimed the subscription, or else the least loaded.
+	// Strategy `least_loaded` chooses the worker with the fewest subscriptions, counting those that the plan gives it.
+	// `rendezvous` chooses the worker with the highest hash with the subscription, so few move when workers join or leave.
+	// `sticky` chooses the worker that last claimed the subscription, or else the least loaded.
 	Strategy PlanStrategy `json:"strategy"`
 }
 
@@ -2200,7 +2200,7 @@ type PlanChoice struct {
 	Reason       string `json:"reason"`
 	Subscription string `json:"subscription"`
 
-	// TargetInstanceID The chosen peer.
+	// TargetInstanceID The chosen worker.
 	TargetInstanceID string `json:"target_instance_id"`
 }
 
@@ -2224,9 +2224,9 @@ type PlanRequest struct {
 	Strategy *PlanStrategy `json:"strategy,omitempty"`
 }
 
-// PlanStrategy `least_loaded` chooses the peer with the fewest subscriptions, counting those that the plan gives it.
-// `rendezvous` chooses the peer with the highest hash with the subscription, so few move when peers join or leave.
-// `sticky` chooses the peer that last claimed the subscription, or else the least loaded.
+// PlanStrategy `least_loaded` chooses the worker with the fewest subscriptions, counting those that the plan gives it.
+// `rendezvous` chooses the worker with the highest hash with the subscription, so few move when workers join or leave.
+// `sticky` chooses the worker that last claimed the subscription, or else the least loaded.
 type PlanStrategy string
 
 // Problem An RFC 9457 problem. `type` is `urn:coordsvc:problem:` and one of `malformed-json`, `wrong-type`, `bad-parameter`
@@ -2243,7 +2243,7 @@ type Problem struct {
 	// Errors The fields that are wrong.
 	Errors *[]FieldError `json:"errors,omitempty"`
 
-	// Holder With 409, the peer that holds the claim or serves the subscription, or the identity that holds the election.
+	// Holder With 409, the worker that holds the claim or serves the subscription, or the identity that holds the election.
 	Holder *string `json:"holder,omitempty"`
 
 	// Status The HTTP status.
@@ -2352,13 +2352,13 @@ type ResultsRequest struct {
 	// Checkpoints Those with news, up to 256 KiB.
 	Checkpoints []CheckpointSave `json:"checkpoints"`
 
-	// Follows As in the peer's heartbeats. It reveals a restore of the store.
+	// Follows As in the worker's heartbeats. It reveals a restore of the store.
 	Follows *int64 `json:"follows,omitempty"`
 
-	// Group As in the peer's heartbeats.
+	// Group As in the worker's heartbeats.
 	Group *string `json:"group,omitempty"`
 
-	// InstanceID As in the peer's heartbeats.
+	// InstanceID As in the worker's heartbeats.
 	InstanceID string `json:"instance_id"`
 }
 
@@ -2554,7 +2554,7 @@ type ShutdownNotification struct {
 
 // ShutdownReply defines model for ShutdownReply.
 type ShutdownReply struct {
-	// NeverSeen True if the service has no heartbeat from this peer. Its `group` or `instance_id` may be wrong.
+	// NeverSeen True if the service has no heartbeat from this worker. Its `group` or `instance_id` may be wrong.
 	NeverSeen *bool `json:"never_seen,omitempty"`
 
 	// Notification The message as eventsource-py defines it, with its defaults filled in.
@@ -2564,10 +2564,10 @@ type ShutdownReply struct {
 	// recorded.
 	Outcome ShutdownReplyOutcome `json:"outcome"`
 
-	// Status A `healthy` peer sends heartbeats. A `stale` one has sent none for longer than the timeout. A `draining` one has
+	// Status A `healthy` worker sends heartbeats. A `stale` one has sent none for longer than the timeout. A `draining` one has
 	// announced its shutdown. A `terminated` one is past its drain deadline, finished early, or sent `can_serve` and
-	// timed out in its drain. After a restart of the service, peers keep their status and get a full timeout.
-	// `unknown` appears only in the answer to an outdated shutdown notification about an unknown peer.
+	// timed out in its drain. After a restart of the service, workers keep their status and get a full timeout.
+	// `unknown` appears only in the response to an outdated shutdown notification about an unknown worker.
 	Status PeerStatus `json:"status"`
 
 	// TimeRemainingSeconds Until the deadline, in the service's clock; null when there is no drain.
@@ -2587,15 +2587,15 @@ type ShutdownRequest struct {
 	// `expected_completion_at` is given, the drain takes 30 s.
 	DrainTimeoutSeconds *float64 `json:"drain_timeout_seconds,omitempty"`
 
-	// ExpectedCompletionAt The end of the drain, by the peer's clock, with an offset. Do not send it with `drain_timeout_seconds`.
+	// ExpectedCompletionAt The end of the drain, by the worker's clock, with an offset. Do not send it with `drain_timeout_seconds`.
 	// The drain ends at most `--max-drain` after the notification arrives.
 	ExpectedCompletionAt *string `json:"expected_completion_at,omitempty"`
 
 	// Finished The process has stopped all its work, so the drain ends. Its subscriptions become orphans, unless another
-	// peer serves them. Claims on them become ready. No earlier notification is needed. The default is false.
+	// worker serves them. Claims on them become ready. No earlier notification is needed. The default is false.
 	Finished *bool `json:"finished,omitempty"`
 
-	// Group The peer's group.
+	// Group The worker's group.
 	Group *string `json:"group,omitempty"`
 
 	// InFlightCount Units of work still to finish. The default is the count in its last heartbeat.
@@ -2605,10 +2605,10 @@ type ShutdownRequest struct {
 	// heartbeat after `initiated_at`, the outcome is `ignored_stale` instead.
 	Incarnation *string `json:"incarnation,omitempty"`
 
-	// InitiatedAt The start of the drain, by the peer's clock. The default is the time of arrival.
+	// InitiatedAt The start of the drain, by the worker's clock. The default is the time of arrival.
 	InitiatedAt *string `json:"initiated_at,omitempty"`
 
-	// InstanceID The peer that leaves.
+	// InstanceID The worker that leaves.
 	InstanceID string `json:"instance_id"`
 
 	// Intent The reason for a shutdown, from least to most urgent.
@@ -2617,7 +2617,7 @@ type ShutdownRequest struct {
 	// Metadata Any other data, at most 16 KiB. The service stores and shows it unchanged.
 	Metadata *json.RawMessage `json:"metadata,omitempty"`
 
-	// Subscriptions The subscriptions that the peer leaves. The default is the list in its last heartbeat.
+	// Subscriptions The subscriptions that the worker leaves. The default is the list in its last heartbeat.
 	Subscriptions *[]string `json:"subscriptions,omitempty"`
 
 	// Transient As in a heartbeat.
@@ -2768,7 +2768,7 @@ type Stop struct {
 	// Last True in a drain if no other worker offers the subscription. Stop within 7 s of the drain's start then.
 	Last *bool `json:"last,omitempty"`
 
-	// PatienceSeconds The move is in no hurry, so a running step may go on for this long. A later answer may withdraw it.
+	// PatienceSeconds The move is in no hurry, so a running step may go on for this long. A later response may withdraw it.
 	PatienceSeconds *float64 `json:"patience_seconds,omitempty"`
 
 	// Reason `moved`, `drained`, `paused`, `removed`, `restarted` or `failed`. More may be added.
@@ -2781,14 +2781,14 @@ type Summary struct {
 	// Alarms The open alarms about coordsvc itself. Absent if there are none. A token that is bound to groups gets only `detection.suspended`, and `webhook.broken` for its own webhooks.
 	Alarms *[]Alarm `json:"alarms,omitempty"`
 
-	// CrashDetectionSuspended The bus is unavailable. Peers that use it do not turn stale until it is back; peers on HTTP do.
+	// CrashDetectionSuspended The bus is unavailable. Workers that use it do not turn stale until it is back; workers on HTTP do.
 	CrashDetectionSuspended bool `json:"crash_detection_suspended"`
 
 	// FailingWebhooks How many webhooks are failing or were disabled by the service, apart from the broken ones. Absent if none.
 	FailingWebhooks *int `json:"failing_webhooks,omitempty"`
 
-	// GraceUntil After a restart, a change of leader or a pause, no known peer turns stale before this. After an outage of
-	// the bus, that holds for the peers that publish there. Otherwise null.
+	// GraceUntil After a restart, a change of leader or a pause, no known worker turns stale before this. After an outage of
+	// the bus, that holds for the workers that publish there. Otherwise null.
 	GraceUntil *time.Time `json:"grace_until"`
 
 	// Groups Ordered by name.
@@ -2925,7 +2925,7 @@ type Webhook struct {
 	// RemindEverySeconds The time between reminders, if it has any.
 	RemindEverySeconds *float64 `json:"remind_every_seconds,omitempty"`
 
-	// Secret Only the answers to a registration and a rotation have it, so store it.
+	// Secret Only the responses to a registration and a rotation have it, so store it.
 	Secret *string `json:"secret,omitempty"`
 
 	// Template The body of the format `template`. Only an admin sees it.
@@ -3046,7 +3046,7 @@ type WebhookRequest struct {
 	URL string `json:"url"`
 }
 
-// WhenCutOff A worker's behaviour while its heartbeats get no answer. With `continue` (the default), it keeps working, and
+// WhenCutOff A worker's behaviour while its heartbeats get no response. With `continue` (the default), it keeps working, and
 // the fencing token protects the data. With `stop`, it stops everything one heartbeat timeout after it sent the
 // last heartbeat that was answered.
 type WhenCutOff string
@@ -3108,7 +3108,7 @@ type Workload struct {
 	// Warnings The settings that have no effect, because the service's file sets them for this group. Absent for none.
 	Warnings *[]string `json:"warnings,omitempty"`
 
-	// WhenCutOff A worker's behaviour while its heartbeats get no answer. With `continue` (the default), it keeps working, and
+	// WhenCutOff A worker's behaviour while its heartbeats get no response. With `continue` (the default), it keeps working, and
 	// the fencing token protects the data. With `stop`, it stops everything one heartbeat timeout after it sent the
 	// last heartbeat that was answered.
 	WhenCutOff WhenCutOff `json:"when_cut_off"`
@@ -3182,7 +3182,7 @@ type WorkloadRequest struct {
 	// Subscriptions Names, or ranges such as `invoices-{0..15}`, for up to 10,000 names in 32 KiB. It may be empty.
 	Subscriptions []string `json:"subscriptions"`
 
-	// WhenCutOff A worker's behaviour while its heartbeats get no answer. With `continue` (the default), it keeps working, and
+	// WhenCutOff A worker's behaviour while its heartbeats get no response. With `continue` (the default), it keeps working, and
 	// the fencing token protects the data. With `stop`, it stops everything one heartbeat timeout after it sent the
 	// last heartbeat that was answered.
 	WhenCutOff *WhenCutOff `json:"when_cut_off,omitempty"`
@@ -3343,7 +3343,7 @@ type ListAssignmentsParams struct {
 	// State Only assignments in one of these states. Repeat it for several.
 	State *[]AssignmentState `form:"state,omitempty" json:"state,omitempty"`
 
-	// TargetInstanceID Only assignments to this peer.
+	// TargetInstanceID Only assignments to this worker.
 	TargetInstanceID *string `form:"target_instance_id,omitempty" json:"target_instance_id,omitempty"`
 
 	// Limit The most records in a page.
@@ -3431,7 +3431,7 @@ type GetElectionParams struct {
 	// Wait How long to wait for a change. Seconds (`30`) or with a unit (`30s`, `1m`), at most a minute.
 	Wait *string `form:"wait,omitempty" json:"wait,omitempty"`
 
-	// Version The `version` of the previous answer. The default is the version at the start of the request.
+	// Version The `version` of the previous response. The default is the version at the start of the request.
 	Version *string `form:"version,omitempty" json:"version,omitempty"`
 
 	// Group The group that the name in the path belongs to.
@@ -3464,7 +3464,7 @@ type ListEventsParams struct {
 	// Group Only this group; all groups when absent.
 	Group *GroupFilter `form:"group,omitempty" json:"group,omitempty"`
 
-	// InstanceID Only events about this peer.
+	// InstanceID Only events about this worker.
 	InstanceID *string `form:"instance_id,omitempty" json:"instance_id,omitempty"`
 
 	// Subscription Only events that name this subscription. A page can then be short although more follow.
@@ -3515,14 +3515,14 @@ type ListGroupSubscriptionsParams struct {
 
 // PostHeldHeartbeatParams defines parameters for PostHeldHeartbeat.
 type PostHeldHeartbeatParams struct {
-	// Seen The `etag` of the newest answer. Without it, the service answers at once.
+	// Seen The `etag` of the newest response. Without it, the service responds at once.
 	Seen *string `form:"seen,omitempty" json:"seen,omitempty"`
 
-	// KeepAlive Send `true` if the peer keeps its connections open between requests. If the connection then closes within 1 s
-	// after the answer, and before the next heartbeat, it counts as broken.
+	// KeepAlive Send `true` if the worker keeps its connections open between requests. If the connection then closes within 1 s
+	// after the response, and before the next heartbeat, it counts as broken.
 	KeepAlive *bool `json:"Coordsvc-Keep-Alive,omitempty"`
 
-	// Prefer With `return=minimal`, the answer may leave out a long `serve` list that has not changed since `seen`.
+	// Prefer With `return=minimal`, the response may leave out a long `serve` list that has not changed since `seen`.
 	// It then has only the list's new `revision`, which the worker must send as `follows`.
 	Prefer *string `json:"Prefer,omitempty"`
 }
@@ -3547,7 +3547,7 @@ type ListOrphansParams struct {
 	// Subscription Only records of this subscription.
 	Subscription *SubscriptionFilter `form:"subscription,omitempty" json:"subscription,omitempty"`
 
-	// InstanceID Only records that this peer left.
+	// InstanceID Only records that this worker left.
 	InstanceID *string `form:"instance_id,omitempty" json:"instance_id,omitempty"`
 
 	// Claimable Only open, unclaimed records. `false` is the same as leaving it out.
@@ -3563,7 +3563,7 @@ type ListOrphansParams struct {
 	// Cursor `next_cursor` of the previous page.
 	Cursor *Cursor `form:"cursor,omitempty" json:"cursor,omitempty"`
 
-	// Version With `wait`: the `version` of the previous answer, or `0` at first. The request also waits while the page has the
+	// Version With `wait`: the `version` of the previous response, or `0` at first. The request also waits while the page has the
 	// same records. Use it if you leave some orphans to others.
 	Version *string `form:"version,omitempty" json:"version,omitempty"`
 }
@@ -3573,27 +3573,27 @@ type ListPeersParams struct {
 	// Group Only this group; all groups when absent.
 	Group *GroupFilter `form:"group,omitempty" json:"group,omitempty"`
 
-	// Status Only peers with one of these statuses. Repeat it for several.
+	// Status Only workers with one of these statuses. Repeat it for several.
 	Status *[]PeerStatus `form:"status,omitempty" json:"status,omitempty"`
 
-	// Subscription Only peers that report this subscription.
+	// Subscription Only workers that report this subscription.
 	Subscription *string `form:"subscription,omitempty" json:"subscription,omitempty"`
 
-	// Q Only peers whose instance id contains this text, in any case. One request reads at most 20,000 peers. In a
+	// Q Only workers whose instance id contains this text, in any case. One request reads at most 20,000 workers. In a
 	// larger fleet, a page may have fewer records than `limit`, and `total` counts only the matches among those. A
-	// peer with exactly this id is on the first page.
+	// worker with exactly this id is on the first page.
 	Q *string `form:"q,omitempty" json:"q,omitempty"`
 
-	// Label Only peers with this label, as `key=value`. Repeat it; all must match.
+	// Label Only workers with this label, as `key=value`. Repeat it; all must match.
 	Label *[]string `form:"label,omitempty" json:"label,omitempty"`
 
-	// Overdue Only peers past their drain deadline that still report work in flight.
+	// Overdue Only workers past their drain deadline that still report work in flight.
 	Overdue *bool `form:"overdue,omitempty" json:"overdue,omitempty"`
 
-	// Stuck Only peers whose work in flight makes no progress.
+	// Stuck Only workers whose work in flight makes no progress.
 	Stuck *bool `form:"stuck,omitempty" json:"stuck,omitempty"`
 
-	// Flapping Only peers that repeatedly turned stale and recovered.
+	// Flapping Only workers that repeatedly turned stale and recovered.
 	Flapping *bool `form:"flapping,omitempty" json:"flapping,omitempty"`
 
 	// Limit The most records in a page.
@@ -3695,7 +3695,7 @@ type ListCheckpointsParams struct {
 
 // GetExplanationParams defines parameters for GetExplanation.
 type GetExplanationParams struct {
-	// Subscription The subscription to explain. Without it, the answer says why balancing waits.
+	// Subscription The subscription to explain. Without it, the response says why balancing waits.
 	Subscription *string `form:"subscription,omitempty" json:"subscription,omitempty"`
 }
 
@@ -3734,7 +3734,7 @@ type ListMembersParams struct {
 
 // GetOwnersParams defines parameters for GetOwners.
 type GetOwnersParams struct {
-	// Version With `wait`, the `version` of the last answer, or 0. The service answers when it has another.
+	// Version With `wait`, the `version` of the last response, or 0. The service responds when it has another.
 	Version *int64 `form:"version,omitempty" json:"version,omitempty"`
 
 	// Wait Waits for a change for at most this long, such as `30s`; up to a minute.
@@ -3903,10 +3903,10 @@ type ServerInterface interface {
 	// ListAssignments List assignments
 	// (GET /v1/assignments)
 	ListAssignments(ctx echo.Context, params ListAssignmentsParams) error
-	// CreateAssignment Assign subscriptions to a peer
+	// CreateAssignment Assign subscriptions to a worker
 	// (POST /v1/assignments)
 	CreateAssignment(ctx echo.Context) error
-	// GetAssignment Read one assignment
+	// GetAssignment Get one assignment
 	// (GET /v1/assignments/{id})
 	GetAssignment(ctx echo.Context, id IDPath) error
 	// AcknowledgeAssignment Acknowledge an assignment
@@ -3927,10 +3927,10 @@ type ServerInterface interface {
 	// ReleaseClaim Release a claim
 	// (DELETE /v1/claims/{id})
 	ReleaseClaim(ctx echo.Context, id IDPath) error
-	// GetClaim Read one claim
+	// GetClaim Get one claim
 	// (GET /v1/claims/{id})
 	GetClaim(ctx echo.Context, id IDPath) error
-	// GetDelivery Read one delivery
+	// GetDelivery Get a delivery
 	// (GET /v1/deliveries/{id})
 	GetDelivery(ctx echo.Context, id IDPath) error
 	// RetryDelivery Retry a delivery now
@@ -3966,16 +3966,16 @@ type ServerInterface interface {
 	// GetGroupSubscription Read a placed or watched subscription, with its runs
 	// (GET /v1/groups/{group}/subscriptions/{name})
 	GetGroupSubscription(ctx echo.Context, group GroupPath, name SubscriptionPath) error
-	// PostHeartbeat Report that a peer is alive
+	// PostHeartbeat Send a heartbeat
 	// (POST /v1/heartbeats)
 	PostHeartbeat(ctx echo.Context) error
-	// PostHeartbeatBatch Report many heartbeats at once
+	// PostHeartbeatBatch Send many heartbeats at once
 	// (POST /v1/heartbeats/batch)
 	PostHeartbeatBatch(ctx echo.Context) error
-	// PostHeldHeartbeat Report that a peer is alive, and wait for changes
+	// PostHeldHeartbeat Send a heartbeat, and wait for changes
 	// (POST /v1/heartbeats/held)
 	PostHeldHeartbeat(ctx echo.Context, params PostHeldHeartbeatParams) error
-	// PostNodeTermination Drain the peers of a node that AWS terminates
+	// PostNodeTermination Drain the workers of a node that AWS terminates
 	// (POST /v1/integrations/aws-nth)
 	PostNodeTermination(ctx echo.Context) error
 	// GetLeader Read which replica leads
@@ -3990,22 +3990,22 @@ type ServerInterface interface {
 	// GetOrphanedSubscriptions List orphans in eventsource-py's format
 	// (GET /v1/orphaned-subscriptions)
 	GetOrphanedSubscriptions(ctx echo.Context, params GetOrphanedSubscriptionsParams) error
-	// ListOrphans List orphan records
+	// ListOrphans List orphans
 	// (GET /v1/orphans)
 	ListOrphans(ctx echo.Context, params ListOrphansParams) error
-	// GetOrphan Read one orphan record
+	// GetOrphan Get an orphan
 	// (GET /v1/orphans/{id})
 	GetOrphan(ctx echo.Context, id IDPath) error
 	// DismissOrphan Dismiss an orphan
 	// (POST /v1/orphans/{id}/dismiss)
 	DismissOrphan(ctx echo.Context, id IDPath) error
-	// ListPeers List peers
+	// ListPeers List workers
 	// (GET /v1/peers)
 	ListPeers(ctx echo.Context, params ListPeersParams) error
-	// DeletePeer Forget a peer
+	// DeletePeer Forget a worker
 	// (DELETE /v1/peers/{instance_id})
 	DeletePeer(ctx echo.Context, instanceID InstanceIDPath, params DeletePeerParams) error
-	// GetPeer Read one peer
+	// GetPeer Get one worker
 	// (GET /v1/peers/{instance_id})
 	GetPeer(ctx echo.Context, instanceID InstanceIDPath, params GetPeerParams) error
 	// UncordonPeer Withdraw a worker's cordon
@@ -4014,13 +4014,13 @@ type ServerInterface interface {
 	// CordonPeer Take a worker's subscriptions away, and leave it running
 	// (PUT /v1/peers/{instance_id}/cordon)
 	CordonPeer(ctx echo.Context, instanceID InstanceIDPath, params CordonPeerParams) error
-	// CreateDirective Ask a peer to drain
+	// CreateDirective Ask a worker to drain
 	// (POST /v1/peers/{instance_id}/directives)
 	CreateDirective(ctx echo.Context, instanceID InstanceIDPath, params CreateDirectiveParams) error
-	// WithdrawDirective Withdraw a peer's directive
+	// WithdrawDirective Withdraw a worker's directive
 	// (DELETE /v1/peers/{instance_id}/directives/{type})
 	WithdrawDirective(ctx echo.Context, instanceID InstanceIDPath, pType DirectiveTypePath, params WithdrawDirectiveParams) error
-	// GetDirective Read a peer's directive
+	// GetDirective Read a worker's directive
 	// (GET /v1/peers/{instance_id}/directives/{type})
 	GetDirective(ctx echo.Context, instanceID InstanceIDPath, pType DirectiveTypePath, params GetDirectiveParams) error
 	// CancelShutdown Cancel a drain
@@ -4029,10 +4029,10 @@ type ServerInterface interface {
 	// ListPlans List plans
 	// (GET /v1/plans)
 	ListPlans(ctx echo.Context, params ListPlansParams) error
-	// CreatePlan Propose a peer for each open orphan
+	// CreatePlan Propose a worker for each open orphan
 	// (POST /v1/plans)
 	CreatePlan(ctx echo.Context) error
-	// GetPlan Read one plan
+	// GetPlan Get one plan
 	// (GET /v1/plans/{id})
 	GetPlan(ctx echo.Context, id IDPath) error
 	// ApplyPlan Turn a plan into assignments
@@ -4041,7 +4041,7 @@ type ServerInterface interface {
 	// PostResults Save checkpoints and the results of steps
 	// (POST /v1/results)
 	PostResults(ctx echo.Context) error
-	// PostShutdown Announce that a peer is leaving
+	// PostShutdown Announce that a worker is shutting down
 	// (POST /v1/shutdowns)
 	PostShutdown(ctx echo.Context) error
 	// ListSilences List silences
@@ -4053,7 +4053,7 @@ type ServerInterface interface {
 	// EndSilence End a silence early
 	// (DELETE /v1/silences/{id})
 	EndSilence(ctx echo.Context, id IDPath) error
-	// GetSilence Read one silence
+	// GetSilence Get one silence
 	// (GET /v1/silences/{id})
 	GetSilence(ctx echo.Context, id IDPath) error
 	// GetSummary Read the counts of all groups
@@ -4068,7 +4068,7 @@ type ServerInterface interface {
 	// DeleteWebhook Delete a webhook
 	// (DELETE /v1/webhooks/{id})
 	DeleteWebhook(ctx echo.Context, id IDPath) error
-	// GetWebhook Read one webhook
+	// GetWebhook Get a webhook
 	// (GET /v1/webhooks/{id})
 	GetWebhook(ctx echo.Context, id IDPath) error
 	// UpdateWebhook Change a webhook
@@ -9170,10 +9170,10 @@ type StrictServerInterface interface {
 	// ListAssignments List assignments
 	// (GET /v1/assignments)
 	ListAssignments(ctx context.Context, request ListAssignmentsRequestObject) (ListAssignmentsResponseObject, error)
-	// CreateAssignment Assign subscriptions to a peer
+	// CreateAssignment Assign subscriptions to a worker
 	// (POST /v1/assignments)
 	CreateAssignment(ctx context.Context, request CreateAssignmentRequestObject) (CreateAssignmentResponseObject, error)
-	// GetAssignment Read one assignment
+	// GetAssignment Get one assignment
 	// (GET /v1/assignments/{id})
 	GetAssignment(ctx context.Context, request GetAssignmentRequestObject) (GetAssignmentResponseObject, error)
 	// AcknowledgeAssignment Acknowledge an assignment
@@ -9194,10 +9194,10 @@ type StrictServerInterface interface {
 	// ReleaseClaim Release a claim
 	// (DELETE /v1/claims/{id})
 	ReleaseClaim(ctx context.Context, request ReleaseClaimRequestObject) (ReleaseClaimResponseObject, error)
-	// GetClaim Read one claim
+	// GetClaim Get one claim
 	// (GET /v1/claims/{id})
 	GetClaim(ctx context.Context, request GetClaimRequestObject) (GetClaimResponseObject, error)
-	// GetDelivery Read one delivery
+	// GetDelivery Get a delivery
 	// (GET /v1/deliveries/{id})
 	GetDelivery(ctx context.Context, request GetDeliveryRequestObject) (GetDeliveryResponseObject, error)
 	// RetryDelivery Retry a delivery now
@@ -9233,16 +9233,16 @@ type StrictServerInterface interface {
 	// GetGroupSubscription Read a placed or watched subscription, with its runs
 	// (GET /v1/groups/{group}/subscriptions/{name})
 	GetGroupSubscription(ctx context.Context, request GetGroupSubscriptionRequestObject) (GetGroupSubscriptionResponseObject, error)
-	// PostHeartbeat Report that a peer is alive
+	// PostHeartbeat Send a heartbeat
 	// (POST /v1/heartbeats)
 	PostHeartbeat(ctx context.Context, request PostHeartbeatRequestObject) (PostHeartbeatResponseObject, error)
-	// PostHeartbeatBatch Report many heartbeats at once
+	// PostHeartbeatBatch Send many heartbeats at once
 	// (POST /v1/heartbeats/batch)
 	PostHeartbeatBatch(ctx context.Context, request PostHeartbeatBatchRequestObject) (PostHeartbeatBatchResponseObject, error)
-	// PostHeldHeartbeat Report that a peer is alive, and wait for changes
+	// PostHeldHeartbeat Send a heartbeat, and wait for changes
 	// (POST /v1/heartbeats/held)
 	PostHeldHeartbeat(ctx context.Context, request PostHeldHeartbeatRequestObject) (PostHeldHeartbeatResponseObject, error)
-	// PostNodeTermination Drain the peers of a node that AWS terminates
+	// PostNodeTermination Drain the workers of a node that AWS terminates
 	// (POST /v1/integrations/aws-nth)
 	PostNodeTermination(ctx context.Context, request PostNodeTerminationRequestObject) (PostNodeTerminationResponseObject, error)
 	// GetLeader Read which replica leads
@@ -9257,22 +9257,22 @@ type StrictServerInterface interface {
 	// GetOrphanedSubscriptions List orphans in eventsource-py's format
 	// (GET /v1/orphaned-subscriptions)
 	GetOrphanedSubscriptions(ctx context.Context, request GetOrphanedSubscriptionsRequestObject) (GetOrphanedSubscriptionsResponseObject, error)
-	// ListOrphans List orphan records
+	// ListOrphans List orphans
 	// (GET /v1/orphans)
 	ListOrphans(ctx context.Context, request ListOrphansRequestObject) (ListOrphansResponseObject, error)
-	// GetOrphan Read one orphan record
+	// GetOrphan Get an orphan
 	// (GET /v1/orphans/{id})
 	GetOrphan(ctx context.Context, request GetOrphanRequestObject) (GetOrphanResponseObject, error)
 	// DismissOrphan Dismiss an orphan
 	// (POST /v1/orphans/{id}/dismiss)
 	DismissOrphan(ctx context.Context, request DismissOrphanRequestObject) (DismissOrphanResponseObject, error)
-	// ListPeers List peers
+	// ListPeers List workers
 	// (GET /v1/peers)
 	ListPeers(ctx context.Context, request ListPeersRequestObject) (ListPeersResponseObject, error)
-	// DeletePeer Forget a peer
+	// DeletePeer Forget a worker
 	// (DELETE /v1/peers/{instance_id})
 	DeletePeer(ctx context.Context, request DeletePeerRequestObject) (DeletePeerResponseObject, error)
-	// GetPeer Read one peer
+	// GetPeer Get one worker
 	// (GET /v1/peers/{instance_id})
 	GetPeer(ctx context.Context, request GetPeerRequestObject) (GetPeerResponseObject, error)
 	// UncordonPeer Withdraw a worker's cordon
@@ -9281,13 +9281,13 @@ type StrictServerInterface interface {
 	// CordonPeer Take a worker's subscriptions away, and leave it running
 	// (PUT /v1/peers/{instance_id}/cordon)
 	CordonPeer(ctx context.Context, request CordonPeerRequestObject) (CordonPeerResponseObject, error)
-	// CreateDirective Ask a peer to drain
+	// CreateDirective Ask a worker to drain
 	// (POST /v1/peers/{instance_id}/directives)
 	CreateDirective(ctx context.Context, request CreateDirectiveRequestObject) (CreateDirectiveResponseObject, error)
-	// WithdrawDirective Withdraw a peer's directive
+	// WithdrawDirective Withdraw a worker's directive
 	// (DELETE /v1/peers/{instance_id}/directives/{type})
 	WithdrawDirective(ctx context.Context, request WithdrawDirectiveRequestObject) (WithdrawDirectiveResponseObject, error)
-	// GetDirective Read a peer's directive
+	// GetDirective Read a worker's directive
 	// (GET /v1/peers/{instance_id}/directives/{type})
 	GetDirective(ctx context.Context, request GetDirectiveRequestObject) (GetDirectiveResponseObject, error)
 	// CancelShutdown Cancel a drain
@@ -9296,10 +9296,10 @@ type StrictServerInterface interface {
 	// ListPlans List plans
 	// (GET /v1/plans)
 	ListPlans(ctx context.Context, request ListPlansRequestObject) (ListPlansResponseObject, error)
-	// CreatePlan Propose a peer for each open orphan
+	// CreatePlan Propose a worker for each open orphan
 	// (POST /v1/plans)
 	CreatePlan(ctx context.Context, request CreatePlanRequestObject) (CreatePlanResponseObject, error)
-	// GetPlan Read one plan
+	// GetPlan Get one plan
 	// (GET /v1/plans/{id})
 	GetPlan(ctx context.Context, request GetPlanRequestObject) (GetPlanResponseObject, error)
 	// ApplyPlan Turn a plan into assignments
@@ -9308,7 +9308,7 @@ type StrictServerInterface interface {
 	// PostResults Save checkpoints and the results of steps
 	// (POST /v1/results)
 	PostResults(ctx context.Context, request PostResultsRequestObject) (PostResultsResponseObject, error)
-	// PostShutdown Announce that a peer is leaving
+	// PostShutdown Announce that a worker is shutting down
 	// (POST /v1/shutdowns)
 	PostShutdown(ctx context.Context, request PostShutdownRequestObject) (PostShutdownResponseObject, error)
 	// ListSilences List silences
@@ -9320,7 +9320,7 @@ type StrictServerInterface interface {
 	// EndSilence End a silence early
 	// (DELETE /v1/silences/{id})
 	EndSilence(ctx context.Context, request EndSilenceRequestObject) (EndSilenceResponseObject, error)
-	// GetSilence Read one silence
+	// GetSilence Get one silence
 	// (GET /v1/silences/{id})
 	GetSilence(ctx context.Context, request GetSilenceRequestObject) (GetSilenceResponseObject, error)
 	// GetSummary Read the counts of all groups
@@ -9335,7 +9335,7 @@ type StrictServerInterface interface {
 	// DeleteWebhook Delete a webhook
 	// (DELETE /v1/webhooks/{id})
 	DeleteWebhook(ctx context.Context, request DeleteWebhookRequestObject) (DeleteWebhookResponseObject, error)
-	// GetWebhook Read one webhook
+	// GetWebhook Get a webhook
 	// (GET /v1/webhooks/{id})
 	GetWebhook(ctx context.Context, request GetWebhookRequestObject) (GetWebhookResponseObject, error)
 	// UpdateWebhook Change a webhook
