@@ -51,7 +51,8 @@ func manCommand() *cobra.Command {
 	return cmd
 }
 
-// convertHelpToMarkdown converts the help texts of c and its subcommands to Markdown, from which the man pages are generated.
+// convertHelpToMarkdown converts the help texts of c and its subcommands to Markdown, from which the man pages are
+// generated.
 func convertHelpToMarkdown(c *cobra.Command) {
 	c.Long = markdown(c.Long)
 	escape := strings.NewReplacer("[", `\[`, "]", `\]`, "<", `\<`, "*", `\*`)

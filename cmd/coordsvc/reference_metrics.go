@@ -36,7 +36,10 @@ func metricsPage() (any, error) {
 			continue
 		}
 		family := families[name]
-		row := metricRow{Name: name, Type: strings.ToLower(family.GetType().String()), Help: escapeCell(family.GetHelp())}
+		row := metricRow{
+			Name: name, Type: strings.ToLower(family.GetType().String()),
+			Help: escapeCell(family.GetHelp()),
+		}
 		for _, label := range family.GetMetric()[0].GetLabel() {
 			row.Labels = append(row.Labels, label.GetName())
 		}

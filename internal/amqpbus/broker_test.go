@@ -73,7 +73,7 @@ func TestDeclareUsesTheDocumentedQuorumQueueWhichKeepsARedeliveredShutdown(t *te
 func TestOpenAsksForTheDocumentedHeartbeat(t *testing.T) {
 	for _, want := range []time.Duration{time.Second, 2 * time.Second} {
 		b := offline(t, func(o *Options) { o.URL, o.Silence = engine.SharedRabbitMQ(t).URL(1), 3*want })
-		conn, err := b.toMessage(t.Context(), "test", func(*amqp.Connection) error { return nil })
+		conn, err := b.open(t.Context(), "test", func(*amqp.Connection) error { return nil })
 		require.NoError(t, err)
 		assert.Equal(t, want, conn.Config.Heartbeat)
 		require.NoError(t, conn.Close())

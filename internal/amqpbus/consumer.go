@@ -45,7 +45,7 @@ func (c *consumer) consume(ctx context.Context) (worked bool, err error) {
 	var t topology
 	var own, shared <-chan amqp.Delivery
 	ended := make(chan error, 8)
-	conn, err := c.bus.toMessage(ctx, "consume", func(conn *amqp.Connection) error {
+	conn, err := c.bus.open(ctx, "consume", func(conn *amqp.Connection) error {
 		t, err = c.bus.declare(conn)
 		if err == nil {
 			own, err = subscribe(conn, t.own, prefetch, ended)

@@ -19,9 +19,9 @@ import (
 // setupTimeout limits the time for connecting and declaring, because the library would wait for the broker for ever.
 const setupTimeout = 5 * time.Second
 
-// toMessage connects, and calls prepare to set the connection up. Operators see purpose in the broker's list of connections.
+// open connects, and calls prepare to set the connection up. Operators see purpose in the broker's list of connections.
 // Cancelling ctx aborts both steps.
-func (b *Bus) toMessage(
+func (b *Bus) open(
 	ctx context.Context, purpose string, prepare func(*amqp.Connection) error,
 ) (*amqp.Connection, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, setupTimeout,
@@ -84,8 +84,8 @@ func (o *Options) wrap(ctx context.Context, conn net.Conn) (net.Conn, error) {
 	return newCheckedConn(encrypted), nil
 }
 
-// libraryURL returns the URL to pass to the library. Its scheme has no TLS, because wrap adds that. It drops the parameter
-// heartbeat, because Silence sets that interval, and 0 would never notice a dead connection.
+// libraryURL returns the URL to pass to the library. Its scheme has no TLS, because wrap adds that. It drops the
+// parameter heartbeat, because Silence sets that interval, and 0 would never notice a dead connection.
 func (o *Options) libraryURL() string {
 	u, err := url.Parse(o.URL)
 	if err != nil {

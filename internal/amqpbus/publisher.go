@@ -53,7 +53,7 @@ func (b *Bus) publishUntilClosed(ctx context.Context, outages *bus.Outages) (wor
 func (b *Bus) openPublishing(ctx context.Context) (*publishing, error) {
 	p := &publishing{blocking: make(chan struct{}), probed: make(chan struct{})}
 	var err error
-	p.conn, err = b.toMessage(ctx, "publish", func(conn *amqp.Connection) error {
+	p.conn, err = b.open(ctx, "publish", func(conn *amqp.Connection) error {
 		err := b.declareExchange(conn, b.options.Prefix)
 		if err == nil {
 			p.beats, err = conn.Channel()
@@ -69,8 +69,8 @@ func (b *Bus) openPublishing(ctx context.Context) (*publishing, error) {
 	return p, err
 }
 
-// declareProbeQueue declares a queue for probes, and discards its messages. A probe needs a queue, because RabbitMQ would
-// count it as unroutable, which common alert rules report.
+// declareProbeQueue declares a queue for probes, and discards its messages. A probe needs a queue, because RabbitMQ
+// would count it as unroutable, which common alert rules report.
 func declareProbeQueue(ch *amqp.Channel, received func()) (string, error) {
 	queue, err := ch.QueueDeclare("", false, true, true, false, nil)
 	if err != nil {
@@ -188,8 +188,8 @@ func (b *Bus) publishBeat(ctx context.Context, p *publishing, m *bus.Message) er
 	return p.beats.PublishWithContext(ctx, m.Source, m.RoutingKey, false, false, b.toPublishing(m))
 }
 
-// closeReason returns the real cause of a failed publish. The library's own error only says that the connection is closed, and
-// the cause arrives on ended.
+// closeReason returns the real cause of a failed publish. The library's own error only says that the connection is
+// closed, and the cause arrives on ended.
 func closeReason(err error, ended <-chan error) error {
 	select {
 	case reason := <-ended:

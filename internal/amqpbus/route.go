@@ -25,8 +25,8 @@ func isTopic(name string) bool {
 
 func hasPrefix(key string) bool { return strings.HasPrefix(key, model.TopicPrefix+".") }
 
-// shouldSkip reports whether a queue's consumer must skip a message. A fanout exchange routes every message to both queues,
-// but only one may deliver it, because a heartbeat in the shared queue can be of any age.
+// shouldSkip reports whether a queue's consumer must skip a message. A fanout exchange routes every message to both
+// queues, but only one may deliver it, because a heartbeat in the shared queue can be of any age.
 func (c *consumer) shouldSkip(m *bus.Message, shared bool) bool {
 	if m.Topic != "" {
 		onlyInOwn := c.lacksShutdownQueue || hasPrefix(m.RoutingKey) && m.RoutingKey != model.TopicShutdown

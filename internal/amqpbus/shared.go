@@ -57,8 +57,8 @@ func (c *consumer) offer(ctx context.Context, commits *bus.Commits, d *amqp.Deli
 // maxBacklog limits the notifications that wait to be dead-lettered, so that they cannot use up the prefetch limit.
 const maxBacklog = 8
 
-// deadLetterBacklog has the rejected notifications that could not be dead-lettered yet. They stay unacknowledged, and do not
-// delay later ones.
+// deadLetterBacklog has the rejected notifications that could not be dead-lettered yet. They stay unacknowledged, and
+// do not delay later ones.
 type deadLetterBacklog struct{ waiting []deadLetter }
 
 func (s *deadLetterBacklog) add(ctx context.Context, b *Bus, letter deadLetter) {

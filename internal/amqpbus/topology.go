@@ -33,8 +33,8 @@ func deadLetterQueue(cluster string) string { return "coordsvc." + cluster + ".d
 type topology struct {
 	// own is this replica's queue, which lives as long as the connection.
 	own string
-	// unavailable has the errors of the shared queues that are unavailable, by name. A classic queue is unavailable while its
-	// node is down.
+	// unavailable has the errors of the shared queues that are unavailable, by name. A classic queue is unavailable
+	// while its node is down.
 	unavailable map[string]error
 }
 

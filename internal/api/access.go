@@ -31,8 +31,8 @@ type forbiddenError struct{ reason, detail string }
 
 func (e *forbiddenError) Error() string { return e.detail }
 
-// authenticate authenticates a request, and returns it with the principal in its context. Health probes need no principal, and
-// neither does the dashboard, which has its own login.
+// authenticate authenticates a request, and returns it with the principal in its context. Health probes need no
+// principal, and neither does the dashboard, which has its own login.
 func (a *API) authenticate(r *http.Request, path string) (*http.Request, error) {
 	if a.opts.Access == nil {
 		return r.WithContext(auth.With(r.Context(), auth.Unrestricted())), nil
@@ -52,8 +52,8 @@ func (a *API) authenticate(r *http.Request, path string) (*http.Request, error) 
 	return r.WithContext(auth.With(r.Context(), p)), nil
 }
 
-// rejectUnauthenticated responds to a request that admit has rejected. A browser sends no token to /docs, so it gets a page that
-// asks for one.
+// rejectUnauthenticated responds to a request that admit has rejected. A browser sends no token to /docs, so it gets a
+// page that asks for one.
 func (a *API) rejectUnauthenticated(w http.ResponseWriter, r *http.Request, path string, err error) {
 	setSecurityHeaders(w.Header())
 	if errors.Is(err, errUnauthenticated) && a.wantsViewer(r, path) {
@@ -101,8 +101,8 @@ func (a *API) mayCall(operation string, s auth.Scope) bool {
 	return slices.ContainsFunc(a.rules[operation].Scopes, s.Allows)
 }
 
-// authorizeRouted authorizes a call that came through the router, and narrows the request's principal to its rights for that
-// call.
+// authorizeRouted authorizes a call that came through the router, and narrows the request's principal to its rights for
+// that call.
 func (a *API) authorizeRouted(c echo.Context, operation string, request any) error {
 	r := c.Request()
 	err := a.authorize(r, operation, request)
@@ -173,8 +173,8 @@ func (a *API) authorizeHeartbeat(r *http.Request, operation string, hb *model.He
 	return a.limitInstance(r, operation, s)
 }
 
-// checkScope checks the scope of the request's principal. If the principal is limited to some groups or workers, checkScope
-// returns it, so that the caller can check that too.
+// checkScope checks the scope of the request's principal. If the principal is limited to some groups or workers,
+// checkScope returns it, so that the caller can check that too.
 func (a *API) checkScope(r *http.Request, operation string) (*auth.Principal, error) {
 	p := auth.From(r.Context())
 	if !p.Authenticated() && needsNoToken(r, r.URL.Path) {
@@ -194,7 +194,8 @@ func (a *API) checkScope(r *http.Request, operation string) (*auth.Principal, er
 	return new(p), nil // a copy, so that only a bound principal is allocated
 }
 
-// checkBinding returns an error if the groups and workers to which a principal is limited do not include a request's subject.
+// checkBinding returns an error if the groups and workers to which a principal is limited do not include a request's
+// subject.
 func (a *API) checkBinding(p *auth.Principal, b *contract.Binding, s subject) error {
 	about := b.Covers
 	detail := ""

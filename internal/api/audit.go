@@ -53,7 +53,8 @@ func (h *handlers) ListAudit(
 
 func auditRecord(r state.AuditRecord) apigen.AuditRecord {
 	return apigen.AuditRecord{
-		ID: r.ID, At: responseTime(r.At), By: orNull(r.By), Scope: orNull(r.Scope), Address: r.Address, Via: string(r.Via),
+		ID: r.ID, At: responseTime(r.At), By: orNull(r.By), Scope: orNull(r.Scope), Address: r.Address,
+		Via:       string(r.Via),
 		UserAgent: orNull(r.UserAgent), Action: r.Action, Group: orNull(r.Group), Changes: each(r.Changes, auditChange),
 	}
 }

@@ -58,7 +58,8 @@ func (h *handlers) ClearCheckpoint(
 
 func checkpoint(c *state.Checkpoint) apigen.Checkpoint {
 	return apigen.Checkpoint{
-		Subscription: c.Subscription, Value: configBody(c.Value), SavedAt: responseTime(c.SavedAt), SavedBy: orNull(c.SavedBy),
+		Subscription: c.Subscription, Value: configBody(c.Value), SavedAt: responseTime(c.SavedAt),
+		SavedBy:   orNull(c.SavedBy),
 		SteppedAt: timeOrNull(c.SteppedAt),
 	}
 }
@@ -100,7 +101,8 @@ func formerFilter(pattern string, cause *string, within *float64, earlier *bool)
 
 func formerCheckpoint(f *state.Former) apigen.FormerCheckpoint {
 	return apigen.FormerCheckpoint{
-		Subscription: f.Subscription, Cause: string(f.Cause), LostAt: responseTime(f.LostAt), Value: configBody(f.Value),
+		Subscription: f.Subscription, Cause: string(f.Cause), LostAt: responseTime(f.LostAt),
+		Value:   configBody(f.Value),
 		Earlier: &f.Earlier,
 	}
 }

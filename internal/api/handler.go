@@ -182,7 +182,8 @@ func (a *API) route(w *recorder, r *http.Request) {
 	}
 	names := a.bodies.vocabularies[r.Method+c.Path()]
 	if name, detail := names.checkQuery(w.Header(), r.URL.RawQuery); name != "" {
-		a.send(w, r, newErrorResponse("bad-parameter", fmt.Sprintf("The parameter %s %s", name, detail)), model.ErrInvalid)
+		a.send(w, r, newErrorResponse("bad-parameter", fmt.Sprintf("The parameter %s %s", name, detail)),
+			model.ErrInvalid)
 		return
 	}
 	if err := c.Handler()(c); err != nil {

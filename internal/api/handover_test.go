@@ -70,7 +70,8 @@ func TestHeartbeatAnswersLostAndListOrphansFindsDropped(t *testing.T) {
 		var response apigen.HeartbeatReply
 		h.want(200, "POST", "/v1/heartbeats", `{"instance_id":"a","incarnation":"2","subscriptions":["s"]}`).
 			decode(t, &response)
-		assert.Equal(t, []apigen.Loss{{Subscription: "s", Holder: "b", FencingToken: claim.FencingToken}}, response.Lost)
+		assert.Equal(t, []apigen.Loss{{Subscription: "s", Holder: "b", FencingToken: claim.FencingToken}},
+			response.Lost)
 	}
 	var list apigen.OrphanList
 	h.want(200, "GET", "/v1/orphans?cause=dropped", nil).decode(t, &list)

@@ -58,7 +58,8 @@ func appendHeartbeatReply(dst []byte, reply *coordinator.HeartbeatReply) ([]byte
 // and no text that needs escaping.
 func isUsual(reply *coordinator.HeartbeatReply) bool {
 	orders := len(reply.Claims) + len(reply.Assignments) + len(reply.Directives) + len(reply.Lost)
-	if orders > 0 || reply.VersionFailing || reply.Receipts != nil || reply.Typos != nil || !needsNoEscaping(reply.Leader) {
+	if orders > 0 || reply.VersionFailing || reply.Receipts != nil || reply.Typos != nil ||
+		!needsNoEscaping(reply.Leader) {
 		return false
 	}
 	unusualGrant := func(g model.Grant) bool {

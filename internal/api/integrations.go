@@ -40,8 +40,8 @@ func nodeEventOf(kind apigen.NodeTerminationKind) (e nodeEvent, known bool) {
 	return nodeEvent{}, false
 }
 
-// drainTime returns the time for a drain, given the event's time, which may be zero. In the handler's queue mode, that time
-// is when the notice was given. In its other mode, it is when the instance is interrupted.
+// drainTime returns the time for a drain, given the event's time, which may be zero. In the handler's queue mode, that
+// time is when the notice was given. In its other mode, it is when the instance is interrupted.
 func (e nodeEvent) drainTime(start, now time.Time) time.Duration {
 	ahead := start.Sub(now)
 	switch {

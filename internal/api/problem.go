@@ -130,8 +130,8 @@ func fieldsText(fields []model.FieldError) string {
 	return strings.Join(parts, "; ")
 }
 
-// responseForRouterError returns the response for an error from Echo or the generated code: an unknown route or method, or a
-// malformed parameter.
+// responseForRouterError returns the response for an error from Echo or the generated code: an unknown route or method,
+// or a malformed parameter.
 func responseForRouterError(err *echo.HTTPError) errorResponse {
 	switch err.Code {
 	case http.StatusNotFound:

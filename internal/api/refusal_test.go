@@ -86,7 +86,8 @@ func TestCheckParameters_AFilterThatFindsNothingByItsSpellingIsToldWhatThereIs(t
 			assert.Equal(t, http.StatusUnprocessableEntity, refused.status, "%s %s", template, p.Value.Name)
 			for _, value := range schema.Enum {
 				assert.Contains(t, string(refused.body), value, "%s %s", template, p.Value.Name)
-				assert.NotEqual(t, http.StatusUnprocessableEntity, response(path, p.Value.Name, fmt.Sprint(value)).status,
+				assert.NotEqual(t, http.StatusUnprocessableEntity,
+					response(path, p.Value.Name, fmt.Sprint(value)).status,
 					"%s %s=%s", template, p.Value.Name, value)
 			}
 		}

@@ -69,7 +69,8 @@ func (h *handlers) ListRollouts(
 
 func rolloutRecord(r query.RolloutRecord) apigen.RolloutRecord {
 	out := apigen.RolloutRecord{
-		Version: orNull(r.Version), From: orEmpty(r.From), BeganAt: responseTime(r.BeganAt), EndedAt: timeOrNull(r.EndedAt),
+		Version: orNull(r.Version), From: orEmpty(r.From), BeganAt: responseTime(r.BeganAt),
+		EndedAt: timeOrNull(r.EndedAt),
 		Verdict: string(r.Verdict), Moves: r.Moves, LongestGapSeconds: r.LongestGap.Seconds(),
 		Reason: orNull(r.Left), Summary: orNull(r.String()), FirstDrainAt: timeOrNull(r.FirstDrainAt),
 		Uncertain: orNull(r.Uncertain),

@@ -142,7 +142,10 @@ func placement(p query.Placement) apigen.Placement {
 		out.Failure = &p.Failure
 	}
 	if p.Pause != nil {
-		out.Pause = &apigen.Pause{Reason: p.Pause.Reason, Since: responseTime(p.Pause.Since), Until: timeOrNull(p.Pause.Until)}
+		out.Pause = &apigen.Pause{
+			Reason: p.Pause.Reason, Since: responseTime(p.Pause.Since),
+			Until: timeOrNull(p.Pause.Until),
+		}
 	}
 	if lag := p.Lag; lag != nil {
 		out.Work = &apigen.Work{BehindSeconds: &lag.BehindSeconds, InFlight: &lag.InFlight}

@@ -15,13 +15,13 @@ import (
 	"github.com/coordsvc/coordsvc/internal/transport/endpoint"
 )
 
-// localAddress is the address by which this machine talks to its store.
+// localAddress is the IP address from which this machine connects to its store.
 type localAddress struct{ ip atomic.Pointer[net.IP] }
 
 func (l *localAddress) newest() net.IP { return *cmp.Or(l.ip.Load(), &net.IP{}) }
 
-// noting notes it at every connection.
-func (l *localAddress) noting(dial endpoint.Dialer) endpoint.Dialer {
+// recordingDialer wraps a dial function, so that it records the local address of each connection.
+func (l *localAddress) recordingDialer(dial endpoint.Dialer) endpoint.Dialer {
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
 		conn, err := dial(ctx, network, address)
 		if err != nil {
@@ -34,8 +34,9 @@ func (l *localAddress) noting(dial endpoint.Dialer) endpoint.Dialer {
 	}
 }
 
-// replicaURL is where the other replicas reach a listener. A wildcard stands for the address by which this machine
-// talks to Consul, and where the agent is on this machine, for the one that the agent advertises.
+// replicaURL returns the URL at which the other replicas reach a listener. For a wildcard address, it uses the one from
+// which this machine connects to Consul. If the agent runs on this machine, it uses the address that the agent
+// advertises.
 func replicaURL(
 	ctx context.Context, scheme string, listen net.Addr, local *localAddress, client *api.Client, log *slog.Logger,
 ) string {
@@ -58,13 +59,13 @@ func replicaURL(
 // replicaURLBy is engines.replicaURL for a store that knows only the address from which it is reached.
 func (o *Options) replicaURLBy(listen net.Addr, local func() net.IP) func(context.Context) string {
 	return func(context.Context) string {
-		return cmp.Or(bracketed(o.ReplicaURL), o.scheme()+"://"+concrete(listen, local()))
+		return cmp.Or(bracketed(o.ReplicaURL), o.scheme()+"://"+resolveWildcard(listen, local()))
 	}
 }
 
-// concrete replaces a wildcard by the address from which this machine reaches the database. If that is loopback, as
-// with a pooler beside the replica, it takes the machine's first other address.
-func concrete(listen net.Addr, local net.IP) string {
+// resolveWildcard replaces a wildcard by the address from which this machine reaches the database. If that is loopback,
+// as with a pooler beside the replica, it takes the machine's first other address.
+func resolveWildcard(listen net.Addr, local net.IP) string {
 	at, ok := listen.(*net.TCPAddr)
 	if !ok || !at.IP.IsUnspecified() {
 		return listen.String()

@@ -13,9 +13,10 @@ import (
 	"github.com/coordsvc/coordsvc/internal/cluster"
 )
 
-// The service keeps its connections below its limit of open files, so that the store and the probes always get one.
-// At the limit, a new connection replaces the one that has waited longest for a request. If none has waited, the new
-// one is surplus: it may send a probe, and any other request gets 503. Lifelines get only files that are to spare.
+// The service keeps its connections below its limit of open files, so that the store and the probes always get one. At
+// the limit, a new connection replaces the one that has waited longest for a request. If none has waited, the new one
+// is "surplus": it may send a health probe, and any other request gets 503. Lifelines are accepted only well below the
+// limit.
 const (
 	// reservedFiles and a sixteenth of the limit are for the store, the bus, webhooks and surplus connections.
 	reservedFiles = 64
@@ -72,7 +73,7 @@ func admit(server *http.Server, listener net.Listener, a *admission) net.Listene
 
 // accepted makes room for a new connection, or marks it as surplus.
 func (a *admission) accepted(ctx context.Context, c net.Conn) context.Context {
-	if a.outOfMemory() { // no caller is refused for it: that would pause the detection of crashes
+	if a.outOfMemory() { // close it without a refusal, which would pause crash detection
 		a.open.closeWaiting(a.open.len(), idleAfter)
 		<-time.After(acceptEvery)
 	}
@@ -107,7 +108,7 @@ func (a *admission) refuseSurplus(next http.Handler) http.Handler {
 			return
 		}
 		w.Header().Set("Connection", "close")
-		// net/http reads the rest of a body after the answer. A slow one must not keep the probes' place.
+		// net/http reads the rest of a body after the response, so a slow body would keep the probes out.
 		if r.ContentLength != 0 {
 			_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(surplusBodyWait))
 		}
@@ -123,7 +124,7 @@ func (a *admission) refuseSurplus(next http.Handler) http.Handler {
 	})
 }
 
-// watchedListener reports that the process has run out of files all the same.
+// watchedListener reports when Accept fails because the process has run out of file descriptors.
 type watchedListener struct {
 	net.Listener
 

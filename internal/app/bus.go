@@ -55,7 +55,8 @@ func newBus(o *Options, tracer trace.Tracer, admit bus.Admit, log *slog.Logger) 
 		URL: strings.TrimSpace(settings.URL), TLS: settings.TLS, Prefix: settings.Prefix, Bindings: settings.Bindings,
 		Cluster: o.Cluster, Identity: o.Identity, Logger: log, Tracer: tracer, Admit: admit,
 		HeartbeatTimeout: config.LongestTimeout(), BacklogAfter: shortest / 3,
-		// All replicas must be back well within the timeout of grace that each gives once it is back itself.
+		// Keep the delay well below the heartbeat timeout, so that all replicas reconnect before their workers would
+		// time out.
 		RetryMax: min(5*time.Second, max(100*time.Millisecond, shortest/4)),
 	}
 	if o.Bus.URLFile != "" {
@@ -64,8 +65,8 @@ func newBus(o *Options, tracer trace.Tracer, admit bus.Admit, log *slog.Logger) 
 	scheme, _, _ := strings.Cut(strings.ToLower(options.URL), "://")
 	switch broker, _, _ := strings.Cut(scheme, "+"); broker {
 	case "amqp", "amqps":
-		// A broker that has fallen silent must be noticed before its peers seem silent. 3 s is the least, because
-		// AMQP's heartbeats count in seconds.
+		// Notice a silent broker before its workers time out. 3 s is the minimum, because AMQP's heartbeats are in
+		// whole seconds.
 		silence := min(6*time.Second, max(3*time.Second, shortest/2))
 		return amqpbus.New(amqpbus.Options{Options: options, Silence: silence})
 	case "redis", "rediss", "valkey", "valkeys":
@@ -92,7 +93,7 @@ func (v *validator) bus(o *Options) {
 	if o.bus().URL == "" || len(v.faults) > before {
 		return
 	}
-	// Other settings have messages of their own, so their defaults stand in.
+	// Use the defaults for the other settings, whose errors are reported separately.
 	others := Defaults()
 	others.Bus = o.Bus
 	others.AMQP = o.AMQP
@@ -118,7 +119,7 @@ func (v *validator) senders(o *Options) {
 	}
 }
 
-// busSettings checks the settings whose names begin with family. prefix is the one that counts.
+// busSettings validates the settings --bus-* or --amqp-*, as family says. prefix is the effective topic prefix.
 func (v *validator) busSettings(o *BusOptions, prefix, family, prefixSetting string) {
 	if o.Prefix == "" || len(o.Prefix) > 127 {
 		v.fault(prefixSetting, "must be 1 to 127 bytes")

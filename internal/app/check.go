@@ -16,7 +16,7 @@ type Release = state.Release
 // Releases returns the releases, the oldest first.
 func Releases() []Release { return state.Releases() }
 
-// Lack is a feature in use that a release does not have.
+// Lack is a feature that the store uses, and that an older release does not have.
 type Lack struct {
 	state.Feature
 
@@ -36,7 +36,7 @@ func CheckStore(ctx context.Context, o Options, release state.Release) ([]Lack, 
 	if err := from.checkDataDir(); err != nil {
 		return nil, err
 	}
-	source, leave, err := occupy(ctx, &from)
+	source, leave, err := holdElection(ctx, &from)
 	defer leave()
 	if err != nil {
 		return nil, fmt.Errorf("%w. To check a running service, give --server instead of its settings", err)

@@ -16,15 +16,15 @@ import (
 	"github.com/coordsvc/coordsvc/internal/transport/throttle"
 )
 
-// newConsulTransport has a connection for every request that store and elector make at a time, so that a renewal waits
-// for no other.
+// newConsulTransport keeps a connection for each concurrent request of the store and the elector, so that a session's
+// renewal never waits.
 func newConsulTransport(local *localAddress) *http.Transport {
 	return &http.Transport{
-		DialContext: local.noting((&net.Dialer{
+		DialContext: local.recordingDialer((&net.Dialer{
 			Timeout: 2 * time.Second, KeepAlive: 5 * time.Second,
 		}).DialContext),
 		TLSHandshakeTimeout:   2 * time.Second,
-		DisableCompression:    true, // it takes longer than a local network does to carry the store
+		DisableCompression:    true, // on a local network, compressing takes longer than sending
 		MaxIdleConnsPerHost:   16,
 		IdleConnTimeout:       time.Minute,
 		ExpectContinueTimeout: time.Second,

@@ -24,14 +24,14 @@ import (
 	"github.com/coordsvc/coordsvc/internal/transport/endpoint"
 )
 
-// Copying says what CopyStore copies. From and To name stores, such as StoreEmbedded.
+// Copying has the options of CopyStore. From and To name stores, such as StoreEmbedded.
 type Copying struct {
 	From, To string
-	// ToCluster is the target's cluster; "" for the source's.
+	// ToCluster is the target's cluster name. If it is "", the source's is used.
 	ToCluster string
 	// ToURLFile holds the target's URL, if the source needs Options.Store.
 	ToURLFile string
-	// ToTLS is the target's. Options.Store.TLS stands in for it, unless that belongs to the source.
+	// ToTLS has the target's TLS files. The default is Options.Store.TLS, unless those belong to the source.
 	ToTLS endpoint.TLSFiles
 	// Replace allows a target that holds data.
 	Replace bool
@@ -50,7 +50,7 @@ func CopyStore(ctx context.Context, o Options, c Copying) (int, error) {
 	if err := cmp.Or(c.check(&from, &to), from.Validate(), c.validateTarget(&to), from.checkDataDir()); err != nil {
 		return 0, err
 	}
-	source, release, err := occupy(ctx, &from)
+	source, release, err := holdElection(ctx, &from)
 	defer release()
 	if err != nil {
 		return 0, fmt.Errorf("the source: %w", err)
@@ -89,7 +89,7 @@ func (c Copying) sides(o Options) (from, to Options) {
 // Origin names the service with these options.
 func (o *Options) Origin() ledger.Origin { return ledger.Origin{Cluster: o.Cluster, Store: o.store()} }
 
-// Restoring says how RestoreStore goes about it.
+// Restoring has the options of RestoreStore.
 type Restoring struct {
 	// Replace allows a target that holds data.
 	Replace bool
@@ -136,7 +136,7 @@ func auditOfStore(action, store string, before, after map[string]any) *state.Aud
 func copyInto(
 	ctx context.Context, to *Options, source ledger.Term, replace bool, keys seal.Keys, audit *state.AuditRecord,
 ) (int, error) {
-	target, release, err := occupy(ctx, to)
+	target, release, err := holdElection(ctx, to)
 	defer release()
 	if err != nil {
 		return 0, fmt.Errorf("the target: %w", err)
@@ -201,11 +201,13 @@ type leased interface {
 	HoldersLease(ctx context.Context) time.Duration
 }
 
-// occupyWithin is longer than a killed leader keeps its Consul session by default.
-const occupyWithin = 5 * time.Second
+// holdElectionTimeout is the timeout for winning the election. It is longer than a killed leader keeps its Consul
+// session by default.
+const holdElectionTimeout = 5 * time.Second
 
-// occupy wins a store's election without ever announcing a leader: followers take it for one that is still loading.
-func occupy(ctx context.Context, o *Options) (_ ledger.Term, release func(), err error) {
+// holdElection wins a store's election, so that no replica leads during a copy or a restore. It announces no leader, so
+// the replicas wait as they do for one that is still loading.
+func holdElection(ctx context.Context, o *Options) (_ ledger.Term, release func(), err error) {
 	won := make(chan string)
 	e := &engines{}
 	e.takeEpoch = func(ctx context.Context, session string) (uint64, error) {
@@ -223,7 +225,7 @@ func occupy(ctx context.Context, o *Options) (_ ledger.Term, release func(), err
 	var electing sync.WaitGroup
 	electing.Go(func() { _ = e.elector.Run(ctx) }) // without a check it cannot fail
 	release = func() { cancel(); electing.Wait(); _ = e.closeStore() }
-	wait := occupyWithin
+	wait := holdElectionTimeout
 	if store, is := e.ledger.(leased); is { // a lease ends only while a replica watches it
 		wait += store.HoldersLease(ctx)
 	}

@@ -22,7 +22,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state/seal"
 )
 
-// engines are the adapters that this replica runs on.
+// engines has the store, the elector and the bus that this replica runs on.
 type engines struct {
 	ledger  ledger.Store
 	elector ports.Elector
@@ -34,15 +34,15 @@ type engines struct {
 
 	// keys is nil while a store is copied, which decrypts nothing.
 	keys func() seal.Keys
-	// admitSender is nil unless messages must name a sender that may speak for their instance.
+	// admitSender is nil unless a message on the bus must have a sender that may act for its worker.
 	admitSender bus.Admit
 	// storeKind names the store.
 	storeKind string
-	// replicaURL says where the other replicas reach this one; nil for the embedded store.
+	// replicaURL returns where the other replicas reach this one. It is nil for the embedded store.
 	replicaURL func(context.Context) string
-	// takeEpoch begins a term on the ledger; set before the elector runs.
+	// takeEpoch begins a term on the ledger. It must be set before the elector runs.
 	takeEpoch ports.EpochSource
-	// closeStore is called last; nil when there is nothing to close.
+	// closeStore is called last, and may be nil.
 	closeStore func() error
 }
 

@@ -7,7 +7,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// health is that of the parts besides the store.
+// health returns the health of all dependencies except the store.
 func (p *parts) health() []model.PartHealth {
 	bus := p.bus.Health()
 	elector := p.elector.Health()
@@ -29,7 +29,7 @@ func (p *parts) health() []model.PartHealth {
 	return append([]model.PartHealth{bus, elector}, p.files()...)
 }
 
-// files is the health of those that may change while the service runs.
+// files returns the health of the files that are reread while the service runs, such as the token file.
 func (p *parts) files() (all []model.PartHealth) {
 	add := func(name, problem string, since time.Time) {
 		all = append(all, model.PartHealth{

@@ -11,8 +11,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/cluster"
 )
 
-// What a client may take of a connection. Streams are endless: what writes to them sets a deadline for each write,
-// which takes the place of writeTimeout.
+// The timeouts of a client's connection. A stream never ends, so its handler sets a deadline for each write instead of
+// writeTimeout.
 const (
 	readHeaderTimeout = 5 * time.Second
 	readTimeout       = 30 * time.Second
@@ -22,10 +22,10 @@ const (
 	endTimeout        = 10 * time.Second
 )
 
-// NewServer is a server that no slow or silent client holds up.
+// NewServer returns an HTTP server with timeouts against slow and silent clients.
 func NewServer(handler http.Handler, log *slog.Logger) *http.Server {
 	return &http.Server{
-		Handler:           timeToEnd(handler),
+		Handler:           renewWriteDeadline(handler),
 		ReadHeaderTimeout: readHeaderTimeout,
 		ReadTimeout:       readTimeout,
 		WriteTimeout:      writeTimeout,
@@ -35,9 +35,9 @@ func NewServer(handler http.Handler, log *slog.Logger) *http.Server {
 	}
 }
 
-// timeToEnd lets a stream end in order: the connection's deadline is still that of its last event, which
-// may be long ago.
-func timeToEnd(next http.Handler) http.Handler {
+// renewWriteDeadline renews the write deadline when a handler returns, so that a stream can end in order. The deadline
+// of its last event may have passed long ago.
+func renewWriteDeadline(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		next.ServeHTTP(w, r)
 		if strings.HasPrefix(w.Header().Get("Content-Type"), "text/event-stream") {
@@ -46,9 +46,9 @@ func timeToEnd(next http.Handler) http.Handler {
 	})
 }
 
-// atRootToo serves paths without the base path like those with it: probes and scrapers talk to the process itself, and
-// many an ingress cuts off the prefix that it routes by.
-func atRootToo(next http.Handler, base string) http.Handler {
+// serveWithoutBasePath also serves each path without the base path. Probes and scrapers call the process directly, and
+// many ingresses strip the prefix.
+func serveWithoutBasePath(next http.Handler, base string) http.Handler {
 	if base == "" {
 		return next
 	}
@@ -95,7 +95,7 @@ func within(addr netip.Addr, prefixes []netip.Prefix) bool {
 	return false
 }
 
-// forwarded is the request as the client sent it to the first trusted proxy.
+// forwarded returns the request as the client sent it to the first trusted proxy.
 func forwarded(r *http.Request, trusted []netip.Prefix) *http.Request {
 	out := r.Clone(r.Context())
 	hops := strings.Split(strings.Join(r.Header.Values("X-Forwarded-For"), ","), ",")

@@ -103,7 +103,9 @@ func TestBehindProxies_OnlyTrustedProxiesSetTheClientAddress(t *testing.T) {
 func TestBehindProxies_APageBehindAProxyIsNoOtherSite(t *testing.T) {
 	trusted := []netip.Prefix{netip.MustParsePrefix("10.0.0.0/8")}
 	origins := http.NewCrossOriginProtection()
-	handler := behindProxies(atRootToo(origins.Handler(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+	handler := behindProxies(serveWithoutBasePath(origins.Handler(http.HandlerFunc(func(w http.ResponseWriter,
+		_ *http.Request,
+	) {
 		w.WriteHeader(http.StatusNoContent)
 	})), "/coordination"), trusted)
 	for name, c := range map[string]struct {

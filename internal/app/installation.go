@@ -26,7 +26,7 @@ func installationOnKubernetes(o *Options) string {
 	return name
 }
 
-// accountUID returns that of the pod's ServiceAccount, or "" if its token is not mounted.
+// accountUID returns the UID of the pod's ServiceAccount, or "" if its token is not mounted.
 func (o *KubernetesOptions) accountUID() string {
 	text, _ := readSecret(filepath.Join(o.AccountDir, "token"))
 	token, err := jwt.ParseSigned(text, []jose.SignatureAlgorithm{jose.RS256, jose.ES256, jose.ES384, jose.ES512})

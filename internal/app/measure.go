@@ -12,7 +12,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/telemetry"
 )
 
-// What HTTP and the bus refuse or drop at a limit, besides what the service and the webhooks count.
+// The labels for what HTTP and the bus drop at a limit. The coordinator and the webhooks count their own drops.
 const (
 	dropBody       = "body_too_large"
 	dropStream     = "stream_limit"
@@ -22,7 +22,7 @@ const (
 	dropBus        = "bus_queue_full"
 )
 
-// observe hears of every answered request.
+// observe records the metrics of a finished request.
 func (p *parts) observe(method, route string, status int, elapsed time.Duration) {
 	switch {
 	case status == http.StatusRequestEntityTooLarge:
@@ -30,7 +30,7 @@ func (p *parts) observe(method, route string, status int, elapsed time.Duration)
 	case status == http.StatusTooManyRequests && method == http.MethodGet && route == "/v1/events":
 		p.metrics.Dropped(dropStream, 1)
 	case status == http.StatusTooManyRequests && method == http.MethodGet:
-		p.metrics.Dropped(dropPoll, 1) // only streams and requests that wait are limited among what is read
+		p.metrics.Dropped(dropPoll, 1) // the only reads with a limit are streams and long polls
 	}
 	if route == "" {
 		route = "other"
@@ -49,7 +49,7 @@ func (p *parts) metricsHandler() http.Handler {
 	})
 }
 
-// stateOf is what the gauges show about a team's groups.
+// stateOf returns the values of the gauges for a team's groups.
 func (p *parts) stateOf(team model.Team) telemetry.State {
 	reader := p.coordinator.Reader()
 	s := telemetry.State{Summary: reader.SummaryOf(team)}
@@ -64,7 +64,8 @@ func (p *parts) stateOf(team model.Team) telemetry.State {
 	return s
 }
 
-// state is what the gauges show. It also counts what streams and bus have dropped since the last scrape.
+// state returns the values of the gauges. It also counts what the streams and the bus have dropped since the last
+// scrape.
 func (p *parts) state() telemetry.State {
 	s := p.stateOf(model.Team{})
 	s.LongPolls = p.api.Polls()

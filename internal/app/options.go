@@ -17,13 +17,13 @@ import (
 	"github.com/coordsvc/coordsvc/internal/webhook"
 )
 
-// Options is every setting of the service. Defaults has a value for all of them; a zero Options is not valid.
+// Options has all settings of the service. Start from Defaults, because the zero value is not valid.
 type Options struct {
 	// Listen is the address to serve HTTP on.
 	Listen string
-	// BasePath is where a proxy in front of the service shows it, for example /coordination; "" for the root.
+	// BasePath is the prefix under which a proxy serves the service, such as /coordination, or "".
 	BasePath string
-	// TrustedProxies may say on whose behalf they ask (X-Forwarded-For and its kin).
+	// TrustedProxies are the networks whose X-Forwarded-* headers are believed.
 	TrustedProxies []netip.Prefix
 	// AuthFile has the callers' tokens. "" turns authentication off.
 	AuthFile string
@@ -33,18 +33,19 @@ type Options struct {
 
 	TLS TLSOptions
 
-	// ReadOnly hides the dashboard's actions and refuses them; the API is as it is.
+	// ReadOnly hides and rejects the dashboard's actions. It does not affect the API.
 	ReadOnly bool
 
 	// Installation is the same for replicas that are meant to form one cluster; "" for the default.
 	Installation string
 
-	// AdvertiseURL is where people find this replica; "" for the address it listens on.
+	// AdvertiseURL is where people reach this replica. The default is the address that it listens on.
 	AdvertiseURL string
-	// DashboardURL is where people find any replica; "" for AdvertiseURL.
+	// DashboardURL is where people reach the service, through any replica. The default is AdvertiseURL.
 	DashboardURL string
 
-	// ReplicaURL is where the other replicas reach this one, without a path; "" for the address it listens on.
+	// ReplicaURL is where the other replicas reach this one, without a path. The default is the address that it listens
+	// on.
 	ReplicaURL string
 	// LeaderWait is how long a request waits while there is no leader.
 	LeaderWait time.Duration
@@ -61,13 +62,14 @@ type Options struct {
 	HeartbeatTimeout time.Duration
 	// StuckAfter is how long work may be in flight without progress. With 0, no peer counts as stuck.
 	StuckAfter time.Duration
-	// DisconnectTimeout is how long a peer has to come back after its held heartbeat broke; 0: off.
+	// DisconnectTimeout is how long a worker has to reconnect after its long-polling heartbeat broke. 0 turns that
+	// check off.
 	DisconnectTimeout time.Duration
 	// LifelineTimeout is the same after its lifeline has closed.
 	LifelineTimeout time.Duration
 	PeerRetention   time.Duration
 	MaxDrain        time.Duration
-	// DirectiveTTL is how long a peer is asked to do something.
+	// DirectiveTTL is how long an operator's request to a worker, such as to drain, stays valid.
 	DirectiveTTL time.Duration
 	// Groups overrides settings for single groups.
 	Groups map[string]GroupOptions
@@ -80,7 +82,7 @@ type Options struct {
 	LogLevel  slog.Level
 	LogFormat string
 
-	// AMQP has the settings --amqp-*. They count where Bus has its defaults.
+	// Bus has the settings --bus-*, and AMQP the older --amqp-*, which apply where Bus has its defaults.
 	Bus, AMQP BusOptions
 	// AMQPRequireUserID refuses a message unless its user-id names a token that may speak for its instance.
 	AMQPRequireUserID bool
@@ -90,25 +92,25 @@ type Options struct {
 	Postgres   PostgresOptions
 	Kubernetes KubernetesOptions
 
-	// The rest is not configuration: it is what the caller brings along.
+	// The remaining fields are not settings, but come from the calling program.
 
-	// Build tells which build this is.
+	// Build identifies the program's version.
 	Build Build
 	// Warnings are logged at the start. They name the settings that are ignored.
 	Warnings []string
-	// InContainer: the process is the first of its namespace, so its loopback is not the host's.
+	// InContainer is true if the process has the id 1, so that its loopback address is probably not the host's.
 	InContainer bool
 	// OwnsProcess lets the service pace the garbage collector. It needs Getenv.
 	OwnsProcess bool
-	// Getenv reads OpenTelemetry's and the Go runtime's own variables; nil: there are none.
+	// Getenv reads the variables of OpenTelemetry and the Go runtime. If it is nil, none is set.
 	Getenv func(string) string
 	// Settings are shown on the dashboard, so they must have no secret.
 	Settings []model.Setting
-	// LogOutput takes the log (standard error).
+	// LogOutput receives the log. The default is the standard error.
 	LogOutput io.Writer
-	// Level, when set, is the level the logger looks at; the caller may change it while the service runs.
+	// Level, if set, is the log level, which the caller may change while the service runs.
 	Level *slog.LevelVar
-	// OnListening is called once with the address in use, when the service answers.
+	// OnListening is called once with the listener's address, when the service is serving.
 	OnListening func(net.Addr)
 	// OnDashboard is called once with the dashboard's URL, after the log lines of the start.
 	OnDashboard func(url string)
@@ -124,7 +126,7 @@ type BusOptions struct {
 	Password string
 	Prefix   string
 	Bindings []bus.Binding
-	// PublishHeartbeats that came in over HTTP, for those who listen on the bus.
+	// PublishHeartbeats also publishes the heartbeats from HTTP, for workers that listen on the bus.
 	PublishHeartbeats bool
 	TLS               endpoint.TLSFiles
 }
@@ -136,7 +138,7 @@ type ConsulOptions struct {
 	// TokenFile holds the ACL token; CAFile, CertFile and KeyFile are PEM, for an https:// Addr.
 	TokenFile                 string
 	CAFile, CertFile, KeyFile string
-	// See consulelector.Options, to which these belong.
+	// These are passed to consulelector.Options, which explains them.
 	SessionTTL, RenewInterval, TrustWindow, LockDelay time.Duration
 	CheckListen, CheckAddress                         string
 }
@@ -171,10 +173,10 @@ type Build struct {
 	GoVersion string
 }
 
-// GroupOptions overrides settings for one group; zero values leave the service's own.
+// GroupOptions overrides settings for one group. A zero value keeps the service's setting.
 type GroupOptions struct {
 	HeartbeatTimeout time.Duration
-	// SharedSubscriptions: several healthy peers may serve one subscription; that is no conflict. With nil, the
+	// SharedSubscriptions is true if several workers may run one subscription without a conflict. With nil, the
 	// workload decides.
 	SharedSubscriptions *bool
 	// AutoAssign is the strategy that assigns unclaimed orphans, or "" or "off" for none. AutoAssignAfter is how long
@@ -185,18 +187,18 @@ type GroupOptions struct {
 	StuckAfter *time.Duration
 	// DisconnectTimeout is nil for the service's own, 0 for off.
 	DisconnectTimeout *time.Duration
-	// Quotas are the most that the group may have. Each is above 0.
+	// Quotas are the group's limits, each above 0.
 	Quotas map[model.Resource]int
 }
 
-// TLSOptions are PEM files to serve HTTPS with; HTTP without them.
+// TLSOptions has the PEM files for HTTPS. Without them, the service uses plain HTTP.
 type TLSOptions struct {
 	CertFile, KeyFile string
-	// CAFile is what other replicas' certificates are checked against; "": the system's authorities.
+	// CAFile verifies the other replicas' certificates. The default is the system's authorities.
 	CAFile string
 }
 
-// scheme is that of the URLs of this service.
+// scheme returns "https" or "http".
 func (o *Options) scheme() string {
 	if o.TLS.CertFile != "" {
 		return "https"
@@ -204,7 +206,7 @@ func (o *Options) scheme() string {
 	return "http"
 }
 
-// Limits bound what one client, one peer and all of them together can take.
+// Limits has the limits for one client, for one worker, and for all of them together.
 type Limits struct {
 	Body          int64
 	BatchBody     int64
@@ -212,31 +214,31 @@ type Limits struct {
 	Labels        int
 	Metadata      int64
 	Peers         int
-	// PeersPerGroup is half of Peers where it is 0.
+	// PeersPerGroup defaults to half of Peers.
 	PeersPerGroup int
-	// Memory is the cgroup's limit where it is 0.
+	// Memory defaults to the cgroup's limit.
 	Memory     int64
 	SSEClients int
-	// LongPolls are requests that wait for a change.
+	// LongPolls limits the requests that wait for a change.
 	LongPolls int
 	Elections int
-	// Rate is the requests a second of one token, or of one address without tokens; 0 for no limit.
+	// Rate limits the requests per second of one token, or of one address if there are no tokens. 0 means no limit.
 	Rate int
 }
 
-// WebhookOptions rule deliveries.
+// WebhookOptions has the settings for delivering webhooks.
 type WebhookOptions struct {
 	RetrySchedule []time.Duration
 	Timeout       time.Duration
 	QueueLimit    int
 	AllowNetworks []netip.Prefix
 	DenyNetworks  []netip.Prefix
-	// Proxy carries all attempts; nil for none. The environment's proxy settings are never used.
+	// Proxy, if set, gets all requests. The environment's proxy settings are never used.
 	Proxy   *url.URL
 	NoProxy webhook.Direct
 }
 
-// Defaults are the settings of a service that was told nothing.
+// Defaults returns the default settings.
 func Defaults() Options {
 	return Options{
 		Listen:            "127.0.0.1:8080",

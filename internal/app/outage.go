@@ -8,7 +8,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/auth"
 )
 
-// causesOfOutage names the parts that are unavailable, to a caller that may read the page System.
+// causesOfOutage names the unavailable dependencies, if the caller may read the dashboard's system page.
 func (p *parts) causesOfOutage(r *http.Request) (causes []string) {
 	reader := auth.Unrestricted()
 	if p.gate != nil {

@@ -29,7 +29,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/webhook"
 )
 
-// parts is the service, built but not running.
+// parts has the components of a service that is built, but not running yet.
 type parts struct {
 	contract    *contract.Contract
 	options     Options
@@ -48,7 +48,7 @@ type parts struct {
 	access
 }
 
-// access is how others are let in.
+// access has the components for TLS and authentication.
 type access struct {
 	// certificate is nil where HTTP is served without TLS.
 	certificate *certs.Pair
@@ -66,7 +66,7 @@ type access struct {
 //nolint:gochecknoglobals // it never changes
 var readContract = sync.OnceValues(func() (*contract.Contract, error) { return contract.Read(coordsvc.OpenAPI) })
 
-// build makes the parts in the order in which they need one another. On an error what was opened is closed again.
+// build creates the components in the order of their dependencies. After an error, it closes those that it has opened.
 func build(ctx context.Context, o Options, listen net.Addr, log *slog.Logger) (_ *parts, err error) {
 	p := &parts{options: o}
 	p.options.Installation = cmp.Or(o.Installation, installationOnKubernetes(&p.options))
@@ -130,7 +130,7 @@ func build(ctx context.Context, o Options, listen net.Addr, log *slog.Logger) (_
 	return p, nil
 }
 
-// close closes what holds files or background work; the last step of stopping.
+// close releases files and background work. It is the last step of a stop.
 func (p *parts) close(log *slog.Logger) {
 	if p.engines != nil && p.closeStore != nil {
 		if err := p.closeStore(); err != nil {
@@ -147,7 +147,7 @@ func (p *parts) close(log *slog.Logger) {
 	}
 }
 
-// buildTLS reads the certificate: what is wrong with it keeps the service from starting.
+// buildTLS reads the certificate. An invalid one keeps the service from starting.
 func (p *parts) buildTLS(context.Context) (err error) {
 	o := &p.options.TLS
 	if o.CertFile == "" {
@@ -181,7 +181,7 @@ func (p *parts) sessionKey(ctx context.Context) ([]byte, error) {
 	return p.coordinator.SharedSecret(ctx, state.SessionKey)
 }
 
-// buildAccess reads the token file: what is wrong with it keeps the service from starting.
+// buildAccess reads the token file. An invalid one keeps the service from starting.
 func (p *parts) buildAccess(ctx context.Context) error {
 	if p.options.AuthFile == "" {
 		return nil
@@ -230,7 +230,7 @@ func (p *parts) buildCoordinator() {
 	p.webhooks = webhook.New(p.coordinator, p.webhookOptions())
 }
 
-// operator names the caller, unless it is a worker: its events name its instance already.
+// operator returns the caller's name for an event. It is "" for a worker, whose events name it already.
 func operator(ctx context.Context) string {
 	if p := auth.From(ctx); p.Scope != auth.Worker {
 		return p.Name
@@ -238,13 +238,13 @@ func operator(ctx context.Context) string {
 	return ""
 }
 
-// clustered: there may be other replicas on the same store; the embedded one has none.
+// clustered reports whether other replicas may share the store, which is never so for the embedded one.
 func (p *parts) clustered() bool { return p.options.store() != StoreEmbedded }
 
 // defaultAutoAssignAfter is how long peers may claim an orphan before it is assigned.
 const defaultAutoAssignAfter = 30 * time.Second
 
-// autoAssign are the groups that opted in.
+// autoAssign returns the settings of the groups that have turned auto-assignment on.
 func autoAssign(o *Options) map[string]coordinator.AutoAssign {
 	groups := map[string]coordinator.AutoAssign{}
 	for name, g := range o.Groups {

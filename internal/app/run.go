@@ -15,7 +15,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/telemetry"
 )
 
-// The limits of the steps of stopping; together they stay under ten seconds.
+// The timeouts of the steps of a stop, which add up to less than ten seconds.
 const (
 	webhookGrace   = 500 * time.Millisecond
 	webhookLimit   = time.Second
@@ -27,8 +27,7 @@ const (
 	telemetryLimit = 500 * time.Millisecond
 )
 
-// Run runs the service until ctx ends, and stops it in order. It returns nil after an orderly stop that was asked
-// for, and otherwise what failed.
+// Run runs the service until ctx ends, and then stops it in order. It returns an error only if a component has failed.
 func Run(ctx context.Context, o Options) error {
 	if err := o.Validate(); err != nil {
 		return err
@@ -49,7 +48,7 @@ func Run(ctx context.Context, o Options) error {
 		}
 		return errors.Join(err, listener.Close())
 	}
-	handler := behindProxies(atRootToo(p.replica, o.BasePath), o.TrustedProxies)
+	handler := behindProxies(serveWithoutBasePath(p.replica, o.BasePath), o.TrustedProxies)
 	r := &running{parts: p, server: NewServer(handler, p.log), failed: make(chan error, 1)}
 	r.listener = admit(r.server, listener, &admission{
 		basePath:    o.BasePath,
@@ -63,7 +62,7 @@ func Run(ctx context.Context, o Options) error {
 		defer end()
 		go p.memory.Run(pacing)
 	}
-	r.answer(ctx)
+	r.startServing(ctx)
 	fault := r.start(ctx)
 	if fault == nil && ctx.Err() == nil {
 		r.announce()
@@ -87,7 +86,7 @@ func newLogger(o *Options) (*slog.Logger, error) {
 // firstTermLimit is how long the start waits for a leader.
 const firstTermLimit = time.Second
 
-// running is the service at work. Every part has a context of its own, because they end one after another.
+// running is a service that has started. Each component has its own context, because they stop one after another.
 type running struct {
 	*parts
 
@@ -100,14 +99,14 @@ type running struct {
 	failed chan error
 }
 
-// task is one part at work.
+// task is one running component.
 type task struct {
 	name string
 	end  context.CancelFunc
 	done chan struct{}
 }
 
-// launch runs a part until its task is ended; ending before that is a failure of the whole.
+// launch runs a component until its task is stopped. If the component returns earlier, the whole service fails.
 func (r *running) launch(ctx context.Context, name string, run func(context.Context) error) *task {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	t := &task{name: name, end: cancel, done: make(chan struct{})}
@@ -131,7 +130,7 @@ func (r *running) launch(ctx context.Context, name string, run func(context.Cont
 	return t
 }
 
-// stop ends the part, if it was started, and waits for it, within a limit.
+// stop stops the component, if it was started, and waits for it up to a limit.
 func (t *task) stop(limit time.Duration, log *slog.Logger) {
 	if t == nil {
 		return
@@ -151,8 +150,9 @@ func (t *task) stop(limit time.Duration, log *slog.Logger) {
 	}
 }
 
-// answer begins to serve HTTP, of which only the probes say something until the service is loaded, and keeps the store.
-func (r *running) answer(ctx context.Context) {
+// startServing starts the HTTP server and the store's background work. Until the state is loaded, only the probes
+// respond.
+func (r *running) startServing(ctx context.Context) {
 	if r.tokens != nil {
 		r.admitting = r.launch(ctx, "token file", r.tokens.Run)
 	}
@@ -174,8 +174,8 @@ func (r *running) answer(ctx context.Context) {
 	}()
 }
 
-// start begins to campaign and to serve. It waits briefly for a leader, so that the first requests are answered at
-// once.
+// start joins the election and begins to serve. It waits briefly for a leader, so that the first requests need not
+// wait.
 func (r *running) start(ctx context.Context) error {
 	hasLeader := r.replica.LeaderChanged()
 	r.coordinating = r.launch(ctx, "coordinator", r.coordinator.Run)
@@ -213,7 +213,7 @@ func (r *running) wait(ctx context.Context) error {
 	}
 }
 
-// announce tells where the service is and what to try first.
+// announce logs the service's address, and a first command to try.
 func (r *running) announce() {
 	address := r.listener.Addr()
 	base := r.options.scheme() + "://" + reachable(address) + r.options.BasePath
@@ -244,7 +244,7 @@ func (r *running) announce() {
 	}
 }
 
-// reachable is an address to connect to: a wildcard stands for this machine.
+// reachable returns an address that a client can connect to, so it replaces a wildcard.
 func reachable(a net.Addr) string {
 	host, port, err := net.SplitHostPort(a.String())
 	if err != nil {
@@ -256,14 +256,14 @@ func reachable(a net.Addr) string {
 	return net.JoinHostPort(host, port)
 }
 
-// stop is the one order of stopping; see the package's documentation.
+// stop stops the components in the order that the package's documentation gives.
 func (r *running) stop() {
 	began := time.Now()
 	r.log.Info("stopping")
 	r.replica.Stop()
 	r.delivering.stop(webhookLimit, r.log)
 	if r.clustered() {
-		r.release() // the next leader answers from here, also those who are connected to this replica
+		r.release() // this replica now forwards its requests to the next leader
 	}
 	r.drainHTTP()
 	r.tracking.stop(termLimit, r.log)
@@ -275,7 +275,7 @@ func (r *running) stop() {
 	r.log.Info("stopped", "seconds", time.Since(began).Seconds())
 }
 
-// release gives leadership up, and goes on following who leads.
+// release gives up the leadership, and keeps tracking who leads.
 func (r *running) release() {
 	if err := r.elector.Release(context.Background()); err != nil {
 		r.log.Warn("leadership was not released, and ends with its session", "error", err)

@@ -24,7 +24,7 @@ func readRepeatable(file string) (string, error) {
 	return readSecret(file)
 }
 
-// repeatable checks a file that each new connection reads, if it is set.
+// repeatable validates a file that is reread for each new connection, and so must not be a pipe.
 func (v *validator) repeatable(setting, file string) {
 	if file == "" {
 		return

@@ -54,7 +54,7 @@ func (o *StoreOptions) postgresURL() (string, error) {
 	return text, err
 }
 
-// newKV does not connect.
+// newKV returns the client for a key-value store, without connecting.
 func newKV(o *Options, local *localAddress, log *slog.Logger) (*kv.Store, error) {
 	first, err := o.Store.url()
 	if err != nil {
@@ -67,7 +67,7 @@ func newKV(o *Options, local *localAddress, log *slog.Logger) (*kv.Store, error)
 	log = log.With("component", "store")
 	options := kv.Options{
 		Access:  endpoint.Access{URL: first, NewestURL: endpoint.Follow(first, o.Store.url, log), TLS: o.Store.TLS},
-		Cluster: o.Cluster, Lease: o.Store.Lease, Noting: local.noting, Logger: log,
+		Cluster: o.Cluster, Lease: o.Store.Lease, Noting: local.recordingDialer, Logger: log,
 	}
 	engine, err := newEngine(options)
 	return kv.New(engine, options), err

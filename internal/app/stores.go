@@ -109,7 +109,7 @@ func (o *StoreOptions) kind() string {
 	return cmp.Or(found.name, storeUnknown)
 }
 
-// store is the one that the settings choose.
+// store returns the name of the store that the settings select.
 func (o *Options) store() string {
 	if o.Store.isSet() {
 		return o.Store.kind()

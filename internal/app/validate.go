@@ -18,9 +18,9 @@ import (
 	"github.com/coordsvc/coordsvc/internal/telemetry"
 )
 
-// Fault is one setting that cannot be used.
+// Fault is one invalid setting.
 type Fault struct {
-	// Setting is its name as on the command line, without dashes in front; groups.NAME.KEY for a group's.
+	// Setting is the flag's name without its dashes, or groups.NAME.KEY for a group's setting.
 	Setting string
 	// Detail says what is wrong and what would be right.
 	Detail string
@@ -37,7 +37,7 @@ func (e *InvalidOptionsError) Error() string {
 	return "invalid options: " + strings.Join(lines, "; ")
 }
 
-// Validate answers an *InvalidOptionsError that names every bad setting, or nil.
+// Validate returns an *InvalidOptionsError that names every invalid setting, or nil.
 func (o *Options) Validate() error {
 	v := &validator{}
 	v.serving(o)
@@ -272,7 +272,8 @@ func (v *validator) groups(o *Options) {
 	}
 }
 
-// disconnectTimeout: 0 is off. Breaks within a second of each other are judged together, so it cannot be shorter.
+// disconnectTimeout validates that setting, where 0 means off. It cannot be below a second, because connections that
+// break within one are judged together.
 func (v *validator) disconnectTimeout(name string, d time.Duration) {
 	if d != 0 {
 		v.between(name, d, time.Second, time.Minute)
@@ -282,7 +283,7 @@ func (v *validator) disconnectTimeout(name string, d time.Duration) {
 // minStuckAfter and maxStuckAfter bound how long work may be in flight without progress.
 const minStuckAfter, maxStuckAfter = time.Second, model.MaxStuckAfter
 
-// stuckAfter: 0 is off.
+// stuckAfter validates that setting, where 0 means off.
 func (v *validator) stuckAfter(name string, d time.Duration) {
 	if d != 0 {
 		v.between(name, d, minStuckAfter, maxStuckAfter)

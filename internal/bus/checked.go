@@ -27,7 +27,7 @@ type Checked struct {
 	*Core
 
 	dial Dial
-	// kept are the sources that may have shutdown notifications.
+	// kept has the streams or topics that may have shutdown notifications.
 	kept []string
 	// eachSecond limits the warnings about poison.
 	eachSecond rate.Sometimes
@@ -77,7 +77,8 @@ func (b *Checked) Run(ctx context.Context, r Receiver) error {
 	})
 }
 
-// consume lasts as long as one connection. It calls lose before it closes that, which may take long.
+// consume reads from one connection until it fails. It calls lose before it closes the connection, because closing may
+// take long.
 func (b *Checked) consume(ctx context.Context, r Receiver, outages *Outages, lose func(error)) (bool, error) {
 	conn, err := b.connect(ctx)
 	if err != nil {
@@ -138,7 +139,7 @@ func (b *Checked) take(ctx context.Context, live *Live, m *Message, kept bool) {
 	}
 }
 
-// refuse needs no dead-letter queue: a log keeps the message at its position.
+// refuse logs an unreadable message. Redis and Kafka need no dead-letter queue, because the message stays in their log.
 func (b *Checked) refuse(m *Message, reason error) {
 	if m.Position == "" {
 		b.Counts.PoisonLost.Add(1)

@@ -11,24 +11,24 @@ import (
 // maxCommits bounds the shutdown notifications of one reader that are not committed yet.
 const maxCommits = 10_000
 
-// Commits offers shutdown notifications until the receiver has committed or refused them. One peer's keep their order.
-// A notification may be held for seconds, so it never holds up another peer's.
+// Commits retries shutdown notifications until the receiver has committed or rejected them. One worker's notifications
+// keep their order, and never delay another worker's.
 type Commits struct {
 	core     *Core
 	receiver Receiver
 	room     *semaphore.Weighted
 
 	mu sync.Mutex
-	// last has a channel for each peer with open offers. It is closed when the peer's last one has ended.
+	// last has a channel for each worker with pending notifications, which is closed when its last one is done.
 	last map[string]chan struct{}
 }
 
-// NewCommits returns a Commits without open offers.
+// NewCommits returns an empty Commits.
 func (c *Core) NewCommits(r Receiver) *Commits {
 	return &Commits{core: c, receiver: r, room: semaphore.NewWeighted(maxCommits), last: map[string]chan struct{}{}}
 }
 
-// Take begins to offer an opened message. done gets nil, or why the message is refused. It is not called after ctx
+// Take starts to deliver an opened message. done gets nil, or the reason for a rejection. It is not called after ctx
 // has ended.
 func (c *Commits) Take(ctx context.Context, m *Message, done func(refusal error)) {
 	if c.core.isEcho(m) {
@@ -78,8 +78,8 @@ func (c *Commits) queue(peer string) (awaitTurn, endTurn func()) {
 
 func (c *Commits) offer(ctx context.Context, m *Message, in incoming) error {
 	for retry := c.core.retries(); ctx.Err() == nil; Pause(ctx, retry.NextBackOff()) {
-		err := c.core.hand(ctx, c.receiver, m, in)
-		if !isPassing(err) {
+		err := c.core.deliver(ctx, c.receiver, m, in)
+		if !isTemporary(err) {
 			return err
 		}
 		c.core.heldWarnings.Do(func() {
@@ -90,14 +90,14 @@ func (c *Commits) offer(ctx context.Context, m *Message, in incoming) error {
 	return context.Cause(ctx)
 }
 
-// EndWithin reports whether all offers end within a time.
+// EndWithin reports whether all pending notifications are done within a time.
 func (c *Commits) EndWithin(ctx context.Context, d time.Duration) bool {
 	ctx, cancel := context.WithTimeout(ctx, d)
 	defer cancel()
 	return c.await(ctx) == nil
 }
 
-// Wait returns when all offers have ended. End their context first.
+// Wait waits for all pending notifications. Cancel their context first.
 func (c *Commits) Wait() { _ = c.await(context.Background()) }
 
 func (c *Commits) await(ctx context.Context) error {

@@ -23,7 +23,8 @@ type Adapter interface {
 	Stats() Stats
 }
 
-// Receiver takes what a bus delivers; the coordinator is one. The messages of different peers arrive concurrently.
+// Receiver gets the messages from a bus. The coordinator implements it. The messages of different workers arrive
+// concurrently.
 type Receiver interface {
 	// ReceiveHeartbeat applies a heartbeat that a worker published.
 	ReceiveHeartbeat(ctx context.Context, hb model.Heartbeat) error
@@ -60,12 +61,12 @@ var (
 
 // Core is the part that all adapters share. It implements ports.Bus.
 type Core struct {
-	// Counts are the adapter's to raise too.
+	// Counts has the counters, which the adapter increments too.
 	Counts Counts
 
 	options Options
 	broker  Broker
-	// run names this process's run.
+	// run is a random id of this process, by which it recognizes its own messages.
 	run string
 	// groups has the group of each bound source.
 	groups map[string]string
@@ -93,7 +94,7 @@ func NewCore(o Options, b Broker) *Core {
 	return c
 }
 
-// RunOnce calls run with the outages that it must report, unless another call is still running.
+// RunOnce calls run with the Outages to report to. It fails if another call is still running.
 func (c *Core) RunOnce(r Receiver, run func(*Outages)) error {
 	if !c.running.CompareAndSwap(false, true) {
 		return errors.New("the bus is running already")
@@ -101,7 +102,7 @@ func (c *Core) RunOnce(r Receiver, run func(*Outages)) error {
 	defer c.running.Store(false)
 	outages := NewOutages(r)
 	// A broker that hangs lets the first attempt fail only after seconds. Its peers must not time out meanwhile.
-	slow := time.AfterFunc(c.options.BacklogAfter, outages.overdue)
+	slow := time.AfterFunc(c.options.BacklogAfter, outages.reportSlowConnect)
 	defer slow.Stop()
 	defer outages.End()
 	run(outages)

@@ -38,7 +38,8 @@ func (b *Checked) readKept(ctx context.Context, r Receiver, conn Conn, source st
 	}
 }
 
-// follow reads until that fails. After each read it calls worked, with the reason if the position cannot be stored.
+// follow reads a source until that fails. After each read it calls worked, with an error if the position could not be
+// stored.
 func (b *Checked) follow(ctx context.Context, commits *Commits, cursor Cursor, worked func(unstored error)) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cursor.Close()

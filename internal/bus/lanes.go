@@ -13,12 +13,12 @@ import (
 const (
 	// laneCount is how many messages are handled at once. Those that need a write share one commit.
 	laneCount = 32
-	// roomBytes bounds the waiting messages. Each counts with its size and overhead.
-	roomBytes = 32 << 20
-	overhead  = 1 << 10
+	// maxQueuedBytes limits the memory of the waiting messages.
+	maxQueuedBytes = 32 << 20
+	overhead       = 1 << 10
 	// checksPerLimit is how often the backlog is measured within BacklogAfter.
 	checksPerLimit = 5
-	// floodAt is far more heartbeats than a worker sends while one of them waits.
+	// floodAt is how often a waiting heartbeat must be replaced to count as a flood. No normal worker comes near it.
 	floodAt = 20
 )
 
@@ -35,8 +35,8 @@ type LaneOptions struct {
 	OnFlood func(sender string)
 }
 
-// Lanes handles perishable messages side by side, and those with one key in order. The messages wait here instead of
-// in the broker, so their wait is known. A receiver must not take that wait for the silence of their senders.
+// Lanes handles heartbeats and assignments concurrently, and those with the same key in order. The messages wait here
+// instead of in the broker, so that their delay is known, and is not mistaken for their senders' silence.
 type Lanes struct {
 	options LaneOptions
 	seed    maphash.Seed
@@ -118,7 +118,7 @@ func (l *lane) add(j *job) (old job) {
 
 // NewLanes returns lanes that handle nothing until Run.
 func NewLanes(o LaneOptions) *Lanes {
-	l := &Lanes{options: o, seed: maphash.MakeSeed(), room: semaphore.NewWeighted(roomBytes)}
+	l := &Lanes{options: o, seed: maphash.MakeSeed(), room: semaphore.NewWeighted(maxQueuedBytes)}
 	for i := range l.lanes {
 		l.lanes[i].pushed = make(chan struct{}, 1)
 		l.lanes[i].waiting = map[string]*job{}
@@ -135,7 +135,10 @@ func (l *Lanes) Push(ctx context.Context, key string, size int, handle func()) {
 // a sender has at most one message waiting, however many it sends.
 func (l *Lanes) PushNewest(ctx context.Context, key, sender string, size int, handle func()) {
 	now := time.Now()
-	j := &job{handle: handle, bytes: min(int64(size)+overhead, roomBytes), sender: sender, queuedAt: now, pushedAt: now}
+	j := &job{
+		handle: handle, bytes: min(int64(size)+overhead, maxQueuedBytes), sender: sender, queuedAt: now,
+		pushedAt: now,
+	}
 	if !l.room.TryAcquire(j.bytes) {
 		l.wasBlocked.Store(true)
 		l.blocked.Add(1)

@@ -22,7 +22,7 @@ type Live struct {
 func (c *Core) NewLive(r Receiver, outages *Outages) *Live {
 	warnings := &rate.Sometimes{Interval: time.Minute}
 	return &Live{core: c, receiver: r, commits: c.NewCommits(r), lanes: NewLanes(LaneOptions{
-		MaxAge: c.options.HeartbeatTimeout, BacklogAfter: c.options.BacklogAfter, OnBacklog: outages.lags,
+		MaxAge: c.options.HeartbeatTimeout, BacklogAfter: c.options.BacklogAfter, OnBacklog: outages.setBacklog,
 		OnDrop: func() { c.Counts.Dropped.Add(1) },
 		OnFlood: func(sender string) {
 			warnings.Do(func() {
@@ -39,7 +39,7 @@ func (l *Live) Run(ctx context.Context) {
 	l.commits.Wait()
 }
 
-// Take queues an opened message. If that is poison, refuse is called, now or later. It must not wait.
+// Take queues an opened message. If the message is rejected, it calls refuse, now or later, which must not block.
 func (l *Live) Take(ctx context.Context, m *Message, refuse func(reason error)) {
 	done := func(err error) {
 		if isPoison(err) {
@@ -59,7 +59,7 @@ func (l *Live) Take(ctx context.Context, m *Message, refuse func(reason error)) 
 		refuse(err)
 		return
 	}
-	handle := func() { done(l.core.hand(ctx, l.receiver, m, in)) }
+	handle := func() { done(l.core.deliver(ctx, l.receiver, m, in)) }
 	if hb := in.heartbeat; hb != nil {
 		process := strconv.Quote(hb.Group) + " " + strconv.Quote(hb.InstanceID) + " " + hb.Incarnation
 		l.lanes.PushNewest(ctx, hb.InstanceID, process, len(m.Body), handle)

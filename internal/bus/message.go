@@ -14,7 +14,7 @@ import (
 // MaxBody is the size of the largest message that is read, as over HTTP.
 const MaxBody = 1 << 20
 
-// HeaderReplica names the run of the replica that published a message. A worker's messages have none.
+// HeaderReplica has the process id of the replica that published a message. A worker's messages lack it.
 const HeaderReplica = "coordsvc-replica"
 
 // Message is one message as a broker carries it.
@@ -69,7 +69,7 @@ func (m *Message) Open() {
 // object is a JSON object's values by key.
 type object map[string]jsontext.Value
 
-// read is lenient, because an envelope is not ours to judge. The message's decoder refuses what is wrong with it.
+// read parses leniently, because the envelope belongs to the application. The message's own decoder is strict.
 func (o *object) read(body []byte) bool {
 	return json.Unmarshal(body, o, jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true)) == nil
 }
@@ -117,7 +117,7 @@ func classify(body []byte) string {
 	return ""
 }
 
-// namesGroup is needed because the decoders fill in the default group.
+// namesGroup reports whether a body has a group. The decoders cannot tell, because they fill in the default.
 func namesGroup(body []byte) bool {
 	var m object
 	return mayHave(body, "group") && m.read(body) && m.has("group")

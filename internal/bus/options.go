@@ -49,7 +49,7 @@ type Options struct {
 	Now    func() time.Time
 }
 
-// Admit returns why a broker's user may not speak for an instance, or nil.
+// Admit returns an error unless a broker's user may act for a worker.
 type Admit func(sender, group, instance string) error
 
 // WithDefaults fills in the defaults, and checks all but the URL.

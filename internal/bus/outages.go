@@ -14,8 +14,8 @@ type Outages struct {
 	mu sync.Mutex
 	// lost is why nothing is consumed, blocked why workers cannot publish, and behind why their heartbeats wait.
 	lost, blocked, behind error
-	// tried: there is something to report. reported: the receiver knows a first state. up: the state that it knows.
-	// ended: it is told no more.
+	// tried is true once there is something to report, and reported once the receiver knows a first state. up is the
+	// state that it knows, and ended stops the reports.
 	tried, reported, up, ended bool
 }
 
@@ -42,19 +42,19 @@ func (o *Outages) Gone(reason error) {
 	})
 }
 
-// Blocked reports why the broker takes nothing from publishers, or nil when it does again.
+// Blocked reports why the broker blocks publishers, or nil when the block has ended.
 func (o *Outages) Blocked(reason error) { o.updateAndReport(func() { o.blocked = reason }) }
 
 // End stops the reports, because a stop is no outage.
 func (o *Outages) End() { o.updateAndReport(func() { o.ended = true }) }
 
-// overdue counts a first attempt that still lasts as an outage.
-func (o *Outages) overdue() { o.updateAndReport(func() { o.tried = true }) }
+// reportSlowConnect reports an outage if the first attempt to connect is still running.
+func (o *Outages) reportSlowConnect() { o.updateAndReport(func() { o.tried = true }) }
 
 var errBacklog = errors.New("heartbeats arrive faster than they are handled")
 
-// lags reports whether the messages wait too long to be handled.
-func (o *Outages) lags(behind bool) {
+// setBacklog records whether the messages wait too long to be handled.
+func (o *Outages) setBacklog(behind bool) {
 	o.updateAndReport(func() {
 		o.behind = nil
 		if behind {

@@ -45,16 +45,17 @@ func TestOutages_TheReceiverHearsOfEdgesOnly(t *testing.T) {
 			[]string{"up", "memory", "up"},
 		},
 		"a backlog comes and goes": {
-			func(p *Outages) { p.Consuming(); p.lags(true); p.lags(false) }, []string{"up", errBacklog.Error(), "up"},
+			func(p *Outages) { p.Consuming(); p.setBacklog(true); p.setBacklog(false) },
+			[]string{"up", errBacklog.Error(), "up"},
 		},
 		"a backlog ends with its connection": {
-			func(p *Outages) { p.Consuming(); p.lags(true); p.Gone(gone); p.Consuming() },
+			func(p *Outages) { p.Consuming(); p.setBacklog(true); p.Gone(gone); p.Consuming() },
 			[]string{"up", errBacklog.Error(), "up"},
 		},
 		"the first attempt hangs": {
-			func(p *Outages) { p.overdue(); p.Consuming() }, []string{ErrNotYet.Error(), "up"},
+			func(p *Outages) { p.reportSlowConnect(); p.Consuming() }, []string{ErrNotYet.Error(), "up"},
 		},
-		"the first attempt was in time": {func(p *Outages) { p.Consuming(); p.overdue() }, []string{"up"}},
+		"the first attempt was in time": {func(p *Outages) { p.Consuming(); p.reportSlowConnect() }, []string{"up"}},
 		"a stop is no loss": {
 			func(p *Outages) { p.Consuming(); p.Blocked(memory); p.End(); p.Blocked(nil); p.Gone(gone) },
 			[]string{"up", "memory"},

@@ -15,7 +15,7 @@ func (c *Core) PublishHeartbeat(ctx context.Context, hb model.Heartbeat) {
 		return
 	}
 	for _, m := range c.outgoing(model.TopicHeartbeat, hb.Key(), EncodeHeartbeat(hb)) {
-		_, span := c.sending(ctx, m)
+		_, span := c.startSendSpan(ctx, m)
 		select {
 		case c.heartbeats <- m:
 		default:
@@ -68,7 +68,7 @@ func (c *Core) publish(ctx context.Context, messages []*Message) error {
 	defer cancel()
 	var failures []error
 	for _, m := range messages {
-		traced, span := c.sending(ctx, m)
+		traced, span := c.startSendSpan(ctx, m)
 		err := c.broker.Send(traced, m)
 		setError(span, err)
 		span.End()

@@ -18,14 +18,15 @@ var (
 	errSender       = errors.New("the sender is refused")
 )
 
-// isPoison reports whether a message would be refused again. A full group or an absent store is not its fault.
+// isPoison reports whether an error is the message's own fault, so that a retry would fail again. A full group or an
+// unavailable store is not.
 func isPoison(err error) bool {
 	return errors.Is(err, model.ErrInvalid) || errors.Is(err, errUnknownTopic) || errors.Is(err, errPanicked) ||
 		errors.Is(err, errTooLarge) || errors.Is(err, errSender)
 }
 
-// isPassing reports whether a failure ends after a while.
-func isPassing(err error) bool {
+// isTemporary reports whether a failure is temporary.
+func isTemporary(err error) bool {
 	return errors.Is(err, model.ErrUnavailable) ||
 		errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded)
 }
@@ -81,8 +82,8 @@ func decode(topic string, body []byte, group string) (incoming, error) {
 	return m, nil
 }
 
-// Ignore counts a message that is none of the three. A source may carry all of an application's events, so it is no
-// poison.
+// Ignore counts a message that is no heartbeat, shutdown or assignment. That is no error, because a source may carry
+// all of an application's events.
 func (c *Core) Ignore(m *Message) {
 	total := c.Counts.Unrecognised.Add(1)
 	c.ignoredWarnings.Do(func() {
@@ -154,9 +155,10 @@ func (c *Core) admit(m *Message, in incoming) (err error) {
 	return nil
 }
 
-// hand calls the receiver. It makes an error of a panic, because one message must not end the consuming of all.
-func (c *Core) hand(ctx context.Context, r Receiver, m *Message, in incoming) (err error) {
-	ctx, span := c.processing(ctx, m)
+// deliver passes a message to the receiver. It turns a panic into an error, so that one message cannot stop the
+// consumer.
+func (c *Core) deliver(ctx context.Context, r Receiver, m *Message, in incoming) (err error) {
+	ctx, span := c.startProcessSpan(ctx, m)
 	defer span.End()
 	defer func() {
 		if p := recover(); p != nil {

@@ -2,17 +2,19 @@ package bus
 
 import "sync/atomic"
 
-// Stats counts since the bus was created.
+// Stats has the counts since the bus was created.
 type Stats struct {
-	// Published were sent. Of those that needed a confirmation, Confirmed got it, and Refused did not.
+	// Published counts the sent messages. Of those that needed a confirmation, Confirmed counts the acks, and Refused
+	// the others.
 	Published, Confirmed, Refused uint64
-	// Consumed came from others, Own from this replica itself; Unrecognised were none of the three messages.
+	// Consumed counts the messages from others, and Own those from this replica. Unrecognised counts those of no known
+	// kind.
 	Consumed, Own, Unrecognised uint64
-	// Poison could not be taken, and the broker keeps it. PoisonLost could not be kept.
+	// Poison counts the rejected messages that the broker keeps, and PoisonLost those that were dropped.
 	Poison, PoisonLost uint64
-	// Dropped could not be published at once, or waited too long to be delivered.
+	// Dropped counts the heartbeats that could not be published at once, or that waited too long to be delivered.
 	Dropped uint64
-	// ConnectionsLost of those that had worked.
+	// ConnectionsLost counts the connections that failed after they had worked.
 	ConnectionsLost uint64
 }
 

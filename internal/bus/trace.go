@@ -15,8 +15,8 @@ import (
 
 const headerTraceParent = "traceparent"
 
-// sending begins the span of a message that is published in ctx, and writes it into the message's headers.
-func (c *Core) sending(ctx context.Context, m *Message) (context.Context, trace.Span) {
+// startSendSpan begins the span of a message that is published in ctx, and writes it into the message's headers.
+func (c *Core) startSendSpan(ctx context.Context, m *Message) (context.Context, trace.Span) {
 	if !trace.SpanContextFromContext(ctx).IsValid() {
 		return ctx, trace.SpanFromContext(ctx)
 	}
@@ -26,8 +26,8 @@ func (c *Core) sending(ctx context.Context, m *Message) (context.Context, trace.
 	return ctx, span
 }
 
-// processing begins the span of an incoming message, as a part of its sender's trace and with a link to it.
-func (c *Core) processing(ctx context.Context, m *Message) (context.Context, trace.Span) {
+// startProcessSpan begins the span of an incoming message, as a part of its sender's trace and with a link to it.
+func (c *Core) startProcessSpan(ctx context.Context, m *Message) (context.Context, trace.Span) {
 	if m.Headers[headerTraceParent] == "" {
 		return ctx, trace.SpanFromContext(ctx)
 	}

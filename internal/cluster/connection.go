@@ -19,8 +19,8 @@ const (
 	// waits for longer.
 	maxIdle = 256
 	idleFor = time.Minute
-	// respondWithin ends a request on a connection that has gone silent, if its caller has no timeout. The leader begins
-	// every answer earlier: a read waits for a minute at most.
+	// respondWithin ends a request on a connection that has gone silent, if its caller has no timeout. The leader
+	// begins every answer earlier: a read waits for a minute at most.
 	respondWithin = 70 * time.Second
 )
 

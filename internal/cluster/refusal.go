@@ -53,7 +53,8 @@ func (s *forwarder) refuse(w http.ResponseWriter, r *http.Request, detail string
 
 func readsHTML(r *http.Request) bool { return strings.Contains(r.Header.Get("Accept"), "text/html") }
 
-// UnavailableResponse answers that the service cannot help now. A browser gets a page with the Causes, which asks again by itself.
+// UnavailableResponse answers that the service cannot help now. A browser gets a page with the Causes, which asks again
+// by itself.
 type UnavailableResponse struct {
 	Detail, BasePath string
 	Causes           []string

@@ -80,9 +80,9 @@ func (c *check) run(ctx context.Context) {
 	<-served
 }
 
-// serveProbe handles the agent's call. The check fails if the leader cannot renew its session, because it cannot reach the
-// agent that is calling. Otherwise its session would block the other replicas until the TTL ends. If only the agent's
-// responses were lost, the renewals would even keep that session alive.
+// serveProbe handles the agent's call. The check fails if the leader cannot renew its session, because it cannot reach
+// the agent that is calling. Otherwise its session would block the other replicas until the TTL ends. If only the
+// agent's responses were lost, the renewals would even keep that session alive.
 func (c *check) serveProbe(w http.ResponseWriter, r *http.Request) {
 	c.probed.Store(int64(elector.Elapsed()))
 	if c.lock.renewalFailed.Load() && !c.isAgentReachable(r.Context()) {
@@ -92,8 +92,8 @@ func (c *check) serveProbe(w http.ResponseWriter, r *http.Request) {
 	_, _ = w.Write([]byte("ok\n"))
 }
 
-// isAgentReachable reports whether the local agent responds. It does not ask Consul's servers, so that their outage does
-// not fail the check.
+// isAgentReachable reports whether the local agent responds. It does not ask Consul's servers, so that their outage
+// does not fail the check.
 func (c *check) isAgentReachable(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, agentTimeout)
 	defer cancel()

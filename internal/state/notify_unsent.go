@@ -124,7 +124,10 @@ func (d *Draft) RemoveUnsent(eventKey, webhook string) {
 			d.entry.Reserve(table.PackAbove)
 		}
 	}
-	pair := &Unsent{Number: old.Number, To: map[int][]string{at: {webhook}}, AlarmKeys: old.AlarmKeys, Orders: old.Orders}
+	pair := &Unsent{
+		Number: old.Number, To: map[int][]string{at: {webhook}}, AlarmKeys: old.AlarmKeys,
+		Orders: old.Orders,
+	}
 	table.Patch(&t.Rows, number, r, pair, nil)
 	d.entry.OnRollback(func() { table.Patch(&t.Rows, number, old, nil, pair) })
 }

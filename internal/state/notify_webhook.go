@@ -156,8 +156,8 @@ type Delivery struct {
 	// PagerDuty incident, for a group that has gone down since, may be open.
 	Degraded  bool `json:"degraded,omitempty"`
 	Escalated bool `json:"escalated,omitempty"`
-	// AlarmKey is set for an alarm to a webhook with a format. Such a message is worded when it is sent, and Told is how
-	// many alarms were open then.
+	// AlarmKey is set for an alarm to a webhook with a format. Such a message is worded when it is sent, and Told is
+	// how many alarms were open then.
 	AlarmKey AlarmKey `json:"topic,omitzero"`
 	Told     int      `json:"told,omitempty"`
 	// ToldThrough is the newest ledger entry at that time, or 0 if that is unknown.

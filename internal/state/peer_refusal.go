@@ -8,7 +8,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state/table"
 )
 
-// RefusedMessage records that a worker's message was refused. The worker may have no record, because all its heartbeats were.
+// RefusedMessage records that a worker's message was refused. The worker may have no record, because all its heartbeats
+// were.
 type RefusedMessage struct {
 	model.MessageError
 

@@ -38,8 +38,8 @@ type confirmation struct {
 	seen string
 	// count is the number of affected objects. Above typedAbove, the user must type it to confirm.
 	count int
-	// needsToken is true if the state would not show a repeat of the action. Its form then has a token, so that a double
-	// click acts once.
+	// needsToken is true if the state would not show a repeat of the action. Its form then has a token, so that a
+	// double click acts once.
 	needsToken bool
 	// already is the message for an action that would change nothing, or "".
 	already string
@@ -47,7 +47,10 @@ type confirmation struct {
 }
 
 func newConfirmation(button string, title node, seen ...string) *confirmation {
-	return &confirmation{Confirm: views.Confirm{Button: button, Title: title}, seen: pick(seen == nil, "", digest(seen...))}
+	return &confirmation{
+		Confirm: views.Confirm{Button: button, Title: title},
+		seen:    pick(seen == nil, "", digest(seen...)),
+	}
 }
 
 // outcome is the result of an action.
@@ -165,7 +168,8 @@ func (s *site) act(w http.ResponseWriter, r *http.Request, name string) {
 // handleSubmit carries out a confirmed action, unless the state has changed since the user saw it.
 func (f *form) handleSubmit(q *confirmation) {
 	switch {
-	case q.needsToken && f.submissionLog.known(f.onceToken()): // a double click: the state has changed because of the first click
+	// A double click: the state has changed because of the first click.
+	case q.needsToken && f.submissionLog.known(f.onceToken()):
 		f.carryOut(q)
 	case q.already != "":
 		f.redirectAfter(unchanged(q.already))
@@ -284,7 +288,10 @@ func (p *screen) bulk(param string, total int, buttons ...string) *views.Bulk {
 	if !p.mayDoTo("", paramGroup, p.group()) || total == 0 {
 		return nil
 	}
-	b := &views.Bulk{Field: param, Total: grouped(total), Hidden: objectFields(p.params).set(paramBack, p.String()).hidden()}
+	b := &views.Bulk{
+		Field: param, Total: grouped(total),
+		Hidden: objectFields(p.params).set(paramBack, p.String()).hidden(),
+	}
 	for pair := range slices.Chunk(buttons, 2) {
 		b.Buttons = append(b.Buttons, views.Link{Label: pair[1], Href: p.BasePath + actionsPrefix + pair[0]})
 	}

@@ -86,8 +86,8 @@ func (c *selection[T]) single() *T {
 	return nil
 }
 
-// confirmation returns a confirmation that names a single record in its title, or several in a list.
-func (c *selection[T]) confirmation(button, title string) *confirmation {
+// newConfirmation returns a confirmation that names a single record in its title, or several in a list.
+func (c *selection[T]) newConfirmation(button, title string) *confirmation {
 	q := newConfirmation(button, say(title, counted(len(c.list), c.noun, c.nouns)))
 	keys := []string{}
 	for i := range c.list {
@@ -107,8 +107,8 @@ func (c *selection[T]) confirmation(button, title string) *confirmation {
 	return q
 }
 
-// resultMessages has the messages after an action: for one changed record, for one that needed no change, and for a count of
-// changed ones.
+// resultMessages has the messages after an action: for one changed record, for one that needed no change, and for a
+// count of changed ones.
 type resultMessages struct{ done, same, many string }
 
 // each applies a change to all records. It returns an error only if every change has failed.

@@ -18,7 +18,7 @@ func (f *form) askDrain() (*confirmation, error) {
 	if err != nil || len(c.list) == 0 {
 		return nil, cmp.Or(err, notFoundError("worker"))
 	}
-	q := c.confirmation("Ask to drain", "Ask {} to drain?")
+	q := c.newConfirmation("Ask to drain", "Ask {} to drain?")
 	q.Fields = []views.Field{{Name: paramReason, Label: "Reason", Hint: "Optional; sent to the worker.", Max: "1024"}}
 	q.Effects = nodes(
 		"The answer to its next heartbeat asks a worker to announce its shutdown, finish its work and leave.",

@@ -46,7 +46,8 @@ func readForm(w http.ResponseWriter, p *screen, name string) (*form, error) {
 		}
 		p.r.Body = http.MaxBytesReader(w, p.r.Body, maxFormBytes)
 		if err := p.r.ParseForm(); err != nil {
-			return nil, model.Invalid("/form", fmt.Sprintf("cannot be read; it may have at most %d KiB", maxFormBytes>>10))
+			return nil, model.Invalid("/form", fmt.Sprintf("cannot be read; it may have at most %d KiB",
+				maxFormBytes>>10))
 		}
 		f.values = p.r.PostForm
 	}

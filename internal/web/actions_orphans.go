@@ -56,7 +56,7 @@ func (f *form) askDismiss() (*confirmation, error) {
 		err = cmp.Or(err, pick(f.posted && !c.one, nil, notFoundError("orphan")))
 		return &confirmation{already: "They are resolved already"}, err
 	}
-	q := c.confirmation("Dismiss", "Dismiss {}?")
+	q := c.newConfirmation("Dismiss", "Dismiss {}?")
 	holders := []string{}
 	q.seen = digest(each(c.list, func(o query.Orphan) string { return o.ID })...)
 	for i := range c.list {
@@ -80,10 +80,11 @@ func (f *form) askDismiss() (*confirmation, error) {
 		f.aboutOrphan(q, o)
 	}
 	q.do = func(ctx context.Context) (outcome, error) {
-		return c.each(resultMessages{done: "%s is dismissed", many: "%s dismissed"}, func(o *query.Orphan) (bool, error) {
-			_, err := f.Service.DismissOrphan(ctx, o.ID, f.values.Get(paramReason))
-			return true, err
-		})
+		return c.each(resultMessages{done: "%s is dismissed", many: "%s dismissed"},
+			func(o *query.Orphan) (bool, error) {
+				_, err := f.Service.DismissOrphan(ctx, o.ID, f.values.Get(paramReason))
+				return true, err
+			})
 	}
 	return q, nil
 }

@@ -67,7 +67,7 @@ func (f *form) askForget() (*confirmation, error) {
 	chosen := len(c.list)
 	ended := slices.DeleteFunc(slices.Clone(c.list), func(x query.Peer) bool { return !hasEnded(&x) })
 	if len(ended) == 0 {
-		q := c.confirmation("Forget", "Forget {}?")
+		q := c.newConfirmation("Forget", "Forget {}?")
 		q.Blocked = "Only a worker that has ended can be forgotten. To make a running one leave, ask it to drain."
 		return q, nil
 	}
@@ -76,7 +76,7 @@ func (f *form) askForget() (*confirmation, error) {
 	for i := range ended {
 		orphans += ended[i].OpenOrphans
 	}
-	q := c.confirmation("Forget", "Forget {}?")
+	q := c.newConfirmation("Forget", "Forget {}?")
 	q.Danger = true
 	q.Effects = nodes(
 		"Status, heartbeats and labels are deleted on every replica. You cannot undo this.",

@@ -72,7 +72,8 @@ func openAssignments() []model.AssignmentState {
 func (p *screen) assignmentRow(a *state.Assignment) views.Row {
 	return row(elementID("a", a.ID), all(p.subscriptionLinks(a.Group, a.Subscriptions, namesShown), p.inGroup(a.Group)),
 		all(badge(a.State, map[model.AssignmentState]string{
-			model.AssignmentPending: toneAttention, model.AssignmentDelivered: toneChanging, model.AssignmentCovered: toneGood,
+			model.AssignmentPending: toneAttention, model.AssignmentDelivered: toneChanging,
+			model.AssignmentCovered:      toneGood,
 			model.AssignmentAcknowledged: toneGood, model.AssignmentExpired: toneNeutral,
 		}), when(a.Priority != 0, below(say("priority {}", a.Priority)))),
 		all(p.peerLink(a.Group, a.Target),
@@ -83,7 +84,8 @@ func (p *screen) assignmentRow(a *state.Assignment) views.Row {
 
 func (p *screen) claimRow(c *query.Claim) views.Row {
 	st := badge(c.State, map[model.ClaimState]string{
-		model.ClaimDone: toneGood, model.ClaimReleased: toneNeutral, model.ClaimExpired: toneNeutral, model.ClaimRevoked: toneNeutral,
+		model.ClaimDone: toneGood, model.ClaimReleased: toneNeutral, model.ClaimExpired: toneNeutral,
+		model.ClaimRevoked: toneNeutral,
 	})
 	if c.Active() {
 		st = views.Badge(pick(p.isIdle(c), status(toneAttention, "Not started"),

@@ -28,7 +28,8 @@ type coalescer struct {
 	turns map[string]*renderSlot
 }
 
-// renderSlot has the state of one page: when its last rendering began, and the next rendering, if requests wait for one.
+// renderSlot has the state of one page: when its last rendering began, and the next rendering, if requests wait for
+// one.
 type renderSlot struct {
 	began time.Time
 	next  *rendering

@@ -29,7 +29,8 @@ func (p *screen) elections() []node {
 			}
 			return row(elementID("l", e.Group, e.Name), all(span("name", name(e.Name)), p.inGroup(e.Group)),
 				badge(e.State, map[model.ElectionState]string{
-					model.ElectionActive: toneGood, model.ElectionReleased: toneNeutral, model.ElectionExpired: toneWarning,
+					model.ElectionActive: toneGood, model.ElectionReleased: toneNeutral,
+					model.ElectionExpired: toneWarning,
 				}), all(cmp.Or(podName(e.Leader), dim("none")), below(say("epoch {}", e.Epoch))), lease)
 		})
 	return []node{t.links(p.toggle(paramShow, "with released", "without released")).

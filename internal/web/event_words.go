@@ -44,19 +44,22 @@ var wordings = map[model.EventType]wording{ //nolint:gochecknoglobals // constan
 	model.EventSubscriptionStallEnded:       {toneGood, "The stall of {work} ended."},
 	model.EventSubscriptionPaused:           {toneNeutral, "An operator paused {work}."},
 	model.EventSubscriptionResumed:          {toneGood, "{work} may run again."},
-	model.EventSubscriptionOrphaned:         {toneAttention, "Alarm: {work} stayed without a worker after {worker} left."},
-	model.EventSubscriptionOrphanedEnded:    {toneGood, "The alarm for {work} ended."},
-	model.EventSubscriptionOverdue:          {toneAttention, "Alarm: {worker} kept {work} past its deadline."},
-	model.EventSubscriptionOverdueEnded:     {toneGood, "{worker} is no longer overdue."},
-	model.EventSubscriptionStuck:            {toneAttention, "Alarm: {worker} was stuck with {work}."},
-	model.EventSubscriptionStuckEnded:       {toneGood, "The alarm for {worker} ended."},
-	model.EventRolloutFailing:               {toneAttention, "Alarm: {work} kept failing in the rollout."},
-	model.EventRolloutFailingEnded:          {toneGood, "The rollout is no longer failing."},
-	model.EventSubscriptionRewound:          {toneAlarm, "Alarm: {work} went back to an older checkpoint."},
-	model.EventSubscriptionRewoundEnded:     {toneGood, "The alarm for the older checkpoint of {work} has ended."},
-	model.EventSubscriptionUnsaved:          {toneAlarm, "Alarm: a limit refused the saves of {work}."},
-	model.EventSubscriptionUnsavedEnded:     {toneGood, "The saves of {work} are no longer refused."},
-	model.EventRunFailed:                    {toneAttention, "{work} {end} on {worker}."},
+	model.EventSubscriptionOrphaned: {
+		toneAttention,
+		"Alarm: {work} stayed without a worker after {worker} left.",
+	},
+	model.EventSubscriptionOrphanedEnded: {toneGood, "The alarm for {work} ended."},
+	model.EventSubscriptionOverdue:       {toneAttention, "Alarm: {worker} kept {work} past its deadline."},
+	model.EventSubscriptionOverdueEnded:  {toneGood, "{worker} is no longer overdue."},
+	model.EventSubscriptionStuck:         {toneAttention, "Alarm: {worker} was stuck with {work}."},
+	model.EventSubscriptionStuckEnded:    {toneGood, "The alarm for {worker} ended."},
+	model.EventRolloutFailing:            {toneAttention, "Alarm: {work} kept failing in the rollout."},
+	model.EventRolloutFailingEnded:       {toneGood, "The rollout is no longer failing."},
+	model.EventSubscriptionRewound:       {toneAlarm, "Alarm: {work} went back to an older checkpoint."},
+	model.EventSubscriptionRewoundEnded:  {toneGood, "The alarm for the older checkpoint of {work} has ended."},
+	model.EventSubscriptionUnsaved:       {toneAlarm, "Alarm: a limit refused the saves of {work}."},
+	model.EventSubscriptionUnsavedEnded:  {toneGood, "The saves of {work} are no longer refused."},
+	model.EventRunFailed:                 {toneAttention, "{work} {end} on {worker}."},
 
 	model.EventAssignmentCreated:      {toneChanging, "{worker} was asked to take {work}."},
 	model.EventAssignmentDelivered:    {toneChanging, "{worker} received the request to take {work}."},
@@ -91,7 +94,8 @@ func (p *screen) wordingOf(e *model.Event) wording {
 	case e.Data.Resolution == model.ResolvedRecovered:
 		return wording{toneGood, "{worker} took {work} back."}
 	}
-	return cmp.Or(wordings[e.Type], wording{toneNeutral, string(e.Type)}) // a newer release may have written the journal
+	// A newer release may have written the journal.
+	return cmp.Or(wordings[e.Type], wording{toneNeutral, string(e.Type)})
 }
 
 // stillLeaving reports whether the drain that an event is about goes on past its deadline.

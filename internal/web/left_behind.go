@@ -14,10 +14,11 @@ func (p *screen) withoutWorker(workers int) node {
 	segments := p.Reader.Progress(p.group()).Segments
 	list := p.Reader.LeftBehind(p.group(), workers)
 	rest := int(segments.WithoutWorker)
-	t := tableExcerpt(p, "orphans", "Without a worker", nil, listOf(list, workers), func(left *query.LeftBehind) views.Row {
-		rest -= len(left.Names)
-		return p.leftBehindRow(left)
-	})
+	t := tableExcerpt(p, "orphans", "Without a worker", nil, listOf(list, workers),
+		func(left *query.LeftBehind) views.Row {
+			rest -= len(left.Names)
+			return p.leftBehindRow(left)
+		})
 	t.Count = grouped(int(segments.WithoutWorker))
 	if n := int(segments.HandingOver); n > 0 {
 		t.links(p.to(grouped(n)+" handing over", p.beside("/drains")))

@@ -105,8 +105,8 @@ func (s *site) invalidations(ctx context.Context, r *http.Request, messages chan
 	})
 }
 
-// isStillLoggedIn reports whether the stream's login is still valid. If it is not, the stream ends, and the page reconnects with
-// its current cookie.
+// isStillLoggedIn reports whether the stream's login is still valid. If it is not, the stream ends, and the page
+// reconnects with its current cookie.
 func (s *site) isStillLoggedIn(r *http.Request) bool {
 	if s.Login == nil {
 		return true

@@ -36,8 +36,8 @@ const (
 	maxLogin = 16 << 10
 )
 
-// authenticate authenticates a request, and returns it with its principal. If that fails, it sends the response itself. If
-// logins are required, a request for a public path gets no principal.
+// authenticate authenticates a request, and returns it with its principal. If that fails, it sends the response itself.
+// If logins are required, a request for a public path gets no principal.
 func (s *site) authenticate(w http.ResponseWriter, r *http.Request, p string) (*http.Request, bool) {
 	if s.Login == nil {
 		r = r.WithContext(auth.With(r.Context(), auth.Unrestricted()))
@@ -75,8 +75,8 @@ func (s *site) authenticate(w http.ResponseWriter, r *http.Request, p string) (*
 	return r, !sendRateLimited(w, s.Limiter.Request(r))
 }
 
-// sendRateLimited answers a request that the rate limit has refused. It renders no page, because rendering is the cost that
-// the limit prevents.
+// sendRateLimited answers a request that the rate limit has refused. It renders no page, because rendering is the cost
+// that the limit prevents.
 func sendRateLimited(w http.ResponseWriter, limited *ratelimit.Error) bool {
 	if limited == nil {
 		return false

@@ -118,7 +118,8 @@ func New(o Options) (http.Handler, error) {
 	o.Logger = o.Logger.With(slog.String("component", "web"))
 	s := &site{
 		Options: o, assets: a, streams: make(chan struct{}, o.MaxStreams), boot: rand.Text()[:8],
-		coalescer: coalescer{turns: map[string]*renderSlot{}}, submissionLog: submissionLog{sent: map[string]*submission{}},
+		coalescer:     coalescer{turns: map[string]*renderSlot{}},
+		submissionLog: submissionLog{sent: map[string]*submission{}},
 	}
 	if s.Acted != nil {
 		for name := range actions() {

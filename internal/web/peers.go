@@ -81,7 +81,8 @@ func (p *screen) peerRow(x *query.Peer) views.Row {
 	r := row(elementID("p", x.Group, x.InstanceID),
 		all(pick(p.isOverview, p.shortPeerLink, p.peerLink)(x.Group, x.InstanceID),
 			below(p.inGroup(x.Group), flags(x))),
-		all(views.Badge(st), below(mark(pick(isLeaving(x), toneChanging, toneAttention), plural(orphans, "1 orphan", "{} orphans")))),
+		all(views.Badge(st), below(mark(pick(isLeaving(x), toneChanging, toneAttention),
+			plural(orphans, "1 orphan", "{} orphans")))),
 		cmp.Or(p.age(x.LastSeen), dim("never")), all(p.drainTime(x), below(inFlightText(x))),
 		span("subs", p.subscriptionLinks(x.Group, subs, 1)),
 		load, span("ver tail", p.labelLink(x, model.VersionLabel)), drawing(sparkline(x.Intervals, x.HeartbeatTimeout)))
@@ -182,16 +183,17 @@ func (p *screen) labelTable() node {
 	by := p.get(paramBy)
 	counts, others := p.Reader.LabelCounts(p.group(), by, labelValuesShown)
 	_, total := p.counts(p.group())
-	t := tableExcerpt(p, "labels", "", labelColumns(), listOf(counts, len(counts)), func(c *query.LabelCount) views.Row {
-		value := pick(c.Without, dim(say("without {}", by)),
-			p.linkTo(p.with(paramLabel, by+"="+c.Value), name(cmp.Or(c.Value, `""`))))
-		cells := []any{value, all(c.Total, bar(c.Total, total, false))}
-		for _, st := range statuses() {
-			cells = append(cells, tally(string(st), c.Peers[st]))
-		}
-		return row(elementID("l", c.Value, strconv.FormatBool(c.Without)),
-			append(cells, tally(toneWarning, c.Overdue), tally(toneAttention, c.Orphaned))...)
-	})
+	t := tableExcerpt(p, "labels", "", labelColumns(), listOf(counts, len(counts)),
+		func(c *query.LabelCount) views.Row {
+			value := pick(c.Without, dim(say("without {}", by)),
+				p.linkTo(p.with(paramLabel, by+"="+c.Value), name(cmp.Or(c.Value, `""`))))
+			cells := []any{value, all(c.Total, bar(c.Total, total, false))}
+			for _, st := range statuses() {
+				cells = append(cells, tally(string(st), c.Peers[st]))
+			}
+			return row(elementID("l", c.Value, strconv.FormatBool(c.Without)),
+				append(cells, tally(toneWarning, c.Overdue), tally(toneAttention, c.Orphaned))...)
+		})
 	t.Title = say("By {}", by)
 	t.Count = ""
 	return t.or("There are no workers to compare.").

@@ -36,10 +36,11 @@ func (p *screen) steps(b *query.Board) node {
 		{Name: "Next", Width: views.WidthWhen},
 		{Name: "Last error", Wide: true},
 	}
-	return when(b.Steps.Total > 0, tableExcerpt(p, "steps", "Steps", layout, b.Steps, func(x *query.Placement) views.Row {
-		return row(elementID("step", x.Subscription), p.subscriptionLink(x.Group, x.Subscription), periodOf(x.Step),
-			p.lastSuccess(x.Step), durationOf(x.Step), p.nextStep(x), p.lastError(x.Step))
-	}))
+	return when(b.Steps.Total > 0, tableExcerpt(p, "steps", "Steps", layout, b.Steps,
+		func(x *query.Placement) views.Row {
+			return row(elementID("step", x.Subscription), p.subscriptionLink(x.Group, x.Subscription), periodOf(x.Step),
+				p.lastSuccess(x.Step), durationOf(x.Step), p.nextStep(x), p.lastError(x.Step))
+		}))
 }
 
 func periodOf(s *state.Step) node {

@@ -73,7 +73,8 @@ func (m moment) endpointState(w *webhook.Webhook) node {
 	case !w.BrokenSince.IsZero():
 		return all(views.Badge(status(toneAlarm, "Broken")), below(name(w.DisabledReason)), below(m.ago(w.BrokenSince)))
 	case !w.Enabled:
-		return all(views.Badge(status(toneNeutral, "Disabled")), below(name(w.DisabledReason)), below(m.ago(w.DisabledAt)))
+		return all(views.Badge(status(toneNeutral, "Disabled")), below(name(w.DisabledReason)),
+			below(m.ago(w.DisabledAt)))
 	case !w.Counts.FailingSince.IsZero():
 		return all(views.Badge(status(toneWarning, "Failing")), below(say("for {}", m.age(w.Counts.FailingSince))))
 	}

@@ -22,11 +22,11 @@ import (
 //	has another count, or a new part           waits for updateAfter, or for the group's silence
 //	is as it was, or has ended before a word   is dropped
 
-// updateAfter lets an outage spread or heal before the next message.
+// updateAfter is the delay before a message about a changed alarm, so that an outage can spread or heal first.
 const updateAfter = time.Minute
 
-// sameIncident is how long after its first page an outage may still be coming to light. Workers that die together time
-// out one by one, and so do their crash loops.
+// sameIncident is the time after a first page in which further failures count as the same outage. Workers that die
+// together time out one by one.
 const sameIncident = 30 * time.Second
 
 // afterRestore lets the workers report before a message describes their group. A restore forgets them.
@@ -42,7 +42,7 @@ type alarmState struct {
 	trouble health.Trouble
 	// delivery is the waiting message.
 	delivery *state.Delivery
-	// told is the count in the last message about this alarm, or 0. The next two are as in that message.
+	// told is the count in the last message about this alarm, or 0. The next two fields are also those of that message.
 	told        int
 	wasDegraded bool
 	firstToldAt time.Time
@@ -78,7 +78,8 @@ func alarmStateOf(v *state.State, d *state.Delivery, alarmKey state.AlarmKey, no
 
 func (a *alarmState) isUpdate() bool { return a != nil && a.trouble.Count > 0 && a.told > 0 }
 
-// news returns a few of the parts that were raised after the last message. It is empty for a first message.
+// news returns a few of the subscriptions or workers that have joined the alarm since the last message. It is empty for
+// a first message.
 func (a *alarmState) news() []string {
 	if !a.isUpdate() || a.toldThrough == 0 {
 		return nil
@@ -86,10 +87,10 @@ func (a *alarmState) news() []string {
 	return a.RaisedAfter(a.view, a.group, a.toldThrough, namesInMessage+1)
 }
 
-// hasGrown is also true if a new failure has replaced a repaired one.
+// hasGrown reports whether the alarm has a new failure, even one that has only replaced a repaired one.
 func (a *alarmState) hasGrown() bool { return a.trouble.Count > a.told || len(a.news()) > 0 }
 
-// key is the same from an alarm's first message to its last.
+// key returns an alarm's deduplication key, which is the same from its first message to its last.
 func (a *alarmState) key(w *state.Webhook) string {
 	return fmt.Sprintf("coordsvc/%s/%s/%x", w.ID, a.Raised, sha256.Sum256([]byte(a.group)))
 }
@@ -106,12 +107,13 @@ func (a *alarmState) needsSecondIncident() bool {
 	return a.escalated && a.isDown() || a.hasGoneDown() && a.now.Sub(a.firstToldAt) >= sameIncident
 }
 
-// resolvesSecondIncident is also true in doubt, because the doubt is forgotten once the waiting message is done.
+// resolvesSecondIncident reports whether the message must resolve PagerDuty's second alert. It is also true if that
+// alert only may be open, because this doubt is forgotten once the message is sent.
 func (a *alarmState) resolvesSecondIncident() bool {
 	return (a.escalated || a.mayHaveEscalated) && !a.needsSecondIncident()
 }
 
-// fillIn notes what a message has said.
+// fillIn records what a message has said, for the comparison with the next one.
 func (a *alarmState) fillIn(r *notify.AttemptResult, w *state.Webhook) {
 	r.Told = a.trouble.Count
 	r.ToldThrough = a.view.Number
@@ -158,7 +160,7 @@ func (a *alarmState) isNeedless(w *state.Webhook) bool {
 	return !mayKnow || !notify.Subscribes(w, a.Ended)
 }
 
-// notBefore is zero unless a delivery is a message about an alarm.
+// notBefore returns when a message about an alarm may be sent, or zero for any other delivery.
 func (c *scheduler) notBefore(d *state.Delivery) time.Time {
 	if d.AlarmKey.IsZero() {
 		return time.Time{}
@@ -166,7 +168,7 @@ func (c *scheduler) notBefore(d *state.Delivery) time.Time {
 	return alarmStateOf(c.v, d, d.AlarmKey, c.now).notBefore(c.v)
 }
 
-// nextMessage returns the message about an alarm whose turn it is, or nil.
+// nextMessage returns the next message about an alarm that is due, or nil.
 func (c *scheduler) nextMessage() (next *turn) {
 	if c.w.Format == "" {
 		return nil

@@ -182,7 +182,8 @@ func TestFollowUp_AnAlarmThatEndsWhileItsMessageIsUnderWayIsResolved(t *testing.
 		c.alarms("g", 1)
 		c.after(2 * time.Second)
 		c.alarms("g", 0)
-		assert.Equal(t, []string{"1s g is down: 1 subscription is without a worker.", "6s resolve"}, c.after(time.Minute))
+		assert.Equal(t, []string{"1s g is down: 1 subscription is without a worker.", "6s resolve"},
+			c.after(time.Minute))
 	})
 }
 

@@ -26,18 +26,19 @@ import (
 
 const (
 	excerptBytes = 1024
-	// drainBytes of an answer are read so that its connection can be used again; bodyTimeout bounds the time for it:
-	// the status line has decided already, a dribbling body must not hold the slot.
+	// Up to drainBytes of a response are read, so that its connection can be reused. bodyTimeout limits the time for
+	// that, so that a slow body cannot hold up other deliveries.
 	drainBytes         = 64 << 10
 	bodyTimeout        = time.Second
 	maxErrorBytes      = 512
 	maxResponseHeaders = 64 << 10
 )
 
-// errCut ends attempts when stopping or when the term is lost: they were not made.
-var errCut = errors.New("attempt cut off")
+// errInterrupted cancels the running attempts at a stop or at the end of the leader's term. They do not count as
+// attempts.
+var errInterrupted = errors.New("attempt cut off")
 
-// client makes attempts. Its connections are shared by all endpoints.
+// client sends the HTTP requests. All webhooks share its connections.
 type client struct {
 	http      *http.Client
 	timeout   time.Duration
@@ -51,12 +52,12 @@ type client struct {
 type verdict struct {
 	outcome string
 	success bool
-	// gone: the receiver answered 410.
+	// gone is true if the receiver responded with 410.
 	gone       bool
 	retryAfter time.Duration
 }
 
-// secrets that sign at an instant, the newest first.
+// secrets returns the secrets that sign at a given time, the newest first.
 func secrets(w *state.Webhook, at time.Time) []string {
 	if w.OldSecret != "" && at.Before(w.OldSecretUntil) {
 		return []string{w.Secret, w.OldSecret}
@@ -102,7 +103,7 @@ func newClient(o *Options, g guard) *client {
 
 func (c *client) close() { c.http.CloseIdleConnections() }
 
-// send makes one attempt. It answers errCut when ctx was cut, and no other error: a failure is in the attempt.
+// send makes one attempt. It records a failure in the attempt, and returns only errInterrupted, if ctx was cancelled.
 func (c *client) send(
 	ctx context.Context, w *state.Webhook, d *state.Delivery, body []byte,
 ) (state.Attempt, verdict, error) {
@@ -111,8 +112,8 @@ func (c *client) send(
 	ctx, span := c.beginAttempt(ctx, w.URL, d)
 	defer span.End()
 	response, v, err := c.exchange(ctx, w, d, body, at)
-	if errors.Is(context.Cause(ctx), errCut) && response.Status == 0 {
-		return state.Attempt{}, verdict{outcome: OutcomeCut}, errCut
+	if errors.Is(context.Cause(ctx), errInterrupted) && response.Status == 0 {
+		return state.Attempt{}, verdict{outcome: OutcomeCut}, errInterrupted
 	}
 	response.At = at
 	response.Duration = time.Since(started)
@@ -137,7 +138,7 @@ func (c *client) exchange(
 	resp, err := c.http.Do(req)
 	if err != nil {
 		if errors.Is(ctx.Err(), context.DeadlineExceeded) {
-			c.http.CloseIdleConnections() // they may be as silent as this one, and each would cost an attempt
+			c.http.CloseIdleConnections() // they may be dead too, and each would cost an attempt
 		}
 		return state.Attempt{}, verdict{outcome: failureOutcome(ctx, err)}, cause(ctx, err, timeout)
 	}
@@ -214,7 +215,7 @@ func failureOutcome(ctx context.Context, err error) string {
 	return OutcomeError
 }
 
-// cause says "no answer within 15s" rather than "context deadline exceeded".
+// cause replaces "context deadline exceeded" by a message that names the timeout.
 func cause(ctx context.Context, err, timeout error) error {
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		return timeout
@@ -222,7 +223,7 @@ func cause(ctx context.Context, err, timeout error) error {
 	return err
 }
 
-// errorText leaves out the URL that net/http puts in front: it may carry credentials.
+// errorText returns an error's text without the URL that net/http adds, because that may contain credentials.
 func errorText(err error) string {
 	var wrapped *url.Error
 	if errors.As(err, &wrapped) {
@@ -235,17 +236,17 @@ func errorText(err error) string {
 	return err.Error()
 }
 
-// excerpt reads the first kilobyte of an answer, and some of the rest.
+// excerpt returns the first kilobyte of a response's body, and discards some of the rest.
 func excerpt(body io.Reader) string {
 	head, err := io.ReadAll(io.LimitReader(body, excerptBytes))
 	if err == nil {
-		_, _ = io.CopyN(io.Discard, body, drainBytes) // only for the connection's sake
+		_, _ = io.CopyN(io.Discard, body, drainBytes) // so that the connection can be reused
 	}
 	return escape(string(head), excerptBytes)
 }
 
-// escape makes a receiver's text harmless to show: control, format and invalid characters become escapes. A rune that
-// the cut at most bytes splits is dropped.
+// escape makes a receiver's text safe to show, by escaping control, format and invalid characters. It cuts the text at
+// limit bytes, without splitting a character.
 func escape(s string, limit int) string {
 	s = cutText(s, limit)
 	var b strings.Builder

@@ -218,11 +218,11 @@ func TestAttempt_CutAttemptWasNotMade(t *testing.T) {
 	ctx, cut := context.WithCancelCause(t.Context())
 	go func() {
 		<-rc.requests
-		cut(errCut)
+		cut(errInterrupted)
 	}()
 	_, v, err := c.send(ctx, &state.Webhook{URL: rc.URL, Secret: newSecret()},
 		&state.Delivery{ID: "msg_1", Event: []byte(`{}`)}, []byte(`{}`))
-	require.ErrorIs(t, err, errCut)
+	require.ErrorIs(t, err, errInterrupted)
 	assert.Equal(t, OutcomeCut, v.outcome)
 }
 

@@ -11,17 +11,18 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// recognised is how many bytes of a secret give it away. A receiver may encode the rest in its own way, or cut it.
-const recognised = 8
+// secretPrefixBytes is how many leading bytes of a secret are searched for in a response. A receiver may encode the
+// rest differently, or cut it off.
+const secretPrefixBytes = 8
 
 // jsonValue matches a string in a template's field, which may be a key.
 var jsonValue = regexp.MustCompile(`":\s*"((?:\\.|[^"\\])*)"`)
 
-// withoutSecrets cuts a receiver's answer off where it begins to repeat a secret of the request.
+// withoutSecrets cuts a receiver's response off where it begins to repeat a secret of the request.
 func withoutSecrets(w *state.Webhook, response string) string {
 	secrets := strings.Join(sentSecrets(w), "\n")
-	for at := 0; at+recognised <= len(response); at++ {
-		if strings.Contains(secrets, response[at:at+recognised]) {
+	for at := 0; at+secretPrefixBytes <= len(response); at++ {
+		if strings.Contains(secrets, response[at:at+secretPrefixBytes]) {
 			return strings.ToValidUTF8(response[:at], "") + redacted
 		}
 	}

@@ -17,22 +17,22 @@ const (
 	defaultEventTypes = "orphan.*"
 	// peoplesEventTypes is the default of a webhook with a format.
 	peoplesEventTypes = state.AllAlarms
-	// redacted stands for a header value in views; sent back, it leaves the value as it is.
+	// redacted replaces a header's value in responses. If a client sends it back, the stored value stays.
 	redacted = "[redacted]"
 )
 
-// Ledger is where endpoints, silences and deliveries are kept; a coordinator is one.
+// Ledger stores the webhooks, silences and deliveries. The coordinator implements it.
 type Ledger interface {
 	View() *state.State
 	// Watch is View, with a channel that is closed when there is a newer one.
 	Watch() (*state.State, <-chan struct{})
 	// Change makes a change, and returns once that is stored.
 	Change(ctx context.Context, change func(*state.Draft) error) error
-	// RecordAttempt takes an attempt down; nil: its delivery is gone.
+	// RecordAttempt stores the result of an attempt. It returns nil if the delivery no longer exists.
 	RecordAttempt(ctx context.Context, s *notify.AttemptResult) (*state.Delivery, error)
 }
 
-// Webhooks registers endpoints on the ledger, and sends them what they asked for while this replica leads.
+// Webhooks manages the registered webhooks, and delivers their events while this replica is the leader.
 type Webhooks struct {
 	addresses
 
@@ -43,11 +43,11 @@ type Webhooks struct {
 	dues   *dueIndex
 	// probes is true with the default schedule. A user's own schedule says when a failing endpoint is called.
 	probes bool
-	// team is the caller's: see For.
+	// team has the groups that the caller may see. For sets it.
 	team model.Team
 }
 
-// New returns webhooks that send nothing before Run runs.
+// New returns a Webhooks that sends nothing until Run is called.
 func New(l Ledger, opts Options) *Webhooks {
 	opts = opts.withDefaults()
 	g := newGuard(opts.AllowNetworks, opts.DenyNetworks)
@@ -58,7 +58,7 @@ func New(l Ledger, opts Options) *Webhooks {
 	}
 }
 
-// Sending are the rules that follow from the options.
+// Sending returns the settings that the rules need for deliveries.
 func (o Options) Sending() notify.Settings {
 	o = o.withDefaults()
 	return notify.Settings{
@@ -159,7 +159,7 @@ func (e *Webhooks) List(page model.Page) (model.List[Webhook], error) {
 	return list, nil
 }
 
-// change changes an endpoint's record.
+// change applies a function to a webhook's record, and stores the result.
 func (e *Webhooks) change(
 	ctx context.Context, id string, change func(w *state.Webhook, now time.Time) error,
 ) (*state.Webhook, error) {
@@ -178,7 +178,7 @@ func (e *Webhooks) change(
 		return e.put(d, changed)
 	})
 	if err != nil {
-		return nil, err // the writer may be at changed
+		return nil, err // the ledger's writer may still be writing to changed
 	}
 	return changed, nil
 }
@@ -191,7 +191,7 @@ func (e *Webhooks) Patch(ctx context.Context, id string, req Patch) (Webhook, er
 	}
 	var f fields
 	if changesURL(known, &req) {
-		// It may have to ask for the host's address, and the writer does not wait for that
+		// Check the URL before the change, because the ledger's writer must not wait for a DNS lookup.
 		e.checkURL(ctx, *req.URL, &f)
 	}
 	w, err := e.change(ctx, id, func(w *state.Webhook, now time.Time) error {
@@ -210,7 +210,7 @@ func (e *Webhooks) Patch(ctx context.Context, id string, req Patch) (Webhook, er
 func patch(w *state.Webhook, req *Patch, now time.Time, f *fields) {
 	if changesURL(w, req) {
 		w.URL = *req.URL
-		w.PausedUntil = time.Time{} // the old receiver has asked for it
+		w.PausedUntil = time.Time{} // the pause was the old receiver's Retry-After
 	}
 	if req.EventTypes != nil {
 		w.EventTypes = checkEventTypes(*req.EventTypes, f)
@@ -304,7 +304,7 @@ func (e *Webhooks) RotateSecret(ctx context.Context, id string, req RotateSecret
 	return v, nil
 }
 
-// view is an endpoint as it is shown.
+// view returns a webhook without its secrets.
 func (e *Webhooks) view(w *state.Webhook) Webhook {
 	s := e.ledger.View()
 	v := Webhook{

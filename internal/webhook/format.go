@@ -12,7 +12,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// Format is one kind of receiver that does not take the events themselves.
+// Format is a kind of receiver, such as a chat, that gets messages instead of the JSON events.
 type Format struct {
 	Name state.Format
 	// Label names it for people.
@@ -57,7 +57,7 @@ func formatOf(name state.Format) Format {
 	return Format{}
 }
 
-// composed is what one attempt sends, in order.
+// composed has the request bodies of one attempt, in order.
 type composed struct {
 	bodies [][]byte
 	// alarm is nil unless the message is about one.
@@ -97,7 +97,7 @@ func compose(v *state.State, w *state.Webhook, d *state.Delivery, dashboard stri
 	return c
 }
 
-// pauseAfter returns how long a webhook waits after an answer.
+// pauseAfter returns how long a webhook must wait after a response before its next call.
 func pauseAfter(format state.Format, status int) time.Duration {
 	if format != "" && status == http.StatusTooManyRequests { // PagerDuty sends no Retry-After
 		return 30 * time.Second
@@ -105,7 +105,7 @@ func pauseAfter(format state.Format, status int) time.Duration {
 	return formatOf(format).pause
 }
 
-// MaxConcurrency limits the calls at once that a webhook can choose.
+// MaxConcurrency is the most concurrent calls that a webhook can ask for.
 const MaxConcurrency = 64
 
 const minReminder, maxReminder = time.Minute, 7 * 24 * time.Hour

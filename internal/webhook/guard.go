@@ -15,11 +15,11 @@ func (e *refusedError) Error() string {
 		e.addr)
 }
 
-// guard decides which addresses may be called. Private and loopback ones may.
+// guard decides which IP addresses a webhook may call. It allows private and loopback addresses by default.
 type guard struct{ allow, deny []netip.Prefix }
 
-// builtinDenied are never legitimate receivers: link-local carries the metadata services of most clouds, and those that
-// lie elsewhere are named one by one.
+// builtinDenied returns the networks that are never legitimate receivers. Most clouds' metadata services are
+// link-local, and the others are listed one by one.
 func builtinDenied() []netip.Prefix {
 	return []netip.Prefix{
 		netip.MustParsePrefix("0.0.0.0/8"),
@@ -43,7 +43,7 @@ func newGuard(allow, deny []netip.Prefix) guard {
 
 // check refuses an address if it, or an IPv4 address that it wraps, is denied and not allowed.
 func (g guard) check(addr netip.Addr) error {
-	for _, form := range forms(addr) {
+	for _, form := range embeddedAddresses(addr) {
 		if contains(g.deny, form) && !contains(g.allow, form) {
 			return &refusedError{addr.Unmap()}
 		}
@@ -73,10 +73,10 @@ func contains(prefixes []netip.Prefix, addr netip.Addr) bool {
 	return false
 }
 
-// forms lists an address and the IPv4 addresses it stands for on the way: a translator or tunnel would unwrap
-// NAT64 (64:ff9b::/96 and the local-use 64:ff9b:1::/48), 6to4, Teredo, ISATAP, IPv4-translated and IPv4-compatible
-// addresses.
-func forms(addr netip.Addr) []netip.Addr {
+// embeddedAddresses returns an address and the IPv4 addresses that a translator or a tunnel would unwrap from it. That
+// covers NAT64 (64:ff9b::/96 and the local-use 64:ff9b:1::/48), 6to4, Teredo, ISATAP, and IPv4-translated and
+// IPv4-compatible addresses.
+func embeddedAddresses(addr netip.Addr) []netip.Addr {
 	addr = addr.WithZone("").Unmap()
 	list := []netip.Addr{addr}
 	if addr.Is4() {
@@ -99,7 +99,7 @@ func forms(addr netip.Addr) []netip.Addr {
 			netip.AddrFrom4([4]byte{^b[12], ^b[13], ^b[14], ^b[15]}))
 	}
 	if [3]byte(b[9:12]) == [3]byte{0x00, 0x5e, 0xfe} && b[8]&^0x02 == 0 {
-		// ISATAP (RFC 5214): behind any prefix, so it comes on top of the forms above.
+		// An ISATAP address (RFC 5214) can have any prefix, so it adds to the forms above.
 		list = append(list, last)
 	}
 	return list

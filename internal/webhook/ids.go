@@ -27,7 +27,7 @@ func newTestEventID() string {
 	return "evt_test_" + encodeID(raw[:])
 }
 
-// encodeID keeps the byte order: the extended hex alphabet ascends.
+// encodeID uses the base32hex alphabet, which keeps the ids' sort order.
 func encodeID(raw []byte) string {
 	return strings.ToLower(base32.HexEncoding.WithPadding(base32.NoPadding).EncodeToString(raw))
 }

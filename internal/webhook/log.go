@@ -21,7 +21,7 @@ type dueIndex struct {
 	epoch, through uint64
 }
 
-// indexDues brings the index up to the newest view, and looks an id up.
+// indexDues updates the index to the newest state, and looks a delivery's id up in it.
 func (e *Webhooks) indexDues(id string) (s *state.State, place string) {
 	x := e.dues
 	x.Lock()
@@ -70,7 +70,7 @@ func (e *Webhooks) Delivery(id string) (state.Delivery, error) {
 	return *d, nil
 }
 
-// The lists of which a delivery log consists: what waits for its first attempt, then the rest.
+// A log of deliveries consists of two lists: those that wait for their first attempt, and then the rest.
 const first, rest = "1", "2"
 
 // Deliveries pages through an endpoint's log, newest first.
@@ -95,7 +95,7 @@ func (e *Webhooks) Deliveries(
 		list.Total += s.Unsent.Count(id)
 	}
 	last := ""
-	for place, d := range logged(s, id, req.Status, after) {
+	for place, d := range loggedDeliveries(s, id, req.Status, after) {
 		if len(list.Items) == limit {
 			list.NextCursor = model.Cursor("deliveries", last)
 			break
@@ -106,8 +106,9 @@ func (e *Webhooks) Deliveries(
 	return list, nil
 }
 
-// logged are the deliveries to an endpoint with a status, after a place in its log. "" is any, and the start.
-func logged(
+// loggedDeliveries returns a webhook's deliveries that have a status, from a position in its log. An empty status
+// selects all, and an empty position is the start.
+func loggedDeliveries(
 	s *state.State, webhook, status, after string,
 ) iter.Seq2[string, *state.Delivery] {
 	return func(yield func(string, *state.Delivery) bool) {

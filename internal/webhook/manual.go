@@ -12,7 +12,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// maxQueuedTests bounds test sends on top of a full queue.
+// maxQueuedTests limits the test events that may be queued although the queue is full.
 const maxQueuedTests = 100
 
 // Test queues a webhook.test event.
@@ -72,7 +72,7 @@ func (e *Webhooks) Retry(ctx context.Context, id string) (state.Delivery, error)
 		again = &one
 		if old.AttemptCount > 0 || old.Test || old.Dead != "" || old.NextAttemptAt.After(d.Now) {
 			d.PutDelivery(again)
-		} // else its first attempt is due already
+		} // otherwise its first attempt is due already
 		return nil
 	})
 	if err != nil {

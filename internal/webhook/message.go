@@ -90,7 +90,8 @@ func (a *alarmState) resolvedLines() []string {
 	}
 }
 
-// lines says how the group is, with the count, the commonest cause and a few names.
+// lines returns the lines of a message about an alarm: the group's health, the count, the commonest cause and a few
+// names.
 func (a *alarmState) lines(names string) []string {
 	t := &a.trouble
 	var reminder string
@@ -166,7 +167,7 @@ func words(e *model.Event) (sentence, cause string) {
 	return strings.TrimSuffix(string(e.Type)+": "+about, ": ") + ".", clip(d.Reason, maxMessageDetail)
 }
 
-// subject names an event's subscriptions and their group, and goes on with one of two endings.
+// subject begins a sentence with an event's subscriptions and their group, and ends it in the singular or the plural.
 func subject(d *model.EventData, one, many string) string {
 	names := d.About()
 	if len(names) > 1 {

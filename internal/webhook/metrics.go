@@ -5,27 +5,27 @@ import "time"
 // The outcomes of attempts.
 const (
 	OutcomeSuccess = "success"
-	// OutcomeStatus: an answer came, with a status that is no success.
+	// OutcomeStatus means that the response's status was not 2xx.
 	OutcomeStatus  = "bad_status"
 	OutcomeTimeout = "timeout"
-	// OutcomeRefused: the address may not be called.
+	// OutcomeRefused means that the receiver's address is not allowed.
 	OutcomeRefused = "address_refused"
-	// OutcomeError: no answer for any other reason.
+	// OutcomeError means that no response came, for any other reason.
 	OutcomeError = "error"
-	// OutcomeCut: ended by stopping; recorded as not made.
+	// OutcomeCut means that a stop has cancelled the attempt, which then does not count.
 	OutcomeCut = "cut"
 )
 
-// Outcomes lists all of them.
+// Outcomes returns all outcomes.
 func Outcomes() []string {
 	return []string{OutcomeSuccess, OutcomeStatus, OutcomeTimeout, OutcomeRefused, OutcomeError, OutcomeCut}
 }
 
-// Metrics counts what happens. Its methods are called from many goroutines and must not block.
+// Metrics records the attempts. Its methods are called from many goroutines, and must not block.
 type Metrics interface {
-	// Attempt: one request ended.
+	// Attempt records a finished request.
 	Attempt(outcome string, took time.Duration)
-	// FirstAttempt: the time from an event's timestamp to the start of a delivery's first attempt.
+	// FirstAttempt records the time from an event to the start of its first attempt.
 	FirstAttempt(delay time.Duration)
 	Dropped(reason string, n int)
 }

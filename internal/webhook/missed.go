@@ -49,8 +49,8 @@ type catchUp struct {
 	toProbe []string
 }
 
-// learn takes note of a call that has ended.
-func (c *catchUp) learn(call ended) {
+// recordResult updates a webhook's health from a finished call.
+func (c *catchUp) recordResult(call attemptResult) {
 	c.triedAt = model.Later(c.triedAt, call.calledAt)
 	if call.success {
 		c.workedAt = model.Later(c.workedAt, call.calledAt)
@@ -73,8 +73,8 @@ func isBusy(status int) bool {
 	return status == http.StatusRequestTimeout || status == http.StatusTooManyRequests
 }
 
-// goodAt is the last reason to think that the endpoint works. A receiver that is back may reject the very deliveries
-// that probe it, so a new kind of rejection is such a reason too.
+// goodAt returns the last time at which the webhook seemed to work. A new kind of rejection counts too, because a
+// receiver that is back may reject the very deliveries that probe it.
 func (c *scheduler) goodAt() time.Time {
 	at := model.Later(c.workedAt, c.w.UpdatedAt)
 	if c.probes {
@@ -106,7 +106,8 @@ func (c *scheduler) classOf(d *state.Delivery) int {
 	return missedOther
 }
 
-// listMissed makes new lists if the endpoint has worked since the last ones, and they are used up or incomplete.
+// listMissed rebuilds the lists of missed deliveries, if the webhook has worked since the last time, and they are used
+// up or incomplete.
 func (c *scheduler) listMissed() {
 	usedUp := !slices.ContainsFunc(c.missed[:], func(ids []string) bool { return len(ids) > 0 })
 	worked := c.goodAt().After(c.listedFor) && (usedUp || c.failedSinceList)
@@ -142,7 +143,8 @@ func compareAge(a, b *state.Delivery) int {
 	return cmp.Or(cmp.Compare(a.At, b.At), cmp.Compare(a.ID, b.ID))
 }
 
-// nextMissed returns the first turn of a class, and removes from the head of its list what needs none.
+// nextMissed returns the next missed delivery of a class, and drops those at the head of its list that need no extra
+// attempt.
 func (c *scheduler) nextMissed(class int) *turn {
 	underWay := 0
 	for ids := &c.missed[class]; underWay < min(len(*ids), maxPassed); {

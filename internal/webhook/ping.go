@@ -10,21 +10,21 @@ import (
 
 const (
 	pingEvery = time.Minute
-	// pingID stands for a ping among an endpoint's attempts under way.
+	// pingID is the delivery id under which a running ping is tracked.
 	pingID = "ping"
 )
 
 func (c *scheduler) isPingDue() bool {
-	stepsBack := c.w.PingedAt.After(c.now) // the clock, or the last leader's was ahead
+	stepsBack := c.w.PingedAt.After(c.now) // the clock was set back, or the last leader's was ahead
 	return c.w.Format == state.FormatPing && c.w.Enabled && notify.CanWarnPeople(c.v) &&
 		!c.waitFor(c.pausedUntil) && (stepsBack || !c.waitFor(c.w.PingedAt.Add(pingEvery)))
 }
 
-// ping calls a dead man's switch, but only after it has stored a change.
-func (e *Webhooks) ping(ctx context.Context, id string) ended {
+// ping calls a dead man's switch. It first stores a change, so that a ping proves that the store works.
+func (e *Webhooks) ping(ctx context.Context, id string) attemptResult {
 	const retryAfter = 5 * time.Second
-	end := ended{webhook: id, id: pingID}
-	if err := e.note(ctx, id, func(w *state.Webhook, now time.Time) { w.PingedAt = now }); err != nil {
+	end := attemptResult{webhook: id, id: pingID}
+	if err := e.changeAsService(ctx, id, func(w *state.Webhook, now time.Time) { w.PingedAt = now }); err != nil {
 		end.pacedUntil = e.opts.Now().Add(retryAfter)
 		return end
 	}
@@ -43,12 +43,12 @@ func (e *Webhooks) ping(ctx context.Context, id string) ended {
 		e.log.WarnContext(ctx, "ping failed", "webhook_id", id, "error", a.Error)
 	}
 	// If this is not stored, the next ping tries again.
-	_ = e.note(ctx, id, func(w *state.Webhook, _ time.Time) { w.FailingSince = failingSince })
+	_ = e.changeAsService(ctx, id, func(w *state.Webhook, _ time.Time) { w.FailingSince = failingSince })
 	return end
 }
 
-// note changes a webhook's record on the service's own behalf.
-func (e *Webhooks) note(ctx context.Context, id string, change func(*state.Webhook, time.Time)) error {
+// changeAsService changes a webhook's record on the service's own behalf.
+func (e *Webhooks) changeAsService(ctx context.Context, id string, change func(*state.Webhook, time.Time)) error {
 	return e.ledger.Change(ctx, func(d *state.Draft) error {
 		old, err := e.find(&d.State, id)
 		if err != nil {
@@ -61,7 +61,8 @@ func (e *Webhooks) note(ctx context.Context, id string, change func(*state.Webho
 	})
 }
 
-// plainGet is the one call that Healthchecks, Cronitor and all versions of Uptime Kuma accept.
+// plainGet sends a GET without a body, which is the only request that Healthchecks, Cronitor and all versions of Uptime
+// Kuma accept.
 func plainGet(*state.Webhook, *message) []any { return []any{nil} }
 
 func checkPing(w *state.Webhook, f *fields) {

@@ -38,7 +38,7 @@ func splitEntry(entry string) (host, port string) {
 	return strings.Trim(strings.TrimPrefix(host, "*."), "."), port
 }
 
-// has compares a URL's host as it is written. It looks up no name.
+// has reports whether a URL's host is on the list. It does not resolve names.
 func (d Direct) has(u *url.URL) bool {
 	name := strings.TrimSuffix(strings.ToLower(u.Hostname()), ".")
 	addr, notAddress := netip.ParseAddr(name)

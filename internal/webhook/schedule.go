@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// parseRetryAfter reads the header's two forms, seconds and HTTP date, and caps the wait; 0 when there is none.
+// parseRetryAfter parses a Retry-After header, in seconds or as an HTTP date, and caps the delay. It returns 0 without
+// one.
 func parseRetryAfter(header string, now time.Time, limit time.Duration) time.Duration {
 	header = strings.TrimSpace(header)
 	if header == "" {

@@ -16,10 +16,10 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// longestNap bounds a sleep, so that a step of the wall clock is noticed.
-const longestNap, shortestNap = time.Minute, 100 * time.Microsecond
+// maxSleep limits the sender's sleep, so that it notices a jump of the wall clock.
+const maxSleep, minSleep = time.Minute, 100 * time.Microsecond
 
-// Attempts start at this rate, so that one event for a hundred endpoints leaves the processor to workers' requests.
+// Attempts are rate-limited, so that one event for a hundred webhooks leaves CPU time for the workers' requests.
 const attemptsPerSecond, attemptsAtOnce = 1000, 4
 
 // widerAttempts bounds the attempts that all webhooks together make beyond the default concurrency.
@@ -28,9 +28,10 @@ const widerAttempts = 4 * MaxConcurrency
 // sender starts attempts. All its state belongs to one goroutine.
 type sender struct {
 	e         *Webhooks
-	done      chan ended
+	done      chan attemptResult
 	endpoints map[string]*endpoint
-	// The attempts under way are each endpoint's first, its others up to the default concurrency, and those beyond.
+	// These count the running attempts: each webhook's first, its others up to the default concurrency, and those
+	// beyond that.
 	first, shared, wider int
 	pace                 *rate.Limiter
 }
@@ -39,7 +40,7 @@ type sender struct {
 type endpoint struct {
 	catchUp
 
-	// busy has the ids of the deliveries under way.
+	// busy has the ids of the deliveries that are being sent.
 	busy map[string]bool
 	// overtaking has, for a delivery under way, the ids of the earlier ones that it passes.
 	overtaking map[string][]string
@@ -47,8 +48,8 @@ type endpoint struct {
 	pacedUntil time.Time
 }
 
-// ended tells that a turn is over and recorded.
-type ended struct {
+// attemptResult reports a finished and recorded attempt to the sender.
+type attemptResult struct {
 	webhook, id string
 	pacedUntil  time.Time
 	// calledAt is zero if no call was made.
@@ -58,13 +59,13 @@ type ended struct {
 	status int
 }
 
-// Run sends while this replica leads, until ctx ends; attempts under way then have a grace period. What is cut off goes
-// to the next leader.
+// Run delivers events while this replica is the leader, until ctx ends. Running attempts then get a grace period, and
+// the next leader repeats those that are cut off.
 func (e *Webhooks) Run(ctx context.Context) error {
 	defer e.client.close()
 	attempts, cut := context.WithCancelCause(context.WithoutCancel(ctx))
-	defer cut(errCut)
-	s := &sender{e: e, done: make(chan ended), endpoints: map[string]*endpoint{}}
+	defer cut(errInterrupted)
+	s := &sender{e: e, done: make(chan attemptResult), endpoints: map[string]*endpoint{}}
 	s.pace = rate.NewLimiter(rate.Limit(cmp.Or(e.opts.AttemptsPerSecond, attemptsPerSecond)), attemptsAtOnce)
 	for ctx.Err() == nil {
 		v, newer := e.ledger.Watch()
@@ -79,7 +80,7 @@ func (e *Webhooks) Run(ctx context.Context) error {
 		}
 		timer.Stop()
 	}
-	grace := time.AfterFunc(e.opts.StopGrace, func() { cut(errCut) })
+	grace := time.AfterFunc(e.opts.StopGrace, func() { cut(errInterrupted) })
 	defer grace.Stop()
 	for s.first > 0 {
 		s.end(<-s.done)
@@ -87,9 +88,9 @@ func (e *Webhooks) Run(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// start begins the attempts that are due and for which there is room, and says when to look again at the latest.
+// start starts the attempts that are due and within the limits. It returns how long the sender may sleep.
 func (s *sender) start(ctx context.Context, v *state.State) time.Duration {
-	wait := longestNap
+	wait := maxSleep
 	maps.DeleteFunc(s.endpoints, func(id string, e *endpoint) bool {
 		return v.Webhooks.Get(id) == nil && len(e.busy) == 0
 	})
@@ -100,7 +101,7 @@ func (s *sender) start(ctx context.Context, v *state.State) time.Duration {
 		if w.Deleted || w.Format != state.FormatPing && notify.CountPending(v, w.ID) == 0 {
 			continue
 		}
-		for s.room(w) {
+		for s.hasRoom(w) {
 			c := s.choose(v, w)
 			if next := c.next(); next != nil {
 				s.attempt(ctx, v, w, next)
@@ -113,7 +114,7 @@ func (s *sender) start(ctx context.Context, v *state.State) time.Duration {
 			}
 		}
 	}
-	return max(wait, shortestNap)
+	return max(wait, minSleep)
 }
 
 func (s *sender) choose(v *state.State, w *state.Webhook) *scheduler {
@@ -127,14 +128,14 @@ func (s *sender) choose(v *state.State, w *state.Webhook) *scheduler {
 		s.endpoints[w.ID] = e
 	}
 	return &scheduler{
-		endpoint: e, v: v, w: w, now: now, probes: s.e.probes, wait: longestNap,
+		endpoint: e, v: v, w: w, now: now, probes: s.e.probes, wait: maxSleep,
 		pausedUntil: model.Later(e.pacedUntil, w.PausedUntil),
 	}
 }
 
-// room reports whether another attempt may start. An endpoint's first needs no room, so that none holds another up.
-// Messages for people go one at a time, so that they arrive in order.
-func (s *sender) room(w *state.Webhook) bool {
+// hasRoom reports whether a webhook may start another attempt. Its first is always allowed, so that no webhook can
+// block another. Messages for people go one at a time, so that they arrive in order.
+func (s *sender) hasRoom(w *state.Webhook) bool {
 	e := s.endpoints[w.ID]
 	switch usual := s.e.opts.AttemptsPerEndpoint; {
 	case e == nil || len(e.busy) == 0:
@@ -147,7 +148,7 @@ func (s *sender) room(w *state.Webhook) bool {
 	return s.wider < widerAttempts
 }
 
-// pool returns the counter of an endpoint's attempt, when it has so many others.
+// pool returns the counter that an attempt counts against, given how many others its webhook is running.
 func (s *sender) pool(others int) *int {
 	switch {
 	case others == 0:
@@ -177,28 +178,28 @@ func (s *sender) attempt(ctx context.Context, chosenIn *state.State, w *state.We
 		_, leads := s.e.opts.Elector.Fence()
 		if !leads || v.Deliveries.Get(t.ID) != stored ||
 			current == nil || current.Deleted || current.Enabled != w.Enabled {
-			s.done <- ended{webhook: w.ID, id: t.ID}
+			s.done <- attemptResult{webhook: w.ID, id: t.ID}
 			return
 		}
 		s.done <- s.e.attempt(ctx, current, t)
 	})
 }
 
-func (s *sender) end(over ended) {
+func (s *sender) end(over attemptResult) {
 	e := s.endpoints[over.webhook]
 	delete(e.busy, over.id)
 	delete(e.overtaking, over.id)
 	*s.pool(len(e.busy))--
 	e.pacedUntil = model.Later(e.pacedUntil, over.pacedUntil)
 	if !over.calledAt.IsZero() {
-		e.learn(over)
+		e.recordResult(over)
 	}
 }
 
-// attempt takes one turn, and records it.
-func (e *Webhooks) attempt(ctx context.Context, w *state.Webhook, t *turn) ended {
+// attempt sends one delivery, and records the result.
+func (e *Webhooks) attempt(ctx context.Context, w *state.Webhook, t *turn) attemptResult {
 	d := t.Delivery
-	end := ended{webhook: w.ID, id: d.ID}
+	end := attemptResult{webhook: w.ID, id: d.ID}
 	result := &notify.AttemptResult{
 		Webhook: w.ID, URL: w.URL, ID: d.ID, EventKey: d.At, Due: d.NextAttemptAt,
 		Extra: t.reason == extra, HoldUntil: t.holdUntil, Overtaken: t.overtaken,
@@ -208,7 +209,7 @@ func (e *Webhooks) attempt(ctx context.Context, w *state.Webhook, t *turn) ended
 		return end
 	}
 	c := compose(e.ledger.View(), w, d, e.opts.DashboardURL, e.opts.Now())
-	if d.AttemptCount == 0 && !d.Test && !c.alarm.isUpdate() { // an update is late on purpose
+	if d.AttemptCount == 0 && !d.Test && !c.alarm.isUpdate() { // an update of an alarm is delayed on purpose
 		e.opts.Metrics.FirstAttempt(e.opts.Now().Sub(d.CreatedAt))
 	}
 	a, v, err := e.send(ctx, w, d, &c)
@@ -239,7 +240,7 @@ func (e *Webhooks) attempt(ctx context.Context, w *state.Webhook, t *turn) ended
 	return end
 }
 
-// send posts the bodies of one attempt until one fails, and returns the last answer.
+// send posts the bodies of one attempt until one fails, and returns the last response.
 func (e *Webhooks) send(
 	ctx context.Context, w *state.Webhook, d *state.Delivery, c *composed,
 ) (a state.Attempt, v verdict, err error) {
@@ -258,8 +259,8 @@ func (e *Webhooks) send(
 	return a, v, err
 }
 
-// record takes an attempt down. It goes on until that is done or another replica leads: an attempt that is made twice
-// because its record was given up early is a nuisance.
+// record stores the result of an attempt. It retries until that works or another replica leads, because a lost record
+// would make the receiver get a duplicate.
 func (e *Webhooks) record(ctx context.Context, s *notify.AttemptResult) {
 	retry := backoff.ExponentialBackOff{InitialInterval: 10 * time.Millisecond, MaxInterval: time.Second, Multiplier: 2}
 	for {
@@ -268,7 +269,7 @@ func (e *Webhooks) record(ctx context.Context, s *notify.AttemptResult) {
 			e.report(ctx, d, s)
 			return
 		}
-		if _, leads := e.opts.Elector.Fence(); !leads || errors.Is(context.Cause(ctx), errCut) {
+		if _, leads := e.opts.Elector.Fence(); !leads || errors.Is(context.Cause(ctx), errInterrupted) {
 			return
 		}
 		e.log.WarnContext(ctx, "attempt not recorded yet", "delivery_id", s.ID, "error", err)
@@ -279,7 +280,7 @@ func (e *Webhooks) record(ctx context.Context, s *notify.AttemptResult) {
 	}
 }
 
-// report tells logs and metrics what an attempt led to; d is nil where the endpoint is gone.
+// report logs and counts the result of an attempt. d is nil if the webhook no longer exists.
 func (e *Webhooks) report(ctx context.Context, d *state.Delivery, s *notify.AttemptResult) {
 	if d == nil || !s.HoldUntil.IsZero() {
 		return

@@ -35,7 +35,7 @@ func (l *overloaded) RecordAttempt(context.Context, *notify.AttemptResult) (*sta
 func TestRecordBacksOffFromABusyLedger(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := &overloaded{}
-		ctx, cancel := context.WithTimeoutCause(t.Context(), 10*time.Second, errCut)
+		ctx, cancel := context.WithTimeoutCause(t.Context(), 10*time.Second, errInterrupted)
 		defer cancel()
 		New(l, Options{Elector: l}).record(ctx, &notify.AttemptResult{})
 		assert.Equal(t, 17, l.calls)

@@ -27,7 +27,7 @@ func newSecret() string {
 	return secretPrefix + base64.StdEncoding.EncodeToString(key)
 }
 
-// secretKey is the key inside a secret.
+// secretKey decodes the HMAC key of a whsec_ secret.
 func secretKey(secret string) ([]byte, error) {
 	encoded, ok := strings.CutPrefix(secret, secretPrefix)
 	if !ok {

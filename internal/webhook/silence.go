@@ -13,13 +13,13 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// SilenceCreate begins a silence. At least one of Group, InstanceID and Subscription is named.
+// SilenceCreate is a request for a new silence. It must have at least one of Group, InstanceID and Subscription.
 type SilenceCreate struct {
-	// Group is one group; "": every group.
+	// Group is the group to silence, or "" for all.
 	Group string
-	// InstanceID and Subscription are patterns, with * and ?; "": any.
+	// InstanceID and Subscription are patterns with * and ?. An empty one matches all.
 	InstanceID, Subscription string
-	// Until is the silence's end; the zero time: Duration from now.
+	// Until is the silence's end. If it is zero, the silence ends after Duration.
 	Until    time.Time
 	Duration *time.Duration
 	Reason   string
@@ -51,7 +51,7 @@ func (e *Webhooks) CreateSilence(ctx context.Context, req SilenceCreate) (state.
 	return *begun, nil
 }
 
-// Silences lists all that are kept, the newest first.
+// Silences returns the active and the recent silences, the newest first.
 func (e *Webhooks) Silences() []state.Silence {
 	list := []state.Silence{}
 	for _, s := range e.ledger.View().Silences.All() {
@@ -63,7 +63,7 @@ func (e *Webhooks) Silences() []state.Silence {
 	return list
 }
 
-// ActiveSilences are those that silence now, the oldest first.
+// ActiveSilences returns the silences that are in force, the oldest first.
 func (e *Webhooks) ActiveSilences() []state.Silence {
 	var list []state.Silence
 	for _, s := range e.ledger.View().Silences.All() {
@@ -82,7 +82,7 @@ func (e *Webhooks) Silence(id string) (state.Silence, error) {
 	return state.Silence{}, model.NotFound("silence", id)
 }
 
-// EndSilence ends a silence before its time; one that is over stays as it is.
+// EndSilence ends a silence early. It does nothing if the silence has already ended.
 func (e *Webhooks) EndSilence(ctx context.Context, id string) error {
 	return e.ledger.Change(ctx, func(d *state.Draft) error {
 		old := d.Silences.Get(id)
@@ -99,7 +99,7 @@ func (e *Webhooks) EndSilence(ctx context.Context, id string) error {
 	})
 }
 
-// checkUntil tells when a silence is to end.
+// checkUntil validates a request's end or duration, and returns the silence's end.
 func checkUntil(now time.Time, req *SilenceCreate, f *fields) time.Time {
 	pointer := "/until"
 	until := req.Until

@@ -52,7 +52,7 @@ func (e *Webhooks) find(s *state.State, id string) (*state.Webhook, error) {
 	}
 }
 
-// put stores a webhook. If it is new to its owner, that must have room for it.
+// put stores a webhook. If it is new to its team, it checks that team's quota.
 func (e *Webhooks) put(d *state.Draft, w *state.Webhook) error {
 	old := d.Webhooks.Get(w.ID)
 	if old == nil || old.Owner() != w.Owner() {

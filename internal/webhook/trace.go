@@ -17,7 +17,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// beginAttempt continues the trace that led to the event, where there is one, with the span of an attempt.
+// beginAttempt starts the span of an attempt, if the event belongs to a trace.
 func (c *client) beginAttempt(ctx context.Context, receiver string, d *state.Delivery) (context.Context, trace.Span) {
 	ctx = propagation.TraceContext{}.Extract(ctx, propagation.MapCarrier{"traceparent": traceparentOf(d.Event)})
 	if !trace.SpanContextFromContext(ctx).IsValid() {
@@ -29,7 +29,8 @@ func (c *client) beginAttempt(ctx context.Context, receiver string, d *state.Del
 		trace.WithAttributes(server(receiver)...))
 }
 
-// server describes a receiver without credentials, path and query: any of them may be a secret.
+// server returns a receiver's attributes for a span. It omits the credentials, the path and the query, because each may
+// be a secret.
 func server(receiver string) []attribute.KeyValue {
 	u, err := url.Parse(receiver)
 	if err != nil {
@@ -42,7 +43,7 @@ func server(receiver string) []attribute.KeyValue {
 	}
 }
 
-// traceparentOf looks into an event, which is kept as the text that was signed.
+// traceparentOf returns the traceparent from an event's JSON.
 func traceparentOf(event []byte) string {
 	if !bytes.Contains(event, []byte(`"traceparent"`)) {
 		return ""
@@ -56,7 +57,7 @@ func traceparentOf(event []byte) string {
 	return e.Traceparent
 }
 
-// describe says in a span what the receiver answered.
+// describe adds the receiver's response to a span.
 func describe(span trace.Span, a *state.Attempt, outcome string) {
 	if a.Status != 0 {
 		span.SetAttributes(semconv.HTTPResponseStatusCode(a.Status))

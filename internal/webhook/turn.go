@@ -11,7 +11,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// reason is why a delivery has its turn.
+// reason is why a delivery is sent now.
 type reason int
 
 const (
@@ -25,15 +25,16 @@ const (
 const (
 	// extraEvery limits the extra attempts of one delivery.
 	extraEvery = time.Minute
-	// overtakeAfter is how long a receiver must reject an event before a later one of its matter may pass it.
+	// overtakeAfter is how long a receiver must keep rejecting an event before a later one about the same orphan or
+	// alarm may pass it.
 	overtakeAfter = 20 * time.Second
 	// maxPassed bounds the search past the deliveries that are under way, or wait for one that is.
 	maxPassed = 4 * MaxConcurrency
-	// freshFor is how long a rejection shows what the receiver does now.
+	// freshFor is how long a rejection counts as the receiver's present behaviour.
 	freshFor = 2 * time.Second
 )
 
-// turn is what the sender does next for an endpoint.
+// turn is the sender's next step for a webhook: an attempt of a delivery, or a delay of it.
 type turn struct {
 	*state.Delivery
 
@@ -44,7 +45,7 @@ type turn struct {
 	overtaken []string
 }
 
-// scheduler finds an endpoint's next turn at one moment.
+// scheduler chooses a webhook's next step at one point in time.
 type scheduler struct {
 	*endpoint
 
@@ -55,9 +56,9 @@ type scheduler struct {
 	pausedUntil time.Time
 	// probes is true with the default schedule.
 	probes bool
-	// wait is the time after which there may be a turn, if there is none now.
+	// wait is how long the sender may sleep if there is nothing to do now.
 	wait time.Duration
-	// skipped counts the deliveries of each matter that wait for an attempt under way.
+	// skipped counts, for each order key, the deliveries that wait for a running attempt.
 	skipped map[string]int
 }
 
@@ -138,7 +139,7 @@ func (c *scheduler) nextOf(unsent iter.Seq[string], ranks ...state.Rank) (next *
 // inOrder returns a delivery's turn, or that of an earlier one which must arrive first. It returns nil while one of
 // them is under way.
 func (c *scheduler) inOrder(d *state.Delivery, why reason) *turn {
-	const maxSkipped = 8 // so a long chain of one matter costs little
+	const maxSkipped = 8 // so that a long queue about one orphan costs little
 	if c.busy[d.ID] || c.isBeingOvertaken(d) || c.skipped[d.OrderKey] >= maxSkipped {
 		return nil
 	}
@@ -178,7 +179,7 @@ func (c *scheduler) isBeingOvertaken(d *state.Delivery) bool {
 	return false
 }
 
-// triedAgainAt returns the next attempt of a delivery for which a later one waits.
+// triedAgainAt returns when to retry a delivery for which a later one is waiting.
 func (c *scheduler) triedAgainAt(d *state.Delivery) time.Time {
 	switch {
 	case c.hasMissed(d):

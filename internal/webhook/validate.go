@@ -44,14 +44,14 @@ func (f fields) err() error {
 	return &model.InvalidError{Fields: f}
 }
 
-// addresses says which may be called.
+// addresses checks which URLs a webhook may have.
 type addresses struct {
 	guard    guard
 	resolver Resolver
 }
 
-// checkURL requires an absolute http or https URL whose host may be called. A name that does not resolve is no error:
-// the dialler decides at every attempt.
+// checkURL requires an absolute http or https URL whose address is allowed. A name that does not resolve is no error,
+// because the dialler checks the address at every attempt.
 func (a *addresses) checkURL(ctx context.Context, raw string, f *fields) {
 	const pointer = "/url"
 	if raw == "" {
@@ -110,7 +110,8 @@ func (a *addresses) checkHost(ctx context.Context, host string, f *fields) {
 	}
 }
 
-// checkEventTypes refuses what can never match and returns the list without duplicates, or the default.
+// checkEventTypes rejects patterns that can never match. It returns the list without duplicates, or the default for an
+// empty one.
 func checkEventTypes(patterns []string, f *fields) []string {
 	if patterns != nil && len(patterns) == 0 {
 		f.add("/event_types", "is empty; name at least one type or pattern, or leave it out for %s", defaultEventTypes)
@@ -219,7 +220,8 @@ func checkHeaders(headers map[string]string, f *fields) map[string]string {
 	return list
 }
 
-// reservedHeader: the signature's, the body's and the connection's headers are the service's.
+// reservedHeader reports whether the service sets a header itself, as it does for the signature, the body and the
+// connection.
 func reservedHeader(canonical string) bool {
 	switch canonical {
 	case "Host", "Content-Length", "Content-Type", "Content-Encoding", "Accept-Encoding", "Connection", "Keep-Alive",

@@ -14,19 +14,19 @@ import (
 // ErrWebhookDisabled says that the webhook takes no deliveries until it is enabled again (HTTP 409).
 var ErrWebhookDisabled = errors.New("webhook is disabled")
 
-// Registration registers an endpoint.
+// Registration is a request for a new webhook.
 type Registration struct {
 	// URL is http or https. Credentials in it are used and never shown again.
 	URL string
-	// EventTypes are event types or patterns (`orphan.*`, `*`); empty: `orphan.*`.
+	// EventTypes are event types, or patterns such as `orphan.*`, which is the default.
 	EventTypes []string
-	// Groups narrow the events to those of these groups; empty: every group. Events without a group
-	// (leader.changed, webhook.disabled) always match.
+	// Groups limits the events to these groups, unless it is empty. Events without a group, such as leader.changed,
+	// always match.
 	Groups []string
 	// Headers are sent with every attempt.
 	Headers     map[string]string
 	Description string
-	// Secret is `whsec_` and base64 of 24 to 64 bytes; "": one is made.
+	// Secret is `whsec_` followed by 24 to 64 bytes in base64. If it is "", one is generated.
 	Secret string
 	// Format is one of Formats, or "" for the events themselves. Only pagerduty has a RoutingKey. A Template implies
 	// its format.
@@ -38,8 +38,8 @@ type Registration struct {
 	Disabled bool
 }
 
-// Patch changes what is not nil. An empty EventTypes sets the default again, an empty Groups every group, an
-// empty Headers none. A URL or header value sent back as a view shows it (redacted) stays as it is.
+// Patch changes the fields that are not nil. An empty EventTypes restores the default, an empty Groups selects all
+// groups, and empty Headers remove all headers. A redacted URL or header value keeps the stored one.
 type Patch struct {
 	URL         *string
 	EventTypes  *[]string
@@ -47,7 +47,7 @@ type Patch struct {
 	Headers     *map[string]string
 	Description *string
 	Enabled     *bool
-	// Format must be what it was.
+	// Format cannot be changed, so it must be nil or the current one.
 	Format, RoutingKey, Template *string
 	RemindEvery                  *time.Duration
 	Concurrency                  *int
@@ -55,13 +55,13 @@ type Patch struct {
 
 // RotateSecret asks for a new secret.
 type RotateSecret struct {
-	// Secret as in Registration; "": one is made.
+	// Secret is as in Registration. If it is "", one is generated.
 	Secret string
-	// Overlap is how long the old secret goes on signing beside the new one; nil: 24 h, 0: not at all, at most 7 days.
+	// Overlap is how long the old secret keeps signing beside the new one, up to 7 days. nil means 24 h.
 	Overlap *time.Duration
 }
 
-// Webhook is an endpoint as it is shown.
+// Webhook is a webhook's record without its secrets.
 type Webhook struct {
 	ID string
 	// URL has its credentials and query redacted, and AdminURL only its password. With a Format, both hide the
@@ -86,7 +86,7 @@ type Webhook struct {
 	UpdatedAt      time.Time
 	// BrokenSince is set while it has the alarm webhook.broken, and PausedUntil during a Retry-After.
 	BrokenSince, PausedUntil time.Time
-	// Secret is present in the answers of Create and RotateSecret only.
+	// Secret is set only in the results of Create and RotateSecret.
 	Secret string
 	// OldSecretExpiresAt is set while two secrets sign.
 	OldSecretExpiresAt time.Time

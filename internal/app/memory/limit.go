@@ -24,7 +24,7 @@ type source struct {
 	// read returns bytes, or 0 for no limit.
 	read func(context.Context) (int64, error)
 
-	// last outlasts a failed read, as for lack of a file descriptor. failing is true since one.
+	// last is the last value, which stays in force after a failed read. failing is true until the next successful one.
 	last    int64
 	failing bool
 }

@@ -36,9 +36,9 @@ func readUsage() usage {
 
 const (
 	paceEvery = 250 * time.Millisecond
-	// collectEvery is the aim for the time between two collections, in paces.
+	// collectEvery is the target time between two collections, in runs of the pacer.
 	collectEvery = 20
-	// smoothing is the time constant of the allocation rate's average, in paces.
+	// smoothing is the time constant of the allocation rate's average, in runs of the pacer.
 	smoothing = 6
 	// These bound GOGC.
 	minPercent, maxPercent = 20, 300
@@ -51,7 +51,7 @@ const (
 // rest, that wastes hundreds of megabytes. For a small and busy one, a few more save most of the collector's time.
 type pacer struct {
 	allocated int64
-	// rate is the moving average of the bytes that are allocated in one pace.
+	// rate is the moving average of the bytes that are allocated between two runs of the pacer.
 	rate    int64
 	percent int
 	// grown is true from a burst of work until the process is at rest again.

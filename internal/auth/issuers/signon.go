@@ -81,7 +81,8 @@ func (s *Source) FinishLogin(w http.ResponseWriter, r *http.Request, callback st
 	http.SetCookie(w, auth.Cookie(r, cookie.Name, "", -1))
 	login, _ := url.ParseQuery(cookie.Value) // a damaged one fails below
 	next = login.Get("next")
-	if response.Get("error") == invalidScope || response.Get("error_description") == invalidScope { // the latter: Cognito
+	// The latter: Cognito.
+	if response.Get("error") == invalidScope || response.Get("error_description") == invalidScope {
 		try, _ := strconv.Atoi(login.Get("try"))
 		if page, _ := s.beginLogin(w, r, callback, next, try+1); page != "" {
 			return "", next, &auth.LoginAgainError{Page: page}

@@ -66,5 +66,6 @@ func hasNews(d *state.Draft, sent *state.Delivery) bool {
 	alarmKey := sent.AlarmKey
 	raises := func(e state.Event) bool { return e.Type == alarmKey.Alarm && e.Group == alarmKey.Group }
 	return slices.ContainsFunc(d.Emitted(), raises) ||
-		sent.ToldThrough > 0 && len(AlarmOf(alarmKey.Alarm).RaisedAfter(&d.State, alarmKey.Group, sent.ToldThrough, 1)) > 0
+		sent.ToldThrough > 0 && len(AlarmOf(alarmKey.Alarm).RaisedAfter(&d.State, alarmKey.Group, sent.ToldThrough,
+			1)) > 0
 }

@@ -8,8 +8,8 @@ import (
 // People get the state of an alarm, and not each of its events. So an event adds no message while one about its topic
 // waits: that one is worded only when it is sent.
 
-// AlarmKeyOf returns the topic of an event for a webhook. It is zero unless the webhook has a format, and the event raises
-// or ends an alarm.
+// AlarmKeyOf returns the topic of an event for a webhook. It is zero unless the webhook has a format, and the event
+// raises or ends an alarm.
 func AlarmKeyOf(w *state.Webhook, t model.EventType, group string) state.AlarmKey {
 	if w == nil || w.Format == "" {
 		return state.AlarmKey{}
@@ -48,7 +48,8 @@ func replaceMessage(d *state.Draft, sent *state.Delivery) {
 	if sent.AlarmKey.IsZero() {
 		return
 	}
-	if last := d.Deliveries.About(sent.WebhookID, sent.AlarmKey, state.DeliveryDelivered); last != nil && last.Escalated {
+	if last := d.Deliveries.About(sent.WebhookID, sent.AlarmKey, state.DeliveryDelivered); last != nil &&
+		last.Escalated {
 		earlier := *last
 		earlier.Escalated = false
 		d.PutDelivery(&earlier)

@@ -29,8 +29,9 @@ func ForgetRestoredPeers(d *state.Draft) {
 // onlyCordon returns the record of a worker that has ended without work. Any process under its id joins again.
 func onlyCordon(p *state.Peer, now time.Time) *state.Peer {
 	return &state.Peer{
-		Group: p.Group, ID: p.ID, FirstSeen: p.FirstSeen, LastSeen: p.LastSeen, Labels: p.Labels, Placement: p.Placement,
-		Cordon: p.Cordon, Drains: p.Drains, EpisodeCount: p.EpisodeCount,
+		Group: p.Group, ID: p.ID, FirstSeen: p.FirstSeen, LastSeen: p.LastSeen, Labels: p.Labels,
+		Placement: p.Placement,
+		Cordon:    p.Cordon, Drains: p.Drains, EpisodeCount: p.EpisodeCount,
 		Status: model.StatusTerminated, Since: now, WorkFinished: true,
 		Drain: &state.Drain{
 			Intent: model.IntentGraceful, InitiatedAt: now, ExpectedCompletionAt: now, Deadline: now, ReceivedAt: now,

@@ -58,7 +58,8 @@ func (o *ownership) place() {
 // successor is full only because it is still stopping a subscription, and no other worker is available.
 func (o *ownership) successorIsStopping() bool {
 	next := o.peer(o.Next)
-	if !choice.Offers(&o.d.State, next, o.Placement) || o.d.Placements.Count(o.Group, o.Next) > next.Placement.Capacity {
+	if !choice.Offers(&o.d.State, next, o.Placement) ||
+		o.d.Placements.Count(o.Group, o.Next) > next.Placement.Capacity {
 		return false
 	}
 	if owned, _ := o.d.Placements.ListSize(o.Group, o.Next); owned < next.Placement.Capacity {
