@@ -132,10 +132,10 @@ linters:
       # %w in every wrap; comparing and asserting through errors.Is and errors.As.
       errorf-multi: true
     spancheck:
-      # What hands a span to its caller begins it there.
+      # These functions return their span, which the caller must end.
       extra-start-span-signatures:
-        - 'internal/bus\.Core\)\.(sending|processing|startSpan):opentelemetry'
-        - 'internal/api\.API\)\.begin:opentelemetry'
+        - 'internal/bus\.Core\)\.(startSendSpan|startProcessSpan|startSpan):opentelemetry'
+        - 'internal/api\.API\)\.startSpan:opentelemetry'
         - 'internal/webhook\.client\)\.beginAttempt:opentelemetry'
     forbidigo:
       analyze-types: true

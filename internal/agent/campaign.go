@@ -10,7 +10,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/agent/keeper"
 )
 
-// ErrUnanswered says that no server answered the attempts of Options.Once.
+// ErrUnanswered means that no server responded to the attempts of Options.Once.
 var ErrUnanswered = errors.New("no server answered")
 
 // term is the outcome of one run of the command.

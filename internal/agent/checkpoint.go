@@ -100,7 +100,7 @@ func (r *shareRun) save(text []byte) error {
 	return saveText(r.share, text)
 }
 
-// checkpoint answers with the newest value, or with nothing.
+// checkpoint responds with the newest value, or with an empty body.
 func (e *shareEndpoint) checkpoint(w http.ResponseWriter, r *http.Request) {
 	run := e.find(w, r)
 	if run == nil {
@@ -115,7 +115,7 @@ func (e *shareEndpoint) checkpoint(w http.ResponseWriter, r *http.Request) {
 	_, _ = w.Write(value) // a child that went away does not read it
 }
 
-// flush answers once the service has stored the checkpoint.
+// flush responds once the service has stored the checkpoint.
 func (e *shareEndpoint) flush(w http.ResponseWriter, r *http.Request) {
 	run := e.find(w, r)
 	if run == nil {

@@ -21,7 +21,7 @@ type exit struct {
 	words string
 }
 
-// passed is the exit code that tells the same: shells' own convention for signals.
+// passed returns the agent's exit code for the child's end. For a signal, it follows the shells' convention.
 func (e exit) passed() int {
 	if e.signal != 0 {
 		return 128 + int(e.signal)
@@ -49,7 +49,7 @@ type failedError struct{ exit }
 
 func (f failedError) Error() string { return "the child: " + f.String() }
 
-// Metadata is what the service shows of it.
+// Metadata describes the child's end for the shutdown notification.
 func (e exit) Metadata() map[string]any {
 	m := map[string]any{"exit_code": e.passed()}
 	if e.signal != 0 {
@@ -58,7 +58,7 @@ func (e exit) Metadata() map[string]any {
 	return m
 }
 
-// Finished tells the worker that the child runs no more, although it failed.
+// Finished tells the worker that the child has ended, although it failed.
 func (failedError) Finished() bool { return true }
 
 // child is the wrapped program, with all processes that it starts.

@@ -14,10 +14,10 @@ import (
 	"github.com/coordsvc/coordsvc/client"
 )
 
-// maxBody is enough for all the names that the service takes.
+// maxBody is large enough for all the subscriptions that the service accepts.
 const maxBody = 256 << 10
 
-// endpoint is where the child says what it does.
+// endpoint is the local HTTP server to which the child reports its state.
 type endpoint struct {
 	listener net.Listener
 	server   *http.Server
@@ -25,7 +25,7 @@ type endpoint struct {
 	worker *client.Worker
 }
 
-// openEndpoint binds the address, so that the child can be told it; serve answers.
+// openEndpoint binds the address first, so that it can be passed to the child. serve then handles the requests.
 func openEndpoint(ctx context.Context, address string) (*endpoint, error) {
 	mux := http.NewServeMux()
 	e, err := listen(ctx, address, mux)

@@ -17,7 +17,7 @@ import (
 const (
 	// DefaultReload is how long a program of Options.List gets to follow a change, unless ReadyAfter is set.
 	DefaultReload = time.Second
-	// gatherChanges lets the names of one answer cause one reload.
+	// gatherChanges is a short delay, so that all changes of one response cause a single reload.
 	gatherChanges = 50 * time.Millisecond
 )
 

@@ -13,9 +13,9 @@ import (
 
 // ListOptions say how one program learns all of the agent's subscriptions.
 type ListOptions struct {
-	// Path is the file that lists them. Format is one of ListFormats; empty: the first.
+	// Path is the file that lists the subscriptions. Format is one of ListFormats, and defaults to the first.
 	Path, Format string
-	// Reload is sent after each change; 0: the program watches the file.
+	// Reload is the signal that is sent after each change. With 0, the program must watch the file.
 	Reload syscall.Signal
 }
 

@@ -16,9 +16,9 @@ import (
 	"github.com/coordsvc/coordsvc/internal/agent/preemption"
 )
 
-// Options say what is wrapped and how it is reported.
+// Options configures the program that the agent runs, and how it is reported.
 type Options struct {
-	// Command is the program with its arguments; Environ what it is given, to which the agent adds Endpoint's URL.
+	// Command is the program with its arguments. Environ is its environment, to which the agent adds Endpoint's URL.
 	Command []string
 	Environ []string
 	Stdin   io.Reader
@@ -27,9 +27,9 @@ type Options struct {
 	// Signals are those that came to the agent.
 	Signals <-chan os.Signal
 
-	// Worker is who is reported, where and until when.
+	// Worker has the worker's identity, the service's address and the drain's timeout.
 	Worker client.Options
-	// Endpoint is a loopback address for the child to say what it does; empty: none. Port 0: any.
+	// Endpoint is a loopback address at which the child can report its state, or "" for none. Port 0 picks a free one.
 	Endpoint string
 	// StateFile and StateCommand are other ways for that: a file that is read when it changes, a shell command that
 	// prints the same.
@@ -38,8 +38,7 @@ type Options struct {
 	StateInterval time.Duration
 	// SignalDelay is how long the signal that ends the child waits for the notification to be acknowledged.
 	SignalDelay time.Duration
-	// Overstay: a child that is still there at the end of its drain window goes on, and is reported as overdue.
-	// Else it is killed.
+	// Overstay lets a child keep running after its drain's deadline, and reports it as overdue. Otherwise it is killed.
 	Overstay bool
 	// StopSignal, if set, asks the child to stop in place of SIGTERM and SIGINT.
 	StopSignal syscall.Signal
@@ -62,13 +61,13 @@ type Options struct {
 	Prepare bool
 	// ReportStderr adds the last lines of standard error to each failure of a program of Each.
 	ReportStderr bool
-	// ProbeListen is the address of the readiness probe; empty: none.
+	// ProbeListen is the address of the readiness probe, or "" for none.
 	ProbeListen string
 	// Elect names an election. The command runs only while this agent leads it. For Once see client.Candidacy.
 	Elect string
 	Lease time.Duration
 	Once  bool
-	// Preemption is what is watched for the notice that the machine will be taken away.
+	// Preemption says which clouds to ask for a notice that the machine will be shut down.
 	Preemption preemption.Options
 	Logger     *slog.Logger
 
@@ -137,7 +136,7 @@ func (o *Options) validateEach() error {
 	return o.List.validate()
 }
 
-// Validate names what is wrong.
+// Validate returns an error for invalid options.
 func (o *Options) Validate() error {
 	if len(o.Command) == 0 {
 		return errors.New("no command to run; give it after --, as in: coordsvc agent --instance-id w1 -- ./worker --its-flag")

@@ -15,7 +15,7 @@ import (
 // ownerWait is how long a program's question waits for the end of a handover.
 const ownerWait = 10 * time.Second
 
-// owner answers with the address at which a subscription of the group is served.
+// owner responds with the address of the worker that runs a subscription of the group.
 func (e *shareEndpoint) owner(w http.ResponseWriter, r *http.Request) {
 	if e.find(w, r) == nil {
 		return

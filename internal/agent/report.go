@@ -13,7 +13,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// report is what a child says of itself. What is absent stays as it was.
+// report is the state that a child reports. An absent field keeps its value.
 type report struct {
 	Subscriptions *[]string `json:"subscriptions"`
 	InFlight      *int64    `json:"in_flight_count"`

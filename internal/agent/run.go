@@ -13,10 +13,10 @@ import (
 	"github.com/coordsvc/coordsvc/internal/agent/preemption"
 )
 
-// EnvEndpoint is how the child learns where it can say what it does.
+// EnvEndpoint is the variable that gives the child the URL for its reports.
 const EnvEndpoint = "COORDSVC_AGENT"
 
-// ErrNotStarted says that there is no child.
+// ErrNotStarted means that the child could not be started.
 var ErrNotStarted = errors.New("the command could not be started")
 
 // agent is one run.
@@ -25,14 +25,14 @@ type agent struct {
 	environ []string
 	child   *child
 	worker  *client.Worker
-	// ended is closed when the child is gone; end is valid then.
+	// ended is closed when the child has exited, and end is valid from then on.
 	ended chan struct{}
 	end   exit
 	// noticed are the clouds' notices, as many as there can be.
 	noticed chan preemption.Notice
 
-	// leaving is the signal that ends the child, once there is one; due is when it goes at the latest, killed when the
-	// window is over.
+	// leaving is the signal that will stop the child, once a shutdown has begun. due is when it is sent at the latest,
+	// and killed is when the drain's time is over.
 	leaving os.Signal
 	sent    bool
 	due     *time.Timer
@@ -74,7 +74,7 @@ func Run(ctx context.Context, o Options) (int, error) {
 		defer at.close()
 		a.environ = append(a.environ[:len(a.environ):len(a.environ)], EnvEndpoint+"="+at.url())
 	}
-	// What is wrong with the worker's options is said before there is a child; nothing is sent before there is one.
+	// Validate the worker's options before starting the child, but send nothing until the child runs.
 	o.Worker.OnDrain = a.drained
 	if o.StopOnLost { // the agent cannot stop a part of the child, so it stops all of it
 		o.Worker.OnClaimLost = func(_ context.Context, c client.Claim) {
@@ -181,7 +181,7 @@ func (a *agent) signalled(s os.Signal) (announced <-chan struct{}) {
 	return a.leave(s, client.Departure{Within: a.opts.Worker.DrainTimeout})
 }
 
-// preempted logs a notice and returns its drain. The window is what is left of the machine, where that is shorter.
+// preempted logs a preemption notice, and returns its drain, which ends no later than the machine does.
 func preempted(o *Options, n preemption.Notice) client.Departure {
 	window := o.Worker.DrainTimeout
 	if n.Within > 0 {
@@ -194,7 +194,7 @@ func preempted(o *Options, n preemption.Notice) client.Departure {
 	}
 }
 
-// leave begins the drain; the signal follows when that was acknowledged.
+// leave begins the drain. The child gets its signal once the service has acknowledged the drain.
 func (a *agent) leave(s os.Signal, d client.Departure) (announced <-chan struct{}) {
 	a.leaving = s
 	a.worker.Drain(d)

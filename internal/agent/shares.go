@@ -83,7 +83,7 @@ func (e *shareEndpoint) add(r *shareRun) (url string, remove func()) {
 	}
 }
 
-// find answers 404 and returns nil if the run has ended.
+// find returns a run. If the run has ended, it responds with 404 and returns nil.
 func (e *shareEndpoint) find(w http.ResponseWriter, r *http.Request) *shareRun {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -95,7 +95,7 @@ func (e *shareEndpoint) find(w http.ResponseWriter, r *http.Request) *shareRun {
 	return found
 }
 
-// own answers with the fencing token once the previous owner has stopped.
+// own responds with the fencing token, once the previous owner has stopped.
 func (e *shareEndpoint) own(w http.ResponseWriter, r *http.Request) {
 	run := e.find(w, r)
 	if run == nil {
@@ -111,7 +111,7 @@ func (e *shareEndpoint) own(w http.ResponseWriter, r *http.Request) {
 	_, _ = fmt.Fprintln(w, token)
 }
 
-// stopping answers with nothing until the program is asked to stop.
+// stopping is a long poll that ends when the program is asked to stop.
 func (e *shareEndpoint) stopping(w http.ResponseWriter, r *http.Request) {
 	run := e.find(w, r)
 	if run == nil {

@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// watchState reads the state file or command again and again, and hands on what is new in it.
+// watchState polls the state file or command, and passes each change on.
 func (a *agent) watchState(ctx context.Context) {
 	read := a.readFile
 	if a.opts.StateCommand != "" {
@@ -48,7 +48,7 @@ func (a *agent) watchState(ctx context.Context) {
 	}
 }
 
-// readFile reads the file; one that is not there yet says nothing.
+// readFile reads the state file. A file that does not exist yet reports nothing.
 func (a *agent) readFile(context.Context) ([]byte, error) {
 	f, err := os.Open(a.opts.StateFile)
 	if errors.Is(err, fs.ErrNotExist) {

@@ -101,7 +101,7 @@ func (a *API) mayCall(operation string, s auth.Scope) bool {
 	return slices.ContainsFunc(a.rules[operation].Scopes, s.Allows)
 }
 
-// authorizeRouted authorizes a call that came through the router, and narrows the request's principal to its rights for
+// authorizeRouted authorises a call that came through the router, and narrows the request's principal to its rights for
 // that call.
 func (a *API) authorizeRouted(c echo.Context, operation string, request any) error {
 	r := c.Request()
@@ -160,7 +160,7 @@ func (a *API) authorize(r *http.Request, operation string, request any) error {
 	return err
 }
 
-// authorizeHeartbeat authorizes a heartbeat. Heartbeats bypass the router, and this path must not allocate.
+// authorizeHeartbeat authorises a heartbeat. Heartbeats bypass the router, and this path must not allocate.
 func (a *API) authorizeHeartbeat(r *http.Request, operation string, hb *model.Heartbeat) error {
 	s := subject{group: hb.Group, instance: hb.InstanceID}
 	p, err := a.checkScope(r, operation)

@@ -27,9 +27,9 @@ const (
 	pause = 10 * time.Millisecond
 )
 
-// Append adds a token to a file, which it creates when there is none, and returns the token: it stands nowhere else,
-// and cannot be had again. Everything that is in the file stays as it is, comments too. It is done when the file is on
-// disk; of several at once, none is lost. An *InvalidError says what is wrong with the arguments or with the file.
+// Append adds a new token to a file, which it creates if necessary, and returns the token. The file has only its hash,
+// so the token cannot be recovered. The rest of the file stays as it is, including comments. The write is durable, and
+// concurrent calls lose no token. An *InvalidError describes a mistake in the arguments or in the file.
 func Append(path string, e Entry) (string, error) {
 	if flaws := e.flaws(); len(flaws) > 0 {
 		return "", refuse(flaws)
@@ -86,7 +86,7 @@ func appended(path string, old []byte, added entry) ([]byte, error) {
 		content = append(content, strings.Repeat(" ", indent)+line...)
 	}
 	content = append(content, rest...)
-	// The file may be written in a way that nothing can be added to its end; what would be written tells.
+	// Some YAML layouts cannot be appended to, so parse the result before writing it.
 	if after, faults := decode(content); len(faults) > 0 || !isAppended(after.entries, doc.entries, added) {
 		return nil, invalid(path, []fault{
 			{
@@ -110,7 +110,7 @@ func cutBefore(content []byte, key *yaml.Node) (before, rest []byte) {
 	return slices.Concat(lines[:n]...), slices.Concat(lines[n:]...)
 }
 
-// isAppended tells whether entries are the earlier ones and the added one.
+// isAppended reports whether entries are exactly the earlier ones and the added one.
 func isAppended(entries, earlier []entry, added entry) bool {
 	return slices.EqualFunc(entries, append(slices.Clip(earlier), added), entry.same)
 }
@@ -152,9 +152,9 @@ func unquoted(text string) yaml.Node {
 	return yaml.Node{Kind: yaml.ScalarNode, Value: text}
 }
 
-// replace writes a file anew, atomically and durably, from what it held; one caller at a time does.
+// replace rewrites a file from its old content, atomically and durably. Concurrent callers take turns.
 func replace(path string, change func(old []byte) ([]byte, error)) (err error) {
-	// A link stays one: what it leads to is replaced.
+	// If the path is a symbolic link, keep it, and replace its target.
 	target, err := filepath.EvalSymlinks(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		target = path

@@ -14,10 +14,10 @@ import (
 // maxText is the longest name, group or pattern, in bytes. Names and ids of the API are no longer.
 const maxText = 255
 
-// flaw is what is wrong with one key of an entry, and what would be right.
+// flaw describes an invalid key of an entry, and what is allowed there.
 type flaw struct{ key, detail string }
 
-// flaws are the rules of what a principal may look like, in one place for the file and for who adds to it.
+// flaws validates a principal. Both reading the file and adding to it use these rules.
 func (p Principal) flaws() []flaw {
 	var all []flaw
 	add := func(key, detail string) {
@@ -68,7 +68,7 @@ func checkText(text, right string) string {
 	return ""
 }
 
-// quoted is a text as errors show it: short, and without what must not show.
+// quoted returns a text for an error message: shortened, and without anything that looks like a token.
 func quoted(text string) string {
 	const most = 64
 	shown := redacted(text)

@@ -12,18 +12,18 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// InvalidError tells what is wrong with a token file, or with what was to be added to one, and what would be right.
+// InvalidError describes the mistakes in a token file, or in an entry that was to be added to it.
 type InvalidError struct{ detail string }
 
 func (e *InvalidError) Error() string { return e.detail }
 
-// fault is one thing that is wrong in a file; line 0 is no place.
+// fault is one mistake in a file. Line 0 means the file as a whole.
 type fault struct {
 	line   int
 	detail string
 }
 
-// invalid makes an error of faults; nil when there are none.
+// invalid returns an error for some faults, or nil if there are none.
 func invalid(path string, faults []fault) error {
 	if len(faults) == 0 {
 		return nil
@@ -69,7 +69,7 @@ func (doc document) empty() bool { return len(doc.entries)+len(doc.accounts)+len
 
 // decoder walks over the nodes of one file, so that every fault can name its line.
 type decoder struct {
-	// subject is what the faults are about, in front of them.
+	// subject is the prefix of the faults' messages, which names the entry.
 	subject string
 	faults  []fault
 }
@@ -164,7 +164,7 @@ func (d *decoder) flaws(p Principal, fields map[string]*yaml.Node) {
 	}
 }
 
-// faulty tells whether something is known to be wrong with a line, so that the same is not told twice.
+// faulty reports whether a line already has a fault, so that one mistake is not reported twice.
 func (d *decoder) faulty(node *yaml.Node) bool {
 	for _, f := range d.faults {
 		if f.line == node.Line {
@@ -243,7 +243,7 @@ func (d *decoder) hash(e *entry, value *yaml.Node) {
 	e.hash = hash(sum)
 }
 
-// disagreements are what entries that are right by themselves may not have in common, and must.
+// disagreements finds the conflicts between entries that are each valid by themselves.
 func disagreements(entries []entry) []fault {
 	var faults []fault
 	byID := map[string]int{}
@@ -273,7 +273,7 @@ func disagreements(entries []entry) []fault {
 	return faults
 }
 
-// place is how faults call the entry that stands at an index.
+// place returns the name of the entry at an index, for error messages.
 func (e entry) place(index int) string {
 	if e.line == 0 {
 		return fmt.Sprintf("the new token (%s)", quoted(e.Name))

@@ -31,7 +31,7 @@ func (d *decoder) mapping(node *yaml.Node, right string) []pair {
 	return pairs
 }
 
-// resolved is what an alias stands for, and every other node itself.
+// resolved returns the target of a YAML alias, and any other node unchanged.
 func resolved(node *yaml.Node) *yaml.Node {
 	if node.Kind == yaml.AliasNode {
 		return node.Alias
@@ -49,7 +49,7 @@ func nameOf(node *yaml.Node) string {
 	return ""
 }
 
-// text reads one plain value, whatever YAML takes it for: an id may consist of digits.
+// text reads a scalar as a string, whatever its YAML type, because an id may consist of digits.
 func (d *decoder) text(key string, node *yaml.Node) string {
 	switch {
 	case isNull(node):

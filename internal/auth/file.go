@@ -16,9 +16,9 @@ type Options struct {
 	Path string
 	// Admin, if set, is an admin's token that counts as an entry of the file.
 	Admin string
-	// Every is how often Run looks for a change; 0: every second.
+	// Every is how often Run checks the file for a change. The default is a second.
 	Every time.Duration
-	// Now is the clock; nil: the machine's.
+	// Now is the clock. The default is time.Now.
 	Now func() time.Time
 	// Logger records each version of the file that is loaded or refused. It may be nil.
 	Logger *slog.Logger
@@ -34,7 +34,7 @@ type File struct {
 	options Options
 	current atomic.Pointer[state]
 
-	// Only Run uses these fields, for what it saw last. seen is nil if the file could not be read.
+	// Only Run uses these fields, which describe the file at its last check. seen is nil if the file could not be read.
 	seen   os.FileInfo
 	readAt time.Time
 	digest hash // of the content in force
@@ -42,7 +42,7 @@ type File struct {
 	warned map[string]string
 }
 
-// state is what is in force, and why a newer version is not.
+// state has the tokens in force, and the reason why a newer version of the file was rejected.
 type state struct {
 	tokens  *Tokens
 	problem string
@@ -95,7 +95,7 @@ func (f *File) Since() time.Time { return f.current.Load().since }
 // Warnings are those of the version in force.
 func (f *File) Warnings() []string { return f.current.Load().tokens.Warnings() }
 
-// Run looks for changes until the context ends; it returns nil then. It may run once.
+// Run reloads the file when it changes, until the context ends, and then returns nil. Call it only once.
 func (f *File) Run(ctx context.Context) error {
 	ticker := time.NewTicker(f.options.Every)
 	defer ticker.Stop()
@@ -110,7 +110,7 @@ func (f *File) Run(ctx context.Context) error {
 	}
 }
 
-// poll looks once. Links are followed: what a link leads to now is another file, with another state.
+// poll checks the file once. It follows symbolic links, so that a new target counts as a change.
 func (f *File) poll() {
 	if info, err := os.Stat(f.options.Path); err == nil && f.unchanged(info) {
 		return
@@ -129,7 +129,7 @@ func (f *File) poll() {
 	}
 }
 
-// unchanged tells whether a file in this state has been read already.
+// unchanged reports whether this version of the file has already been read.
 func (f *File) unchanged(info os.FileInfo) bool {
 	return f.seen != nil && os.SameFile(f.seen, info) && f.seen.Size() == info.Size() && f.seen.Mode() == info.Mode() &&
 		f.seen.ModTime().Equal(info.ModTime()) && f.readAt.Sub(info.ModTime()) > mtimeResolution

@@ -17,7 +17,7 @@ const (
 	Absolute = 12 * time.Hour
 )
 
-// TokenSource know who a token belongs to.
+// TokenSource finds the principal of a token.
 type TokenSource interface {
 	// Identify returns the principal of a token. An error other than ErrRefused has a cause that the caller may read.
 	Identify(token string) (Principal, error)
@@ -31,17 +31,17 @@ type Logouts interface {
 	LoggedOut(principal, session string, expires time.Time) bool
 }
 
-// GateOptions are what a Gate is made of. All but Now are required.
+// GateOptions configures a Gate. All fields but Now are required.
 type GateOptions struct {
 	Tokens  TokenSource
 	Logouts Logouts
-	// Key signs sessions; it is the same at all replicas. It may fail while the store that keeps it is away.
+	// Key returns the key that signs sessions, which all replicas share. It may fail while the store is unavailable.
 	Key func(ctx context.Context) ([]byte, error)
 	// Now defaults to time.Now.
 	Now func() time.Time
 }
 
-// Gate knows who sends a request.
+// Gate authenticates requests, by a bearer token or by a session's cookie.
 type Gate struct{ opts GateOptions }
 
 // ErrRefused says that a token is unknown.
@@ -70,8 +70,7 @@ func NewGate(o GateOptions) (*Gate, error) {
 	return &Gate{o}, nil
 }
 
-// Authenticate says who sends the request. A bearer token counts before a session: where both come, the
-// token was meant.
+// Authenticate returns the principal of a request. A bearer token takes precedence over a session.
 func (g *Gate) Authenticate(r *http.Request) (Principal, error) {
 	if header := r.Header.Get("Authorization"); header != "" {
 		token, ok := FromHeader(header)
@@ -100,7 +99,7 @@ func (g *Gate) loggedIn(r *http.Request) (session, Principal, bool) {
 	return s, p, true
 }
 
-// Login begins a session for who has the token. The error is ErrRefused, or says that the store is away.
+// Login begins a session for a token's principal. It returns ErrRefused for an unknown token, or the store's error.
 func (g *Gate) Login(w http.ResponseWriter, r *http.Request, token string) (Principal, error) {
 	id, formed := ID(token)
 	if !formed {
@@ -137,8 +136,8 @@ func (g *Gate) Renew(w http.ResponseWriter, r *http.Request) {
 	_ = g.give(w, r, s)
 }
 
-// Logout ends the session with its copies, and takes it from the browser. After an error, the browser keeps it, so that
-// its user can try again.
+// Logout revokes the session, including copies of its cookie, and deletes the cookie. After an error, the browser keeps
+// the cookie, so that its user can try again.
 func (g *Gate) Logout(w http.ResponseWriter, r *http.Request) error {
 	if s, p, ok := g.loggedIn(r); ok {
 		// A browser that is closed right after the click must not cancel it.
@@ -180,7 +179,7 @@ func (g *Gate) session(r *http.Request) (session, bool) {
 	return s, ok && !now.Before(s.began.Add(-time.Minute)) && now.Before(s.expires())
 }
 
-// The cookie's names. Without TLS no browser takes one with the prefix.
+// The cookie's names. A browser accepts the prefix __Host- only over TLS.
 const (
 	secureName = "__Host-coordsvc_session"
 	plainName  = "coordsvc_session"
@@ -212,6 +211,5 @@ func Cookie(r *http.Request, name, value string, maxAge int) *http.Cookie {
 	}
 }
 
-// OverTLS reports whether the client speaks TLS, to this process or to a trusted proxy before it, which then
-// stands in the URL.
+// OverTLS reports whether the client uses TLS, to this process or to a trusted proxy in front of it.
 func OverTLS(r *http.Request) bool { return r.TLS != nil || r.URL.Scheme == "https" }

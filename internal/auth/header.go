@@ -27,7 +27,7 @@ func FromHeader(authorization string) (token string, ok bool) {
 	return token, true
 }
 
-// inToken tells whether the character may stand in a bearer token, save for the padding at its end.
+// inToken reports whether a character is allowed in a bearer token, apart from its trailing padding.
 func inToken(r rune) bool {
 	return r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune("-._~+/", r)
 }

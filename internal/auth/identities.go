@@ -27,7 +27,7 @@ type Identity struct {
 // Identities are in the file's order. Do not change them.
 func (t *Tokens) Identities() []Identity { return t.identities }
 
-// Conditions lists what a token must have, as people read it.
+// Conditions describes for people which claims a token must have.
 func (id *Identity) Conditions() (all []string) {
 	for _, claim := range slices.Sorted(maps.Keys(id.Claims)) {
 		all = append(all, claim+"="+strings.Join(id.Claims[claim], "|"))

@@ -5,11 +5,11 @@ import (
 	"fmt"
 )
 
-// ID returns the id within a token, which is no secret; false for what is no token.
+// ID returns the id within a token, which is no secret. It returns false for a malformed token.
 func ID(token string) (string, bool) { return idOf(token) }
 
-// Lookup returns the principal whose token has an id. It proves nothing: it tells whether a token that was verified
-// before still stands in the file, and what it may do now.
+// Lookup returns the principal for a token's id. It does not authenticate: it only shows whether a token that was
+// verified earlier is still in the file, and what it may do now.
 func (f *File) Lookup(id string) (Principal, bool) {
 	e, known := f.current.Load().tokens.byID[id]
 	return f.inForce(e.Entry, known)

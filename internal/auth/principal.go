@@ -14,8 +14,8 @@ import (
 // Scope is what a principal may do.
 type Scope string
 
-// The scopes. An admin may do what an operator may, an operator what a viewer may; both may also act as a worker, to
-// test by hand. A worker may do nothing else. Members is the part of an operator that lists and edits members.
+// The scopes. admin includes operator, and operator includes viewer. Both may also act as a worker, for tests by hand.
+// worker allows nothing else. members is the part of operator that lists and edits members.
 const (
 	Worker   Scope = "worker"
 	Members  Scope = "members"
@@ -24,12 +24,12 @@ const (
 	Admin    Scope = "admin"
 )
 
-// Valid tells whether it is one of the scopes.
+// Valid reports whether s is a known scope.
 func (s Scope) Valid() bool {
 	return s == Worker || s == Members || s == Viewer || s == Operator || s == Admin
 }
 
-// Allows tells whether who has this scope may do what needs that one.
+// Allows reports whether this scope includes the needed one.
 func (s Scope) Allows(need Scope) bool {
 	switch s {
 	case Admin:
@@ -51,10 +51,10 @@ type Principal struct {
 	Scope Scope
 	// Groups are literal, and GroupPatterns as Instances. Read them with Team.
 	Groups, GroupPatterns []string
-	// Instances are patterns of the ids that it may speak for; none: all. `*` is any run of characters, `?` any one of
-	// them, `[a-z]` one of a class; a slash is a character like any other.
+	// Instances are patterns for the ids of the workers that it may act for. If there are none, it may act for all. `*`
+	// matches any text including slashes, `?` any one character, and `[a-z]` one of a class.
 	Instances []string
-	// RateLimit is its requests a second; 0 for the service's limit, or Unlimited.
+	// RateLimit is its limit of requests per second, or 0 for the service's limit, or Unlimited.
 	RateLimit int
 	// Entries are the identities of a caller that has several scopes, the highest first. See For.
 	Entries []Principal
@@ -82,10 +82,10 @@ func ParseRateLimit(text string) (int, error) {
 	return n, nil
 }
 
-// MaxRateLimit is more than a replica can answer.
+// MaxRateLimit is more than a replica can serve.
 const MaxRateLimit = 1_000_000
 
-// RateLimitText is what ParseRateLimit reads; "" for the service's limit.
+// RateLimitText returns the limit in the form that ParseRateLimit reads, or "" for the service's limit.
 func (p Principal) RateLimitText() string {
 	switch p.RateLimit {
 	case 0:
@@ -113,7 +113,7 @@ func (p Principal) Team() model.Team {
 	return model.Team{Groups: p.Groups, Patterns: p.GroupPatterns}
 }
 
-// CoversInstance tells whether the principal may speak for an instance, of whatever group.
+// CoversInstance reports whether the principal may act for a worker with this id, in any group.
 func (p Principal) CoversInstance(instanceID string) bool {
 	return len(p.Instances) == 0 || slices.ContainsFunc(p.Instances, func(pattern string) bool {
 		return glob.Match(pattern, instanceID)

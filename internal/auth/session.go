@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// session is what a cookie says: which token was shown, when, and when the session was last used.
+// session is the content of a cookie: the token's id, the time of the login, and the time of its last use.
 type session struct {
 	id          string
 	began, used time.Time
@@ -44,11 +44,11 @@ func signature(text string, key []byte) string {
 	return base64.RawURLEncoding.EncodeToString(mac.Sum(nil))
 }
 
-// maxSession bounds what is looked at.
+// maxSession limits the size of a cookie that is parsed.
 const maxSession = 4 << 10
 
-// readSession reads what sign wrote with the same key; the signature is compared in constant time, and before
-// anything is read.
+// readSession verifies and decodes a cookie that sign has written. It compares the signature first, and in constant
+// time.
 func readSession(value string, key []byte) (session, bool) {
 	end := strings.LastIndexByte(value, '.')
 	if end < 0 || len(value) > maxSession || len(key) == 0 ||

@@ -31,10 +31,10 @@ func newToken() (token, id string) {
 	return prefix + id + "_" + encoding.EncodeToString(random[idBytes:]), id
 }
 
-// hash is what the file keeps of a token.
+// hash returns the hash of a token, which is all that the file stores.
 type hash = [sha256.Size]byte
 
-// idOf returns the id within a token; false for what is no token, whatever it says.
+// idOf returns the id within a token, or false for a malformed token.
 func idOf(token string) (string, bool) {
 	if len(token) != tokenLength || !strings.HasPrefix(token, prefix) || token[len(prefix)+idLength] != '_' {
 		return "", false
@@ -42,12 +42,12 @@ func idOf(token string) (string, bool) {
 	return token[len(prefix) : len(prefix)+idLength], true
 }
 
-// validID tells whether it could be a token's id.
+// validID reports whether a text has the form of a token's id.
 func validID(id string) bool {
 	return len(id) == idLength && strings.Trim(id, alphabet) == ""
 }
 
-// secret is what looks like a token or its hash, whole or in part.
+// secret matches anything that looks like a token or its hash, or like a part of one.
 var secret = regexp.MustCompile(`(?i)coordsvc_[0-9a-z]{8}_[0-9a-z]+|[0-9a-z]{40,}`)
 
 // redacted is the text without anything that looks like a token or a hash. Errors quote what people wrote, and people

@@ -15,7 +15,7 @@ import (
 	"time"
 )
 
-// maxFile bounds what is read of a token file.
+// maxFile limits the size of a token file.
 const maxFile = 16 << 20
 
 // Entry is one token of a file as people may see it: without its id and its hash.
@@ -117,8 +117,7 @@ func modeWarnings(path string, mode fs.FileMode) []string {
 	}
 }
 
-// Verify returns a token's entry, which may have expired. A token that the file does not know costs what a
-// known one does.
+// Verify returns a token's entry, which may have expired. It takes equally long for a known and an unknown token.
 func (t *Tokens) Verify(token string) (Entry, bool) {
 	id, ok := idOf(token)
 	if !ok {
@@ -134,7 +133,7 @@ func (t *Tokens) Verify(token string) (Entry, bool) {
 	return e.Entry, true
 }
 
-// Warnings tell what does not keep the file from being used, but should be mended.
+// Warnings describe the problems that do not keep the file from being used.
 func (t *Tokens) Warnings() []string { return slices.Clone(t.warnings) }
 
 // Entries are the tokens in the file's order.

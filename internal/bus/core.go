@@ -66,7 +66,7 @@ type Core struct {
 
 	options Options
 	broker  Broker
-	// run is a random id of this process, by which it recognizes its own messages.
+	// run is a random id of this process, by which it recognises its own messages.
 	run string
 	// groups has the group of each bound source.
 	groups map[string]string

@@ -22,7 +22,7 @@ import (
 
 const envToken = "COORDSVC_TOKEN" //nolint:gosec // its name, not its value
 
-// What the environment may say of preemption, for it is the same for all workers of a machine.
+// The environment variables for preemption, which is configured alike for all workers of a machine.
 const (
 	envWatchPreemption    = "COORDSVC_AGENT_WATCH_PREEMPTION"
 	envPreemptionEndpoint = "COORDSVC_AGENT_PREEMPTION_ENDPOINT"

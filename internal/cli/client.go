@@ -33,7 +33,7 @@ const (
 type clientFlags struct {
 	streams *streams
 	server  string
-	// tokenFile holds the bearer token; without one it is in the environment, or there is none.
+	// tokenFile has the bearer token. Without it, the token comes from the environment.
 	tokenFile string
 	// caFile vouches for an https:// server. holds is the certificate that the server itself has, where it is
 	// on this machine.
@@ -103,10 +103,10 @@ func (f *clientFlags) servers() (all []string, _ error) {
 	return all, nil
 }
 
-// apiError is an answer that is no success.
+// apiError is an error response of the service.
 type apiError struct {
 	status int
-	// kind is the problem's type. A proxy's answer has none.
+	// kind is the problem's type. A proxy's response has none.
 	kind   string
 	title  string
 	detail string
@@ -154,7 +154,8 @@ func (f *clientFlags) send(ctx context.Context, r request) ([]byte, error) {
 	return c.fetch(ctx, r)
 }
 
-// tokenOf reads the bearer token from a file where one is named, else from the environment; "" for none.
+// tokenOf returns the bearer token from the file, if one is named, and otherwise from the environment. It is "" without
+// one.
 func tokenOf(s *streams, file string) (string, error) {
 	if file == "" {
 		return strings.TrimSpace(s.getenv(envToken)), nil

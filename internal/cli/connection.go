@@ -18,7 +18,7 @@ import (
 	"github.com/cenkalti/backoff/v5"
 )
 
-// maxResponse bounds what is read of an answer: the largest lists a workload's 10,000 names.
+// maxResponse limits the size of a response. The largest one lists a workload's 10,000 names.
 const maxResponse = 16 << 20
 
 // connection sends a command's requests to any of the replicas.
@@ -39,7 +39,7 @@ type request struct {
 	// checkWith is set if a repeat would act twice. Such a request is repeated only if it cannot have arrived. It is
 	// the command that shows the outcome.
 	checkWith string
-	// silence is how long the answer's body may pause. The default is one replica's share of --timeout.
+	// silence is how long a response's body may pause. The default is one replica's share of --timeout.
 	silence time.Duration
 }
 
@@ -59,7 +59,7 @@ func (f *clientFlags) connect() (*connection, error) {
 
 func (c *connection) close() { c.http.CloseIdleConnections() }
 
-// fetch sends a request until a replica answers or --timeout ends, and returns the answer's body.
+// fetch sends a request until a replica responds or --timeout ends, and returns the response's body.
 func (c *connection) fetch(ctx context.Context, r request) ([]byte, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, c.flags.timeout, fmt.Errorf("no answer within %s", c.flags.timeout))
 	defer cancel()
@@ -73,7 +73,7 @@ func (c *connection) fetch(ctx context.Context, r request) ([]byte, error) {
 	return response, err
 }
 
-// retry tries the replicas in turn, and again while that can help. read gets the body of a successful answer.
+// retry tries the replicas in turn, for as long as a retry can help. read gets the body of a successful response.
 func (c *connection) retry(ctx context.Context, r request, read func(io.Reader) error) error {
 	waits := &backoff.ExponentialBackOff{
 		InitialInterval: 200 * time.Millisecond, RandomizationFactor: 0.5, Multiplier: 2, MaxInterval: 2 * time.Second,

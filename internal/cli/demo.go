@@ -110,8 +110,8 @@ func (f *demoFlags) serveAndDrive(ctx context.Context, s *streams) error {
 	return withService(ctx, s, options, func(ctx context.Context, url string) error { return f.drive(ctx, s, url) })
 }
 
-// withService runs a service and its workers; when one of them ends, so does the other, the workers first. Without a
-// data directory the store is temporary.
+// withService runs a service and its simulated workers. When either ends, it stops the other, the workers first.
+// Without a data directory, the store is temporary.
 func withService(
 	ctx context.Context, s *streams, options app.Options, workers func(ctx context.Context, url string) error,
 ) error {
@@ -127,7 +127,7 @@ func withService(
 	listening := make(chan net.Addr, 1)
 	options.OnListening = func(a net.Addr) { listening <- a }
 
-	// The service outlives the fleet, so that the fleet can take its webhook back.
+	// The service outlives the workers, so that they can delete their webhook.
 	serviceCtx, stopService := context.WithCancel(context.WithoutCancel(ctx))
 	fleetCtx, stopFleet := context.WithCancel(ctx)
 	defer stopService()

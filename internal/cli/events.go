@@ -176,7 +176,7 @@ type follower struct {
 	client   *clientFlags
 	filter   eventFilter
 	position string
-	// away is true once the follower has said that the service does not answer.
+	// away is true once the follower has warned that the service does not respond.
 	away bool
 }
 

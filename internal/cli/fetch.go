@@ -15,7 +15,8 @@ import (
 	"github.com/coordsvc/coordsvc/client/rest"
 )
 
-// decoded is an answer with its text. -o json prints the text, so that the fields of a newer service are kept.
+// decoded is a response together with its JSON. -o json prints that JSON, so that the fields of a newer service are
+// kept.
 type decoded[T any] struct {
 	value T
 	text  json.RawMessage
@@ -30,7 +31,7 @@ func (d *decoded[T]) UnmarshalJSON(text []byte) error {
 // MarshalJSON implements json.Marshaler.
 func (d decoded[T]) MarshalJSON() ([]byte, error) { return d.text, nil }
 
-// callFor sends a request, and decodes the answer.
+// callFor sends a request, and decodes the response.
 func callFor[T any](ctx context.Context, client *clientFlags, r request) (response T, err error) {
 	text, err := client.send(ctx, r)
 	if err == nil && json.Unmarshal(text, &response) != nil {

@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// peerFlags are what heartbeats and shutdown notifications share.
+// peerFlags are the flags that the commands heartbeat and shutdown share.
 type peerFlags struct {
 	instanceID, group, incarnation string
 	subscriptions                  []string
@@ -32,7 +32,7 @@ func (p *peerFlags) register(cmd *cobra.Command) {
 
 var unexpanded = regexp.MustCompile(`\$\([A-Z_][A-Z0-9_]*\)`)
 
-// fields are those of the message; what was not given stays out, because an absent key means something
+// fields returns the message's fields. It omits those whose flags were not given, because an absent key means something
 // else than a zero.
 func (p *peerFlags) fields(cmd *cobra.Command, s *streams) (map[string]any, error) {
 	if p.instanceID == "" {

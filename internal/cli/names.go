@@ -49,7 +49,7 @@ func (f *clientFlags) subscriptionsIn(ctx context.Context, group string, args []
 	return names
 }
 
-// oddNames has what a name seldom has on purpose. The first match counts.
+// oddNames has patterns for what a name seldom has on purpose. The first match counts.
 //
 //nolint:gochecknoglobals // it never changes
 var oddNames = []struct {

@@ -13,7 +13,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model/spelling"
 )
 
-// Process has what the program was started with.
+// Process has the program's arguments, environment and streams.
 type Process struct {
 	Args, Environ  []string
 	Stdout, Stderr io.Writer

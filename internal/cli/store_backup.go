@@ -39,7 +39,7 @@ func downloadBackup(ctx context.Context, client *clientFlags, read func(io.Reade
 	return download(ctx, client, request{method: http.MethodGet, path: "/v1/backup", accept: "application/gzip"}, read)
 }
 
-// download is for an answer of any size. It calls read again for each retry.
+// download streams a response of any size. It calls read again for each retry.
 func download(ctx context.Context, client *clientFlags, r request, read func(io.Reader) error) error {
 	c, err := client.connect()
 	if err != nil {

@@ -90,7 +90,7 @@ func (c *column) hasOnly(texts ...string) bool {
 
 const (
 	columnGap = 2
-	// narrowest still tells two pods of one deployment apart.
+	// narrowest is the minimum width of a shortened column, which still tells two pods of one deployment apart.
 	narrowest = 12
 )
 
@@ -231,10 +231,10 @@ func troubleFirst(rows table) table {
 		return rows
 	}
 	rank := func(row []any) int {
-		switch state := cellText(row[i]); {
-		case state == "down":
+		switch state := cellText(row[i]); state {
+		case "down":
 			return -1
-		case state == "terminated":
+		case "terminated":
 			return 3
 		default:
 			return slices.Index([]string{red, yellow, green}, cmp.Or(colourOf(state), green))

@@ -169,7 +169,7 @@ changed file.`,
 	return cmd
 }
 
-// tokenError gives what the caller must put right the exit code of wrong usage, and leaves what the machine refused.
+// tokenError gives an error in the user's input the exit code for wrong usage. It leaves other errors as they are.
 func tokenError(err error) error {
 	var invalid *auth.InvalidError
 	if errors.As(err, &invalid) {

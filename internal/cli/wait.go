@@ -76,7 +76,8 @@ func await(ctx context.Context, client *clientFlags, limit time.Duration, look f
 	}
 }
 
-// outage reports whether the service did not answer. A proxy without a backend may answer 404 in its place.
+// outage reports whether an error means that the service is unreachable. A proxy without a backend may respond with
+// 404.
 func outage(err error) bool {
 	refused, is := errors.AsType[*apiError](err)
 	fromProxy := is && refused.kind == "" && refused.status == http.StatusNotFound

@@ -15,14 +15,15 @@ import (
 )
 
 const (
-	// headerCaller carries who asked, and headerProof that a replica says so.
+	// headerCaller identifies the original caller of a forwarded request, and headerProof has the replica's signature
+	// of it.
 	headerCaller = "Coordsvc-Caller"
 	headerProof  = "Coordsvc-Proof"
-	// headerNotExecuted marks the refusal of a replica that does not lead: nothing was done.
+	// headerNotExecuted marks the response of a replica that is not the leader, and so has done nothing.
 	headerNotExecuted = "Coordsvc-Not-Begun"
 )
 
-// caller is who sent a request to the replica that forwards it, as that replica knows it.
+// caller is the original sender of a request, as the forwarding replica knows it.
 type caller struct {
 	address    string
 	https      bool
@@ -46,7 +47,7 @@ func parseCaller(text string) (c caller, ok bool) {
 	return caller{fields[0], fields[1] == "true", fields[2] == "true", time.UnixMicro(at)}, err == nil
 }
 
-// signer signs callers with one secret. It keeps what it has prepared for that.
+// signer signs forwarded requests with one secret, and pools its HMACs.
 type signer struct{ macs sync.Pool }
 
 func newSigner(secret string) *signer {
@@ -68,7 +69,8 @@ type callerKey struct{}
 // IsForwarded reports whether a request claims to come from another replica.
 func IsForwarded(r *http.Request) bool { return len(r.Header[headerProof]) > 0 }
 
-// verify returns a forwarded request as its caller made it. It is not ok unless a replica signed it for the leader.
+// verify returns a forwarded request as its original caller sent it. It fails unless a replica has signed the request
+// for this leader.
 func (s *forwarder) verify(r *http.Request) (_ *http.Request, ok bool) {
 	l := s.leader.Load()
 	if l == nil || l.Secret == "" {
@@ -92,13 +94,14 @@ func (s *forwarder) verify(r *http.Request) (_ *http.Request, ok bool) {
 	return r, true
 }
 
-// ReceivedAt is when another replica received the request, in its own clock; the zero time where none forwarded it.
+// ReceivedAt returns when the forwarding replica received a request, by its own clock. It is zero if the request was
+// not forwarded.
 func ReceivedAt(ctx context.Context) time.Time {
 	c, _ := ctx.Value(callerKey{}).(caller)
 	return c.receivedAt
 }
 
-// ReadOnly reports whether the request came to a replica whose dashboard can only be read.
+// ReadOnly reports whether the request came through a replica whose dashboard is read-only.
 func ReadOnly(ctx context.Context) bool {
 	c, _ := ctx.Value(callerKey{}).(caller)
 	return c.readOnly
@@ -107,7 +110,7 @@ func ReadOnly(ctx context.Context) bool {
 // MarkNotExecuted says that nothing was done, as this replica does not lead. The forwarding replica retries.
 func MarkNotExecuted(w http.ResponseWriter) { w.Header().Set(headerNotExecuted, "1") }
 
-// refuseNotExecuted answers a request that was forwarded to a replica that does not lead.
+// refuseNotExecuted responds to a request that was forwarded to a replica which is not the leader.
 func refuseNotExecuted(w http.ResponseWriter) {
 	MarkNotExecuted(w)
 	w.WriteHeader(http.StatusServiceUnavailable)

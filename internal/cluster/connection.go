@@ -15,8 +15,8 @@ import (
 )
 
 const (
-	// maxIdle is how many connections to a replica wait for their next request, and idleFor how long: its server
-	// waits for longer.
+	// maxIdle limits the idle connections to a replica. idleFor is how long they are kept, which is less than the
+	// server's idle timeout.
 	maxIdle = 256
 	idleFor = time.Minute
 	// respondWithin ends a request on a connection that has gone silent, if its caller has no timeout. The leader
@@ -24,8 +24,8 @@ const (
 	respondWithin = 70 * time.Second
 )
 
-// connections is the transport to the leader. The requesting goroutine writes and reads by itself. http.Transport adds
-// two goroutines to each request, and then BenchmarkHeartbeatsThroughAStandby misses its target.
+// connections is the transport to the leader, in which the requesting goroutine does its own I/O. http.Transport would
+// add two goroutines to each request, which is too slow for forwarded heartbeats.
 type connections struct {
 	dialTLS    func(ctx context.Context, network, address string) (net.Conn, error)
 	repeatable func(*http.Request) bool
@@ -66,9 +66,9 @@ func (cs *connections) RoundTrip(r *http.Request) (*http.Response, error) {
 		}
 		return nil, err
 	}
-	resp.Body = &answer{ReadCloser: resp.Body, whole: resp.Body == http.NoBody, end: func(whole bool) {
+	resp.Body = &pooledBody{ReadCloser: resp.Body, whole: resp.Body == http.NoBody, end: func(whole bool) {
 		if unwatch() && whole && !resp.Close {
-			cs.keep(c, r)
+			cs.putBack(c, r)
 		} else {
 			_ = c.Close()
 		}
@@ -133,8 +133,9 @@ func (cs *connections) take() (c *connection) {
 	return c
 }
 
-// keep keeps a connection for another request. If the caller keeps its own alive, the two close together.
-func (cs *connections) keep(c *connection, answered *http.Request) {
+// putBack puts a connection back for reuse. If the caller keeps its own connection alive, the two are tied, and close
+// together.
+func (cs *connections) putBack(c *connection, answered *http.Request) {
 	c.idleSince = time.Now()
 	c.generation = cs.generation.Load()
 	if KeepsAlive(answered) {
@@ -178,14 +179,14 @@ func (cs *connections) closeIdle() {
 	}
 }
 
-// discard reads an answer to its end, because otherwise its connection would be closed.
+// discard reads a response to its end, so that its connection can be reused.
 func discard(resp *http.Response) {
 	_, _ = io.Copy(io.Discard, io.LimitReader(resp.Body, maxKept))
 	_ = resp.Body.Close()
 }
 
-// answer gives its connection back once it was read to its end.
-type answer struct {
+// pooledBody is a response's body, which returns its connection to the pool once it is read to its end.
+type pooledBody struct {
 	io.ReadCloser
 
 	whole bool
@@ -193,14 +194,14 @@ type answer struct {
 }
 
 // Read implements io.Reader.
-func (a *answer) Read(p []byte) (int, error) {
+func (a *pooledBody) Read(p []byte) (int, error) {
 	n, err := a.ReadCloser.Read(p)
 	a.whole = a.whole || errors.Is(err, io.EOF)
 	return n, err
 }
 
 // Close implements io.Closer.
-func (a *answer) Close() error {
+func (a *pooledBody) Close() error {
 	if a.end != nil {
 		a.end(a.whole)
 		a.end = nil

@@ -27,11 +27,11 @@ const (
 	// isolatedAfter outlasts the time in which replicas disagree during a failover.
 	isolatedAfter = 2 * time.Second
 	probeTimeout  = time.Second
-	// headerContact is in the answers to /readyz of a replica that leads, or has just reached the leader.
+	// headerContact is set in the /readyz response of a replica that leads, or has just reached the leader.
 	headerContact = "Coordsvc-Leader-Contact"
 )
 
-// suspicion says since when a leader may be working that this replica cannot reach.
+// suspicion records since when there may be a working leader that this replica cannot reach.
 type suspicion struct {
 	since time.Time
 	// leader is the one that this replica could not reach; nil if it knew none.
@@ -123,7 +123,8 @@ func (r *Replica) seemsAlone(ctx context.Context, named *leader) bool {
 	return slices.Contains(answers, hasLeader) || storeAway && noneAnswers
 }
 
-// unreachableLeaderRenews needs no third replica, but Consul shows no renewals.
+// unreachableLeaderRenews reports whether a leader that this replica cannot reach still renews its lock. That check
+// needs no third replica, but does not work on Consul, which shows no renewals.
 func (r *Replica) unreachableLeaderRenews() bool {
 	elector, shows := r.opts.Elector.(interface{ LeaderRenewedAt() time.Time })
 	since := r.unreachableSince.Load()
@@ -152,7 +153,8 @@ func (r *Replica) probeOthers(ctx context.Context, named *leader) []probeRespons
 	return answers
 }
 
-// probe uses /readyz, because it needs no secret: a replica without its store does not know the present leader's.
+// probe asks another replica whether it has a leader. It uses /readyz, because a replica without its store does not
+// know the current leader's secret.
 func (r *Replica) probe(ctx context.Context, url string) probeResponse {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url+"/readyz", http.NoBody)
 	if err != nil {
@@ -188,7 +190,8 @@ func (r *Replica) setIsolation(s *suspicion) {
 	}
 }
 
-// isolated ends as soon as the store names another leader.
+// isolated reports whether this replica alone cannot reach the leader. That ends as soon as the store names another
+// leader.
 func (s *forwarder) isolated() bool {
 	is := s.isolation.Load()
 	return is != nil && is.leader == s.leader.Load()

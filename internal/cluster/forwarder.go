@@ -30,9 +30,9 @@ type forwarder struct {
 	// waiting counts the requests that wait for a leader, up to maxWaiting.
 	waiting    atomic.Int64
 	maxWaiting int64
-	// leader is nil while there is none. last is the newest that there was: it may still answer.
+	// leader is nil while there is none. last is the most recent leader, which may still respond.
 	leader, last atomic.Pointer[leader]
-	// fallback is last while the store is away and last still leads.
+	// fallback is the last leader while the store is unavailable and that replica still leads.
 	fallback atomic.Pointer[leader]
 	// isolation is nil unless other replicas have a leader that this one cannot reach.
 	isolation        atomic.Pointer[suspicion]
@@ -84,7 +84,7 @@ func newForwarder(o Options) *forwarder {
 	return s
 }
 
-// overlap is how long a replaced leader may still answer the requests that it had begun.
+// overlap is how long a replaced leader may still respond to the requests that it had begun.
 const overlap = 250 * time.Millisecond
 
 // setLeader takes the zero address for no leader. Only one goroutine calls it.
@@ -111,7 +111,7 @@ func (s *forwarder) setFallback(l *leader) {
 	}
 }
 
-// target is where requests go now; nil if they must wait.
+// target returns the leader to forward to, or nil if requests must wait.
 func (s *forwarder) target() (*leader, error) {
 	if s.isolated() {
 		return nil, errIsolated
@@ -122,7 +122,8 @@ func (s *forwarder) target() (*leader, error) {
 // LeaderChanged returns a channel that is closed when requests next go to another leader, or to none.
 func (s *forwarder) LeaderChanged() <-chan struct{} { return s.changes.Changed() }
 
-// forward does without httputil.ReverseProxy, with which BenchmarkHeartbeatsThroughAStandby can miss its target.
+// forward sends a request to the leader, and copies its response. httputil.ReverseProxy would be too slow for forwarded
+// heartbeats.
 func (s *forwarder) forward(w http.ResponseWriter, r *http.Request) {
 	if isLongLived(r) {
 		w = &streaming{w, http.NewResponseController(w)}
@@ -149,7 +150,7 @@ func (s *forwarder) forward(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// outgoing drops the headers of this hop, and names the caller.
+// outgoing returns the request for the leader, without the hop-by-hop headers and with the original caller.
 func (s *forwarder) outgoing(r *http.Request) *http.Request {
 	out := r.WithContext(r.Context())
 	out.URL = new(*r.URL)

@@ -15,7 +15,7 @@ import (
 // them after each answer.
 const headerKeepAlive = "Coordsvc-Keep-Alive"
 
-// Inbounds follows the connections of a server's callers. The zero value is ready for use.
+// Inbounds tracks a server's incoming connections. The zero value is ready for use.
 type Inbounds struct {
 	// byConn maps a net.Conn to its *inbound.
 	byConn sync.Map

@@ -22,7 +22,7 @@ const (
 	closedPath   = statusPath + "/closed-lifeline"
 )
 
-// lifeline is the API's answer.
+// lifeline is the API's response to a request for a lifeline.
 type lifeline struct {
 	Group       string `json:"group"`
 	InstanceID  string `json:"instance_id"`
@@ -30,8 +30,8 @@ type lifeline struct {
 	Direct      bool   `json:"direct"`
 }
 
-// heldBack keeps an answer from its caller.
-type heldBack struct {
+// bufferedResponse is a ResponseWriter that buffers a response instead of sending it.
+type bufferedResponse struct {
 	bytes.Buffer
 
 	header http.Header
@@ -39,14 +39,14 @@ type heldBack struct {
 }
 
 // Header implements http.ResponseWriter.
-func (h *heldBack) Header() http.Header { return h.header }
+func (h *bufferedResponse) Header() http.Header { return h.header }
 
 // WriteHeader implements http.ResponseWriter.
-func (h *heldBack) WriteHeader(status int) { h.status = status }
+func (h *bufferedResponse) WriteHeader(status int) { h.status = status }
 
 // serveLifeline takes a direct connection away from the HTTP server, which would keep its buffers and its stack.
 func (r *Replica) serveLifeline(w http.ResponseWriter, in *http.Request) {
-	answer := heldBack{header: w.Header(), status: http.StatusOK}
+	answer := bufferedResponse{header: w.Header(), status: http.StatusOK}
 	r.route(&answer, in, LifelinePath)
 	var line lifeline
 	_ = json.Unmarshal(answer.Bytes(), &line) // a refusal is not direct
@@ -80,7 +80,7 @@ func (r *Replica) serveLifeline(w http.ResponseWriter, in *http.Request) {
 
 // awaitClose returns true if the other end has closed a connection, without a reset and without sending anything.
 func (r *Replica) awaitClose(conn net.Conn) (clean bool) {
-	if secure, is := conn.(*tls.Conn); is { // only a living process sends the farewell of TLS
+	if secure, is := conn.(*tls.Conn); is { // only a living process sends TLS's close_notify
 		conn = secure.NetConn()
 	}
 	defer conn.Close() //nolint:errcheck // nothing is left to send

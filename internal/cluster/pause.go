@@ -7,7 +7,8 @@ import (
 )
 
 const (
-	// pauseAfter is the gap between two ticks that counts as a pause. A request that waited less is hardly outdated.
+	// pauseAfter is the gap between two ticks that means that the process was paused. A request that has waited less is
+	// still current.
 	pauseAfter = time.Second
 	// backlog is how long after a pause a replica still reads requests that had queued up.
 	backlog = 250 * time.Millisecond
@@ -16,7 +17,8 @@ const (
 // pauses detects that this process was frozen, swapped out or suspended.
 type pauses struct {
 	began time.Time
-	// ticked and woke count from began. They are 0 for never.
+	// ticked and woke are the times of the last tick and of the end of the last pause, counted from began. 0 means
+	// never.
 	ticked, woke atomic.Int64
 }
 

@@ -15,15 +15,15 @@ var (
 	errPaused   = errors.New("this replica was paused and discarded the request")
 	errIsolated = errors.New("this replica is isolated from the store or the leader; another one may work")
 	errStopping = errors.New("this replica is stopping")
-	// errLost: the leader may have executed the request.
+	// errLost means that the connection broke, so the leader may have executed the request.
 	errLost = errors.New("the leader was lost before it answered")
-	// errBody: the caller broke off, or framed the body wrongly.
+	// errBody means that the caller disconnected during the request's body, or sent a malformed one.
 	errBody = errors.New("the body could not be read to its end")
 )
 
-// fail answers where no leader did.
+// fail sends the error response for a request that no leader has handled.
 func (s *forwarder) fail(w http.ResponseWriter, r *http.Request, err error) {
-	if errors.Is(err, errBody) { // as the leader would say it
+	if errors.Is(err, errBody) { // the same response as the leader would give
 		wire.WriteProblem(w, http.StatusBadRequest, "urn:coordsvc:problem:malformed-json",
 			"The body is not valid JSON", errBody.Error())
 		return
@@ -53,8 +53,8 @@ func (s *forwarder) refuse(w http.ResponseWriter, r *http.Request, detail string
 
 func readsHTML(r *http.Request) bool { return strings.Contains(r.Header.Get("Accept"), "text/html") }
 
-// UnavailableResponse answers that the service cannot help now. A browser gets a page with the Causes, which asks again
-// by itself.
+// UnavailableResponse is the 503 for a request that the service cannot handle now. A browser gets a page with the
+// Causes, which reloads itself.
 type UnavailableResponse struct {
 	Detail, BasePath string
 	Causes           []string
@@ -64,7 +64,7 @@ type UnavailableResponse struct {
 func (f UnavailableResponse) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	h := w.Header()
 	h.Set("Retry-After", "1")
-	h.Set("Connection", "close") // a balancer of connections may lead the next one to another replica
+	h.Set("Connection", "close") // so that a load balancer can send the next request to another replica
 	h.Set("Cache-Control", "no-store")
 	if !readsHTML(r) {
 		wire.WriteProblem(w, http.StatusServiceUnavailable, "urn:coordsvc:problem:unavailable",

@@ -15,7 +15,7 @@ import (
 // Status is what a replica sends to the leader every second.
 type Status struct {
 	Identity string `json:"identity"`
-	// Run names the process.
+	// Run is a random id of the process.
 	Run       string             `json:"run"`
 	URL       string             `json:"url,omitempty"`
 	Version   string             `json:"version,omitempty"`
@@ -25,18 +25,18 @@ type Status struct {
 	ReplicaURL string `json:"replica_url,omitempty"`
 	// Refused is true if it has refused a caller at one of its limits since its last accepted status.
 	Refused bool `json:"refused,omitempty"`
-	// Barred is true while it yields its identity to a twin.
+	// Barred is true while it stays out of elections, because another process has the same identity.
 	Barred bool `json:"barred,omitempty"`
 	// SentAt is by its own clock.
 	SentAt time.Time `json:"said_at"`
 }
 
-// statusReply is the leader's answer.
+// statusReply is the leader's response to a Status.
 type statusReply struct {
 	Replicas int `json:"replicas"`
 	// URLs are where the standbys are reached.
 	URLs []string `json:"urls,omitempty"`
-	// Twin is where another process answers to the same identity; nil: there is none.
+	// Twin is the address of another process with the same identity, or nil.
 	Twin *string `json:"twin,omitempty"`
 	// Contested is true if a process at another address has just reported under that identity. That may be a dead
 	// predecessor, unless Rival is true too.
@@ -47,7 +47,7 @@ type statusReply struct {
 const (
 	// replicaTimeout is how long a replica may be out of contact with the leader.
 	replicaTimeout = 15 * time.Second
-	// livingWithin is the silence after which a process no longer contests its identity.
+	// livingWithin is how recently a process must have reported to count as a rival for its identity.
 	livingWithin = statusEvery + statusTimeout
 	// maxSkew is the difference of clocks that is logged.
 	maxSkew = time.Second
@@ -61,11 +61,11 @@ type registry struct {
 	mu sync.Mutex
 	// others has the other replicas, by their process's unique id.
 	others map[string]received
-	// reply is what the leader said last.
+	// reply is the leader's last response.
 	reply statusReply
-	// barredUntil outlasts a change of leader: the next one does not know the twin at once.
+	// barredUntil outlasts a change of leader, because the next leader does not know of the duplicate identity at once.
 	barredUntil time.Time
-	// admitted stays true from the first reply that left this replica's identity to it.
+	// admitted becomes true with the first response that reports no duplicate of this replica's identity.
 	admitted bool
 	// urls are those of the newest reply that this replica sent or received. They outlast its term.
 	urls    []string
@@ -182,14 +182,15 @@ func (r *registry) reset() {
 	r.reply = statusReply{}
 }
 
-// HasTwin reports whether another process answers to this replica's identity.
+// HasTwin reports whether another process uses this replica's identity.
 func (r *registry) HasTwin() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.reply.Twin != nil || !time.Now().After(r.barredUntil)
 }
 
-// barred returns until when this replica yields its identity to a twin, and whether that is now.
+// barred returns until when this replica stays out of elections because of a duplicate identity, and whether it does so
+// now.
 func (r *registry) barred() (until time.Time, now bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -223,7 +224,7 @@ func (r *registry) notAdmitted() string {
 
 const noLeaderYet = "starting: no leader has answered yet"
 
-// Views are the replicas in the order of their names, the leader being this one.
+// Views returns the replicas sorted by name, as the leader knows them.
 func (r *registry) Views() []model.ReplicaView {
 	self := r.self
 	now := time.Now()
@@ -242,7 +243,7 @@ func (r *registry) Views() []model.ReplicaView {
 	return views
 }
 
-// Count is how many replicas there are, as far as this one knows.
+// Count returns the number of replicas that this one knows of.
 func (r *registry) Count() int {
 	r.mu.Lock()
 	defer r.mu.Unlock()

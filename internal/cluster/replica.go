@@ -47,12 +47,12 @@ type Options struct {
 	DialTLS func(ctx context.Context, network, address string) (net.Conn, error)
 }
 
-// Replica answers requests while it leads, and forwards them otherwise.
+// Replica handles requests while it is the leader, and forwards them otherwise.
 type Replica struct {
 	*forwarder
 	*registry
 
-	// Handler is the API with the pages. Set it before the first request.
+	// Handler serves the API and the dashboard. Set it before the first request.
 	Handler http.Handler
 	// active is true from when this replica serves a term until it learns of a newer one.
 	active atomic.Bool
@@ -222,10 +222,10 @@ func (r *Replica) Ready() (bool, []string) {
 	return true, nil
 }
 
-// Routes is what a replica must know of the API.
+// Routes is what a replica must know about the API's routes.
 type Routes interface {
-	// Local reports whether each replica answers a path itself.
+	// Local reports whether each replica serves a path itself.
 	Local(path string) bool
-	// Repeatable reports whether a request may be sent again after its answer was lost.
+	// Repeatable reports whether a request may be retried after its response was lost.
 	Repeatable(method, escapedPath string) bool
 }

@@ -16,7 +16,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 )
 
-// maxKept is how much of a body is kept to send it again.
+// maxKept is how much of a body is buffered for a retry.
 const maxKept = 1 << 20
 
 // The pause between two attempts at one leader grows by a quarter, because thousands of requests may wait for it.
@@ -45,7 +45,7 @@ func (s *forwarder) traced(r *http.Request) (*http.Response, error) {
 	return resp, err
 }
 
-// retry sends a request to the leader, and again where that is safe.
+// retry sends a request to the leader, and retries it where that is safe.
 func (s *forwarder) retry(r *http.Request) (*http.Response, error) {
 	arrived := time.Now()
 	kept, whole, err := keep(r)
@@ -77,7 +77,7 @@ func (s *forwarder) retry(r *http.Request) (*http.Response, error) {
 		case errors.Is(err, errStopping):
 			r = withoutWaiting(r)
 			continue
-		case notConnected(err):
+		case isDialError(err):
 			s.noteOwnLimit(err)
 		default:
 			reason = errLost
@@ -103,7 +103,7 @@ func (s *forwarder) retry(r *http.Request) (*http.Response, error) {
 	}
 }
 
-// isReplacedWithin waits until requests no longer go to l, but no longer than limit.
+// isReplacedWithin waits up to limit for another leader than l, and reports whether one came.
 func (s *forwarder) isReplacedWithin(ctx context.Context, l *leader, limit time.Duration) bool {
 	changed := s.LeaderChanged()
 	if now, _ := s.target(); now != l {
@@ -167,7 +167,7 @@ func (s *forwarder) send(r *http.Request, l *leader, kept []byte, whole bool) (*
 	return resp, nil
 }
 
-// addressed is the request to one leader, signed for it.
+// addressed returns the request with one leader's address, signed for that leader.
 func (s *forwarder) addressed(r *http.Request, l *leader, kept []byte, whole bool) *http.Request {
 	r.URL.Scheme, r.URL.Host, _ = strings.Cut(l.URL, "://")
 	if s.stopping.Err() != nil { // its exit must not look like the caller's crash
@@ -189,7 +189,7 @@ func (s *forwarder) addressed(r *http.Request, l *leader, kept []byte, whole boo
 	return r
 }
 
-// body ends in order where this replica ends a stream.
+// body is a streamed response, which ends cleanly if this replica ends the stream.
 type body struct {
 	io.ReadCloser
 
@@ -212,7 +212,7 @@ func (b *body) Close() error {
 	return b.ReadCloser.Close()
 }
 
-// keep reads the body as far as it is kept; whole when that is all of it.
+// keep buffers a request's body up to maxKept. whole is true if that is all of it.
 func keep(r *http.Request) (kept []byte, whole bool, err error) {
 	if r.Body == nil || r.Body == http.NoBody {
 		return nil, true, nil
@@ -226,8 +226,8 @@ func keep(r *http.Request) (kept []byte, whole bool, err error) {
 	return kept, len(kept) <= maxKept, err
 }
 
-// notConnected: no connection was made.
-func notConnected(err error) bool {
+// isDialError reports whether a request has failed before a connection was made.
+func isDialError(err error) bool {
 	var op *net.OpError
 	return errors.As(err, &op) && op.Op == "dial"
 }
@@ -239,7 +239,7 @@ func isStream(resp *http.Response) bool {
 // paramWait is how long a read waits for a change. A heartbeat with paramSeen waits until its answer differs.
 const paramWait, paramSeen = "wait", "seen"
 
-// isLongLived: the answer may take as long as the caller wants.
+// isLongLived reports whether a request is a stream or a long poll.
 func isLongLived(r *http.Request) bool {
 	return wantsStream(r) || r.URL.RawQuery != "" && (r.URL.Query().Has(paramWait) || r.URL.Query().Has(paramSeen))
 }
@@ -248,7 +248,7 @@ func wantsStream(r *http.Request) bool {
 	return strings.Contains(r.Header.Get("Accept"), "text/event-stream")
 }
 
-// withoutWaiting asks for what there is.
+// withoutWaiting turns a long poll into a request that returns at once.
 func withoutWaiting(r *http.Request) *http.Request {
 	query := r.URL.Query()
 	query.Del(paramWait)

@@ -16,7 +16,8 @@ const (
 	statusTimeout = 2 * time.Second
 )
 
-// sendStatus returns an error if l does not answer. It is not accepted if l does not lead.
+// sendStatus reports this replica's status to l. It fails if l does not respond, and is not accepted if l is not the
+// leader.
 func (r *Replica) sendStatus(ctx context.Context, l *leader) (accepted bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
@@ -61,7 +62,7 @@ func (r *Replica) post(ctx context.Context, l *leader, path string, report any) 
 	return r.transport.RoundTrip(r.addressed(out.WithContext(ctx), l, text, true))
 }
 
-// readReport answers with 400 if it returns false.
+// readReport decodes another replica's report. If that fails, it responds with 400, and returns false.
 func readReport(w http.ResponseWriter, in *http.Request, report any) bool {
 	err := json.NewDecoder(http.MaxBytesReader(w, in.Body, maxKept)).Decode(report)
 	if err != nil {
@@ -71,7 +72,8 @@ func readReport(w http.ResponseWriter, in *http.Request, report any) bool {
 	return true
 }
 
-// barFromElections keeps a second installation from leading the first one's workers, with its own token file.
+// barFromElections keeps this replica out of elections while another process has its identity. Otherwise a second
+// installation could lead the first one's workers, with its own token file.
 func (r *Replica) barFromElections() {
 	if !r.opts.Elector.Health().Ready { // without the store, no leader can say whether the twin lives
 		r.prolongBar()
@@ -82,7 +84,7 @@ func (r *Replica) barFromElections() {
 	}
 }
 
-// ownURL asks only once, because that can take a request to the engine.
+// ownURL returns this replica's URL. It caches the result, because finding it can take a request to the store.
 func (r *Replica) ownURL(ctx context.Context) string {
 	if r.replicaURL == "" && r.opts.URL != nil {
 		r.replicaURL = r.opts.URL(ctx)

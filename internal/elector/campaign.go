@@ -15,9 +15,9 @@ import (
 )
 
 const (
-	// lookAgain is the pause between two reads that cannot wait for a change.
-	lookAgain = 50 * time.Millisecond
-	// longPoll bounds one read, and so how long a follower goes on naming a leader while the engine is silent.
+	// pollInterval is the polling interval for a lock whose reads cannot wait for a change.
+	pollInterval = 50 * time.Millisecond
+	// longPoll limits one blocking read, and so how long a follower keeps naming a leader while the store is silent.
 	longPoll = 3 * time.Second
 	// loadingTimeout bounds a renewal while the store is loaded.
 	loadingTimeout = 5 * time.Second
@@ -93,7 +93,7 @@ func lead(ctx context.Context, t *term) {
 	}
 }
 
-// watchLeader returns when the lock is free and this replica does not stand back.
+// watchLeader returns when the lock is free and this replica may compete for it.
 func (e *Elector) watchLeader(ctx context.Context, retry backoff.BackOff) error {
 	var index uint64
 	for ctx.Err() == nil {
@@ -103,7 +103,7 @@ func (e *Elector) watchLeader(ctx context.Context, retry backoff.BackOff) error 
 		}
 		seen, err := e.options.Lock.Read(ctx, index, wait)
 		if err != nil {
-			e.observe(LockState{}) // who leads is not known
+			e.observe(LockState{}) // the leader is unknown now
 			return err
 		}
 		if own := e.abandoned.Load(); own != nil && own.Session == seen.Session { // or it holds the lock for its TTL
@@ -126,13 +126,13 @@ func (e *Elector) watchLeader(ctx context.Context, retry backoff.BackOff) error 
 		}
 		index = seen.Index
 		if index == 0 {
-			Pause(ctx, lookAgain)
+			Pause(ctx, pollInterval)
 		}
 	}
 	return nil
 }
 
-// abstains is for how long this replica still stands back.
+// abstains returns for how much longer this replica stays out of the election.
 func (e *Elector) abstains() time.Duration {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -174,8 +174,8 @@ func (e *Elector) observe(seen LockState) {
 	}
 }
 
-// compete takes the lock, unless another replica holds it. Leadership is reported only after the epoch was taken; when
-// that fails the lock is freed.
+// compete takes the lock, unless another replica holds it. It reports the leadership only after it has taken the epoch,
+// and frees the lock if that fails.
 func (e *Elector) compete(ctx context.Context) (bool, error) {
 	if held, err := e.look(ctx); err != nil || held {
 		return false, err

@@ -6,7 +6,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Elapsed runs on while the machine sleeps; Go's monotonic clock does not (CLOCK_BOOTTIME in clock_gettime(2)).
+// Elapsed returns a monotonic time that keeps running while the machine sleeps, unlike Go's own (CLOCK_BOOTTIME in
+// clock_gettime(2)).
 func Elapsed() time.Duration {
 	var ts unix.Timespec
 	if err := unix.ClockGettime(unix.CLOCK_BOOTTIME, &ts); err != nil {

@@ -27,7 +27,7 @@ type Elector struct {
 	ports.Broadcast
 
 	options Options
-	// attempt serialises TryAcquire and Release; a channel, so that waiting for it ends with the context.
+	// attempt is a mutex for TryAcquire and Release. It is a channel, so that a context can end the wait.
 	attempt chan struct{}
 	health  atomic.Pointer[model.PartHealth]
 
@@ -37,7 +37,7 @@ type Elector struct {
 	mu sync.Mutex
 	// term is nil while this replica does not hold the lock, as far as it knows.
 	term *term
-	// leader and epoch are what the lock said last.
+	// leader and epoch are the values that were last read from the lock.
 	leader  string
 	epoch   uint64
 	address ports.Address
@@ -90,7 +90,7 @@ func (e *Elector) Fence() (model.Fence, bool) {
 	return e.term.fence, true
 }
 
-// CurrentLeader implements ports.Elector. A leader in doubt does not name itself.
+// CurrentLeader implements ports.Elector. A leader whose renewal is overdue does not name itself.
 func (e *Elector) CurrentLeader() string {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -172,8 +172,8 @@ func (e *Elector) setAttempt(cancel context.CancelCauseFunc) {
 	e.cancelAttempt = cancel
 }
 
-// Release implements ports.Elector. This replica stops leading at once; freeing the lock takes at most 2 s. Run
-// then stands back for a while. To stop for good, end Run's context instead.
+// Release implements ports.Elector. This replica stops leading at once; freeing the lock takes at most 2 s. Run then
+// stays out of the election for a while. To stop for good, end Run's context instead.
 func (e *Elector) Release(ctx context.Context) error {
 	ctx, cancel := e.outliving(ctx)
 	defer cancel()

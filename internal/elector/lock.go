@@ -78,12 +78,12 @@ type Options struct {
 // DefaultAbstain is the time that the API documents for a handoff.
 const DefaultAbstain = 5 * time.Second
 
-// Within bounds a request to the engine.
+// Within returns a context for a request to the store, with a timeout.
 func Within(ctx context.Context, d time.Duration) (context.Context, context.CancelFunc) {
 	return context.WithTimeoutCause(ctx, d, fmt.Errorf("no answer within %v: %w", d, model.ErrUnavailable))
 }
 
-// Outliving bounds a request that the engine must receive even if this replica stops meanwhile.
+// Outliving returns a context for a request that must reach the store even if this replica stops meanwhile.
 func Outliving(ctx context.Context) (context.Context, context.CancelFunc) {
 	return Within(context.WithoutCancel(ctx), releaseTimeout)
 }

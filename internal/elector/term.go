@@ -12,12 +12,12 @@ import (
 // term is one tenure of the lock. Its fields are guarded by the elector's lock.
 type term struct {
 	fence model.Fence
-	// until is when trust ends, on the clock elapsed.
+	// until is when the leadership expires without a renewal, on the clock of Options.Elapsed.
 	until   time.Duration
 	elapsed func() time.Duration
-	// announced says whether the log last called this replica the leader.
+	// announced is true if the log last called this replica the leader.
 	announced bool
-	// doubt fires when trust ends.
+	// doubt fires at until.
 	doubt *time.Timer
 
 	cancel context.CancelFunc
@@ -32,7 +32,7 @@ func (t *term) stop() {
 	<-t.done
 }
 
-// begin starts a term whose lock was last seen held at the given moment.
+// begin starts a term whose lock was last known to be held at the given time.
 func (e *Elector) begin(fence model.Fence, address ports.Address, seen time.Duration) {
 	ctx, cancel := context.WithCancel(context.Background())
 	t := &term{fence: fence, elapsed: e.options.Elapsed, cancel: cancel, done: make(chan struct{})}
@@ -43,12 +43,12 @@ func (e *Elector) begin(fence model.Fence, address ports.Address, seen time.Dura
 	e.address = address
 	e.epoch = max(e.epoch, fence.Epoch)
 	t.doubt = time.AfterFunc(e.options.TrustWindow, func() { e.expire(t) })
-	e.trust(t, seen)
-	go e.keep(ctx, t)
+	e.extendLeadership(t, seen)
+	go e.keepRenewing(ctx, t)
 }
 
-// keep renews the term until it ends.
-func (e *Elector) keep(ctx context.Context, t *term) {
+// keepRenewing renews the term until it ends.
+func (e *Elector) keepRenewing(ctx context.Context, t *term) {
 	defer close(t.done)
 	tick := time.NewTicker(e.options.RenewEvery)
 	defer tick.Stop()
@@ -64,7 +64,8 @@ func (e *Elector) keep(ctx context.Context, t *term) {
 	}
 }
 
-// renew extends the trust from the moment before it asked. A lost term is ended, and no error but for keep.
+// renew renews the lock, and extends the leadership from the time before the request. If the lock is lost, it ends the
+// term.
 func (e *Elector) renew(ctx context.Context, t *term) error {
 	seen := t.elapsed()
 	ctx, cancel := Within(ctx, e.options.TrustWindow)
@@ -80,14 +81,15 @@ func (e *Elector) renew(ctx context.Context, t *term) error {
 	default:
 		e.setHealth(nil)
 		e.mu.Lock()
-		e.trust(t, seen)
+		e.extendLeadership(t, seen)
 		e.mu.Unlock()
 	}
 	return err
 }
 
-// trust counts a renewal that began at the given moment. Under the lock.
-func (e *Elector) trust(t *term, seen time.Duration) {
+// extendLeadership extends the leadership for a renewal that began at the given time. The caller must hold the
+// elector's mutex.
+func (e *Elector) extendLeadership(t *term, seen time.Duration) {
 	if e.term != t {
 		return
 	}
@@ -99,7 +101,7 @@ func (e *Elector) trust(t *term, seen time.Duration) {
 	e.announce(t)
 }
 
-// expire reports that trust has run out.
+// expire reports that the leadership has expired without a renewal.
 func (e *Elector) expire(t *term) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -108,7 +110,7 @@ func (e *Elector) expire(t *term) {
 	}
 }
 
-// announce reports that trust was gained or lost. Under the lock.
+// announce reports that the leadership was gained or lost. The caller must hold the elector's mutex.
 func (e *Elector) announce(t *term) {
 	leading := t.trusted()
 	if leading == t.announced {
@@ -124,7 +126,7 @@ func (e *Elector) announce(t *term) {
 	e.Notify()
 }
 
-// endTerm ends the term (nil: any) for this replica and returns it; nil when it had ended.
+// endTerm ends a term, or the current one if t is nil, and returns it. It returns nil if the term had already ended.
 func (e *Elector) endTerm(t *term) *term {
 	e.mu.Lock()
 	defer e.mu.Unlock()

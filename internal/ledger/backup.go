@@ -26,7 +26,7 @@ type Origin struct {
 	Cluster string `json:"cluster,omitempty"`
 	// Store is the kind of store, as `coordsvc store copy` names it.
 	Store string `json:"store,omitempty"`
-	// Respelled is the answer of Respells for that store.
+	// Respelled is the result of Respells for that store.
 	Respelled bool `json:"respelled,omitempty"`
 }
 
@@ -62,7 +62,7 @@ func WriteBackup(w io.Writer, v *state.State, origin Origin, now time.Time) erro
 	return packed.Close()
 }
 
-// Backup is a Store that can only be read, as the source of Copy.
+// Backup is a read-only Store, as the source for Copy.
 type Backup struct {
 	Origin
 
@@ -126,5 +126,5 @@ func (b *Backup) Append(context.Context, string, Entry) error { return errors.Er
 // Resumed implements Resumer.
 func (b *Backup) Resumed() uint64 { return b.entry }
 
-// Respells answers for the store from which the backup was taken.
+// Respells reports whether the store from which the backup was taken escapes some keys.
 func (b *Backup) Respells() bool { return b.Respelled }

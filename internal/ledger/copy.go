@@ -14,7 +14,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state/seal"
 )
 
-// copying is a record of a store whose copy has begun and not ended.
+// copying is the key of a record that marks an unfinished copy.
 const copying = "copying"
 
 // Errors of Copy.
@@ -27,7 +27,7 @@ var (
 type Term struct {
 	Store   Store
 	Session string
-	// Keys encrypt the secrets that Copy writes to this store in clear otherwise.
+	// Keys encrypt the secrets that Copy would otherwise write to this store in clear.
 	Keys seal.Keys
 	// Audit is a record that Copy adds to this store; nil for none.
 	Audit *state.AuditRecord
@@ -90,7 +90,7 @@ func Copy(ctx context.Context, from, to Term, replace bool) (int, error) {
 	return len(records), nil
 }
 
-// complete refuses the records of an interrupted copy.
+// complete returns an error if the records are those of an interrupted copy.
 func complete(records map[string][]byte) error {
 	if _, interrupted := records[copying]; interrupted {
 		return fmt.Errorf("%w: a copy into it was interrupted; run `coordsvc store copy` or `restore` again", ErrCorrupt)

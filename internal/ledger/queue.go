@@ -13,18 +13,18 @@ type queue struct {
 	filled chan struct{}
 
 	mu sync.Mutex
-	// open is true during a term. After its end, no writer would answer a command.
+	// open is true during a term. After its end, no writer would handle a command.
 	open    bool
 	lanes   map[string][]command
 	turns   []string
 	waiting int
-	// skips has the turns that a lane with waiting commands must leave out.
+	// skips has the number of turns that each lane must sit out.
 	skips map[string]int
 	// oldestTaken is the earliest queuedAt among the commands of the current entry, or zero.
 	oldestTaken time.Time
 }
 
-// push refuses a command if its lane holds more than is left for all others.
+// push queues a command. It rejects it if its lane already has more commands than there is room left for all others.
 func (q *queue) push(lane string, c command) error {
 	c.lane = lane
 	c.queuedAt = time.Now()

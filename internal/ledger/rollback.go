@@ -25,7 +25,7 @@ type History struct {
 	// The newest load found the entry Resumed, and went on from Began. No entry lies between them.
 	Began, Resumed uint64
 	ResumedAt      *time.Time
-	// Missed is the newest entry that a replica has seen, and has missed later.
+	// Missed is the newest entry that a replica has seen, and has later found missing.
 	Missed uint64
 }
 

@@ -75,7 +75,7 @@ type Verifier interface {
 	Verify(ctx context.Context) error
 }
 
-// Cautious is a Store whose engine can be set up in a way that endangers it.
+// Cautious is a Store that can warn about dangerous settings of its server.
 type Cautious interface {
 	// Caution names the danger and its remedy, or is "". Any goroutine may call it.
 	Caution() string

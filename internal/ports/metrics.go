@@ -16,7 +16,7 @@ type Metrics interface {
 	Acquire(result string)
 	// Event counts events by type.
 	Event(t model.EventType)
-	// Commit measures one answer of the store.
+	// Commit records the duration of one write to the store.
 	Commit(d time.Duration, err error)
 	// Dropped counts the items that a limit or a fault made the service discard, by reason.
 	Dropped(reason string, n int)

@@ -17,7 +17,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/rules/notify"
 )
 
-// State is what the gauges show, read at every scrape.
+// State has the values of the gauges, which are read at every scrape.
 type State struct {
 	query.Summary
 
@@ -25,7 +25,7 @@ type State struct {
 	ReplicaCount int
 	// WebhookQueueDepth counts deliveries that are due or waiting for their next attempt.
 	WebhookQueueDepth int
-	// BusMessages counts what became of messages since the start, by result; nil where the bus does not count.
+	// BusMessages counts the bus's messages since the start, by result. It is nil without a bus.
 	BusMessages map[string]uint64
 	// Elections are counted by state.
 	Elections map[model.ElectionState]int
@@ -41,7 +41,7 @@ type State struct {
 	Limited query.LimitCounts
 }
 
-// MaxGroups is how many values the label group takes before further groups are summed as otherGroups.
+// MaxGroups limits the values of the label "group". Further groups are summed up as otherGroups.
 const MaxGroups = 100
 
 // MaxLags is how many subscriptions have a series of their own.

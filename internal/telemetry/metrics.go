@@ -26,7 +26,7 @@ type Options struct {
 	Version   string
 	Revision  string
 	GoVersion string
-	// Scheme is what the service listens with (http).
+	// Scheme is the listener's scheme. The default is http.
 	Scheme string
 	// DropReasons, RefusalReasons and AttemptOutcomes are shown as 0 before their first count.
 	DropReasons     []string
@@ -35,7 +35,7 @@ type Options struct {
 	Logger          *slog.Logger
 }
 
-// Metrics counts what the service does. All methods are safe for concurrent use.
+// Metrics records the service's metrics. All methods are safe for concurrent use.
 type Metrics struct {
 	provider *sdkmetric.MeterProvider
 	registry *prometheus.Registry
@@ -60,7 +60,7 @@ func NewMetrics(o Options) (*Metrics, error) {
 }
 
 func providerFor(registry *prometheus.Registry) (*sdkmetric.MeterProvider, error) {
-	// The names are written out as Prometheus wants them; no translation may touch them.
+	// The names are already in Prometheus's form, so the exporter must not translate them.
 	exporter, err := otelprometheus.New(
 		otelprometheus.WithRegisterer(registry),
 		otelprometheus.WithTranslationStrategy(otlptranslator.NoTranslation),
@@ -95,7 +95,7 @@ func instrumentBuild(meter metric.Meter, o *Options) error {
 	return err
 }
 
-// ReadState sets where the gauges read from; until then they are absent.
+// ReadState sets the function from which the gauges read. Until then, they are absent.
 func (m *Metrics) ReadState(source func() State) { m.gauges.source.Store(&source) }
 
 // Handler serves /metrics.

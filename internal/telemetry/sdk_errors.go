@@ -11,8 +11,8 @@ import (
 
 var errSend = errors.New("send")
 
-// hearSDK takes over the two ways in which OpenTelemetry's SDK reports errors. The environment's logger does not
-// export, or each failure to send a log would cause the next one.
+// hearSDK routes the errors of OpenTelemetry's SDK to a logger. That logger must not export, or each failure to send a
+// log would cause the next one.
 func (e *environment) hearSDK() {
 	otel.SetLogger(funcr.New(func(_, text string) { e.reportSDK(text) }, funcr.Options{}))
 	otel.SetErrorHandler(otel.ErrorHandlerFunc(func(err error) {

@@ -100,7 +100,7 @@ type site struct {
 	streams       chan struct{}
 	coalescer     coalescer
 	submissionLog submissionLog
-	// assigning serializes the creation of assignments.
+	// assigning serialises the creation of assignments.
 	assigning sync.Mutex
 	// boot is a random id of this process.
 	boot string

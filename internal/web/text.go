@@ -59,7 +59,7 @@ func signed(d time.Duration) string {
 	return "+" + durationText(max(d, 0))
 }
 
-// capital capitalizes the first letter. It is only for our own words, which are ASCII.
+// capital capitalises the first letter. It is only for our own words, which are ASCII.
 func capital(s string) string { return strings.ToUpper(s[:min(1, len(s))]) + s[min(1, len(s)):] }
 
 func counted(n int, one, many string) string {

@@ -13,11 +13,11 @@ import (
 const (
 	connectTimeout  = time.Second
 	responseTimeout = 2 * time.Second
-	// maxResponse is more than any of the answers has.
+	// maxResponse is larger than any response of a metadata service.
 	maxResponse = 256 << 10
 )
 
-// transport never asks a proxy: what it would answer is about another machine.
+// transport uses no proxy, because the proxy's metadata would describe another machine.
 func transport(o *Options) *http.Transport {
 	dial := o.dial
 	if dial == nil {
@@ -36,7 +36,7 @@ type asker struct {
 	http *http.Client
 }
 
-// reply is what it answers.
+// reply is a metadata service's response.
 type reply struct {
 	status int
 	header http.Header
@@ -74,7 +74,7 @@ func (a *asker) ask(ctx context.Context, within time.Duration, method, path stri
 	return &reply{status: resp.StatusCode, header: resp.Header, body: strings.TrimSpace(string(body)), now: now}, nil
 }
 
-// unexpected is an answer that says nothing.
+// unexpected returns the error for a response with an unexpected status.
 func (r *reply) unexpected(path string) error {
 	return fmt.Errorf("%s: it answered %d, %.80q", path, r.status, r.body)
 }

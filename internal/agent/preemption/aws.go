@@ -35,7 +35,7 @@ type aws struct {
 	logged      time.Time
 }
 
-// pause is what AWS advises.
+// pause returns the polling interval that AWS recommends.
 func (a *aws) pause() time.Duration { return 5 * time.Second }
 
 func (a *aws) poll(ctx context.Context) (*Notice, error) {
@@ -85,7 +85,7 @@ func (a *aws) pollRecommendation(ctx context.Context) (*Notice, error) {
 	return nil, nil
 }
 
-// get answers nil where there is nothing.
+// get returns nil for a path that does not exist.
 func (a *aws) get(ctx context.Context, path string) (*reply, error) {
 	r, err := a.getOnce(ctx, path)
 	if err == nil && r.status == http.StatusUnauthorized { // the token has expired, or the machine was moved

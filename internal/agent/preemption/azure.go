@@ -47,7 +47,7 @@ func (a *azure) poll(ctx context.Context) (*Notice, error) {
 	return soonest(document.Events, name.body, r.now)
 }
 
-// azureEvent is what counts of one.
+// azureEvent has the fields of a scheduled event that matter here.
 type azureEvent struct {
 	EventType string
 	Resources []string
@@ -55,14 +55,14 @@ type azureEvent struct {
 	NotBefore string
 }
 
-// takesAway: its machines are gone after it, which they are not after the other types (Freeze, Reboot, Redeploy).
+// takesAway reports whether an event removes its machines. The types Freeze, Reboot and Redeploy do not.
 func (e azureEvent) takesAway() bool { return e.EventType == "Preempt" || e.EventType == "Terminate" }
 
 func (e azureEvent) concerns(name string) bool {
 	return slices.ContainsFunc(e.Resources, func(r string) bool { return strings.EqualFold(r, name) })
 }
 
-// soonest is the notice of the first event that takes the machine away.
+// soonest returns the notice for the earliest event that removes this machine.
 func soonest(events []azureEvent, name string, now time.Time) (*Notice, error) {
 	var first *Notice
 	for _, e := range events {

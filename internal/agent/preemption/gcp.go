@@ -11,7 +11,7 @@ import (
 
 const (
 	gcpPreempted = "/computeMetadata/v1/instance/preempted"
-	// gcpWindow is what is left of an instance that is preempted.
+	// gcpWindow is the time that a preempted instance has left.
 	gcpWindow = 30 * time.Second
 	// gcpPoll is how long the metadata server is asked to wait for a change, so that a dead connection is noticed.
 	gcpPoll = time.Minute
@@ -20,7 +20,7 @@ const (
 // gcp waits at Compute Engine's metadata server until it changes its mind.
 type gcp struct {
 	ask *asker
-	// seen is the entity tag of the newest answer; with one the next question waits for another.
+	// seen is the ETag of the newest response. With it, the next request waits for a change.
 	seen string
 }
 

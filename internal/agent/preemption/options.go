@@ -20,11 +20,11 @@ const (
 
 // Options say what is watched.
 type Options struct {
-	// Clouds are those whose metadata service is asked; empty: none.
+	// Clouds are the clouds whose metadata service is polled.
 	Clouds []string
-	// Endpoint is asked instead of the clouds' own addresses; for stand-ins.
+	// Endpoint replaces the clouds' own addresses, for tests.
 	Endpoint string
-	// Rebalance: a recommendation of AWS to rebalance is a notice, too. Else it is only logged.
+	// Rebalance treats a rebalance recommendation of AWS as a notice. Otherwise it is only logged.
 	Rebalance bool
 	Logger    *slog.Logger
 
@@ -32,7 +32,7 @@ type Options struct {
 	dial func(ctx context.Context, network, address string) (net.Conn, error)
 }
 
-// Validate names what is wrong.
+// Validate returns an error for invalid options.
 func (o *Options) Validate() error {
 	for i, cloud := range o.Clouds {
 		if cloud != AWS && cloud != GCP && cloud != Azure {
@@ -60,8 +60,7 @@ func (o *Options) Validate() error {
 	return nil
 }
 
-// everywhere is the link-local address of all three metadata services; needing no name server, it works where
-// that one does not.
+// everywhere is the link-local address that all three metadata services have. It works without DNS.
 const everywhere = "http://169.254.169.254"
 
 func (o *Options) base() string {
@@ -73,13 +72,14 @@ func (o *Options) base() string {
 
 // Notice says that the machine is about to be taken away.
 type Notice struct {
-	// Cloud gave it, and What is what the cloud calls it.
+	// Cloud is the cloud that gave the notice, and What is that cloud's name for the event.
 	Cloud, What string
-	// Within is the time that is left; 0: the cloud does not say.
+	// Within is the time that is left, or 0 if the cloud does not say.
 	Within time.Duration
 }
 
-// least is what is left where the cloud's time is over already: a last word still has a chance.
+// least is the time that is assumed if the cloud's deadline has already passed, so that a last notification can still
+// be sent.
 const least = time.Second
 
 // until is the time from now to at, both on the metadata service's clock.

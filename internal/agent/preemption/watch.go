@@ -18,13 +18,13 @@ const (
 
 // source is a cloud's metadata service.
 type source interface {
-	// poll asks once, or waits there for something to tell. It answers nil while there is no notice.
+	// poll asks the metadata service once, which may be a long poll. It returns nil while there is no notice.
 	poll(ctx context.Context) (*Notice, error)
 	// pause is the time between two looks.
 	pause() time.Duration
 }
 
-// Watch tells each cloud's first notice, and returns when there is nothing left to watch or ctx ends.
+// Watch reports each cloud's first notice. It returns when there is nothing left to watch, or when ctx ends.
 func Watch(ctx context.Context, o Options, notify func(Notice)) {
 	var all sync.WaitGroup
 	for _, cloud := range o.Clouds {
@@ -57,11 +57,11 @@ type watcher struct {
 	opts   *Options
 	cloud  string
 	source source
-	// complained is when a trouble was last logged; a service that flaps is logged no more often than one that is away.
+	// complained is when an error was last logged, so that a flapping metadata service does not flood the log.
 	complained time.Time
 }
 
-// watch looks until there is a notice; nil when ctx ends first.
+// watch polls until there is a notice. It returns nil if ctx ends first.
 func (w *watcher) watch(ctx context.Context) *Notice {
 	timer := time.NewTimer(0)
 	defer timer.Stop()

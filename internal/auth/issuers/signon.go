@@ -24,7 +24,7 @@ import (
 // once. It has the nonce, the verifier of PKCE, and the page to go to.
 const (
 	loginLasts = 10 * time.Minute
-	// maxLogins and maxNext keep a browser's cookies within what proxies take.
+	// maxLogins and maxNext keep a browser's cookies within the header limits of proxies.
 	maxLogins, maxNext = 3, 500
 )
 
@@ -70,8 +70,8 @@ func (s *Source) beginLogin(w http.ResponseWriter, r *http.Request, callback, ne
 	return config.AuthCodeURL(state, oidc.Nonce(nonce), oauth2.S256ChallengeOption(verifier)), nil
 }
 
-// FinishLogin answers the request to callback. It returns an id for Lookup, and the page that BeginLogin got. The
-// person may read its errors.
+// FinishLogin handles the request to callback. It returns an id for Lookup, and the page that BeginLogin got. Its
+// errors may be shown to the user.
 func (s *Source) FinishLogin(w http.ResponseWriter, r *http.Request, callback string) (id, next string, _ error) {
 	response := r.URL.Query()
 	cookie, err := r.Cookie(loginCookieName(r, response.Get("state")))

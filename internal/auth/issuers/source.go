@@ -30,7 +30,7 @@ type Options struct {
 	Get      func(ctx context.Context, path string, into any) error
 	Provider Provider
 	Store    KeyStore
-	// Transport reaches the issuers; default: net/http's.
+	// Transport is for requests to the issuers. The default is that of net/http.
 	Transport http.RoundTripper
 	Logger    *slog.Logger
 }

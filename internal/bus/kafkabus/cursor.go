@@ -88,7 +88,8 @@ func (c *conn) firstPosition(ctx context.Context, topic string) (kadm.Offsets, e
 	return at, cmp.Or(err, recent.Error())
 }
 
-// topicNote is stored with each offset, because Kafka accepts a commit for a topic that was recreated meanwhile.
+// topicNote returns the metadata that is stored with each offset. It identifies the topic, because Kafka accepts a
+// commit for a topic that was recreated meanwhile.
 func (c *conn) topicNote(topic string) string {
 	return fmt.Sprintf("%s%x", notePrefix, c.layout[topic].TopicID)
 }

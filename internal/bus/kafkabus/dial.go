@@ -20,7 +20,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/transport/endpoint"
 )
 
-// cluster says how to reach Kafka.
+// cluster has the settings for connecting to Kafka.
 type cluster struct {
 	options bus.Options
 	url     *endpoint.URL
@@ -66,7 +66,8 @@ func newCluster(o bus.Options) (k *cluster, err error) {
 
 var topicName = regexp.MustCompile(`^[a-zA-Z0-9._-]{1,249}$`)
 
-// mechanism has no default, because PLAIN would send the password, and a broker says little about a wrong mechanism.
+// mechanism returns the SASL mechanism. There is no default, because PLAIN would send the password in clear, and a
+// broker's error does not reveal a wrong mechanism.
 func (k *cluster) mechanism() (login sasl.Mechanism, err error) {
 	forSCRAM := func(context.Context) (scram.Auth, error) {
 		user, password := k.credentials()
@@ -98,7 +99,7 @@ func (k *cluster) credentials() (user, password string) { return k.options.Acces
 
 const knownLogins = "coordsvc has only PLAIN and SCRAM, and neither OAuth nor the IAM that MSK Serverless needs"
 
-// explain adds the remedy to a broker's refusal.
+// explain adds advice to a broker's error.
 func explain(err error) error {
 	switch {
 	case errors.Is(err, kerr.UnsupportedSaslMechanism):
@@ -111,7 +112,7 @@ func explain(err error) error {
 	return err
 }
 
-// newClient hardly retries, because every failure must show as an outage.
+// newClient returns a client that hardly retries, because every failure must show as an outage.
 func (k *cluster) newClient(more ...kgo.Opt) (*kgo.Client, error) {
 	options := []kgo.Opt{
 		kgo.SeedBrokers(k.url.Addresses("9092")...), kgo.Dialer(k.dialer), kgo.ClientID("coordsvc"),

@@ -25,7 +25,8 @@ const (
 // layout has the topics by name.
 type layout map[string]kmsg.MetadataResponseTopic
 
-// describe bypasses the client's cache. If create is true, a broker that creates topics on first use does so.
+// describe fetches the topics' metadata, bypassing the client's cache. If create is true, a broker that creates topics
+// on first use does so.
 func (c *conn) describe(ctx context.Context, create bool, names ...string) (layout, error) {
 	request := kmsg.NewPtrMetadataRequest()
 	request.AllowAutoTopicCreation = create
@@ -68,7 +69,7 @@ func (c *conn) findTopics(ctx context.Context) error {
 		}
 	}
 	c.layout = topics
-	c.minInSync = c.readLeastInSync(ctx, names)
+	c.minInSync = c.readMinInSync(ctx, names)
 	return topics.check(c.minInSync)
 }
 
@@ -91,8 +92,8 @@ func (c *conn) create(ctx context.Context, name string) error {
 	return err
 }
 
-// readLeastInSync returns the topics' min.insync.replicas, as far as the user may read them.
-func (c *conn) readLeastInSync(ctx context.Context, names []string) map[string]int {
+// readMinInSync returns the topics' min.insync.replicas, as far as the user may read them.
+func (c *conn) readMinInSync(ctx context.Context, names []string) map[string]int {
 	least := map[string]int{}
 	topics, _ := c.admin.DescribeTopicConfigs(ctx, names...)
 	for _, topic := range topics {

@@ -176,7 +176,8 @@ func (c *conn) probeWrite(ctx context.Context, key string) error {
 	return err
 }
 
-// probeKey returns a key in the stream's slot of a Cluster. If a key has a hash tag, that alone decides its slot.
+// probeKey returns a key in the same Redis Cluster slot as a stream. If a key has a hash tag, that alone decides its
+// slot.
 func probeKey(stream string) string {
 	_, rest, _ := strings.Cut(stream, "{")
 	if tag, _, closed := strings.Cut(rest, "}"); closed && tag != "" {

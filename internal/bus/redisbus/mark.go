@@ -9,7 +9,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/bus"
 )
 
-// A channel has no headers. So a replica's messages name its run in the first key of their body.
+// A Redis channel has no headers, so a replica puts its process id into the first key of its messages' bodies.
 const mark = `{"coordsvc_replica":`
 
 // marked returns the body of an outgoing message, which is a JSON object with at least one key.

@@ -74,7 +74,7 @@ func (c Caller) claimable(ctx context.Context, group string) ([]orphan, error) {
 	return list.Items, err
 }
 
-// health returns a group's state, or "" if the service does not tell.
+// health returns a group's state, or "" if the service does not report one.
 func (c Caller) health(ctx context.Context, group string) string {
 	var response struct {
 		Health struct {

@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// plan is a group before it starts: how many workers, and what each of them serves.
+// plan describes a simulated group: its number of workers, and each one's subscriptions.
 type plan struct {
 	group, version string
 	workers        int
@@ -36,7 +36,7 @@ func plans() []plan {
 	}
 }
 
-// fleet is all workers, and what they tell.
+// fleet has all simulated workers, and the output that narrates their story.
 type fleet struct {
 	options Options
 	client  Caller
@@ -75,7 +75,7 @@ func (f *fleet) newWorker(group, id string, stream uint64) *worker {
 	}
 }
 
-// printf tells one thing that happens, with the seconds since the start.
+// printf prints one line of the narration, with the seconds since the start.
 func (f *fleet) printf(format string, args ...any) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -121,7 +121,7 @@ func list(names []string) string {
 	return strings.Join(sorted, ", ")
 }
 
-// pause waits, or ends early with the context; it reports whether the time went by.
+// pause sleeps, and returns false if the context has ended first.
 func pause(ctx context.Context, d time.Duration) bool {
 	timer := time.NewTimer(d)
 	defer timer.Stop()

@@ -45,8 +45,8 @@ func listenOperator(ctx context.Context, f *fleet) (*operator, error) {
 	return o, nil
 }
 
-// listenForWebhooks listens on loopback, or where the service elsewhere reaches this machine: on every address, for a
-// name may stand for any of them.
+// listenForWebhooks listens on loopback. If the service runs on another machine, it listens on every address, because
+// the host name that the service calls may resolve to any of them.
 func listenForWebhooks(ctx context.Context, receiveOn string) (listener net.Listener, address string, err error) {
 	listenOn := "127.0.0.1:0"
 	if receiveOn != "" {
@@ -89,7 +89,7 @@ func (o *operator) register(ctx context.Context, address string) error {
 	return nil
 }
 
-// ServeHTTP takes one delivery.
+// ServeHTTP receives one delivery.
 func (o *operator) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	body, err := io.ReadAll(io.LimitReader(r.Body, 1<<20))
 	if err != nil {
@@ -161,8 +161,8 @@ func onlyWithout(present, text string) string {
 	return text
 }
 
-// close takes the webhook back, and stops receiving. What does not succeed before ctx ends is told: the service gives
-// up on an endpoint that is gone by itself.
+// close deletes the webhook, and stops the receiver. If that fails, it only prints a message, because the service
+// disables a dead webhook by itself.
 func (o *operator) close(ctx context.Context) {
 	if err := o.fleet.client.call(ctx, http.MethodDelete, "/v1/webhooks/"+o.id, nil, nil); err != nil {
 		o.fleet.printf("the operator's webhook stays registered: %v", err)

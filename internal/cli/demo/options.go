@@ -16,18 +16,18 @@ type Options struct {
 	Servers []string
 	// Token is an admin's bearer token, "" where the service asks for none.
 	Token string
-	// HeartbeatTimeout is the service's; the script's pace follows it. 0: Run asks the service.
+	// HeartbeatTimeout is the service's setting, which sets the pace of the script. If it is 0, Run asks the service.
 	HeartbeatTimeout time.Duration
 	// Seed decides all that is left to chance.
 	Seed uint64
 	// ReceiveOn is the host:port where the service reaches this process with its webhooks; "" for a free
 	// port on loopback.
 	ReceiveOn string
-	// Out takes the narration.
+	// Out receives the narration.
 	Out io.Writer
 	// Call is required.
 	Call Caller
-	// Rounds ends the demonstration after so many rounds of its script; 0: when the context ends.
+	// Rounds ends the demo after so many rounds of its script. With 0, it runs until the context ends.
 	Rounds int
 }
 

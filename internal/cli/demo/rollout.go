@@ -64,7 +64,7 @@ func (r *rollouts) wait() {
 	}
 }
 
-// report waits until everything is served, and prints what that took.
+// report waits until every subscription is running, and prints how long that took.
 func (r *rollouts) report(ctx context.Context, version int) {
 	ctx, cancel := context.WithTimeout(ctx, 15*time.Second) // an operator may have paused a subscription
 	defer cancel()

@@ -11,8 +11,8 @@ import (
 	"time"
 )
 
-// worker is one simulated process. The script switches it on and off and makes it drain; its own loop beats and takes
-// over orphans, as a real worker would.
+// worker is one simulated process. The script starts, kills and drains it. Its own loop sends heartbeats and takes over
+// orphans, as a real worker would.
 type worker struct {
 	fleet              *fleet
 	group, id, version string
@@ -32,7 +32,7 @@ type worker struct {
 	process
 }
 
-// process is what a worker's present process does.
+// process is the state of a worker's current process.
 type process struct {
 	running bool
 	// extra is reported besides: the script's way to a conflict.
@@ -40,16 +40,16 @@ type process struct {
 	// inFlight counts down while draining.
 	inFlight int64
 	draining bool
-	// hung: it beats, but its work makes no progress.
+	// hung is true if it sends heartbeats, but its work makes no progress.
 	hung     bool
 	progress int64
 	// stuck keeps the work in flight from getting less, so that the drain is overdue.
 	stuck bool
-	// finished: the last heartbeat said that nothing is left.
+	// finished is true if its last heartbeat reported that no work is left.
 	finished bool
 }
 
-// begin starts the process: a new incarnation that serves what is at home here.
+// begin starts the worker's process with a new incarnation and its own subscriptions.
 func (w *worker) begin() {
 	w.fleet.giveBack(w)
 	w.beginWith(w.home)
@@ -148,7 +148,7 @@ func (w *worker) run(ctx context.Context) {
 	}
 }
 
-// beat sends one heartbeat, acts on the answer, and says when to send the next.
+// beat sends one heartbeat, acts on the response, and returns the time until the next.
 func (w *worker) beat(ctx context.Context) time.Duration {
 	third := w.fleet.options.HeartbeatTimeout / 3
 	message, alive := w.message()
@@ -168,7 +168,7 @@ func (w *worker) beat(ctx context.Context) time.Duration {
 	return third
 }
 
-// message makes the next heartbeat; false when the process does not run.
+// message returns the next heartbeat, or false if the process is not running.
 func (w *worker) message() (object, bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -192,7 +192,7 @@ func (w *worker) message() (object, bool) {
 	}, true
 }
 
-// work lets time pass over the work in flight; it needs the lock.
+// work advances the simulated work in flight. The caller must hold the lock.
 func (w *worker) work() {
 	if w.hung {
 		w.inFlight = max(w.inFlight, 1)
@@ -210,7 +210,7 @@ func (w *worker) work() {
 	}
 }
 
-// applyReply acts on what the service answered.
+// applyReply acts on the response to a heartbeat.
 func (w *worker) applyReply(ctx context.Context, reply *heartbeatReply) {
 	w.mu.Lock()
 	able := w.running && !w.draining
@@ -257,8 +257,7 @@ func (w *worker) add(subscription string) bool {
 	return true
 }
 
-// honour starts serving what was claimed, once it is safe: the old owner may still be at work. Another replica may hand
-// the claim out for a moment longer.
+// honour starts a claimed subscription once its old owner has stopped.
 func (w *worker) honour(c claim) {
 	if c.Ready {
 		if w.add(c.Subscription) {
@@ -276,7 +275,7 @@ func (w *worker) honour(c claim) {
 	}
 }
 
-// takeOver claims one orphan of the group at a time. Any number of survivors may try; the service lets one have it.
+// takeOver claims one orphan of the group at a time. Several workers may try, and the service lets one have it.
 func (w *worker) takeOver(ctx context.Context, owned int) {
 	w.mu.Lock()
 	hesitant := owned > 0 || len(w.subscriptions) > 2*len(w.home) || w.random.IntN(3) == 0

@@ -16,7 +16,7 @@ type given struct {
 	text string
 	// from is where: "flag", "environment" or "FILE:LINE".
 	from string
-	// as is what the setting is called there: --listen, COORDSVC_LISTEN, listen.
+	// as is the setting's name in its source, such as --listen, COORDSVC_LISTEN or listen.
 	as string
 }
 
@@ -33,7 +33,7 @@ const (
 	fromDefault     = "default"
 )
 
-// configFile is what a file says: values by key, and the groups' values by group and key.
+// configFile is a parsed configuration file: the values by key, and the groups' values by group and key.
 type configFile struct {
 	values map[string]given
 	groups map[string]map[string]given
@@ -49,8 +49,8 @@ func (r *fileReader) fault(node *yaml.Node, format string, args ...any) {
 	r.faults = append(r.faults, fmt.Sprintf("%s:%d: ", r.path, node.Line)+fmt.Sprintf(format, args...))
 }
 
-// readConfigFile answers what the file says, and what is wrong with its form. Whether keys and values are right is
-// the caller's to judge.
+// readConfigFile parses a configuration file, and returns the errors in its structure. The caller validates the keys
+// and values.
 func readConfigFile(path string) (configFile, []string) {
 	file := configFile{values: map[string]given{}, groups: map[string]map[string]given{}}
 	content, err := os.ReadFile(path)

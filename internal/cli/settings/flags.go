@@ -76,7 +76,7 @@ func (f *recordedFlag) Type() string { return "value" }
 
 const configUsage = "YAML file to read. [" + EnvPrefix + "CONFIG]"
 
-// layers tells how settings are given.
+// layers is the help text about the three sources of settings.
 func layers() string {
 	return `Each setting is a flag (--data-dir), an environment variable (COORDSVC_DATA_DIR) and a key in the
 YAML file (data_dir). Flags override variables, which override the file. Under "groups", the file

@@ -107,7 +107,7 @@ func quotaSetting(resource model.Resource) groupSetting {
 	return s
 }
 
-// offWord: in YAML 1.1 `off` is false, and editors rewrite it so.
+// offWord also accepts false for "off", because YAML 1.1 reads it so, and editors rewrite it.
 func offWord(s string) string {
 	if s == "false" {
 		return "off"

@@ -70,7 +70,7 @@ func (l *loader) load() (Config, error) {
 	return result, nil
 }
 
-// apply sets what one layer gives, in the order of the settings; a later layer writes over an earlier one.
+// apply applies the settings of one source. A later source overrides an earlier one.
 func (l *loader) apply(result *Config, values map[string]given) {
 	for _, s := range l.all {
 		g, found := values[s.name]
@@ -135,9 +135,8 @@ func clientVariables() []string {
 	}
 }
 
-// notASetting tells variables that bear our prefix for another reason: the clients' own, the agent's and
-// what it tells its child, and the links that Kubernetes gives every pod for a Service called coordsvc or
-// coordsvc-something.
+// notASetting reports whether a variable has our prefix for another reason. The clients and the agent have their own
+// variables, and Kubernetes adds some to every pod for a Service whose name begins with coordsvc.
 func notASetting(variable string) bool {
 	return slices.ContainsFunc(clientVariables(), func(pattern string) bool {
 		prefix, isPrefix := strings.CutSuffix(EnvPrefix+pattern, "…")

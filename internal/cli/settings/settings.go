@@ -16,14 +16,14 @@ import (
 type setting struct {
 	name    string
 	section string
-	// kind stands in the help for the value and says its form: <duration>, <address>.
+	// kind is the placeholder for the value in the help, such as <duration> or <address>.
 	kind  string
 	usage string
-	// set reads the value's text; its error says what would be right.
+	// set parses a value. Its error says what is allowed.
 	set func(*app.Options, string) error
 	// get writes the value as set would read it.
 	get func(*app.Options) string
-	// redact replaces what get wrote where people see it; nil when there is nothing to hide.
+	// redact hides the secrets in a value for display. It is nil if there are none.
 	redact func(string) string
 }
 
@@ -32,7 +32,7 @@ func (s *setting) env() string { return EnvPrefix + strings.ToUpper(s.key()) }
 // key is the setting's key in the file.
 func (s *setting) key() string { return strings.ReplaceAll(s.name, "-", "_") }
 
-// isSwitch: given without a value it is turned on.
+// isSwitch is true for a boolean flag, which needs no value.
 func (s *setting) isSwitch() bool { return s.kind == "" }
 
 func (s *setting) shown(o *app.Options) string {

@@ -103,7 +103,7 @@ func groupValues(g app.GroupOptions) [][2]string {
 	return values
 }
 
-// scalar quotes what YAML would not read back as the same text.
+// scalar quotes a value if YAML would otherwise not read it back as the same text.
 func scalar(s string) string {
 	plain := s != "" && !strings.ContainsFunc(s, func(r rune) bool {
 		return !strings.ContainsRune("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._/:,-+@%", r)

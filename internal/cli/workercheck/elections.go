@@ -77,7 +77,7 @@ func (s *scene) yield(ctx context.Context, epoch int64, advice string) error {
 	return s.awaitWork(ctx, &s.program)
 }
 
-// lostWin loses the answer with which the program wins.
+// lostWin drops the response that tells the program that it has won an election.
 func (s *scene) lostWin(ctx context.Context) error {
 	s.proxy.set(loseWin)
 	if err := s.launch(ctx, startWithin, isLease); err != nil {
@@ -108,7 +108,7 @@ func (s *scene) lostLease(ctx context.Context) error {
 	return s.awaitWork(ctx, &s.program)
 }
 
-// deafLeader lets the program's renewals arrive, and withholds their answers.
+// deafLeader lets the program's renewals arrive, and drops their responses.
 func (s *scene) deafLeader(ctx context.Context) error {
 	if err := s.begin(ctx); err != nil {
 		return err

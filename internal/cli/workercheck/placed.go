@@ -39,7 +39,7 @@ func (s *scene) revoke(ctx context.Context) (sub string, before message, err err
 	return sub, before, nil
 }
 
-// revocation takes a subscription off the list, and then repeats an answer from before.
+// revocation takes a subscription off the list, and then repeats an earlier response.
 func (s *scene) revocation(ctx context.Context) error {
 	sub, old, err := s.revoke(ctx)
 	if err != nil {

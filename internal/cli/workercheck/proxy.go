@@ -52,10 +52,10 @@ type message struct {
 	replica    int
 	connection net.Conn
 	at         time.Time
-	// fault is what the proxy did to it, and hit when.
+	// fault is what the proxy did to the request, and hit is when.
 	fault fault
 	hit   time.Time
-	// status is 0 until the service's answer has been forwarded.
+	// status is 0 until the service's response has been forwarded.
 	status   int
 	response []byte
 }
@@ -71,7 +71,7 @@ func (m *message) wasOvertakenBy(other *message) bool {
 	return err == nil && otherErr == nil && sent.Before(otherSent)
 }
 
-// vital reports whether the program's work depends on the answers to such messages.
+// vital reports whether the program's work depends on the responses to such messages.
 func (m *message) vital() bool { return m.kind == heartbeat || m.kind == acquire || m.kind == renew }
 
 type connectionKey struct{}
@@ -117,11 +117,11 @@ const (
 	foreign
 	foreignSuccess
 	late
-	// deaf forwards the request, and withholds the answer.
+	// deaf forwards the request, and drops the response.
 	deaf
 	// hanging hits the requests of one replica: the one given to hang, or else that of the next vital message.
 	hanging
-	// These hit open requests too. silent withholds the answers, and cut closes the connections.
+	// These faults also hit open requests. silent drops their responses, and cut closes their connections.
 	silent
 	cut
 )
@@ -129,7 +129,7 @@ const (
 // refusedFor is how long a cut refuses new requests. After that, it loses them.
 const refusedFor = 1200 * time.Millisecond
 
-// lateBy is the delay of a late answer. It is below the timeout of a request.
+// lateBy is the delay of a late response. It is below the timeout of a request.
 const lateBy = 700 * time.Millisecond
 
 type page struct {
@@ -137,7 +137,8 @@ type page struct {
 	kind, body string
 }
 
-// foreignPages are what proxies, gateways and other services answer in place of coordsvc. The last is a success.
+// foreignPages are responses that proxies, gateways and other services send in place of coordsvc. The last has a 2xx
+// status.
 func foreignPages() []page {
 	return []page{
 		{http.StatusNotFound, "text/plain", "404 page not found"},
@@ -156,7 +157,8 @@ type proxy struct {
 	messages []*message
 	fault    fault
 	began    time.Time
-	// repeated is the answer of repeatResponse, and hung the replica of hanging.
+	// repeated is the response that the fault repeatResponse sends, and hung is the replica that the fault hanging
+	// affects.
 	repeated []byte
 	hung     int
 	pages    int
@@ -208,7 +210,7 @@ func (p *proxy) since(t time.Time) (list []message) {
 	return list
 }
 
-// admit records a request, and decides its fault. It returns the page if the proxy answers by itself.
+// admit records a request, and decides its fault. It returns a page if the proxy responds by itself.
 func (p *proxy) admit(m *message, cancel context.CancelFunc) (fault, page) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -274,7 +276,7 @@ func (p *proxy) replica(index int) http.HandlerFunc {
 	}
 }
 
-// record keeps the service's answer, unless a fault withholds it.
+// record keeps the service's response, unless a fault drops it.
 func (p *proxy) record(ctx context.Context, m *message, resp *http.Response) error {
 	defer resp.Body.Close()
 	response, err := io.ReadAll(resp.Body)

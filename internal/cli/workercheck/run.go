@@ -33,7 +33,7 @@ type Options struct {
 	// Slack is added to every deadline, for a machine that is busy. With it, a story also accepts that the program
 	// misses a timeout of the service, and only demands that the work runs again.
 	Slack time.Duration
-	// Report gets a line for each story, Output what the program prints.
+	// Report gets a line for each story, and Output gets the program's own output.
 	Report, Output io.Writer
 }
 

@@ -19,7 +19,7 @@ type service struct {
 	client *http.Client
 }
 
-// reply has what the stories read of any answer.
+// reply has the fields that the stories read from any response.
 type reply struct {
 	Ready      bool   `json:"ready"`
 	State      string `json:"state"`
@@ -37,7 +37,7 @@ type item struct {
 	Owner        string `json:"owner"`
 }
 
-// call returns an empty answer if the request fails.
+// call returns an empty response if the request fails.
 func (s service) call(ctx context.Context, method, path string, body object) (response reply) {
 	var content io.Reader
 	if body != nil {

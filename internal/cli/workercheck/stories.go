@@ -93,7 +93,7 @@ func Names() (names []string) {
 	return names
 }
 
-// profile is what a program has shown of itself after its start.
+// profile has the features that a program was seen to use after its start.
 type profile struct {
 	// beats is its first heartbeat, and candidacy its first attempt to lead. Either may be nil.
 	beats, candidacy *message

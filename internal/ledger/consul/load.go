@@ -184,7 +184,8 @@ func (s *Store) readPage(ctx context.Context, keys []string) (pairs api.KVPairs,
 	return pairs, s.checkRead(len(pairs), len(keys))
 }
 
-// checkRead is needed because Consul leaves out what the token may not read.
+// checkRead verifies that a read has returned all requested keys, because Consul silently omits those that the token
+// may not read.
 func (s *Store) checkRead(got, want int) error {
 	if got < want {
 		return fmt.Errorf("%w: Consul's token needs read access to %s", ledger.ErrUnavailable, s.opts.Prefix)

@@ -21,19 +21,19 @@ type Options struct {
 	Client *api.Client
 	// Prefix begins all keys of the store, and ends in a slash. No other program may write there.
 	Prefix string
-	// LeaderKey is locked by the session of who leads; a term is that session. It lies outside of Prefix.
+	// LeaderKey is the key that the leader's session locks. It must be outside of Prefix.
 	LeaderKey string
 	// Namespace and Partition are the client's. A transaction that writes reads them from each operation only.
 	Namespace, Partition string
-	// Timeout is how long one answer is waited for (2 s).
+	// Timeout limits one request. The default is 2 s.
 	Timeout time.Duration
 }
 
 // Store implements ledger.Store for one writer: it remembers the head.
 type Store struct {
 	opts Options
-	// last is the newest entry that this writer knows of, and seen the head's index in Consul then; 0 when
-	// there was none.
+	// last is the newest entry that this writer knows of. seen is the head's index in Consul at that time, or 0 if
+	// there was no head.
 	last head
 	seen uint64
 	// resumed is the newest entry that the last load found.
@@ -45,7 +45,7 @@ type Store struct {
 
 var _ ledger.Store = (*Store)(nil)
 
-// New returns a store that has asked nothing yet.
+// New returns a store, without sending a request.
 func New(o Options) (*Store, error) {
 	if o.Client == nil || o.LeaderKey == "" || !strings.HasSuffix(o.Prefix, "/") ||
 		strings.HasPrefix(o.LeaderKey, o.Prefix) {
@@ -64,7 +64,8 @@ const (
 	records = "record/"
 )
 
-// What Consul takes at once: 128 operations, of which two are checks, and a body of 512 KiB with its values in base64.
+// The limits of one transaction in Consul: 128 operations, of which two are our checks, and a body of 512 KiB with its
+// values in base64.
 const (
 	maxWrites = 126
 	maxBody   = 511 << 10
@@ -74,7 +75,7 @@ const (
 type head struct {
 	Number uint64 `json:"number"`
 	Hash   string `json:"hash"`
-	// Loaded: a load wrote this head, and Resumed is the newest entry before it.
+	// Loaded is true if a load has written this head. Resumed is then the newest entry before it.
 	Loaded  bool   `json:"loaded,omitempty"`
 	Resumed uint64 `json:"resumed,omitempty"`
 }
@@ -112,7 +113,7 @@ func (s *Store) Append(ctx context.Context, session string, e ledger.Entry) erro
 
 // Verify implements ledger.Verifier.
 func (s *Store) Verify(ctx context.Context) error {
-	_, err := s.there(ctx, s.last, fmt.Errorf("%w: the store was restored or changed", ledger.ErrDeposed))
+	_, err := s.confirmStored(ctx, s.last, fmt.Errorf("%w: the store was restored or changed", ledger.ErrDeposed))
 	return err
 }
 
@@ -138,7 +139,7 @@ func (s *Store) write(ctx context.Context, session string, next head, writes map
 	}
 	index, err := s.commit(ctx, ops)
 	if errors.Is(err, ledger.ErrDeposed) { // or it is there already, and the answer was lost
-		index, err = s.there(ctx, next, err)
+		index, err = s.confirmStored(ctx, next, err)
 	}
 	if err == nil {
 		s.last = next
@@ -147,7 +148,7 @@ func (s *Store) write(ctx context.Context, session string, next head, writes map
 	return err
 }
 
-// commit does all of it or nothing. It returns the head's new index.
+// commit runs the operations atomically, and returns the head's new index.
 func (s *Store) commit(ctx context.Context, ops api.TxnOps) (uint64, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.opts.Timeout)
 	defer cancel()
@@ -163,7 +164,8 @@ func (s *Store) commit(ctx context.Context, ops api.TxnOps) (uint64, error) {
 
 var errInvalidKey = fmt.Errorf("%w: Consul", ledger.ErrRefused)
 
-// transact runs a transaction. The client does not pass the status of a refusal on, so its text decides.
+// transact runs a transaction. The client library does not expose the status of an error, so it is classified by its
+// text.
 func (s *Store) transact(ctx context.Context, ops api.TxnOps) (api.TxnResults, error) {
 	for _, op := range ops {
 		op.KV.Namespace = s.opts.Namespace
@@ -187,8 +189,8 @@ func (s *Store) transact(ctx context.Context, ops api.TxnOps) (api.TxnResults, e
 	return nil, fmt.Errorf("%w: %s", ledger.ErrDeposed, response.Errors[0].What)
 }
 
-// there returns the index of next if it is the newest entry, and else why it is not.
-func (s *Store) there(ctx context.Context, next head, refused error) (uint64, error) {
+// confirmStored returns the index of next if that is the newest entry, and otherwise an error that says why it is not.
+func (s *Store) confirmStored(ctx context.Context, next head, refused error) (uint64, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.opts.Timeout)
 	defer cancel()
 	p, _, err := s.opts.Client.KV().Get(s.opts.Prefix+headKey, consistent(ctx))

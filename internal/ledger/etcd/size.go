@@ -19,7 +19,7 @@ import (
 const (
 	measureEvery = 5 * time.Second
 	remedy       = "Run etcdctl compact and etcdctl defrag, and set etcd's --auto-compaction-retention=10m."
-	// blindAfter is the number of failures in a row that a restart of etcd does not explain.
+	// blindAfter is the number of consecutive failures to measure the size that a restart of etcd does not explain.
 	blindAfter = 3
 )
 

@@ -30,7 +30,7 @@ var (
 	ErrMissing = errors.New("database is missing")
 )
 
-// Directory is an opened, locked data directory.
+// Directory is an open and locked data directory.
 type Directory struct {
 	path string
 	lock *os.File
@@ -58,7 +58,7 @@ func makeDirectory(path string) error {
 	return syncDirectory(filepath.Dir(path))
 }
 
-// OpenExisting takes the lock of a directory that is there.
+// OpenExisting locks a directory that must already exist.
 func OpenExisting(ctx context.Context, path string, timeout time.Duration) (Directory, error) {
 	file, err := os.OpenFile(filepath.Join(path, Lock), os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
@@ -137,7 +137,7 @@ func (d Directory) ensureMarker(now time.Time) error {
 	return nil
 }
 
-// initialisedAt reads the marker. What it says is for people; that it exists is what counts.
+// initialisedAt returns the marker's content. Only the marker's existence matters, and its content is for people.
 func (d Directory) initialisedAt() (since string, initialised bool) {
 	text, err := os.ReadFile(d.marker())
 	if errors.Is(err, fs.ErrNotExist) {

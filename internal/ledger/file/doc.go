@@ -1,9 +1,9 @@
 // Package file keeps the ledger in a file of its own, for a single replica.
 //
-// An entry is one transaction of bbolt, which is on disk before it is answered. A record stands with the entry that
-// wrote it and a checksum over both and its key; the head has the newest entry's number, how many records there are,
-// and a fingerprint of all: a bit that flipped, a record that is gone and one that came back are found when the file is
-// read, at the start of every term.
+// An entry is one transaction of bbolt, which is on disk before it is acknowledged. Each record is stored with the
+// number of the entry that wrote it, and a checksum. The head has the newest entry's number, the number of records, and
+// a fingerprint of all of them. So the load at the start of every term detects a flipped bit, a missing record and an
+// outdated one.
 //
 // Failure behaviour: a damaged, missing or foreign database is refused and left as it is. A full disk is
 // ledger.ErrUnavailable: nothing was written, and the entry is appended again when there is room.

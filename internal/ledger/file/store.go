@@ -21,7 +21,7 @@ import (
 type Options struct {
 	// Dir is the data directory; it is made when absent.
 	Dir string
-	// LockTimeout is how long another process may take to let go of it (2 s).
+	// LockTimeout is how long to wait for another process to release the directory. The default is 2 s.
 	LockTimeout time.Duration
 }
 
@@ -32,7 +32,8 @@ type Store struct {
 	session string
 	// resumed is the newest entry that the last load found.
 	resumed uint64
-	// moved: the file was replaced, and the directory has not been synced since. cramped: compacting failed.
+	// moved is true if the file was replaced, and the directory has not been synced since. cramped is true if
+	// compacting has failed.
 	moved, cramped bool
 }
 
@@ -41,7 +42,7 @@ var _ ledger.Store = (*Store)(nil)
 // growthStep is a quarter of bbolt's own, so that a small store has a small file.
 const growthStep = 4 << 20
 
-// Open opens the database of a directory. What is in it is looked at by Load.
+// Open opens the database in a directory. Its content is checked later, by Load.
 func Open(ctx context.Context, o Options) (*Store, error) {
 	if o.LockTimeout == 0 {
 		o.LockTimeout = 2 * time.Second
@@ -61,7 +62,7 @@ func Open(ctx context.Context, o Options) (*Store, error) {
 	return s, nil
 }
 
-// damaged says which database an error is about, and what can be done, where it is damaged.
+// damaged adds the database's path to an error, and advice if the database is corrupt.
 func damaged(path string, err error) error {
 	if !errors.Is(err, ledger.ErrCorrupt) {
 		return err
@@ -70,7 +71,7 @@ func damaged(path string, err error) error {
 }
 
 func openDatabase(path string, timeout time.Duration) (db *bolt.DB, err error) {
-	defer contain(&err)() // a damaged page points anywhere
+	defer recoverFromCorruption(&err)() // a damaged page points anywhere
 	db, err = bolt.Open(path, 0o600, &bolt.Options{
 		Timeout: timeout, FreelistType: bolt.FreelistMapType,
 	})
@@ -84,8 +85,9 @@ func openDatabase(path string, timeout time.Duration) (db *bolt.DB, err error) {
 	return db, nil
 }
 
-// contain turns what a damaged file does to the process into an error, until the function that it returns is called.
-func contain(err *error) (end func()) {
+// recoverFromCorruption turns the panics and memory faults that a corrupt file causes into an error, until the returned
+// function is called.
+func recoverFromCorruption(err *error) (end func()) {
 	before := debug.SetPanicOnFault(true)
 	return func() {
 		debug.SetPanicOnFault(before)
@@ -111,10 +113,10 @@ func createEmpty(path string) error {
 	return errors.Join(err, db.Sync(), db.Close())
 }
 
-// Load implements ledger.Store. It writes that a term began, so that its numbers are above all that an
-// earlier one gave out.
+// Load implements ledger.Store. It records the start of a term, so that the term's entry numbers are above all earlier
+// ones.
 func (s *Store) Load(_ context.Context, session string) (records map[string][]byte, newest uint64, err error) {
-	defer contain(&err)()
+	defer recoverFromCorruption(&err)()
 	var found head
 	err = s.update(func(tx *bolt.Tx) error {
 		if records, found, err = read(tx); err != nil {
@@ -139,7 +141,7 @@ func (*Store) EntrySize() ledger.EntrySize { return ledger.LargeEntries }
 // Resumed implements ledger.Resumer.
 func (s *Store) Resumed() uint64 { return s.resumed }
 
-// read checks everything that is stored.
+// read returns all records, and verifies their checksums.
 func read(tx *bolt.Tx) (map[string][]byte, head, error) {
 	want, err := headOf(tx)
 	if err != nil {
@@ -172,7 +174,7 @@ func (s *Store) Append(_ context.Context, session string, e ledger.Entry) (err e
 	if session != s.session {
 		return ledger.ErrDeposed
 	}
-	defer contain(&err)()
+	defer recoverFromCorruption(&err)()
 	err = s.update(func(tx *bolt.Tx) error {
 		now, err := headOf(tx)
 		switch {
@@ -213,7 +215,7 @@ func (s *Store) Append(_ context.Context, session string, e ledger.Entry) (err e
 	return classify(err)
 }
 
-// holds reports whether an entry is what was written last.
+// holds reports whether an entry is the last one that was written.
 func holds(tx *bolt.Tx, e ledger.Entry) bool {
 	for key, value := range e.Writes {
 		number, is, err := decode([]byte(key), tx.Bucket(recordsBucket).Get([]byte(key)))
@@ -227,7 +229,7 @@ func holds(tx *bolt.Tx, e ledger.Entry) bool {
 	return true
 }
 
-// classify says of what the file system refuses, a full disk above all, that it may work later.
+// classify marks an error of the file system, such as a full disk, as temporary.
 func classify(err error) error {
 	if err == nil || errors.Is(err, ledger.ErrCorrupt) || errors.Is(err, ledger.ErrDeposed) {
 		return err

@@ -38,14 +38,14 @@ func Read(path string) (seal.Keys, error) {
 	return keys, nil
 }
 
-// File is a key file in force. Without a path, it has no keys.
+// File has the keys that are currently in force. Without a path, it has none.
 type File struct {
 	path    string
 	log     *slog.Logger
 	current atomic.Pointer[version]
 }
 
-// version is what is in force, and why a newer version is not.
+// version has the keys in force, and the reason why a newer version of the file was rejected.
 type version struct {
 	keys    seal.Keys
 	problem string

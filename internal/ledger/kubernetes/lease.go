@@ -28,7 +28,7 @@ type leaseSpec struct {
 	RenewTime            string `json:"renewTime,omitempty"`
 }
 
-// holding is the content of the Lease.
+// holding is the content of the Lease object.
 type holding struct {
 	// session is "" while the Lease is free.
 	session string
@@ -123,7 +123,7 @@ func (l *lease) Read(ctx context.Context, index uint64, wait time.Duration) (ele
 	return seen, err
 }
 
-// judge decides whether the Lease was free when it was asked for.
+// judge decides whether the Lease was free at the time of the request.
 func (l *lease) judge(h holding, asked time.Duration) elector.LockState {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -92,7 +92,8 @@ func (c collection) get(ctx context.Context, suffix string) (object, error) {
 
 func (o *object) absent() bool { return o.Metadata.version == version{} }
 
-// put is always conditional. An object without a version is created, because a PUT would overwrite any version.
+// put creates or updates an object, always conditionally. An object without a version is created, because a PUT would
+// overwrite any version.
 func (c collection) put(ctx context.Context, o *object) (version, error) {
 	method, path := http.MethodPut, c.path+"/"+o.Metadata.Name
 	if o.absent() {

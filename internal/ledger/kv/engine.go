@@ -30,7 +30,7 @@ type Options struct {
 	Cluster string
 	// Lease is how long a silent leader keeps the lock, in whole seconds.
 	Lease time.Duration
-	// Noting wraps the engine's dialer, so that the caller learns its own address.
+	// Noting wraps the engine's dialer, so that the caller learns its own IP address.
 	Noting func(endpoint.Dialer) endpoint.Dialer
 	Logger *slog.Logger
 }
@@ -42,7 +42,7 @@ type Engine interface {
 	Look(ctx context.Context) (Snapshot, error)
 	// Take is as in elector.Lock.
 	Take(ctx context.Context, holder string) (session string, taken bool, err error)
-	// Hold keeps other sessions out for a lease from the call on. It replaces the holder, unless that is "".
+	// Hold renews the lock for one lease, counted from the call. It also replaces the holder, unless that is "".
 	Hold(ctx context.Context, session, holder string) (held bool, err error)
 	// Free unlocks, if the session holds the lock.
 	Free(ctx context.Context, session string) error
@@ -55,7 +55,7 @@ type Engine interface {
 	Close()
 }
 
-// Snapshot is all that an engine has beside the records.
+// Snapshot is an engine's state apart from the records: the lock and the head.
 type Snapshot struct {
 	// Session and Renewal are as in elector.LockState.
 	Session, Renewal     string

@@ -19,7 +19,7 @@ const pageTimeout = 30 * time.Second
 // Link keeps one client of an engine, and replaces it after a failure. That one rule covers a silent connection, a node
 // without a quorum, a former primary, and rotated secrets.
 type Link[C io.Closer] struct {
-	// IsBusy recognises the engine's "try again".
+	// IsBusy reports whether an error of the engine means "try again".
 	IsBusy func(error) bool
 
 	name    string

@@ -11,7 +11,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// witness is what a replica remembers of the engine.
+// witness has the newest entries that a replica has seen in the engine, so that it can detect a rollback.
 type witness struct {
 	ledger.RollbackDetector
 

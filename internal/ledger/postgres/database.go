@@ -27,12 +27,13 @@ type Options struct {
 	Schema, Cluster string
 	// Identity names the connections in pg_stat_activity.
 	Identity string
-	// Lease is how long a silent leader keeps its place.
+	// Lease is how long a silent leader keeps its lock.
 	Lease  time.Duration
 	Logger *slog.Logger
 }
 
-// trust is how long a leader answers after a renewal: it stops a fifth of the lease before a follower may take it.
+// trust returns how long a leader keeps leading after a renewal. It stops a fifth of the lease before a follower may
+// take over.
 func (o Options) trust() time.Duration { return o.Lease * 4 / 5 }
 
 // statementLimit bounds one statement.
@@ -106,7 +107,7 @@ func (d *Database) Close() error {
 // LocalIP is the address from which this replica last connected; nil if it has not, or uses a Unix socket.
 func (d *Database) LocalIP() net.IP { return cmp.Or(d.local.Load(), &net.TCPAddr{}).IP }
 
-// use runs requests on one connection, and explains their failure.
+// use runs requests on one connection, and adds an explanation to their error.
 func (d *Database) use(ctx context.Context, limit time.Duration, run func(context.Context, *pgx.Conn) error) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("%w within %v", errNoAnswer, limit))
 	defer cancel()

@@ -86,7 +86,7 @@ func (d *Database) create(ctx context.Context) error {
 	return nil
 }
 
-// enrol adds this cluster's rows.
+// enrol inserts this cluster's rows.
 func (d *Database) enrol(ctx context.Context) error {
 	_, err := d.exec(ctx, `WITH lease AS (INSERT INTO {leases} (cluster) VALUES ($1) ON CONFLICT (cluster) DO NOTHING)
 		INSERT INTO {heads} (cluster) VALUES ($1) ON CONFLICT (cluster) DO NOTHING`, d.opts.Cluster)

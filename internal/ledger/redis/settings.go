@@ -15,7 +15,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// settings say how safe a server keeps its data.
+// settings has the server's settings that decide how durable its data is.
 type settings struct {
 	readAt time.Time
 	// evicts is true if a key with an expiry may go early. If any key may, eviction is a caution.
@@ -83,7 +83,8 @@ func isCache(info string) bool {
 	return 10*expiring > all
 }
 
-// waitsForDisk is false for "always", where Redis syncs before it answers, and for "no", where it never syncs.
+// waitsForDisk reports whether a write must wait for Redis's next fsync. It need not with "always", where Redis syncs
+// before it responds, and cannot with "no", where it never syncs.
 func (s *settings) waitsForDisk() bool { return s.fsync == "everysec" && s.usesWaitAOF }
 
 func (s *settings) caution() string {
@@ -127,8 +128,8 @@ func (s *settings) await(ctx context.Context, conn *redis.Conn) error {
 	return nil
 }
 
-// missedFor is how long changes wait for a replica that has left. It may just have been promoted, and Sentinel then
-// needs a second or two to say so.
+// missedFor is how long writes wait for a replica that has left. It may just have been promoted, which Sentinel needs a
+// second or two to announce.
 const missedFor = 3 * time.Second
 
 // headcount remembers a server's replicas across its connections.

@@ -27,7 +27,7 @@ type Pair struct {
 	since       time.Time
 }
 
-// Open reads the files; what is wrong with them at first is an error.
+// Open reads the files, and fails if they are invalid.
 func Open(certFile, keyFile string, logger *slog.Logger) (*Pair, error) {
 	p := &Pair{certFile: certFile, keyFile: keyFile, logger: logger, polledAt: time.Now(), since: time.Now()}
 	if err := p.read(); err != nil {
@@ -62,7 +62,8 @@ func (p *Pair) fingerprint() []byte {
 	return sum[:]
 }
 
-// Problem says why the files' newest content is not in force, or that the certificate has ended; "" while all is well.
+// Problem says why the files' newest content is not in use, or that the certificate has expired. It is "" while all is
+// well.
 func (p *Pair) Problem() (problem string, since time.Time) {
 	leaf := p.current().Leaf
 	p.mu.Lock()
@@ -96,7 +97,7 @@ func (p *Pair) current() *tls.Certificate {
 	return p.certificate
 }
 
-// read takes the files' content in force, if it is another one.
+// read loads the files, and uses their content if it has changed.
 func (p *Pair) read() error {
 	cert, err := os.ReadFile(p.certFile)
 	if err != nil {

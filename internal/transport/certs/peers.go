@@ -15,7 +15,8 @@ import (
 // Dial connects, as http.Transport.DialTLSContext does.
 type Dial func(ctx context.Context, network, address string) (net.Conn, error)
 
-// Peers connects to others who serve with the same certificate, or with one that roots vouch for; nil: the system's.
+// Peers returns a dialer for other replicas. It accepts this replica's own certificate, or one that roots have signed.
+// nil roots are the system's.
 func (p *Pair) Peers(roots *Authorities) Dial {
 	return peers(func() *x509.Certificate { return p.current().Leaf }, roots)
 }

@@ -8,7 +8,7 @@ import (
 	"sync"
 )
 
-// Access is what the user has set for one server.
+// Access has the user's settings for connecting to one server.
 type Access struct {
 	URL string
 	// NewestURL, if set, returns URL with the present credentials. Each new connection asks for it.

@@ -90,7 +90,8 @@ func (c *Client) Close() error {
 	return nil
 }
 
-// Do sends in, unless it is nil, and reads the answer's first JSON value into out. So a watch ends at its first event.
+// Do sends in as JSON, unless it is nil, and decodes the response's first JSON value into out. So a watch ends at its
+// first event.
 func (c *Client) Do(ctx context.Context, method, path string, in, out any) error {
 	ctx, cancel := context.WithTimeout(ctx, 10*c.silenceLimit)
 	defer cancel()

@@ -12,7 +12,7 @@ import (
 
 const (
 	sentinelPort = "26379"
-	// stragglers is how long count waits for a majority, after the first answer.
+	// stragglers is how long count waits for a majority after the first response.
 	stragglers = 200 * time.Millisecond
 )
 
@@ -50,7 +50,7 @@ func (s *Sentinels) Master(ctx context.Context) (address string, err error) {
 	return winner.master, err
 }
 
-// vote is one Sentinel's answer. Both texts are addresses.
+// vote is one Sentinel's response: its own address, and that of the master.
 type vote struct {
 	sentinel, master string
 	err              error
@@ -71,7 +71,7 @@ func (s *Sentinels) poll(ctx context.Context) (vote, error) {
 	return count(ctx, answers, len(s.clients))
 }
 
-// count returns one of the votes for the master that has most. If its time ends, the votes so far decide.
+// count returns a vote for the master that most Sentinels name. After a timeout, the votes so far decide.
 func count(ctx context.Context, answers <-chan vote, voters int) (winner vote, err error) {
 	votes := map[string]int{}
 	var late <-chan time.Time

@@ -169,7 +169,7 @@ func (s *Server) Explain(err error) error {
 	return err
 }
 
-// ExplainMoved adds the cause to the answer of a Cluster's node to a client that knows no Cluster.
+// ExplainMoved adds advice to the MOVED error that a node of a Redis Cluster sends to a client for a single server.
 func ExplainMoved(err error) error {
 	if _, moved := redis.IsMovedError(err); moved {
 		return fmt.Errorf("%w; if that lasts, note that a Cluster needs redis+cluster://", err)

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// maxRefusal bounds what is kept of a refusal's body.
+// maxRefusal limits how much of an error response's body is kept.
 const maxRefusal = 16 << 10
 
 // Transport repeats a request that got 429.
