@@ -70,7 +70,7 @@ func TestProblemTypesAreThoseOfTheCodeAndTheContract(t *testing.T) {
 	for _, file := range files {
 		source, err := os.ReadFile(file)
 		require.NoError(t, err)
-		for _, m := range regexp.MustCompile(`(?:newAnswer\(|slug: +)"([a-z-]+)"`).FindAllSubmatch(source, -1) {
+		for _, m := range regexp.MustCompile(`(?:newErrorResponse\(|slug: +)"([a-z-]+)"`).FindAllSubmatch(source, -1) {
 			used[string(m[1])] = true
 		}
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/coordsvc/coordsvc/internal/rules/health"
 	"github.com/coordsvc/coordsvc/test/program"
 )
 
@@ -173,19 +174,25 @@ func (want *trouble) disagreements(s *service, chat string) (wrong []string) {
 	says("the workload", api("/v1/workloads/default"), "reason:"+want.what, "state:"+want.health)
 	says("the summary", api("/v1/summary"), "reason:"+want.what, "state:"+want.health)
 	if want.alarm {
-		says("the chat", func() string { return chat }, want.what, want.cause)
-		says("the alarms", page("/alarms", "part-alarms"), title(want.what), title(want.health), want.cause)
+		cause := want.cause
+		if want.state == "conflict" { // the alarm names the workers
+			cause = "a and b both report s"
+		}
+		says("the chat", func() string { return chat }, want.what, cause)
+		says("the alarms", page("/alarms", "part-alarms"), title(want.what), title(want.health), cause)
 	} else {
 		says("the chat", func() string { return "[" + chat + "]" }, "[]")
 	}
 	if want.state != "" {
 		says("the subscriptions", api("/v1/workloads/default/subscriptions"), "state:"+want.state, want.cause)
-		says("its page", page("/subscriptions/s", "part-subscription"), title(want.state), want.cause)
+		says("its page", page("/subscriptions/s", "part-subscription"), title(health.State(want.state).Word()),
+			want.cause)
 		says("workload show", prints("workload", "show", "default"), " s "+want.state, want.cause)
 	}
 	if want.alarm && want.state != "" {
-		says("the front page", page("/", "part-verdict"), title(want.state), want.cause)
-		says("the group's page", page("/groups/default", "part-verdict"), title(want.state), want.cause)
+		says("the front page", page("/", "part-verdict"), title(health.State(want.state).Word()), want.cause)
+		says("the group's page", page("/groups/default", "part-verdict"), title(health.State(want.state).Word()),
+			want.cause)
 	}
 	says("the banner", page("/events", "headline"), "default is "+want.health+". "+title(want.what))
 	badge := title(want.health)

@@ -24,11 +24,13 @@ func MarkStuck(d *state.Draft, name string, progress, inFlight int64, since time
 	})
 }
 
-// isStillStuck reports whether a stuck peer's heartbeat shows no progress. The workload may have raised stuck_after.
+// isStillStuck reports whether a stuck peer's heartbeat shows no progress, and its team has not raised stuck_after.
 func (r Rules) isStillStuck(d *state.Draft, p *state.Peer, hb *model.Heartbeat) bool {
+	if p.Stuck == nil || !hb.HasProgress || hb.InFlightCount <= 0 || hb.Progress != p.Stuck.Progress {
+		return false
+	}
 	after := r.StuckAfter(p.Group)
-	return p.Stuck != nil && hb.HasProgress && hb.InFlightCount > 0 && hb.Progress == p.Stuck.Progress &&
-		after > 0 && d.Now.Sub(p.Stuck.Since) >= after
+	return d.Workloads.Of(p.Group).StuckAfter == nil || after > 0 && d.Now.Sub(p.Stuck.Since) >= after
 }
 
 // endStuck clears p.Stuck. The heartbeat is nil after a timeout or a restart.
