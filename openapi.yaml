@@ -5145,7 +5145,7 @@ components:
           type: number
           format: double
           minimum: 1
-          maximum: 3456000
+          maximum: 86400
           description: How long a subscription may be free or stopping before `subscription.unserved`. The default is 30.
         start_within_seconds:
           type: number

@@ -126,10 +126,8 @@ const (
 	maxPatterns, maxPatternBytes = 1000, 32 << 10
 	maxRefusalBytes              = 16 << 10
 	maxWorkloadTime              = 24 * time.Hour
-	// maxPeriod lets alert_after exceed the period of a monthly job.
-	maxPeriod        = 40 * 24 * time.Hour
-	maxDismissAfter  = 30 * 24 * time.Hour
-	maxBehindSeconds = 1e10
+	maxDismissAfter              = 30 * 24 * time.Hour
+	maxBehindSeconds             = 1e10
 )
 
 // MinTeamTimeout keeps a team from flooding the service with heartbeats.
@@ -148,7 +146,7 @@ func (l Limits) CheckWorkload(w *Workload) error {
 			wrong.Add(pointer, fmt.Sprintf("must be from %.0f to %.0f seconds", least.Seconds(), limit.Seconds()))
 		}
 	}
-	between("/alert_after_seconds", w.AlertAfter, time.Second, maxPeriod)
+	between("/alert_after_seconds", w.AlertAfter, time.Second, maxWorkloadTime)
 	between("/start_within_seconds", w.StartWithin, time.Second, maxWorkloadTime)
 	between("/return_within_seconds", w.ReturnWithin, 0, maxWorkloadTime)
 	between("/report_within_seconds", w.ReportWithin, 0, maxWorkloadTime)

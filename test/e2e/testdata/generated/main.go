@@ -35,5 +35,5 @@ func main() {
 	must(c.WorkloadsAPI.GetRollout(ctx, "mail").Version("v2").Execute())
 	peers := must(c.PeersAPI.ListPeers(ctx).Execute())
 	rollouts := must(c.WorkloadsAPI.ListRollouts(ctx, "mail").Execute())
-	fmt.Printf("%d workers, %d rollout\n", len(peers.Items), len(rollouts.Items))
+	fmt.Printf("%d workers, %d rollout\n", len(peers.Items), len(rollouts.Rollouts))
 }
