@@ -39,7 +39,8 @@ func TestCompatAGeneratedGoClientSurvivesTheUpgrade(t *testing.T) {
 	run("go", "build", "-mod=mod", "-o", "client", "./main")
 
 	s := serve(t, t.TempDir())
-	s.call(http.StatusOK, http.MethodPut, "/v1/workloads/mail", object{"shared_subscriptions": true})
+	s.call(http.StatusOK, http.MethodPut, "/v1/workloads/mail",
+		object{"subscriptions": []string{}, "shared_subscriptions": true})
 	s.beat("old", object{"group": "mail", "subscriptions": []string{"outbox"}, "labels": object{"version": "v1"}})
 	s.beat("new", object{"group": "mail", "subscriptions": []string{"outbox"}, "labels": object{"version": "v2"}})
 	assert.Equal(t, "3 workers, 1 rollout\n", run(filepath.Join(dir, "client"), s.url))
