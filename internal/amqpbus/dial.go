@@ -93,7 +93,7 @@ func (o *Options) libraryURL() string {
 	}
 	uri, _ := amqp.ParseURI(o.URL) // checked by withDefaults
 	u.Scheme = "amqp"
-	u.User = o.Access().Login(&endpoint.URL{User: u.User}).User
+	u.User = o.Access().WithCredentials(&endpoint.URL{User: u.User}).User
 	u.Host = net.JoinHostPort(uri.Host, strconv.Itoa(uri.Port))
 	query := u.Query()
 	query.Del("heartbeat")

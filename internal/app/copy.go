@@ -93,7 +93,7 @@ func (o *Options) Origin() ledger.Origin { return ledger.Origin{Cluster: o.Clust
 type Restoring struct {
 	// Replace allows a target that holds data.
 	Replace bool
-	// SkipEncrypted leaves out the records whose key is missing.
+	// SkipEncrypted leaves out the records for which the encryption key is missing.
 	SkipEncrypted bool
 }
 

@@ -172,8 +172,8 @@ func (p *parts) buildKeys(context.Context) (err error) {
 	return nil
 }
 
-// sessionKey returns the secret that signs the dashboard's sessions. A standby refuses sessions on the paths that it
-// answers itself: if it has led before, it has the secret, but not the logouts since.
+// sessionKey returns the secret that signs the dashboard's sessions. It fails on a standby, which may still have the
+// secret from an earlier term, but does not know who has logged out since.
 func (p *parts) sessionKey(ctx context.Context) ([]byte, error) {
 	if !p.replica.Active() {
 		return nil, model.ErrNotLeading

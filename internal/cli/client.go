@@ -42,7 +42,7 @@ type clientFlags struct {
 	retries       int
 	quiet         bool
 	output        outputFormat
-	// current counts up to the server that answered last.
+	// current selects the server that responded last. It grows by one for each failed attempt.
 	current int
 	warned  []string
 	// jobToken is the newest ID token that a pipeline has issued to this command.
@@ -75,7 +75,7 @@ func (f *clientFlags) transport() (certs.Transport, error) {
 		Proxy: http.ProxyFromEnvironment, TLSClientConfig: &tls.Config{MinVersion: tls.VersionTLS12},
 	}
 	if f.holds != "" {
-		if t.DialTLSContext, err = certs.HolderOf(f.holds, roots); err != nil {
+		if t.DialTLSContext, err = certs.DialerForCertificate(f.holds, roots); err != nil {
 			return nil, fmt.Errorf("%sTLS_CERT_FILE: %w", settings.EnvPrefix, err)
 		}
 	}

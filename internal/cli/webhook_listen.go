@@ -43,7 +43,7 @@ runs on another host, set --receive-on.`,
 			if err != nil {
 				return err
 			}
-			ctx, stop := untilUnread(cmd.Context(), s)
+			ctx, stop := untilOutputCloses(cmd.Context(), s)
 			defer stop()
 			return receiveCalls(ctx, client, listener, &body)
 		},
@@ -67,9 +67,9 @@ func receiverURL(address string, listener net.Listener) string {
 	return "http://" + net.JoinHostPort(host, port) + "/"
 }
 
-// untilUnread ends a context when the terminal or the pipe closes. Either would otherwise kill the process before it
-// has removed its webhook.
-func untilUnread(ctx context.Context, s *streams) (context.Context, context.CancelFunc) {
+// untilOutputCloses ends a context when the terminal or the pipe closes. Either would otherwise kill the process before
+// it has removed its webhook.
+func untilOutputCloses(ctx context.Context, s *streams) (context.Context, context.CancelFunc) {
 	ending := []os.Signal{syscall.SIGTERM}
 	if !signal.Ignored(syscall.SIGHUP) { // as under nohup
 		ending = append(ending, syscall.SIGHUP)

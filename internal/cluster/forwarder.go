@@ -24,9 +24,9 @@ type forwarder struct {
 	buffers   sync.Pool
 	transport http.RoundTripper
 	// probes go to any replica, several times a second while there is no leader.
-	probes http.RoundTripper
-	close  func()
-	pauses pauses
+	probes         http.RoundTripper
+	close          func()
+	freezeDetector freezeDetector
 	// waiting counts the requests that wait for a leader, up to maxWaiting.
 	waiting    atomic.Int64
 	maxWaiting int64
@@ -60,7 +60,7 @@ type leader struct {
 
 func newForwarder(o Options) *forwarder {
 	s := &forwarder{opts: o, maxWaiting: 10_000}
-	s.pauses.began = time.Now()
+	s.freezeDetector.began = time.Now()
 	s.logFailures.Interval = 10 * time.Second
 	s.logRefusals.Interval = 10 * time.Second
 	// Status reports use the pool too, so that they find silent connections before a caller does.

@@ -287,7 +287,7 @@ func TestRetry_ABodyThatIsTooLargeToKeepIsSentOnce(t *testing.T) {
 // A process that stands still does not look at its clock.
 func TestPauses_ARequestRightAfterAPauseMayBeOld(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p := pauses{began: time.Now()}
+		p := freezeDetector{began: time.Now()}
 		time.Sleep(time.Second)
 		p.tick()
 		time.Sleep(pauseAfter)

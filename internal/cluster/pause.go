@@ -14,15 +14,15 @@ const (
 	backlog = 250 * time.Millisecond
 )
 
-// pauses detects that this process was frozen, swapped out or suspended.
-type pauses struct {
+// freezeDetector detects that this process was frozen, swapped out or suspended.
+type freezeDetector struct {
 	began time.Time
 	// ticked and woke are the times of the last tick and of the end of the last pause, counted from began. 0 means
 	// never.
 	ticked, woke atomic.Int64
 }
 
-func (p *pauses) run(ctx context.Context) {
+func (p *freezeDetector) run(ctx context.Context) {
 	for ticks := time.Tick(pauseAfter / 10); ; {
 		select {
 		case <-ctx.Done():
@@ -33,7 +33,7 @@ func (p *pauses) run(ctx context.Context) {
 	}
 }
 
-func (p *pauses) tick() {
+func (p *freezeDetector) tick() {
 	now := int64(time.Since(p.began))
 	if last := p.ticked.Load(); last != 0 && now-last > int64(pauseAfter) {
 		p.woke.Store(now) // before ticked, or another goroutine would see neither the gap nor its end
@@ -42,7 +42,7 @@ func (p *pauses) tick() {
 }
 
 // since reports whether a pause ended after an instant.
-func (p *pauses) since(at time.Time) bool {
+func (p *freezeDetector) since(at time.Time) bool {
 	if int64(time.Since(p.began))-p.ticked.Load() > int64(pauseAfter) {
 		p.tick()
 	}
@@ -50,4 +50,4 @@ func (p *pauses) since(at time.Time) bool {
 }
 
 // recent reports whether a request that is read now may have queued up during a pause.
-func (p *pauses) recent() bool { return p.since(time.Now().Add(-backlog)) }
+func (p *freezeDetector) recent() bool { return p.since(time.Now().Add(-backlog)) }

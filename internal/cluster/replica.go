@@ -99,7 +99,7 @@ func (r *Replica) route(w http.ResponseWriter, in *http.Request, path string) {
 			w.Header().Set(headerContact, "true")
 		}
 		r.Handler.ServeHTTP(w, in)
-	case r.opts.Clustered && r.pauses.recent():
+	case r.opts.Clustered && r.freezeDetector.recent():
 		r.refuse(w, in, "Nothing was done: "+errPaused.Error()+".")
 	case r.Leads(), readsPage && r.Active() && r.opts.Elector.Address() == ports.Address{}: // see AsOf
 		r.Handler.ServeHTTP(w, in)
@@ -115,7 +115,7 @@ func (r *Replica) route(w http.ResponseWriter, in *http.Request, path string) {
 func (r *Replica) serveForwarded(w http.ResponseWriter, in *http.Request, path string) {
 	original, signed := r.verify(in)
 	switch {
-	case !signed || !r.Leads() || r.pauses.recent():
+	case !signed || !r.Leads() || r.freezeDetector.recent():
 		refuseNotExecuted(w)
 	case path == statusPath && original.RemoteAddr == replicaCaller: // a standby signs any caller's request too
 		r.serveStatus(w, in)
@@ -150,7 +150,7 @@ func (r *Replica) Run(ctx context.Context, lead func() (stop func())) error {
 	defer r.close()
 	defer beside.Wait()
 	defer ending.Wait()
-	beside.Go(func() { r.pauses.run(ctx) })
+	beside.Go(func() { r.freezeDetector.run(ctx) })
 	beside.Go(func() { r.keepContact(ctx) })
 	for {
 		var fence model.Fence

@@ -62,7 +62,7 @@ func (s *forwarder) retry(r *http.Request) (*http.Response, error) {
 		case err != nil:
 			s.noteOwnLimit(err)
 			return nil, err
-		case s.pauses.since(arrived):
+		case s.freezeDetector.since(arrived):
 			return nil, errPaused
 		}
 		resp, err := s.send(r, l, kept, whole)

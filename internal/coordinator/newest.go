@@ -126,8 +126,8 @@ func (l saveList) covers(earlier saveList) bool {
 	})
 }
 
-// answeredBy is false if the receipts are those of another request.
-func (l saveList) answeredBy(receipts []model.Receipt) bool {
+// isConfirmedBy is false if the receipts are those of another request.
+func (l saveList) isConfirmedBy(receipts []model.Receipt) bool {
 	same := func(r model.Receipt, s model.Save) bool { return r.SaveID == s.SaveID }
 	return slices.EqualFunc(receipts, l[:min(len(receipts), len(l))], same)
 }

@@ -111,7 +111,7 @@ func (rd *Reader) judge(v *state.State, group, version string, now time.Time) Ro
 	switch {
 	case report.Watched:
 		report.Judgement = peers.JudgeVersion(v, group, judged.Name, now, rd.heardBefore(now))
-		report.WaitingFor = peers.Unsettled(v, group, judged.Name, rd.heardBefore(now))
+		report.WaitingFor = peers.WhyNotComplete(v, group, judged.Name, rd.heardBefore(now))
 	case len(judged.Failing) > 0:
 		report.Verdict = model.VerdictFailing
 	case report.hasReplacedAll(v, group) && isSettled(v, group, judged, now):

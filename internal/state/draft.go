@@ -94,8 +94,8 @@ type sideEffects struct {
 	Restored []string
 	// ExpiredSilences are the silences that expired in the current ledger entry.
 	ExpiredSilences []*Silence
-	// TimeoutsOfRemoved says when the processes time out whose records an operator has removed in this entry, by the
-	// peer's name. For any other removed process, the rules wait a whole timeout.
+	// TimeoutsOfRemoved has, by name, the workers that an operator has removed in this ledger entry, with the time at
+	// which each would have timed out. For any other removed worker, the rules wait a whole timeout.
 	TimeoutsOfRemoved map[string]time.Time
 	// BegunOrEnded are the rollouts that began, began again or ended in this ledger entry.
 	BegunOrEnded []*Rollout

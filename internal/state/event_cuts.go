@@ -5,7 +5,7 @@ import "slices"
 // Each group loses its events oldest first, but the groups do so at different times. So the journal is complete only
 // after the newest entry that has lost one.
 
-// JournalCut names the newest ledger entry that has lost an event.
+// JournalCut records how far the journal was trimmed: the newest ledger entry of which an event was deleted.
 type JournalCut struct {
 	Number uint64 `json:"number"`
 }

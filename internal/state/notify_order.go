@@ -43,7 +43,7 @@ func (r *Unsent) rankKeys(keys *table.Keys) {
 	}
 }
 
-func (r *Unsent) orderKeyKeys(keys *table.Keys) {
+func (r *Unsent) orderIndexKeys(keys *table.Keys) {
 	for i, to := range r.To {
 		if orderKey := r.Orders[i].OrderKey; orderKey != "" {
 			for _, webhook := range to {
@@ -99,7 +99,7 @@ func (r *Delivery) turnKeys(keys *table.Keys) {
 	}
 }
 
-func (r *Delivery) orderKeyKeys(keys *table.Keys) {
+func (r *Delivery) orderIndexKeys(keys *table.Keys) {
 	if r.Pending() && r.OrderKey != "" {
 		keys.Add(r.WebhookID, r.OrderKey, r.At)
 	}

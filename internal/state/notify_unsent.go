@@ -41,7 +41,7 @@ func newUnsentEvents() UnsentEvents {
 	})
 	t.byAlarmKey = addIndex(&t.Table, (*Unsent).topicKeys)
 	t.byRank = addIndex(&t.Table, (*Unsent).rankKeys)
-	t.byOrderKey = addIndex(&t.Table, (*Unsent).orderKeyKeys)
+	t.byOrderKey = addIndex(&t.Table, (*Unsent).orderIndexKeys)
 	t.counts = addTally(&t.Table, func(r *Unsent, keys *table.Keys) {
 		for _, to := range r.To {
 			keys.Count(len(to))

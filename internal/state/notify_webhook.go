@@ -205,7 +205,7 @@ func newDeliveries() Deliveries {
 	t := Deliveries{Table: newTable[Delivery]("delivery")}
 	encryptIf(&t.Table, always) // its errors, responses and event may quote the URL
 	t.byTurn = addIndex(&t.Table, (*Delivery).turnKeys)
-	t.byOrderKey = addIndex(&t.Table, (*Delivery).orderKeyKeys)
+	t.byOrderKey = addIndex(&t.Table, (*Delivery).orderIndexKeys)
 	t.byAge = addIndex(&t.Table, func(r *Delivery, keys *table.Keys) {
 		keys.Add(r.WebhookID, r.Status(), r.ageKey())
 	})

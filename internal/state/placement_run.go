@@ -54,7 +54,8 @@ func (p *Peer) UnlabelledStart() time.Time {
 	return p.StartedAt
 }
 
-// Worked reports whether the run ends a gap in the work. A bad run that was too short to prove anything does not.
+// Worked reports whether the run counts as time in which the work was done. One that failed or crashed soon after its
+// start does not.
 func (r *Run) Worked() bool {
 	return !r.ReadyAt.IsZero() && (!r.End.Bad() || r.EndedAt.Sub(r.ReadyAt) >= failures.MinProof)
 }

@@ -22,7 +22,7 @@ const (
 var errRenderPanic = errors.New("the request that rendered this page panicked")
 
 // coalescer renders a page once for all requests that arrive at about the same time. No request gets a rendering that
-// began before it arrived, so the page has the change that caused the request.
+// began before it arrived, so a page that reloads because of a change always sees that change.
 type coalescer struct {
 	mu    sync.Mutex
 	turns map[string]*renderSlot

@@ -13,7 +13,7 @@ import (
 // The flags by which peers are filtered.
 const flagOverdue, flagStuck, flagFlapping = "overdue", "stuck", "flapping"
 
-// The values of paramWork.
+// The values of paramWork select the orphans that no worker runs, or those that are still being handed over.
 const workStill, workMoving = "still", "moving"
 
 // field returns a select element from pairs of a value and a label. The first pair is the default.

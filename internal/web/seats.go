@@ -216,13 +216,13 @@ func (sc scale) squares(list []query.Square, free int) (squares []views.Squares)
 	} else {
 		counts := countStates(list)
 		for _, s := range health.States() {
-			squares = sc.add(squares, kindOf(s), counts[s])
+			squares = sc.appendSquares(squares, kindOf(s), counts[s])
 		}
 	}
-	return sc.add(squares, room, min(free, max(len(list), minRoomShown)))
+	return sc.appendSquares(squares, room, min(free, max(len(list), minRoomShown)))
 }
 
-func (sc scale) add(squares []views.Squares, kind string, n int) []views.Squares {
+func (sc scale) appendSquares(squares []views.Squares, kind string, n int) []views.Squares {
 	if n == 0 {
 		return squares
 	}

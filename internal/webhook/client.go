@@ -120,7 +120,7 @@ func (c *client) send(
 	if err != nil {
 		response.Error = escape(errorText(err), maxErrorBytes)
 	}
-	describe(span, &response, v.outcome)
+	addResponseToSpan(span, &response, v.outcome)
 	return response, v, nil
 }
 

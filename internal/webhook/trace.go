@@ -57,8 +57,8 @@ func traceparentOf(event []byte) string {
 	return e.Traceparent
 }
 
-// describe adds the receiver's response to a span.
-func describe(span trace.Span, a *state.Attempt, outcome string) {
+// addResponseToSpan adds the receiver's response to a span.
+func addResponseToSpan(span trace.Span, a *state.Attempt, outcome string) {
 	if a.Status != 0 {
 		span.SetAttributes(semconv.HTTPResponseStatusCode(a.Status))
 	}

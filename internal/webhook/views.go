@@ -88,7 +88,7 @@ type Webhook struct {
 	BrokenSince, PausedUntil time.Time
 	// Secret is set only in the results of Create and RotateSecret.
 	Secret string
-	// OldSecretExpiresAt is set while two secrets sign.
+	// OldSecretExpiresAt is set after a rotation, while deliveries are also signed with the old secret.
 	OldSecretExpiresAt time.Time
 	Counts             Counts
 }

@@ -62,7 +62,7 @@ func New(o kv.Options) (kv.Engine, error) {
 	e.Link = kv.NewLink("etcd", &o, e.connect)
 	e.IsBusy = func(err error) bool {
 		err = rpctypes.Error(err)
-		// The stream of renewals outlasts its login. The next one logs in again.
+		// An invalid token is temporary too: the stream of renewals outlives its login, and a new stream logs in again.
 		return errors.Is(err, rpctypes.ErrTooManyRequests) || errors.Is(err, rpctypes.ErrInvalidAuthToken)
 	}
 	_, err = o.TLS.Dialer(u.Scheme == "etcds")

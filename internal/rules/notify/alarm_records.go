@@ -101,7 +101,7 @@ func conflictRecords() Records {
 }
 
 func rolloutRecords() Records {
-	r := singleRecord(func(s *state.State, group string) (time.Time, string, bool) {
+	r := singleAlarmRecords(func(s *state.State, group string) (time.Time, string, bool) {
 		if r := s.Rollouts.Failing(group); r != nil {
 			return r.FailingSince, "", true
 		}
@@ -112,7 +112,7 @@ func rolloutRecords() Records {
 }
 
 func serviceRecords(find func(*state.State) *state.ServiceAlarm) Records {
-	return singleRecord(func(s *state.State, _ string) (time.Time, string, bool) {
+	return singleAlarmRecords(func(s *state.State, _ string) (time.Time, string, bool) {
 		if a := find(s); a != nil {
 			return a.Since, a.Reason, true
 		}
@@ -120,7 +120,7 @@ func serviceRecords(find func(*state.State) *state.ServiceAlarm) Records {
 	})
 }
 
-func singleRecord(find func(s *state.State, group string) (since time.Time, reason string, open bool)) Records {
+func singleAlarmRecords(find func(s *state.State, group string) (since time.Time, reason string, open bool)) Records {
 	return Records{
 		Open: func(s *state.State, group string) int {
 			if _, _, open := find(s, group); open {

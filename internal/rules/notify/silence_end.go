@@ -16,8 +16,8 @@ func isEnd(t model.EventType) bool {
 	return t == model.EventOrphanResolved || alarm != nil && t == alarm.Ended
 }
 
-// withholdEnd stores a suppressed end. A message to people counts a whole group, so they may know of a trouble whose
-// own event was suppressed. One end of each topic is kept for them.
+// withholdEnd stores an alarm's ending event that a silence has suppressed. A chat may know of that alarm although its
+// beginning was suppressed too, because messages count all of a group's failures. So one ending is kept for each alarm.
 func withholdEnd(d *state.Draft, w *state.Withheld) {
 	w.End = true
 	w.OnlyTopics = wasNeverTold(d, w)

@@ -9,10 +9,10 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// Unsettled returns a phrase for what keeps a version from being complete in a watched group, or "". It leaves other
-// versions' workers to the caller. Each worker's heartbeats must have lasted, because one that crashes at its start
-// counts as healthy until its timeout. heard returns when a worker's newest heartbeat arrived.
-func Unsettled(s *state.State, group, version string, heard func(*state.Peer) time.Time) string {
+// WhyNotComplete returns a phrase for what keeps a version from being complete in a watched group, or "". It leaves
+// other versions' workers to the caller. Each worker's heartbeats must have lasted, because one that crashes at its
+// start counts as healthy until its timeout. heard returns when a worker's newest heartbeat arrived.
+func WhyNotComplete(s *state.State, group, version string, heard func(*state.Peer) time.Time) string {
 	if s.Tally(group).Total() == 0 { // a sidecar may have started before the first worker
 		return "a worker that reports a subscription"
 	}

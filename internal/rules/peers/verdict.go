@@ -175,7 +175,7 @@ func (j *judge) isComplete() bool {
 		return true
 	}
 	return j.now.Sub(cmp.Or(j.ReplacedAt, j.BeganAt)) >= failures.MinProof &&
-		j.now.Sub(j.failedStartAt) >= state.SteadyAfter && Unsettled(j.s, j.Group, j.Version, j.heard) == ""
+		j.now.Sub(j.failedStartAt) >= state.SteadyAfter && WhyNotComplete(j.s, j.Group, j.Version, j.heard) == ""
 }
 
 func (j *judge) progress() string {

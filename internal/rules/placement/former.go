@@ -34,7 +34,8 @@ func keepFormer(d *state.Draft, f *state.Former) {
 	addFormer(d, f)
 }
 
-// addFormer stores a value that has its LostAt. Of two with one cause, the older becomes an earlier value.
+// addFormer keeps a replaced checkpoint, whose LostAt must be set, so that an operator can restore it. If one with
+// the same cause exists, the older of the two moves to the list for `--undo --earlier`.
 func addFormer(d *state.Draft, f *state.Former) {
 	old := d.Formers.Of(state.Name(f.Group, f.Subscription), f.Cause)
 	if f.Earlier || old != nil && old.LostAt.After(f.LostAt) {

@@ -194,12 +194,12 @@ func TestPeers_ReplicasTrustTheirOwnCertificateAndWhatTheirAuthoritySignedForThe
 	require.Error(t, call(another.Server(), own.Peers(&Authorities{pool: a.pool()})))
 	require.Error(t, call(forged.Server(), own.Peers(&Authorities{pool: a.pool()})))
 
-	holder, err := HolderOf(at.cert, nil)
+	holder, err := DialerForCertificate(at.cert, nil)
 	require.NoError(t, err)
 	require.NoError(t, call(own.Server(), holder))
 	require.Error(t, call(forged.Server(), holder))
 	for _, wrong := range []string{at.key, "/nowhere"} {
-		_, err = HolderOf(wrong, nil)
+		_, err = DialerForCertificate(wrong, nil)
 		require.Error(t, err)
 		_, err = OpenAuthorities(wrong)
 		require.Error(t, err)

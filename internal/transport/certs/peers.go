@@ -21,8 +21,8 @@ func (p *Pair) Peers(roots *Authorities) Dial {
 	return peers(func() *x509.Certificate { return p.current().Leaf }, roots)
 }
 
-// HolderOf connects to a server that presents the certificate in a file. It does not need the key.
-func HolderOf(certFile string, roots *Authorities) (Dial, error) {
+// DialerForCertificate connects to a server that presents the certificate in a file. It does not need the key.
+func DialerForCertificate(certFile string, roots *Authorities) (Dial, error) {
 	text, err := os.ReadFile(certFile)
 	if err != nil {
 		return nil, err

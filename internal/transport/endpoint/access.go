@@ -16,8 +16,8 @@ type Access struct {
 	TLS       TLSFiles
 }
 
-// Login returns the URL whose credentials a new connection uses.
-func (a Access) Login(first *URL) *URL {
+// WithCredentials returns the URL whose credentials a new connection uses.
+func (a Access) WithCredentials(first *URL) *URL {
 	if a.NewestURL == nil {
 		return first
 	}
@@ -27,7 +27,7 @@ func (a Access) Login(first *URL) *URL {
 
 // Credentials returns those of Login.
 func (a Access) Credentials(first *URL) (user, password string) {
-	login := a.Login(first).User
+	login := a.WithCredentials(first).User
 	password, _ = login.Password()
 	return login.Username(), password
 }

@@ -41,7 +41,7 @@ func ParseURL(raw string) (*URL, error) {
 	u := &URL{Scheme: strings.ToLower(scheme), Path: strings.Trim(path, "/")}
 	var loginErr, queryErr error
 	u.User, loginErr = parseLogin(login)
-	// These two are a password's own characters, and no syntax of a form.
+	// Keep + and ; as literal characters, because a password may contain them.
 	u.Query, queryErr = url.ParseQuery(strings.NewReplacer("+", "%2B", ";", "%3B").Replace(query))
 	for host := range strings.SplitSeq(hosts, ",") {
 		u.Hosts = append(u.Hosts, strings.TrimSpace(host))

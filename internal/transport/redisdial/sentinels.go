@@ -40,7 +40,7 @@ func (s *Server) Sentinels() *Sentinels {
 }
 
 func (s *Server) sentinelCredentials() (user, password string) {
-	query := s.options.Login(s.URL).Query
+	query := s.options.WithCredentials(s.URL).Query
 	return query.Get("sentinel_username"), query.Get("sentinel_password")
 }
 

@@ -147,7 +147,7 @@ func (s *Server) Client(ctx context.Context, connections int) (redis.UniversalCl
 }
 
 func (s *Server) credentials() (user, password string) {
-	login := s.options.Login(s.URL).User
+	login := s.options.WithCredentials(s.URL).User
 	password, has := login.Password()
 	if !has { // a name alone is the password, as for redis-cli
 		return "", login.Username()
