@@ -135,7 +135,7 @@ func (c *Coordinator) Lead(ctx context.Context) error {
 	defer background.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	background.Go(func() { c.tickPresenceClock(ctx) })
+	background.Go(func() { c.tickUntilDone(ctx) })
 	background.Go(func() {
 		defer cancel()
 		c.stepDownOnFailingWrites(ctx)
@@ -156,7 +156,7 @@ func (c *Coordinator) Lead(ctx context.Context) error {
 	return c.ledger.Lead(ctx, c.monitor.UntilDue, c.opts.Now)
 }
 
-func (c *Coordinator) tickPresenceClock(ctx context.Context) {
+func (c *Coordinator) tickUntilDone(ctx context.Context) {
 	clock := time.NewTicker(monitor.TickEvery)
 	defer clock.Stop()
 	for {
