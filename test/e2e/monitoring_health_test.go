@@ -19,7 +19,6 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/coordsvc/coordsvc/internal/rules/health"
 	"github.com/coordsvc/coordsvc/test/program"
 )
 
@@ -171,6 +170,10 @@ func (want *trouble) disagreements(s *service, chat string) (wrong []string) {
 	prints := func(args ...string) func() string { return func() string { return s.prints(args...) } }
 	title := func(word string) string { return strings.ToUpper(word[:1]) + word[1:] }
 
+	badgeOf := map[string]string{
+		"served": "Running", "stopping": "Handing over", "waiting": "Without a worker", "conflict": "In conflict",
+		"failing": "Failing", "stalled": "Stalled",
+	}
 	says("the workload", api("/v1/workloads/default"), "reason:"+want.what, "state:"+want.health)
 	says("the summary", api("/v1/summary"), "reason:"+want.what, "state:"+want.health)
 	if want.alarm {
@@ -185,13 +188,13 @@ func (want *trouble) disagreements(s *service, chat string) (wrong []string) {
 	}
 	if want.state != "" {
 		says("the subscriptions", api("/v1/workloads/default/subscriptions"), "state:"+want.state, want.cause)
-		says("its page", page("/subscriptions/s", "part-subscription"), title(health.State(want.state).Word()),
+		says("its page", page("/subscriptions/s", "part-subscription"), badgeOf[want.state],
 			want.cause)
 		says("workload show", prints("workload", "show", "default"), " s "+want.state, want.cause)
 	}
 	if want.alarm && want.state != "" {
-		says("the front page", page("/", "part-verdict"), title(health.State(want.state).Word()), want.cause)
-		says("the group's page", page("/groups/default", "part-verdict"), title(health.State(want.state).Word()),
+		says("the front page", page("/", "part-verdict"), badgeOf[want.state], want.cause)
+		says("the group's page", page("/groups/default", "part-verdict"), badgeOf[want.state],
 			want.cause)
 	}
 	says("the banner", page("/events", "headline"), "default is "+want.health+". "+title(want.what))
