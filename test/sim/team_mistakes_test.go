@@ -29,7 +29,7 @@ var teamMistakes = []mistake{
 	},
 	{
 		"an idle old worker holds up a rollout", "rules/peers/verdict.go",
-		"since, 1) != nil", "since, 1) != nil || version != j.Version",
+		"since, 1) != nil", "since, 1) != nil || other != version",
 	},
 	{"a broken chat raises no alarm", "rules/order.go", "		notify.AnnounceBrokenWebhooks,\n", ""},
 }
